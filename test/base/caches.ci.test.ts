@@ -10,8 +10,9 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { allMeters, BoundedCache } from '../../src/base/caches.ts';
 import { collectGarbage } from '../support/heap.ts';
+import { Situations } from './generated-runs.ts';
+import { assertCovering } from '../support/assert-covering.ts';
 
-const SEED = { seed: 1 };
 const LIMIT_BYTES = 10_000;
 
 /** A cache whose values are their own sizes. */
@@ -24,19 +25,35 @@ const keys = (count: number): number[] => Array.from({ length: count }, (_, key)
 
 describe('BoundedCache', () => {
   it('keeps the most recently set keys that fit its bound (property)', () => {
-    fc.assert(
-      fc.property(fc.integer({ min: 1, max: 5 }), fc.array(fc.nat({ max: 9 })), (capacity, used) => {
-        const entryBytes = 10;
-        const { cache } = cacheOfSizes(capacity * entryBytes);
+    const situations = new Situations('an eviction', 'a deletion after an eviction', 'a refill');
+    const step = fc.tuple(fc.constantFrom('set', 'set', 'delete'), fc.nat({ max: 9 }));
+    const capacities = fc.integer({ min: 1, max: 5 });
 
-        for (const key of used) cache.set(key, entryBytes);
+    const property = fc.property(capacities, fc.array(step, { maxLength: 60 }), (capacity, steps) => {
+      const entryBytes = 10;
+      const { cache } = cacheOfSizes(capacity * entryBytes);
+      /** Newest first. */
+      let expected: readonly number[] = [];
+      let hasEvicted = false;
 
-        const kept = keys(10).filter((key) => cache.get(key) !== undefined);
-        const newest = [...new Set(used.toReversed())].slice(0, capacity);
-        expect(new Set(kept)).toEqual(new Set(newest));
-      }),
-      SEED,
-    );
+      for (const [action, key] of steps) {
+        const others = expected.filter((other) => other !== key);
+        if (action === 'delete') {
+          situations.note('a deletion after an eviction', hasEvicted && expected.includes(key));
+          cache.delete(key);
+          expected = others;
+        } else {
+          hasEvicted ||= others.length === capacity;
+          situations.note('an eviction', hasEvicted);
+          situations.note('a refill', hasEvicted && expected.length === 0);
+          cache.set(key, entryBytes);
+          expected = [key, ...others].slice(0, capacity);
+        }
+
+        expect(new Set(keys(10).filter((one) => cache.get(one) !== undefined))).toEqual(new Set(expected));
+      }
+    });
+    assertCovering(property, 100, situations.reached);
   });
 
   it('meters every entry, stays within its bound, and never evicts the entry just set (property)', () => {
@@ -64,7 +81,6 @@ describe('BoundedCache', () => {
         for (const { owner, key } of entries) cache.delete(key, owner);
         expect(meter.bytes).toBe(0);
       }),
-      SEED,
     );
   });
 

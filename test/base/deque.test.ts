@@ -1,34 +1,43 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { Deque } from '../../src/base/deque.ts';
+import { Situations } from './generated-runs.ts';
+import { assertCovering } from '../support/assert-covering.ts';
 
 describe('Deque', () => {
   it('behaves like an array under push and shift (property)', () => {
-    fc.assert(
-      fc.property(fc.array(fc.integer({ min: -3, max: 2000 }), { maxLength: 40 }), (steps) => {
-        const deque = new Deque<number>();
-        const array: number[] = [];
-        let next = 0;
-        for (const step of steps) {
-          // A positive step pushes that many numbers to both the deque and the array. A negative one shifts
-          // 900 from both, which may be more than they hold.
-          if (step >= 0) {
-            for (let n = 0; n < step; n += 1) {
-              deque.push(next);
-              array.push(next);
-              next += 1;
-            }
-          } else {
-            for (let n = 0; n < 900; n += 1) expect(deque.shift()).toBe(array.shift());
-          }
+    const situations = new Situations('growth after shifts', 'a refill after growth', 'a shift when empty');
+    // A positive step pushes that many numbers. A negative one shifts that many, or tries to.
+    const steps = fc.array(fc.integer({ min: -300, max: 300 }), { maxLength: 40 });
 
-          expect(deque.length).toBe(array.length);
-          expect(deque.at(array.length - 1)).toBe(array.at(-1));
-          expect(deque.at(-1)).toBeUndefined();
+    const property = fc.property(steps, (counts) => {
+      const deque = new Deque<number>();
+      const initialCapacity = deque.capacity;
+      const array: number[] = [];
+      let next = 0;
+
+      for (const count of counts) {
+        const { length, capacity } = deque;
+        situations.note('growth after shifts', length > 0 && length < next && length + count > capacity);
+        situations.note('a refill after growth', count > 0 && length === 0 && capacity > initialCapacity);
+        situations.note('a shift when empty', length + count < 0);
+
+        for (let n = 0; n < count; n += 1) {
+          deque.push(next);
+          array.push(next);
+          next += 1;
         }
-      }),
-      { numRuns: 30 },
-    );
+        const shiftFrom = (list: Deque<number> | number[]): string =>
+          Array.from({ length: Math.max(0, -count) }, () => list.shift()).join();
+        expect(shiftFrom(deque)).toBe(shiftFrom(array));
+
+        expect(deque.items().join()).toBe(array.join());
+        expect(deque.length).toBe(array.length);
+        expect(deque.at(array.length - 1)).toBe(array.at(-1));
+        expect(deque.at(-1)).toBeUndefined();
+      }
+    });
+    assertCovering(property, 30, situations.reached);
   });
 
   it('lists its items in order after the ring buffer wraps, and is empty after clear()', () => {

@@ -8,8 +8,7 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { FairQueue, SOURCE_BYTES, type FairQueueOptions, type Source } from '../../src/base/fair-queue.ts';
 import { reachableBytes } from '../support/heap.ts';
-import { randomRuns } from '../support/test-depth.ts';
-import { SEED } from '../support/seed.ts';
+import { assertCovering } from '../support/assert-covering.ts';
 
 type Rules = Omit<FairQueueOptions<number>, 'onDropped'>;
 
@@ -272,8 +271,9 @@ describe('FairQueue', () => {
       expect(queue.meter.bytes).toBe(0);
     });
 
-    fc.assert(property, { seed: SEED, numRuns: randomRuns(900) });
-    expect([...reached].toSorted()).toEqual(SITUATIONS.toSorted());
+    assertCovering(property, 900, () =>
+      Object.fromEntries(SITUATIONS.map((name) => [name, reached.has(name)])),
+    );
   });
 
   it('takes no more memory than its meter, after many sources were added and removed', async () => {

@@ -1,8 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { Ranking } from '../../src/base/ranking.ts';
-import { randomRuns } from '../support/test-depth.ts';
-import { SEED } from '../support/seed.ts';
 
 describe('Ranking', () => {
   it('yields the largest value, and the oldest of equals, after any changes', () => {
@@ -29,6 +27,6 @@ describe('Ranking', () => {
       expect(ranking.isEmpty).toBe(true);
     });
 
-    fc.assert(property, { seed: SEED, numRuns: randomRuns(240) });
+    fc.assert(property, { numRuns: 240 });
   });
 });

@@ -9,7 +9,8 @@ import { describe, expect, it } from 'vitest';
 import type { ClientMachineOptions } from '../../src/client/client-types.ts';
 import { DrivenClient, clientOptions } from './driven-client.ts';
 import { FakeCluster, type CommandOutcome } from './fake-cluster.ts';
-import { randomRuns } from '../support/test-depth.ts';
+import { Situations } from '../base/generated-runs.ts';
+import { assertCovering } from '../support/assert-covering.ts';
 
 /**
  * One step of a schedule. `incoming` sends the account a message from another user. `to-node` and `to-client`
@@ -87,6 +88,38 @@ interface Run {
   readonly sent: readonly string[];
 }
 
+/** Checks schedules with `more` kinds of steps, until connections have broken at all the risky moments. */
+function assertForSchedules(
+  more: readonly fc.Arbitrary<Step>[],
+  check: (schedule: readonly Step[]) => void,
+): void {
+  situations = newSituations();
+  assertCovering(fc.property(steps(more), check), 300, situations.reached);
+}
+
+const newSituations = () =>
+  new Situations(
+    'a cut with a command on its way',
+    'a cut with a reply on its way',
+    'a cut with unacknowledged messages',
+    'a late command on an abandoned connection',
+    'all nodes down',
+  );
+/** The situations that the current test has reached. */
+let situations = newSituations();
+
+function noteSituations(step: Step, { wire, abandoned, down, machine }: DrivenClient): void {
+  // Commands and replies begin with their number, as in `#7|`.
+  if (step.kind === 'cut' && wire !== null) {
+    situations.note('a cut with a command on its way', wire.toNode.includes('#'));
+    situations.note('a cut with a reply on its way', /^#\d/m.test(wire.connection.output));
+    situations.note('a cut with unacknowledged messages', machine.savedState().shown.length > 0);
+  }
+  if (step.kind === 'abandoned' && step.how === 'arrives')
+    situations.note('a late command on an abandoned connection', abandoned[0]?.toNode.includes('#') === true);
+  situations.note('all nodes down', down.size === 3);
+}
+
 /** Runs the schedule, then clears all faults and lets the client finish. */
 function run(
   schedule: readonly Step[],
@@ -104,6 +137,7 @@ function run(
   client.command(`0|${login}`);
 
   for (const step of schedule) {
+    noteSituations(step, client);
     switch (step.kind) {
       case 'send':
         sent.push(`${login}: text ${textCount}`);
@@ -170,72 +204,54 @@ function expectEachMessageShownOnce({ client, cluster }: Run): void {
 
 describe('exactly-once delivery under node and network faults', () => {
   it('applies commands once and in order, and emits each reply and message once', () => {
-    fc.assert(
-      fc.property(steps([]), (schedule) => {
-        const outcome = run(schedule, MANY_IN_FLIGHT);
-        expect(outcome.cluster.sends).toEqual(outcome.sent);
-        const requestIds = outcome.client.replies.map(({ ticket }) => ticket);
-        expect(new Set(requestIds).size).toBe(requestIds.length);
-        expect(outcome.client.replies.every(({ code }) => code === 'ok')).toBe(true);
-        expectEachMessageShownOnce(outcome);
-      }),
-      { numRuns: randomRuns(150) },
-    );
+    assertForSchedules([], (schedule) => {
+      const outcome = run(schedule, MANY_IN_FLIGHT);
+      expect(outcome.cluster.sends).toEqual(outcome.sent);
+      const requestIds = outcome.client.replies.map(({ ticket }) => ticket);
+      expect(new Set(requestIds).size).toBe(requestIds.length);
+      expect(outcome.client.replies.every(({ code }) => code === 'ok')).toBe(true);
+      expectEachMessageShownOnce(outcome);
+    });
   });
 
   it('applies commands and shows messages once while the client switches accounts', () => {
-    fc.assert(
-      fc.property(steps([logins]), (schedule) => {
-        const outcome = run(schedule, MANY_IN_FLIGHT);
-        expect(outcome.cluster.sends).toEqual(outcome.sent);
-        expectEachMessageShownOnce(outcome);
-      }),
-      { numRuns: randomRuns(150) },
-    );
+    assertForSchedules([logins], (schedule) => {
+      const outcome = run(schedule, MANY_IN_FLIGHT);
+      expect(outcome.cluster.sends).toEqual(outcome.sent);
+      expectEachMessageShownOnce(outcome);
+    });
   });
 
   it('preserves order through temporary refusals with one command in flight', () => {
-    fc.assert(
-      fc.property(steps([refusals, logins]), (schedule) => {
-        const outcome = run(schedule, 1);
-        expect(outcome.cluster.sends).toEqual(outcome.sent);
-        expectEachMessageShownOnce(outcome);
-      }),
-      { numRuns: randomRuns(150) },
-    );
+    assertForSchedules([refusals, logins], (schedule) => {
+      const outcome = run(schedule, 1);
+      expect(outcome.cluster.sends).toEqual(outcome.sent);
+      expectEachMessageShownOnce(outcome);
+    });
   });
 
   it('applies commands once, for the right account, through refusals with many in flight', () => {
-    fc.assert(
-      fc.property(steps([refusals, logins]), (schedule) => {
-        const outcome = run(schedule, MANY_IN_FLIGHT);
-        // A later command can overtake a refused one, so the order is not checked.
-        expect(outcome.cluster.sends.toSorted()).toEqual(outcome.sent.toSorted());
-        expectEachMessageShownOnce(outcome);
-      }),
-      { numRuns: randomRuns(150) },
-    );
+    assertForSchedules([refusals, logins], (schedule) => {
+      const outcome = run(schedule, MANY_IN_FLIGHT);
+      // A later command can overtake a refused one, so the order is not checked.
+      expect(outcome.cluster.sends.toSorted()).toEqual(outcome.sent.toSorted());
+      expectEachMessageShownOnce(outcome);
+    });
   });
 
   it('loses and duplicates nothing across restarts from the saved state', () => {
-    fc.assert(
-      fc.property(steps([restarts, logins]), (schedule) => {
-        const outcome = run(schedule, MANY_IN_FLIGHT);
-        expect(outcome.cluster.sends).toEqual(outcome.sent);
-        expectEachMessageShownOnce(outcome);
-      }),
-      { numRuns: randomRuns(150) },
-    );
+    assertForSchedules([restarts, logins], (schedule) => {
+      const outcome = run(schedule, MANY_IN_FLIGHT);
+      expect(outcome.cluster.sends).toEqual(outcome.sent);
+      expectEachMessageShownOnce(outcome);
+    });
   });
 
   it('delivers each message once if it is acknowledged only after being read', () => {
-    fc.assert(
-      fc.property(steps([readings, readings, readings, restarts, logins]), (schedule) => {
-        const { client, cluster, sent } = run(schedule, MANY_IN_FLIGHT, 'when-read');
-        expect(cluster.sends).toEqual(sent);
-        expect(client.read.toSorted()).toEqual(cluster.given.toSorted());
-      }),
-      { numRuns: 300 },
-    );
+    assertForSchedules([readings, readings, readings, restarts, logins], (schedule) => {
+      const { client, cluster, sent } = run(schedule, MANY_IN_FLIGHT, 'when-read');
+      expect(cluster.sends).toEqual(sent);
+      expect(client.read.toSorted()).toEqual(cluster.given.toSorted());
+    });
   });
 });

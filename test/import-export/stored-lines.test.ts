@@ -9,9 +9,10 @@
 import fc from 'fast-check';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { n1, chatWithNewestRules, type Chat } from '../chat/harness.ts';
-import { randomRuns } from '../support/test-depth.ts';
 import { ScratchFolder, slackWith, type Contents } from './export-fixtures.ts';
 import { dryRunIn, importInto, type ImportChoices } from './import-target.ts';
+import { Situations } from '../base/generated-runs.ts';
+import { assertCoveringAsync } from '../support/assert-covering.ts';
 
 let scratch: ScratchFolder;
 let chat: Chat;
@@ -138,6 +139,10 @@ describe('importing again after a release that made other lines', () => {
       fc.record({ isLater: fc.boolean(), kind: fc.constantFrom('short', 'grows', 'files', 'lost') }),
       { minLength: 1, maxLength: 8 },
     );
+    const situations = new Situations<string>(
+      ...['short', 'grows', 'files', 'lost'].map((kind) => `the earlier export ends with: ${kind}`),
+      'the earlier export ends with several messages in one second',
+    );
     const property = fc.asyncProperty(shapes, fc.nat(), async (list, cut) => {
       let second = 0;
       const all = list.map(({ isLater, kind }, at) => {
@@ -150,6 +155,14 @@ describe('importing again after a release that made other lines', () => {
           : { second, before: [build(ONE_LINE)], now: build(TWO_LINES), words: [`m${at}`] };
       });
       const earlier = all.filter((it) => it.second <= cut % (second + 1));
+      const last = list[earlier.length - 1];
+      if (last !== undefined && earlier.length < all.length) {
+        situations.note(`the earlier export ends with: ${last.kind}`);
+        situations.note(
+          'the earlier export ends with several messages in one second',
+          earlier.length > 1 && !last.isLater,
+        );
+      }
 
       startChat();
       await runImport(exportOf(...earlier.flatMap(({ before }) => before)));
@@ -163,7 +176,7 @@ describe('importing again after a release that made other lines', () => {
       );
       expect(storedWords().filter((word) => word.startsWith('m'))).toEqual(expected);
     });
-    await fc.assert(property, { numRuns: randomRuns(24) });
+    await assertCoveringAsync(property, 24, situations.reached);
   });
 });
 

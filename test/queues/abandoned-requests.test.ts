@@ -10,10 +10,8 @@ import { describe, expect, it } from 'vitest';
 import { AbandonedRequests } from '../../src/transport/http/abandoned-requests.ts';
 import { ClientAddresses } from '../../src/transport/http/http-gate.ts';
 import { maxHeadBytes } from '../../src/transport/http/http-limits.ts';
-import { randomRuns } from '../support/test-depth.ts';
 import { Gate, MIB, addressOf, settle } from './fill-queue.ts';
 import { MemorySocket } from './memory-socket.ts';
-import { SEED } from '../support/seed.ts';
 
 /** The ways in which a route can answer. Each is the path of a route that first waits at the gate. */
 const ENDINGS: Readonly<Record<string, (reply: FastifyReply) => unknown>> = {
@@ -84,7 +82,7 @@ describe('requests whose client leaves', () => {
       expect(abandoned.meter).toMatchObject({ bytes: 0, dropped: 0 });
     });
 
-    await fc.assert(property, { seed: SEED, numRuns: randomRuns(12) });
+    await fc.assert(property, { numRuns: 12 });
   });
 
   it('stay within the bound if they leave together, and one slow route does not block another', async () => {
@@ -114,6 +112,6 @@ describe('requests whose client leaves', () => {
       expect(refusedCounts).toEqual([0, 0, MAX_CONNECTIONS]);
     });
 
-    await fc.assert(property, { seed: SEED, numRuns: randomRuns(3) });
+    await fc.assert(property, { numRuns: 3 });
   });
 });

@@ -98,7 +98,7 @@ export const passwordJobs: QueueUnderTest = {
 
         // A request is answered even if its job was dropped.
         chat.advance(SWEEP_MS);
-        expect(clients.filter((client) => client.read().length !== 1)).toHaveLength(0);
+        expect(clients.splice(0).filter((client) => client.read().length !== 1)).toHaveLength(0);
       },
     };
   },

@@ -3,7 +3,7 @@
  * A run opens a few connections of generated kinds, floods the node with one kind from one address, and then
  * connects a bystander. Node itself reports the accepted sockets, so the meters are compared with the truth.
  *
- * `npm test` has no clients with TLS, and reaches only the lower limits. `TEST_SEED` selects other runs.
+ * Only the deep run has clients with TLS, and reaches the higher limits. `TEST_SEED` selects other runs.
  */
 
 import { subscribe, unsubscribe } from 'node:diagnostics_channel';
@@ -242,7 +242,7 @@ async function flood({ limit: name, kind }: (typeof ALL_KINDS)[number]): Promise
   const { limit, dropped: droppedBefore } = meter();
   const isCheap = !kind.usesTls && !kind.writesToDisk;
 
-  // In `npm test`, only the chat's clients without a WebSocket reach its limit.
+  // At the default depth, only the chat's clients without a WebSocket reach its limit.
   const isChatWebSocket = name === 'chat' && kind.port === 'http';
   const reachesLimit = limit < 100 ? IS_DEEP || (isCheap && !isChatWebSocket) : IS_DEEP && isCheap;
 
@@ -273,7 +273,7 @@ async function answerToBystander(kind: Kind, attempts = BYSTANDER_ATTEMPTS): Pro
 }
 
 // Only Linux has all of 127.0.0.0/8 on its loopback interface.
-describe.runIf(process.platform === 'linux')("a node's connections", () => {
+describe("a node's connections", () => {
   it.each(ALL_KINDS)(
     'each count once, and a bystander is served during a flood of $name',
     async (flooding) => {

@@ -61,7 +61,7 @@ export interface QueueUnderTest {
   readonly dropsInBulk?: true;
   /** Set if served items stay in the meter. */
   readonly isTable?: true;
-  /** Set if only a deep run fills the whole queue. `npm test` then fills one owner's share. */
+  /** Set if only a deep run fills the whole queue. Other runs fill one owner's share. */
   readonly isCostlyToFill?: true;
   open(onServed: (id: number) => void): OpenQueue | Promise<OpenQueue>;
 }
@@ -208,7 +208,19 @@ async function play(subject: QueueUnderTest, plan: Plan, run: Run): Promise<void
   else expect(dropped, 'drops, against lost items').toBe(lostCount);
 
   checkFairness(subject, plan, run);
+  if (subject.isTable !== true) await checkRefill(plan, run);
   if (queue.disconnectAll !== undefined) await checkDisconnections(plan, run);
+}
+
+/** A queue that has overflowed and drained must fill up and drain again, and still serve each item once. */
+async function checkRefill(plan: Plan, run: Run): Promise<void> {
+  const servedEarlier = run.served.length;
+  await run.fill(plan);
+  await run.queue.relieve(Infinity);
+
+  expect((await run.checkBound()).bytes, 'the meter, after a refill has drained').toBe(0);
+  expect(run.served.length, 'served items, after a refill').toBeGreaterThan(servedEarlier);
+  expect(new Set(run.served).size, 'distinct items among those served').toBe(run.served.length);
 }
 
 /** Each poll lets the component do some work, so even a very busy machine needs far fewer. */

@@ -4,10 +4,8 @@
 
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { randomRuns } from '../support/test-depth.ts';
 import { SimulatedIrcClient } from '../transport/irc/simulated-irc-client.ts';
 import { PipeHarness } from '../transport/pipe/pipe-harness.ts';
-import { SEED } from '../support/seed.ts';
 
 describe('the reads of a node without connections', () => {
   it.each(['fail', 'get no answer'])('are forgotten when their callers give up, if they %s', (trouble) => {
@@ -40,7 +38,7 @@ describe('the reads of a node without connections', () => {
       expect([isAnswered, service.reads.size]).toEqual([true, 0]);
     });
 
-    fc.assert(property, { seed: SEED, numRuns: randomRuns(12) });
+    fc.assert(property, { numRuns: 12 });
   });
 });
 

@@ -9,11 +9,9 @@ import { describe, expect, it } from 'vitest';
 import { nodeId } from '../../src/base/ordered-log.ts';
 import type { Address } from '../../src/config/address.ts';
 import { encodeFrames, encodeOpening } from '../../src/transport/peers/protocol.ts';
-import { randomRuns } from '../support/test-depth.ts';
 import { until } from '../support/until.ts';
 import { greetingOf } from '../transport/peers/greetings.ts';
 import { Endpoint, RawClient } from '../transport/peers/link-harness.ts';
-import { SEED } from '../support/seed.ts';
 
 const NEVER_MS = 3_600_000;
 const TIMEOUTS = { openingMs: NEVER_MS, unreadMs: NEVER_MS, receiptMs: NEVER_MS };
@@ -124,6 +122,6 @@ describe('the connections of peers', () => {
       }
     });
 
-    await fc.assert(property, { seed: SEED, numRuns: randomRuns(12), endOnFailure: true });
+    await fc.assert(property, { numRuns: 12, endOnFailure: true });
   });
 });

@@ -13,10 +13,8 @@ import { WebSocket } from 'ws';
 import { ClientAddresses } from '../../src/transport/http/http-gate.ts';
 import { openWebSockets, pipeSocketHandler } from '../../src/transport/http/web-sockets.ts';
 import { serveChat } from '../support/served-chat.ts';
-import { randomRuns } from '../support/test-depth.ts';
 import { until } from '../support/until.ts';
 import { PipeHarness } from '../transport/pipe/pipe-harness.ts';
-import { SEED } from '../support/seed.ts';
 
 /** How many commands of a WebSocket may wait. */
 const PIPELINED = 16;
@@ -77,7 +75,7 @@ describe("a connection's commands", () => {
       expect(bob.readRaw().match(/message \d+/g)).toEqual(lines.join('').match(/message \d+/g));
     });
 
-    fc.assert(property, { seed: SEED, numRuns: randomRuns(240) });
+    fc.assert(property, { numRuns: 240 });
     expect(wasPaused).toBe(true);
   });
 

@@ -10,10 +10,8 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { ClientAddresses } from '../../src/transport/http/http-gate.ts';
 import { ircSocketHandler, openWebSockets, pipeSocketHandler } from '../../src/transport/http/web-sockets.ts';
-import { randomRuns } from '../support/test-depth.ts';
 import { settle } from './fill-queue.ts';
 import { MemorySocket, UPGRADE_HEADERS } from './memory-socket.ts';
-import { SEED } from '../support/seed.ts';
 
 /** A client's frame, with a mask of zeros. Its first byte has its type, and 0x80 if it ends a message. */
 const frame = (first: number, text: string): Buffer =>
@@ -70,6 +68,6 @@ describe('a paused WebSocket', () => {
       expect(count).toBeLessThan(MAX_READS);
     });
 
-    await fc.assert(property, { seed: SEED, numRuns: randomRuns(36) });
+    await fc.assert(property, { numRuns: 36 });
   });
 });

@@ -2,8 +2,6 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { SocketSlots } from '../../src/transport/socket-slots.ts';
 import { MemorySocket } from '../queues/memory-socket.ts';
-import { randomRuns } from '../support/test-depth.ts';
-import { SEED } from '../support/seed.ts';
 
 describe('SocketSlots', () => {
   it('closes the oldest socket of an address with the most, whenever a new one exceeds the limit', () => {
@@ -33,6 +31,6 @@ describe('SocketSlots', () => {
       }
     });
 
-    fc.assert(property, { seed: SEED, numRuns: randomRuns(120) });
+    fc.assert(property, { numRuns: 120 });
   });
 });

@@ -58,7 +58,7 @@ describe('encodeMessage and decodeMessage', () => {
         seen.add(message.kind);
         expect(decodeMessage(encodeMessage(message))).toEqual(message);
       }),
-      { numRuns: 500, seed: 1 },
+      { numRuns: 500 },
     );
     expect([...seen].sort()).toEqual(Object.keys(ALL_KINDS).sort());
   });

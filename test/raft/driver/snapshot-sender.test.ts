@@ -13,6 +13,8 @@ import { nodeId } from '../../../src/base/ordered-log.ts';
 import { logIndex, term } from '../../../src/raft/core/ids.ts';
 import { SnapshotSender } from '../../../src/raft/driver/snapshot-transfer.ts';
 import { MAX_CHUNK_BYTES } from '../../../src/raft/driver/frames.ts';
+import { Situations } from '../../base/generated-runs.ts';
+import { assertCovering } from '../../support/assert-covering.ts';
 
 const settings = {
   everyLogBytes: 0,
@@ -84,33 +86,60 @@ describe('SnapshotSender', () => {
   });
 
   it('delivers the whole file despite losses and follower restarts (property)', () => {
-    fc.assert(
-      fc.property(
-        fc.array(fc.constantFrom('chunk', 'lost', 'resend', 'restart'), { maxLength: 200 }),
-        (events) => {
-          const sender = createSender();
-          let received = 0;
-          const deliverNextChunk = (): void => {
-            const chunk = sender.next();
-            if (chunk !== null && chunk.offset === received) received += chunk.bytes;
-            sender.progress(progress(received));
-          };
-
-          for (const event of events) {
-            if (event === 'chunk') deliverNextChunk();
-            else if (event === 'lost') sender.next();
-            else if (event === 'resend') sender.resend();
-            else received = 0;
-          }
-
-          // After the faults, the transfer must finish.
-          for (let n = 0; n < 100 && !sender.isComplete; n += 1) {
-            deliverNextChunk();
-            sender.resend();
-          }
-          expect(received).toBe(file.bytes);
-        },
-      ),
+    const situations = new Situations(
+      'a full window',
+      'a chunk after a gap',
+      'a restart',
+      'a timeout',
+      'the last chunk',
     );
+    const traffic = fc.constantFrom('send', 'send', 'arrive', 'arrive', 'tick');
+    const event = fc.oneof({ arbitrary: traffic, weight: 9 }, fc.constantFrom('lose', 'resend', 'restart'));
+
+    const property = fc.property(fc.array(event, { maxLength: 200 }), (events) => {
+      const sender = createSender();
+      const inTransit: { readonly offset: number; readonly bytes: number }[] = [];
+      let received = 0;
+      let reported = 0;
+
+      const actions = {
+        send: () => {
+          const chunk = sender.next();
+          if (chunk === null) return situations.note('a full window', reported === 0);
+
+          const end = chunk.offset + chunk.bytes;
+          const isInWindow = chunk.offset >= reported && end <= reported + settings.windowBytes;
+          if (!isInWindow) expect.fail(`sent ${chunk.offset} to ${end} after a report of ${reported}`);
+          inTransit.push(chunk);
+        },
+        arrive: () => {
+          const chunk = inTransit.shift();
+          if (chunk === undefined) return;
+
+          situations.note('a chunk after a gap', chunk.offset > received);
+          situations.note('a restart', received < reported);
+          if (chunk.offset === received) received += chunk.bytes;
+          reported = received;
+          sender.progress(progress(reported));
+        },
+        tick: () => sender.tick(),
+        lose: () => inTransit.shift(),
+        resend: () => sender.resend(),
+        restart: () => (received = 0),
+      };
+      for (const name of events) if (!sender.isComplete) actions[name]();
+      situations.note('the last chunk', sender.isComplete);
+
+      // After the faults, the sender's own timeouts must finish the transfer.
+      while (inTransit.length > 0) actions.arrive();
+      for (let n = 0; n < 100 && !sender.isComplete; n += 1) {
+        actions.send();
+        situations.note('a timeout', inTransit.length === 0);
+        actions.arrive();
+        actions.tick();
+      }
+      expect([received, sender.isComplete]).toEqual([file.bytes, true]);
+    });
+    assertCovering(property, 100, situations.reached);
   });
 });

@@ -5,6 +5,8 @@ import { RECORDS_START } from '../../../src/raft/storage/segments.ts';
 import { SimDisk } from '../../../src/raft/testing/sim-disk.ts';
 import { expectNothingDeleted, FolderFixture, lastRecoveredIndex, memberFolder } from './folder-fixture.ts';
 import { positionOf, batchOf, entryOf, hardStateOf } from './log-fixture.ts';
+import { Situations } from '../../base/generated-runs.ts';
+import { assertCovering } from '../../support/assert-covering.ts';
 
 /*
  * Damages a closed data folder at random. Opening it must either recover everything that was acknowledged, or
@@ -113,64 +115,55 @@ const newestSegment = ({ disk }: FolderFixture): number =>
 
 describe('a randomly damaged data folder', () => {
   it('recovers all acknowledged data or reports the loss, and never deletes data', () => {
-    const outcomes = new Set<string>();
-    fc.assert(
-      fc.property(
-        fc.boolean(),
-        fc.array(anyDamage, { minLength: 1, maxLength: 3 }),
-        (isCompacted, damages) => {
-          // An undamaged copy shows what the folder contained.
-          const folder = isCompacted ? folders[1] : folders[0];
-          const original = copyOf(folder);
-          const { folderId } = original.open();
-          const expected = payloads(original);
-          const last = lastRecoveredIndex(original.folder);
+    // Each outcome must occur, and each kind of damage must be detected on its own.
+    const situations = new Situations<string>('sound', 'suspect', 'damaged', 'flip', 'cut', 'zero', 'lose');
 
-          const fixture = copyOf(folder);
-          for (const damage of damages) applyDamage(fixture, damage);
-          const before = fixture.fileContents();
-          const { doubt, recovered } = fixture.open();
-          outcomes.add(doubt?.kind ?? 'sound');
+    const check = (isCompacted: boolean, damages: readonly Damage[]): void => {
+      // An undamaged copy shows what the folder contained.
+      const folder = isCompacted ? folders[1] : folders[0];
+      const original = copyOf(folder);
+      const { folderId } = original.open();
+      const expected = payloads(original);
+      const last = lastRecoveredIndex(original.folder);
 
-          const found = payloads(fixture);
-          const known = [...expected.values(), ...formerEntries];
-          for (const bytes of found.values())
-            expect(known.includes(bytes), 'the entry was once in the log').toBe(true);
+      const fixture = copyOf(folder);
+      for (const damage of damages) applyDamage(fixture, damage);
+      const before = fixture.fileContents();
+      const { doubt, recovered } = fixture.open();
+      situations.note(doubt?.kind ?? 'sound');
+      situations.note(damages[0]!.kind, damages.length === 1 && doubt !== null);
 
-          if (doubt !== null) expect(fixture.folder.folderId, 'the folder has a new ID').not.toBe(folderId);
-          // Several damages together can erase both data and all evidence of it, but a single one cannot.
-          else if (damages.length === 1) {
-            expect(lastRecoveredIndex(fixture.folder)).toBe(last);
-            expect(recovered.hardState).toEqual(original.folder.recovered.hardState);
-          }
+      const found = payloads(fixture);
+      const known = [...expected.values(), ...formerEntries];
+      for (const bytes of found.values())
+        expect(known.includes(bytes), 'the entry was once in the log').toBe(true);
 
-          // If no loss was detected, opening may delete leading segments that the snapshot covers.
-          const first = doubt === null ? fixture.disk.list().find((name) => name.startsWith('log-')) : '';
-          const kept = [...before].filter(([name]) => !name.startsWith('log-') || name >= (first ?? ''));
-          expectNothingDeleted(new Map(kept), fixture);
+      if (doubt !== null) expect(fixture.folder.folderId, 'the folder has a new ID').not.toBe(folderId);
+      // Several damages together can erase both data and all evidence of it, but a single one cannot.
+      else if (damages.length === 1) {
+        expect(lastRecoveredIndex(fixture.folder)).toBe(last);
+        expect(recovered.hardState).toEqual(original.folder.recovered.hardState);
+      }
 
-          // The folder accepts a new entry, which survives a power failure.
-          fixture.disk.completeAll();
-          const next = lastRecoveredIndex(fixture.folder) + 1;
-          fixture.append(batchOf({ hardState: hardStateOf(9, 'n3'), entries: [entryOf(next, 9)] }));
-          expect(fixture.failures).toEqual([]);
-          fixture.disk.crash(() => false);
-          const again = fixture.open();
-          expect([again.doubt, lastRecoveredIndex(again)]).toEqual([null, next]);
-        },
-      ),
-      {
-        // With fewer runs, it can happen that no folder survives its damage.
-        numRuns: 300,
-        examples: [
-          [false, [flipVersionBit(folders[0])]],
-          [false, [cutEnd(folders[0])]],
-        ],
-      },
-    );
+      // If no loss was detected, opening may delete leading segments that the snapshot covers.
+      const first = doubt === null ? fixture.disk.list().find((name) => name.startsWith('log-')) : '';
+      const kept = [...before].filter(([name]) => !name.startsWith('log-') || name >= (first ?? ''));
+      expectNothingDeleted(new Map(kept), fixture);
 
-    // The runs have covered a folder that lost nothing, and both kinds of damage.
-    expect([...outcomes]).toEqual(expect.arrayContaining(['sound', 'suspect', 'damaged']));
+      // The folder accepts a new entry, which survives a power failure.
+      fixture.disk.completeAll();
+      const next = lastRecoveredIndex(fixture.folder) + 1;
+      fixture.append(batchOf({ hardState: hardStateOf(9, 'n3'), entries: [entryOf(next, 9)] }));
+      expect(fixture.failures).toEqual([]);
+      fixture.disk.crash(() => false);
+      const again = fixture.open();
+      expect([again.doubt, lastRecoveredIndex(again)]).toEqual([null, next]);
+    };
+
+    check(false, [flipVersionBit(folders[0])]);
+    check(false, [cutEnd(folders[0])]);
+    const property = fc.property(fc.boolean(), fc.array(anyDamage, { minLength: 1, maxLength: 3 }), check);
+    assertCovering(property, 300, situations.reached);
   });
 
   it('opens with a corrupt identity.json only if peers can repair it', () => {

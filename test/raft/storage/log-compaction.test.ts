@@ -9,14 +9,12 @@
  * Builders: `entryOf(index, term, payload)`, `hardStateOf(term, votedFor)`, `positionOf(index, term)`.
  */
 
-import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { seededRandom } from '../../../src/raft/core/random.ts';
-import type { LogPosition } from '../../../src/raft/core/snapshot-meta.ts';
 import { LogDamagedError } from '../../../src/raft/storage/stores.ts';
 import { logIndex } from '../../../src/raft/core/ids.ts';
 import { positionOf, batchOf, contentsOf, entryOf, LogFixture, hardStateOf } from './log-fixture.ts';
 import type { PendingOperation } from '../../../src/raft/testing/sim-disk.ts';
+import { assertRecovers, COMPACTIONS, play } from './random-crashes.ts';
 import { randomRuns } from '../../support/test-depth.ts';
 
 const SECOND = 'log-0000000002.seg';
@@ -231,87 +229,20 @@ describe('resetting the log to a snapshot', () => {
 
 describe('random appends, resets, compactions and kills', () => {
   it('never lose an acknowledged entry that the snapshot does not cover', () => {
-    const step = fc.constantFrom('append', 'append', 'complete', 'complete', 'complete', 'snapshot', 'reset');
-    // When the process is killed, each unfinished sector survives with a probability of `survivors` in 8.
-    const processRun = fc.record({ steps: fc.array(step, { maxLength: 60 }), survivors: fc.nat({ max: 8 }) });
-    fc.assert(
-      fc.property(fc.nat(), fc.array(processRun, { minLength: 1, maxLength: 6 }), (seed, processRuns) => {
-        const random = seededRandom(seed);
-        const fixture = new LogFixture(8192, seed);
-        let snapshot: LogPosition | null = null;
-        /** The index and term of the last acknowledged entry. */
-        const durableEnd = (): { index: number; term: number } => {
-          // The base is written as "index@term", and each entry starts with the same, followed by a space.
-          const state = fixture.states[fixture.acknowledged];
-          const [index = 0, inTerm = 0] = (state?.entries.at(-1) ?? state?.base ?? '')
-            .split(/[@ ]/)
-            .map(Number);
-          return { index, term: inTerm };
-        };
+    assertRecovers(COMPACTIONS, ['kill'], randomRuns(300));
+  });
 
-        fixture.open();
-        for (const { steps, survivors } of processRuns) {
-          for (const step of steps) {
-            if (step === 'append') {
-              const batch = fixture.randomBatch(random, 2000);
-              // Entries that a snapshot covers are committed, so they are never truncated.
-              if (batch.truncateFrom === null || batch.truncateFrom > (snapshot?.index ?? 0))
-                fixture.append(batch);
-            } else if (step === 'complete') {
-              if (fixture.disk.pending.length > 0)
-                fixture.disk.complete(random.below(fixture.disk.pending.length));
-            } else if (step === 'reset') {
-              // A snapshot arrives that ends beyond the log.
-              fixture.disk.completeAll();
-              const end = durableEnd();
-              const inTerm = Math.max(end.term, fixture.states.at(-1)?.hardState.term ?? 0);
-              snapshot = positionOf(end.index + 1 + random.below(20), inTerm);
-              fixture.append(batchOf({ reset: snapshot }));
-            } else {
-              // A snapshot is taken of the whole log. Compaction may spare its last few entries.
-              fixture.disk.completeAll();
-              const end = durableEnd();
-              if (end.index > (snapshot?.index ?? 0)) {
-                snapshot = positionOf(end.index, end.term);
-                fixture.store.dropUpTo(logIndex(Math.max(0, end.index - random.below(4))));
-              }
-            }
-          }
-
-          const { states, acknowledged } = fixture;
-          const keep = (): boolean => random.below(8) < survivors;
-          fixture.disk.kill(keep);
-          const found = contentsOf(fixture.open(snapshot));
-
-          // Beyond the snapshot, the log must be as it was after the last acknowledged batch, or a later one.
-          // It must also leave no gap after the snapshot.
-          const covered = snapshot?.index ?? 0;
-          const entriesAfterSnapshot = (entries: readonly string[]): string[] =>
-            entries.filter((entry) => Number.parseInt(entry, 10) > covered);
-          const allowedLogs = states
-            .slice(acknowledged)
-            .map(({ entries }) => entriesAfterSnapshot(entries).join('\n'));
-          expect(allowedLogs).toContain(entriesAfterSnapshot(found.entries).join('\n'));
-          expect(Number(found.base.split('@')[0])).toBeLessThanOrEqual(covered);
-          expect(fixture.failures).toEqual([]);
-        }
-      }),
-      {
-        numRuns: randomRuns(300),
-        examples: [
-          // Regression: the process died after deleting only the later of two compacted segments, and the
-          // remaining log starts with a truncation.
-          [
-            2059641513,
-            [
-              { steps: ['complete', 'append', 'complete', 'complete'], survivors: 0 },
-              { steps: ['append', 'append'], survivors: 0 },
-              { steps: ['append', 'append', 'append', 'complete', 'snapshot'], survivors: 2 },
-              { steps: [], survivors: 0 },
-            ],
-          ],
-        ],
-      },
-    );
+  it('recover a log that starts with a truncation after only the later of two segments was deleted', () => {
+    const interruption = 'kill';
+    play({
+      seed: 2059641513,
+      maxPayload: 2_000,
+      processRuns: [
+        { steps: ['complete', 'append', 'complete', 'complete'], interruption, survivors: 0 },
+        { steps: ['append', 'append'], interruption, survivors: 0 },
+        { steps: ['append', 'append', 'append', 'complete', 'snapshot'], interruption, survivors: 2 },
+        { steps: [], interruption, survivors: 0 },
+      ],
+    });
   });
 });

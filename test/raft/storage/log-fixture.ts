@@ -34,8 +34,21 @@ export const contentsOf = (log: Pick<RecoveredLog, 'hardState' | 'base' | 'entri
   entries: log.entries.map(formatEntry),
 });
 
-const formatEntry = ({ index, term, kind, bytes }: Entry): string =>
-  `${index}@${term} ${kind} ${Buffer.from(bytes).toString('base64')}`;
+/** Each expected state lists all entries again, so their texts are cached. */
+const entryTexts = new WeakMap<Entry, string>();
+
+function formatEntry(entry: Entry): string {
+  const { index, term, kind, bytes } = entry;
+  const text = entryTexts.get(entry) ?? `${index}@${term} ${kind} ${Buffer.from(bytes).toString('base64')}`;
+  entryTexts.set(entry, text);
+  return text;
+}
+
+function randomPayload(random: Random, maxBytes: number): Uint8Array {
+  const payload = new Uint8Array(random.below(maxBytes));
+  for (let at = 0; at < payload.length; at += 1) payload[at] = random.below(256);
+  return payload;
+}
 
 export const entryOf = (
   index: number,
@@ -171,11 +184,7 @@ export class LogFixture {
     const first = cut ?? last + 1;
     const inTerm: Term = hardState?.term ?? current;
     const entries = Array.from({ length: random.below(4) }, (_, i) =>
-      entryOf(
-        first + i,
-        inTerm,
-        Uint8Array.from({ length: random.below(maxPayload) }, () => random.below(256)),
-      ),
+      entryOf(first + i, inTerm, randomPayload(random, maxPayload)),
     );
     const truncateFrom: LogIndex | null = cut === null ? null : logIndex(cut);
     return { hardState, reset: null, truncateFrom, entries };

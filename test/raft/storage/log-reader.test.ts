@@ -11,6 +11,8 @@ import type { Entry } from '../../../src/raft/core/entry.ts';
 import type { LogIndex, Term } from '../../../src/raft/core/ids.ts';
 import { randomRuns } from '../../support/test-depth.ts';
 import { positionOf, batchOf, entryOf, LogFixture } from './log-fixture.ts';
+import { Situations } from '../../base/generated-runs.ts';
+import { assertCovering } from '../../support/assert-covering.ts';
 
 /** Builds the index and term of each entry to read. */
 const positions = (...entries: readonly (readonly [index: number, term: number])[]) =>
@@ -121,6 +123,7 @@ it('never returns wrong entries during truncations, and always returns retained 
     size: fc.nat(1_000),
   });
   const textOf = (index: number, term: number): string => `${index} of ${term} ${'x'.repeat(1_000)}`;
+  const situations = new Situations('a truncation during a read', 'several reads at once');
   const check = (steps: readonly { kind: string; size: number }[]): void => {
     const fixture = openLog(16_384);
     // The expected log, as the term of each entry. `durable` has "index@term" of each acknowledged entry.
@@ -153,6 +156,8 @@ it('never returns wrong entries during truncations, and always returns retained 
       else {
         // A truncation shortens the log and starts a new term. Either kind of step then appends entries.
         const truncates = kind === 'truncate' && terms.length > 0;
+        situations.note('a truncation during a read', truncates && pendingReads > 0);
+        situations.note('several reads at once', pendingReads > 1);
         if (truncates) [terms.length, term] = [size % terms.length, term + 1];
         const from = terms.length + 1;
         const entries = Array.from({ length: 1 + (size % 9) }, () =>
@@ -170,9 +175,8 @@ it('never returns wrong entries during truncations, and always returns retained 
     fixture.disk.completeAll();
     expect(pendingReads).toBe(0);
   };
-  fc.assert(fc.property(fc.array(fc.noBias(step), { minLength: 40, maxLength: 80 }), check), {
-    numRuns: randomRuns(120),
-  });
+  const steps = fc.array(fc.noBias(step), { minLength: 40, maxLength: 80 });
+  assertCovering(fc.property(steps, check), randomRuns(120), situations.reached);
 });
 
 describe('cached read positions', () => {

@@ -5,7 +5,6 @@ import type { IncomingMessage } from 'node:http';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { fileInForm } from '../../../src/transport/http/file-routes.ts';
-import { randomRuns } from '../../support/test-depth.ts';
 
 const BOUNDARY = '----------------------------d74496d66958873e';
 /** The text of a form before and after the content of its file. */
@@ -54,7 +53,7 @@ describe('fileInForm', () => {
         const form = Buffer.concat([Buffer.from(FRAME[0]), content, Buffer.from(FRAME[1])]);
         expect(await read(toChunks(form, size))).toEqual(content);
       }),
-      { numRuns: randomRuns(1_000) },
+      { numRuns: 1_000 },
     );
   });
 
@@ -89,7 +88,7 @@ describe('fileInForm', () => {
           expect(await read(toChunks(Buffer.from(lines.join('')), size))).toBeDefined();
         },
       ),
-      { numRuns: randomRuns(3_000) },
+      { numRuns: 3_000 },
     );
   });
 });

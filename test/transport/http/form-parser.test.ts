@@ -13,7 +13,6 @@ import fc from 'fast-check';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { declaredBoundary } from '../../../src/transport/http/form-parser.ts';
 import { multipartForm } from '../../../src/transport/http/webhook-forms.ts';
-import { randomRuns } from '../../support/test-depth.ts';
 import { CODE, FORM_TYPE, newTicket, startNode } from './flooded-node.ts';
 
 /** One part of a form. */
@@ -92,7 +91,7 @@ describe('a form', () => {
         const form = sent.map((value) => ['a', value]);
         expect(await multipartForm(Buffer.from(body), declared)).toEqual({ kind: 'form', form });
       }),
-      { numRuns: randomRuns(1_000) },
+      { numRuns: 1_000 },
     );
   });
 });

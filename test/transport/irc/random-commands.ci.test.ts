@@ -8,12 +8,15 @@
  * its name followed by `123`.
  */
 
+import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { seededRandom } from '../../../src/raft/core/random.ts';
 import { COMMANDS } from '../../../src/transport/irc/commands/index.ts';
 import { randomRuns } from '../../support/test-depth.ts';
 import { PipeHarness } from '../pipe/pipe-harness.ts';
 import { SimulatedIrcClient } from './simulated-irc-client.ts';
+import { Situations } from '../../base/generated-runs.ts';
+import { assertCovering } from '../../support/assert-covering.ts';
 
 const LINES_PER_RUN = 400;
 
@@ -35,7 +38,9 @@ const TAGS = [
 /** An exception in one client's command would crash the node for all users. */
 test('an IRC session stays responsive after any command with random parameters', () => {
   const names = [...COMMANDS.keys()].filter((name) => name !== 'QUIT');
-  for (let seed = 1; seed <= randomRuns(120); seed += 1) {
+  const situations = new Situations(...names.flatMap((name) => [name, `${name} #tea`]));
+
+  const property = fc.property(fc.noBias(fc.nat()), (seed) => {
     const random = seededRandom(seed);
     const pick = (from: readonly string[]): string => from[random.below(from.length)] ?? '';
     const harness = new PipeHarness();
@@ -45,7 +50,12 @@ test('an IRC session stays responsive after any command with random parameters',
     ann.logIn('ann').send('JOIN #tea', 'PRIVMSG #tea :one');
     for (let line = 0; line < LINES_PER_RUN; line += 1) {
       const words = Array.from({ length: random.below(5) }, () => pick(WORDS));
-      const randomLine = `${pick(TAGS)}${pick(names)} ${words.join(' ')}`;
+      // Most commands stop at an unknown target, so a third of the lines name a real one.
+      if (random.below(3) === 0) words.unshift(pick(['#tea', 'ann']));
+      const name = pick(names);
+      situations.note([name, ...words.slice(0, 1)].join(' '));
+
+      const randomLine = `${pick(TAGS)}${name} ${words.join(' ')}`;
       ann.send(randomLine, `PING ${line}`);
       // Let the rate limit recover, because it is not under test.
       harness.advance(300);
@@ -55,5 +65,6 @@ test('an IRC session stays responsive after any command with random parameters',
     expect(ann.session.state).toBe('open');
     // No refusal has shown an example of the line protocol, or referred to its documentation.
     expect(ann.received, `run ${seed}`).not.toMatch(/ as in \w+\||in the documentation/);
-  }
+  });
+  assertCovering(property, randomRuns(120), situations.reached);
 });

@@ -10,6 +10,7 @@
  * account, and `3|to|text` sends a message. An account's ID is its name followed by `123`.
  */
 
+import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { seededRandom } from '../../../src/raft/core/random.ts';
 import type { ChatListener } from '../../../src/transport/irc/chat-link.ts';
@@ -22,12 +23,22 @@ import { IrcSession } from '../../../src/transport/irc/session.ts';
 import { randomRuns } from '../../support/test-depth.ts';
 import { PipeHarness, type SimulatedConnection } from '../pipe/pipe-harness.ts';
 import { noOtherNodes, newId } from './simulated-irc-client.ts';
+import { Situations } from '../../base/generated-runs.ts';
+import { assertCovering } from '../../support/assert-covering.ts';
 
 const STEPS = 120;
 /** A client that is further behind gets its missed messages from the history. */
 const MAX_BEHIND = 15;
 /** The client's socket counts as full above this many unread characters. */
 const MAX_BUFFERED = 500;
+
+const situations = new Situations(
+  'a break that the node does not notice',
+  'a break with a receipt on its way',
+  'a break with a full socket',
+  'a reconnect from far behind',
+  'a repeated unconfirmed message',
+);
 
 /** Returns a random whole number from 0 to `sides - 1`. */
 type Dice = (sides: number) => number;
@@ -127,7 +138,11 @@ class Reader {
    * there.
    */
   breakConnection(): void {
-    if (this.#roll(3) > 0) {
+    situations.note('a break with a receipt on its way', this.#receipts.length > 0);
+    situations.note('a break with a full socket', this.#toClient.length > MAX_BUFFERED);
+
+    if (this.#roll(3) === 0) situations.note('a break that the node does not notice');
+    else {
       this.#session?.clientEnded();
       this.#pipe?.drop();
     }
@@ -168,6 +183,7 @@ class Reader {
 
   #checkOrder(number: number): void {
     if (this.#isFirstOfConnection) {
+      situations.note('a repeated unconfirmed message', number <= this.#read);
       expect(number, 'no confirmed message is repeated').toBeGreaterThan(this.#confirmed);
       expect(number, 'no message is skipped after a reconnect').toBeLessThanOrEqual(this.#read + 1);
     } else expect(number, 'each line follows the one before').toBe(this.#read + 1);
@@ -204,7 +220,10 @@ function run(seed: number): void {
   // Post and break connections for `STEPS` steps, then continue until the client has read everything.
   for (let step = 0; step < STEPS || reader.read < sent; step += 1) {
     if (step > 50 * STEPS) throw new Error(`the client has read ${reader.read} of ${sent} lines`);
-    if (!reader.isConnected) reader.connect();
+    if (!reader.isConnected) {
+      situations.note('a reconnect from far behind', sent - reader.read > MAX_BEHIND);
+      reader.connect();
+    }
     // Post a few messages. Every 40th step may post a burst that puts the client more than `MAX_BEHIND`
     // behind.
     if (step < STEPS && roll(3) === 0)
@@ -220,10 +239,5 @@ function run(seed: number): void {
 }
 
 test('a client with random disconnects reads every message in order, and no confirmed one twice', () => {
-  for (let seed = 1; seed <= randomRuns(144); seed += 1)
-    try {
-      run(seed);
-    } catch (cause) {
-      throw new Error(`with seed ${seed}`, { cause });
-    }
+  assertCovering(fc.property(fc.noBias(fc.nat()), run), randomRuns(600), situations.reached);
 });

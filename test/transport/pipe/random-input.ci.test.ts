@@ -9,6 +9,8 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { PipeHarness } from './pipe-harness.ts';
+import { Situations } from '../../base/generated-runs.ts';
+import { assertCovering } from '../../support/assert-covering.ts';
 
 const field = fc.oneof(
   fc.constantFrom(
@@ -30,11 +32,18 @@ const field = fc.oneof(
   ),
   fc.string({ unit: 'grapheme' }).map((text) => text.replaceAll(/[\r\n]/gu, ' ')),
 );
-const line = fc.array(field, { minLength: 1, maxLength: 4 }).map((fields) => fields.join('|'));
+const line = fc.oneof(
+  { arbitrary: fc.array(field, { minLength: 1, maxLength: 4 }).map((fields) => fields.join('|')), weight: 3 },
+  // Random fields almost never log in and send a message.
+  fc.constantFrom('1|ann', '1|bob|secret', '0|ann123', '0|bob123|secret', '4|ann123', '5|ann123'),
+  field.map((text) => `3|ann|${text}`),
+);
 
 describe('pipe protocol with random input', () => {
   it('sends one final line per tagged request, in order, without control characters', () => {
-    fc.assert(
+    // These are the commands, each of which must succeed at some time.
+    const situations = new Situations<string>('0', '1', '2', '3', '4', '5');
+    assertCovering(
       fc.property(fc.array(line, { maxLength: 30 }), fc.integer({ min: 1, max: 64 }), (lines, chunkSize) => {
         const chat = new PipeHarness({ unframedAfterMs: 0 });
         const person = chat.connect();
@@ -49,7 +58,15 @@ describe('pipe protocol with random input', () => {
         const finalTags = replies.flatMap((reply) => /^#([0-9]+)\|(?!\+)/u.exec(reply)?.[1] ?? []);
         expect(finalTags).toEqual(lines.map((_, i) => `${i}`));
         for (const reply of replies) expect(reply).toMatch(/^[^\p{Cc}]*$/u);
+
+        for (const [tag, text] of lines.entries())
+          situations.note(
+            text.charAt(0),
+            replies.some((reply) => reply.startsWith(`#${tag}|ok|`)),
+          );
       }),
+      100,
+      situations.reached,
     );
   });
 
