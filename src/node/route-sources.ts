@@ -1,5 +1,5 @@
 /*
- * The HTTP routes for administration and import know a node only through the interfaces `AdminSource, OperatorDone` and
+ * The HTTP routes for administration and import know a node only through the interfaces `AdminSource` and
  * `ImportSource`. This file implements both, mostly by delegating to the node's components. A `limit…` method
  * submits a command that changes limits, and `operate` submits an operator command, such as a ban.
  */
@@ -8,7 +8,7 @@ import { getHeapStatistics } from 'node:v8';
 import type { Logger } from 'pino';
 import type { ClusterConfig } from '../config/cluster-config.ts';
 import type { NodeId } from '../base/ordered-log.ts';
-import type { AdminSource } from '../transport/http/admin/admin-source.ts';
+import type { AdminSource, OperatorDone } from '../transport/http/admin/admin-source.ts';
 import type { SiteNode } from '../transport/http/http-gate.ts';
 import type { Replication } from './replication.ts';
 import { httpAddressOf } from './members.ts';

@@ -115,7 +115,7 @@ const uploadAddress = (): Promise<string> =>
 
 function plantInEncoder(kind: string): void {
   const { codec } = LOGGED_COMMANDS.find((command) => command.kind === kind)!;
-  vi.spyOn(codec, 'write').mockImplementationOnce(throwing(BUG));
+  vi.spyOn(codec as { write(...args: never[]): void }, 'write').mockImplementationOnce(throwing(BUG));
 }
 
 /** Expects that the node has counted and logged one exception, and still takes messages. */

@@ -13,7 +13,7 @@ import type { Readable } from 'node:stream';
 import { inspect } from 'node:util';
 import { afterAll, afterEach } from 'vitest';
 
-const LOG_LINE = /request exception \d+ in .*/g;
+const LOG_LINE = /request exception \d+ in /;
 const MAX_LINE_LENGTH = 8_192;
 
 const unclaimed: unknown[] = [];
@@ -59,10 +59,9 @@ function readAlong(output: Readable): void {
   let unfinishedLine = '';
 
   output.push = (chunk: Buffer | null, encoding) => {
-    const text = unfinishedLine + (chunk?.toString('latin1') ?? '\n');
-    const end = text.lastIndexOf('\n') + 1;
-    unclaimed.push(...(text.slice(0, end).match(LOG_LINE) ?? []));
-    unfinishedLine = text.slice(end).slice(-MAX_LINE_LENGTH);
+    const lines = (unfinishedLine + (chunk?.toString('latin1') ?? '\n')).split('\n');
+    unfinishedLine = (lines.pop() ?? '').slice(-MAX_LINE_LENGTH);
+    unclaimed.push(...lines.filter((line) => LOG_LINE.test(line)));
     return push(chunk, encoding);
   };
 }

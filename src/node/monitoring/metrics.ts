@@ -524,13 +524,10 @@ export const METRICS: readonly Definition[] = [
   ...PROCESS,
 ];
 
-interface NodeMetricsParts {
+type Counts = Pick<MetricInputs, 'raft' | 'pipe' | 'exceptions' | 'irc' | 'passwordHashes'>;
+
+interface NodeMetricsParts extends Counts {
   readonly status: () => NodeStatus;
-  readonly raft: RaftCounts;
-  readonly pipe: PipeCounts;
-  readonly exceptions: { readonly count: number };
-  readonly irc: IrcCounts;
-  readonly passwordHashes: ReadonlyMap<string, number>;
   readonly meters: () => NodeMeters;
   readonly disk: Pick<DiskWatch, 'status' | 'folderBytes'>;
 }
@@ -545,15 +542,11 @@ export class NodeMetrics implements MetricsSource {
   }
 
   async scrape(): Promise<{ readonly type: string; readonly text: string }> {
-    const { status, raft, pipe, exceptions, irc, passwordHashes, meters, disk } = this.#parts;
+    const { status, meters, disk, ...counts } = this.#parts;
     const [process, folderBytes] = await Promise.all([processUsage(), disk.folderBytes()]);
     const inputs = {
+      ...counts,
       status: status(),
-      raft,
-      pipe,
-      exceptions,
-      irc,
-      passwordHashes,
       http: this.#http,
       disk: disk.status,
       folderBytes,

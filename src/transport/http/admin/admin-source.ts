@@ -8,7 +8,7 @@ import type { SharedValues } from '../../../config/shared-settings.ts';
 import type { FileLimits } from '../../../chat/state/message-metadata.ts';
 import type { ConversationLimits } from '../../../chat/state/conversation.ts';
 import type { ChatLimits } from '../../../chat/state/records.ts';
-import type { ChatLimitChanges, TaskDone, TaskOutcome, TaskOutcome } from '../../pipe/submissions.ts';
+import type { ChatLimitChanges, TaskDone, TaskOutcome } from '../../pipe/submissions.ts';
 import type { AdminDone, AdminRequest } from '../../../raft/driver/membership-policy.ts';
 import type { SnapshotFile } from '../../../raft/storage/stores.ts';
 import type { ConversationViews } from '../../../chat/views/conversation-views.ts';

@@ -8,6 +8,8 @@ const REFUSING: Partial<AdminSource> = {
   chatLimits: () => null,
   openBackup: async () => 'Nothing to save.',
   recordBackup: () => undefined,
+  recording: () => null,
+  checkExternalServices: async () => [],
   people: {
     views: () => null,
     conversations: () => null,
