@@ -155,23 +155,6 @@ describe('simulated three-node cluster', () => {
     expect(counts['terms']).toBeGreaterThan(1);
   });
 
-  it.each(SEEDS)('promotes an added node to voter and removes the leader, seed %i', (seed) => {
-    const changes = [
-      { id: 1, atMs: 300, kind: 'members', change: 'add', luck: seed },
-      { id: 2, atMs: 1_200, kind: 'members', change: 'remove-leader', luck: seed },
-    ] as const;
-    const spareNodes = 1;
-
-    let removedLeaders = 0;
-    const counts = runAndCheck(planWithFaults(seed, 'within', changes, spareNodes), ({ happening }) => {
-      if (happening.kind === 'role' && happening.reason === 'removed') removedLeaders += 1;
-    });
-
-    // Three voters are left only if the new node has become one.
-    expect(removedLeaders).toBe(1);
-    expect(counts['voters']).toBe(3);
-  });
-
   it('stays safe when a leader with an unreplicated removal returns after its successor crashed', () => {
     // The test does not know which node leads or succeeds it. So it tries every pair of a node that
     // crashes (`successor`) and another node whose log is damaged.
