@@ -1,6 +1,7 @@
 /*
  * Fuzzes two replicas of the chat's state machine with commands of every kind, corrupted commands and
- * snapshots, and compares their results and state hashes.
+ * snapshots, and compares their results and state hashes. Two further properties play such commands while
+ * limits change, and while personal values are traced.
  *
  * The rules that decide commands have numbered versions, and `behaviourChanged(n)` upgrades to version n.
  * `NEXT` is the last version, which may be unreleased. Each run upgrades twice, at random steps. At the other
@@ -10,20 +11,25 @@
 import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { ByteWriter } from '../../src/chat/bytes/byte-writer.ts';
-import { ChatMachine } from '../../src/chat/chat-machine.ts';
+import type { ChatMachine } from '../../src/chat/chat-machine.ts';
 import { encodeCommand } from '../../src/chat/command-codec.ts';
-import { LOGGED_COMMANDS } from '../../src/chat/commands/index.ts';
-import { recomputeBytes } from '../../src/chat/state/chat-state.ts';
+import type { CommandBody } from '../../src/chat/commands/index.ts';
+import { ChatState, recomputeBytes } from '../../src/chat/state/chat-state.ts';
 import { AuditEntry, Invitation } from '../../src/chat/state/people.ts';
 import { Setting } from '../../src/chat/state/settings-and-hooks.ts';
 import { SPENT_FOR_MS } from '../../src/chat/state/spent-uploads.ts';
 import { connectionNumber } from '../../src/chat/ids.ts';
 import type { CommittedCommand } from '../../src/base/ordered-log.ts';
-import { seededRandom } from '../../src/raft/core/random.ts';
 import { NEXT, NEXT_RULES } from '../support/next-rules.ts';
 import { randomRuns } from '../support/test-depth.ts';
-import { AllCommands } from './all-commands.ts';
-import { Chat, byteRange, n1 } from './harness.ts';
+import { kindOf } from './all-commands.ts';
+import { byteRange, type Chat } from './harness.ts';
+import { NODE, inspectedChat, isSuccess } from './inspected-chat.ts';
+import { LimitChecker } from './limit-checker.ts';
+import { PersonalValues } from './personal-values.ts';
+import { Dice } from './privacy/dice.ts';
+import { Situations } from './situations.ts';
+import { COMMAND_KINDS, themedSteps } from './themed-steps.ts';
 import { applyStep, type Step } from './random-log.ts';
 import { copyOf } from './snapshot/snapshot-helpers.ts';
 import { expectEqual } from '../support/expect-equal.ts';
@@ -38,9 +44,7 @@ const SMALL_LIMITS = {
   stateBytes: 500_000,
 };
 const STEPS = 800;
-const NODE_COMMANDS = new Set(
-  LOGGED_COMMANDS.flatMap(({ kind, sender }) => (sender === 'node' ? [kind] : [])),
-);
+const seeds = fc.noBias(fc.nat());
 
 /** Asserts that the incrementally maintained hash and size equal the recomputed ones. */
 function expectHashAndSize(machine: ChatMachine): void {
@@ -52,11 +56,7 @@ function expectHashAndSize(machine: ChatMachine): void {
  * For one command in four, returns a copy with a few corrupted bytes, which must not crash a replica.
  * Otherwise returns null.
  */
-function maybeCorrupted(
-  chat: Chat,
-  step: Step,
-  random: ReturnType<typeof seededRandom>,
-): CommittedCommand | null {
+function maybeCorrupted(chat: Chat, step: Step, random: Dice): CommittedCommand | null {
   if (step.kind !== 'command' || random.below(4) > 0) return null;
   const { node, number } = step.connection;
   const bytes = encodeCommand({ connection: connectionNumber(number), request: null, body: step.body });
@@ -67,9 +67,6 @@ function maybeCorrupted(
   const incarnation = chat.incarnations.get(node) ?? 0;
   return { index: 0, node, incarnation, clusterTimeMs: chat.nowMs, ...byteRange(bytes) };
 }
-
-/** Connection number 0 stands for the node itself, which submits operator and maintenance commands. */
-const NODE = { node: n1, number: 0 };
 
 /**
  * Undoes all imports (`unbring`), deletes all accounts, and runs the incremental cleanup commands (`depart`
@@ -99,27 +96,34 @@ function deleteAllAccounts(chat: Chat): void {
 /** Kinds of records that belong to no account, and so survive the deletion of all accounts. */
 const GLOBAL_RECORD_KINDS: readonly number[] = [Setting.item, AuditEntry.item, Invitation.item];
 
-/** Counts the data that is left in the state. The first byte of a serialized record is its kind. */
-function remainingData(machine: ChatMachine) {
-  const { conversations, tables } = machine.freeze();
+/** The kind of each record in the state's tables, which is the first byte of its serialized form. */
+function recordKinds(machine: ChatMachine): readonly number[] {
   const writer = new ByteWriter();
-  const kinds = tables.flatMap((table) => Array.from(table.writeItems(writer), () => writer.view()[0] ?? 0));
+  return machine
+    .freeze()
+    .tables.flatMap((table) => Array.from(table.writeItems(writer), () => writer.view()[0] ?? 0));
+}
+
+/** Counts the data that is left in the state. */
+function remainingData(machine: ChatMachine) {
+  const { conversations } = machine.freeze();
   const { accounts, messages } = machine.counts();
   return {
     accounts,
     messages,
     conversations: [...conversations.table.values()].length,
-    records: kinds.filter((kind) => !GLOBAL_RECORD_KINDS.includes(kind)),
+    records: recordKinds(machine).filter((kind) => !GLOBAL_RECORD_KINDS.includes(kind)),
   };
 }
 
 it('replicas agree on random commands, and deleting all accounts leaves no data', () => {
-  fc.assert(
-    fc.property(fc.nat(), (seed) => {
-      const random = seededRandom(seed);
-      const chat = new Chat(SMALL_LIMITS, new ChatMachine({ rules: NEXT_RULES }));
-      let replica = new Chat(SMALL_LIMITS, new ChatMachine({ rules: NEXT_RULES }));
-      const commands = new AllCommands(chat, random, NODE_COMMANDS);
+  const reached = new Situations();
+  reached.assert(
+    fc.property(seeds, (seed) => {
+      const random = new Dice(seed);
+      const { chat, state } = inspectedChat(SMALL_LIMITS);
+      let replica = inspectedChat(SMALL_LIMITS).chat;
+      const steps = themedSteps(chat, state, random);
       const [firstUpgradeStep, lastUpgradeStep] = [random.below(100), 100 + random.below(200)];
 
       for (let at = 0; at < STEPS; at += 1) {
@@ -128,10 +132,11 @@ it('replicas agree on random commands, and deleting all accounts leaves no data'
         for (const { machine } of [chat, replica]) machine.behaviourChanged(version);
 
         // Both replicas apply the same step, and sometimes a corrupted copy of it.
-        const step = commands.next();
+        const step = steps.next().value;
         const result = applyStep(chat, step);
         expectEqual(applyStep(replica, step), result, JSON.stringify(step));
         expectEqual(replica.machine.stateHash(), chat.machine.stateHash(), JSON.stringify(step));
+        if (step.kind === 'command' && isSuccess(result)) reached.add(kindOf(step.body));
         const corrupted = maybeCorrupted(chat, step, random);
         if (corrupted !== null) {
           const hex = Buffer.from(corrupted.bytes).toString('hex');
@@ -146,6 +151,7 @@ it('replicas agree on random commands, and deleting all accounts leaves no data'
         replica = chat.withMachine(copyOf(chat.machine, NEXT_RULES));
         expect(replica.machine.memoryUse()).toEqual(chat.machine.memoryUse());
         expect(replica.machine.counts()).toEqual(chat.machine.counts());
+        for (const kind of recordKinds(replica.machine)) reached.add(`restored record ${kind}`);
 
         // A quarter of those also make three changes that are not commands.
         if (random.below(4) > 0) continue;
@@ -167,6 +173,97 @@ it('replicas agree on random commands, and deleting all accounts leaves no data'
         records: [],
       });
     }),
-    { numRuns: randomRuns(60), endOnFailure: true },
+    randomRuns(240),
+    [...COMMAND_KINDS, ...new ChatState().tables.types.map(({ item }) => `restored record ${item}`)],
+  );
+});
+
+it('every object stays within the limits while they change', () => {
+  const reached = new Situations();
+  reached.assert(
+    fc.property(seeds, (seed) => {
+      const dice = new Dice(seed);
+      const { chat, state } = inspectedChat(SMALL_LIMITS);
+      chat.machine.behaviourChanged(NEXT);
+      const steps = themedSteps(chat, state, dice);
+      const checker = new LimitChecker(state, reached);
+
+      const submit = (body: CommandBody): void => {
+        chat.do(NODE, body);
+        checker.checkGrowth(body.kind);
+      };
+      const configure = (historyLines: number): void => {
+        const sizes = { rooms: dice.pick(2, 20), roomMembers: dice.pick(2, 9), historyDays: dice.pick(1, 9) };
+        submit({ kind: 'configure', limits: { ...state.conversations.limits, ...sizes, historyLines } });
+      };
+
+      for (let at = 0; at < STEPS; at += 1) {
+        const step = steps.next().value;
+        applyStep(chat, step);
+        checker.checkGrowth(JSON.stringify(step));
+        if (!dice.oneIn(60)) continue;
+
+        // Exempt: a conversation that undelivered messages have made too long is shortened only by its next
+        // lines, or by a lower limit. So `historyLines` is lowered before each check.
+        configure(100);
+        configure(dice.pick(2, 5, 40));
+        if (dice.oneIn(2)) configure(dice.pick(2, 5, 40));
+        submit({ kind: 'limit-files', file: 25, inAll: dice.pick(25, 100), ofSender: 40 });
+        submit({
+          kind: 'limit-chat',
+          memoryMB: null,
+          storedMessages: state.messages.live + dice.pick(10, 200),
+          accounts: null,
+          mailboxMessages: dice.pick(2, 30),
+        });
+        checker.checkUpkeep(submit);
+      }
+    }),
+    randomRuns(240),
+    [
+      ...['accounts', 'mailboxMessages', 'clientsPerAccount', 'rooms', 'roomMembers'].map((it) => `at ${it}`),
+      ...['rooms', 'roomMembers', 'historyLines', 'historyDays', 'filesMB', 'storedMessages'].map(
+        (it) => `above ${it}`,
+      ),
+    ],
+  );
+});
+
+/** Each kind of personal value, and the commands that must have ended one. */
+const ENDINGS: Readonly<Record<string, readonly string[]>> = {
+  text: ['edit', 'edit-post', 'erase', 'unsay', 'delete-before', 'send'],
+  file: ['edit', 'erase', 'unsay', 'delete-before'],
+  name: ['profile', 'operate delete'],
+  status: ['profile'],
+  away: ['profile'],
+  hours: ['profile'],
+  picture: ['picture', 'operate remove-picture', 'operate delete'],
+  address: ['mail', 'set-mail', 'operate address', 'delete', 'operate delete'],
+  invitee: ['register', 'operate revoke', 'operate invite-team'],
+  password: ['change-password', 'choose-password', 'operate reset', 'operate delete'],
+  'app password': ['app', 'unapp', 'change-password', 'operate log-out', 'operate ban', 'operate delete'],
+  subscription: ['push', 'unpush', 'end-push', 'operate log-out', 'operate ban', 'operate delete'],
+  'login code': ['make-pass', 'login', 'operate log-out'],
+  'ban reason': ['operate unban', 'operate delete'],
+  'login.secret': ['operate login'],
+};
+
+it("a personal value that should be gone is in neither the snapshot nor the administrators' lists", () => {
+  const reached = new Situations();
+  reached.assert(
+    fc.property(seeds, (seed) => {
+      const { chat, state } = inspectedChat(SMALL_LIMITS);
+      chat.machine.behaviourChanged(NEXT);
+      const steps = themedSteps(chat, state, new Dice(seed));
+      const values = new PersonalValues(chat, state, reached);
+
+      for (let at = 0; at < STEPS; at += 1) values.apply(steps.next().value);
+    }),
+    randomRuns(240),
+    [
+      ...Object.entries(ENDINGS).flatMap(([what, kinds]) => kinds.map((kind) => `${what} by ${kind}`)),
+      'a marker in the snapshot',
+      "a marker in the administrators' lists",
+    ],
   );
 });

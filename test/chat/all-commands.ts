@@ -31,6 +31,12 @@ type Makers<Union extends { readonly kind: string }> = {
   readonly [Kind in Union['kind']]: () => Fields<Union, Kind>;
 };
 
+/** The kind of a command, in which each operator command counts by itself. */
+export type CommandKind = CommandBody['kind'] | `operate ${OperatorCommand['kind']}`;
+
+export const kindOf = (body: CommandBody): CommandKind =>
+  body.kind === 'operate' ? `operate ${body.command.kind}` : body.kind;
+
 /**
  * Replacements for the built-in pools. Each function draws one value, and may depend on the current state.
  */
@@ -127,8 +133,14 @@ export class AllCommands {
   }
 
   /** Generates a command of this kind. */
-  make(kind: CommandBody['kind']): CommandBody {
-    return { kind, ...this.#bodies[kind]() } as CommandBody;
+  make(wanted: CommandKind): CommandBody {
+    const [kind, operatorKind] = wanted.split(' ') as [CommandBody['kind'], OperatorCommand['kind']?];
+    const fields = operatorKind === undefined ? this.#bodies[kind]() : this.#operate(operatorKind);
+    return { kind, ...fields } as CommandBody;
+  }
+
+  #operate(kind: OperatorCommand['kind']): Fields<CommandBody, 'operate'> {
+    return { operator: 'root', command: { kind, ...this.#operatorCommands[kind]() } as OperatorCommand };
   }
 
   #oneIn(chances: number): boolean {
@@ -405,10 +417,8 @@ export class AllCommands {
         accounts: pick(null, 6, 8),
         mailboxMessages: pick(null, 10, 30),
       }),
-      operate: () => {
-        const kind = pick(...(Object.keys(this.#operatorCommands) as readonly OperatorCommand['kind'][]));
-        return { operator: 'root', command: { kind, ...this.#operatorCommands[kind]() } as OperatorCommand };
-      },
+      operate: () =>
+        this.#operate(pick(...(Object.keys(this.#operatorCommands) as readonly OperatorCommand['kind'][]))),
       unsay: () => ({
         account: this.#account(),
         messages: this.#listOf(30, this.#message),

@@ -24,7 +24,8 @@
  *    `RECORD_CHECKS` (`snapshot/snapshot-restore.ts`).
  * 5. If it is about a user, add it to their export (`transport/http/admin/person-export.ts`).
  * 6. `test/chat/all-commands.ci.test.ts` checks its hash, its snapshot and its deletion, once the random
- *    commands store it. List a record of no account in `GLOBAL_RECORD_KINDS` there.
+ *    commands store it. List a record of no account in `GLOBAL_RECORD_KINDS` there. Add a personal value
+ *    to `test/chat/personal-values.ts`, and a fixed bound to `test/chat/bounds`.
  *
  * Released codes, the order of fields, and the words of a `word` never change.
  */

@@ -1,7 +1,6 @@
 import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { isUtf8 } from '../../../src/chat/bytes/byte-reader.ts';
-import { randomRuns } from '../../support/test-depth.ts';
 
 const strictDecoder = new TextDecoder('utf-8', { fatal: true });
 
@@ -28,7 +27,7 @@ it('isUtf8 agrees with a strict TextDecoder on random bytes', () => {
     fc.property(bytes, (sample) => {
       expect(isValid(sample)).toBe(decodes(sample));
     }),
-    { numRuns: randomRuns(3_000) },
+    { numRuns: 3_000 },
   );
 });
 

@@ -16,7 +16,7 @@ import { MeteredChat, MIXED_SHAPES } from './metered-chat.ts';
 
 /** How many commands each flood has. */
 const SIZE = 10;
-const RUNS = { seed: 1, numRuns: randomRuns(180) };
+const RUNS = { numRuns: randomRuns(180) };
 /** The caches whose bounds a test can shrink through their meters. The others take theirs from elsewhere. */
 const SHRUNK = ['unread counts', 'reactions', 'push subscribers', 'old edits'];
 const PAGES = 'history pages';

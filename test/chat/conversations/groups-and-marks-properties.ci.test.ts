@@ -11,6 +11,7 @@ import { recomputeBytes } from '../../../src/chat/state/chat-state.ts';
 import { RULES } from '../../../src/chat/versions.ts';
 import { randomRuns } from '../../support/test-depth.ts';
 import { applyStep, TIGHT_LIMITS } from '../random-log.ts';
+import { Situations } from '../situations.ts';
 import { copyOf } from '../snapshot/snapshot-helpers.ts';
 import { checkConversations } from './conversation-invariants.ts';
 import { withGroupsAndMarks } from './random-groups-and-marks.ts';
@@ -30,9 +31,14 @@ const LOOSE_LIMITS = {
 
 const randomLog = withGroupsAndMarks(withRanks(randomMetadataLog));
 
+/** The commands that must succeed in some run, and the refusals that must occur. */
+const COMMANDS = ['talk', 'star', 'unread', 'unsay', 'answer', 'room', 'limit-chat'];
+const REFUSALS = ['talk-stays', 'talk-of-two', 'limit-in-use'];
+
 describe('write permissions, group conversations, marks and purges on random logs', () => {
   it('match the reference model across an upgrade from version 4', () => {
-    fc.assert(
+    const reached = new Situations();
+    reached.assert(
       fc.property(randomLog, fc.nat(60), (steps, splitAt) => {
         const run = new ModelCheckedChat(LOOSE_LIMITS, RULES);
         run.upgradeTo(4);
@@ -44,8 +50,10 @@ describe('write permissions, group conversations, marks and purges on random log
         }
 
         run.checker.compareViews();
+        reached.addAll(run.checker.outcomes);
       }),
-      { numRuns: randomRuns(25) },
+      randomRuns(180),
+      [...COMMANDS, ...REFUSALS],
     );
   });
 

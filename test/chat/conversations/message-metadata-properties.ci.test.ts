@@ -11,6 +11,7 @@ import { RULES } from '../../../src/chat/versions.ts';
 import { recomputeBytes } from '../../../src/chat/state/chat-state.ts';
 import { randomRuns } from '../../support/test-depth.ts';
 import { applyStep, TIGHT_LIMITS } from '../random-log.ts';
+import { Situations } from '../situations.ts';
 import { copyOf } from '../snapshot/snapshot-helpers.ts';
 import { checkConversations } from './conversation-invariants.ts';
 import { randomMetadataLog, ModelCheckedChat } from './random-conversations.ts';
@@ -20,11 +21,16 @@ import { expectEqual } from '../../support/expect-equal.ts';
 const LOOSE_LIMITS = { ...TIGHT_LIMITS, storedMessages: 60, mailboxMessages: 15, outstandingPerClient: 50 };
 const RUNS = { numRuns: randomRuns(60) };
 
+/** The commands that must succeed in some run, and the refusals that must occur. */
+const COMMANDS = ['reply', 'notice', 'react', 'unreact', 'pin', 'unpin', 'file', 'edit', 'erase'];
+const REFUSALS = ['file-sent', 'file-too-large', 'not-your-message'];
+
 describe.each([5, 6])(
   'replies, notices, reactions and pins on random logs of rules version %i',
   (version) => {
     it("match the reference model in results and in every user's view", () => {
-      fc.assert(
+      const reached = new Situations();
+      reached.assert(
         fc.property(
           randomMetadataLog,
           fc.nat(30),
@@ -39,9 +45,11 @@ describe.each([5, 6])(
               if (position % 16 === 0) run.checker.compareViews();
             }
             run.checker.compareViews();
+            reached.addAll(run.checker.outcomes);
           },
         ),
-        RUNS,
+        randomRuns(240),
+        [...COMMANDS, ...REFUSALS],
       );
     });
 

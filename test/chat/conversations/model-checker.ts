@@ -13,6 +13,8 @@ import {
   roomsFor,
 } from '../../simulation/oracle/reference-reading.ts';
 import { fingerprintOf, LIMITS, type Chat } from '../harness.ts';
+import { kindOf } from '../all-commands.ts';
+import { isSuccess } from '../inspected-chat.ts';
 import { mailOf } from '../mail-of.ts';
 import { applyStep, type Step } from '../random-log.ts';
 import type { ChatLimits } from '../../../src/chat/state/records.ts';
@@ -26,6 +28,8 @@ const ALL = 10_000;
 export class ModelChecker {
   readonly chat: Chat;
   readonly model: ReferenceChat;
+  /** The kinds of the commands that have succeeded, and the reasons for which others were refused. */
+  readonly outcomes = new Set<string>();
 
   constructor(chat: Chat, limits: Partial<ChatLimits>) {
     this.chat = chat;
@@ -40,6 +44,9 @@ export class ModelChecker {
     if (step.kind !== 'command' || result === null) return;
 
     const { connection, number, body } = step;
+    if (isSuccess(result)) this.outcomes.add(kindOf(body));
+    else this.outcomes.add(result.kind === 'refused' ? result.why : result.kind);
+
     const request = number === null ? null : { number, fingerprint: fingerprintOf(body) };
     const command: ChatCommand = { connection: connectionNumber(connection.number), request, body };
     const actual = plain(result);

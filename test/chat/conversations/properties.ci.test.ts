@@ -11,6 +11,7 @@ import { RULES } from '../../../src/chat/versions.ts';
 import { recomputeBytes } from '../../../src/chat/state/chat-state.ts';
 import { applyStep, TIGHT_LIMITS } from '../random-log.ts';
 import { randomRuns } from '../../support/test-depth.ts';
+import { Situations } from '../situations.ts';
 import { copyOf } from '../snapshot/snapshot-helpers.ts';
 import { checkConversations } from './conversation-invariants.ts';
 import { randomConversationLog, ModelCheckedChat } from './random-conversations.ts';
@@ -28,6 +29,17 @@ const LOOSE_LIMITS = {
   clientsWithoutAccount: 3,
   outstandingPerClient: 50,
 };
+
+const small = fc.integer({ min: 1, max: 4 });
+/** Limits that replace the earlier ones during a run, so that existing data exceeds them. */
+const conversationLimits = fc.record({
+  rooms: small,
+  roomMembers: small,
+  roomsOfAccount: small,
+  blocked: small,
+  historyLines: fc.integer({ min: 1, max: 12 }),
+  historyDays: small,
+});
 
 /** The property that a replica restored from a snapshot in mid-log ends in the same state as the original. */
 const snapshotProperty = (version: number) =>
@@ -49,15 +61,33 @@ const snapshotProperty = (version: number) =>
     checkConversations(restored.machine);
   });
 
+/** The commands that must succeed in some run, and the refusals that must occur. */
+const COMMANDS = [
+  'found',
+  'join',
+  'leave',
+  'topic',
+  'send',
+  'edit',
+  'erase',
+  'read',
+  'block',
+  'unblock',
+  'delete',
+];
+const REFUSALS = ['too-many-rooms', 'room-full', 'rooms-owned', 'unread-in-all'];
+
 describe('conversations on random logs', () => {
   it("match the reference model in results and in every user's view", () => {
-    fc.assert(
+    const reached = new Situations();
+    reached.assert(
       fc.property(
         randomConversationLog,
         fc.nat(40),
         fc.nat(80),
         fc.constantFrom(TIGHT_LIMITS, LOOSE_LIMITS),
-        (log, upgradeAt, version3At, limits) => {
+        fc.infiniteStream(conversationLimits),
+        (log, upgradeAt, version3At, limits, laterLimits) => {
           const run = new ModelCheckedChat(limits);
           run.play(log.slice(0, upgradeAt));
           run.upgradeTo(2);
@@ -65,13 +95,16 @@ describe('conversations on random logs', () => {
           for (const [position, step] of log.slice(upgradeAt).entries()) {
             // `version3At` counts from the upgrade to version 2.
             if (position === version3At) run.upgradeToVersion3();
+            if (position % 20 === 10) run.configure(laterLimits.next().value);
             run.play([step]);
             if (position % 8 === 0) run.checker.compareViews();
           }
           run.checker.compareViews();
+          reached.addAll(run.checker.outcomes);
         },
       ),
-      { ...RUNS, numRuns: randomRuns(200) },
+      randomRuns(480),
+      [...COMMANDS, ...REFUSALS],
     );
   });
 

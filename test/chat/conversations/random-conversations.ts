@@ -8,7 +8,10 @@ import { randomLog, TIGHT_LIMITS, type RawStep, type Step } from '../random-log.
 import { ChatMachine } from '../../../src/chat/chat-machine.ts';
 import { RULES, type Rules } from '../../../src/chat/versions.ts';
 import type { ChatLimits } from '../../../src/chat/state/records.ts';
-import { DEFAULT_CONVERSATION_LIMITS } from '../../../src/chat/state/conversation.ts';
+import {
+  DEFAULT_CONVERSATION_LIMITS,
+  type ConversationLimits,
+} from '../../../src/chat/state/conversation.ts';
 import { VERSION_WITH } from '../../../src/chat/version-table.ts';
 import { ModelChecker } from './model-checker.ts';
 
@@ -196,7 +199,11 @@ export class ModelCheckedChat {
     if (version > 3) this.checker.model.enableVersion4();
     if (version > 4) this.checker.model.enableVersion5();
     if (version > 5) this.checker.model.enableVersion6();
-    const body = { kind: 'configure' as const, limits: TIGHT_CONVERSATION_LIMITS };
+    this.configure(TIGHT_CONVERSATION_LIMITS);
+  }
+
+  configure(limits: ConversationLimits): void {
+    const body = { kind: 'configure' as const, limits };
     this.checker.apply({ kind: 'command', connection: { node: n1, number: 0 }, number: null, body });
   }
 

@@ -15,6 +15,7 @@ import { recomputeBytes } from '../../../src/chat/state/chat-state.ts';
 import { randomRuns } from '../../support/test-depth.ts';
 import { create, n1, type TestConnection } from '../harness.ts';
 import { applyStep, TIGHT_LIMITS } from '../random-log.ts';
+import { Situations } from '../situations.ts';
 import { copyOf } from '../snapshot/snapshot-helpers.ts';
 import { checkConversations } from './conversation-invariants.ts';
 import { withHooks } from './random-hooks.ts';
@@ -58,9 +59,14 @@ const randomHookLog = withHooks(randomConversationLog).map((steps) =>
   steps.filter((step) => step.kind !== 'command' || step.body.kind !== 'configure'),
 );
 
+/** The commands that must succeed in some run, and the refusals that must occur. */
+const COMMANDS = ['hook', 'post', 'push', 'unpush', 'end-push'];
+const REFUSALS = ['bot-taken', 'code-taken', 'no-hook', 'push-off'];
+
 describe('webhooks and push notifications on random logs', () => {
   it('match the reference model', () => {
-    fc.assert(
+    const reached = new Situations();
+    reached.assert(
       fc.property(randomHookLog, fc.constantFrom(TIGHT_LIMITS, LOOSE_LIMITS), (steps, limits) => {
         const run = chatWithWebhooks(limits);
         for (const [position, step] of steps.entries()) {
@@ -68,8 +74,10 @@ describe('webhooks and push notifications on random logs', () => {
           if (position % 8 === 0) run.checker.compareViews();
         }
         run.checker.compareViews();
+        reached.addAll(run.checker.outcomes);
       }),
-      { numRuns: randomRuns(60) },
+      randomRuns(240),
+      [...COMMANDS, ...REFUSALS],
     );
   });
 

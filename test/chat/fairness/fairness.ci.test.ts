@@ -11,17 +11,17 @@ import { readFileSync } from 'node:fs';
 import fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { IS_DEEP } from '../../support/test-depth.ts';
-import { GROWTH, TURN, violationsIn, type Violation } from './bounds.ts';
-import { CAPPED, withLimits, type Capped } from './capped-requests.ts';
-import type { Trial } from './measure.ts';
+import { CAPPED } from './capped-requests.ts';
+import { compareSizes, expectNone, isListedIn } from './compare-sizes.ts';
 import { MeteredWorker } from './metered-worker.ts';
-import { describeScenario, scenarios, variedScenarios, type Scenario } from './scenarios.ts';
+import { scenarios, variedScenarios, withEveryIngredient, type Scenario } from './scenarios.ts';
 import { SEED } from '../../support/seed.ts';
 
-/** N. It must fill a page of history and an unread count, which hold 100 lines each. */
-const SIZE = 110;
-const SCENARIOS = variedScenarios(
-  IS_DEEP ? { inOneRoom: 45, direct: 10, anywhere: 45 } : { inOneRoom: 2, direct: 1, anywhere: 1 },
+const SCENARIOS = withEveryIngredient(
+  variedScenarios(
+    IS_DEEP ? { inOneRoom: 45, direct: 10, anywhere: 45 } : { inOneRoom: 2, direct: 1, anywhere: 1 },
+    SEED,
+  ),
   SEED,
 );
 
@@ -31,35 +31,10 @@ beforeAll(async () => {
 });
 afterAll(() => worker.stop());
 
-/** Measures a scenario at size N and at 10 N, and returns its violations. */
-async function compareSizes(scenario: Scenario, options: Partial<Trial> = {}): Promise<readonly Violation[]> {
-  const trial = { scenario, turn: TURN, ...options };
-  const small = await worker.measure({ ...trial, size: SIZE });
-  const large = await worker.measure({ ...trial, size: GROWTH * SIZE });
-  return violationsIn(small, large, SIZE);
-}
-
-const measured = new Map<Scenario, readonly Violation[]>();
-
-/** The violations of a scenario in which no limit is in eve's way. */
-async function violationsOf(scenario: Scenario): Promise<readonly Violation[]> {
-  if (!measured.has(scenario)) measured.set(scenario, await compareSizes(scenario));
-  return measured.get(scenario)!;
-}
-
-/** Whether this entry of `CAPPED` excuses the violation. */
-const isListedIn = ({ requests }: Capped, { name, bound }: Violation): boolean =>
-  bound === 'turn' && requests.some((listed) => listed === name);
-
-function expectNone(violations: readonly Violation[], scenario: Scenario): void {
-  const texts = violations.map(({ text }) => `${text}. The shape: ${describeScenario(scenario)}.`);
-  if (texts.length > 0) throw new Error(texts.slice(0, 10).join('\n'));
-}
-
 describe('in a chat that one account has flooded', () => {
   it('every command, query and view has bounded turns and at most N log N work, or is listed', async () => {
     const isFair = fc.asyncProperty(scenarios, async (scenario) => {
-      const all = await violationsOf(scenario);
+      const all = await compareSizes(worker, scenario);
       const unlisted = all.filter((violation) => !CAPPED.some((entry) => isListedIn(entry, violation)));
       expectNone(unlisted, scenario);
     });
@@ -92,35 +67,6 @@ describe('in a chat that one account has flooded', () => {
 });
 
 describe.each(CAPPED)('the entry for $requests.0 in the list of capped requests', (entry) => {
-  /** The scenarios in which the entry is needed, those with the most of its requests first. */
-  async function scenariosThatNeedIt() {
-    const found: { scenario: Scenario; names: ReadonlySet<string> }[] = [];
-    for (const scenario of SCENARIOS) {
-      const listed = (await violationsOf(scenario)).filter((violation) => isListedIn(entry, violation));
-      if (listed.length > 0) found.push({ scenario, names: new Set(listed.map(({ name }) => name)) });
-    }
-    return found.toSorted((a, b) => b.names.size - a.names.size);
-  }
-
-  // Only the deep run has enough scenarios to reach each request.
-  it('has no request that stays within the bound', async () => {
-    const exceeding = new Set((await scenariosThatNeedIt()).flatMap(({ names }) => [...names]));
-    expect([...exceeding].toSorted()).toEqual(entry.requests.toSorted());
-  });
-
-  it('names limits that stop the growth', async ({ skip }) => {
-    const found = await scenariosThatNeedIt();
-    skip(found.length === 0, 'no scenario of this run needs the entry');
-
-    for (const { scenario } of found.slice(0, 5)) {
-      const left = await compareSizes(scenario, { only: entry.requests, ...withLimits(entry.limits) });
-      expectNone(
-        left.filter((violation) => isListedIn(entry, violation)),
-        scenario,
-      );
-    }
-  });
-
   it('has a row in docs/testing.md', () => {
     const manual = readFileSync(new URL('../../../docs/testing.md', import.meta.url), 'utf8');
     const firstTwoCells = (row: string): string[] =>

@@ -2,6 +2,7 @@ import fc from 'fast-check';
 import {
   BYSTANDER,
   HOSTILE,
+  INGREDIENTS,
   describeShape,
   floods,
   shapes,
@@ -115,3 +116,29 @@ export const variedScenarios = (counts: ScenarioCounts, seed: number): readonly 
   ...mostVaried(readsInDirect, counts.direct, seed),
   ...mostVaried(scenarios, counts.anywhere, seed),
 ];
+
+const ingredientsOf = ({ shape, later, storage, sender }: Scenario): readonly (string | null)[] => [
+  shape.place,
+  shape.bystander,
+  storage,
+  sender,
+  ...[...shape.floods, later].flatMap(({ action, text }) => [action, text]),
+];
+
+/** Adds scenarios until each place, flood, text, bystander, storage and sender occurs, or else throws. */
+export function withEveryIngredient(first: readonly Scenario[], seed: number): readonly Scenario[] {
+  const required = [...Object.values(INGREDIENTS).flat(), 'memory', 'a history file', HOSTILE, BYSTANDER];
+  const candidates = fc.sample(scenarios, { numRuns: CANDIDATES, seed, unbiased: true });
+  const chosen = [...first];
+
+  for (;;) {
+    const missing = required.filter((it) => !chosen.flatMap(ingredientsOf).includes(it));
+    if (missing.length === 0) return chosen;
+
+    const gainOf = (scenario: Scenario): number =>
+      missing.filter((it) => ingredientsOf(scenario).includes(it)).length;
+    const best = candidates.reduce((a, b) => (gainOf(b) > gainOf(a) ? b : a));
+    if (gainOf(best) === 0) throw new Error(`No scenario has these ingredients: ${missing.join(', ')}`);
+    chosen.push(best);
+  }
+}

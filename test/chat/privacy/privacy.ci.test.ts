@@ -49,8 +49,6 @@ const STORAGES = ['memory', 'history file'];
 
 /** What must occur in some run, or equal twins would prove little. */
 const REQUIRED = [
-  ...ROLES,
-  ...STORAGES,
   ...['send', 'reply', 'comment', 'edit', 'notice', 'topic', 'file', 'files', 'answer', 'post'].map(
     (kind) => `hidden ${kind}`,
   ),
@@ -68,9 +66,6 @@ const REQUIRED = [
   'push notification',
   'email',
   'export',
-];
-/** These are too rare to expect them in a few runs. */
-const REQUIRED_IN_DEEP_RUN = [
   ...STORAGES.flatMap((storage) => ROLES.map((role) => `${role}, ${storage}`)),
   'hidden bring',
   'cursor of reactions',
@@ -79,7 +74,7 @@ const REQUIRED_IN_DEEP_RUN = [
 ];
 
 /** If this many further runs miss a situation, the generator no longer produces it. */
-const MAX_FURTHER_RUNS = 20;
+const MAX_FURTHER_RUNS = 120;
 
 /**
  * The deep run repeats this file with a history file behind every chat that has none. That changes only the
@@ -125,8 +120,7 @@ describe('privacy', () => {
   });
 
   it('content that a user may not read has no effect on what they receive', async () => {
-    const required = IS_DEEP ? [...REQUIRED, ...REQUIRED_IN_DEEP_RUN] : REQUIRED;
-    await expectTwinsToAgree(SCENARIOS, required);
+    await expectTwinsToAgree(SCENARIOS, REQUIRED);
   });
 
   it('content that joining would not show has no effect on what a user receives with preview', async () => {

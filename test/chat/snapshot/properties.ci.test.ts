@@ -18,9 +18,8 @@ import { Chat, n1, n2 } from '../harness.ts';
 import { checkInvariants } from '../invariants.ts';
 import { randomLog, applyStep, TIGHT_LIMITS, type RawStep, type Step } from '../random-log.ts';
 import { copyOf, concatPieces, piecesOf, restore, drainSnapshot } from './snapshot-helpers.ts';
-import { randomRuns } from '../../support/test-depth.ts';
 
-const RUNS = { numRuns: randomRuns(150) };
+const RUNS = { numRuns: 150 };
 
 describe('snapshots of random logs', () => {
   it('restore the same hash, counts and size', () => {
@@ -118,7 +117,7 @@ describe('snapshots of random logs', () => {
         if (restoreOutcome === 'refused' || haveSameMessages(target.machine, chat.machine))
           expect(target.machine.recomputeHash()).toBe(target.machine.stateHash());
       }),
-      { numRuns: randomRuns(600) },
+      { numRuns: 600 },
     );
   });
 
@@ -148,7 +147,7 @@ describe('snapshots of random logs', () => {
       fc.property(fc.array(fc.uint8Array({ maxLength: 80 }), { maxLength: 4 }), (pieces) => {
         expect(outcome(() => restore(new ChatMachine(), pieces))).toBe('refused');
       }),
-      { numRuns: randomRuns(1000) },
+      { numRuns: 1000 },
     );
   });
 });

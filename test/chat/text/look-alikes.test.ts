@@ -2,7 +2,6 @@ import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { MAX_PER_KEY, lookKeys, looksAlike } from '../../../src/chat/text/look-alikes.ts';
 import { lookAlikes } from '../../../src/chat/text/unclear-names.ts';
-import { randomRuns } from '../../support/test-depth.ts';
 
 describe('looksAlike', () => {
   it.each([
@@ -48,7 +47,7 @@ describe('looksAlike', () => {
         expect(looksAlike(a, a.toUpperCase())).toBe(true);
         if (looksAlike(a, b)) expect(lookKeys(a).some((key) => lookKeys(b).includes(key))).toBe(true);
       }),
-      { numRuns: randomRuns(6_000) },
+      { numRuns: 6_000 },
     );
   });
 });

@@ -154,7 +154,7 @@ it.each([
   ['mentions.ts', 'splitProse'],
 ])('%s takes linear time on repeated fragments', async (file, name) => {
   const repeated = fc.array(fc.constantFrom(...FRAGMENTS), { minLength: 1, maxLength: 6 });
-  const drawn = fc.sample(repeated, { numRuns: randomRuns(1_200), seed: 7 });
+  const drawn = fc.sample(repeated, { numRuns: randomRuns(1_200) });
   const patterns = [...new Set([...FRAGMENTS, ...drawn.map((fragments) => fragments.join(''))])];
   const texts = patterns.map((pattern) => pattern.repeat(MAX_MESSAGE_LENGTH / pattern.length));
 

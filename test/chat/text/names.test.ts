@@ -8,7 +8,6 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { namePrefixes, nameResolver, readLeadingName } from '../../../src/chat/text/names.ts';
 import { lookAlikes } from '../../../src/chat/text/unclear-names.ts';
-import { randomRuns } from '../../support/test-depth.ts';
 
 const resolve = nameResolver([
   { name: 'ben', displayName: 'Ben Yılmaz' },
@@ -81,7 +80,7 @@ describe('nameResolver', () => {
           expect(nameResolver([{ name: `${sign}x`, displayName }])(typed)).toEqual([`${sign}x`]);
         },
       ),
-      { numRuns: randomRuns(300) },
+      { numRuns: 300 },
     );
   });
 
@@ -101,7 +100,7 @@ describe('nameResolver', () => {
         expect([find(address), find(`#${address}`)]).toEqual([[address], [`#${address}`]]);
         expect(find(displayName)).toEqual([address, 'y']);
       }),
-      { numRuns: randomRuns(300) },
+      { numRuns: 300 },
     );
   });
 });
@@ -163,7 +162,7 @@ describe('readLeadingName', () => {
           expect(meant).toEqual(['#r0']);
         }
       }),
-      { numRuns: randomRuns(600) },
+      { numRuns: 600 },
     );
   });
 });
@@ -197,7 +196,7 @@ describe('lookAlikes', () => {
         expect([...lookAlikes([{ name: `${sign}general` }, x, other])]).toEqual([x.name]);
         expect([...lookAlikes([x, y, other])]).toEqual([x.name, y.name]);
       }),
-      { numRuns: randomRuns(600) },
+      { numRuns: 600 },
     );
   });
 

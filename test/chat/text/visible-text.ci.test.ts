@@ -81,7 +81,6 @@ describe('safeLine', () => {
     ];
     const patterns = fc.sample(fc.array(fc.constantFrom(...characters), { minLength: 1, maxLength: 5 }), {
       numRuns: 100,
-      seed: 7,
     });
 
     const texts = patterns.map((pattern) => `${'\u{202a}'.repeat(2_000)}${pattern.join('').repeat(1_000)}`);

@@ -1,6 +1,6 @@
 import { plantedByUs, type Mutant } from '../mutant.ts';
 
-const VISIBILITY_TEST = 'test/chat/views/who-sees.test.ts';
+const VISIBILITY_TEST = 'test/chat/views/who-sees.ci.test.ts';
 const HISTORY_AND_DEVICES_TEST = 'test/chat/conversations/history-and-devices.test.ts';
 const PROPERTY_TEST = 'test/chat/conversations/properties.ci.test.ts';
 

@@ -6,6 +6,7 @@ import { administratorBugs } from './administrators.ts';
 import { bootstrapBugs } from './bootstrap.ts';
 import { cacheBugs } from './caches.ts';
 import { chatBugs } from './chat.ts';
+import { chatBoundBugs } from './chat-bounds.ts';
 import { commitBugs } from './commit.ts';
 import { connectionBugs } from './connections.ts';
 import { conversationBugs } from './conversations.ts';
@@ -92,6 +93,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...queueBugs,
   ...connectionBugs,
   ...rankBugs,
+  ...chatBoundBugs,
   ...addedMemberBugs,
   ...moderationAndImportBugs,
   ...threadRoomAndProfileBugs,

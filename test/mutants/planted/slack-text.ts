@@ -1,7 +1,7 @@
 import { plantedByUs, type Mutant } from '../mutant.ts';
 
 const SLACK = 'src/chat/text/slack';
-const CONVERTER_TEST = 'test/chat/text/slack/convert-properties.test.ts';
+const CONVERTER_TEST = 'test/chat/text/slack/convert-properties.ci.test.ts';
 
 const BUGS: readonly Omit<Mutant, 'origin'>[] = [
   {
@@ -66,7 +66,7 @@ const BUGS: readonly Omit<Mutant, 'origin'>[] = [
     file: 'src/chat/text/cut-points.ts',
     find: 'const opening = `${margin}${fence}${language}\\n`;',
     replace: "const opening = '';",
-    heldBy: 'test/chat/text/split-text.test.ts',
+    heldBy: 'test/chat/text/split-text.ci.test.ts',
   },
 ];
 

@@ -93,6 +93,18 @@ export function* act(stage: Stage, by: string, body: CommandBody, isImitated = s
   if (twin.lastId === lastId && WITH_REASON.includes(body.kind)) yield { kind: 'pass', ms: REASON_TTL_MS };
 }
 
+/** The room's owner sends a message, and deletes it on IRC. */
+function* deleteWithReason(stage: Stage): Steps {
+  const { owner, address, twin } = stage;
+  if (!OTHERS.some((it) => it === owner)) return;
+
+  const message = messageId(twin.lastId + 1);
+  yield stage.command(owner, { kind: 'send', to: address, text: stage.text(), wallTimeMs: 0 });
+  if (twin.lastId !== message) return;
+
+  yield* onIrc(stage, owner, ircLineOf(stage, { kind: 'erase', message })!);
+}
+
 /** Creates an account, which greets all users. That creates their direct conversations, in both twins. */
 export function* signUp(stage: Stage, name: string): Steps {
   const known = OTHERS.filter((it) => stage.accountOf(it) !== null);
@@ -361,6 +373,7 @@ export const MOVES: Readonly<Record<string, (stage: Stage) => Steps>> = {
   *"activity in the observer's room"(stage) {
     yield* focusOnOwnRoom(stage);
     yield* write(stage);
+    if (stage.observer.kind === 'user') yield* deleteWithReason(stage);
     yield* beActive(stage);
 
     // Each command that can have a reason on IRC is tried by the outsider, and then sent by a member.

@@ -25,7 +25,7 @@ import { SEED } from '../../../support/seed.ts';
 /** In each pass, every test runs its scenarios once. */
 const PASSES = Number(process.env['PRIVACY_ROUNDS'] ?? (IS_DEEP ? 12 : 1));
 /** If this many further passes miss a situation, the generator no longer produces it. */
-const MAX_EXTRA_PASSES = 10;
+const MAX_EXTRA_PASSES = 60;
 
 const USER: User = { kind: 'user', credential: 'password', client: 'device', isAdministrator: false };
 const ADMINISTRATOR: User = { ...USER, isAdministrator: true };
@@ -114,10 +114,15 @@ describe('privacy of what is hidden entirely', () => {
         'setter of a topic',
         'device !reload',
         'device !deleted',
-        ...(IS_DEEP ? ['hidden room', 'hidden talk', 'other spelling', 'name that is taken'] : []),
-        ...(IS_DEEP
-          ? ['reason of a deletion', 'reason of a departure', 'push notification', 'email', 'export']
-          : []),
+        'hidden room',
+        'hidden talk',
+        'other spelling',
+        'name that is taken',
+        'reason of a deletion',
+        'reason of a departure',
+        'push notification',
+        'email',
+        'export',
       ],
     );
   });
@@ -176,9 +181,9 @@ describe('privacy of what is hidden entirely', () => {
         'hidden send',
         'other text',
         'other spelling',
-        ...(IS_DEEP
-          ? ['post with a file', 'archived room', ...SLACK_METHODS.map((it) => `POST /api/${it}`)]
-          : []),
+        'post with a file',
+        'archived room',
+        ...SLACK_METHODS.map((it) => `POST /api/${it}`),
       ],
     );
   });

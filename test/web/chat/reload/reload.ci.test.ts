@@ -8,7 +8,7 @@
 
 import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { IS_DEEP, randomRuns } from '../../../support/test-depth.ts';
+import { randomRuns } from '../../../support/test-depth.ts';
 import { STEP_KINDS, plans } from './plan.ts';
 import { play } from './world.ts';
 import { SEED } from '../../../support/seed.ts';
@@ -71,23 +71,6 @@ const SHOWN: Readonly<Record<string, RegExp>> = {
   'a search result': /^result /,
 };
 
-/** The few runs of `npm test` must reach these situations, and the deep run must reach all. */
-const COMMON: ReadonlySet<string> = new Set([
-  'delete by date',
-  'disconnect',
-  '!reload',
-  '!reactions',
-  '!pins',
-  '!activity',
-  '!changed|',
-  'an edited message',
-  'a file',
-  'a quote',
-  'a reaction',
-  'a pin',
-  'a new entry of Activity',
-]);
-
 /** The situations that no run has reached yet. */
 function missing(reached: ReadonlySet<string>): readonly string[] {
   const shown = [...reached].flatMap((text) =>
@@ -96,7 +79,7 @@ function missing(reached: ReadonlySet<string>): readonly string[] {
   return [
     ...[...STEP_KINDS, ...NOTICES].filter((situation) => !reached.has(situation)),
     ...Object.keys(SHOWN).filter((situation) => !shown.some((text) => SHOWN[situation]!.test(text))),
-  ].filter((situation) => IS_DEEP || COMMON.has(situation));
+  ];
 }
 
 it('an open page shows what a newly loaded one shows, after any commands and disconnections', async () => {

@@ -16,7 +16,6 @@ import type { ChatResult } from '../../../src/chat/state/result.ts';
 import type { ConversationViews } from '../../../src/chat/views/conversation-views.ts';
 import type { Line } from '../../../src/chat/views/conversation-types.ts';
 import { messageId, type AccountIndex } from '../../../src/chat/ids.ts';
-import { randomRuns } from '../../support/test-depth.ts';
 import { send } from '../harness.ts';
 import { NamedUsers } from '../conversations/named-users.ts';
 import { copyOf } from '../snapshot/snapshot-helpers.ts';
@@ -210,7 +209,7 @@ describe('message visibility', () => {
         for (const { account } of users.devices)
           expect(restored.chats(account)).toEqual(users.views.chats(account));
       }),
-      { numRuns: randomRuns(150) },
+      { numRuns: 150 },
     );
   });
 

@@ -10,11 +10,10 @@ import { mentions } from '../../../../src/chat/text/mentions.ts';
 import { convertSlackMessages } from '../../../../src/chat/text/slack/convert.ts';
 import type { Source } from '../../../../src/chat/text/slack/dialects.ts';
 import { splitText } from '../../../../src/chat/text/split-text.ts';
-import { randomRuns } from '../../../support/test-depth.ts';
 import { shown } from './shown.ts';
 
 const NAMES = { person: (id: string) => (id === 'U1' ? 'ann' : undefined), room: () => 'dev' };
-const RUNS = { numRuns: randomRuns(500), seed: 1 };
+const RUNS = { numRuns: 500 };
 
 const convert = (message: object, source: Source): string =>
   withoutYielding(convertSlackMessages([message], source, NAMES, 40_000));

@@ -10,7 +10,6 @@ import type { CommandBody } from '../../../src/chat/commands/index.ts';
 import { accountIndex } from '../../../src/chat/ids.ts';
 import type { OperatorCommand } from '../../../src/chat/operator/index.ts';
 import { recomputeBytes } from '../../../src/chat/state/chat-state.ts';
-import { randomRuns } from '../../support/test-depth.ts';
 import { checkConversations } from '../conversations/conversation-invariants.ts';
 import { TIGHT_CONVERSATION_LIMITS, randomConversationLog } from '../conversations/random-conversations.ts';
 import { StepFitter } from '../step-fitter.ts';
@@ -141,6 +140,6 @@ it('random login and email commands keep the invariants and survive a snapshot',
         restored.do({ node: n1, number: 0 }, { kind: 'depart' });
       checkConversations(restored.machine);
     }),
-    { numRuns: randomRuns(40) },
+    { numRuns: 40 },
   );
 });

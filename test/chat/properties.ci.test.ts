@@ -17,9 +17,8 @@ import { Chat, fingerprintOf, byteRange, n1 } from './harness.ts';
 import { checkInvariants } from './invariants.ts';
 import type { MessageLocation } from './message-locations.ts';
 import { randomLog, applyStep, TIGHT_LIMITS, type RawStep, type Step } from './random-log.ts';
-import { randomRuns } from '../support/test-depth.ts';
 
-const RUNS = { numRuns: randomRuns(100) };
+const RUNS = { numRuns: 100 };
 
 /** The results that a repeated request may get instead of its stored result. */
 const NOT_EXECUTED = new Set(['below-floor', 'replaced', 'expired', 'not-a-client']);
@@ -160,7 +159,7 @@ describe('ChatMachine on random logs', () => {
           expect(chat.machine.recomputeHash()).toBe(chat.machine.stateHash());
         },
       ),
-      { numRuns: randomRuns(1000) },
+      { numRuns: 1000 },
     );
   });
 });

@@ -12,7 +12,6 @@ import {
   truncateRoughly,
   truncateText,
 } from '../../../src/chat/text/split-text.ts';
-import { randomRuns } from '../../support/test-depth.ts';
 
 const LOG = Array.from({ length: 900 }, (_, line) => `  line ${line} @all *0* \`\`\``);
 const namesIn = (text: string): readonly string[] => mentionsIn(text).map(({ name }) => name);
@@ -86,7 +85,7 @@ describe('splitText', () => {
         // A fence that the end of its quote left open can find a partner once its line is cut.
         if (!text.includes('>')) expect(letters(parts.flatMap(codeOf))).toBe(letters(codeOf(text)));
       }),
-      { numRuns: randomRuns(300), seed: 1 },
+      { numRuns: 300 },
     );
   });
 });

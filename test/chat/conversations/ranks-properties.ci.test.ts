@@ -11,6 +11,7 @@ import { RULES } from '../../../src/chat/versions.ts';
 import { recomputeBytes } from '../../../src/chat/state/chat-state.ts';
 import { randomRuns } from '../../support/test-depth.ts';
 import { applyStep, TIGHT_LIMITS } from '../random-log.ts';
+import { Situations } from '../situations.ts';
 import { copyOf } from '../snapshot/snapshot-helpers.ts';
 import { checkConversations } from './conversation-invariants.ts';
 import { withRanks } from './random-ranks.ts';
@@ -29,9 +30,14 @@ const LOOSE_LIMITS = {
 
 const randomRankLog = withRanks(randomConversationLog);
 
+/** The commands that must succeed in some run, and the refusals that must occur. */
+const COMMANDS = ['rank', 'room', 'invite', 'hand-on', 'notify', 'profile', 'welcome'];
+const REFUSALS = ['not-an-operator', 'not-the-owner', 'room-full'];
+
 describe('ranks, notification levels and room settings on random logs', () => {
   it("match the reference model in results and in every user's view", () => {
-    fc.assert(
+    const reached = new Situations();
+    reached.assert(
       fc.property(
         randomRankLog,
         fc.nat(60),
@@ -46,9 +52,11 @@ describe('ranks, notification levels and room settings on random logs', () => {
             if (position % 8 === 0) run.checker.compareViews();
           }
           run.checker.compareViews();
+          reached.addAll(run.checker.outcomes);
         },
       ),
-      { numRuns: randomRuns(60) },
+      randomRuns(360),
+      [...COMMANDS, ...REFUSALS],
     );
   });
 

@@ -1,0 +1,165 @@
+/*
+ * Among more than a hundred kinds of commands, those that depend on each other rarely meet. So a run has
+ * stretches in which most commands come from one "theme". Those are also aimed, because a blind draw is
+ * nearly always refused: an edit needs a recent message, and its author on the connection.
+ */
+
+import { LOGGED_COMMANDS } from '../../src/chat/commands/index.ts';
+import { OPERATOR_COMMANDS } from '../../src/chat/operator/index.ts';
+import { connectionNumber } from '../../src/chat/ids.ts';
+import type { ChatState } from '../../src/chat/state/chat-state.ts';
+import { NEXT_RULES } from '../support/next-rules.ts';
+import { withTicket } from '../support/with-ticket.ts';
+import { AllCommands, type CommandKind } from './all-commands.ts';
+import { n1, n2, type Chat, type TestConnection } from './harness.ts';
+import { NODE, isSuccess } from './inspected-chat.ts';
+import type { Dice } from './privacy/dice.ts';
+import type { Step } from './random-log.ts';
+
+export const COMMAND_KINDS = [
+  ...LOGGED_COMMANDS.map(({ kind }) => kind).filter((kind) => kind !== 'operate'),
+  ...Object.keys(OPERATOR_COMMANDS).map((kind) => `operate ${kind}`),
+] as readonly CommandKind[];
+
+const NODE_COMMANDS: ReadonlySet<string> = new Set(
+  LOGGED_COMMANDS.flatMap(({ kind, sender }) => (sender === 'node' ? [kind] : [])),
+);
+
+/** The weight of each kind. */
+type Theme = Partial<Record<CommandKind, number>>;
+
+const THEMES: readonly Theme[] = [
+  { 'operate invite-team': 2, register: 4, 'operate revoke': 2, 'invitation-email': 2, 'operate delete': 2 },
+  { 'operate grant-admin': 3, administer: 6, 'operate settings': 3, invitation: 2, 'operate unban': 1 },
+  {
+    profile: 10,
+    picture: 3,
+    'set-mail': 2,
+    'operate address': 2,
+    mail: 2,
+    'operate remove-picture': 1,
+    delete: 1,
+    'operate delete': 1,
+  },
+  {
+    'operate push': 1,
+    push: 4,
+    app: 4,
+    'make-pass': 3,
+    'change-password': 2,
+    'operate log-out': 1,
+    'operate ban': 1,
+    'operate unban': 3,
+  },
+  {
+    'operate push': 1,
+    push: 4,
+    unpush: 3,
+    'end-push': 1,
+    app: 3,
+    unapp: 1,
+    'log-in-app': 3,
+    'make-pass': 2,
+    enter: 3,
+  },
+  {
+    'operate login': 2,
+    'operate mail': 2,
+    'operate require-sso': 1,
+    vouch: 1,
+    'operate reset': 1,
+    'choose-password': 4,
+  },
+  {
+    file: 3,
+    files: 2,
+    edit: 4,
+    erase: 3,
+    pin: 2,
+    unpin: 1,
+    react: 2,
+    follow: 2,
+    unsay: 1,
+    'delete-before': 1,
+  },
+  {
+    'operate hook': 3,
+    hook: 3,
+    post: 5,
+    'edit-post': 3,
+    unhook: 2,
+    'operate unhook': 1,
+    'operate delete': 1,
+  },
+  {
+    join: 4,
+    add: 4,
+    invite: 2,
+    leave: 1,
+    remove: 2,
+    rank: 2,
+    'hand-on': 2,
+    'operate owner': 1,
+    configure: 1,
+  },
+  { send: 12, file: 3, delivered: 1, configure: 1, 'limit-chat': 1, 'limit-files': 1 },
+];
+/** These give the commands of every theme something to work on. */
+const BASICS: readonly CommandKind[] = ['send', 'send', 'found', 'join'];
+const LOGINS: readonly CommandKind[] = ['create', 'login', 'login', 'choose-password'];
+
+const STEPS_PER_THEME = 80;
+const MAX_DRAWS = 20;
+const MIN_LOGINS = 3;
+/** Above the numbers of the connections that `AllCommands` opens. */
+const FIRST_CONNECTION = 10_000;
+
+/** Yields steps without end. Apply each before taking the next, because they depend on the state. */
+export function* themedSteps(chat: Chat, state: ChatState, dice: Dice): Generator<Step, never> {
+  const commands = new AllCommands(chat, dice, NODE_COMMANDS);
+  let nextConnection = FIRST_CONNECTION;
+
+  /** Draws commands until the rules would accept one. Asking them changes nothing. */
+  function aim(kind: CommandKind, senders: readonly TestConnection[]): Step {
+    for (let draws = 1; ; draws += 1) {
+      const drawn = commands.make(kind);
+      const sender = NODE_COMMANDS.has(drawn.kind) ? NODE : dice.among(senders)!;
+      const at = { node: sender.node, number: connectionNumber(sender.number) };
+      const body = withTicket(chat.machine, at, drawn);
+
+      const { result } = NEXT_RULES[state.rules - 1]!(state, at, {
+        connection: at.number,
+        request: null,
+        body,
+      });
+      if (!isSuccess(result) && draws < MAX_DRAWS) continue;
+
+      const client = chat.machine.clientAt(at.node, at.number);
+      const number = client === undefined ? null : chat.machine.client(client)!.next;
+      return { kind: 'command', connection: at, number, body };
+    }
+  }
+
+  function stepOf(theme: Theme): Step {
+    if (dice.oneIn(3)) return commands.next();
+
+    const loggedIn = [...state.nodes.values()]
+      .flatMap(({ connections }) => Array.from(connections.values(), ({ ref }) => ref))
+      .filter((it) => chat.view(it)?.account);
+    if (loggedIn.length <= dice.below(MIN_LOGINS))
+      return aim(dice.among(LOGINS)!, [{ node: dice.pick(n1, n2), number: (nextConnection += 1) }]);
+
+    return aim(dice.oneIn(5) ? dice.among(BASICS)! : dice.weighted(theme), loggedIn);
+  }
+
+  const randomTheme = (): Theme =>
+    Object.fromEntries(Array.from({ length: 30 }, () => [dice.among(COMMAND_KINDS), 1]));
+  for (;;) {
+    // The limits that `AllCommands` draws leave no space for a picture.
+    const body = { kind: 'limit-files', file: 30, inAll: 2 ** 21, ofSender: 100 } as const;
+    yield { kind: 'command', connection: NODE, number: null, body };
+
+    const theme = dice.oneIn(3) ? randomTheme() : dice.among(THEMES)!;
+    for (let at = 0; at < STEPS_PER_THEME; at += 1) yield stepOf(theme);
+  }
+}

@@ -1,0 +1,68 @@
+import { plantedByUs, type Mutant } from '../mutant.ts';
+
+/** Planted bugs in the chat's fixed bounds, in limits that change, and in forgetting personal values. */
+export const chatBoundBugs: readonly Mutant[] = [
+  {
+    name: 'shrunken-list-forgets-left-rooms',
+    origin: plantedByUs,
+    breaks: 'Once a full list of left rooms has shrunk, the user can be added to the oldest rooms again.',
+    file: 'src/chat/state/left-rooms.ts',
+    find: 'dropped ?? before.allUpTo',
+    replace: 'dropped ?? 0',
+    heldBy: 'test/chat/bounds/collections.ci.test.ts',
+  },
+  {
+    name: 'full-list-refuses-a-new-app-code',
+    origin: plantedByUs,
+    breaks: 'A user with ten app passwords cannot replace one.',
+    file: 'src/chat/commands/app.ts',
+    find: 'existing === undefined && state.appsOf',
+    replace: 'state.appsOf',
+    heldBy: 'test/chat/bounds/collections.ci.test.ts',
+  },
+  {
+    name: 'lower-limit-continues-the-old-pass',
+    origin: plantedByUs,
+    breaks: 'A line limit that is lowered twice is not applied to the rooms that were shortened already.',
+    file: 'src/chat/state/changes/settings.ts',
+    find: 'conversations.nextToShorten = 1;',
+    replace: 'conversations.nextToShorten ||= 1;',
+    heldBy: 'test/chat/bounds/batches.ci.test.ts',
+  },
+  {
+    name: 'newest-conversation-is-not-shortened',
+    origin: plantedByUs,
+    breaks: 'A lower line limit is not applied to the newest conversation.',
+    file: 'src/chat/state/retention.ts',
+    find: 'nextToShorten >= conversations.createdCount',
+    replace: 'nextToShorten + 1 >= conversations.createdCount',
+    heldBy: 'test/chat/all-commands.ci.test.ts',
+  },
+  {
+    name: 'overfull-room-accepts-additions',
+    origin: plantedByUs,
+    breaks: 'A room with more members than a lowered limit keeps growing.',
+    file: 'src/chat/commands/add.ts',
+    find: 'room.members >= roomMembers',
+    replace: 'room.members === roomMembers',
+    heldBy: 'test/chat/all-commands.ci.test.ts',
+  },
+  {
+    name: 'sign-up-records-the-invited-address',
+    origin: plantedByUs,
+    breaks: "The audit log keeps an invitee's address after the invitation is used.",
+    file: 'src/chat/commands/register.ts',
+    find: "note: '', isSignUp",
+    replace: 'note: invitation.note, isSignUp',
+    heldBy: 'test/chat/all-commands.ci.test.ts',
+  },
+  {
+    name: 'audit-list-shows-removed-addresses',
+    origin: plantedByUs,
+    breaks: 'Administrators see addresses that an operator has set, even after their removal.',
+    file: 'src/chat/views/administration.ts',
+    find: "new Set(['invite', 'ban',",
+    replace: "new Set(['address', 'invite', 'ban',",
+    heldBy: 'test/chat/all-commands.ci.test.ts',
+  },
+];
