@@ -1,6 +1,6 @@
 /*
- * `bounds.ci.test.ts` floods one slow route with requests whose client leaves. These properties cover what such
- * requests do to the rest of the server. `TEST_SEED` selects other runs.
+ * `bounds.ci.test.ts` floods one slow route with requests whose client leaves. These properties cover what
+ * such requests do to the rest of the server. `TEST_SEED` selects other runs.
  */
 
 import { Readable } from 'node:stream';

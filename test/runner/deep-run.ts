@@ -24,7 +24,7 @@ interface Run {
 const reportOf = ({ folder }: Run, shard: number): string => join(folder, `shard-${shard}.json`);
 const markOf = ({ folder }: Run, shard: number): string => join(folder, `shard-${shard}.passed`);
 
-/** Identifies all that a result depends on, so that a run never resumes with other sources or another Node. */
+/** Identifies all that a result depends on, so that no run resumes with other sources or another Node. */
 function digestOf(testFiles: readonly string[]): string {
   const hash = createHash('sha256');
   hash.update(JSON.stringify([process.version, process.env['TEST_SEED'], testFiles]));

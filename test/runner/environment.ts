@@ -1,6 +1,6 @@
 import process from 'node:process';
 
-/** Vitest's global setup. Removes the machine's settings that would change how the tests' processes behave. */
+/** Vitest's global setup. Removes the machine's settings that would affect the tests' processes. */
 export function setup(): void {
   // Node parses these certificates at every start, and the tests start hundreds of processes. Only the test
   // that downloads Node.js needs them.

@@ -8,7 +8,7 @@ const SHARDS_WITH_CLUSTERS = 10;
 
 const hasRealClusters = (file: string): boolean => ['processes', 'web'].includes(projectOf(file));
 
-/** Returns the files of each shard. Real clusters never run beside simulations, so they get their own shards. */
+/** Returns the files of each shard. Real clusters never run beside simulations, so they have their own. */
 export function shardsOf(files: readonly string[]): readonly (readonly string[])[] {
   const withClusters = files.filter(hasRealClusters);
   const others = files.filter((file) => !withClusters.includes(file));

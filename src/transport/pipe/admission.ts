@@ -10,9 +10,9 @@ import { formatReply, nothingDone } from '../../chat/protocol/replies.ts';
 import { Connection, type ConnectionRules } from './connection.ts';
 import type { PipeListener, PipeOptions, SocketId } from './pipe-context.ts';
 import type { PipeService } from './pipe-service.ts';
-import { ProxyHandshakes } from './proxy-protocol.ts';
+import { ProxyHandshakes, type ProxiedClient } from './proxy-protocol.ts';
 import { AddressQuotas, isOwnMachine, rateLimitKey } from './rate-limits.ts';
-import { EVICTED, NO_PROXY_HEADER, SHUTTING_DOWN } from './failure-reasons.ts';
+import { EVICTED, HIT_A_BUG, NO_PROXY_HEADER, SHUTTING_DOWN } from './failure-reasons.ts';
 
 /**
  * Admits new sockets. It finds the client behind a proxy, refuses connections above the limits, and registers
@@ -57,7 +57,7 @@ export class ConnectionLimits {
    * after it.
    */
   received(socket: SocketId, bytes: Uint8Array): Uint8Array | null {
-    const client = this.#proxyHandshakes.received(socket, bytes);
+    const client = this.#readProxyHeader(socket, bytes);
     // `none` means that the header is invalid, and null that there is nothing to admit yet.
     if (client === 'none') {
       this.#service.problems.note('no-proxy-header', this.#service.context.clock.nowMs());
@@ -66,6 +66,17 @@ export class ConnectionLimits {
     if (client === null || client === 'none') return null;
     this.#admit(socket, client.listener, client.address);
     return client.rest;
+  }
+
+  #readProxyHeader(socket: SocketId, bytes: Uint8Array): ProxiedClient | 'none' | null {
+    try {
+      return this.#proxyHandshakes.received(socket, bytes);
+    } catch (error) {
+      this.#service.exceptions.contain(error, 'the parser of PROXY headers');
+      this.forget(socket);
+      this.#refuse(socket, HIT_A_BUG);
+      return null;
+    }
   }
 
   /** Forgets a socket that has ended or closed. Returns whether its PROXY header was still missing. */

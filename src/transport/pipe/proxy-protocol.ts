@@ -18,7 +18,7 @@ interface PendingHandshake {
 }
 
 /** The client for which a proxy has opened a connection, and the bytes after the header. */
-interface ProxiedClient {
+export interface ProxiedClient {
   readonly listener: PipeListener;
   readonly address: string;
   readonly rest: Uint8Array;

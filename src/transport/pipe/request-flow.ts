@@ -160,7 +160,7 @@ export class RequestFlow {
         this.#rateLimited.add(connection);
         break;
       }
-      const line = connection.framer.next(nowMs, this.#readUpToMs);
+      const line = this.#nextLine(connection, nowMs);
       if (line === null) break;
 
       // The line counts against the rate limits of both the connection and its address.
@@ -190,6 +190,18 @@ export class RequestFlow {
       queue.back?.request.kind !== 'help' &&
       outbox.bufferedBytes < outputBytesPerConnection
     );
+  }
+
+  /** If the framer throws, the start of the next line is unknown, so the connection ends. */
+  #nextLine(connection: Connection, nowMs: number): FramedLine | null {
+    try {
+      return connection.framer.next(nowMs, this.#readUpToMs);
+    } catch (error) {
+      this.#service.exceptions.contain(error, 'the framing of lines');
+      connection.framer.discard();
+      if (connection.phase.kind === 'open') connection.phase = { kind: 'finishing', by: 'client' };
+      return null;
+    }
   }
 
   /** Makes a request of a line. If the parser throws, the request is answered already. */

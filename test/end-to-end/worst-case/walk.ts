@@ -1,5 +1,5 @@
 /*
- * The walk runs every command and route on one node, against a chat near its limits. longest-turn.deep.test.ts
+ * The walk runs every command and route on one node, against a chat near its limits. A deep test
  * counts the work of the node's turns, and `npm run bench -- worst-case` times them.
  *
  * A step is one scenario. An actor is one of three identical accounts that run the steps. A flooder is a

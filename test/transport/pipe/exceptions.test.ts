@@ -1,7 +1,10 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { ByteWriter } from '../../../src/chat/bytes/byte-writer.ts';
 import { send } from '../../../src/chat/commands/send.ts';
+import { LineFramer } from '../../../src/chat/protocol/line-framer.ts';
 import { verdictOf } from '../../../src/client/server-line.ts';
+import { AbuseLimitsSchema } from '../../../src/config/limits-schema.ts';
+import { ProxyHandshakes } from '../../../src/transport/pipe/proxy-protocol.ts';
 import { takeRequestExceptions } from '../../support/request-exceptions.ts';
 import { PipeHarness, type SimulatedConnection } from './pipe-harness.ts';
 
@@ -55,6 +58,27 @@ describe('numbers in lines', () => {
     'people||01',
   ])('%s is accepted', (line) => {
     expect(codesOf(ann.send(`#3|${line}`))).toEqual(['ok']);
+  });
+});
+
+describe('an exception before there is a request', () => {
+  it('closes only its connection if the framer throws it', () => {
+    vi.spyOn(LineFramer.prototype, 'next').mockImplementationOnce(throwBug);
+    ann.send('#3|3|bob|lost');
+
+    expect(ann.isClosed).toBe(true);
+    expect(takeRequestExceptions()).toEqual([BUG]);
+    expect(codesOf(harness.connect().send('#1|1|cat'))).toEqual(['ok']);
+  });
+
+  it('refuses only its connection if the parser of PROXY headers throws it', () => {
+    const chat = new PipeHarness({ clientLimits: AbuseLimitsSchema.parse({ trustedProxies: ['10.0.0.5'] }) });
+    const proxy = chat.n1.connectRaw({ reach: 'network', framing: 'guess' }, '10.0.0.5');
+    vi.spyOn(ProxyHandshakes.prototype, 'received').mockImplementationOnce(throwBug);
+
+    expect(proxy.send('PROXY UNKNOWN\r').join()).toContain('hit a bug');
+    expect(proxy.isClosed).toBe(true);
+    expect(takeRequestExceptions()).toEqual([BUG]);
   });
 });
 
