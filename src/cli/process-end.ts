@@ -10,7 +10,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { performance } from 'node:perf_hooks';
 import { readFileSync, readlinkSync } from 'node:fs';
 
-/** How long to wait for output to be flushed, and again for pending system calls. */
+/** How long to wait for a server's log to be flushed, and again for pending system calls. */
 const TIMEOUT_MS = 1_000;
 const POLL_EVERY_MS = 20;
 
@@ -27,20 +27,19 @@ const THREAD_POOL_RESOURCES: ReadonlySet<string> = new Set([
  * pool, and would hang forever on an unresponsive disk. In that case the process kills itself with SIGKILL.
  */
 export async function endProcess(exitCode: number): Promise<never> {
-  await Promise.all([process.stdout, process.stderr].map((stream) => untilWritten(stream, TIMEOUT_MS)));
+  await Promise.race([Promise.all([process.stdout, process.stderr].map(untilWritten)), sleep(TIMEOUT_MS)]);
   if (!(await threadPoolDrains())) process.kill(process.pid, 'SIGKILL');
   // Linux ignores that signal in a container's first process, which must therefore wait for the threads.
   process.exit(exitCode);
 }
 
-/** Resolves when the stream is flushed, its reader is gone, or the timeout expires. */
-async function untilWritten(stream: Writable, timeoutMs: number): Promise<void> {
+/** Resolves when the stream is flushed, or has failed. */
+export async function untilWritten(stream: Writable): Promise<void> {
   if (stream.writableLength === 0 || !stream.writable) return;
-  const written = new Promise<void>((resolve) => {
+  await new Promise<void>((resolve) => {
     // Write callbacks run in order, even after errors, so this one runs last.
     stream.write('', () => resolve());
   });
-  await Promise.race([written, sleep(timeoutMs)]);
 }
 
 /** Waits for the thread pool to become idle. Returns false on timeout. */

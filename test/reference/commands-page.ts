@@ -88,7 +88,7 @@ export function commandsPage(
     '# Commands',
     '`conclave help COMMAND` and `--help` print the same in a terminal. In a clone, write `npx --no conclave`.',
     contents(program),
-    'A command exits with 0 on success, and with 1 on failure. It exits with 2 if something must change first, such as its arguments or the configuration.',
+    'A command exits with 0 on success, and with 1 on failure. It exits with 2 if something must change first, such as its arguments or the configuration. Except for `node` and `up`, a command waits until its output is written, and fails if it cannot be. A reader that closes early, such as `head`, is no error.',
     '## Common options',
     list(commonItems),
     ...commands.flatMap((command) => section(command, commonItems)),

@@ -364,9 +364,12 @@ async function printUserData(name: string, options: ClusterOptions): Promise<num
       body: { after: cursor },
     });
     if (page.records === undefined) return printReply(page);
-    for (const record of page.records)
-      if (!process.stdout.write(`${jsonLine(record)}\n`))
-        await new Promise<void>((resolve) => process.stdout.once('drain', resolve));
+
+    // Wait for the reader before fetching more. `withCheckedOutput` decides whether an error is a failure.
+    const lines = page.records.map((record) => `${jsonLine(record)}\n`).join('');
+    const writeError = await new Promise((resolve) => process.stdout.write(lines, resolve));
+    if (writeError instanceof Error) break;
+
     cursor = page.next ?? null;
   }
   return EXIT.ok;
