@@ -87,6 +87,12 @@ const TARGET_CHARACTERS = 64 * 1_024;
 /** The size at which it is sent in any case. After `TARGET_CHARACTERS`, the longest message still fits. */
 const MAX_LINES = 500;
 const MAX_CHARACTERS = 176 * 1_024;
+/**
+ * The same two sizes for its files. They count as unsent uploads until the batch is sent, and a node accepts
+ * only 250 MB of those from one account.
+ */
+const TARGET_FILE_BYTES = 16 * 2 ** 20;
+const MAX_FILE_BYTES = 128 * 2 ** 20;
 
 /** Where the next batch of a conversation goes. */
 interface Destination {
@@ -113,6 +119,7 @@ export class BatchBuilder {
   readonly #comments: number[] = [];
   #lastMs: number;
   #characters = 0;
+  #fileBytes = 0;
 
   constructor(destination: Destination) {
     this.#destination = destination;
@@ -124,11 +131,15 @@ export class BatchBuilder {
   }
 
   get isNearlyFull(): boolean {
-    return this.size >= TARGET_LINES || this.#characters >= TARGET_CHARACTERS;
+    return (
+      this.size >= TARGET_LINES ||
+      this.#characters >= TARGET_CHARACTERS ||
+      this.#fileBytes >= TARGET_FILE_BYTES
+    );
   }
 
   get isFull(): boolean {
-    return this.size >= MAX_LINES || this.#characters >= MAX_CHARACTERS;
+    return this.size >= MAX_LINES || this.#characters >= MAX_CHARACTERS || this.#fileBytes >= MAX_FILE_BYTES;
   }
 
   /**
@@ -162,6 +173,7 @@ export class BatchBuilder {
 
     this.#lastMs = line.atMs;
     this.#characters += text.length;
+    this.#fileBytes += uploaded?.bytes ?? 0;
   }
 
   /** Returns the author's index in the batch's list, to which a new author is added. */

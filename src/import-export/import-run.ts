@@ -58,7 +58,7 @@ export interface ImportTarget {
   importBatch(batch: Batch): Promise<BatchResult>;
   /** Reads the times of the lines that a conversation already has in the cluster. */
   readonly linesOf: ReadClusterLines;
-  /** Returns null if the file no longer exists. */
+  /** Returns null if the file is gone, too large or damaged. Throws if a later run could store it. */
   upload(file: ArchiveFile, account: number): Promise<UploadedFile | null>;
 }
 
@@ -435,7 +435,13 @@ export class ImportRun {
       const author = this.#authorOf(line);
       if (author.account !== NO_ACCOUNT && this.#plan.admitted.has(line.by))
         progress.authors.add(author.account);
-      batch.add(line, author, await this.#fileOf(line, progress.planned.source), this.#reactionsTo(line));
+
+      const file = await this.#fileOf(line, progress.planned.source).catch(async (error: unknown) => {
+        // Keep the whole messages before this one, so that the next run need not upload their files again.
+        if (batch.size > 0 && !lines.isRaisedAt(at)) await send().catch(() => undefined);
+        throw error;
+      });
+      batch.add(line, author, file, this.#reactionsTo(line));
 
       // A line with a raised time stays with the one before it if it can. An interruption then leaves whole
       // messages, which a later import recognizes however it converts them.

@@ -329,6 +329,43 @@ describe('ImportRun', () => {
   });
 });
 
+describe('ImportRun with files', () => {
+  /** An export with a message for each list of file names. */
+  function exportWith(messages: readonly (readonly string[])[], size = 10): Promise<string> {
+    const posts = messages.map((names, second) => ({
+      user: 'U1',
+      text: 'look',
+      ts: `${1_600_084_800 + second}.1`,
+      files: names.map((name) => ({ id: name, name, size, url_private: `https://files.slack.com/${name}` })),
+    }));
+    return scratch.zip('a.zip', slackWith({ 'general/2020-09-14.json': posts }));
+  }
+  const storedFiles = () => [...(chat.machine.files()?.all() ?? [])].map(({ name }) => name).toSorted();
+
+  it.each([0, 1, 2, 3])(
+    'imports every file in the next run if the disk is full after %i',
+    async (maxFiles) => {
+      const path = await exportWith([['a'], ['b', 'c'], ['d']]);
+      await expect(runImport(path, { maxFiles })).rejects.toThrow('the disk is full');
+
+      expect(await runImport(path)).toMatchObject({ missingFiles: 0 });
+      expect(storedFiles()).toEqual(['a', 'b', 'c', 'd']);
+    },
+  );
+
+  it('keeps the messages before the file that cannot be stored', async () => {
+    await expect(runImport(await exportWith([['a'], ['b']]), { maxFiles: 1 })).rejects.toThrow('is full');
+    expect(storedFiles()).toEqual(['a']);
+  });
+
+  it('sends the message of a large file before it uploads the next', async () => {
+    const unsent: number[] = [];
+    const beforeBatch = () => void unsent.push(uploaded.length - storedFiles().length);
+    await runImport(await exportWith([['a'], ['b'], ['c']], 20 * 2 ** 20), { beforeBatch });
+    expect(Math.max(...unsent)).toBe(1);
+  });
+});
+
 it("originOf joins the export's origin and the record's ID", () => {
   expect(originOf({ origin: 'slack T1' }, { id: 'C1' })).toBe('slack T1 C1');
 });

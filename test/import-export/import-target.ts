@@ -32,6 +32,8 @@ export interface ImportChoices {
   readonly maxLines?: number;
   /** Called before each batch is applied. */
   readonly beforeBatch?: () => void;
+  /** Simulates a full disk once `uploaded` has this many files. */
+  readonly maxFiles?: number;
   /** Collects the IDs of uploaded files. */
   readonly uploaded?: string[];
 }
@@ -43,7 +45,7 @@ export interface ImportChoices {
 const importTargetFor = (
   chat: Chat,
   archive: Archive,
-  { maxBatches = Infinity, maxLines, uploaded = [], beforeBatch }: ImportChoices,
+  { maxBatches = Infinity, maxFiles = Infinity, maxLines, uploaded = [], beforeBatch }: ImportChoices,
 ): ImportTarget => {
   let batches = 0;
   return {
@@ -79,6 +81,7 @@ const importTargetFor = (
       return { kind: result.kind === 'full' ? 'full' : 'taken' };
     },
     upload: async ({ id, name, bytes }) => {
+      if (uploaded.length >= maxFiles) throw new Error('the disk is full');
       uploaded.push(id);
       const fileId = createHash('sha256').update(id).digest('hex').slice(0, 32);
       return { id: fileId, name, bytes, type: 'image/png', checksum: 'c', width: null, height: null };

@@ -9,11 +9,8 @@
 import { isUtf8 } from 'node:buffer';
 import { createHash } from 'node:crypto';
 import { existsSync } from 'node:fs';
-import { request } from 'node:http';
 import { join } from 'node:path';
 import type { Readable } from 'node:stream';
-import { text } from 'node:stream/consumers';
-import { pipeline } from 'node:stream/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Archive, ArchiveFile, ArchivePerson } from '../../import-export/archive.ts';
 import type { Batch, BatchResult, ImportTarget, UploadedFile } from '../../import-export/import-run.ts';
@@ -29,8 +26,9 @@ import type { ClusterOptions } from '../api/query-cluster.ts';
 import { operatorCredentials } from '../api/credentials.ts';
 import { sendAdminRequest } from '../api/admin-request.ts';
 import { ConnectionPool, RequestError, requestHttp, type HttpReply } from '../api/query-node.ts';
-import { CliError } from '../output.ts';
+import { CliError, printError } from '../output.ts';
 import { reachableNodes } from '../admin/people.ts';
+import { uploadFile } from './import-uploads.ts';
 import { LinkedFiles } from './linked-files.ts';
 import { readFile, writeFile } from 'node:fs/promises';
 import { publishFile } from '../../disk/durable-files.ts';
@@ -46,8 +44,6 @@ const RESUME_ADVICE =
   'Nothing imported so far is lost. Once "npx --no conclave status" shows a leader, run the same command to resume.';
 const RETRY_DELAY_MS = 250;
 const MAX_EMAIL_LENGTH = 254;
-/** How often reading a file may fail before it is skipped. */
-const MAX_READ_FAILURES = 3;
 /** The number of accounts imported per request. */
 const BATCH_SIZE = 100;
 /** The account number that asks the cluster to create an account. */
@@ -69,6 +65,7 @@ export class ImportCluster implements ImportTarget, RightsTarget {
   #nodeIndex = 0;
   #pageUrl: string | null = null;
   #maxFileBytes = Infinity;
+  #unbannedAccounts: ReadonlySet<number> = new Set();
   /** The number of accounts created. */
   accountsCreated = 0;
   /** The name of the file with the one-time passwords of those accounts. Empty until it is written. */
@@ -109,11 +106,14 @@ export class ImportCluster implements ImportTarget, RightsTarget {
     this.#connections.close();
   }
 
-  /** Fetches the cluster's limits, accounts and rooms. Caches the page's URL and the size limit for files. */
+  /** Fetches the cluster's limits, accounts and rooms. Caches the page's URL and what uploads need. */
   async readFacts(): Promise<ImportFacts> {
     const facts = (await this.#request('/import')) as ImportFacts;
     this.#pageUrl = facts.page ?? null;
     this.#maxFileBytes = Math.min(facts.limits.file, facts.limits.files, facts.limits.filesOfSender);
+    this.#unbannedAccounts = new Set(
+      facts.people.filter((it) => it.isBanned !== true).map((it) => it.account),
+    );
     return facts;
   }
 
@@ -259,34 +259,31 @@ export class ImportCluster implements ImportTarget, RightsTarget {
   /**
    * Uploads a file; null if it is skipped. Its ID is derived from the export, so a retried upload is the same
    * file.
+   * @throws {CliError} if it cannot be stored now.
    */
-  async upload(file: ArchiveFile, account: number): Promise<UploadedFile | null> {
+  async upload(file: ArchiveFile, author: number): Promise<UploadedFile | null> {
     if (file.bytes > this.#maxFileBytes || (this.#linkedFiles === null && file.from === 'web')) return null;
 
-    const id = createHash('sha256').update(`${this.#origin} ${file.id}`).digest('hex').slice(0, 32);
-    const deadlineMs = performance.now() + RETRY_FOR_MS;
-    for (let readFailures = 0; readFailures < MAX_READ_FAILURES;) {
-      // An upload ticket is a signed token that permits one upload.
-      const { ticket: uploadTicket } = (await this.#request('/import/ticket', { id, account })) as {
-        readonly ticket: string;
-      };
-      const body = await this.#open(file);
-      if (body === null) return null;
+    // A banned account cannot upload. Any other will do, because the file belongs to its message.
+    const [substitute = author] = this.#unbannedAccounts;
+    const account = this.#unbannedAccounts.has(author) ? author : substitute;
 
-      const path = `/files?ticket=${uploadTicket}&name=${encodeURIComponent(file.name)}`;
-      const result = await postFile(this.#node, path, body).catch(() => null);
-      if (result !== null && result.status !== UNAVAILABLE) return result.file;
-
-      // The upload is tried again on the next node. If the file could not be read, that counts towards
-      // skipping it. If the node failed, only the deadline limits the attempts.
-      if (body.errored !== null) readFailures += 1;
-      else if (performance.now() > deadlineMs)
-        throw new CliError(`the cluster has accepted no file for two minutes. ${RESUME_ADVICE}`);
-
-      this.#nodeIndex += 1;
-      await sleep(RETRY_DELAY_MS);
-    }
-    return null;
+    const preferredId = createHash('sha256').update(`${this.#origin} ${file.id}`).digest('hex').slice(0, 32);
+    return uploadFile(file, preferredId, {
+      nodeCount: this.#nodes.length,
+      retryForMs: RETRY_FOR_MS,
+      retryDelayMs: RETRY_DELAY_MS,
+      open: () => this.#open(file),
+      requestTicket: async (id) => {
+        const { ticket } = (await this.#request('/import/ticket', { id, account })) as { ticket: string };
+        return { ticket, node: this.#node };
+      },
+      leaveNode: (node) => {
+        // A concurrent upload may have moved on already.
+        if (node === this.#node) this.#nodeIndex += 1;
+      },
+      warn: printError,
+    });
   }
 
   /**
@@ -317,12 +314,12 @@ export class ImportCluster implements ImportTarget, RightsTarget {
       if (!isNetworkError) {
         if (outcome.status === 200 || hasReasonCode(outcome)) return outcome.exactJson();
         const isRetried = outcome.status >= 500 || outcome.status === 403;
-        if (!isRetried) throw new CliError(String((outcome.json() as { message?: unknown }).message));
+        if (!isRetried) throw new CliError(messageOf(outcome));
       }
 
       if (performance.now() > deadlineMs)
         throw new CliError(
-          `the cluster has accepted nothing for two minutes${isNetworkError ? ` (${outcome})` : ''}. ${RESUME_ADVICE}`,
+          `the cluster has accepted nothing for two minutes (${isNetworkError ? outcome : messageOf(outcome)}). ${RESUME_ADVICE}`,
         );
       this.#nodeIndex += 1;
       await sleep(RETRY_DELAY_MS);
@@ -348,6 +345,8 @@ export class ImportCluster implements ImportTarget, RightsTarget {
   }
 }
 
+const messageOf = (reply: HttpReply): string => String((reply.json() as { message?: unknown }).message);
+
 /** Whether a refusal has a code in `why`, such as `full`, on which the caller can act. */
 const hasReasonCode = (reply: HttpReply): boolean =>
   (reply.exactJson() as { why?: unknown }).why !== undefined;
@@ -356,33 +355,6 @@ const hasReasonCode = (reply: HttpReply): boolean =>
 function displayNameOf({ displayName }: ArchivePerson): string {
   const name = safeLine(displayName.replaceAll('|', ' ').replaceAll(/\s+/g, ' ').trim()).slice(0, 64);
   return profileFault('name', name) === null ? name : '';
-}
-
-/** The status of a node that cannot accept files at the moment. */
-const UNAVAILABLE = 503;
-
-interface UploadResult {
-  readonly status: number;
-  /** Null if the node rejected the file. */
-  readonly file: UploadedFile | null;
-}
-
-/** Sends a file's content to a node, and returns the response. */
-function postFile(address: string, path: string, body: Readable): Promise<UploadResult> {
-  return new Promise((resolve, reject) => {
-    const outgoing = request(
-      `http://${address}${path}`,
-      { method: 'POST', agent: false, timeout: 120_000 },
-      (reply) => {
-        const { statusCode: status = 0 } = reply;
-        text(reply)
-          .then((answer) => ({ status, file: status === 200 ? (JSON.parse(answer) as UploadedFile) : null }))
-          .then(resolve, reject);
-      },
-    );
-    outgoing.on('timeout', () => outgoing.destroy(new Error('timed out'))).on('error', reject);
-    pipeline(body, outgoing).catch(reject);
-  });
 }
 
 /** Without this prefix, Excel does not read the file as UTF-8. */

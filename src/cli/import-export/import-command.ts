@@ -291,6 +291,13 @@ async function runImport(
   try {
     return await run.run();
   } catch (error) {
+    // The run that resumes finds the accounts in place, and so does not mention their passwords.
+    progress.end();
+    if (cluster.welcomeFile !== '')
+      printLines(
+        `${cluster.welcomeFile} has the new accounts' one-time passwords. Send them out once the import is complete.`,
+      );
+
     if (!(error instanceof HistoryFullError)) throw error;
     throw new CliError(
       `the cluster has no space for more history. Nothing imported so far is lost. Raise the limits that "${commands.cluster('limits')}" shows, then run the same command to resume.`,

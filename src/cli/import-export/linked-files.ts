@@ -49,6 +49,11 @@ const SLACK_OPTIONS: LinkedFilesOptions = {
   idleTimeoutMs: 60_000,
 };
 
+/** A download has exceeded the size limit for files. */
+export class OversizedDownloadError extends Error {
+  override readonly name = 'OversizedDownloadError';
+}
+
 /** Downloads the files that an export only links to. */
 export class LinkedFiles {
   readonly #options: LinkedFilesOptions;
@@ -105,7 +110,8 @@ export class LinkedFiles {
   }
 }
 
-const asksForRetry = ({ status }: OutgoingResponse): boolean => status === 429 || status >= 500;
+const asksForRetry = ({ status }: OutgoingResponse): boolean =>
+  status === 408 || status === 429 || status >= 500;
 
 /**
  * Ends a failed attempt, and describes it. `why` continues a sentence about the server. `retryAfterMs` is 0
@@ -199,7 +205,7 @@ async function* bytesOf(
     for await (const part of content as AsyncIterable<Buffer>) {
       download.resetIdleTimer();
       bytes += part.byteLength;
-      if (bytes > maxBytes) throw new Error(`the file has more than ${maxBytes} bytes`);
+      if (bytes > maxBytes) throw new OversizedDownloadError(`the file has more than ${maxBytes} bytes`);
       yield part;
     }
     if (contentLength !== null && bytes !== contentLength)
