@@ -33,6 +33,11 @@ const hasSystemd = spawnSync('systemd-analyze', ['--version']).status === 0;
 const hasCompose = spawnSync('docker-compose', ['--version']).status === 0;
 
 describe('systemd unit', () => {
+  it("waits for the mount of the node's data folder", () => {
+    const [unitSection] = read('conclave@.service').split('[Service]');
+    expect(unitSection).toMatch(/^RequiresMountsFor=.*\/var\/lib\/conclave\/%i$/m);
+  });
+
   it('starts Node.js directly, so that signals reach it', () => {
     expect(read('conclave@.service')).toMatch(/^ExecStart=\S+\/node \S+\/bin\/conclave\.js node %i$/m);
   });

@@ -281,12 +281,13 @@ describe('a file that nodes lack', () => {
   });
 });
 
-it('conclave restore says that linked accounts can use passwords while single sign-on is off', async () => {
+it('conclave restore leaves single sign-on on', async () => {
   writeFileSync(at('sso-secret'), 'a secret');
   await conclave('sso', 'setup', 'https://127.0.0.1:1', '--client', 'chat', '--secret-file', 'sso-secret');
   expect(await conclave('sso', 'require', 'on')).toMatchObject({ code: 0 });
 
   await conclave('backup', 'mon');
   const { stdout } = await conclave('restore', 'mon', '--data', 'with-sso');
-  expect(stdout).toContain('linked accounts can log in with their passwords, despite "sso require on"');
+  expect(stdout).toContain('A new cluster is ready to start.');
+  expect(stdout).not.toContain('single sign-on is off');
 });

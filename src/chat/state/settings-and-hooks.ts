@@ -263,7 +263,7 @@ export interface SuspendedFeatures {
   readonly push: boolean;
   /** How many webhooks reject posts. */
   readonly webhooks: number;
-  /** Single sign-on and email. */
+  /** Single sign-on, which only a restore by release 0.8.0 or earlier turns off. */
   readonly login?: true;
   readonly mail?: true;
 }
@@ -271,9 +271,11 @@ export interface SuspendedFeatures {
 /**
  * Turns off every such feature that was on. Subscriptions and codes are kept. Only call it on a state outside
  * any cluster, or replicas would differ.
+ *
+ * Single sign-on stays on. It sends nothing to users, and without it, passwords that it forbids would work.
  */
 export function suspendIntegrations(state: ChatState): void {
-  for (const name of [PUSH, 'login', 'mail'])
+  for (const name of [PUSH, 'mail'])
     if (state.settings.get(name)?.value === 'on') state.settings.set({ name, value: RESTORED });
   for (const { account } of state.hooks.ascending()) {
     const person = state.people.personOf(account);

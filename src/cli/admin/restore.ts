@@ -29,8 +29,6 @@ import {
   valueText,
 } from '../../config/shared-settings.ts';
 import { valuesOfStored } from '../../node/settings/shared-settings.ts';
-import { readIdentity } from '../../raft/storage/folder-identity.ts';
-import { NodeDisk } from '../../disk/node-disk.ts';
 import {
   CliError,
   EXIT,
@@ -43,7 +41,15 @@ import {
 } from '../output.ts';
 import { queryFromSeeds, type NodeAddress } from '../api/query-cluster.ts';
 import { readerCredentials } from '../api/credentials.ts';
-import { buildDraft, oldFoldersOf, publishDraft, refuseHalfPublished } from '../node/folder-draft.ts';
+import {
+  belongsToCluster,
+  buildDraft,
+  oldFoldersOf,
+  publishDraft,
+  refuseHalfPublished,
+  removeDrafts,
+  reserveDraft,
+} from '../node/folder-draft.ts';
 import { isThisMachine, configToStart, type StartOptions } from '../node/preflight.ts';
 import { describeRestoredFiles } from './describe-files.ts';
 import { adoptTree } from '../../disk/durable-files.ts';
@@ -71,7 +77,7 @@ export async function restoreCommand(file: string, options: RestoreOptions): Pro
 
   const localFolders = localNodeFolders(config);
   assertUnused(localFolders);
-  const inCluster = localFolders.filter(belongsToCluster);
+  const inCluster = localFolders.filter(({ path }) => belongsToCluster(path));
   if (inCluster.length > 0) {
     const paths = inCluster.map(({ path }) => shellPath(path, folder)).join(' ');
     throw new CliError(
@@ -79,18 +85,21 @@ export async function restoreCommand(file: string, options: RestoreOptions): Pro
     );
   }
 
-  const chat = await readBackup(file);
+  const path = nodeDataDir(config, bootstrapNode);
+  const { chat, checked } = await reserveDraft(path, async () => {
+    const saved = await readBackup(file);
+    return { chat: saved, checked: await checkBackupFiles(saved, resolve(file)) };
+  });
   const summary = describeChat(chat);
-  const checked = await checkBackupFiles(chat, resolve(file));
 
-  // A restored copy must not contact external services until an operator allows it. `undecided` then lists
-  // the services that stay off until then, in which `login` stands for single sign-on.
+  // A restored copy must not send anything to users until an operator allows it. `undecided` lists the
+  // services that stay off until then.
   chat.machine.suspendIntegrations();
   const settings = mergeSharedSettings(chat.machine, config, options);
   const externalServices = chat.machine.integrations();
   const suspension = externalServices === null ? null : suspendedWarning(externalServices.undecided);
 
-  const { files } = await replaceFolders(config, nodeDataDir(config, bootstrapNode), async (draft) => {
+  const { files } = await replaceFolders(config, path, async (draft) => {
     await createClusterFrom(chat, config, bootstrapNode, draft);
     return restoreFiles(checked, () => backupFilesFolder(resolve(file)), draft, 'copied');
   });
@@ -99,7 +108,6 @@ export async function restoreCommand(file: string, options: RestoreOptions): Pro
     `A new cluster is ready to start. It has ${summary}.`,
     ...describeRestoredFiles(files),
     ...(suspension === null ? [] : [`It ${suspension}.`]),
-    ...(externalServices?.undecided.login === true ? [PASSWORDS_WARNING] : []),
     ...settings,
     ...ACCESS_RIGHTS_REMINDER,
     nextSteps(config, bootstrapNode),
@@ -187,10 +195,6 @@ const locationArguments = (config: ClusterConfig, { data }: StartOptions): strin
   configArgument(config, process.cwd()) +
   (data === undefined ? '' : ` --data ${shellPath(config.dataDir, process.cwd())}`);
 
-/** Printed if a restore has turned single sign-on off, which lifts the requirement to use it. */
-const PASSWORDS_WARNING =
-  'While single sign-on is off, linked accounts can log in with their passwords, despite "sso require on". To end that, run npx --no conclave sso on';
-
 /**
  * The reminder that is printed after a restore. It omits operator keys and node settings, which are in
  * separate files that a restore does not touch.
@@ -199,15 +203,6 @@ const ACCESS_RIGHTS_REMINDER = [
   'Access rights are as of the backup. Before users connect, repeat any later changes:',
   '  bans, deleted accounts, password changes, sign-outs, removals from rooms, revoked invitations and webhooks, closed registration.',
 ];
-
-/**
- * Whether a folder has ever been part of a cluster. A node that only waited for its peers has a folder, but
- * no cluster. `forgotCluster` marks a folder whose earlier data was set aside.
- */
-function belongsToCluster({ path }: NodeFolder): boolean {
-  const identity = readIdentity(new NodeDisk(path));
-  return identity !== null && (identity.clusterId !== null || identity.forgotCluster);
-}
 
 export interface RecoverOptions extends StartOptions {
   readonly yes?: boolean;
@@ -479,7 +474,11 @@ async function replaceFolders(
   });
 
   const oldFolders = localNodeFolders(config).map((folder) => folder.path);
-  return { files, oldPaths: publishDraft(path, oldFolders) };
+  const oldPaths = publishDraft(path, oldFolders);
+
+  // An earlier attempt may have chosen another node, which its draft would keep from starting.
+  for (const { id } of config.nodes) removeDrafts(nodeDataDir(config, id));
+  return { files, oldPaths };
 }
 
 /**

@@ -5,11 +5,16 @@
  *
  * An interruption between those two renames leaves no folder at `PATH`. Only then does a draft exist next to
  * an old folder of its own number, by which `refuseHalfPublished` recognizes that state.
+ *
+ * A draft, even an empty one, also shows that a chat belongs at `PATH`. `refuseUnfinished` then keeps the
+ * node from starting an empty chat, in which anybody could take any name.
  */
 
-import { existsSync, renameSync, rmSync } from 'node:fs';
-import { dirname } from 'node:path';
-import { syncFolder } from '../../disk/durable-files.ts';
+import { existsSync, readdirSync, renameSync, rmSync } from 'node:fs';
+import { basename, dirname, join } from 'node:path';
+import { makeFolder, syncFolder } from '../../disk/durable-files.ts';
+import { NodeDisk } from '../../disk/node-disk.ts';
+import { readIdentity } from '../../raft/storage/folder-identity.ts';
 import { CliError, shellPath } from '../output.ts';
 
 const oldPathOf = (path: string, number: number): string => `${path}.old-${number}`;
@@ -28,22 +33,59 @@ export const oldFoldersOf = (path: string): readonly string[] =>
 
 const removeDraft = (draft: string): void => rmSync(draft, { recursive: true, force: true });
 
+function emptyDraft(draft: string): void {
+  for (const name of readdirSync(draft)) rmSync(join(draft, name), { recursive: true, force: true });
+}
+
+/** The drafts for `path`, including the temporary folders in which they are begun. */
+function draftsOf(path: string): readonly string[] {
+  const parent = dirname(path);
+  const names = existsSync(parent) ? readdirSync(parent) : [];
+  return names
+    .filter((name) => name.startsWith(`${basename(path)}.restoring-`))
+    .map((name) => join(parent, name));
+}
+
+/** Removes what interrupted commands have left next to `path`. */
+export function removeDrafts(path: string): void {
+  for (const draft of draftsOf(path)) removeDraft(draft);
+}
+
+/**
+ * Creates an empty draft before `verify` reads a backup, which can take minutes. If the backup is refused, no
+ * restore has begun, and the draft is removed again.
+ */
+export async function reserveDraft<Result>(path: string, verify: () => Promise<Result>): Promise<Result> {
+  const draft = draftOf(path, freeNumberOf(path));
+  // The draft of an earlier attempt stays in any case, because that restore is still unfinished.
+  if (existsSync(draft)) return verify();
+
+  makeFolder(draft);
+  try {
+    return await verify();
+  } catch (error) {
+    removeDraft(draft);
+    throw error;
+  }
+}
+
 /**
  * Lets `fill` create the folder that is to replace the one at `path`, and resolves with its result. If it
- * fails, the draft is removed, because it may have filled the disk.
+ * fails, its files are removed, because they may have filled the disk.
  */
 export async function buildDraft<Result>(
   path: string,
   fill: (draft: string) => Promise<Result>,
 ): Promise<Result> {
-  // A command that was killed may have left a draft.
+  // A draft that was reserved, or left by a killed command, must not be missing even for a moment.
   const draft = draftOf(path, freeNumberOf(path));
-  removeDraft(draft);
+  const clear = existsSync(draft) ? emptyDraft : removeDraft;
+  clear(draft);
 
   try {
     return await fill(draft);
   } catch (error) {
-    removeDraft(draft);
+    clear(draft);
     throw error;
   }
 }
@@ -86,4 +128,29 @@ export function refuseHalfPublished(path: string): void {
       `a restore or recovery was interrupted after it had renamed ${to}. Rename that folder back, and then repeat the interrupted command: mv ${from} ${to}`,
     );
   }
+}
+
+/**
+ * Call this before a node starts in `path`.
+ * @throws {CliError} if it would start without data next to an unfinished restore or recovery.
+ */
+export function refuseUnfinished(path: string): void {
+  refuseHalfPublished(path);
+
+  const drafts = draftsOf(path);
+  if (drafts.length === 0 || belongsToCluster(path)) return;
+
+  const [folder, ...leftovers] = [path, ...drafts].map((it) => shellPath(it, process.cwd()));
+  throw new CliError(
+    `${folder} has no chat, because a restore or recovery was interrupted, has failed, or is still running. Let it finish, or repeat it with the same options: npx --no conclave restore FILE. To start without that data instead, run: rm -r ${leftovers.join(' ')}`,
+  );
+}
+
+/**
+ * Whether a folder has ever been part of a cluster. A node that only waited for its peers has a folder, but
+ * no cluster. `forgotCluster` marks a folder whose earlier data was set aside.
+ */
+export function belongsToCluster(path: string): boolean {
+  const identity = existsSync(path) ? readIdentity(new NodeDisk(path)) : null;
+  return identity !== null && (identity.clusterId !== null || identity.forgotCluster);
 }

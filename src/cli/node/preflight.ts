@@ -32,7 +32,7 @@ import { ListenError } from '../../transport/listen-error.ts';
 import { queryNode } from '../api/query-node.ts';
 import { tryToListen } from '../../node/settings/start-check.ts';
 import { joinWithAnd } from '../../base/join-with-and.ts';
-import { refuseHalfPublished } from './folder-draft.ts';
+import { refuseUnfinished } from './folder-draft.ts';
 
 export interface StartOptions {
   /** The file that `--config` names. */
@@ -141,7 +141,7 @@ export async function preflight(config: ClusterConfig, nodes: readonly NodeConfi
   for (const node of nodes) {
     const folder = nodeDataDir(config, node.id);
     checkDataFolder(config, folder);
-    refuseHalfPublished(folder);
+    refuseUnfinished(folder);
   }
 
   for (const node of nodes) {
@@ -236,7 +236,7 @@ function checkDataFolder(config: ClusterConfig, folder: string): void {
     // until it is repaired.
     if (code === 'EROFS')
       throw new NotYetError(
-        `the data folder ${nearest} is on a read-only file system. Check the disk (dmesg) and remount it, or correct dataDir. Under systemd, a folder outside /var/lib/conclave needs ReadWritePaths=.`,
+        `the data folder ${nearest} is on a read-only file system. Check the disk (dmesg) and remount it, or correct dataDir. Under systemd, a folder outside /var/lib/conclave needs ReadWritePaths= under [Service], and RequiresMountsFor= under [Unit].`,
       );
     refuse(
       `this user cannot read and write the folder ${nearest} (${code}). Change its permissions, or choose another folder.`,

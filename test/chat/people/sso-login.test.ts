@@ -239,7 +239,7 @@ describe('an SSO login', () => {
     expect(personOf('ann')).toMatchObject({ oneTimePasswordUntilMs: null });
   });
 
-  it('is refused while the provider is off, or suspended after a restore', () => {
+  it('is refused while the provider is off, but not after a restore', () => {
     operate({ ...PROVIDER, login: 'off', issuer: '' });
     expect(chat.do(chat.connect(), ssoLogin('c-ann'))).toMatchObject({ why: 'no-provider' });
     operate({ ...PROVIDER, login: 'on', issuer: '' });
@@ -247,11 +247,10 @@ describe('an SSO login', () => {
       'created',
     );
 
-    // A restore suspends SSO, and lists it in `undecided` until an operator turns it on or off.
     chat.machine.suspendIntegrations();
     expect(chat.machine.recomputeHash()).toBe(chat.machine.stateHash());
-    expect(chat.do(chat.connect(), ssoLogin('c-ann'))).toMatchObject({ why: 'no-provider' });
-    expect(chat.machine.integrations()?.undecided).toEqual({ push: false, webhooks: 0, login: true });
+    expect(chat.do(chat.connect(), ssoLogin('c-ann')).kind).toBe('logged-in');
+    expect(chat.machine.integrations()?.undecided).toEqual({ push: false, webhooks: 0 });
   });
 });
 

@@ -12,9 +12,18 @@ import {
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { buildDraft, publishDraft, refuseHalfPublished } from '../../../src/cli/node/folder-draft.ts';
+import {
+  buildDraft,
+  publishDraft,
+  refuseHalfPublished,
+  refuseUnfinished,
+  removeDrafts,
+  reserveDraft,
+} from '../../../src/cli/node/folder-draft.ts';
 import { preflight } from '../../../src/cli/node/preflight.ts';
 import { resolveConfig } from '../../../src/config/load-config.ts';
+import { NodeDisk } from '../../../src/disk/node-disk.ts';
+import { writeIdentity } from '../../../src/raft/storage/folder-identity.ts';
 
 let dataDir: string;
 let n1: string;
@@ -24,10 +33,10 @@ beforeEach(() => {
   n1 = join(dataDir, 'n1');
   createFolder(n1, 'survivor');
 });
-afterEach(() => rmSync(dataDir, { recursive: true }));
+afterEach(() => rmSync(dataDir, { recursive: true, force: true }));
 
 function createFolder(path: string, label: string): void {
-  mkdirSync(path);
+  mkdirSync(path, { recursive: true });
   writeFileSync(join(path, 'label'), label);
 }
 
@@ -110,5 +119,82 @@ describe('an interruption between the two renames', () => {
 
     publishDraft(n2, [n1]);
     expect(() => refuseHalfPublished(n1)).not.toThrow();
+  });
+});
+
+describe('a node next to an unfinished restore', () => {
+  const REFUSAL = /was interrupted.*conclave restore FILE.*rm -r \S+n1\.restoring-/;
+  const start = () => refuseUnfinished(n1);
+  const reserve = () => reserveDraft(n1, async () => undefined);
+  const refuseBackup = () =>
+    expect(reserveDraft(n1, () => Promise.reject(new Error('no backup')))).rejects.toThrow('no backup');
+
+  beforeEach(() => rmSync(n1, { recursive: true }));
+
+  it.each(['n1.restoring-1', 'n1.restoring-1.unfinished', 'n1.restoring-3'])(
+    'refuses to start until %s is removed',
+    (name) => {
+      createFolder(join(dataDir, name), 'half');
+      expect(start).toThrow(REFUSAL);
+
+      removeDrafts(n1);
+      expect(start).not.toThrow();
+    },
+  );
+
+  it('refuses from the reading of the backup until the draft is published', async () => {
+    await reserveDraft(n1, async () => expect(start).toThrow(REFUSAL));
+    await buildDraft(n1, async () => expect(start).toThrow(REFUSAL));
+
+    publishDraft(n1, []);
+    expect(start).not.toThrow();
+  });
+
+  it('refuses after a full disk, although the files of the draft are removed', async () => {
+    await reserve();
+    const building = buildDraft(n1, async (draft) => {
+      createFolder(draft, 'half');
+      throw new Error('the disk is full');
+    });
+
+    await expect(building).rejects.toThrow('the disk is full');
+    expect(readdirSync(`${n1}.restoring-1`)).toEqual([]);
+    expect(start).toThrow(REFUSAL);
+  });
+
+  it('is not affected by a backup that is refused', async () => {
+    await refuseBackup();
+    expect(start).not.toThrow();
+
+    await reserve();
+    await refuseBackup();
+    expect(start).toThrow(REFUSAL);
+  });
+
+  it('starts in an existing folder only if that belongs to a cluster', async () => {
+    const id = 'a'.repeat(32);
+    const identity = {
+      nodeId: 'n1',
+      folderId: id,
+      pastFolderIds: [],
+      voters: [],
+      forgotCluster: false,
+      doubt: null,
+    };
+    await reserve();
+    mkdirSync(n1);
+    expect(start).toThrow(REFUSAL);
+
+    writeIdentity(new NodeDisk(n1), { ...identity, clusterId: null });
+    expect(start).toThrow(REFUSAL);
+
+    writeIdentity(new NodeDisk(n1), { ...identity, clusterId: id });
+    expect(start).not.toThrow();
+  });
+
+  it('starts clean once the whole data folder is deleted', async () => {
+    await reserve();
+    rmSync(dataDir, { recursive: true });
+    expect(start).not.toThrow();
   });
 });

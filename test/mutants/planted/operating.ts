@@ -249,7 +249,7 @@ const bugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks: 'A failed restore or recovery leaves its unfinished folder on the disk that it has filled.',
     file: 'src/cli/node/folder-draft.ts',
-    find: '    removeDraft(draft);\n    throw error;',
+    find: '    clear(draft);\n    throw error;',
     replace: '    throw error;',
   },
   {
@@ -265,7 +265,7 @@ const bugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks: 'A node starts with an empty folder, although an interrupted recovery has only renamed its data.',
     file: 'src/cli/node/preflight.ts',
-    find: '    refuseHalfPublished(folder);\n',
+    find: '    refuseUnfinished(folder);\n',
     replace: '',
   },
 ];

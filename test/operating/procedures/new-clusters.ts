@@ -1,6 +1,7 @@
 /* What `conclave restore` and `conclave recover` have in common: both create a new cluster. */
 
 import { existsSync, readdirSync } from 'node:fs';
+import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { check, checkNone, hasContent } from '../claims.ts';
 import { namesOf, type UploadedFile } from '../ledger.ts';
@@ -16,8 +17,14 @@ export const namesNextTo = ({ machine }: SiteNode): readonly string[] => readdir
 export function checkLeftovers(node: SiteNode, namesBefore: readonly string[], attempt: Attempt): void {
   if (attempt.code === null || attempt.interruption === 'disk-error') return;
 
+  // A failed restore keeps an empty draft, so that the node does not start an empty chat.
+  const isEmptyDraft = (name: string): boolean =>
+    /\.restoring-\d+$/.test(name) && readdirSync(join(node.machine.dataDir, name)).length === 0;
   const isExpected = (name: string): boolean =>
-    name === node.id || /\.old-\d+$/.test(name) || namesBefore.includes(name);
+    name === node.id ||
+    (!existsSync(node.dataFolder) && isEmptyDraft(name)) ||
+    /\.old-\d+$/.test(name) ||
+    namesBefore.includes(name);
   checkNone(
     namesNextTo(node).filter((name) => !isExpected(name)),
     'the command has left temporary folders',

@@ -18,6 +18,11 @@ describe('required single sign-on', () => {
     expect(chat.open('ann', 'vouch|ann|any')).toContain('logged in');
   });
 
+  it('refuses it after a restore', () => {
+    chat.harness.cluster.machine.suspendIntegrations();
+    expect(chat.open('ann')).toContain(REFUSED);
+  });
+
   it('refuses it for IRC clients too', () => {
     const irc = chat.harness.connect({ by: 'irc' });
     expect(irc.send('#1|attach|ann123||secret').join()).toContain(REFUSED);
