@@ -10,7 +10,7 @@ import type { NodeId } from '../base/ordered-log.ts';
 import { TOO_MANY_NODES, growsTooLarge } from '../config/cluster-size.ts';
 import type { ClusterNode } from '../raft/driver/cluster-node.ts';
 import type { ClusterMember } from '../raft/driver/members-payload.ts';
-import type { MembershipGate } from '../raft/driver/membership-gate.ts';
+import type { MembershipGate, RemovalCause } from '../raft/driver/membership-gate.ts';
 import type { AdminDone, AdminRequest } from '../raft/driver/membership-policy.ts';
 import type { PostponedRemoval } from '../status/node-status.ts';
 import { RemovalGuard, type SurveySource } from './removal-guard.ts';
@@ -51,8 +51,8 @@ export class MembershipChanges implements MembershipGate {
     return growsTooLarge(members, next) ? TOO_MANY_NODES : null;
   }
 
-  objectionToRemoval(members: readonly ClusterMember[], id: NodeId): string | null {
-    return this.#guard.objection(members, id);
+  objectionToRemoval(members: readonly ClusterMember[], id: NodeId, cause: RemovalCause): string | null {
+    return this.#guard.objection(members, id, cause);
   }
 
   /** The `postponedRemovals` field of `/status`. */

@@ -11,9 +11,10 @@ import type { Logger } from 'pino';
 import { BoundedCache } from '../base/caches.ts';
 import type { ChatViews } from '../chat/views/chat-views.ts';
 import type { AccountIndex } from '../chat/ids.ts';
+import { CopyVerifier, withCheck, type OpenFile, type ReportIntact } from '../uploads/copy-verifier.ts';
 import { FileFolder } from '../uploads/file-folder.ts';
 import { FileInspector } from '../uploads/file-inspector.ts';
-import { FileInventory, type Inventory } from '../uploads/file-inventory.ts';
+import { FileInventory, type Inventory, type InventoryCheck } from '../uploads/file-inventory.ts';
 import { SENDABLE_FOR_MS } from '../uploads/file-keeper.ts';
 import { FileStore } from '../uploads/file-store.ts';
 import type { FileSurvey } from '../uploads/removal-risk.ts';
@@ -54,6 +55,8 @@ export const startInspector = (): Worker => startThread('uploads/file-look');
 const WARNING_INTERVAL_MS = 600_000;
 /** The polling interval while the node is otherwise idle. */
 const IDLE_POLL_MS = 2_000;
+/** The limit for verifying one older node's files over the network, which Raft needs too. */
+const DOWNLOADED_BYTES_PER_SECOND = 10_000_000;
 
 /**
  * A node's storage for uploaded files. It connects the file store to the chat's state and to the other nodes,
@@ -65,6 +68,8 @@ export class NodeFiles implements FileService, SurveySource {
   readonly peers: HttpPeers;
   readonly #inspector = new FileInspector(startInspector);
   readonly #inventory: FileInventory;
+  /** For the members whose release cannot verify its own files. */
+  readonly #remoteVerifiers = new Map<NodeId, CopyVerifier>();
   readonly #self: NodeId;
   readonly #logger: Logger;
   /** By the text of a warning, which may contain a file's name. */
@@ -109,7 +114,7 @@ export class NodeFiles implements FileService, SurveySource {
       folder,
       (id) => this.#context?.views.files()?.find(id) ?? null,
     );
-    this.peerServer = new PeerFilesServer(this.store, clusterId, this.#inventory);
+    this.peerServer = new PeerFilesServer(this.store, clusterId, this.#inventory, self);
   }
 
   /** Connects the file store to the assembled node, and starts it. */
@@ -142,14 +147,46 @@ export class NodeFiles implements FileService, SurveySource {
   }
 
   /** Lists the files on the disk of a node, which may be this one. */
-  async inventoryOf(node: NodeId, wanted: FileSurvey['files'], earlier?: Inventory): Promise<Inventory> {
-    const inventory = await (node === this.#self ? this.#inventory.list() : this.peers.inventoryOf(node));
-    if (inventory !== null) return inventory;
+  async inventoryOf(
+    node: NodeId,
+    check: InventoryCheck,
+    wanted: FileSurvey['files'],
+    earlier?: Inventory,
+  ): Promise<Inventory> {
+    if (node === this.#self) return this.#inventory.list(check);
 
-    // A node of release 0.7.0 or earlier cannot list its files. Start from what it `held` in its `earlier`
-    // inventory, and request each other `wanted` file. The response's headers give the size, so the body is
-    // discarded. `arriving` (partly received files) and `problem` (a failed fetch) are unknown for such a
-    // node.
+    const inventory = await this.peers.inventoryOf(node, check);
+    if (inventory === null) return this.#probeFiles(node, wanted, earlier);
+    if (check === 'checksums' && inventory.unverified === undefined)
+      return this.#verifyRemotely(node, inventory);
+    return inventory;
+  }
+
+  /**
+   * Verifies the files of a node of release 0.7.1 to 0.8.0 by downloading them. That node notices damage
+   * while it serves a file. It then repairs the file, and omits it from its inventory until that succeeds.
+   */
+  async #verifyRemotely(node: NodeId, inventory: Inventory): Promise<Inventory> {
+    const download = async (id: string, report: ReportIntact): Promise<OpenFile | null> => {
+      const referenced = this.#context?.views.files()?.find(id) ?? null;
+      return referenced && withCheck(await this.peers.fetch(node, id), referenced, report);
+    };
+    const verifier =
+      this.#remoteVerifiers.get(node) ?? new CopyVerifier(download, DOWNLOADED_BYTES_PER_SECOND);
+    this.#remoteVerifiers.set(node, verifier);
+
+    // Such a node does not report when a copy has changed.
+    const copies = Array.from(inventory.held, ([id, bytes]) => ({ id, bytes, changedAtMs: 0 }));
+    const unverified = await verifier.verify(copies);
+    return { ...inventory, unverified, problem: verifier.problem ?? inventory.problem };
+  }
+
+  /**
+   * Makes the inventory of a node of release 0.7.0 or earlier, which cannot list its files. It starts from
+   * the `earlier` inventory, and requests each other `wanted` file. The response's headers give the size, so
+   * the body is discarded. Only `held` is known for such a node.
+   */
+  async #probeFiles(node: NodeId, wanted: FileSurvey['files'], earlier?: Inventory): Promise<Inventory> {
     const held = new Map(earlier?.held);
     for (const { id } of wanted.filter((file) => !held.has(file.id))) {
       const file = await this.peers.fetch(node, id);
@@ -216,6 +253,8 @@ export class NodeFiles implements FileService, SurveySource {
   }
 
   async close(): Promise<void> {
+    this.#inventory.close();
+    for (const verifier of this.#remoteVerifiers.values()) verifier.close();
     await this.peerServer.close();
     this.peers.close();
     await this.#inspector.close();

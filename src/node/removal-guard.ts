@@ -6,6 +6,9 @@
  * the last *survey*, in which it has collected every member's *inventory*: the list of the files on its disk.
  * It keeps nothing on disk, because a new leader makes its own survey before it removes anybody.
  *
+ * Only an operator gives up a file. A replaced member that is unreachable may just be restarting, so it stays
+ * while it may have a last copy. A request to remove it succeeds, with a warning.
+ *
  * A *watch* is the series of surveys for one membership in one term. It has no timer. Only questions drive
  * it, and Raft repeats its question on every tick while a replaced member waits for its removal.
  * 1. The first question starts it. The first survey begins `SETTLE_MS` later.
@@ -17,10 +20,11 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { NodeId } from '../base/ordered-log.ts';
 import type { ClusterMember } from '../raft/driver/members-payload.ts';
-import { filesText, lastCopyWarning } from '../status/file-copies.ts';
+import type { RemovalCause } from '../raft/driver/membership-gate.ts';
+import { filesText, lastCopyWaitText, lastCopyWarning } from '../status/file-copies.ts';
 import type { PostponedRemoval } from '../status/node-status.ts';
-import type { Inventory } from '../uploads/file-inventory.ts';
-import { assessRemoval, type FileSurvey } from '../uploads/removal-risk.ts';
+import type { Inventory, InventoryCheck } from '../uploads/file-inventory.ts';
+import { assessRemoval, type FileSurvey, type RemovalRisk } from '../uploads/removal-risk.ts';
 
 /** The files of the chat, and the nodes that store them. */
 export interface SurveySource {
@@ -31,7 +35,12 @@ export interface SurveySource {
    * @param wanted the files to ask for, if the member is too old to list its own.
    * @param earlier what the member had at the last survey.
    */
-  inventoryOf(node: NodeId, wanted: FileSurvey['files'], earlier?: Inventory): Promise<Inventory>;
+  inventoryOf(
+    node: NodeId,
+    check: InventoryCheck,
+    wanted: FileSurvey['files'],
+    earlier?: Inventory,
+  ): Promise<Inventory>;
 }
 
 export interface RemovalGuardParts {
@@ -61,8 +70,10 @@ interface Survey extends FileSurvey {
   readonly busyMs: number;
   /** Members that take part in Raft, but did not list their files. */
   readonly silent: readonly NodeId[];
-  /** The verdicts so far, by the member to remove. */
-  readonly verdicts: Map<NodeId, Verdict>;
+  /** The members that were asked to verify their copies. */
+  readonly verifiers: readonly NodeId[];
+  /** The verdicts so far, by the member to remove and the cause. */
+  readonly verdicts: Map<`${NodeId} ${RemovalCause}`, Verdict>;
 }
 
 /** The surveys of one membership in one term. */
@@ -118,8 +129,8 @@ export class RemovalGuard {
   }
 
   /** Why this member must stay for now; null if it can be removed. */
-  objection(members: readonly ClusterMember[], id: NodeId): string | null {
-    const verdict = this.#verdict(this.#consider(members, id), id);
+  objection(members: readonly ClusterMember[], id: NodeId, cause: RemovalCause): string | null {
+    const verdict = this.#verdict(this.#consider(members, id), id, cause);
     return verdict.kind === 'allowed' ? null : verdict.removal.why;
   }
 
@@ -135,7 +146,7 @@ export class RemovalGuard {
     while (this.#watch === watch && nowMs() - startMs < REQUEST_WAIT_MS) {
       // `allowed` ends the wait at once, because it must be used before it is stale. `files-missing` ends it
       // only if the survey began after this request, so that the operator sees a current count.
-      const { kind } = this.#verdict(watch, id);
+      const { kind } = this.#verdict(watch, id, 'requested');
       const isSurveyNew = watch.survey !== null && watch.survey.startedAtMs >= startMs;
       if (kind === 'allowed' || (kind === 'files-missing' && isSurveyNew)) break;
 
@@ -143,13 +154,8 @@ export class RemovalGuard {
       await sleep(POLL_MS, undefined, { ref: false });
     }
 
-    // The warning is for a member whose files are unknown, because it did not answer the survey.
     const { survey } = watch;
-    if (survey === null || survey.inventories.has(id)) return null;
-
-    // A member without a folder ID has never connected, and so has no files.
-    const hasFolder = members.some((member) => member.id === id && member.folderId !== '');
-    if (!hasFolder) return null;
+    if (survey === null || !hasUnknownFiles(survey, members, id)) return null;
 
     // Count the files that no reachable node has. That number does not depend on the remaining voters, so
     // their list is left empty.
@@ -164,7 +170,9 @@ export class RemovalGuard {
 
     return [...watch.askedAtMs].flatMap(([id, atMs]) => {
       if (this.#parts.nowMs() - atMs > WATCH_MS) return [];
-      const verdict = this.#verdict(watch, id);
+
+      const isReplaced = watch.members.some(({ role, replaces }) => role === 'voter' && replaces === id);
+      const verdict = this.#verdict(watch, id, isReplaced ? 'replaced' : 'requested');
       return verdict.kind === 'allowed' ? [] : [verdict.removal];
     });
   }
@@ -182,13 +190,16 @@ export class RemovalGuard {
     return this.#watch;
   }
 
-  #verdict({ members, survey }: Watch, id: NodeId): Verdict {
+  #verdict({ members, survey }: Watch, id: NodeId, cause: RemovalCause): Verdict {
     const checking = unknown(id, 'the leader is still checking which nodes have the files');
     if (survey === null) return checking;
 
+    // A survey for the removal of another member has not verified that member's copies, which count now.
+    if (!votersWithout(members, id).every((voter) => survey.verifiers.includes(voter))) return checking;
+
     // Judging goes through all files, and the question may come on every tick, so the verdict is cached.
-    const verdict = survey.verdicts.get(id) ?? judge(survey, members, id);
-    survey.verdicts.set(id, verdict);
+    const verdict = survey.verdicts.get(`${id} ${cause}`) ?? judge(survey, members, id, cause);
+    survey.verdicts.set(`${id} ${cause}`, verdict);
 
     const isStale = this.#parts.nowMs() - survey.endedAtMs > FRESH_MS;
     return verdict.kind === 'allowed' && isStale ? checking : verdict;
@@ -209,17 +220,22 @@ export class RemovalGuard {
   }
 
   /** Collects all inventories. Null if this node does not know all files yet, as just after its election. */
-  async #survey({ members, survey: last }: Watch): Promise<Survey | null> {
+  async #survey({ members, askedAtMs, survey: last }: Watch): Promise<Survey | null> {
     const { source, catchUp, isAlive, nowMs } = this.#parts;
     const startedAtMs = nowMs();
     if (!(await catchUp())) return null;
+
+    // Only the copies that remain need verifying. The others are checked if a node fetches them.
+    const verifiers = [...askedAtMs.keys()].flatMap((leaving) => votersWithout(members, leaving));
 
     // Ask all members at once. The last one to answer sets `busyMs`.
     const files = source.referencedFiles();
     const inventories = new Map<NodeId, Inventory>();
     let busyMs = 0;
     const collect = async ({ id }: ClusterMember): Promise<void> => {
-      const inventory = await this.#whileAlive(id, source.inventoryOf(id, files, last?.inventories.get(id)));
+      const check = verifiers.includes(id) ? 'checksums' : 'sizes';
+      const listing = source.inventoryOf(id, check, files, last?.inventories.get(id));
+      const inventory = await this.#whileAlive(id, listing);
       if (inventory === null) return;
       inventories.set(id, inventory);
       busyMs = nowMs() - startedAtMs;
@@ -231,6 +247,7 @@ export class RemovalGuard {
       earlier: last?.earlier ?? new Set(files.map(({ id }) => id)),
       inventories,
       silent: members.map(({ id }) => id).filter((id) => !inventories.has(id) && isAlive(id)),
+      verifiers,
       verdicts: new Map(),
       startedAtMs,
       endedAtMs: nowMs(),
@@ -256,18 +273,46 @@ export class RemovalGuard {
 const hasExpired = ({ askedAtMs }: Watch, nowMs: number): boolean =>
   nowMs - Math.max(...askedAtMs.values()) > WATCH_MS;
 
+const votersWithout = (members: readonly ClusterMember[], id: NodeId): readonly NodeId[] =>
+  members.filter((it) => it.role === 'voter' && it.id !== id).map((it) => it.id);
+
+/** Whether the member did not answer, and may have files. One without a folder ID has never connected. */
+const hasUnknownFiles = ({ inventories }: Survey, members: readonly ClusterMember[], id: NodeId): boolean =>
+  !inventories.has(id) && members.some((it) => it.id === id && it.folderId !== '');
+
 /** Decides on the removal of one member. Pure. */
-function judge(survey: Survey, members: readonly ClusterMember[], id: NodeId): Verdict {
+function judge(survey: Survey, members: readonly ClusterMember[], id: NodeId, cause: RemovalCause): Verdict {
   // Assess how well the files would be replicated on the voters that remain.
-  const voters = members.filter((it) => it.role === 'voter' && it.id !== id).map((it) => it.id);
+  const voters = votersWithout(members, id);
   const risk = assessRemoval(survey, voters);
+  if (cause === 'replaced' && hasUnknownFiles(survey, members, id)) return judgeUnreachable(survey, id, risk);
+
+  const isLearner = members.some((it) => it.id === id && it.role === 'learner');
+  if (!isLearner) return judgeCopies(survey, id, risk);
 
   // Removing a learner changes no majority, so it risks only the files that the learner has.
-  const isLearner = members.some((it) => it.id === id && it.role === 'learner');
-  const ownFiles = () => survey.files.filter((file) => survey.inventories.get(id)?.held.has(file.id));
-  const { files, missingBytes, lacking } = isLearner
-    ? assessRemoval({ ...survey, files: ownFiles() }, voters)
-    : risk;
+  const files = survey.files.filter((file) => survey.inventories.get(id)?.held.has(file.id));
+  const ownRisk = assessRemoval({ ...survey, files }, voters);
+  return judgeCopies(survey, id, { ...ownRisk, unavailable: risk.unavailable });
+}
+
+/** Decides on the automatic removal of a member that did not answer, and so may have any file. */
+function judgeUnreachable(survey: Survey, id: NodeId, risk: RemovalRisk): Verdict {
+  const { lastCopies } = risk;
+  const verdict = judgeCopies(survey, id, risk);
+  // A member that still takes part in Raft is kept anyway, and the advice to start it would be wrong.
+  if (lastCopies === 0 || survey.silent.includes(id)) return verdict;
+
+  // Another reason to wait stays visible, because an operator's `members remove` would wait for it too.
+  if (verdict.kind !== 'allowed') return { ...verdict, removal: { ...verdict.removal, lastCopies } };
+
+  const why = lastCopyWaitText(id, lastCopies);
+  return { kind: 'unknown', removal: { node: id, why, files: null, missingBytes: null, lastCopies } };
+}
+
+/** Decides whether the remaining voters have enough copies of the files that running members have. */
+function judgeCopies(survey: Survey, id: NodeId, risk: RemovalRisk): Verdict {
+  const { files, missingBytes, lacking, verifying } = risk;
 
   // `files` counts those that could be copied, and that too few of the remaining voters have.
   if (files > 0) {
@@ -276,8 +321,14 @@ function judge(survey: Survey, members: readonly ClusterMember[], id: NodeId): V
     return { kind: 'files-missing', removal: { node: id, why, files, missingBytes } };
   }
 
-  // Some files are in no inventory. If all running members have answered, those files are lost, and waiting
-  // would not help. But a running member that has not answered may well have them.
+  if (verifying.size > 0) {
+    const causes = [...verifying.keys()].map((node) => withProblem(survey, node, `${node} has not finished`));
+    const why = `${id} cannot be removed yet, because the remaining voters must first verify their files (${causes.join('; ')})`;
+    const unverifiedBytes = [...verifying.values()].reduce((sum, bytes) => sum + bytes);
+    return { kind: 'unknown', removal: { node: id, why, files: null, missingBytes: null, unverifiedBytes } };
+  }
+
+  // Some files are in no inventory. A running member that has not answered may well have them.
   if (risk.unavailable > 0 && survey.silent.length > 0)
     return unknown(
       id,
@@ -287,13 +338,17 @@ function judge(survey: Survey, members: readonly ClusterMember[], id: NodeId): V
 }
 
 /** Explains why a voter does not count as having `count` of the files. */
-function lackText({ inventories, silent }: Survey, node: NodeId, count: number): string {
-  const inventory = inventories.get(node);
-  if (inventory === undefined)
-    return `${node} ${silent.includes(node) ? 'did not list its files' : 'is unreachable'}`;
+function lackText(survey: Survey, node: NodeId, count: number): string {
+  if (!survey.inventories.has(node))
+    return `${node} ${survey.silent.includes(node) ? 'did not list its files' : 'is unreachable'}`;
 
-  const lack = `${node} lacks ${count.toLocaleString('en')}`;
-  return inventory.problem === null ? lack : `${lack}, and reports: ${inventory.problem}`;
+  return withProblem(survey, node, `${node} lacks ${count.toLocaleString('en')}`);
+}
+
+/** Appends the problem that the node has reported, if any. */
+function withProblem({ inventories }: Survey, node: NodeId, text: string): string {
+  const problem = inventories.get(node)?.problem ?? null;
+  return problem === null ? text : `${text}, and reports: ${problem}`;
 }
 
 const unknown = (id: NodeId, reason: string): Verdict => ({

@@ -106,6 +106,10 @@ export const LAST_COPY = 'may hold the last copy';
 export const lastCopyWarning = (node: string, files: number): string =>
   `${node} is unreachable, and ${LAST_COPY} of ${filesText(files)}. Keep its data folder. If you can still read it, copy the contents of its files/ folder into files/ in any node's data folder`;
 
+/** Explains why a replaced node is still a member, and how to end that. */
+export const lastCopyWaitText = (node: string, files: number): string =>
+  `${node} is unreachable, and ${LAST_COPY} of ${filesText(files)}, so its replacement waits. Start ${node}. If it is gone for good, accept the loss with "npx --no conclave members remove ${node}"`;
+
 /** Formats a number of files, as in `1,203 files`. */
 export const filesText = (count: number): string =>
   count === 1 ? '1 file' : `${count.toLocaleString('en')} files`;

@@ -148,6 +148,13 @@ export interface PostponedRemoval {
   readonly files: number | null;
   /** The bytes of those files that the remaining voters still lack. Null while the leader does not know. */
   readonly missingBytes: number | null;
+  /** The bytes that the remaining voters must still verify. Present while the removal waits for that. */
+  readonly unverifiedBytes?: number;
+  /**
+   * The number of files whose last copy the member may have. Present while it is unreachable, and is kept for
+   * them until it returns or an operator removes it.
+   */
+  readonly lastCopies?: number;
 }
 
 /** A setting whose value in the file is not in effect yet. The values are JSON, or null if not set. */

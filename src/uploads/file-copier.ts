@@ -8,7 +8,7 @@ import { createReadStream } from 'node:fs';
 import type { Readable } from 'node:stream';
 import type { NodeId } from '../base/ordered-log.ts';
 import type { FileFolder } from './file-folder.ts';
-import type { FileKeeper, FileMember } from './file-keeper.ts';
+import type { FetchFailure, FileKeeper, FileMember } from './file-keeper.ts';
 import {
   FileFolderError,
   type FileInfo,
@@ -93,9 +93,12 @@ export class FileCopier {
   /** Fetches a missing file from that node, and reports the outcome to the keeper. */
   async fetch(id: string, from: NodeId): Promise<void> {
     const { folder, warn, onFetchFailed } = this.#options;
+    let failure: FetchFailure = 'failed';
+    const onResponse = (): void => void (failure = 'interrupted');
+
     try {
       await folder.checkFreeSpace(this.#findReferenced(id)?.bytes ?? 0);
-      if (await this.#fetchFrom(from, id)) this.#keeper.onFetched(id, Date.now());
+      if (await this.#fetchFrom(from, id, onResponse)) this.#keeper.onFetched(id, Date.now());
       else this.#keeper.onFetchFailed(id, 'absent', Date.now());
     } catch (error) {
       // Only a problem with this node's own disk deserves a warning. `damaged` (wrong checksum) and `taken`
@@ -107,18 +110,23 @@ export class FileCopier {
       const why = error instanceof Error ? error.message : String(error);
       if (isLocalFault) onFetchFailed?.(why, 'local');
       else onFetchFailed?.(`fetching from ${from} failed: ${why}`, 'remote');
-      this.#keeper.onFetchFailed(id, isLocalFault ? 'no-room' : 'failed', Date.now());
+
+      if (isDamage(error)) failure = 'damaged';
+      this.#keeper.onFetchFailed(id, isLocalFault ? 'no-room' : failure, Date.now());
     }
   }
 
-  /** Returns false if the other node lacks the file. */
-  async #fetchFrom(from: NodeId, id: string): Promise<boolean> {
+  /** Returns false if the other node lacks the file. Otherwise calls `onResponse` before the transfer. */
+  async #fetchFrom(from: NodeId, id: string, onResponse?: () => void): Promise<boolean> {
     const response = await this.#options.peers.fetch(from, id);
     if (response === null) return false;
+
+    onResponse?.();
     const { upload, body } = response;
     try {
       const referenced = this.#findReferenced(id);
-      if (referenced !== null && referenced.checksum !== upload.checksum) throw new Error('another file');
+      if (referenced !== null && referenced.checksum !== upload.checksum)
+        throw new FileFolderError('damaged', 'its copy is a different file');
       await this.#incoming.receiveCopy(id, body, () => upload);
       return true;
     } finally {
@@ -158,18 +166,22 @@ export class FileCopier {
 
   async #repair({ id, name }: ReferencedFile): Promise<void> {
     const { members, self, warn } = this.#options;
+    const withoutCopy: NodeId[] = [];
     for (const { id: from } of members()) {
       // It may have been deleted meanwhile.
       if (from === self || this.#findReferenced(id) === null) continue;
       try {
-        if (!(await this.#fetchFrom(from, id))) continue;
-        return warn(
-          `the file ${name} was corrupt on this node's disk, and was replaced with the copy from ${from}`,
-        );
-      } catch {
-        // Try the next node.
+        if (await this.#fetchFrom(from, id))
+          return warn(
+            `the file ${name} was corrupt on this node's disk, and was replaced with the copy from ${from}`,
+          );
+        withoutCopy.push(from);
+      } catch (error) {
+        if (isDamage(error)) withoutCopy.push(from);
       }
     }
+
+    this.#keeper.onNoIntactCopy(id, withoutCopy);
     if (this.#findReferenced(id) !== null)
       warn(`the file ${name} is corrupt on this node's disk, and no reachable node has a copy`);
   }
@@ -190,6 +202,8 @@ export class FileCopier {
     return this.#options.referencedFiles()?.find(id) ?? null;
   }
 }
+
+const isDamage = (error: unknown): boolean => error instanceof FileFolderError && error.code === 'damaged';
 
 async function* fromDisk(folder: FileFolder, id: string): FileSource {
   const upload = await folder.readMetadata(id);

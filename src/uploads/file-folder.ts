@@ -28,6 +28,8 @@ export interface HeldFile {
   readonly bytes: number;
   /** The file's modification time. */
   readonly modifiedAtMs: number;
+  /** When its inode last changed. Unlike the modification time, no tool can preserve this one. */
+  readonly changedAtMs: number;
 }
 
 /**
@@ -84,8 +86,8 @@ export class FileFolder {
 
   async statFile(id: string, onError: OnReadError = 'treat-as-absent'): Promise<HeldFile | null> {
     try {
-      const { size, mtimeMs } = await stat(this.pathOf(id));
-      return { id, bytes: size, modifiedAtMs: mtimeMs };
+      const { size, mtimeMs, ctimeMs } = await stat(this.pathOf(id));
+      return { id, bytes: size, modifiedAtMs: mtimeMs, changedAtMs: ctimeMs };
     } catch (error) {
       if (onError === 'throw' && !isNotFound(error)) throw error;
       return null;

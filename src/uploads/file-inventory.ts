@@ -3,32 +3,45 @@
  * the disk but damaged does not count, because waiting for a copy of it would never end.
  */
 
-import { createHash } from 'node:crypto';
 import { stat } from 'node:fs/promises';
 import { basename } from 'node:path';
-import { Readable } from 'node:stream';
-import type { FileFolder } from './file-folder.ts';
+import { CopyVerifier, withCheck, type OpenFile, type ReportIntact } from './copy-verifier.ts';
+import type { FileFolder, HeldFile } from './file-folder.ts';
 import type { FileStore } from './file-store.ts';
 import type { ReferencedFile } from './upload.ts';
 
-/** The files of one node. Both maps hold sizes in bytes, by file ID. */
+/** The files of one node. The maps hold sizes in bytes, by file ID. */
 export interface Inventory {
   /** Complete files that are not known to be damaged. */
   readonly held: ReadonlyMap<string, number>;
   /** Files that the node is receiving, and how much of each has arrived. */
   readonly arriving: ReadonlyMap<string, number>;
-  /** Why the node has recently failed to fetch a file; null if it has not. */
+  /**
+   * The held files whose checksums are not verified yet, and how much of each is left to read. Undefined if
+   * the node was not asked to verify them, or if its release cannot.
+   */
+  readonly unverified?: ReadonlyMap<string, number> | undefined;
+  /** Files of which the node has seen that no member has an intact copy. Releases before 0.8.1 omit this. */
+  readonly beyondRepair?: readonly string[] | undefined;
+  /** Why the node has recently failed to fetch or verify a file; null if it has not. */
   readonly problem: string | null;
 }
 
-type OpenFile = Awaited<ReturnType<FileStore['open']>>;
+/** What a node checks for its inventory. For `checksums`, it reads all its files in the background. */
+export type InventoryCheck = 'sizes' | 'checksums';
 
+interface Listing extends Pick<Inventory, 'arriving'> {
+  readonly files: readonly HeldFile[];
+}
+
+/** Limits the share of the disk and the processor that verifying takes from the chat. */
+const VERIFIED_BYTES_PER_SECOND = 50_000_000;
 /** How long a failed fetch is reported. Longer than the longest pause between two attempts. */
 const PROBLEM_LASTS_MS = 90_000;
 /** Well below the 75 seconds after which `conclave members replace` gives up without progress. */
 const REPEAT_REPAIR_AFTER_MS = 20_000;
 
-/** Lists this node's files, and notices damaged ones while it serves them to other nodes. */
+/** Lists this node's files, and notices damaged ones while it verifies them or serves them to others. */
 export class FileInventory {
   readonly #store: FileStore;
   readonly #folder: FileFolder;
@@ -40,7 +53,12 @@ export class FileInventory {
   readonly #damaged = new Map<string, number>();
   /** The last failure that was this node's own fault, and the last that was not. */
   readonly #problems = new Map<'local' | 'remote', { readonly why: string; readonly atMs: number }>();
-  #listing: Promise<Inventory> | null = null;
+  readonly #verifier = new CopyVerifier(
+    // Only a file's message has the checksum to compare with.
+    async (id, report) => (this.#findReferenced(id) === null ? null : this.open(id, report)),
+    VERIFIED_BYTES_PER_SECOND,
+  );
+  #listing: Promise<Listing> | null = null;
   /** When a repair was last started. */
   #repairedAtMs = 0;
 
@@ -51,11 +69,24 @@ export class FileInventory {
   }
 
   /** Lists the folder. Calls that overlap share one listing. */
-  list(): Promise<Inventory> {
+  async list(check: InventoryCheck = 'sizes'): Promise<Inventory> {
     this.#listing ??= this.#list().finally(() => {
       this.#listing = null;
     });
-    return this.#listing;
+    const { files, arriving } = await this.#listing;
+
+    const isUsable = (file: HeldFile): boolean => !this.#isDamaged(file);
+    const unverified =
+      check === 'checksums' ? await this.#verifier.verify(files.filter(isUsable)) : undefined;
+
+    // The files are filtered again, because verifying may just have found more damage.
+    const held = new Map(files.filter(isUsable).map(({ id, bytes }) => [id, bytes]));
+    const problem = this.#recentProblem('local') ?? this.#verifier.problem ?? this.#recentProblem('remote');
+    return { held, arriving, unverified, beyondRepair: this.#store.beyondRepair, problem };
+  }
+
+  close(): void {
+    this.#verifier.close();
   }
 
   /** Records why a missing file could not be fetched. */
@@ -64,24 +95,26 @@ export class FileInventory {
   }
 
   /** Like `FileStore.open`, and verifies the file of a message while it is read. */
-  async open(id: string): Promise<OpenFile> {
-    const held = await this.#folder.statFile(id);
+  async open(id: string, report?: ReportIntact): Promise<OpenFile | null> {
+    // An unreadable file must not look absent, or the other nodes would conclude that it is lost.
+    const held = await this.#folder.statFile(id, 'throw');
     const referenced = this.#findReferenced(id);
     const file = await this.#store.open(id);
     if (held === null || referenced === null) return file;
 
-    // The receiver checks the metadata first, so a file with wrong metadata cannot be copied either.
-    const record = (isIntact: boolean): void => this.#record(id, held.modifiedAtMs, isIntact);
-    if (file?.upload.checksum !== referenced.checksum) {
-      record(false);
-      return file;
-    }
+    return withCheck(file, referenced, (isIntact) => {
+      this.#record(id, held.modifiedAtMs, isIntact);
+      report?.(isIntact);
+    });
+  }
 
-    const body = Readable.from(verify(file.body, referenced, record), { objectMode: false });
-    // The file is opened before the generator starts, and must be closed even if that never happens.
-    file.body.on('error', () => undefined);
-    body.once('close', () => file.body.destroy());
-    return { upload: file.upload, body };
+  #isDamaged({ id, modifiedAtMs }: HeldFile): boolean {
+    return this.#damaged.get(id) === modifiedAtMs;
+  }
+
+  #recentProblem(fault: 'local' | 'remote'): string | null {
+    const failure = this.#problems.get(fault);
+    return failure !== undefined && performance.now() - failure.atMs < PROBLEM_LASTS_MS ? failure.why : null;
   }
 
   /** Records whether the file with this modification time has passed its check. */
@@ -99,7 +132,7 @@ export class FileInventory {
     this.#store.repair(id);
   }
 
-  async #list(): Promise<Inventory> {
+  async #list(): Promise<Listing> {
     // A temporary file's name is the ID, followed by a dot and a suffix.
     const arriving = new Map<string, number>();
     for (const path of Array.from(this.#folder.unfinished)) {
@@ -107,47 +140,16 @@ export class FileInventory {
       arriving.set(id, (await stat(path).catch(() => null))?.size ?? 0);
     }
 
-    // Damaged files do not count as held. The marks of those that were replaced or removed are dropped.
+    // Drop the marks of damaged files that were replaced or removed.
     const files = await this.#store.rescan();
-    const damaged = files.filter(({ id, modifiedAtMs }) => this.#damaged.get(id) === modifiedAtMs);
-    const held = new Map(files.map(({ id, bytes }) => [id, bytes]));
+    const damaged = files.filter((file) => this.#isDamaged(file));
     this.#damaged.clear();
-    for (const { id, modifiedAtMs } of damaged) {
-      this.#damaged.set(id, modifiedAtMs);
-      held.delete(id);
-    }
+    for (const { id, modifiedAtMs } of damaged) this.#damaged.set(id, modifiedAtMs);
 
     // A repair can fail, as on a full disk. The removal may be waiting for that file, so try again.
     if (performance.now() - this.#repairedAtMs >= REPEAT_REPAIR_AFTER_MS)
       for (const { id } of damaged) this.#repair(id);
 
-    // A recent fault of this node is reported in preference to one of another node.
-    const problem = [this.#problems.get('local'), this.#problems.get('remote')].find(
-      (failure) => failure !== undefined && performance.now() - failure.atMs < PROBLEM_LASTS_MS,
-    );
-    return { held, arriving, problem: problem?.why ?? null };
-  }
-}
-
-/** Passes a file's bytes on, and reports whether they match the checksum. */
-async function* verify(
-  body: AsyncIterable<Uint8Array>,
-  { bytes, checksum }: ReferencedFile,
-  report: (isIntact: boolean) => void,
-): AsyncGenerator<Uint8Array, void> {
-  const hash = createHash('sha256');
-  let readBytes = 0;
-  try {
-    for await (const chunk of body) {
-      hash.update(chunk);
-      readBytes += chunk.byteLength;
-      // Report before the last chunk is passed on, because the receiver may hang up as soon as it has it.
-      if (readBytes === bytes) report(hash.copy().digest('hex') === checksum);
-      yield chunk;
-    }
-  } catch (error) {
-    // Other errors, such as wrong permissions, can be corrected. The file is then worth waiting for.
-    if ((error as NodeJS.ErrnoException).code === 'EIO') report(false);
-    throw error;
+    return { files, arriving };
   }
 }

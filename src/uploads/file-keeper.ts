@@ -51,7 +51,19 @@ interface Retry {
 interface MissingFile extends Retry {
   /** How many nodes reported in this round that they lack the file. */
   absent: number;
+  /** The nodes that had no copy in this round, or a damaged one. */
+  withoutCopy: readonly NodeId[];
 }
+
+/**
+ * Why a fetch has failed:
+ * - `absent`: the other node lacks the file.
+ * - `damaged`: its copy has the wrong checksum.
+ * - `interrupted`: it began to send a copy, which may be intact.
+ * - `failed`: it did not say whether it has one.
+ * - `no-room`: this node cannot store files.
+ */
+export type FetchFailure = 'absent' | 'damaged' | 'interrupted' | 'failed' | 'no-room';
 
 /** Counts of the files that this node lacks. */
 export interface MissingCounts {
@@ -97,7 +109,9 @@ export class FileKeeper {
   readonly #lost = new Set<string>();
   /** Recently sent files, and until when each counts as recent. */
   readonly #recent = new Map<string, number>();
-  readonly #fetching = new Set<string>();
+  readonly #beyondRepair = new Set<string>();
+  /** The files that are being fetched, and from which node. */
+  readonly #fetching = new Map<string, NodeId>();
   /** Missing files that a download is waiting for. */
   readonly #urgent = new Set<string>();
   /** Fetching is paused until this time. */
@@ -119,6 +133,14 @@ export class FileKeeper {
     return { missing, lost, overdue: Math.max(0, missing - lost - inTransit), recent: this.#recent.size };
   }
 
+  /**
+   * The files of which no member had an intact copy when all of them last answered. Unlike the count of lost
+   * files, this outlasts a member's death. It shows that the dead member does not have their last copy.
+   */
+  get beyondRepair(): readonly string[] {
+    return [...this.#beyondRepair];
+  }
+
   has(id: string): boolean {
     return this.#held.has(id);
   }
@@ -132,7 +154,14 @@ export class FileKeeper {
     const hasChanged =
       members.length !== this.#members.length || members.some(({ id }, at) => id !== this.#members[at]?.id);
     this.#members = members;
-    if (hasChanged) this.#lost.clear();
+
+    if (hasChanged) {
+      this.#lost.clear();
+      // A member may be about to leave, so check now whether it has got one of these files from a backup.
+      for (const [id, missingFile] of this.#missing)
+        if (this.#beyondRepair.has(id)) missingFile.notBeforeMs = 0;
+    }
+
     for (const id of this.#replications.keys()) this.#settleIfOnMajority(id);
   }
 
@@ -163,6 +192,7 @@ export class FileKeeper {
   /** The file is complete and durable on this disk. */
   addHeld(id: string, arrivedAtMs: number, nowMs: number): void {
     this.#held.set(id, arrivedAtMs);
+    this.#onCopySeen(id);
     this.#forgetMissing(id);
 
     const replication = this.#replications.get(id);
@@ -185,6 +215,7 @@ export class FileKeeper {
     const before = this.#referenced;
     this.#referenced = new Set(ids);
     for (const id of this.#missing.keys()) if (!this.#referenced.has(id)) this.#forgetMissing(id);
+    for (const id of this.#beyondRepair) if (!this.#referenced.has(id)) this.#beyondRepair.delete(id);
     for (const id of this.#referenced) this.#markMissing(id);
     return [...before].filter((id) => !this.#referenced.has(id));
   }
@@ -202,6 +233,7 @@ export class FileKeeper {
    */
   discard(id: string): void {
     this.#referenced.delete(id);
+    this.#beyondRepair.delete(id);
     this.#recent.delete(id);
     this.#forgetMissing(id);
     if (this.#held.delete(id)) this.#emitTask({ kind: 'remove', id });
@@ -258,21 +290,23 @@ export class FileKeeper {
     this.#startFetches(nowMs);
   }
 
-  /**
-   * A fetch has failed. @param reason `absent`: the other node lacks the file. `no-room`: this node cannot
-   * store files.
-   */
-  onFetchFailed(id: string, reason: 'absent' | 'failed' | 'no-room', nowMs: number): void {
+  onFetchFailed(id: string, reason: FetchFailure, nowMs: number): void {
+    const from = this.#fetching.get(id);
     this.#fetching.delete(id);
     if (reason === 'no-room') {
       this.#pausedUntilMs = nowMs + DISK_FULL_PAUSE_MS;
+      // This node no longer asks for files, so it would not notice if one came back.
+      this.#beyondRepair.clear();
       return;
     }
+    if (reason === 'interrupted') this.#onCopySeen(id);
 
     const missingFile = this.#missing.get(id);
     if (missingFile === undefined) return;
     missingFile.tries += 1;
     if (reason === 'absent') missingFile.absent += 1;
+    if (from !== undefined && (reason === 'absent' || reason === 'damaged'))
+      missingFile.withoutCopy = [...missingFile.withoutCopy, from];
 
     // A round asks every other node once.
     const nodesPerRound = Math.max(1, this.#otherMembers.length);
@@ -281,12 +315,29 @@ export class FileKeeper {
     this.#startFetches(nowMs);
   }
 
+  /** Neither this node nor any of `nodes` has an intact copy of the file. */
+  onNoIntactCopy(id: string, nodes: readonly NodeId[]): void {
+    // The members are unknown until the first `setMembers`.
+    if (this.#members.length === 0 || !this.#referenced.has(id)) return;
+    if (this.#otherMembers.every((member) => nodes.includes(member.id))) this.#beyondRepair.add(id);
+  }
+
+  /**
+   * If a file that was beyond repair is back, an operator has copied files from a backup. The others may be
+   * back too, long before it is their turn to be fetched.
+   */
+  #onCopySeen(id: string): void {
+    if (this.#beyondRepair.has(id)) this.#beyondRepair.clear();
+  }
+
   /** Ends a round in which no node provided the file, and schedules the next. */
   #endRound(id: string, missingFile: MissingFile, nodesPerRound: number, nowMs: number): void {
     // The file is lost only if every node said that it lacks it. One that failed to answer may have it.
     if (missingFile.absent >= nodesPerRound) this.#lost.add(id);
     else this.#lost.delete(id);
+    this.onNoIntactCopy(id, missingFile.withoutCopy);
     missingFile.absent = 0;
+    missingFile.withoutCopy = [];
 
     // The pause is half a second after the first round, and doubles with each further one.
     const rounds = missingFile.tries / nodesPerRound;
@@ -333,7 +384,7 @@ export class FileKeeper {
   /** Records the file as missing, unless it is on this disk. */
   #markMissing(id: string): void {
     if (!this.#held.has(id) && !this.#missing.has(id))
-      this.#missing.set(id, { tries: 0, notBeforeMs: 0, absent: 0 });
+      this.#missing.set(id, { tries: 0, notBeforeMs: 0, absent: 0, withoutCopy: [] });
   }
 
   #forgetMissing(id: string): void {
@@ -382,7 +433,7 @@ export class FileKeeper {
         if (nowMs < missingFile.notBeforeMs) continue;
         const from = others[missingFile.tries % others.length];
         if (from === undefined) continue;
-        this.#fetching.add(id);
+        this.#fetching.set(id, from.id);
         this.#emitTask({ kind: 'fetch', id, from: from.id });
       }
     }

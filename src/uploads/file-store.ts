@@ -35,6 +35,7 @@ import { Scrubber } from './scrubber.ts';
 
 const TOO_MANY_UPLOADS = 'too many uploads are in progress: try again in a moment';
 const ALREADY_SENT = 'this file was already sent';
+const UPLOAD_RESTARTED = 'the upload was restarted';
 const UPLOAD_TICKET_TOO_OLD = 'the ticket is too old: request a new one';
 const UPLOAD_TICKET_SPENT = 'the ticket was already used, or is too old: request a new one';
 const UPLOAD_TICKET_REVOKED =
@@ -158,6 +159,11 @@ export class FileStore {
     return this.#keeper.countMissing(Date.now());
   }
 
+  /** See `FileKeeper.beyondRepair`. */
+  get beyondRepair(): readonly string[] {
+    return this.#keeper.beyondRepair;
+  }
+
   /** Lists the folder now, and so notices files that were added or removed by hand. Rejects if it cannot. */
   rescan(): Promise<readonly HeldFile[]> {
     return this.#track(this.#rescanFolder('throw'));
@@ -203,11 +209,7 @@ export class FileStore {
     // A repeated upload replaces the first attempt.
     const earlierAttempt = this.#arrivals.get(id);
     if (earlierAttempt !== undefined)
-      this.#abortUpload(
-        id,
-        earlierAttempt.arrival,
-        new UploadError('broken-off', 'the upload was restarted'),
-      );
+      this.#abortUpload(id, earlierAttempt.arrival, new UploadError('broken-off', UPLOAD_RESTARTED));
 
     // Check the limits on unsent bytes, and on uploads in progress. The second may abort another upload.
     if (!this.#unsent.accepts(account, 0)) throw new UploadError('too-many', TOO_MANY_UNSENT);

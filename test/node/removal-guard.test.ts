@@ -60,7 +60,7 @@ function guardOf(
     nowMs: () => world.nowMs,
   });
 
-  const ask = (): string | null => guard.objection(members, n1);
+  const ask = (): string | null => guard.objection(members, n1, 'requested');
 
   /** Lets the next survey run, and returns the objection to removing n1. */
   const afterSurvey = async (): Promise<string | null> => {
@@ -71,7 +71,7 @@ function guardOf(
     await new Promise(setImmediate);
     return ask();
   };
-  return { world, guard, ask, afterSurvey };
+  return { world, guard, members, ask, afterSurvey };
 }
 
 describe('RemovalGuard', () => {
@@ -90,6 +90,28 @@ describe('RemovalGuard', () => {
   it('does not wait for a file that no reachable node has', async () => {
     expect(await guardOf('ab', { n1: 'a', n2: 'a' }).afterSurvey()).toBeNull();
     expect(await guardOf('ab', { n1: null, n2: 'a', n3: 'a' }).afterSurvey()).toBeNull();
+  });
+
+  it.each(['voter', 'learner'] as const)(
+    'keeps an unreachable, replaced %s that may have a last copy',
+    async (role) => {
+      const { world, guard, members, afterSurvey } = guardOf('ab', { n1: null, n2: 'a', n3: 'a' }, role);
+      await afterSurvey();
+      expect(guard.objection(members, n1, 'replaced')).toContain('may hold the last copy of 1 file');
+
+      Object.assign(world.held, { n2: 'ab', n3: 'ab' });
+      await afterSurvey();
+      expect(guard.objection(members, n1, 'replaced')).toBeNull();
+    },
+  );
+
+  it('allows no removal on a survey for another member, whose copies were not verified', async () => {
+    const { guard, members, afterSurvey } = guardOf('a', { n1: 'a', n2: 'a' });
+    await afterSurvey();
+    expect(guard.objection(members, nodeId('n2'), 'requested')).toContain(CHECKING);
+
+    await afterSurvey();
+    expect(guard.objection(members, nodeId('n2'), 'requested')).toBeNull();
   });
 
   it('keeps a learner only for the files that it has itself', async () => {

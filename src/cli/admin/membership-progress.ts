@@ -23,9 +23,10 @@ export interface Stage {
   /**
    * An admission passes through these in order: the new `node` responds, there is a `leader`, and the node
    * copies the `chat`. Before an old node leaves, the leader runs a `check` of who has which uploaded files,
-   * the missing `files` are copied, and the `removal` is committed.
+   * the missing `files` are copied, the nodes `verify` their copies, and the `removal` is committed. An
+   * unreachable old node stays while it may have a `last-copy`.
    */
-  readonly kind: 'node' | 'leader' | 'chat' | 'check' | 'files' | 'removal';
+  readonly kind: 'node' | 'leader' | 'chat' | 'check' | 'files' | 'verify' | 'last-copy' | 'removal';
   /** The progress line. */
   readonly text: string;
   /** The explanation if the stage gets stuck. By default, the progress line. */
@@ -81,6 +82,9 @@ export class Progress {
       this.#stalledMs.clear();
       this.#reportedAtMs = nowMs;
     }
+
+    // A node that restarts verifies its files from the beginning, so progress counts from there.
+    if (kind === 'verify') this.#least.set(kind, left);
 
     // The time since the previous report counts against the current stage.
     const stalledMs = (this.#stalledMs.get(kind) ?? 0) + nowMs - this.#reportedAtMs;
@@ -172,11 +176,17 @@ export function removalStage(id: string, cluster: ClusterAnswers): Stage {
     return { kind: 'removal', text: `Removing ${id}`, cause };
   }
 
-  const { why, files, missingBytes } = removal;
-  if (files === null || missingBytes === null)
-    return { kind: 'check', text: `Checking the files before ${id} is removed`, cause: why };
-  const text = `Copying files before ${id} is removed: ${filesText(files)} left (${formatSize(missingBytes)})`;
-  return { kind: 'files', text, cause: why, left: missingBytes };
+  const { why, files, missingBytes, unverifiedBytes, lastCopies } = removal;
+  if (files !== null && missingBytes !== null) {
+    const text = `Copying files before ${id} is removed: ${filesText(files)} left (${formatSize(missingBytes)})`;
+    return { kind: 'files', text, cause: why, left: missingBytes };
+  }
+  if (unverifiedBytes !== undefined) {
+    const text = `Verifying files before ${id} is removed: ${formatSize(unverifiedBytes)} left`;
+    return { kind: 'verify', text, cause: why, left: unverifiedBytes };
+  }
+  if (lastCopies !== undefined) return { kind: 'last-copy', text: why };
+  return { kind: 'check', text: `Checking the files before ${id} is removed`, cause: why };
 }
 
 const waitingForLeader = ({ answers }: ClusterAnswers): Stage => ({
@@ -187,7 +197,7 @@ const waitingForLeader = ({ answers }: ClusterAnswers): Stage => ({
 
 /** The advice for a stuck replacement. The successor may already vote, so a majority may need both nodes. */
 export const keepBothRunning = (old: string, id: string): string =>
-  `Keep ${old} and ${id} running. To give up, run "npx --no conclave members remove ${id}" before you stop ${id}.`;
+  `Keep ${old} and ${id} running. To cancel the replacement, run "npx --no conclave members remove ${id}" before you stop ${id}.`;
 
 /** Returns a warning about the last copy of a file, unless the leader's reply has given one already. */
 export function lastCopyLines(cluster: ClusterAnswers, old: string, reply: string): readonly string[] {

@@ -6,7 +6,13 @@
  */
 
 import { joinWithAnd } from '../../base/join-with-and.ts';
-import { assessCopies, filesText, lackingText, type Copies } from '../../status/file-copies.ts';
+import {
+  assessCopies,
+  filesText,
+  lackingText,
+  lastCopyWaitText,
+  type Copies,
+} from '../../status/file-copies.ts';
 import type { NodeStatus } from '../../status/node-status.ts';
 import { countSpareNodes, countSpareVotes, findLeader, followersOf, quorumOf } from '../../status/verdict.ts';
 import { LOG_RESERVE_BYTES } from '../../uploads/file-folder.ts';
@@ -79,8 +85,13 @@ export function judgeCluster(answers: readonly NodeAnswer[]): Verdict {
       ...restartHints(up),
       ...clusterTimeHint(up),
       ...(needsCopiesHint ? [partialCopiesHint(copies)] : []),
+      ...removalHints(leader),
     ],
-    warnings: [...collectWarnings(up), ...lostFileWarnings(copies)],
+    warnings: [
+      ...collectWarnings(up),
+      ...lostFileWarnings(copies),
+      ...lastCopyWarnings(leader, voters, spareVotes),
+    ],
   };
 }
 
@@ -154,11 +165,12 @@ function copiesAmong(answers: readonly NodeAnswer[]): Copies {
  * remove a file's last copy.
  */
 function toleranceText(spareVotes: number, copies: Copies): string {
-  const spare = countSpareNodes(spareVotes, copies);
-  const loss =
-    spare === 0 ? 'cannot lose another node' : `can lose ${spare} more ${spare === 1 ? 'node' : 'nodes'}`;
+  const loss = lossText(countSpareNodes(spareVotes, copies));
   return isLimitedByFileCopies(spareVotes, copies) ? `${loss}: ${lackingText(copies)}` : loss;
 }
+
+const lossText = (spare: number): string =>
+  spare <= 0 ? 'cannot lose another node' : `can lose ${spare} more ${spare === 1 ? 'node' : 'nodes'}`;
 
 /**
  * Whether missing file copies limit how many nodes can be lost, in which case the summary line mentions them.
@@ -177,6 +189,29 @@ const lostFileWarnings = ({ lost }: Copies): readonly string[] =>
     : [
         `no node has ${filesText(lost)} attached to messages. If you have a backup, copy the contents of its .files folder into files/ in any node's data folder`,
       ];
+
+/** Says what each removal waits for, unless `lastCopyWarnings` does. */
+function removalHints(leader: NodeStatus | null): readonly string[] {
+  return (leader?.postponedRemovals ?? []).flatMap(({ why, unverifiedBytes, lastCopies }) => {
+    if (lastCopies !== undefined) return [];
+    return unverifiedBytes === undefined ? why : `${why}: ${formatSize(unverifiedBytes)} left`;
+  });
+}
+
+/** Warns about each replaced node that stays a member until it returns, or until an operator removes it. */
+function lastCopyWarnings(
+  leader: NodeStatus | null,
+  voters: ReadonlySet<string>,
+  spareVotes: number,
+): readonly string[] {
+  return (leader?.postponedRemovals ?? []).flatMap(({ node, lastCopies }) => {
+    if (lastCopies === undefined) return [];
+
+    const wait = lastCopyWaitText(node, lastCopies);
+    if (!voters.has(node)) return wait;
+    return `${wait}. Until then it counts as a voter, so the chat needs ${quorumOf(voters.size)} of ${voters.size} nodes, and ${lossText(spareVotes)}`;
+  });
+}
 
 /** Returns why the cluster accepts no writes although it has a leader; null if it does accept them. */
 function unwritableReason(

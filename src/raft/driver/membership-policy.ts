@@ -358,7 +358,7 @@ function withoutReplaced(current: MembersPayload, gate: MembershipGate): Members
       role === 'voter' &&
       replaces !== null &&
       current.members.some(({ id }) => id === replaces) &&
-      gate.objectionToRemoval(current.members, replaces) === null,
+      gate.objectionToRemoval(current.members, replaces, 'replaced') === null,
   );
   const removed = current.members.find(({ id }) => id === successor?.replaces);
   if (removed === undefined) return null;
@@ -391,7 +391,7 @@ function gatedChangeFor(
   if (change.kind === 'refused') return change;
 
   if (request.kind === 'remove-member') {
-    const why = gate.objectionToRemoval(current.members, request.id);
+    const why = gate.objectionToRemoval(current.members, request.id, 'requested');
     return why === null ? change : { kind: 'refused', why, notYet: true };
   }
 

@@ -29,7 +29,7 @@ import {
   type FileSource,
   type Upload,
 } from '../../uploads/upload.ts';
-import type { FileInventory, Inventory } from '../../uploads/file-inventory.ts';
+import type { FileInventory, Inventory, InventoryCheck } from '../../uploads/file-inventory.ts';
 import type { FileStore } from '../../uploads/file-store.ts';
 import { parseAddress } from '../../config/address.ts';
 import { connectPsk, type Credentials } from '../../secrets/cluster-keys.ts';
@@ -41,6 +41,13 @@ import { SocketSlots } from '../socket-slots.ts';
  * CORS preflight.
  */
 const CLUSTER_HEADER = 'conclave-cluster';
+/**
+ * Names the node that a request is for. A successor may have the address of the node that it replaces, and
+ * must not answer in its name. Releases before 0.8.1 neither send nor check this.
+ */
+const NODE_HEADER = 'conclave-node';
+/** Carries the `InventoryCheck`. Releases before 0.8.1 ignore it. */
+const CHECK_HEADER = 'conclave-check';
 /** Carries a file's metadata, as a trailer if that is only known at the end. */
 const UPLOAD_HEADER = 'conclave-upload';
 /** The checksum of the requested file, as two uploads may have the same ID. */
@@ -51,11 +58,17 @@ const HEAP_HEADER = 'conclave-heap';
 const HEAP_TIMEOUT_MS = 3_000;
 /** The path at which a node lists its files. */
 const INVENTORY_PATH = '/inventory';
-/** Enough for about three million files. */
-const MAX_INVENTORY_BYTES = 128 * 2 ** 20;
+/** Enough for about three million files, each listed as both held and unverified. */
+const MAX_INVENTORY_BYTES = 256 * 2 ** 20;
 /** Pairs of a file's ID and its size. */
 const Sizes = z.array(z.tuple([z.string(), z.number()])).transform((entries) => new Map(entries));
-const InventoryBody = z.object({ held: Sizes, arriving: Sizes, problem: z.string().nullable() });
+const InventoryBody = z.object({
+  held: Sizes,
+  arriving: Sizes,
+  unverified: Sizes.optional(),
+  beyondRepair: z.array(z.string()).optional(),
+  problem: z.string().nullable(),
+});
 /**
  * The timeout of requests that must be encrypted, with which a node asks a peer to hash a password. It is
  * long enough for an overloaded machine, because after a timeout the hash would be computed a second time.
@@ -81,6 +94,7 @@ export class PeerFilesServer {
   readonly #store: FileStore;
   readonly #clusterId: () => string | null;
   readonly #inventory: FileInventory | undefined;
+  readonly #self: NodeId | undefined;
   readonly #server: Server;
   readonly #slots = new SocketSlots(MAX_CONNECTIONS);
   /** Handlers of one-way messages from peers, by path. They must not throw. */
@@ -88,7 +102,8 @@ export class PeerFilesServer {
   /** Handlers of requests that must be encrypted, by path. Each resolves with the body of the response. */
   readonly confidentialHandlers = new Map<string, (body: string) => Promise<string>>();
 
-  constructor(store: FileStore, clusterId: () => string | null, inventory?: FileInventory) {
+  constructor(store: FileStore, clusterId: () => string | null, inventory?: FileInventory, self?: NodeId) {
+    this.#self = self;
     this.#store = store;
     this.#inventory = inventory;
     this.#clusterId = clusterId;
@@ -116,14 +131,20 @@ export class PeerFilesServer {
     const clusterId = this.#clusterId();
     if (clusterId === null || request.headers[CLUSTER_HEADER] !== clusterId) return respond(response, 403);
 
+    const addressee = request.headers[NODE_HEADER];
+    if (addressee !== undefined && this.#self !== undefined && addressee !== encodeURIComponent(this.#self))
+      return respond(response, 421);
+
     const path = request.url ?? '';
     if (path === HEAP_PATH) {
       response.setHeader(HEAP_HEADER, getHeapStatistics().heap_size_limit);
       return respond(response, 204);
     }
     if (path === INVENTORY_PATH && this.#inventory !== undefined) {
-      const { held, arriving, problem } = await this.#inventory.list();
-      return void response.end(JSON.stringify({ held: [...held], arriving: [...arriving], problem }));
+      const check = request.headers[CHECK_HEADER] === 'checksums' ? 'checksums' : 'sizes';
+      const { held, arriving, unverified, ...rest } = await this.#inventory.list(check);
+      const sizes = { held: [...held], arriving: [...arriving], unverified: unverified && [...unverified] };
+      return void response.end(JSON.stringify({ ...sizes, ...rest }));
     }
 
     if (request.method === 'PUT') {
@@ -316,8 +337,9 @@ export class HttpPeers implements FilePeers {
   }
 
   /** Lists a node's files; null if its release cannot do that. */
-  async inventoryOf(node: NodeId): Promise<Inventory | null> {
+  async inventoryOf(node: NodeId, check: InventoryCheck): Promise<Inventory | null> {
     const request = await this.#beginRequest(node, 'GET', INVENTORY_PATH.slice(1));
+    request.setHeader(CHECK_HEADER, check);
     const response = await responseOf(request.end());
     const body = await readText(response, MAX_INVENTORY_BYTES);
 
@@ -374,7 +396,11 @@ export class HttpPeers implements FilePeers {
     const request = httpRequest({
       method,
       path: `/${resource}`,
-      headers: { [CLUSTER_HEADER]: this.#options.clusterId() ?? '', connection: 'close' },
+      headers: {
+        [CLUSTER_HEADER]: this.#options.clusterId() ?? '',
+        [NODE_HEADER]: encodeURIComponent(node),
+        connection: 'close',
+      },
       createConnection: () => socket,
     });
 

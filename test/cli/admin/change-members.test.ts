@@ -12,11 +12,12 @@ import {
   requireSafeRemoval,
   warningAboutLastCopy,
 } from '../../../src/cli/admin/membership-checks.ts';
-import { Progress } from '../../../src/cli/admin/membership-progress.ts';
+import { Progress, removalStage } from '../../../src/cli/admin/membership-progress.ts';
 import { clusterIdOf, withinCluster } from '../../../src/cli/api/one-cluster.ts';
 import type { ClusterAnswers } from '../../../src/cli/api/query-cluster.ts';
+import { judgeCluster } from '../../../src/cli/diagnose/cluster-health.ts';
 import { entryToDrop } from '../../../src/cli/setup/new-node.ts';
-import type { NodeStatus } from '../../../src/status/node-status.ts';
+import type { NodeStatus, PostponedRemoval } from '../../../src/status/node-status.ts';
 import { statusWith } from '../../transport/http/stub-status.ts';
 import { memberOf } from './member-fixtures.ts';
 
@@ -88,6 +89,37 @@ describe('the configuration of a joining machine', () => {
     const ids = membersUpTo(7).map(({ id }) => id);
     expect(dropped({ listed: ids, id: 'n9', members: ids.slice(1) })).toBe('n1');
     expect(dropped({ listed: ids, id: 'n9', replaces: 'n8', members: [...ids, 'n8'] })).toBe('n7');
+  });
+});
+
+/** Four voters, of which n4 is down and waits for its removal. */
+function waitingFor(fields: Partial<PostponedRemoval>): ClusterAnswers {
+  const removal = { node: 'n4', why: 'the reason', files: null, missingBytes: null, ...fields };
+  return clusterOf({ postponedRemovals: [removal] }, {}, {}, null);
+}
+
+describe('a postponed removal', () => {
+  it('is a warning with the node, the command and the tolerance, if a last copy is out of reach', () => {
+    const cluster = waitingFor({ lastCopies: 2 });
+    expect(judgeCluster(cluster.answers).warnings.join()).toMatch(
+      /n4 is unreachable.* 2 files.*members remove n4.*needs 3 of 4 nodes, and cannot lose another node/,
+    );
+    expect(removalStage('n4', cluster).text).toBe('the reason');
+  });
+
+  it('shows how much is left to verify, and is not stuck when a node starts over', () => {
+    const write = vi.spyOn(process.stdout, 'write').mockReturnValue(true);
+    onTestFinished(() => write.mockRestore());
+    expect(judgeCluster(waitingFor({ unverifiedBytes: 500 }).answers).hints.join()).toMatch(
+      /reason: .* left/,
+    );
+
+    const progress = new Progress();
+    const isStuck = [100, 900, 800, 700, 700, 700].map(
+      (unverifiedBytes, minute) =>
+        progress.report(removalStage('n4', waitingFor({ unverifiedBytes })), minute * 60_000) !== null,
+    );
+    expect(isStuck).toEqual([false, false, false, false, false, true]);
   });
 });
 

@@ -199,9 +199,9 @@ export const driverBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks: 'The gate is asked about the new member instead of the one that leaves.',
     file: 'src/raft/driver/membership-policy.ts',
-    find: "({ role, replaces }) =>\n      role === 'voter' &&\n      replaces !== null &&\n      current.members.some(({ id }) => id === replaces) &&\n      gate.objectionToRemoval(current.members, replaces)",
+    find: "({ role, replaces }) =>\n      role === 'voter' &&\n      replaces !== null &&\n      current.members.some(({ id }) => id === replaces) &&\n      gate.objectionToRemoval(current.members, replaces,",
     replace:
-      "({ id: own, role, replaces }) =>\n      role === 'voter' &&\n      replaces !== null &&\n      current.members.some(({ id }) => id === replaces) &&\n      gate.objectionToRemoval(current.members, own)",
+      "({ id: own, role, replaces }) =>\n      role === 'voter' &&\n      replaces !== null &&\n      current.members.some(({ id }) => id === replaces) &&\n      gate.objectionToRemoval(current.members, own,",
     heldBy,
   },
   {

@@ -119,8 +119,8 @@ export const membershipBugs: readonly Mutant[] = [
     origin: shippedBy('Conclave', '0.7.0'),
     breaks: 'A replaced node is removed although the application still needs it, so its files are lost.',
     file: 'src/raft/driver/membership-policy.ts',
-    find: 'gate.objectionToRemoval(current.members, replaces) === null',
-    replace: 'gate.objectionToRemoval(current.members, replaces) !== undefined',
+    find: "gate.objectionToRemoval(current.members, replaces, 'replaced') === null",
+    replace: "gate.objectionToRemoval(current.members, replaces, 'replaced') !== undefined",
     heldBy: 'test/raft/driver/membership-gate.test.ts',
   },
   {

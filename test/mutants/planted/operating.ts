@@ -24,7 +24,7 @@ const bugs: readonly Mutant[] = [
     origin: shippedBy('Conclave', '0.7.0'),
     breaks: 'The leader removes a member without waiting for copies of its files.',
     file: 'src/node/membership-changes.ts',
-    find: 'return this.#guard.objection(members, id);',
+    find: 'return this.#guard.objection(members, id, cause);',
     replace: 'return null;',
   },
   {

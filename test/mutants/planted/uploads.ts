@@ -1,6 +1,7 @@
 import { plantedByUs, shippedBy, type Mutant } from '../mutant.ts';
 
 const REPLICATION_TEST = 'test/simulation/file-replication.ci.test.ts';
+const REPLACEMENT_TEST = 'test/simulation/replacement-restarts.ci.test.ts';
 const FILE_KEEPER_SOURCE = 'src/uploads/file-keeper.ts';
 const TICKET_RULE_SOURCE = 'src/chat/rules/upload-tickets.ts';
 const SPENT_SOURCE = 'src/chat/state/spent-uploads.ts';
@@ -9,6 +10,42 @@ const FILE_STORE_TEST = 'test/uploads/file-store.ci.test.ts';
 
 /** Planted bugs in storing and replicating uploaded files. */
 export const uploadBugs: readonly Mutant[] = [
+  {
+    name: 'replacement-drops-restarting-node',
+    origin: shippedBy('Conclave', '0.8.0'),
+    breaks: 'A replaced node is removed while it restarts, although it has the last copy of a file.',
+    file: 'src/node/removal-guard.ts',
+    find: 'lastCopies === 0 ||',
+    replace: 'lastCopies >= 0 ||',
+    heldBy: REPLACEMENT_TEST,
+  },
+  {
+    name: 'replacement-trusts-damaged-copies',
+    origin: shippedBy('Conclave', '0.8.0'),
+    breaks: 'A damaged copy of the right size counts as good during a removal.',
+    file: 'src/uploads/removal-risk.ts',
+    find: 'copies - unverified.length < neededCopies',
+    replace: 'copies < neededCopies',
+    heldBy: REPLACEMENT_TEST,
+  },
+  {
+    name: 'replacement-waits-for-lost-file',
+    origin: plantedByUs,
+    breaks: 'A file that was lost before keeps a dead node in the cluster.',
+    file: 'src/uploads/removal-risk.ts',
+    find: 'if (!lost.has(id)) risk.lastCopies',
+    replace: 'risk.lastCopies',
+    heldBy: REPLACEMENT_TEST,
+  },
+  {
+    name: 'replacement-takes-silence-for-loss',
+    origin: plantedByUs,
+    breaks: 'A file counts as lost although the node with its last copy has not answered.',
+    file: FILE_KEEPER_SOURCE,
+    find: "(reason === 'absent' || reason === 'damaged')",
+    replace: "reason !== 'interrupted'",
+    heldBy: REPLACEMENT_TEST,
+  },
   {
     name: 'file-safe-on-half',
     origin: plantedByUs,
