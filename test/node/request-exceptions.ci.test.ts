@@ -168,6 +168,13 @@ describe('an exception before submission', () => {
     await expectContained('IRC');
   });
 
+  it('refuses an upload with 400, which the page does not repeat', async () => {
+    const url = `http://${httpAddress()}${await uploadAddress()}&name=a.txt`;
+    vi.spyOn(FileStore.prototype, 'receive').mockRejectedValueOnce(BUG);
+    expect((await fetch(url, { method: 'POST', body: 'hi' })).status).toBe(400);
+    await expectContained('POST /files');
+  });
+
   it('refuses an operator command with 400', async () => {
     plantInEncoder('operate');
     expect((await operate('POST', '/people/ann/ban')).status).toBe(400);

@@ -26,6 +26,7 @@ import { SENDABLE_FOR_MS } from '../../uploads/file-keeper.ts';
 import type { FileStore } from '../../uploads/file-store.ts';
 import { TooManyPartsError, createFormParser, declaredBoundary, parseForm } from './form-parser.ts';
 import { TRANSFER_ENDED, TRANSFER_STARTED, markBodyAsHandled, pauseBodyTimeout } from './http-limits.ts';
+import { refuseOnException } from './route-exceptions.ts';
 import { uploadName } from './upload-names.ts';
 import { admits } from './admin/admin-guard.ts';
 
@@ -127,6 +128,7 @@ export function addFileRoutes(app: FastifyInstance, source: FileRouteSource): vo
     });
     uploads.post('/files', admits('anyone'), async (request, reply) => {
       setUploadCors(request, reply, source);
+      refuseOnException(request);
       return receiveUpload(request, reply, source);
     });
     done();

@@ -118,10 +118,12 @@ class AdminRequests {
     schema: z.ZodType<Body>,
     buildRequest: (body: Body) => AdminRequest,
   ): Promise<void> {
+    refuseOnException(request);
     const body = schema.safeParse(request.body ?? {});
     if (!body.success) return send(reply, badRequest(body.error));
 
     this.#source.logRequest(request.operator, `${request.method} ${request.url}`);
+    markSubmitted(request);
     const answer = await withCallbackTimeout<AdminAnswer | null>(ADMIN_TIMEOUT_MS, null, (callback) =>
       this.#source.administer(buildRequest(body.data), callback),
     );
