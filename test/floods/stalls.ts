@@ -48,6 +48,11 @@ const hasCodeInHead = ({ needs }: Entry): boolean => needs === 'code' || needs =
 
 /** More requests than the node has connections. */
 const OVER_CONNECTIONS = STALL_CONNECTIONS + 30;
+/**
+ * More than fit its memory for webhooks. Some connections stay free, because a bystander who took one from
+ * the flood would also free its memory.
+ */
+const OVER_MEMORY = STALL_CONNECTIONS - 20;
 /** More than it has uploads in progress, or memory for bodies without a code. */
 const OVER_SMALL_BUDGETS = 90;
 
@@ -59,8 +64,8 @@ const ROUTES: readonly Routes[] = [
     phases: [
       ['head', OVER_CONNECTIONS, 'http'],
       ['first byte', OVER_CONNECTIONS, 'http'],
-      ['last bytes', OVER_CONNECTIONS, 'webhooks-with-code'],
-      ['disk, without a client', OVER_CONNECTIONS, 'webhooks-with-code'],
+      ['last bytes', OVER_MEMORY, 'webhooks-with-code'],
+      ['disk, without a client', OVER_MEMORY, 'webhooks-with-code'],
     ],
   },
   {
