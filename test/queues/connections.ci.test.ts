@@ -58,7 +58,7 @@ const beginUpload = (): string =>
 
 /**
  * The kinds of client, by the limit that they count against. A new limit does not compile without one.
- * `peer-connections.test.ts` covers the limit `peers`.
+ * `peer-connections.ci.test.ts` covers the limit `peers`.
  */
 const KINDS: Readonly<Record<Exclude<ConnectionLimitName, 'peers'>, Readonly<Record<string, Kind>>>> = {
   chat: {

@@ -208,19 +208,22 @@ async function play(subject: QueueUnderTest, plan: Plan, run: Run): Promise<void
   else expect(dropped, 'drops, against lost items').toBe(lostCount);
 
   checkFairness(subject, plan, run);
-  if (subject.isTable !== true) await checkRefill(plan, run);
+  if (subject.isTable !== true) await checkRefill(subject, plan, run);
   if (queue.disconnectAll !== undefined) await checkDisconnections(plan, run);
 }
 
 /** A queue that has overflowed and drained must fill up and drain again, and still serve each item once. */
-async function checkRefill(plan: Plan, run: Run): Promise<void> {
+async function checkRefill(subject: QueueUnderTest, plan: Plan, run: Run): Promise<void> {
   const servedEarlier = run.served.length;
   await run.fill(plan);
   await run.queue.relieve(Infinity);
 
   expect((await run.checkBound()).bytes, 'the meter, after a refill has drained').toBe(0);
-  expect(run.served.length, 'served items, after a refill').toBeGreaterThan(servedEarlier);
   expect(new Set(run.served).size, 'distinct items among those served').toBe(run.served.length);
+
+  // Closing the flooders' connections may have lost all of their items.
+  if (subject.dropsInBulk === true) return;
+  expect(run.served.length, 'served items, after a refill').toBeGreaterThan(servedEarlier);
 }
 
 /** Each poll lets the component do some work, so even a very busy machine needs far fewer. */

@@ -3,9 +3,9 @@ import { plantedByUs, type Mutant } from '../mutant.ts';
 const SLOTS = 'test/transport/socket-slots.test.ts';
 const CONNECTIONS = 'test/queues/connections.ci.test.ts';
 const ORDER = 'test/queues/reply-order.ci.test.ts';
-const ABANDONED = 'test/queues/abandoned-requests.test.ts';
-const PEERS = 'test/queues/peer-connections.test.ts';
-const FRAMES = 'test/queues/websocket-frames.test.ts';
+const ABANDONED = 'test/queues/abandoned-requests.ci.test.ts';
+const PEERS = 'test/queues/peer-connections.ci.test.ts';
+const FRAMES = 'test/queues/websocket-frames.ci.test.ts';
 
 /** Planted bugs in the limits on connections, and in what a connection leaves behind. */
 export const connectionBugs: readonly Mutant[] = [

@@ -9,7 +9,7 @@ export const repeatedImportBugs: readonly Mutant[] = [
     file: 'src/import-export/stored-lines.ts',
     find: 'last.storedLines < last.message.minLines',
     replace: 'last.storedLines < last.message.lines',
-    heldBy: 'test/import-export/stored-lines.test.ts',
+    heldBy: 'test/import-export/stored-lines.ci.test.ts',
   },
   {
     name: 'batch-ends-within-a-message',
@@ -18,7 +18,7 @@ export const repeatedImportBugs: readonly Mutant[] = [
     file: 'src/import-export/import-run.ts',
     find: 'lines.isRaisedAt(at + 1) ? batch.isFull : batch.isNearlyFull',
     replace: 'batch.isNearlyFull',
-    heldBy: 'test/import-export/stored-lines.test.ts',
+    heldBy: 'test/import-export/stored-lines.ci.test.ts',
   },
   {
     name: 'shared-folder-goes-to-the-public-channel',
