@@ -13,7 +13,7 @@ import { unlessStopped } from '../../base/unless-stopped.ts';
 import type { FileViews } from '../../chat/views/file-views.ts';
 import type { StoredFile } from '../../chat/state/message-metadata.ts';
 import { fileUrlPath } from '../../chat/text/file-address.ts';
-import { maxUploadBytes } from '../../chat/views/file-size-limits.ts';
+import { maxUploadBytes } from '../file-size-limits.ts';
 import {
   FileFolderError,
   UploadError,

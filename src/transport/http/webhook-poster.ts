@@ -9,7 +9,7 @@ import { MAX_PARTS } from '../../chat/state/post-parts.ts';
 import { fileUrlPath } from '../../chat/text/file-address.ts';
 import { MAX_PART_BYTES, splitText } from '../../chat/text/split-text.ts';
 import type { StoredPost } from '../../chat/views/hook-posts.ts';
-import { oversizeReason } from '../../chat/views/file-size-limits.ts';
+import { oversizeReason } from '../file-size-limits.ts';
 import { partsOf, ticketOf } from '../pipe/files.ts';
 import { pendingIdOf } from '../pipe/secret-hashes.ts';
 import type { CreatorLimits, PostSize } from './creator-limits.ts';

@@ -3,7 +3,7 @@
 import { MAX_FILES } from '../../chat/commands/files.ts';
 import { refused } from '../../chat/state/result.ts';
 import type { StoredFile } from '../../chat/state/message-metadata.ts';
-import { maxUploadBytes } from '../../chat/views/file-size-limits.ts';
+import { maxUploadBytes } from '../file-size-limits.ts';
 import { TOO_MANY_UNSENT } from '../../uploads/unsent-uploads.ts';
 import type { Upload } from '../../uploads/upload.ts';
 import type { UploadTicketAnswer } from '../pipe/files.ts';

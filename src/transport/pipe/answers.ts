@@ -31,7 +31,7 @@ import { refused } from '../../chat/state/result.ts';
 import { LIST_ALL_PREFIX, LIST_MATCHED_PREFIX } from '../../chat/text/read-replies.ts';
 import type { FrozenNames } from '../../chat/views/chat-views.ts';
 import type { Answer, AnswerOrGenerator, QueryContext } from '../../chat/views/query.ts';
-import { maxUploadBytes } from '../../chat/views/file-size-limits.ts';
+import { maxUploadBytes } from '../file-size-limits.ts';
 import type { PendingReads, Pausing } from '../../base/cold-store.ts';
 import { publicKeyOf } from '../push/vapid.ts';
 import type { Connection, PendingRequest } from './connection.ts';

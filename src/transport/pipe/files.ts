@@ -20,7 +20,7 @@ import type { StoredFile } from '../../chat/state/message-metadata.ts';
 import { refused, type ChatResult } from '../../chat/state/result.ts';
 import { decodeDeviceText } from '../../chat/text/visible-text.ts';
 import { withAbsoluteFileAddress, plainFileText, textWithFile } from '../../chat/text/file-address.ts';
-import { oversizeReason } from '../../chat/views/file-size-limits.ts';
+import { oversizeReason } from '../file-size-limits.ts';
 import { UNKNOWN_FILE_INFO, type Upload } from '../../uploads/upload.ts';
 import { wait, type PendingRequest, type Steps } from './connection.ts';
 import type { PipeService } from './pipe-service.ts';

@@ -4,9 +4,9 @@
  * one of those would therefore delete the older files, and then its own.
  */
 
-import { MAX_PICTURE_BYTES } from '../commands/picture.ts';
-import type { FileLimits } from '../state/message-metadata.ts';
-import { refusalText } from '../text/refusals.ts';
+import { MAX_PICTURE_BYTES } from '../chat/commands/picture.ts';
+import type { FileLimits } from '../chat/state/message-metadata.ts';
+import { refusalText } from '../chat/text/refusals.ts';
 
 /** Why one message cannot have these files together; null if it can. */
 export function oversizeReason(
