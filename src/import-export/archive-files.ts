@@ -7,7 +7,8 @@
 import { createReadStream } from 'node:fs';
 import { opendir, stat } from 'node:fs/promises';
 import { basename, join } from 'node:path';
-import type { Readable } from 'node:stream';
+import { Readable } from 'node:stream';
+import { crc32 } from 'node:zlib';
 import type { Entry, ZipFile } from 'yauzl';
 import yauzl from 'yauzl';
 import { visibleText } from '../chat/text/visible-text.ts';
@@ -138,6 +139,7 @@ const tooManyFilesError = (path: string): ArchiveError =>
 type EntryLocation = Pick<
   Entry,
   | 'relativeOffsetOfLocalHeader'
+  | 'crc32'
   | 'compressedSize'
   | 'uncompressedSize'
   | 'compressionMethod'
@@ -181,10 +183,23 @@ async function zipFiles(path: string): Promise<ArchiveFiles> {
     async open(name) {
       const location = locations.get(name);
       if (location === undefined) throw new ArchiveError(`${path} has no file ${name}.`);
-      return zip.openReadStreamPromise(Object.assign(new yauzl.Entry(), location));
+      return Readable.from(readEntry(zip, location), { objectMode: false });
     },
     close: () => zip.close(),
   };
+}
+
+/** Yields an entry's bytes, and then throws unless they match its CRC-32. yauzl checks only the size. */
+async function* readEntry(zip: ZipFile, location: EntryLocation): AsyncGenerator<Buffer> {
+  const content = await zip.openReadStreamPromise(Object.assign(new yauzl.Entry(), location));
+
+  let checksum = 0;
+  for await (const chunk of content as AsyncIterable<Buffer>) {
+    checksum = crc32(chunk, checksum);
+    yield chunk;
+  }
+
+  if (checksum !== location.crc32) throw new Error('does not match its checksum');
 }
 
 /** @throws {ArchiveError} if the entry is encrypted, or compressed with an unsupported method. */
@@ -213,6 +228,7 @@ const damagedZipError = (path: string, cause: unknown): ArchiveError =>
 
 const locationOf = (entry: Entry): EntryLocation => ({
   relativeOffsetOfLocalHeader: entry.relativeOffsetOfLocalHeader,
+  crc32: entry.crc32,
   compressedSize: entry.compressedSize,
   uncompressedSize: entry.uncompressedSize,
   compressionMethod: entry.compressionMethod,
@@ -320,6 +336,19 @@ export class TooLargeError extends Error {
   }
 }
 
+/** Yields the bytes of a text file. @throws {ArchiveError} if it is damaged, or cannot be read. */
+async function* chunksOf(files: ArchiveFiles, name: string): AsyncGenerator<Uint8Array> {
+  try {
+    yield* utf8Chunks(await files.open(name), name);
+  } catch (cause) {
+    if (cause instanceof ArchiveError) throw cause;
+    throw new ArchiveError(
+      `${visibleText(name)} cannot be read (${(cause as Error).message}). If the export is damaged, download it again.`,
+      { cause },
+    );
+  }
+}
+
 /** Yields the lines of a file. For a line of more than `maxBytes` bytes, it yields an error instead. */
 export async function* linesOf(
   files: ArchiveFiles,
@@ -349,7 +378,7 @@ export async function* linesOf(
     else if (part.length > 0) parts.push(part);
   };
 
-  for await (const piece of utf8Chunks(await files.open(name), name)) {
+  for await (const piece of chunksOf(files, name)) {
     let from = 0;
     for (let end = piece.indexOf(NEWLINE); end !== -1; end = piece.indexOf(NEWLINE, from)) {
       append(piece.subarray(from, end));

@@ -8,7 +8,14 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { linesOf, openFiles } from '../../src/import-export/archive-files.ts';
 import { openArchive } from '../../src/import-export/survey.ts';
-import { READ_BYTES, ScratchFolder, linesIn, slackWith, type Contents } from './export-fixtures.ts';
+import {
+  READ_BYTES,
+  ScratchFolder,
+  linesIn,
+  mattermostWith,
+  slackWith,
+  type Contents,
+} from './export-fixtures.ts';
 
 let scratch: ScratchFolder;
 beforeEach(() => (scratch = new ScratchFolder()));
@@ -107,6 +114,20 @@ describe('reading the files of an export', () => {
     );
 
     await expect(textsIn(join(scratch.folder, 'none.zip'))).rejects.toThrow('there is no file');
+  });
+
+  it.each([
+    ['checksum', 16],
+    ['size', 24],
+    ['position', 42],
+  ])('reports a file in a zip as damaged if its %s is wrong', async (_field, offset) => {
+    const path = await scratch.zip('mattermost.zip', mattermostWith({ message: 'hello' }));
+    const zip = readFileSync(path);
+    // The offset counts from the file's entry in the zip's central directory.
+    zip[zip.lastIndexOf('PK\x01\x02') + offset]! ^= 1;
+    writeFileSync(path, zip);
+
+    await expect(textsIn(path)).rejects.toThrow(/import\.jsonl cannot be read.*download it again/);
   });
 
   it('explains how to convert slackdump and Zulip exports', async () => {
