@@ -116,7 +116,11 @@ export async function readBackup(file: string): Promise<SavedChat> {
     const stored = readSnapshotFile(disk, name);
     if (typeof stored === 'string')
       throw new BackupError(`${file} is not a backup, or is damaged: ${stored}.`);
-    return load({ disk, snapshot: { name, stored }, entries: [] });
+
+    const chat = await load({ disk, snapshot: { name, stored }, entries: [] });
+    if (chat.atMs !== null && Number.isNaN(new Date(chat.atMs).getTime()))
+      throw new BackupError(`${file} is damaged: its time is not a possible date. Use another backup.`);
+    return chat;
   });
 }
 
