@@ -4,6 +4,7 @@ import { activityBuildBugs } from './activity-build.ts';
 import { addedMemberBugs } from './added-members.ts';
 import { administratorBugs } from './administrators.ts';
 import { bootstrapBugs } from './bootstrap.ts';
+import { boundaryBugs } from './boundaries.ts';
 import { cacheBugs } from './caches.ts';
 import { chatBugs } from './chat.ts';
 import { chatBoundBugs } from './chat-bounds.ts';
@@ -118,5 +119,6 @@ export const MUTANTS: readonly Mutant[] = [
   ...observerBugs,
   ...fairnessBugs,
   ...floodBugs,
+  ...boundaryBugs,
   ...openPageBugs,
 ];

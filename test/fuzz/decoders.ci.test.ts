@@ -1,0 +1,41 @@
+/* Feeds damaged copies of valid data to the decoders. Each fuzzer's file says what it changes and checks. */
+
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { readBackup } from '../../src/node/backups/saved-chat.ts';
+import { ScratchFolder } from '../import-export/export-fixtures.ts';
+import { fuzzBackups, makeBackup, partsOf, withParts } from './backups.ts';
+import { FuzzedNode } from './fuzzed-node.ts';
+import { fuzzImports } from './imports.ts';
+import { fuzzPeerFrames } from './peer-frames.ts';
+import { TIMEOUT_MS, runRounds } from './rounds.ts';
+
+describe('a decoder that gets damaged input', { timeout: TIMEOUT_MS }, () => {
+  it.each([
+    ['peer frames', fuzzPeerFrames],
+    ['backups', fuzzBackups],
+    ['imports', fuzzImports],
+  ] as const)('accepts it, or refuses it with its own kind of error: %s', async (name, round) => {
+    const { accepted, refused } = await runRounds(name, round);
+
+    expect(accepted).toBeGreaterThan(0);
+    expect(refused).toBeGreaterThan(0);
+  });
+});
+
+describe('readBackup', () => {
+  it('refuses a backup whose time is not a possible date', async () => {
+    const scratch = new ScratchFolder();
+    onTestFinished(() => scratch.remove());
+    const backup = await FuzzedNode.with(makeBackup);
+
+    // In the head, the cluster time follows the index and the term.
+    const parts = partsOf(backup);
+    parts[0]!.writeDoubleLE(1e16, 16);
+    const path = join(scratch.folder, 'backup');
+    writeFileSync(path, withParts(backup, parts));
+
+    await expect(readBackup(path)).rejects.toThrow('its time is not a possible date');
+  });
+});

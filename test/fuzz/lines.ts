@@ -1,0 +1,169 @@
+/*
+ * The pipe protocol. Every command and query gets an example from its declared syntax, so a new one is fuzzed
+ * at once. If the node refuses that example, add its placeholder to `SAMPLES`, or its lines to `DETAILS`.
+ */
+
+import { PROTOCOL_REQUESTS, QUERIES } from '../../src/chat/commands/index.ts';
+import { commandWordOf } from '../../src/chat/schema/line.ts';
+import { NEWEST } from '../../src/chat/version-table.ts';
+import { TRANSPORTS, type PipeConnection } from './connections.ts';
+import type { Example, Protocol } from './request-fuzzer.ts';
+import type { Scene } from './scene.ts';
+
+/** The user is also the operator of the scene's room. A device has sent `hello`, and numbers its commands. */
+const SENDERS = ['visitor', 'user', 'device', 'administrator'] as const;
+type Sender = (typeof SENDERS)[number];
+type LineExample = Example<readonly string[], Sender>;
+
+/** The values for the placeholders in a syntax. Any other word stands for itself. */
+const SAMPLES: Readonly<Record<string, string>> = {
+  '17': '{messageNumber}',
+  '#room': '#{room}',
+  '#lobby': '#{room}',
+  to: '#{room}',
+  with: '#{room}',
+  name: '{member}',
+  '"name"': 'name',
+  names: '{member},{outsider}',
+  id: '{user}123',
+  password: '{password}',
+  old: '{password}',
+  new: '{newCode}',
+  code: '{newCode}',
+  clientId: '{newCode}',
+  ticket: '{signOnTicket}',
+  ID: '{upload}',
+  'ID,ID': '{upload}',
+  address: '{mockPushAddress}',
+  key: '{pushKey}',
+  auth: '{pushAuth}',
+  emoji: '👍',
+  level: 'mentions',
+  rank: 'operator',
+  words: 'hello',
+};
+
+/** What a syntax does not say. The forms are what follows the command word, and may have placeholders. */
+interface Details extends Partial<Pick<LineExample, 'sender' | 'before' | 'refusal'>> {
+  /** Replaces the declared form. */
+  readonly form?: string;
+}
+
+const forms = (...all: readonly string[]): readonly Details[] => all.map((form) => ({ form }));
+const DECLARED: Details = {};
+const FILTERS = '"hello" from:{user} after:2020-01-01 before:2999-01-01T00:00+01:00';
+
+/** The examples of each command word. The default is one in the declared form, which a user sends. */
+const DETAILS: Readonly<Record<string, readonly Details[]>> = {
+  '0': [{ sender: 'visitor' }],
+  '1': [{ sender: 'visitor', form: '{newName}|password' }],
+  '2': [DECLARED, { form: 'fir.*' }],
+  '3': [DECLARED, { form: '#room|hello @{member}' }],
+  '6': [{ sender: 'device' }],
+  hello: [{ sender: 'visitor' }, { sender: 'visitor', form: 'clientId|1|device' }],
+  queue: [{ sender: 'device' }],
+  enter: [{ sender: 'visitor', before: ['pass|{newCode}'] }],
+  vouch: [{ sender: 'visitor' }],
+  register: [{ sender: 'visitor', form: '{invitation}|{newName}|password' }],
+  mail: [{ form: '{user}@example.com' }],
+  app: [{ form: 'irssi|code' }],
+  unapp: [{ form: 'irssi', before: ['app|irssi|{newCode}'] }],
+  unpush: [{ before: ['push|{mockPushAddress}|{pushKey}|{pushAuth}'] }],
+  admin: (
+    [
+      DECLARED,
+      ...forms('invite|code|note', 'invite-team|code|{newName}@example.com', 'revoke|{invitationNumber}'),
+      { form: 'unban|name', before: [['/people/{user}/admin'], 'admin|ban|{member}|spam'] },
+      { form: 'unhook|#room|{hookName}', before: ['hook|#{room}|{hookName}|{newCode}'] },
+      { form: 'owner|#room|name', refusal: /owner/ },
+      {
+        form: 'password-link|name',
+        before: [['/people/{member}/address', { mail: '{member}@example.com' }]],
+      },
+    ] satisfies Details[]
+  ).map((details) => ({ ...details, sender: 'administrator' })),
+  administration: [{ sender: 'administrator', form: 'audit' }],
+
+  create: forms('#{newName}|invited|all', '#Büro {newName}|name=#{newName}'),
+  rooms: [DECLARED, { form: '#room' }],
+  invite: [{ form: '#room|{outsider}' }],
+  add: [{ form: '#room|{outsider}' }],
+  room: [
+    DECLARED,
+    ...forms('#room|"name"|#{newName}', '#room|display|Büro {newName}', '#room|writes|nobody'),
+  ],
+  hook: [{ form: '#room|{hookName}|code' }],
+  unhook: [{ form: '#room|{hookName}', before: ['hook|#{room}|{hookName}|{newCode}'] }],
+
+  history: forms('#room|before|17|50', '#room|after|17'),
+  search: [DECLARED, { form: `${FILTERS}|#room|17` }],
+  find: [DECLARED, { form: `${FILTERS}|#room|1769860800000-{messageNumber}` }],
+  preview: [DECLARED, { form: 'thread|17' }],
+  activity: [DECLARED, { form: 'watch|17|nowait', sender: 'device' }],
+  threads: [DECLARED, { form: '17' }],
+  thread: [DECLARED, { form: '17|17' }],
+  reactions: [DECLARED, { form: '#room|17|17' }],
+  people: [DECLARED, { form: 'ann|1' }],
+  who: [DECLARED, { form: 'on' }],
+
+  files: [DECLARED, { form: 'comment={messageNumber}|ID|caption' }],
+  unreact: [{ before: ['react|{messageNumber}|👍'] }],
+  unpin: [{ before: ['pin|{messageNumber}'] }],
+  unblock: [{ before: ['block|{member}'] }],
+  star: [{ form: '#room|yes' }],
+  read: [DECLARED, { form: 'with|17|seen' }],
+  'activity-read': [DECLARED, { form: '17|only' }],
+  profile: [
+    ...forms('"name"|Anna {newName}', 'status|text', 'quiet|{tomorrow}', 'hours|22:00-07:00 Europe/Berlin'),
+    { form: 'until|{tomorrow}', before: ['profile|status|busy'] },
+  ],
+};
+
+/** The requests about the connection itself have no declaration. */
+const UNDECLARED = ['help', 'queue|on', 'flags|on', 'credit|1000|all'];
+
+const QUERY_WORDS = new Set(QUERIES.map(({ protocol }) => commandWordOf(protocol.syntax)));
+
+function examplesOf(syntax: string, isQuery: boolean): readonly LineExample[] {
+  const name = commandWordOf(syntax);
+  return (DETAILS[name] ?? [DECLARED]).map(({ form, ...details }) => {
+    const placeholders = form?.split('|') ?? syntax.split('|').slice(1);
+
+    // The last field is empty, and is sent only if the fuzzer changes it. It reaches optional arguments.
+    const fields = [...placeholders.map((placeholder) => SAMPLES[placeholder] ?? placeholder), ''];
+    return { name, fields, isQuery, sender: 'user', ...details };
+  });
+}
+
+async function connectAs(scene: Scene, sender: Sender): Promise<PipeConnection> {
+  if (sender === 'visitor') return scene.connectPipe();
+  if (sender === 'administrator') await scene.run(['/people/{user}/admin']);
+  if (sender !== 'device') return (await scene.user()).connection;
+
+  const login = await scene.expand('0|{user}123|{password}');
+  const device = scene.connectPipe();
+  await device.run(`hello|${scene.node.newName('device').padEnd(32, 'x')}|1|device`, login);
+  return device;
+}
+
+export const LINES: Protocol<readonly string[], Sender> = {
+  senders: SENDERS,
+  transports: TRANSPORTS,
+
+  examples: () => [
+    ...PROTOCOL_REQUESTS.filter(({ sinceVersion }) => sinceVersion <= NEWEST).flatMap((request) =>
+      examplesOf(request.protocol.syntax, !('codec' in request)),
+    ),
+    ...UNDECLARED.flatMap((syntax) => examplesOf(syntax, true)),
+  ],
+
+  async send(scene, sender, name, fields) {
+    const connection = await scene.once(`connection of ${sender}`, () => connectAs(scene, sender));
+    const line = [name, ...(fields.at(-1) === '' ? fields.slice(0, -1) : fields)].join('|');
+    const [reply] = await connection.ask(line);
+
+    // People get other replies than programs. Only a query can be repeated without an effect.
+    if (sender === 'user' && QUERY_WORDS.has(name)) await connection.type(line);
+    return reply!;
+  },
+};
