@@ -12,6 +12,7 @@ import { describe, expect, it } from 'vitest';
 import type { CommandBody } from '../../../src/chat/commands/index.ts';
 import { randomRuns } from '../../support/test-depth.ts';
 import { COMMON_ROOM, shapes, type Shape } from '../fairness/hostile-chats.ts';
+import { Situations } from '../situations.ts';
 import { MeteredChat, MIXED_SHAPES } from './metered-chat.ts';
 
 /** How many commands each flood has. */
@@ -21,7 +22,8 @@ const RUNS = { numRuns: randomRuns(180) };
 const SHRUNK = ['unread counts', 'reactions', 'push subscribers', 'old edits'];
 const PAGES = 'history pages';
 
-const bounds = fc.integer({ min: 1_500, max: 20_000 });
+/** Low bounds are frequent, because the cache of reactions rarely exceeds the others. */
+const bounds = fc.oneof(fc.integer({ min: 1_500, max: 2_000 }), fc.integer({ min: 1_500, max: 20_000 }));
 const anyShape = fc.oneof({ arbitrary: shapes, weight: 4 }, fc.constantFrom(...MIXED_SHAPES));
 
 /** A `boundBytes` of null means no bound. `rewrite` changes each command before it is applied. */
@@ -50,8 +52,8 @@ function traceOf(chat: MeteredChat, users: readonly string[], without: string | 
 
 describe('the indexes and caches of a hostile chat', () => {
   it('stay within their bounds, and their evictions change no reply (property)', () => {
-    const overflowed = new Set<string>();
-    fc.assert(
+    const overflowed = new Situations();
+    overflowed.assert(
       fc.property(anyShape, bounds, (shape, boundBytes) => {
         const small = chatOf(shape, boundBytes);
         const large = chatOf(shape, null);
@@ -69,12 +71,11 @@ describe('the indexes and caches of a hostile chat', () => {
         // Record which caches the small chat had to evict from.
         for (const { name, bytes } of large.meters) if (bytes > boundBytes) overflowed.add(name);
       }),
-      RUNS,
+      RUNS.numRuns,
+      // Each cache must have overflowed in some run, or equal replies would prove little. Only chats from
+      // before version 4 of the rules have old edits.
+      SHRUNK.filter((name) => name !== 'old edits'),
     );
-
-    // Each cache must have overflowed in some run, or equal replies would prove little. Only chats from
-    // before version 4 of the rules have old edits.
-    expect([...overflowed]).toEqual(expect.arrayContaining(SHRUNK.filter((name) => name !== 'old edits')));
   });
 
   it('have the same sizes after every request, whatever hidden texts say (property)', () => {
