@@ -77,6 +77,7 @@ const RECIPES: Readonly<Record<string, Recipe>> = {
   },
   'recover cannot reach a working majority': { layouts: ['abc'], troubles: ['machine-cut-off'] },
   'recover finds a leader that is not configured': { layouts: ['abc'], troubles: ['leader-deposed'] },
+  'members replace waits for a last copy': { layouts: ['abc', 'aba'], troubles: ['last-copy-down'] },
   'members remove warns about a last copy': {
     layouts: ['abc', ...SHARED_LAYOUTS],
     troubles: ['last-copy-down'],
@@ -90,6 +91,7 @@ const OTHER_SITUATIONS = [
   'recover starts from a stale folder',
   'recover finds a running node with data',
   'recover finds a running node without data',
+  'restore is left unfinished',
   'restart takes all nodes in turn',
 ];
 

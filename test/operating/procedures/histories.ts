@@ -38,7 +38,6 @@ export function situationsOf(newest: History, other: History): readonly string[]
       other.term === newest.term && other.index < newest.index,
     'recover passes over an older log with a later snapshot':
       compare(other, newest) === 'older' && other.snapshotIndex > newest.snapshotIndex,
-    'recover finds a snapshot without later entries': other.snapshotIndex === other.index,
   };
   return Object.entries(situations).flatMap(([name, isReached]) => (isReached ? name : []));
 }

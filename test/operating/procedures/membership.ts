@@ -229,6 +229,8 @@ export async function replace(operator: Operator, choices: Choices<'members repl
 
   const prepare: Task['prepare'] = async () => (attempt) => {
     removal.checkAttempt(attempt);
+    if (attempt.stdout.includes('its replacement waits'))
+      world.reached.add('members replace waits for a last copy');
     if (attempt.code !== 0) return isUnknown(old).test(attempt.stderr) ? 'done' : 'not-done';
 
     // Without the new node or a leader, the command only says what the operator has to wait for.

@@ -118,6 +118,8 @@ async function strikeDisaster(operator: Operator, choices: Choices<'recover'>): 
 
   const hasData = (member: SiteNode): boolean => member !== bystander || choices.bystander !== 'emptied';
   const histories = await Promise.all(locals.filter(hasData).map(readHistory));
+  if (histories.some(({ index, snapshotIndex }) => index === snapshotIndex))
+    world.reached.add('recover finds a snapshot without later entries');
   return { histories, toAbandon: remotes.filter(hasData) };
 }
 

@@ -2,7 +2,7 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { LAST_COPY } from '../../../src/status/file-copies.ts';
-import { check, contentOf, majorityOf } from '../claims.ts';
+import { check, majorityOf } from '../claims.ts';
 import type { UploadedFile } from '../ledger.ts';
 import type { SiteNode } from '../site-node.ts';
 import type { Attempt } from '../operator.ts';
@@ -48,20 +48,17 @@ export class Removal {
     check(hasMajority || this.#hasKilledNode, `the removal of ${this.#old.id} has left no majority`);
 
     for (const file of ledger.files) {
-      const copies = this.#copiesOf(file);
+      const copies = site.holdersOf(file, this.#remaining).length;
       const needed = this.#reachable.includes(file) ? majorityOf(this.#remaining.length) : 1;
       if (copies >= needed) continue;
 
       const sentence = `${this.#old.id} was removed with ${copies} of ${needed} copies of ${file.name}`;
-      check(this.#wasDown && copies === 0, sentence);
+      // Only an operator may give up a last copy. A replacement, which keeps the cluster's size, has to wait.
+      const isReplacement = this.#remaining.length === site.members.length;
+      check(!isReplacement && this.#wasDown && copies === 0, sentence);
       check(this.#isWarned || code !== 0, `${sentence}, and without a warning`);
       this.#world.reached.add('members remove warns about a last copy');
     }
-  }
-
-  /** The leader compares only names and sizes, so a damaged copy of the right size counts. */
-  #copiesOf({ id, content }: UploadedFile): number {
-    return this.#remaining.filter((member) => contentOf(member.copyOf(id))?.length === content.length).length;
   }
 
   /** Destroys the old node's data. */

@@ -1,6 +1,6 @@
 /* Runs `conclave restore` as the manual describes, and checks what it claims. It is also tried too early. */
 
-import { mkdirSync, renameSync, rmSync } from 'node:fs';
+import { existsSync, mkdirSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { check, checkNone, lostFrom, treeOf } from '../claims.ts';
 import type { Operator, Task } from '../operator.ts';
@@ -56,10 +56,16 @@ export async function restore(operator: Operator, { name, namesNode, damages }: 
     const [backups, oldData] = [treeOf(site.backups), treeOf(movedAway)];
     const names = namesNextTo(node);
 
-    return (attempt) => {
+    return async (attempt) => {
       checkLeftovers(node, names, attempt);
       checkNone(lostFrom(backups, treeOf(site.backups)), 'the command has changed the backup');
       checkNone(lostFrom(oldData, treeOf(movedAway)), 'the command has changed the old data');
+
+      const hasBegun = [...names, ...namesNextTo(node)].some((it) => it.startsWith(`${node.id}.restoring-`));
+      if (hasBegun && !existsSync(node.dataFolder)) {
+        check(!(await node.start()), 'the node starts without a chat, although its restore is unfinished');
+        world.reached.add('restore is left unfinished');
+      }
       if (attempt.code !== 0) return 'not-done';
 
       checkCopiedFiles(node, backup.intact, [...backup.faulty, ...backup.excused], attempt);
