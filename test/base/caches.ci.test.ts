@@ -10,7 +10,7 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { allMeters, BoundedCache } from '../../src/base/caches.ts';
 import { collectGarbage } from '../support/heap.ts';
-import { Situations } from './generated-runs.ts';
+import { Situations } from '../support/generated-runs.ts';
 import { assertCovering } from '../support/assert-covering.ts';
 
 const LIMIT_BYTES = 10_000;

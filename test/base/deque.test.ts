@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { Deque } from '../../src/base/deque.ts';
-import { Situations } from './generated-runs.ts';
+import { Situations } from '../support/generated-runs.ts';
 import { assertCovering } from '../support/assert-covering.ts';
 
 describe('Deque', () => {

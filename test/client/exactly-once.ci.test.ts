@@ -9,7 +9,7 @@ import { describe, expect, it } from 'vitest';
 import type { ClientMachineOptions } from '../../src/client/client-types.ts';
 import { DrivenClient, clientOptions } from './driven-client.ts';
 import { FakeCluster, type CommandOutcome } from './fake-cluster.ts';
-import { Situations } from '../base/generated-runs.ts';
+import { Situations } from '../support/generated-runs.ts';
 import { assertCovering } from '../support/assert-covering.ts';
 
 /**

@@ -13,7 +13,7 @@ import { defaultLimits, type ClientMachineOptions } from '../../src/client/clien
 import { randomRuns } from '../support/test-depth.ts';
 import { PipeHarness } from '../transport/pipe/pipe-harness.ts';
 import { HarnessDevice } from './harness-device.ts';
-import { Situations } from '../base/generated-runs.ts';
+import { Situations } from '../support/generated-runs.ts';
 import { assertCovering } from '../support/assert-covering.ts';
 
 const { ackAfterMs, ackAfterRoomLines, pingMs } = defaultLimits;

@@ -7,7 +7,7 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { PendingReads, type ColdBytes } from '../../src/base/cold-store.ts';
 import { HistoryFile } from '../../src/disk/history-file.ts';
-import { Situations } from '../base/generated-runs.ts';
+import { Situations } from '../support/generated-runs.ts';
 import { assertCovering } from '../support/assert-covering.ts';
 import { MemoryFile } from '../support/memory-file.ts';
 

@@ -11,7 +11,7 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { n1, chatWithNewestRules, type Chat } from '../chat/harness.ts';
 import { ScratchFolder, slackWith, type Contents } from './export-fixtures.ts';
 import { dryRunIn, importInto, type ImportChoices } from './import-target.ts';
-import { Situations } from '../base/generated-runs.ts';
+import { Situations } from '../support/generated-runs.ts';
 import { assertCoveringAsync } from '../support/assert-covering.ts';
 
 let scratch: ScratchFolder;

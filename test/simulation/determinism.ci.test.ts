@@ -12,7 +12,7 @@ import type { RecordedEvent } from './report/event-log.ts';
 import { runWithDigest } from './run.ts';
 import { Dice } from './world/dice.ts';
 import { randomRuns } from '../support/test-depth.ts';
-import { seedsOfRuns } from '../base/generated-runs.ts';
+import { seedsOfRuns } from '../support/generated-runs.ts';
 
 const planForSeed = (seed: number) => drawPlan(seed, { nodes: null, steps: 2_000, budget: null });
 

@@ -4,7 +4,7 @@
  */
 
 import { expect } from 'vitest';
-import { seedOfRun } from '../base/generated-runs.ts';
+import { seedOfRun } from '../support/generated-runs.ts';
 import { IS_DEEP } from '../support/test-depth.ts';
 import { drawPlan } from './faults/draw-plan.ts';
 import type { Budget, Plan } from './faults/plan.ts';

@@ -1,7 +1,7 @@
 /* Further runs of some themes, with checks of their features. `themes.ci.test.ts` runs every theme. */
 
 import { describe, expect, it } from 'vitest';
-import { seedOfRun } from '../base/generated-runs.ts';
+import { seedOfRun } from '../support/generated-runs.ts';
 import { NEXT } from '../support/next-rules.ts';
 import { randomRuns } from '../support/test-depth.ts';
 import {

@@ -11,7 +11,7 @@ import { nodeId } from '../../src/base/ordered-log.ts';
 import { planWithFaults, runAndCheck } from './scenario-helpers.ts';
 import { drawPlan, nodeIds } from './faults/draw-plan.ts';
 import type { Fault } from './faults/plan.ts';
-import { seedsOfRuns } from '../base/generated-runs.ts';
+import { seedsOfRuns } from '../support/generated-runs.ts';
 
 const [n1, n2, n3, n4] = [nodeId('n1'), nodeId('n2'), nodeId('n3'), nodeId('n4')];
 

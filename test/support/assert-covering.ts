@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { SEED } from './seed.ts';
 
 /** If this many runs and rounds miss a situation, the generator does not produce it. */
-const ENOUGH_RUNS = 400;
+const ENOUGH_RUNS = 1_000;
 const ENOUGH_ROUNDS = 4;
 /** The distance between the seeds of two rounds, so that neighboring values of `SEED` share no round. */
 const SEED_STEP = 1_000_003;

@@ -7,7 +7,7 @@
 import fc from 'fast-check';
 import { describe, it } from 'vitest';
 import type { Effect } from '../../../src/raft/core/effect.ts';
-import { Situations } from '../../base/generated-runs.ts';
+import { Situations } from '../../support/generated-runs.ts';
 import { assertCovering } from '../../support/assert-covering.ts';
 import { randomRuns } from '../../support/test-depth.ts';
 import { EVENT_KINDS, RandomSchedule } from './support/random-schedule.ts';

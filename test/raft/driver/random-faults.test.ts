@@ -1,7 +1,7 @@
 /* A few scenarios with random faults. `random-faults.ci.test.ts` plays more of them. */
 
 import { afterAll, describe, expect, it } from 'vitest';
-import { seedsOfRuns } from '../../base/generated-runs.ts';
+import { seedsOfRuns } from '../../support/generated-runs.ts';
 import { playRandomScenario } from './support/random-scenario.ts';
 
 describe('a cluster with random process, network and disk faults', () => {

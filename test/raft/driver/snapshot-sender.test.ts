@@ -13,7 +13,7 @@ import { nodeId } from '../../../src/base/ordered-log.ts';
 import { logIndex, term } from '../../../src/raft/core/ids.ts';
 import { SnapshotSender } from '../../../src/raft/driver/snapshot-transfer.ts';
 import { MAX_CHUNK_BYTES } from '../../../src/raft/driver/frames.ts';
-import { Situations } from '../../base/generated-runs.ts';
+import { Situations } from '../../support/generated-runs.ts';
 import { assertCovering } from '../../support/assert-covering.ts';
 
 const settings = {

@@ -5,7 +5,7 @@ import { RECORDS_START } from '../../../src/raft/storage/segments.ts';
 import { SimDisk } from '../../../src/raft/testing/sim-disk.ts';
 import { expectNothingDeleted, FolderFixture, lastRecoveredIndex, memberFolder } from './folder-fixture.ts';
 import { positionOf, batchOf, entryOf, hardStateOf } from './log-fixture.ts';
-import { Situations } from '../../base/generated-runs.ts';
+import { Situations } from '../../support/generated-runs.ts';
 import { assertCovering } from '../../support/assert-covering.ts';
 
 /*

@@ -11,7 +11,7 @@ import type { Entry } from '../../../src/raft/core/entry.ts';
 import type { LogIndex, Term } from '../../../src/raft/core/ids.ts';
 import { randomRuns } from '../../support/test-depth.ts';
 import { positionOf, batchOf, entryOf, LogFixture } from './log-fixture.ts';
-import { Situations } from '../../base/generated-runs.ts';
+import { Situations } from '../../support/generated-runs.ts';
 import { assertCovering } from '../../support/assert-covering.ts';
 
 /** Builds the index and term of each entry to read. */

@@ -11,7 +11,7 @@ import { expect } from 'vitest';
 import { logIndex } from '../../../src/raft/core/ids.ts';
 import { seededRandom, type Random } from '../../../src/raft/core/random.ts';
 import type { LogPosition } from '../../../src/raft/core/snapshot-meta.ts';
-import { Situations } from '../../base/generated-runs.ts';
+import { Situations } from '../../support/generated-runs.ts';
 import { assertCovering } from '../../support/assert-covering.ts';
 import { batchOf, contentsOf, LogFixture, positionOf, type LogContents } from './log-fixture.ts';
 

@@ -9,7 +9,7 @@ import { DiskError } from '../../../src/raft/index.ts';
 import { TestCluster } from '../../../src/raft/testing/index.ts';
 import { randomRuns } from '../../support/test-depth.ts';
 import { ListMachine } from './list-machine.ts';
-import { seedOfRun } from '../../base/generated-runs.ts';
+import { seedOfRun } from '../../support/generated-runs.ts';
 
 const machine = (): ListMachine => new ListMachine();
 

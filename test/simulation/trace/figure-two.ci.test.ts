@@ -22,7 +22,7 @@ import type { RecordedEvent } from '../report/event-log.ts';
 import { run } from '../run.ts';
 import { TraceChecker } from '../../../src/raft/checker/trace-checker.ts';
 import { TraceRejected, type TraceLine } from '../../../src/raft/checker/trace-file.ts';
-import { seedOfRun } from '../../base/generated-runs.ts';
+import { seedOfRun } from '../../support/generated-runs.ts';
 import { IS_DEEP, randomRuns } from '../../support/test-depth.ts';
 
 /**

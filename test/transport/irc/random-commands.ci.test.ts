@@ -15,7 +15,7 @@ import { COMMANDS } from '../../../src/transport/irc/commands/index.ts';
 import { randomRuns } from '../../support/test-depth.ts';
 import { PipeHarness } from '../pipe/pipe-harness.ts';
 import { SimulatedIrcClient } from './simulated-irc-client.ts';
-import { Situations } from '../../base/generated-runs.ts';
+import { Situations } from '../../support/generated-runs.ts';
 import { assertCovering } from '../../support/assert-covering.ts';
 
 const LINES_PER_RUN = 400;

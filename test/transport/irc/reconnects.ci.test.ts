@@ -23,7 +23,7 @@ import { IrcSession } from '../../../src/transport/irc/session.ts';
 import { randomRuns } from '../../support/test-depth.ts';
 import { PipeHarness, type SimulatedConnection } from '../pipe/pipe-harness.ts';
 import { noOtherNodes, newId } from './simulated-irc-client.ts';
-import { Situations } from '../../base/generated-runs.ts';
+import { Situations } from '../../support/generated-runs.ts';
 import { assertCovering } from '../../support/assert-covering.ts';
 
 const STEPS = 120;

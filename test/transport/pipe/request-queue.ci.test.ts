@@ -10,7 +10,7 @@ import { oneLine } from '../../../src/chat/protocol/replies.ts';
 import { Connection, PendingRequest, RequestQueue } from '../../../src/transport/pipe/connection.ts';
 import { connectionRulesFrom } from '../../../src/transport/pipe/admission.ts';
 import { DEFAULT_PIPE_OPTIONS, socketId } from '../../../src/transport/pipe/pipe-context.ts';
-import { Situations } from '../../base/generated-runs.ts';
+import { Situations } from '../../support/generated-runs.ts';
 import { assertCovering } from '../../support/assert-covering.ts';
 
 const connection = new Connection(

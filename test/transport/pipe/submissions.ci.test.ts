@@ -9,7 +9,7 @@ import { connectionNumber } from '../../../src/chat/ids.ts';
 import { readId, submissionId, type OrderedLog, type SubmissionId } from '../../../src/base/ordered-log.ts';
 import { PipeCounts } from '../../../src/transport/pipe/pipe-service.ts';
 import { Submissions } from '../../../src/transport/pipe/submissions.ts';
-import { Situations } from '../../base/generated-runs.ts';
+import { Situations } from '../../support/generated-runs.ts';
 import { assertCovering } from '../../support/assert-covering.ts';
 
 /** A log that accepts and withdraws everything. IDs increase, and a test can add gaps through `last`. */

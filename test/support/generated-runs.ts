@@ -1,6 +1,6 @@
 /* Helpers for generated tests: the seeds of their runs, and the situations that those runs must reach. */
 
-import { SEED } from '../support/seed.ts';
+import { SEED } from './seed.ts';
 
 /** No test has more runs than this, so neighboring values of `SEED` share no run. */
 const SEEDS_PER_TEST_RUN = 100_000;
