@@ -1,6 +1,6 @@
 /*
  * Themes for the Raft driver. Their runs are short, have few chat clients, and are dense in one situation
- * each, so that `npm test` can afford them. `../driver.ci.test.ts` checks that the situations occur.
+ * each, so that CI can afford them. `../driver.ci.test.ts` checks that the situations occur.
  */
 
 import { nodeId } from '../../../src/base/ordered-log.ts';
