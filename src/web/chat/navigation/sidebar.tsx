@@ -32,7 +32,7 @@ import type { Drafts } from '../session/drafts.ts';
 import { useStore } from '../session/store.ts';
 import type { Tab } from '../session/tab.ts';
 import { UnreadCount, PausedSign, QuietSign } from '../ui/badges.tsx';
-import { Avatar, Icon, hasKeyboard, IconButton } from '../ui/elements.tsx';
+import { Avatar, Icon, hasKeyboard, IconButton, isImeKey } from '../ui/elements.tsx';
 import { memo } from '../ui/memo.ts';
 import { ActivityEntry } from './activity.tsx';
 import { Directory, Suggestions } from './directory.tsx';
@@ -117,6 +117,7 @@ export function Sidebar(props: SidebarProps): JSX.Element {
               placeholder={say('search')}
               value={query}
               onInput={({ currentTarget }) => onSearch(currentTarget.value)}
+              onKeyDown={leaveSearchOnEscape}
               onFocus={({ currentTarget }) => onSearch(currentTarget.value)}
             />
           </label>
@@ -516,4 +517,10 @@ const DraftSign = (): JSX.Element => (
 function unreadClass({ unread, notify }: Conversation): string {
   if (notify === 'none') return 'muted';
   return unread > 0 ? 'unread' : '';
+}
+
+/** Escape ends a search. The browser empties the field, and the conversation is back by the next frame. */
+function leaveSearchOnEscape(event: KeyboardEvent & { readonly currentTarget: HTMLInputElement }): void {
+  if (event.key !== 'Escape' || isImeKey(event) || event.currentTarget.value === '') return;
+  requestAnimationFrame(() => document.querySelector<HTMLElement>('main textarea')?.focus());
 }
