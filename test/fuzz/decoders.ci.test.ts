@@ -4,6 +4,8 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { readBackup } from '../../src/node/backups/saved-chat.ts';
+import { CodecError } from '../../src/raft/codec/bytes.ts';
+import { decodeFrame, encodeFrame } from '../../src/raft/driver/frames.ts';
 import { ScratchFolder } from '../import-export/export-fixtures.ts';
 import { fuzzBackups, makeBackup, partsOf, withParts } from './backups.ts';
 import { FuzzedNode } from './fuzzed-node.ts';
@@ -21,6 +23,14 @@ describe('a decoder that gets damaged input', { timeout: TIMEOUT_MS }, () => {
 
     expect(accepted).toBeGreaterThan(0);
     expect(refused).toBeGreaterThan(0);
+  });
+});
+
+describe('decodeFrame', () => {
+  it('rejects a refusal whose sequence number is beyond 2^53 - 1', () => {
+    const refusal = { reason: 'gap', incarnation: 1, expected: 2 ** 53 } as const;
+
+    expect(() => decodeFrame(encodeFrame({ kind: 'refusal', refusal }))).toThrow(CodecError);
   });
 });
 

@@ -150,7 +150,7 @@ function decodeRefusal(body: Uint8Array): Refusal {
   const reason = REFUSAL_REASONS[bytes[0] ?? -1];
   if (bytes.length !== REFUSAL_BYTES || reason === undefined)
     throw new CodecError('a refusal has the wrong length or reason');
-  return { reason, incarnation: bytes.readUInt32LE(1), expected: Number(bytes.readBigUInt64LE(5)) };
+  return { reason, incarnation: bytes.readUInt32LE(1), expected: new ByteReader(body.subarray(5)).u64() };
 }
 
 /** Layout: commit index u64, then the `members` payload. */
