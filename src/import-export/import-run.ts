@@ -586,7 +586,10 @@ export class ImportRun {
 
     // The upload needs an account, so any will do for an author who has none.
     const [anyAccount = NO_ACCOUNT] = this.#accountsByPersonId.values();
-    const perMessageFile = { ...file, id: `${id} ${atMs} ${file.id}` };
+
+    // The name goes into a URL, which cannot hold half of a surrogate pair. Encoding as UTF-8 replaces those.
+    const name = Buffer.from(file.name).toString();
+    const perMessageFile = { ...file, name, id: `${id} ${atMs} ${file.id}` };
     const uploaded = await this.#target.upload(
       perMessageFile,
       this.#accountsByPersonId.get(by) ?? anyAccount,

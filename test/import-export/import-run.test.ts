@@ -369,3 +369,18 @@ describe('ImportRun with files', () => {
 it("originOf joins the export's origin and the record's ID", () => {
   expect(originOf({ origin: 'slack T1' }, { id: 'C1' })).toBe('slack T1 C1');
 });
+
+describe('an import of a file', () => {
+  it('succeeds if the name has half of a surrogate pair', async () => {
+    const files = [{ id: 'F012AB', name: 'cut\ud83d.png' }];
+    const contents = slackWith({
+      'general/2020-09-13.json': [{ type: 'message', user: 'U1', ts: '1600000000.000100', files }],
+      '__uploads/F012AB/a.png': 'a',
+    });
+
+    expect(await importInto(chat, scratch.unpacked('cut', contents), { uploaded })).toMatchObject({
+      lines: 1,
+    });
+    expect(uploaded).toHaveLength(1);
+  });
+});
