@@ -12,6 +12,7 @@
 
 import { existsSync, readdirSync, renameSync, rmSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
+import { systemCode } from '../../disk/disk.ts';
 import { makeFolder, syncFolder } from '../../disk/durable-files.ts';
 import { NodeDisk } from '../../disk/node-disk.ts';
 import { readIdentity } from '../../raft/storage/folder-identity.ts';
@@ -40,10 +41,17 @@ function emptyDraft(draft: string): void {
 /** The drafts for `path`, including the temporary folders in which they are begun. */
 function draftsOf(path: string): readonly string[] {
   const parent = dirname(path);
-  const names = existsSync(parent) ? readdirSync(parent) : [];
-  return names
-    .filter((name) => name.startsWith(`${basename(path)}.restoring-`))
-    .map((name) => join(parent, name));
+  if (!existsSync(parent)) return [];
+
+  try {
+    return readdirSync(parent)
+      .filter((name) => name.startsWith(`${basename(path)}.restoring-`))
+      .map((name) => join(parent, name));
+  } catch (error) {
+    // A node needs no permission to list the folder above its own. It can still look for the latest draft.
+    if (systemCode(error) !== 'EACCES') throw error;
+    return [draftOf(path, freeNumberOf(path))].filter((draft) => existsSync(draft));
+  }
 }
 
 /** Removes what interrupted commands have left next to `path`. */

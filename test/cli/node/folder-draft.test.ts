@@ -1,6 +1,6 @@
 /* Tests how `restore` and `recover` replace a data folder. Each folder has one file here, with a label. */
 
-import {
+import fs, {
   mkdirSync,
   mkdtempSync,
   readdirSync,
@@ -9,9 +9,10 @@ import {
   rmSync,
   writeFileSync,
 } from 'node:fs';
+import { syncBuiltinESMExports } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import {
   buildDraft,
   publishDraft,
@@ -190,6 +191,27 @@ describe('a node next to an unfinished restore', () => {
 
     writeIdentity(new NodeDisk(n1), { ...identity, clusterId: id });
     expect(start).not.toThrow();
+  });
+
+  it('decides the same if it may not list the folder above its own', async () => {
+    function startWithoutListing(): void {
+      // Real permissions would not apply to root.
+      const listing = vi.spyOn(fs, 'readdirSync').mockImplementation(() => {
+        throw Object.assign(new Error('permission denied'), { code: 'EACCES' });
+      });
+      syncBuiltinESMExports();
+      try {
+        start();
+        expect(listing).toHaveBeenCalled();
+      } finally {
+        listing.mockRestore();
+        syncBuiltinESMExports();
+      }
+    }
+
+    expect(startWithoutListing).not.toThrow();
+    await reserve();
+    expect(startWithoutListing).toThrow(REFUSAL);
   });
 
   it('starts clean once the whole data folder is deleted', async () => {
