@@ -164,6 +164,8 @@ export class ImportRun {
   #alreadyImported = 0;
   #skippedForSpace = 0;
   #missingFiles = 0;
+  /** What is left of `filesMB`. The cluster drops a file that does not fit, without reporting it. */
+  #freeFileBytes = 0;
 
   constructor(
     archive: Archive,
@@ -189,6 +191,7 @@ export class ImportRun {
     // The cluster's state is read only now, so that it has the new accounts.
     const facts = await this.#target.readFacts();
     this.#supportsUpdates = facts.takesUpdates === true;
+    this.#freeFileBytes = facts.limits.files - facts.fileBytes;
     this.#matchAccounts(facts);
     const roomsByOrigin = new Map(facts.rooms.map((room) => [room.origin, room]));
     this.#rooms = this.#plan.rooms.map((room, at) => this.#progressOf(room, at, roomsByOrigin, facts));
@@ -586,16 +589,22 @@ export class ImportRun {
 
     // The upload needs an account, so any will do for an author who has none.
     const [anyAccount = NO_ACCOUNT] = this.#accountsByPersonId.values();
+    const account = this.#accountsByPersonId.get(by) ?? anyAccount;
 
     // The name goes into a URL, which cannot hold half of a surrogate pair. Encoding as UTF-8 replaces those.
     const name = Buffer.from(file.name).toString();
     const perMessageFile = { ...file, name, id: `${id} ${atMs} ${file.id}` };
-    const uploaded = await this.#target.upload(
-      perMessageFile,
-      this.#accountsByPersonId.get(by) ?? anyAccount,
-    );
-    if (uploaded === null) this.#missingFiles += 1;
-    return uploaded ?? file;
+    const uploaded =
+      file.bytes > this.#freeFileBytes ? null : await this.#target.upload(perMessageFile, account);
+
+    // The export may understate the size, and other rooms upload at the same time.
+    if (uploaded === null || uploaded.bytes > this.#freeFileBytes) {
+      this.#missingFiles += 1;
+      return file;
+    }
+
+    this.#freeFileBytes -= uploaded.bytes;
+    return uploaded;
   }
 }
 

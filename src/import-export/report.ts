@@ -339,8 +339,11 @@ function* fileExcesses(archive: Archive, survey: Survey, facts: ImportFacts): Ge
   // The largest file may have no sender.
   const senderBytes = Math.max(largestSenderBytes, largestFile);
   if (senderBytes > limits.filesOfSender) {
-    const skipped = largestFile > limits.filesOfSender ? ' A file above that limit is not imported.' : '';
-    const problem = `One person has ${fileSizeText(senderBytes)} of files, but the limit is ${fileSizeText(limits.filesOfSender)}. Their next upload deletes the oldest.${skipped}`;
+    const stop =
+      largestFile > limits.filesOfSender
+        ? ' A larger file stops the import, unless fileMB or filesMB already excludes it.'
+        : '';
+    const problem = `One person has ${fileSizeText(senderBytes)} of files, but the limit is ${fileSizeText(limits.filesOfSender)}. Their next upload deletes the oldest.${stop}`;
     const needed = senderBytes / MEGABYTE;
     yield excess(problem, 'filesOfSenderMB', { current: limits.filesOfSender / MEGABYTE, needed });
   }

@@ -358,6 +358,16 @@ describe('ImportRun with files', () => {
     expect(storedFiles()).toEqual(['a']);
   });
 
+  it('reports the files that exceed filesMB as missing, and does not upload them', async () => {
+    const halfOfLimit = chat.machine.exportViews().facts().limits.files / 2;
+    const path = await exportWith([['a'], ['b'], ['c'], ['d']], halfOfLimit);
+    await expect(runImport(path, { maxFiles: 1 })).rejects.toThrow('the disk is full');
+
+    expect(await runImport(path)).toMatchObject({ missingFiles: 2 });
+    expect(storedFiles()).toEqual(['a', 'b']);
+    expect(uploaded).toHaveLength(2);
+  });
+
   it('sends the message of a large file before it uploads the next', async () => {
     const unsent: number[] = [];
     const beforeBatch = () => void unsent.push(uploaded.length - storedFiles().length);

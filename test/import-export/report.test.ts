@@ -52,9 +52,11 @@ it('suggests at most the maximum of a limit, and names that maximum', async () =
   expect(report).toMatch(/The largest file .* fileMB can be at most 100,000\.\n.*limits fileMB=100000$/m);
 });
 
-it('warns that a file above the allowance of its sender is not imported', async () => {
+it('warns that a file above the allowance of its sender stops the import', async () => {
   const report = await reportFor(100, { largestFile: 2 ** 31 });
-  expect(report).toMatch(/A file above that limit is not imported\.\n.*filesOfSenderMB=/);
+  expect(report).toMatch(
+    /A larger file stops the import, unless fileMB or filesMB already excludes it\.\n.*filesOfSenderMB=/,
+  );
 });
 
 it('suggests no command for a limit that is at its maximum', async () => {

@@ -65,6 +65,7 @@ export class ImportCluster implements ImportTarget, RightsTarget {
   #nodeIndex = 0;
   #pageUrl: string | null = null;
   #maxFileBytes = Infinity;
+  #maxSenderBytes = Infinity;
   #unbannedAccounts: ReadonlySet<number> = new Set();
   /** The number of accounts created. */
   accountsCreated = 0;
@@ -110,7 +111,8 @@ export class ImportCluster implements ImportTarget, RightsTarget {
   async readFacts(): Promise<ImportFacts> {
     const facts = (await this.#request('/import')) as ImportFacts;
     this.#pageUrl = facts.page ?? null;
-    this.#maxFileBytes = Math.min(facts.limits.file, facts.limits.files, facts.limits.filesOfSender);
+    this.#maxFileBytes = facts.limits.file;
+    this.#maxSenderBytes = facts.limits.filesOfSender;
     this.#unbannedAccounts = new Set(
       facts.people.filter((it) => it.isBanned !== true).map((it) => it.account),
     );
@@ -271,6 +273,7 @@ export class ImportCluster implements ImportTarget, RightsTarget {
     const preferredId = createHash('sha256').update(`${this.#origin} ${file.id}`).digest('hex').slice(0, 32);
     return uploadFile(file, preferredId, {
       nodeCount: this.#nodes.length,
+      maxSenderBytes: this.#maxSenderBytes,
       retryForMs: RETRY_FOR_MS,
       retryDelayMs: RETRY_DELAY_MS,
       open: () => this.#open(file),

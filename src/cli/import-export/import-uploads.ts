@@ -18,6 +18,8 @@ import { OversizedDownloadError } from './linked-files.ts';
 /** What the upload of one file needs from the import. */
 export interface UploadContext {
   readonly nodeCount: number;
+  /** The limit `filesOfSenderMB`, in bytes. Nodes refuse a larger file. */
+  readonly maxSenderBytes: number;
   readonly retryForMs: number;
   readonly retryDelayMs: number;
   /** Opens the file from its start; null if it no longer exists. */
@@ -54,6 +56,12 @@ export async function uploadFile(
   preferredId: string,
   context: UploadContext,
 ): Promise<UploadedFile | null> {
+  if (file.bytes > context.maxSenderBytes) {
+    const command = `npx --no conclave limits filesOfSenderMB=${Math.ceil(file.bytes / 2 ** 20)}`;
+    const fix = `Raise that with "${command}", or lower fileMB to skip such files`;
+    throw stopError(file, 'it exceeds the allowance of one sender', fix);
+  }
+
   const deadlineMs = performance.now() + context.retryForMs;
   const causesByNode = new Map<string, string>();
   const fullNodes = new Set<string>();

@@ -48,8 +48,9 @@ const failingWith = (error: Error) => async () =>
   });
 
 const upload = (changes: Partial<UploadContext> = {}, from: ArchiveFile['from'] = 'archive') =>
-  uploadFile({ id: 'F1', name: 'cat.png', bytes: 0, from, at: 'cat.png' }, 'first', {
+  uploadFile({ id: 'F1', name: 'cat.png', bytes: 5, from, at: 'cat.png' }, 'first', {
     nodeCount: 1,
+    maxSenderBytes: 5,
     retryForMs: Infinity,
     retryDelayMs: 0,
     open: openEndless,
@@ -84,6 +85,10 @@ describe("uploading an import's file", () => {
       await expect(upload({ retryForMs: 0 })).rejects.toThrow('the cluster cannot store it');
     },
   );
+
+  it('stops at a file above the allowance of its sender, and names the limit', async () => {
+    await expect(upload({ maxSenderBytes: 4 })).rejects.toThrow(/cat\.png.*limits filesOfSenderMB=1"/);
+  });
 
   it('takes another ID if its own is in use', async () => {
     statuses = [409, 200];
