@@ -18,6 +18,7 @@ import { adminSourceWith } from './admin/stub-admin-source.ts';
 import { STUB_HOOK } from './stub-hook.ts';
 import { statusWith } from './stub-status.ts';
 
+const LIMITS = { file: 0, ofSender: 2 ** 20, inAll: 2 ** 20 };
 const CODE = 'a-code-that-nobody-guesses';
 const FILE = { id: 'f'.repeat(32), name: 'a.csv', type: 'text/csv', bytes: 1 };
 const FIRST_ROOM = STUB_HOOK.firstRoom;
@@ -56,7 +57,7 @@ function createNode(hook: HookView | null, current = hook) {
           done('done');
         },
       },
-      files: { views: () => ({ sentBy: () => FILE, limits: { file: 0 }, uploadKey: 'a' }) } as never,
+      files: { views: () => ({ sentBy: () => FILE, limits: LIMITS, uploadKey: 'a' }) } as never,
     },
   });
   // The sockets of injected requests lack this method.
