@@ -284,8 +284,13 @@ const hasUnknownFiles = ({ inventories }: Survey, members: readonly ClusterMembe
 function judge(survey: Survey, members: readonly ClusterMember[], id: NodeId, cause: RemovalCause): Verdict {
   // Assess how well the files would be replicated on the voters that remain.
   const voters = votersWithout(members, id);
-  const risk = assessRemoval(survey, voters);
+  let risk = assessRemoval(survey, voters);
   if (cause === 'replaced' && hasUnknownFiles(survey, members, id)) return judgeUnreachable(survey, id, risk);
+
+  // An operator who removes a dead member gives up its copies. Verifying the others could take hours, during
+  // which the cluster would tolerate one failure less.
+  const isDead = !survey.inventories.has(id) && !survey.silent.includes(id);
+  if (cause === 'requested' && isDead) risk = { ...risk, verifying: new Map() };
 
   const isLearner = members.some((it) => it.id === id && it.role === 'learner');
   if (!isLearner) return judgeCopies(survey, id, risk);
@@ -303,7 +308,7 @@ function judgeUnreachable(survey: Survey, id: NodeId, risk: RemovalRisk): Verdic
   // A member that still takes part in Raft is kept anyway, and the advice to start it would be wrong.
   if (lastCopies === 0 || survey.silent.includes(id)) return verdict;
 
-  // Another reason to wait stays visible, because an operator's `members remove` would wait for it too.
+  // Another reason to wait stays visible, because an operator's `members remove` may wait for it too.
   if (verdict.kind !== 'allowed') return { ...verdict, removal: { ...verdict.removal, lastCopies } };
 
   const why = lastCopyWaitText(id, lastCopies);

@@ -34,6 +34,8 @@ function guardOf(
     isCurrent: true,
     /** A node that takes part in Raft, although it does not list its files. */
     silent: '',
+    /** The files whose copies no node has verified yet. */
+    unverified: '',
     nowMs: 0,
   };
   const members = Object.keys(held).map((id) => ({
@@ -50,6 +52,7 @@ function guardOf(
         return {
           held: new Map(Array.from(ids, (id) => [id, 10])),
           arriving: new Map([['b', 4]]),
+          unverified: new Map(Array.from(world.unverified, (id) => [id, 10])),
           problem: null,
         };
       },
@@ -104,6 +107,16 @@ describe('RemovalGuard', () => {
       expect(guard.objection(members, n1, 'replaced')).toBeNull();
     },
   );
+
+  it('waits until the copies are verified, unless an operator removes a dead member', async () => {
+    const { world, guard, members, afterSurvey } = guardOf('a', { n1: 'a', n2: 'a', n3: 'a' });
+    world.unverified = 'a';
+    expect(await afterSurvey()).toContain('must first verify');
+
+    world.held['n1'] = null;
+    expect(await afterSurvey()).toBeNull();
+    expect(guard.objection(members, n1, 'replaced')).toContain('must first verify');
+  });
 
   it('allows no removal on a survey for another member, whose copies were not verified', async () => {
     const { guard, members, afterSurvey } = guardOf('a', { n1: 'a', n2: 'a' });

@@ -25,7 +25,10 @@ const DISCONNECT_CODES: ReadonlySet<unknown> = new Set([
 /** The requests that have certainly submitted nothing so far. */
 const unsubmitted = new WeakMap<FastifyRequest, Refuse>();
 
-/** Makes an exception a final refusal of this request, until the route calls `markSubmitted`. */
+/**
+ * Makes an exception a final refusal of this request. A route that submits a command must then call
+ * `markSubmitted`, or it could refuse a request that has taken effect.
+ */
 export function refuseOnException(request: FastifyRequest, refuse: Refuse = sendBadRequest): void {
   unsubmitted.set(request, refuse);
 }
