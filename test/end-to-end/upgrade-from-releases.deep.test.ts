@@ -1,10 +1,10 @@
-/* Upgrades from every stored release except the recent ones, which CI covers. */
+/* Upgrades from every stored release except the previous one, which CI covers. */
 
 import { describe } from 'vitest';
-import { RECENT_RELEASES, RELEASES } from '../releases/stored-release.ts';
+import { PREVIOUS_RELEASE, RELEASES } from '../releases/stored-release.ts';
 import { testUpgradeFrom } from './upgrade-from-release.ts';
 
-describe.each(RELEASES.filter((version) => !RECENT_RELEASES.includes(version)))(
+describe.each(RELEASES.filter((version) => version !== PREVIOUS_RELEASE))(
   'upgrade from release %s',
   testUpgradeFrom,
 );

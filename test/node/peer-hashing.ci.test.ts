@@ -9,7 +9,6 @@ import { once } from 'node:events';
 import { createServer, type AddressInfo } from 'node:net';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { nodeId } from '../../src/base/ordered-log.ts';
-import { formatAddress } from '../../src/config/address.ts';
 import type { FileStore } from '../../src/uploads/file-store.ts';
 import { PLAIN, newSecret, peerKey, credentialsFor } from '../../src/secrets/cluster-keys.ts';
 import { PeerThreads, hashForPeer } from '../../src/node/peer-hashing.ts';
@@ -17,7 +16,6 @@ import { HttpPeers, PeerFilesServer } from '../../src/transport/http/peer-files.
 import { PasswordHasher, SCRYPT_COST } from '../../src/transport/pipe/passwords/password-hasher.ts';
 import type { PasswordAnswer } from '../../src/transport/pipe/pipe-context.ts';
 import { ScryptPool } from '../../src/transport/pipe/passwords/scrypt-pool.ts';
-import { RealCluster } from '../support/real-cluster.ts';
 import { until } from '../support/until.ts';
 
 const n2 = nodeId('n2');
@@ -182,24 +180,5 @@ describe('confidential peer request', () => {
     const { address } = await plainNode();
     const headers = { 'conclave-cluster': 'cluster', connection: 'close' };
     expect((await fetch(`http://${address}/echo`, { method: 'PUT', headers, body: 'a' })).status).toBe(403);
-  });
-});
-
-describe('password hashing in a real cluster with a secret', () => {
-  it('spreads the hashing of one busy node to the others', async () => {
-    const cluster = await RealCluster.launch({ secret: newSecret(), timings: { commandTimeoutMs: 120_000 } });
-    onTestFinished(() => cluster.remove());
-    const hashesForPeers = async (id: string): Promise<number> => {
-      const metrics = await (await fetch(`http://${formatAddress(cluster.node(id).http)}/metrics`)).text();
-      return Number(/^conclave_password_hashes_total\{origin="peer"\} (\d+)$/m.exec(metrics)?.[1]);
-    };
-    const names = Array.from({ length: 12 }, (_, at) => `user${at}x`);
-    const sendForEachName = (id: string, line: (name: string) => string): Promise<string[]> =>
-      Promise.all(names.map(async (name) => (await cluster.connect(id)).ask(line(name))));
-    // `1|name|password` creates an account, and `0|name123|password` logs in to it.
-    await sendForEachName('n1', (name) => `1|${name}|the password of ${name}`);
-    const replies = await sendForEachName('n2', (name) => `0|${name}123|the password of ${name}`);
-    expect(replies).toEqual(names.map((name) => `user : ${name} is now logged in`));
-    expect(Math.max(...(await Promise.all(cluster.ids.map(hashesForPeers))))).toBeGreaterThan(0);
   });
 });

@@ -21,8 +21,8 @@ export const RELEASES = [
   '0.8.0',
 ] as const;
 
-/** The releases from which CI upgrades. There are two, because at a release the last one is this program. */
-export const RECENT_RELEASES = RELEASES.slice(-2);
+/** The last stored release is the current one, so this is the one from which its users upgrade. */
+export const PREVIOUS_RELEASE = RELEASES.at(-2)!;
 
 /** The entry point of a release, relative to the folder that it was unpacked into. */
 export const PROGRAM = 'bin/conclave.js';

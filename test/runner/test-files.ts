@@ -36,7 +36,7 @@ export function projectOf(file: string): Project {
 
   // The two simulations of the page need neither JSX nor a browser.
   if (/^test\/web\/(?!chat\/reload\/|team\/)/.test(file)) return 'web';
-  return /^test\/(end-to-end|deploy|package|releases)\//.test(file) ? 'processes' : 'shared';
+  return /^test\/(end-to-end|bench|deploy|package|releases)\//.test(file) ? 'processes' : 'shared';
 }
 
 /** Whether the deep run repeats a file with nearly every message stored in a history file. */

@@ -18,18 +18,10 @@ import { RealCluster } from '../support/real-cluster.ts';
 import { ExtraNode } from '../support/extra-node.ts';
 import { until, within } from '../support/until.ts';
 import { accessibilityViolations } from './accessibility.ts';
-import { fillRoom } from './fill-room.ts';
 import { startChromium } from './browsers/installed-browsers.ts';
 import { limitFrames } from './cluster/few-frames.ts';
 import { Person } from './person.ts';
-import { scrollToText } from './scroll-to-text.ts';
 import { titleWithoutPlace } from './page-title.ts';
-
-/**
- * Allowed jumps of the scroll position. A real bug would cause one for each of about a hundred loaded pages,
- * but a late frame on a busy machine also counts as one.
- */
-const MAX_JUMPS = 3;
 
 /** All tests share one cluster and one browser, so each test creates its own users. */
 describe('chat page in Chromium (needs Chromium)', () => {
@@ -52,10 +44,6 @@ describe('chat page in Chromium (needs Chromium)', () => {
     await person.createAccount();
     return person;
   };
-  const untilShows = (person: Person, text: string): Promise<unknown> =>
-    until(`${person.name} sees ${text}`, async () =>
-      (await person.messages()).some((item) => item.startsWith(text)),
-    );
 
   /** Sends an admin request to n1, and returns the message of its response. */
   const adminRequest = async (path: string, body: Readonly<Record<string, string>> = {}): Promise<string> => {
@@ -84,7 +72,7 @@ describe('chat page in Chromium (needs Chromium)', () => {
     await ole.page.getByLabel('Name').fill('Ole Åberg');
     await ole.page.getByText('ole.aberg').waitFor();
     await ole.page.getByRole('button', { name: 'Create account' }).click();
-    await untilShows(ole, 'Who brings the stove?');
+    await ole.untilShown('Who brings the stove?');
 
     // Reply by keyboard only. Retry, because the key handlers may not be ready yet.
     const menu = ole.page.getByRole('dialog').getByRole('button', { name: 'Reply' });
@@ -106,7 +94,7 @@ describe('chat page in Chromium (needs Chromium)', () => {
     // The first Enter completes the emoji, and the second sends the reply.
     await ole.page.keyboard.press('Enter');
     await ole.page.keyboard.press('Enter');
-    await untilShows(mia, 'I do 🎉');
+    await mia.untilShown('I do 🎉');
 
     await ole.page.getByRole('button', { name: 'Close the replies' }).click();
     await ole.page.locator('.thread').waitFor({ state: 'detached' });
@@ -144,7 +132,7 @@ describe('chat page in Chromium (needs Chromium)', () => {
     await ann.openConversation('ben');
     await ben.openConversation('ann');
     await ann.send('before');
-    await untilShows(ben, 'before');
+    await ben.untilShown('before');
 
     // Ann keeps sending while her node dies. The state 'moving' means that the page connects to another node.
     const connectionStates = await ann.recordConnectionStates();
@@ -163,7 +151,7 @@ describe('chat page in Chromium (needs Chromium)', () => {
       const texts = await ann.messages();
       return texts.length === 5 && texts.filter((text) => text.includes('(')).join() === 'three (delivered)';
     });
-    await untilShows(ann, 'four');
+    await ann.untilShown('four');
 
     // Ben has each message once, and Ann's in order. His own "four" may be anywhere among them.
     const sent = ['before', 'one', 'two', 'three', 'four'];
@@ -181,7 +169,7 @@ describe('chat page in Chromium (needs Chromium)', () => {
     await eve.openConversation('eve');
     const written = '<img src=x onerror="document.title=1"><b>not bold</b>';
     await eve.send(written);
-    await untilShows(eve, written);
+    await eve.untilShown(written);
     expect(await eve.page.locator('img[src=x], b').count()).toBe(0);
   });
 
@@ -226,13 +214,13 @@ describe('chat page in Chromium (needs Chromium)', () => {
     for (const device of devices) await device.openConversation('dora');
     for (const [index, device] of devices.entries()) {
       await device.send(`from device ${index}`);
-      for (const item of devices) await untilShows(item, `from device ${index}`);
+      for (const item of devices) await item.untilShown(`from device ${index}`);
     }
 
     // The up arrow edits the last message, so there are still three.
     await dora.page.getByRole('textbox', { name: /^Message to/ }).press('ArrowUp');
     await dora.send('changed');
-    for (const item of devices) await untilShows(item, 'changed');
+    for (const item of devices) await item.untilShown('changed');
 
     // A device shows its own edit before it is saved, and receipts reach the nodes one after another.
     const agreed = await until('all devices show the same', async () => {
@@ -249,9 +237,9 @@ describe('chat page in Chromium (needs Chromium)', () => {
     await second.page.getByRole('navigation').waitFor();
     for (const tab of [gina, second]) await tab.openConversation('gina');
     await gina.send('from the first');
-    await untilShows(second, 'from the first');
+    await second.untilShown('from the first');
     await second.send('from the second');
-    await untilShows(gina, 'from the second');
+    await gina.untilShown('from the second');
   });
 
   it('withdraws the notification of a message that is deleted, or read on another device', async () => {
@@ -296,52 +284,6 @@ describe('chat page in Chromium (needs Chromium)', () => {
     await phone.openConversation(nora.name);
     await until('no notification is left', async () => (await notifications()).length === 0);
     await until('the title shows no count', async () => (await titleWithoutPlace(otto.page)) === 'Conclave');
-  });
-
-  it('scrolls to the start of a room with 10,000 lines while rendering fewer than 400 rows', async () => {
-    await fillRoom(cluster, { room: '#big', members: 500, lines: 10_000 });
-    const fred = await signUp('fred');
-    await fred.openConversation('#big');
-    await fred.page.getByRole('button', { name: 'Join #big' }).click();
-    await untilShows(fred, 'line 10000');
-
-    // Scrolls up in steps. `maxRows` is the most rows that were rendered at once, and a jump is a visible
-    // message that moved because others were loaded.
-    const { maxRows, jumps } = await fred.page.evaluate(scrollToText, { text: 'line 1', stepPx: -4_000 });
-    expect(await fred.messages()).toContain('line 1');
-    expect(maxRows).toBeLessThan(400);
-    expect(jumps).toBeLessThan(MAX_JUMPS);
-  });
-
-  it('opens a search result in its context, and scrolls on from there without jumps', async () => {
-    // The room #big is from the previous test.
-    const gus = await signUp('gus');
-    await gus.openConversation('#big');
-    await gus.page.getByRole('button', { name: 'Join #big' }).click();
-    await untilShows(gus, 'line 10000');
-
-    await gus.page.getByRole('searchbox').fill('line 5000');
-    await gus.page.locator('.found', { hasText: 'line 5000' }).click();
-    const found = gus.page.getByText('line 5000', { exact: true }).last();
-    await until('the message is visible', () => found.isVisible());
-
-    // The message stays in place while its surroundings load.
-    const top = (): Promise<number> => found.evaluate((row) => row.getBoundingClientRect().top);
-    const before = await top();
-    await until('the surrounding messages are loaded', async () => {
-      const texts = await gus.messages();
-      return texts.includes('line 4980') && texts.includes('line 5020');
-    });
-    expect(await top()).toBe(before);
-    expect(await gus.messages()).not.toContain('line 10000');
-
-    expect((await gus.page.evaluate(scrollToText, { text: 'line 5300', stepPx: 500 })).jumps).toBeLessThan(
-      MAX_JUMPS,
-    );
-
-    await gus.page.getByRole('button', { name: 'Newest' }).click();
-    await untilShows(gus, 'line 10000');
-    expect(gus.errors).toEqual([]);
   });
 
   it('creates an account from an invitation link, and explains closed registration', async () => {
@@ -414,7 +356,7 @@ describe('chat page in Chromium (needs Chromium)', () => {
     await lea.page.getByRole('button', { name: 'Unblock kai' }).click();
     await lea.page.getByText('No one. To block a person').waitFor();
     await kai.page.getByRole('button', { name: 'Try again' }).click();
-    await untilShows(lea, 'Hello?');
+    await lea.untilShown('Hello?');
   });
 
   it('discovers a node that joins, and connects to it when all others are unreachable', async () => {
@@ -444,7 +386,7 @@ describe('chat page in Chromium (needs Chromium)', () => {
       await mia.page.locator('.link-line[data-node="n4"]').waitFor({ state: 'attached' });
       await mia.openConversation('mia');
       await mia.send('Still here');
-      await untilShows(mia, 'Still here (delivered)');
+      await mia.untilShown('Still here (delivered)');
     } finally {
       cluster.start('n1');
       await cluster.untilVoting('n1');

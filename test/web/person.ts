@@ -1,6 +1,7 @@
 import type { Browser, BrowserContext, BrowserContextOptions, Page } from 'playwright-core';
 import { formatAddress } from '../../src/config/address.ts';
 import type { RealCluster } from '../support/real-cluster.ts';
+import { until } from '../support/until.ts';
 
 /**
  * What Chromium logs by itself when a connection fails. The last is for a line that is sent while its
@@ -101,6 +102,13 @@ export class Person {
   /** The page's connection state, such as `connected` or `moving`. */
   async connectionState(): Promise<string | null> {
     return this.page.locator('.link-line').getAttribute('data-link');
+  }
+
+  /** Waits until the open conversation has a message that begins with this text. */
+  async untilShown(text: string): Promise<void> {
+    await until(`${this.name} sees ${text}`, async () =>
+      (await this.messages()).some((item) => item.startsWith(text)),
+    );
   }
 
   /** Starts recording the page's connection states. Returns a function that reads the recording. */

@@ -191,7 +191,7 @@ export const logOnDiskBugs: readonly Mutant[] = [
     find: 'const bytes = log.bytesBetween(logIndex(middle), index) + (index - middle) * ENTRY_OVERHEAD_BYTES;',
     replace:
       'let bytes = 0;\n    for (let at = middle + 1; at <= index; at += 1) bytes += log.entryAt(logIndex(at)).bytes.byteLength;',
-    heldBy: 'test/raft/driver/disk-usage.ci.test.ts',
+    heldBy: 'test/raft/driver/disk-usage.deep.test.ts',
   },
   {
     name: 'drop-forgotten-while-a-segment-begins',
