@@ -29,7 +29,10 @@ podman() {
 
   # The image needs Node.js 24. If this machine runs another version, npm supplies the binary.
   if [[ $(node --version) == v24.* ]]; then
-    cp "$(node -p process.execPath)" usr/local/bin/node
+    node=$(node -p process.execPath)
+    cp "$node" usr/local/bin/node
+    # Some builds, such as conda-forge's, load their own libraries from ../lib.
+    ldd "$node" | awk '$3 ~ "/bin/[.][.]/lib/" { print $3 }' | xargs -r cp -t usr/local/lib
   else
     package=$(npm pack --loglevel=error --pack-destination "$folder" "node-linux-$(node -p process.arch)@24")
     tar -C usr/local --strip-components=1 --no-same-owner -xzf "$folder/$package" package/bin/node
@@ -39,7 +42,7 @@ podman() {
 
   # The programs that the build and the tests run, and the shared libraries that they and Node.js load.
   cp -L /usr/bin/{sh,env,cat,chmod,flock,gzip,install,ln,ls,mv,rm,setpriv,tar} usr/bin
-  ldd usr/bin/* usr/local/bin/node | grep -oP '\s\K/\S+' | sort -u | while read -r library; do
+  ldd usr/bin/* usr/local/bin/node | grep -oP '\s\K/\S+' | grep -vF "$PWD" | sort -u | while read -r library; do
     install -D "$library" ".$library"
   done
 
