@@ -25,7 +25,11 @@ export default defineConfig({
     // The files of a worker share its modules and its memory. Many tests wait, hence the extra worker.
     isolate: false,
     maxWorkers: availableParallelism() + 1,
-    execArgv: ['--max-old-space-size=6144', '--max-semi-space-size=64'],
+    execArgv: [
+      '--max-old-space-size=6144',
+      '--max-semi-space-size=64',
+      '--disable-warning=ExperimentalWarning',
+    ],
     globalSetup: ['test/runner/environment.ts', 'test/runner/build-bundle.ts', 'test/support/run-folder.ts'],
     setupFiles: ['test/support/setup.ts'],
     reporters: ['minimal', './test/runner/reporter.ts', ...(report ? ['json'] : [])],
