@@ -41,6 +41,10 @@ describe('simulated cluster under versions 7 and 8 of the chat rules', () => {
     expectNoFailure(seedOfRun(1), seedOfRun(randomRuns(6)), 'within', theme);
   });
 
+  it("counts no duplicate if a retried post's code has passed to another webhook", () => {
+    expectPasses(drawPlan(71_077_700_004, { nodes: 5, steps: 12_000, budget: 'within', theme: 'webhooks' }));
+  });
+
   it('holds all invariants while webhooks post several parts, retry and edit', () => {
     const unusedFeatures = new Set(['post-parts', 'post-repeat', 'edit-post']);
     for (let run = 1; run <= MAX_RUNS && unusedFeatures.size > 0; run += 1) {

@@ -1,6 +1,6 @@
 import { ChatMachine } from '../../../src/chat/chat-machine.ts';
 import { decodeCommand, decodeGenesis } from '../../../src/chat/command-codec.ts';
-import type { ChatCommand } from '../../../src/chat/commands/index.ts';
+import type { CommandBody, ChatCommand } from '../../../src/chat/commands/index.ts';
 import type { ChatResult } from '../../../src/chat/state/result.ts';
 import { DEFAULT_CONVERSATION_LIMITS } from '../../../src/chat/state/conversation.ts';
 import type { CommittedCommand } from '../../../src/base/ordered-log.ts';
@@ -89,6 +89,8 @@ export class ReferenceLog {
   ];
   chat: ReferenceChat | null = null;
   behaviour = 1;
+  /** By pending ID, the webhooks that have stored a post with it. */
+  readonly #postingHooks = new Map<string, readonly unknown[]>();
   readonly #sessions = new Map<string, RefNodeSession>();
   readonly importAndEmail: ImportAndEmailChecks;
   readonly accountRecords: AccountRecordChecks;
@@ -279,7 +281,7 @@ export class ReferenceLog {
 
     const isSent = result.kind === 'sent' || (result.kind === 'done' && SENDING_RESULTS.has(result.action));
     const text = isSent ? firstTextOf(body) : undefined;
-    if (text !== undefined) count(this.sends, text);
+    if (text !== undefined && !this.#isRetryThroughAnotherHook(body)) count(this.sends, text);
     if (result.kind === 'created') count(this.creations, result.name);
 
     const names = this.chat?.state.names ?? [];
@@ -293,6 +295,19 @@ export class ReferenceLog {
       body.kind === 'administer'
     )
       this.names.push({ ordinal, names, ...accessState(this.#machine, names) });
+  }
+
+  /**
+   * A pending ID belongs to one webhook. If its code has passed to another one, a retry is that webhook's
+   * first post with the ID, and no duplicate.
+   */
+  #isRetryThroughAnotherHook(body: CommandBody): boolean {
+    if (body.kind !== 'post' || body.pendingId === undefined) return false;
+
+    const hook = this.chat?.state.conversations?.hooks.hooks.find(({ key }) => key === body.key);
+    const earlier = this.#postingHooks.get(body.pendingId) ?? [];
+    this.#postingHooks.set(body.pendingId, [...earlier, hook]);
+    return earlier.length > 0 && !earlier.includes(hook);
   }
 
   #clientAt(node: string, connection: number): string | undefined {
