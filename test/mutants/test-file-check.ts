@@ -75,8 +75,9 @@ function runVitest(
   const args = [VITEST, 'run', file, '--reporter=json', '--bail=1', '--root', folder];
   const options = {
     cwd: folder,
-    // Includes all random runs, because one of them may be what catches the bug.
-    env: { ...process.env, TEST_DEPTH: 'deep', TEST_SHRINKING: 'off' },
+    // Includes all random runs, because one of them may be what catches the bug. An inherited
+    // `TEST_REPORT` would send the report to the outer run's file.
+    env: { ...process.env, TEST_DEPTH: 'deep', TEST_SHRINKING: 'off', TEST_REPORT: '' },
     timeout: LIMIT_MS,
     maxBuffer: MAX_REPORT_BYTES,
     killSignal: 'SIGKILL',
