@@ -11,7 +11,7 @@ import { diskErrorCode, systemCode } from '../disk/disk.ts';
 import { EXIT, printError } from './output.ts';
 import { untilWritten } from './process-end.ts';
 
-/** How a pipe or socket reports that its reader wants no more, as after `| head -1`. */
+/** How a pipe or socket reports that its reader has closed it, as after `| head -1`. */
 const READER_GONE: ReadonlySet<string> = new Set(['EPIPE', 'ECONNRESET', 'ENOTCONN']);
 
 /**
@@ -44,7 +44,7 @@ export async function withCheckedOutput(command: () => Promise<number>): Promise
 
 /**
  * A disk that fills up takes a part of a write without an error, and Node.js drops the rest if the output is
- * a file. `writeFileSync` goes on with the rest, and so gets the error.
+ * a file. `writeFileSync` also writes the rest, and so gets the error.
  */
 function completeShortWrites(stream: Writable & { readonly fd: number }): void {
   const isPipeOrTerminal = stream instanceof Socket;
