@@ -19,6 +19,7 @@ export const RELEASES = [
   '0.7.0',
   '0.7.1',
   '0.8.0',
+  '0.8.1',
 ] as const;
 
 /** The last stored release is the current one, so this is the one from which its users upgrade. */
