@@ -22,7 +22,10 @@ export class LocalClients {
     for (const session of this.#othersWith('invite-notify', by)) {
       // A slow client may still be in an earlier room of this name. Nodes before 0.7.1 send only the name.
       const joined = session.rooms.indexOf(room);
-      const isMember = joined !== undefined && (roomIndex === undefined || roomIndex === joined);
+      const hasJoined = joined !== undefined && (roomIndex === undefined || roomIndex === joined);
+
+      // The client's rooms lag behind the chat, so its user may have left or been removed since.
+      const isMember = hasJoined && session.views.member(session.account, room, session.nick) !== null;
       if (isMember && !isSameName(session.nick, name))
         session.write({ source: session.maskOf(by), command: 'INVITE', params: [name, room] });
     }
