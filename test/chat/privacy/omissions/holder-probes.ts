@@ -100,7 +100,11 @@ function request(stage: Stage, { method, url }: Route, { channel, message, isRep
   const mayNameOpenRoom = conversations.all.some((it) => it.imported?.id === oldId && it.hasBeenOpen);
   const readsPost = !mayNameOpenRoom && !dice.oneIn(3);
   const references = [`<#${oldId}>`, `<#${responseIdOf(stage)}>`, readsPost ? '' : `<@${SLACK_USER_ID}>`];
-  const text = `${references.join(' ')} ${stage.text()}`;
+
+  // A guess can repeat an earlier post, whose references Mattermost's API has stored as they were sent.
+  // Without their opening brackets, they refer to nothing.
+  const guess = readsPost ? stage.text().replaceAll(/<(?=[@#])/g, '') : stage.text();
+  const text = `${references.join(' ')} ${guess}`;
 
   const body = {
     channel,
