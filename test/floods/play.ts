@@ -3,7 +3,7 @@
 import { excessAt, leaksAt, unemptiedQueues, violationsAt } from './bounds.ts';
 import { Bystanders } from './bystanders.ts';
 import { forgetBodies } from './entries/http-bodies.ts';
-import { times, type Flood } from './flood.ts';
+import { times, type BodyKind, type Flood } from './flood.ts';
 import type { Reading } from './node/reading.ts';
 import { FLOODED_DOMAIN, INVITED_DOMAIN } from './population.ts';
 import { Sender } from './sender.ts';
@@ -18,9 +18,13 @@ const MINUTE_MS = 60_000;
 const POLL_WAITS_MS = [110, 110];
 /** A throttle sets a new timer after each chunk or body, so one jump of any length lets only one through. */
 const THROTTLE_WAITS_MS = times(6, () => 250);
+/** These bodies have several chunks, so a throttle may hold them back for many jumps. */
+const THROTTLED_BODIES: readonly BodyKind[] = ['large', 'dense', 'streamed', 'oversized'];
+/** Long enough for the files' throttle to let one chunk of every upload through. It divides a minute. */
+const CHUNK_WAIT_MS = 2_000;
 /** Each is shorter than any idle timeout. In all, they are twice the timeouts for a head and for a body. */
 const DRIP_WAITS_MS = times(6, () => 3_500);
-/** Some timeouts count their own checks, so a silence passes in jumps of a minute. */
+/** Some timeouts count their own checks, so a silence passes in jumps of at most a minute. */
 const SILENT_MINUTES = 8;
 /** Longer than a node waits for any outside service, or keeps a notification. */
 const GIVE_UP_MS = 11 * MINUTE_MS;
@@ -136,20 +140,35 @@ export class Play {
 
   /** Sends nothing more. The node must close each connection that may not idle. */
   async #beSilent(): Promise<void> {
-    await this.#pass(times(SILENT_MINUTES, () => MINUTE_MS));
+    for (let minute = 0; minute < SILENT_MINUTES; minute++) await this.#passSilentMinute();
 
     // A connection is not idle while it has pipelined requests, and each may wait for a timeout of its own.
     let overdue = await this.#overdue('silence');
     for (let request = 1; request < this.#sender.size.requestsEach && overdue.length > 0; request++) {
-      await this.#stage.node.pass(MINUTE_MS);
+      await this.#passSilentMinute();
       overdue = await this.#overdue('silence');
     }
     fail('After a long silence', overdue);
   }
 
+  /**
+   * A connection is not idle while the node still reads what the client sent earlier. An oversized file has
+   * 24 chunks, and a throttle lets one through in each jump. In jumps of a minute, it would outlast the
+   * silence. So the jumps are short while such a connection is open.
+   */
+  async #passSilentMinute(): Promise<void> {
+    const isThrottled = THROTTLED_BODIES.includes(this.#flood.body);
+    for (let leftMs = MINUTE_MS; leftMs > 0;) {
+      const mayBeReading = isThrottled && (await this.#overdue('silence')).length > 0;
+      const ms = mayBeReading ? CHUNK_WAIT_MS : leftMs;
+      await this.#stage.node.pass(ms);
+      leftMs -= ms;
+    }
+  }
+
   /** Lets time pass until the node has no socket, and nothing in its queues. */
   async #untilQuiet(): Promise<void> {
-    const isThrottled = this.#flood.body === 'large' || this.#flood.body === 'streamed';
+    const isThrottled = THROTTLED_BODIES.includes(this.#flood.body);
     for (let jumps = 0; jumps < MAX_JUMPS; jumps++) {
       if (isThrottled) await this.#pass(THROTTLE_WAITS_MS);
       await this.#stage.passAndSendEmails(GIVE_UP_MS);
