@@ -17,4 +17,8 @@ describe('a cluster with random process, network and disk faults', () => {
     total.runs += 1;
     total.acknowledged += scenario.acknowledged.size;
   });
+
+  it('is spared a second disk loss while only the leader has the promotion that repairs the first', () => {
+    expect(() => playRandomScenario(161855230)).not.toThrow();
+  });
 });

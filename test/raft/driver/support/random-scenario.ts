@@ -143,12 +143,18 @@ class RandomScenario {
   #isIntact(target: TestNode): boolean {
     if (target.clusterId === null) return false;
     if (!this.#replaced.has(target)) return true;
-    // A changed folder counts only once all members have converged on a membership that names it.
+
+    // A changed folder counts only once it is a voter in the log of every member. Equal applied indexes do
+    // not show that, because the leader uses a membership before it is committed. If only the leader n3 has
+    // the promotion of n1, and loses its disk, the voters are still n2 and n3, and n2 is no majority.
     const { cluster, members } = this;
-    const known = cluster.leader?.node.status().members.find(({ id }) => id === target.id);
-    const haveConverged = members.every(({ isUp }) => isUp) && cluster.isInSyncAmong(members);
-    if (haveConverged && known?.folderId === target.folderId && known.role === 'voter')
-      this.#replaced.delete(target);
+    const knowsAsVoter = ({ node }: TestNode): boolean => {
+      const known = node.status().members.find(({ id }) => id === target.id);
+      return known?.folderId === target.folderId && known.role === 'voter';
+    };
+    const haveConverged =
+      members.length > 0 && members.every(({ isUp }) => isUp) && cluster.isInSyncAmong(members);
+    if (haveConverged && members.every(knowsAsVoter)) this.#replaced.delete(target);
     return !this.#replaced.has(target);
   }
 
