@@ -1,4 +1,4 @@
-import { MAX_REVOKED } from '../chat/commands/revoke-imported.ts';
+import { MAX_REVOKED } from '../chat/commands/imports/revoke-imported.ts';
 import type { RoomEvent } from '../chat/text/room-events.ts';
 import type { ImportFacts, KnownPerson, KnownRoom, RoomAccess } from '../chat/views/export-views.ts';
 import { reviewAccess, type Exposure } from './access.ts';

@@ -1,4 +1,4 @@
-import { MAX_LIMITS } from '../chat/commands/limits.ts';
+import { MAX_LIMITS } from '../chat/commands/administration/limits.ts';
 import { fileSizeText } from '../chat/text/file-address.ts';
 import { visibleText } from '../chat/text/visible-text.ts';
 import type { Archive } from './archive.ts';

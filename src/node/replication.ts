@@ -15,7 +15,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { OrderedLog } from '../base/ordered-log.ts';
 import { ChatMachine } from '../chat/chat-machine.ts';
 import { encodeGenesis } from '../chat/command-codec.ts';
-import { limitChat } from '../chat/commands/limits.ts';
+import { limitChat } from '../chat/commands/administration/limits.ts';
 import type { ChatLimits } from '../chat/state/records.ts';
 import type { ChatResult } from '../chat/state/result.ts';
 import { formatAddress } from '../config/address.ts';

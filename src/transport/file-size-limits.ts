@@ -4,7 +4,7 @@
  * one of those would therefore delete the older files, and then its own.
  */
 
-import { MAX_PICTURE_BYTES } from '../chat/commands/picture.ts';
+import { MAX_PICTURE_BYTES } from '../chat/commands/people/picture.ts';
 import type { FileLimits } from '../chat/state/message-metadata.ts';
 import { refusalText } from '../chat/text/refusals.ts';
 

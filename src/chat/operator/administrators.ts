@@ -1,4 +1,4 @@
-/* The operator commands that grant and revoke an administrator's role. `commands/administer.ts` uses it. */
+/* The operator commands that grant and revoke an administrator's role. `commands/administration/administer.ts` uses it. */
 
 import { changeNothing, refuse } from '../rules/command.ts';
 import { refuseHookBot } from '../rules/rooms.ts';

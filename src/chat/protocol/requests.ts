@@ -16,7 +16,7 @@ import {
   type ParsedCommand,
   type ParsedQuery,
 } from '../commands/index.ts';
-import { send } from '../commands/send.ts';
+import { send } from '../commands/messages/send.ts';
 import { isFault, commandWordOf, type Fault, type LineReader } from '../schema/line.ts';
 import { refusalText } from '../text/refusals.ts';
 import { quoteInput } from '../text/visible-text.ts';

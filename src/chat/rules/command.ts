@@ -3,7 +3,7 @@
  * encoding in the log, its rule, its protocol line (the text that a client sends) and its help. A "rule" is
  * the function that decides a command: it returns a result and a list of changes. Rules have numbered
  * versions, and a released one never changes, because every replica must decide an old log in the same way.
- * See `commands/topic.ts` for an example.
+ * See `commands/rooms/topic.ts` for an example.
  */
 
 import { constant, type Codec } from '../schema/field.ts';

@@ -1,6 +1,6 @@
 /*
  * The rooms that an account has left, declined an invitation to, or was removed from. Others cannot add it to
- * these rooms, and can only invite it (`commands/add.ts`). In `record`, `item` and `fact` are the type's
+ * these rooms, and can only invite it (`commands/rooms/add.ts`). In `record`, `item` and `fact` are the type's
  * codes in snapshots and in the state's hash, and `bytes` estimates its memory use.
  */
 

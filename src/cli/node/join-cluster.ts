@@ -6,7 +6,7 @@
 
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { limitChat } from '../../chat/commands/limits.ts';
+import { limitChat } from '../../chat/commands/administration/limits.ts';
 import { addressRule, dialAddress, formatAddress, parseAddress, type Address } from '../../config/address.ts';
 import type { ClusterConfig, NodeConfig } from '../../config/cluster-config.ts';
 import { ConfigError } from '../../config/config-error.ts';

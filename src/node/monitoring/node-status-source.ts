@@ -5,7 +5,7 @@
  */
 
 import { allMeters } from '../../base/caches.ts';
-import { limitChat } from '../../chat/commands/limits.ts';
+import { limitChat } from '../../chat/commands/administration/limits.ts';
 import { suspendedWarning } from '../../chat/state/settings-and-hooks.ts';
 import type { ChatViews } from '../../chat/views/chat-views.ts';
 import type { NodeSnapshot } from '../../raft/driver/node-status.ts';

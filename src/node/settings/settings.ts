@@ -6,7 +6,7 @@
  *   limits in the file apply only to a new cluster, and `conclave limits` changes them afterwards.
  */
 
-import { CHAT_LIMITS, type ChatLimitName } from '../../chat/commands/limits.ts';
+import { CHAT_LIMITS, type ChatLimitName } from '../../chat/commands/administration/limits.ts';
 import type { ChatLimits } from '../../chat/state/records.ts';
 import { DEFAULT_CONVERSATION_LIMITS, type ConversationLimits } from '../../chat/state/conversation.ts';
 import type { ClusterConfig } from '../../config/cluster-config.ts';

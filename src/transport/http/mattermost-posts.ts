@@ -5,8 +5,8 @@
  */
 
 import { z } from 'zod';
-import { FILE_ID } from '../../chat/commands/file.ts';
-import { MAX_FILES } from '../../chat/commands/files.ts';
+import { FILE_ID } from '../../chat/commands/files/file.ts';
+import { MAX_FILES } from '../../chat/commands/files/files.ts';
 import { NO_MESSAGE } from '../../chat/ids.ts';
 import { isObject, type Fields } from '../../chat/text/webhook-fields.ts';
 import { mattermostId, messageIdIn } from './mattermost-ids.ts';

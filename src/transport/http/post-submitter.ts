@@ -4,7 +4,7 @@
  * of its own, so a post can fail halfway.
  */
 
-import { REPEATED } from '../../chat/commands/post.ts';
+import { REPEATED } from '../../chat/commands/webhooks/post.ts';
 import type { Done } from '../../chat/state/result.ts';
 import { MAX_BURST } from '../../chat/state/settings-and-hooks.ts';
 import type { ExternalCommand, TaskDone } from '../pipe/submissions.ts';

@@ -4,7 +4,7 @@
  */
 
 import { z } from 'zod';
-import { MAX_FILES } from '../../chat/commands/files.ts';
+import { MAX_FILES } from '../../chat/commands/files/files.ts';
 import { NO_MESSAGE } from '../../chat/ids.ts';
 import { hookOf } from '../../chat/state/settings-and-hooks.ts';
 import type { Fields } from '../../chat/text/webhook-fields.ts';

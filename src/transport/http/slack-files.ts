@@ -4,8 +4,8 @@
  */
 
 import { z } from 'zod';
-import { FILE_ID } from '../../chat/commands/file.ts';
-import { MAX_FILES } from '../../chat/commands/files.ts';
+import { FILE_ID } from '../../chat/commands/files/file.ts';
+import { MAX_FILES } from '../../chat/commands/files/files.ts';
 import { fileUrlPath, sanitizeFileName } from '../../chat/text/file-address.ts';
 import type { Fields } from '../../chat/text/webhook-fields.ts';
 import { LIST, TEXT, threadOfTs } from './slack-arguments.ts';

@@ -6,7 +6,7 @@
 import type { Readable } from 'node:stream';
 import type { FastifyRequest } from 'fastify';
 import type { z } from 'zod';
-import { MAX_FILES } from '../../chat/commands/files.ts';
+import { MAX_FILES } from '../../chat/commands/files/files.ts';
 import type { Upload } from '../../uploads/upload.ts';
 import { bodyOf, isForm, type FormFile } from './file-routes.ts';
 import { createFormParser, declaredBoundary, parseForm } from './form-parser.ts';

@@ -6,7 +6,7 @@
  *   the place of the link.
  */
 
-import { MAX_FILES } from '../../chat/commands/files.ts';
+import { MAX_FILES } from '../../chat/commands/files/files.ts';
 import { fileUrlPath } from '../../chat/text/file-address.ts';
 import { isObject, type Fields } from '../../chat/text/webhook-fields.ts';
 import { isFileId } from '../../uploads/upload.ts';

@@ -3,7 +3,7 @@
  * one message is split into parts (`chat/state/post-parts.ts`).
  */
 
-import { REPEATED } from '../../chat/commands/post.ts';
+import { REPEATED } from '../../chat/commands/webhooks/post.ts';
 import { NO_MESSAGE, type ConversationIndex, type MessageId } from '../../chat/ids.ts';
 import { MAX_PARTS } from '../../chat/state/post-parts.ts';
 import { fileUrlPath } from '../../chat/text/file-address.ts';

@@ -1,6 +1,6 @@
 /* Receives the files of a webhook, and finds them again when it posts them. */
 
-import { MAX_FILES } from '../../chat/commands/files.ts';
+import { MAX_FILES } from '../../chat/commands/files/files.ts';
 import { refused } from '../../chat/state/result.ts';
 import type { StoredFile } from '../../chat/state/message-metadata.ts';
 import { maxUploadBytes } from '../file-size-limits.ts';

@@ -2,7 +2,7 @@
  * The node's part in inviting a list of addresses, for administrators and operators. It derives a code for
  * each address. After the cluster has created the invitations, it queues their emails, and reports what
  * became of each address. All of this can be repeated on any node, because `SendingRecord` claims each email
- * in the log before it leaves (`chat/commands/invitation-email.ts`).
+ * in the log before it leaves (`chat/commands/accounts/invitation-email.ts`).
  */
 
 import { createHmac, randomUUID } from 'node:crypto';

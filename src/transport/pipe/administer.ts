@@ -1,4 +1,4 @@
-import { VALID_DAYS } from '../../chat/commands/invitation.ts';
+import { VALID_DAYS } from '../../chat/commands/accounts/invitation.ts';
 import { conversationReply, oneLine } from '../../chat/protocol/replies.ts';
 import type { Request } from '../../chat/protocol/requests.ts';
 import { asciiAddress, isMailAddress } from '../../chat/text/mail-addresses.ts';

@@ -5,7 +5,7 @@
  */
 
 import type { ParsedCommand } from '../../chat/commands/index.ts';
-import { MAX_PIXELS } from '../../chat/commands/picture.ts';
+import { MAX_PIXELS } from '../../chat/commands/people/picture.ts';
 import type { CommandTicket } from '../../chat/rules/upload-tickets.ts';
 import { refusalText } from '../../chat/text/refusals.ts';
 import type { AccountIndex } from '../../chat/ids.ts';

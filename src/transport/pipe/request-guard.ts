@@ -4,7 +4,7 @@
  * cannot change, because all replicas must decide alike.
  */
 
-import { numberedRoomName } from '../../chat/commands/create-room.ts';
+import { numberedRoomName } from '../../chat/commands/rooms/create-room.ts';
 import {
   NOT_LOGGED_IN,
   conversationReply,

@@ -4,8 +4,8 @@
  * is a connection that has sent `hello`, and a "device" is a client that syncs all conversations.
  */
 
-import { helloDevice } from '../../chat/commands/hello-device.ts';
-import { HELLO_USAGE } from '../../chat/commands/hello.ts';
+import { helloDevice } from '../../chat/commands/delivery/hello-device.ts';
+import { HELLO_USAGE } from '../../chat/commands/delivery/hello.ts';
 import { COMMANDS, QUERIES, type ParsedCommand } from '../../chat/commands/index.ts';
 import type { CommandExtension } from '../../chat/rules/command.ts';
 import { commandWordOf } from '../../chat/schema/line.ts';

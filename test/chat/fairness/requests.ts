@@ -5,7 +5,7 @@
  */
 
 import type { Pause } from '../../../src/base/cold-store.ts';
-import { MAX_FILES } from '../../../src/chat/commands/files.ts';
+import { MAX_FILES } from '../../../src/chat/commands/files/files.ts';
 import { LOGGED_COMMANDS, QUERIES, type CommandBody } from '../../../src/chat/commands/index.ts';
 import { conversationIndex, messageId } from '../../../src/chat/ids.ts';
 import type { OperatorCommand } from '../../../src/chat/operator/index.ts';

@@ -3,7 +3,7 @@
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import { MAX_FILES } from '../../../src/chat/commands/files.ts';
+import { MAX_FILES } from '../../../src/chat/commands/files/files.ts';
 import { MAX_HOOK_ROOMS } from '../../../src/chat/rules/hooks.ts';
 import { FEW, asDevice, randomCode, request, type Attempt, type Step } from './steps.ts';
 import { hookCode, longText, times } from './worst-chat.ts';

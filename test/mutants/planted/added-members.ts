@@ -11,7 +11,7 @@ export const addedMemberBugs: readonly Mutant[] = [
     {
       name: 'leavers-are-added-again',
       breaks: 'A user who has left a room can be added to it again and again.',
-      file: 'src/chat/commands/add.ts',
+      file: 'src/chat/commands/rooms/add.ts',
       find: 'mayHaveLeft(state, person, room.index) || ',
       replace: '',
     },
@@ -25,7 +25,7 @@ export const addedMemberBugs: readonly Mutant[] = [
     {
       name: 'eleven-unopened-rooms',
       breaks: 'One user can add another to more than ten rooms that they have not opened.',
-      file: 'src/chat/commands/add.ts',
+      file: 'src/chat/commands/rooms/add.ts',
       find: '>= MAX_UNOPENED_ROOMS',
       replace: '> MAX_UNOPENED_ROOMS',
     },

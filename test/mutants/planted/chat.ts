@@ -66,7 +66,7 @@ export const chatBugs: readonly Mutant[] = [
     name: 'acknowledges-all-in-flight',
     origin: plantedByUs,
     breaks: 'An acknowledgement also covers messages pushed after the one it names, so those can be lost.',
-    file: 'src/chat/commands/acknowledge.ts',
+    file: 'src/chat/commands/delivery/acknowledge.ts',
     find: "upTo: ordinal, by: 'push' }],",
     replace: "upTo: ordinal * 1e6, by: 'push' }],",
   },
@@ -101,7 +101,7 @@ export const chatBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks:
       'An acknowledgement from a logged-out client succeeds, although its messages have returned to the mailbox.',
-    file: 'src/chat/commands/acknowledge.ts',
+    file: 'src/chat/commands/delivery/acknowledge.ts',
     find: "  if (source.login === null) return changeNothing({ kind: 'not-logged-in' });\n\n  for",
     replace: '  for',
   },

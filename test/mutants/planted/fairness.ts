@@ -86,7 +86,7 @@ export const fairnessBugs: readonly Mutant[] = [
     name: 'stall-chats-search-for-duplicates',
     origin: plantedByUs,
     breaks: '`chats` compares each conversation with all earlier ones, and charges nothing for it.',
-    file: 'src/chat/commands/chats.ts',
+    file: 'src/chat/commands/activity/chats.ts',
     find: 'if (summary !== null) summaries.push(summary);',
     replace: 'if (summary !== null && !summaries.includes(summary)) summaries.push(summary);',
     heldBy,

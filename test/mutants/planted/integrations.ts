@@ -7,7 +7,7 @@ export const integrationBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks:
       'An import does not skip users that it has already imported, so a retry after a lost response duplicates them.',
-    file: 'src/chat/commands/import-people.ts',
+    file: 'src/chat/commands/imports/import-people.ts',
     find: '      if (importedOrigins.has(origin)) continue;\n',
     replace: '',
   },
@@ -16,7 +16,7 @@ export const integrationBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks:
       'A batch of late lines is not checked against earlier ones, so a retry after a lost response duplicates them.',
-    file: 'src/chat/commands/import-batch.ts',
+    file: 'src/chat/commands/imports/import-batch.ts',
     find: 'if (lastMs !== after || lines.length === 0) return',
     replace: 'if (lines.length === 0) return',
     heldBy: 'test/import-export/newer-export.ci.test.ts',
@@ -25,7 +25,7 @@ export const integrationBugs: readonly Mutant[] = [
     name: 'revocation-keeps-the-owner',
     origin: plantedByUs,
     breaks: 'The owner of an imported room stays in it, although a newer export no longer lists them.',
-    file: 'src/chat/commands/revoke-imported.ts',
+    file: 'src/chat/commands/imports/revoke-imported.ts',
     find: '  if (stays(room.owner)) return room.owner;\n',
     replace: '  if (room.owner > 0) return room.owner;\n',
   },
@@ -41,7 +41,7 @@ export const integrationBugs: readonly Mutant[] = [
     name: 'webhook-outlives-its-import',
     origin: plantedByUs,
     breaks: 'Undoing an import deletes a room but not the bots of its webhooks, which stay in the user list.',
-    file: 'src/chat/commands/undo-import.ts',
+    file: 'src/chat/commands/imports/undo-import.ts',
     find: '      changes.push(...hooksOfRoom(state, index).map(removalOf));\n',
     replace: '',
   },
@@ -50,7 +50,7 @@ export const integrationBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks:
       'Expiring single sign-on logins stops at the first user with nothing to log out, so later users stay logged in.',
-    file: 'src/chat/commands/sso-login.ts',
+    file: 'src/chat/commands/logins/sso-login.ts',
     find: '      if (logouts.length === 0) continue;\n',
     replace: '      if (logouts.length === 0) break;\n',
   },
@@ -59,7 +59,7 @@ export const integrationBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks:
       'Two accounts can confirm the same email address, so password reset links can be for the wrong account.',
-    file: 'src/chat/commands/mail.ts',
+    file: 'src/chat/commands/notifications/mail.ts',
     find: "    if (otherOwners.length > 0) return refuse('mail-taken', mail);\n",
     replace: '',
   },
@@ -68,7 +68,7 @@ export const integrationBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks:
       'A reminder email is recorded although the user has come online, so they get none for messages missed later.',
-    file: 'src/chat/commands/mail.ts',
+    file: 'src/chat/commands/notifications/mail.ts',
     find: 'state.presence.online.has(account) || ',
     replace: '',
   },
@@ -77,7 +77,7 @@ export const integrationBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks:
       'Unsubscribing is ignored if the user is online or was just reminded, so reminder emails keep coming.',
-    file: 'src/chat/commands/mail.ts',
+    file: 'src/chat/commands/notifications/mail.ts',
     find: 'if (hasNoAddress || (!isUnsubscribing && isOnlineOrMailed))',
     replace: 'if (hasNoAddress || isOnlineOrMailed)',
   },

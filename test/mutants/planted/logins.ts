@@ -52,7 +52,7 @@ export const loginBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks:
       "Single sign-on matches email addresses that users set themselves, so a user can capture another person's login.",
-    file: 'src/chat/commands/sso-login.ts',
+    file: 'src/chat/commands/logins/sso-login.ts',
     find: "({ isMailFromOperator, ssoIdentity }) => isMailFromOperator && ssoIdentity === ''",
     replace: "({ ssoIdentity }) => ssoIdentity === ''",
     heldBy: SSO_LOGIN_TEST,
@@ -62,7 +62,7 @@ export const loginBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks:
       'Single sign-on matches already linked accounts by email, so the next owner of an address gets the old account.',
-    file: 'src/chat/commands/sso-login.ts',
+    file: 'src/chat/commands/logins/sso-login.ts',
     find: "({ isMailFromOperator, ssoIdentity }) => isMailFromOperator && ssoIdentity === ''",
     replace: '({ isMailFromOperator }) => isMailFromOperator',
     heldBy: SSO_LOGIN_TEST,
@@ -71,7 +71,7 @@ export const loginBugs: readonly Mutant[] = [
     name: 'company-lets-banned-people-in',
     origin: plantedByUs,
     breaks: 'Single sign-on skips the ban check, so a banned user can log in through the identity provider.',
-    file: 'src/chat/commands/sso-login.ts',
+    file: 'src/chat/commands/logins/sso-login.ts',
     find: "  if (person.ban !== null) return refuse('banned', person.ban);\n",
     replace: '',
     heldBy: SSO_LOGIN_TEST,
@@ -91,7 +91,7 @@ export const loginBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks:
       'Linking an account without a password to single sign-on leaves it open, so anyone can still log in to it.',
-    file: 'src/chat/commands/sso-login.ts',
+    file: 'src/chat/commands/logins/sso-login.ts',
     find: 'if (hadNoPassword || person.oneTimePasswordUntilMs !== null)',
     replace: 'if (person.oneTimePasswordUntilMs !== null)',
     heldBy: SSO_LOGIN_TEST,
@@ -101,7 +101,7 @@ export const loginBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks:
       'A password reset link stays valid after the password changes, so anyone who finds the old email can use it.',
-    file: 'src/chat/commands/mail.ts',
+    file: 'src/chat/commands/notifications/mail.ts',
     find: 'account === undefined || account.credentialVersion !== credentialVersion',
     replace: 'account === undefined',
     heldBy: EMAIL_TEST,

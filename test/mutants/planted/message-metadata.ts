@@ -37,7 +37,7 @@ export const messageMetadataBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks:
       'The check for an existing reaction fails, so a user who adds the same emoji twice is counted twice.',
-    file: 'src/chat/commands/react.ts',
+    file: 'src/chat/commands/messages/react.ts',
     find: 'if (existing?.by.includes(caller.index) === true)',
     replace: 'if (existing?.by.at(-1) === caller.index && caller.index === 0)',
     heldBy: METADATA_TEST,
@@ -47,7 +47,7 @@ export const messageMetadataBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks:
       'An edit is not recorded in the metadata, so a blocked user can get through by editing an old room message.',
-    file: 'src/chat/commands/edit.ts',
+    file: 'src/chat/commands/messages/edit.ts',
     find: 'edit: state.nextMessage,',
     replace: 'edit: oldMetadata.edit,',
     heldBy: METADATA_TEST,

@@ -15,7 +15,7 @@ export const moderationAndImportBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks:
       'Replies skip the write permission check, so any member can reply in a room where only room operators may post.',
-    file: 'src/chat/commands/reply.ts',
+    file: 'src/chat/commands/messages/reply.ts',
     find: '  const refusal = refusePosting(conversation, caller);\n  if (refusal !== null) return refusal;\n',
     replace: '',
     heldBy: WRITE_PERMISSIONS_TEST,
@@ -25,7 +25,7 @@ export const moderationAndImportBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks:
       'A change of rank keeps the speaker flag, so a demoted member can still post in a restricted room.',
-    file: 'src/chat/commands/rank.ts',
+    file: 'src/chat/commands/rooms/rank.ts',
     find: "  const speaks = requested === 'speaker' && membership.rank !== 'operator';",
     replace:
       "  const speaks = membership.speaks || (requested === 'speaker' && membership.rank !== 'operator');",
@@ -56,7 +56,7 @@ export const moderationAndImportBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks:
       'The block check is reversed, so a user can be added to a group conversation by a user they have blocked.',
-    file: 'src/chat/commands/talk.ts',
+    file: 'src/chat/commands/rooms/talk.ts',
     find: '!isBlocked(state, it.index, caller.index)',
     replace: '!isBlocked(state, caller.index, it.index)',
     heldBy: GROUP_CONVERSATIONS_TEST,
@@ -75,7 +75,7 @@ export const moderationAndImportBugs: readonly Mutant[] = [
     name: 'operators-silence-operators',
     origin: plantedByUs,
     breaks: 'Any room operator can delete messages of other room operators and of the owner.',
-    file: 'src/chat/commands/erase.ts',
+    file: 'src/chat/commands/messages/delete-message.ts',
     find: '  if (isOperatorOf(room, line.sender) && room.owner !== caller.index)',
     replace: '  if (isOperatorOf(room, line.sender) && !isOperatorOf(room, caller.index))',
     heldBy: 'test/chat/conversations/deletion-by-room-operators.test.ts',
@@ -85,16 +85,16 @@ export const moderationAndImportBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks:
       'An import batch is not checked against earlier ones, so resuming an interrupted import duplicates lines.',
-    file: 'src/chat/commands/import-batch.ts',
+    file: 'src/chat/commands/imports/import-batch.ts',
     find: '    if (lastMs !== after || (lines.length > 0 && hasNativeLines))\n      return batchDecision(state, origin, lastMs, []);\n',
     replace: '',
-    heldBy: 'test/chat/commands/import-batch.test.ts',
+    heldBy: 'test/chat/commands/imports/import-batch.test.ts',
   },
   {
     name: 'import-displaces-files',
     origin: plantedByUs,
     breaks: 'An import ignores the space left for files, so it evicts files that users uploaded earlier.',
-    file: 'src/chat/commands/import-batch.ts',
+    file: 'src/chat/commands/imports/import-batch.ts',
     find: 'const keepsFile = isNew && file.bytes <= spaceForFiles;',
     replace: 'const keepsFile = isNew;',
     heldBy: IMPORT_PRESERVES_MESSAGES_TEST,
@@ -104,7 +104,7 @@ export const moderationAndImportBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks:
       'Undoing an import also removes conversations that users have posted in since, with their messages.',
-    file: 'src/chat/commands/undo-import.ts',
+    file: 'src/chat/commands/imports/undo-import.ts',
     find: ' || hasPostsSinceImport(state, index)) continue;',
     replace: ') continue;',
     heldBy: IMPORT_PRESERVES_MESSAGES_TEST,
@@ -113,7 +113,7 @@ export const moderationAndImportBugs: readonly Mutant[] = [
     name: 'removed-and-delivered',
     origin: plantedByUs,
     breaks: 'A purge leaves messages in mailboxes, so they are delivered at the next login.',
-    file: 'src/chat/commands/purge-messages.ts',
+    file: 'src/chat/commands/administration/purge-messages.ts',
     find: "        { kind: 'dropMail', mail: unread },\n",
     replace: '',
     heldBy: PURGE_TEST,
@@ -123,7 +123,7 @@ export const moderationAndImportBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks:
       "A purge does not check each message's author, so IDs from a node's stale state remove other users' messages.",
-    file: 'src/chat/commands/purge-messages.ts',
+    file: 'src/chat/commands/administration/purge-messages.ts',
     find: 'if (head === undefined || !isAuthoredBy(head, author.index)) continue;',
     replace: 'if (head === undefined) continue;',
     heldBy: PURGE_TEST,

@@ -101,7 +101,7 @@ export const observerBugs: readonly Mutant[] = [
   leak({
     name: 'leak-notifications-to-revoked-app-password',
     breaks: 'An app password can subscribe to push notifications, which outlast its revocation.',
-    file: 'src/chat/commands/push.ts',
+    file: 'src/chat/commands/notifications/push.ts',
     find: 'const refusal = refuseIfAppPassword(source);',
     replace: 'const refusal = null;',
   }),
@@ -303,14 +303,14 @@ export const observerBugs: readonly Mutant[] = [
   leak({
     name: 'leak-private-room-in-refused-unhook',
     breaks: 'An administrator learns from a refused `unhook` whether a private room exists.',
-    file: 'src/chat/commands/administer.ts',
+    file: 'src/chat/commands/administration/administer.ts',
     find: "if (action.kind === 'unhook' && result.kind === 'refused') return refuse('no-hook', action.name);",
     replace: '',
   }),
   leak({
     name: 'leak-lists-to-app-password',
     breaks: "An administrator's app password can read the lists.",
-    file: 'src/chat/commands/administration.ts',
+    file: 'src/chat/commands/administration/administration.ts',
     find: "const usesAppPassword = appPassword !== '';",
     replace: 'const usesAppPassword = false;',
   }),

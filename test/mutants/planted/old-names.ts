@@ -134,7 +134,7 @@ const bugs: readonly Omit<Mutant, 'origin'>[] = [
   {
     name: 'old-name-without-limit',
     breaks: 'An old name can have any length.',
-    file: 'src/chat/commands/import-batch.ts',
+    file: 'src/chat/commands/imports/import-batch.ts',
     find: ' || oldName.length > MAX_OLD_NAME_LENGTH',
     replace: '',
     heldBy: VIEW_TEST,
@@ -142,7 +142,7 @@ const bugs: readonly Omit<Mutant, 'origin'>[] = [
   {
     name: 'old-name-before-its-version',
     breaks: 'A new node stores an old name under rules whose older nodes cannot.',
-    file: 'src/chat/commands/import-batch.ts',
+    file: 'src/chat/commands/imports/import-batch.ts',
     find: 'sinceVersion: VERSION_WITH.oldRoomNames,',
     replace: 'sinceVersion: VERSION_WITH.importUpdates,',
     heldBy: VIEW_TEST,

@@ -203,7 +203,7 @@ export const openPageBugs: readonly Mutant[] = [
   shipped({
     name: 'page-not-told-of-imported-members',
     breaks: 'An open page misses the members that an import adds.',
-    file: 'src/chat/commands/import-batch.ts',
+    file: 'src/chat/commands/imports/import-batch.ts',
     find: "[...changes, { kind: 'notifyMembers', room: index }]",
     replace: 'changes',
   }),

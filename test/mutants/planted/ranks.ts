@@ -18,7 +18,7 @@ export const rankBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks:
       "Opening a room's history applies retroactively, so new members can read messages from before it was opened.",
-    file: 'src/chat/commands/room.ts',
+    file: 'src/chat/commands/rooms/room.ts',
     find: '{ shows, opensFrom: state.nextMessage }',
     replace: '{ shows, opensFrom: 0 }',
     heldBy: ROOMS_AND_PROFILES_TEST,
@@ -37,7 +37,7 @@ export const rankBugs: readonly Mutant[] = [
     name: 'ban-lifted-by-inviting',
     origin: plantedByUs,
     breaks: "An invitation skips the room's ban check, so any member can let a banned user back in.",
-    file: 'src/chat/commands/invite.ts',
+    file: 'src/chat/commands/rooms/invite.ts',
     find: "  if (membership?.kind === 'banned') return refuse('banned-there', invitee.name);\n",
     replace: '',
     heldBy: ROOMS_AND_PROFILES_TEST,

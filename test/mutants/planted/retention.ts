@@ -22,7 +22,7 @@ export const retentionBugs: readonly Mutant[] = [
     name: 'retention-deletion-ignores-the-day',
     origin: plantedByUs,
     breaks: 'A deletion by date removes every message that its node names, even a newer one.',
-    file: 'src/chat/commands/purge-messages.ts',
+    file: 'src/chat/commands/administration/purge-messages.ts',
     find: 'messages.filter(isOld)',
     replace: 'messages',
   },

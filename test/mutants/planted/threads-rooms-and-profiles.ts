@@ -38,7 +38,7 @@ export const threadRoomAndProfileBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks:
       'The mailbox check ignores the number of files, so a message with several files can exceed the limit.',
-    file: 'src/chat/commands/files.ts',
+    file: 'src/chat/commands/files/files.ts',
     find: 'recipient.outstanding + parts.length > limit',
     replace: 'recipient.outstanding > limit',
     heldBy: 'test/transport/pipe/several-files.test.ts',
@@ -48,7 +48,7 @@ export const threadRoomAndProfileBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks:
       'A message can list one file twice, so deleting the first of its lines deletes the file that the other still uses.',
-    file: 'src/chat/commands/file.ts',
+    file: 'src/chat/commands/files/file.ts',
     find: 'id === attachment.id) < position',
     replace: 'id === attachment.id) > position',
     heldBy: 'test/transport/pipe/several-files.test.ts',
@@ -57,7 +57,7 @@ export const threadRoomAndProfileBugs: readonly Mutant[] = [
     name: 'activity-mark-falls',
     origin: plantedByUs,
     breaks: 'The read mark of Activity can decrease, so a slow device moves it back.',
-    file: 'src/chat/commands/activity-marks.ts',
+    file: 'src/chat/commands/activity/activity-marks.ts',
     find: 'messageId(Math.max(marks.readUpTo, id))',
     replace: 'id',
     heldBy: 'test/transport/pipe/activity-marks.test.ts',
@@ -67,7 +67,7 @@ export const threadRoomAndProfileBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks:
       'Display names of rooms are not checked for duplicates, so restored replicas may resolve one to different rooms.',
-    file: 'src/chat/commands/room.ts',
+    file: 'src/chat/commands/rooms/room.ts',
     find: "  if (other !== undefined && other !== room.index) return refuse('room-taken', `#${displayName}`);\n",
     replace: '',
     heldBy: 'test/transport/pipe/room-display-names.test.ts',
@@ -77,7 +77,7 @@ export const threadRoomAndProfileBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks:
       'An invitation stores its sender already in version 5, so older nodes compute a different state hash.',
-    file: 'src/chat/commands/invite.ts',
+    file: 'src/chat/commands/rooms/invite.ts',
     find: 'state.rules >= VERSION_WITH.roomInviters',
     replace: 'state.rules >= VERSION_WITH.roomInviters - 1',
     heldBy: 'test/transport/pipe/room-memberships.test.ts',
@@ -87,7 +87,7 @@ export const threadRoomAndProfileBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks:
       'The limit is off by one, so a user can create more sign-up invitations than the operator allows.',
-    file: 'src/chat/commands/invitation.ts',
+    file: 'src/chat/commands/accounts/invitation.ts',
     find: 'ownInvitations.length >= limit',
     replace: 'ownInvitations.length > limit',
     heldBy: 'test/chat/people/user-invitations.test.ts',
@@ -143,7 +143,7 @@ export const threadRoomAndProfileBugs: readonly Mutant[] = [
     name: 'status-inherits-an-end',
     origin: plantedByUs,
     breaks: 'Setting a status keeps the expiry time of the previous one, so the new status expires with it.',
-    file: 'src/chat/commands/profile.ts',
+    file: 'src/chat/commands/people/profile.ts',
     find: '{ statusUntilMs: 0 }',
     replace: '{}',
     heldBy: 'test/transport/pipe/status-and-quiet-hours.test.ts',

@@ -42,7 +42,7 @@ export const webhookPostBugs: readonly Mutant[] = [
   bug(
     'retry-is-posted-again',
     'A retry with the same pending ID is stored a second time.',
-    'chat/commands/post.ts',
+    'chat/commands/webhooks/post.ts',
     'answerRepeat(state, hook, body) ?? ',
     '',
     POSTS,
@@ -90,7 +90,7 @@ export const webhookPostBugs: readonly Mutant[] = [
   bug(
     'edit-leaves-surplus-parts',
     'After a shorter edit, the end of the old text stays.',
-    'chat/commands/edit-post.ts',
+    'chat/commands/webhooks/edit-post.ts',
     'oldParts.slice(moreTexts.length)',
     'oldParts.slice(0, 0)',
     EDITS,
@@ -98,7 +98,7 @@ export const webhookPostBugs: readonly Mutant[] = [
   bug(
     'edit-forgets-added-parts',
     'The parts that one edit has added survive the next.',
-    'chat/commands/edit-post.ts',
+    'chat/commands/webhooks/edit-post.ts',
     '[...keptParts, ...newParts]',
     'keptParts',
     EDITS,
@@ -106,7 +106,7 @@ export const webhookPostBugs: readonly Mutant[] = [
   bug(
     'edited-post-is-no-notice',
     'Bots answer a post once it is edited.',
-    'chat/commands/edit-post.ts',
+    'chat/commands/webhooks/edit-post.ts',
     "newKind: 'notice'",
     "newKind: 'edited'",
     EDITS,
@@ -114,7 +114,7 @@ export const webhookPostBugs: readonly Mutant[] = [
   bug(
     'edit-drops-the-file',
     "An edit removes the address of the post's file.",
-    'chat/commands/edit-post.ts',
+    'chat/commands/webhooks/edit-post.ts',
     'withFileOf(state, first, firstText)',
     'firstText',
     EDITS,

@@ -34,7 +34,7 @@ export const webhookShareBugs: readonly Mutant[] = [
     name: 'share-lost-by-deletions',
     origin: plantedByUs,
     breaks: "Deleting the posts of deleted webhooks adds lines that count against none of the user's shares.",
-    file: 'src/chat/commands/erase.ts',
+    file: 'src/chat/commands/messages/delete-message.ts',
     find: "...causedBy(state, caller.index, [{ kind: 'addRoomLine', room: room.index, line: event }]),",
     replace: "{ kind: 'addRoomLine', room: room.index, line: event },",
     heldBy,

@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { ByteWriter } from '../../../src/chat/bytes/byte-writer.ts';
-import { send } from '../../../src/chat/commands/send.ts';
+import { send } from '../../../src/chat/commands/messages/send.ts';
 import { LineFramer } from '../../../src/chat/protocol/line-framer.ts';
 import { verdictOf } from '../../../src/client/server-line.ts';
 import { AbuseLimitsSchema } from '../../../src/config/limits-schema.ts';

@@ -38,7 +38,7 @@ import {
   limitChat,
   shownChatLimits,
   type ChatLimitName,
-} from '../../../chat/commands/limits.ts';
+} from '../../../chat/commands/administration/limits.ts';
 import { NEWEST } from '../../../chat/version-table.ts';
 import type { FileLimits } from '../../../chat/state/message-metadata.ts';
 import type { ChatLimitChanges, TaskDone } from '../../pipe/submissions.ts';

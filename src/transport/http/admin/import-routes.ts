@@ -8,9 +8,9 @@
 import { setImmediate } from 'node:timers/promises';
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import { z } from 'zod';
-import { importBatch } from '../../../chat/commands/import-batch.ts';
+import { importBatch } from '../../../chat/commands/imports/import-batch.ts';
 import type { CommandBody } from '../../../chat/commands/index.ts';
-import { MAX_REVOKED } from '../../../chat/commands/revoke-imported.ts';
+import { MAX_REVOKED } from '../../../chat/commands/imports/revoke-imported.ts';
 import { accountIndex, type AccountIndex } from '../../../chat/ids.ts';
 import { MAX_OLD_NAME_LENGTH, TOPIC_SETTERS, WRITERS } from '../../../chat/state/conversation.ts';
 import type { ChatResult } from '../../../chat/state/result.ts';

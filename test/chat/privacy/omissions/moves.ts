@@ -1,6 +1,6 @@
 /* What happens around the observer. A "move" is a few steps that lead to one kind of situation. */
 
-import { MAX_FILES } from '../../../../src/chat/commands/files.ts';
+import { MAX_FILES } from '../../../../src/chat/commands/files/files.ts';
 import type { CommandBody } from '../../../../src/chat/commands/index.ts';
 import { conversationIndex, messageId } from '../../../../src/chat/ids.ts';
 import { OPERATOR_COMMANDS } from '../../../../src/chat/operator/index.ts';

@@ -1,0 +1,55 @@
+import { NO_MESSAGE } from '../../ids.ts';
+import { changeNothing, defineInternalCommand, refuse } from '../../rules/command.ts';
+import { checkProof, loginChanges, loginProof } from '../../rules/logins.ts';
+import { text } from '../../schema/field.ts';
+import { isSsoExpired, providerOf } from '../../state/login-and-mail.ts';
+import { accountWithId } from '../../state/people.ts';
+import { wallTimeNow } from '../../state/conversation-tables.ts';
+import { VERSION_WITH } from '../../version-table.ts';
+
+/**
+ * Logs in with a one-time password from an operator, and replaces it with a new password. A node derives it
+ * from the login line `0|id|password|new`. `proof` is the result of that node's password check, and the
+ * result `check-again` makes it repeat the check.
+ */
+export const choosePassword = defineInternalCommand('choose-password', {
+  code: 27,
+  fields: { id: text, proof: loginProof, passwordHash: text },
+  sender: 'anyone',
+  sinceVersion: VERSION_WITH.passwordChanges,
+  decide(state, source, { id, proof, passwordHash }) {
+    const account = accountWithId(state, id);
+    if (account === undefined) return changeNothing({ kind: 'not-recognized', id });
+
+    const verdict = checkProof(account, proof);
+    if (verdict === 'not-checked') return changeNothing({ kind: 'check-again' });
+    if (verdict === 'refused') return changeNothing({ kind: 'not-recognized', id });
+
+    const person = state.people.personOf(account.index);
+    if (person.ban !== null) return refuse('banned', person.ban);
+    // The password is not one-time, so the line was a normal login with `|` in its password. The node must
+    // check it again.
+    if (person.oneTimePasswordUntilMs === null) return changeNothing({ kind: 'check-again' });
+    if (person.oneTimePasswordUntilMs < state.atMs) return refuse('password-lapsed', account.name);
+    // `rests` is the stored word for an expired single sign-on.
+    if (isSsoExpired(state, person)) return refuse('rests', providerOf(state)?.name ?? '');
+
+    return {
+      result: { kind: 'logged-in', name: account.name },
+      changes: [
+        { kind: 'setPassword', account: account.index, passwordHash },
+        {
+          kind: 'setPerson',
+          person: {
+            ...person,
+            oneTimePasswordUntilMs: null,
+            loginMs: wallTimeNow(state),
+            loginCode: null,
+            mailedUpTo: NO_MESSAGE,
+          },
+        },
+        ...loginChanges(state, source, account.index),
+      ],
+    };
+  },
+});

@@ -1,0 +1,22 @@
+import { defineQuery } from '../../views/query.ts';
+import { VERSION_WITH } from '../../version-table.ts';
+
+/**
+ * Lists the accounts that match `pattern`, or all if it is null. The pattern is compiled only when the list
+ * is built, so that an expensive one does not block the parser.
+ */
+export const list = defineQuery('list', {
+  // The line that clients send. `2` is the command word.
+  syntax: '2',
+  parse: (rest) => ({ pattern: rest === null || rest.trim() === '' ? null : rest.trim() }),
+  sinceVersion: VERSION_WITH.accounts,
+  help: 'list all accounts; 2|pattern lists those that match, as in 2|J.*',
+  slashCommand: {
+    usage: '/list [PATTERN]',
+    line: '2|PATTERN',
+    help: 'list accounts; PATTERN is a regular expression',
+    helpPage: 'people',
+  },
+  // The node's transport builds the answer itself.
+  answer: 'by-node',
+});

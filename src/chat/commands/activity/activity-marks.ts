@@ -1,0 +1,119 @@
+/*
+ * Activity is a user's list of mentions and thread replies. These two commands change the user's "marks" on
+ * it: `readUpTo` (everything up to this message is read), `opened` (later entries that were read one by one),
+ * and `muted` (the first messages of muted threads). `follow.ts` has the command for followed threads.
+ */
+
+import { defineCommand, done, isRefusal } from '../../rules/command.ts';
+import { flag, message } from '../../schema/field.ts';
+import { fault, isFault, lineReader } from '../../schema/line.ts';
+import { messageId, type MessageId } from '../../ids.ts';
+import { activityMarksOf, withoutFollow } from '../../state/activity-marks-and-pictures.ts';
+import { VERSION_WITH } from '../../version-table.ts';
+import { findVisibleMessage } from '../messages/visible-message.ts';
+
+/**
+ * The maximum number of opened entries, and of muted threads, that an account keeps. The oldest are dropped.
+ */
+const MAX_MARKS = 200;
+
+/** Returns a parser for a message ID followed by one of `words`, as in `17|yes`. */
+export function messageAndWordParser(line: string, words: readonly string[], usage: string) {
+  const parseMessage = lineReader(line);
+  return (rest: string | null) => {
+    const parsed = parseMessage(rest);
+    if (isFault(parsed)) return parsed;
+    const word = rest?.split('|')[1]?.trim().toLowerCase() ?? '';
+    return words.includes(word) ? { message: parsed['message'] as MessageId, word } : fault(usage);
+  };
+}
+
+const parseActivityRead = messageAndWordParser(
+  'activity-read|17',
+  ['', 'only'],
+  'activity-read takes a message, and only for that one alone, as in activity-read|17|only',
+);
+
+/**
+ * Marks entries of Activity as read on all the account's devices: all up to this message, or with `only` just
+ * this one.
+ */
+export const activityRead = defineCommand('activity-read', {
+  code: 88,
+  fields: { message, only: flag },
+  sender: 'account',
+  sinceVersion: VERSION_WITH.activityMarks,
+  decide(state, caller, { message: requested, only }) {
+    const marks = activityMarksOf(state, caller.index);
+
+    // A mark beyond the last message would hide future entries.
+    const id = messageId(Math.min(requested, state.messages.length));
+    const readUpTo = only ? marks.readUpTo : messageId(Math.max(marks.readUpTo, id));
+
+    // Add the message to `opened`, unless its ID is beyond the last message. Then drop all entries that
+    // `readUpTo` covers, which without `only` includes this one.
+    const newlyOpened = id === requested ? [id] : [];
+    const opened = [...new Set([...marks.opened, ...newlyOpened])]
+      .filter((it) => it > readUpTo)
+      .sort((a, b) => a - b)
+      .slice(-MAX_MARKS);
+
+    return done(only ? 'activity-opened' : 'activity-read', { subject: `${only ? requested : readUpTo}` }, [
+      { kind: 'setActivityMarks', marks: { ...marks, readUpTo, opened } },
+    ]);
+  },
+
+  // The line that clients send. `17` stands for a message ID.
+  syntax: 'activity-read|17',
+  parse(rest) {
+    const parsed = parseActivityRead(rest);
+    return isFault(parsed) ? parsed : { message: parsed.message, only: parsed.word === 'only' };
+  },
+  help: null,
+  slashCommand: null,
+  replies: {
+    'activity-read': 'Activity is read up to message {subject}',
+    'activity-opened': 'message {subject} is read in Activity',
+  },
+});
+
+const parseMute = messageAndWordParser(
+  'mute|17',
+  ['yes', 'no'],
+  'mute takes a message and yes or no, as in mute|17|yes',
+);
+
+/**
+ * Mutes or unmutes the thread that starts with this message. Only that message is stored. Queries find its
+ * replies later, because a chain of replies can have any length.
+ */
+export const mute = defineCommand('mute', {
+  code: 89,
+  fields: { message, muted: flag },
+  sender: 'account',
+  sinceVersion: VERSION_WITH.activityMarks,
+  decide(state, caller, { message: id, muted: isMuted }) {
+    const visible = isMuted ? findVisibleMessage(state, caller, id) : null;
+    if (visible !== null && isRefusal(visible)) return visible;
+
+    // Muting a followed thread unfollows it.
+    const before = activityMarksOf(state, caller.index);
+    const marks = isMuted ? withoutFollow(before, id) : before;
+    const muted = [...marks.muted.filter((it) => it !== id), ...(isMuted ? [id] : [])].slice(-MAX_MARKS);
+    return done(isMuted ? 'thread-muted' : 'thread-unmuted', { subject: `${id}` }, [
+      { kind: 'setActivityMarks', marks: { ...marks, muted } },
+    ]);
+  },
+
+  syntax: 'mute|17|yes',
+  parse(rest) {
+    const parsed = parseMute(rest);
+    return isFault(parsed) ? parsed : { message: parsed.message, muted: parsed.word === 'yes' };
+  },
+  help: null,
+  slashCommand: null,
+  replies: {
+    'thread-muted': 'the thread of message {subject} is muted',
+    'thread-unmuted': 'the thread of message {subject} is not muted',
+  },
+});

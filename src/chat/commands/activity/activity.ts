@@ -1,0 +1,107 @@
+/*
+ * Two paged queries, newest first: `activity` (a user's mentions and thread replies) and `threads`. `below`
+ * is the paging cursor: only messages with a lower ID are listed. A returned cursor of 0 marks the last page.
+ * Both take the option `nowait` (`no-wait.ts`).
+ */
+
+import { parseBound } from '../../../base/whole-number.ts';
+import type { Pausing } from '../../../base/cold-store.ts';
+import { fault } from '../../schema/line.ts';
+import { SCAN_COMPLETE } from '../../state/budgets.ts';
+import type { ActivityQuery } from '../../views/activity.ts';
+import { fieldsOf } from '../../views/format-lines.ts';
+import {
+  counted,
+  formatLazily,
+  linesFor,
+  defineQuery,
+  type Answer,
+  type QueryContext,
+} from '../../views/query.ts';
+import { VERSION_WITH } from '../../version-table.ts';
+import { INDEXING, splitNoWait } from './no-wait.ts';
+
+interface PageArgs {
+  readonly below: number;
+  readonly noWait: boolean;
+}
+
+/** Parses the paging cursor. Empty means no upper bound. Returns null if it is not a message ID. */
+function parseCursor(typed: string): number | null {
+  if (typed === '') return Number.MAX_SAFE_INTEGER;
+  return parseBound(typed);
+}
+
+/**
+ * Returns one page of activity entries or threads. `ctx.reader` tells whether a program or a person asked.
+ * With `withThreads`, each line for a program begins with the ID of its thread's first message. The answer
+ * ends with `end` for a program, and with `words` for a person.
+ */
+function* listPage(
+  ctx: QueryContext,
+  { noWait, ...query }: ActivityQuery & PageArgs,
+  withThreads: boolean,
+): Pausing<Answer> {
+  const { lines, below } = yield* ctx.views.activity(ctx.account, {
+    ...query,
+    // Ends the page early if the request is about to time out, or must not wait for a rebuild of the index
+    // that has become necessary meanwhile.
+    isLate: () => ctx.isLate() || (noWait && !ctx.views.demandActivityIndex()),
+  });
+  const isLastPage = below === SCAN_COMPLETE;
+  const olderHint = `; older ones: ${query.of === 'threads' ? 'threads' : 'activity'}|${below}`;
+
+  return {
+    lines:
+      withThreads && ctx.reader === 'program'
+        ? formatLazily(lines, (it) => `${it.thread}|${fieldsOf(ctx.readable(it), ctx.wantsFlags)}`)
+        : linesFor(ctx, lines, true),
+    end: isLastPage ? 'end' : `more|${below}`,
+    words: `${counted(lines.length, 'message')}${isLastPage ? '' : olderHint}`,
+  };
+}
+
+/**
+ * Lists the account's mentions in its rooms, and new replies in threads that it has written in or follows.
+ * With `watch`, the node also pushes each later entry to the device.
+ */
+export const activity = defineQuery<'activity', PageArgs & { readonly watch: boolean }>('activity', {
+  syntax: 'activity',
+  parse(rest) {
+    const { fields, noWait } = splitNoWait(rest);
+    const watch = fields[0] === 'watch';
+    const below = parseCursor(fields.slice(watch ? 1 : 0).join('|'));
+    return below === null
+      ? fault('activity takes a message below which to go on, as in activity|17')
+      : { below, watch, noWait };
+  },
+  sinceVersion: VERSION_WITH.activity,
+  help: null,
+  slashCommand: null,
+  answer(ctx, { below, watch, noWait }) {
+    if (noWait && !ctx.views.demandActivityIndex()) return INDEXING;
+
+    // Start watching first, so that no entry is lost between the list and the pushes.
+    if (watch) ctx.watchActivity();
+    return listPage(ctx, { of: 'entries', below, noWait }, watch);
+  },
+});
+
+/** Lists the threads that the account has written in or follows, the one with the latest reply first. */
+export const threads = defineQuery<'threads', PageArgs>('threads', {
+  syntax: 'threads',
+  parse(rest) {
+    const { fields, noWait } = splitNoWait(rest);
+    const below = parseCursor(fields.join('|'));
+    return below === null
+      ? fault('threads takes a message below which to go on, as in threads|17')
+      : { below, noWait };
+  },
+  sinceVersion: VERSION_WITH.activity,
+  help: null,
+  slashCommand: null,
+  answer(ctx, { below, noWait }) {
+    if (noWait && !ctx.views.demandActivityIndex()) return INDEXING;
+    return listPage(ctx, { of: 'threads', below, noWait }, true);
+  },
+});

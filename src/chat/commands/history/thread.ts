@@ -1,0 +1,53 @@
+import { parseBound, parsePositive } from '../../../base/whole-number.ts';
+import { fault } from '../../schema/line.ts';
+import { messageId } from '../../ids.ts';
+import { SCAN_COMPLETE } from '../../state/budgets.ts';
+import type { ThreadQuery } from '../../views/thread-views.ts';
+import { counted, linesFor, defineQuery, nextRequest } from '../../views/query.ts';
+import { VERSION_WITH } from '../../version-table.ts';
+
+/**
+ * Lists a message and all its direct and indirect replies, one page at a time. `after` is the paging cursor.
+ * `upTo` is the cursor for the next page, or 0 after the last.
+ */
+export const thread = defineQuery<'thread', ThreadQuery>('thread', {
+  // The line that clients send. `17` stands for a message ID.
+  syntax: 'thread|17',
+  parse(rest) {
+    const [message = '', cursor = '', ...others] = rest?.split('|').map((it) => it.trim()) ?? [];
+    if (message === '') return fault('the message is missing, as in thread|17');
+
+    const id = parsePositive(message);
+    const after = cursor === '' ? 0 : parseBound(cursor);
+    if (id === null || after === null || others.length > 0)
+      return fault('thread takes a message, and another one behind which to go on, as in thread|17|102');
+
+    return { message: messageId(id), after };
+  },
+  sinceVersion: VERSION_WITH.repliesAndReactions,
+  help: { coveredBy: 'reply|17|text' }, // Explained in that command's help.
+  // The terminal client replaces MESSAGE with the ID of the chosen message.
+  slashCommand: {
+    usage: '/thread [NAME]',
+    line: 'thread|MESSAGE',
+    help: 'show the thread of a message, chosen as for /reply',
+    helpPage: 'talk',
+  },
+  *answer(context, query) {
+    const page = yield* context.views.thread(
+      context.account,
+      { ...query, isLate: context.isLate },
+      context.scope,
+    );
+    if (page === null) return { refused: 'no-message', subject: `${query.message}` };
+
+    const { lines, upTo } = page;
+    const request = nextRequest(context, `thread|${query.message}|${upTo}`);
+    const moreHint = upTo === SCAN_COMPLETE ? '' : `; more of them: ${request}`;
+    return {
+      lines: linesFor(context, lines, false),
+      end: upTo === SCAN_COMPLETE ? 'end' : `more|${upTo}`,
+      words: `${counted(lines.length, 'message')}${moreHint}`,
+    };
+  },
+});

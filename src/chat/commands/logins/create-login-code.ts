@@ -1,0 +1,43 @@
+import { defineCommand, done } from '../../rules/command.ts';
+import { refuseIfAppPassword } from '../../rules/logins.ts';
+import { digest } from '../../schema/field.ts';
+import { fault } from '../../schema/line.ts';
+import { VERSION_WITH } from '../../version-table.ts';
+
+/** Long enough for another device, or another page of the same browser, to log in. */
+const CODE_VALID_MS = 60_000;
+/** The shortest code that a client may choose. */
+const MIN_CHARACTERS = 16;
+
+/**
+ * Creates a one-time login code, with which another device can log in (see `enter`). It replaces the
+ * account's previous code. The protocol and the log call such a code a `pass`.
+ */
+export const createLoginCode = defineCommand('make-pass', {
+  code: 30,
+  /** `key`: a digest of the code. */
+  fields: { key: digest },
+  sender: 'account',
+  sinceVersion: VERSION_WITH.people,
+  decide: (state, account, { key }, source) =>
+    refuseIfAppPassword(source) ??
+    done('pass-made', { subject: account.name }, [
+      {
+        kind: 'setPerson',
+        person: {
+          ...state.people.personOf(account.index),
+          loginCode: { key, untilMs: state.atMs + CODE_VALID_MS },
+        },
+      },
+    ]),
+
+  syntax: 'pass|code',
+  parse: (rest) =>
+    rest === null || rest.length < MIN_CHARACTERS || rest.includes('|')
+      ? fault(`pass takes a code of your own that nobody can guess, of ${MIN_CHARACTERS} characters or more`)
+      : { code: rest },
+  help: 'let another device of yours log in with enter|id|code, within a minute',
+  slashCommand: null,
+  replies: { 'pass-made': 'whoever has this code may log in as {subject} once, within a minute' },
+  scope: 'account', // It does not concern conversations.
+});

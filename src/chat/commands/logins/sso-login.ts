@@ -1,0 +1,218 @@
+/*
+ * Single sign-on (SSO) through an identity provider. A node verifies the user with the provider, and gives
+ * the browser a signed login ticket. The browser sends that ticket in the `vouch` line, from which the node
+ * builds the command `ssoLogin`. Such a login lasts for a limited time, after which `expireSsoLogins` ends
+ * it.
+ */
+
+import { NO_MESSAGE } from '../../ids.ts';
+import {
+  defineCommand,
+  type Decision,
+  defineInternalCommand,
+  type CommandSource,
+  refuse,
+} from '../../rules/command.ts';
+import {
+  createPerson,
+  displayNameFor,
+  endLogins,
+  isMentionAllName,
+  loginChanges,
+  logOut,
+  recordAppPassword,
+  refuseIfAppPassword,
+} from '../../rules/logins.ts';
+import { digest, text } from '../../schema/field.ts';
+import { fault, firstField } from '../../schema/line.ts';
+import type { ChatState } from '../../state/chat-state.ts';
+import { wallTimeNow } from '../../state/conversation-tables.ts';
+import { isSsoExpired, providerOf } from '../../state/login-and-mail.ts';
+import { isTaken, mailKey, type Person } from '../../state/people.ts';
+import type { Account } from '../../state/records.ts';
+import { NO_PASSWORD } from '../../state/settings-and-hooks.ts';
+import type { Change } from '../../state/changes/change.ts';
+import { operatorResult } from '../../state/result.ts';
+import { VERSION_WITH } from '../../version-table.ts';
+
+/** A user's identity, as the node received it from the single sign-on provider. */
+interface VerifiedIdentity {
+  /** A digest of the user's identity at the provider. The name is that of the field in the login ticket. */
+  readonly company: string;
+  /** The email address from the provider, or empty if it cannot be trusted. */
+  readonly mail: string;
+  /** The name for a new account. It is valid, but may be taken. */
+  readonly name: string;
+  readonly displayName: string;
+}
+
+/**
+ * Logs in to the account that is linked to the identity. An identity that is not linked yet is linked to the
+ * caller's account if they are logged in, else to the account with its email address, else to a new account.
+ * The field `company` is the identity: a digest of the user's ID at the provider.
+ */
+export const ssoLogin = defineCommand('vouch', {
+  code: 77,
+  fields: { company: digest, mail: text, name: text, displayName: text },
+  sender: 'anyone',
+  sinceVersion: VERSION_WITH.loginSettings,
+  decide(state, source, identity) {
+    if (providerOf(state) === null) return refuse('no-provider', '');
+
+    const { people, accounts } = state;
+    const currentAccount = source.login === null ? undefined : accounts.get(source.login);
+    const [linked] = people.bySsoIdentity.of(identity.company);
+
+    // A caller who is logged in already renews that login, or links the identity to that account.
+    if (currentAccount !== undefined) {
+      const refusal = refuseOtherIdentity(state, source, currentAccount, linked);
+      return refusal ?? logInAs(state, source, currentAccount, identity);
+    }
+
+    const owner = linked ?? personByMail(state, identity.mail);
+    const account = owner === undefined ? undefined : accounts.get(owner.account);
+    if (account === undefined) return createForIdentity(state, source, identity);
+    return logInAs(state, source, account, identity);
+  },
+
+  syntax: 'vouch|ticket|code',
+  parse(rest) {
+    const [ticket, code] = firstField(rest);
+    return ticket === '' || code === null
+      ? fault('vouch takes what the page got from /login, and the code that it had made before')
+      : { ticket, code };
+  },
+  help: null,
+  slashCommand: null,
+  scope: 'account', // It does not concern conversations.
+  runsAlone: 'always', // Waits for the connection's earlier commands.
+  bindsConnectionTo: 'login', // The cluster must be told when this connection ends.
+});
+
+/**
+ * The refusal if the caller's account may not use the identity; null if it may. `linked` is the user who has
+ * the identity already, if any.
+ */
+function refuseOtherIdentity(
+  state: ChatState,
+  source: CommandSource,
+  { index, name }: Readonly<Account>,
+  linked: Person | undefined,
+): Decision<never> | null {
+  if (linked !== undefined) return linked.account === index ? null : refuse('other-login', name);
+
+  // The identity is new, and an account has only one.
+  if (state.people.personOf(index).ssoIdentity !== '') return refuse('other-login', name);
+  // A login by app password must not link an identity, which would outlive that password.
+  return refuseIfAppPassword(source);
+}
+
+/**
+ * Finds the account to which an operator gave this address. It must be the only such account without a linked
+ * identity.
+ */
+function personByMail({ people }: ChatState, mail: string): Person | undefined {
+  const owners = mail === '' ? [] : people.byMail.of(mailKey(mail));
+  const [only, ...others] = owners.filter(
+    ({ isMailFromOperator, ssoIdentity }) => isMailFromOperator && ssoIdentity === '',
+  );
+  return others.length === 0 ? only : undefined;
+}
+
+/** Logs in to an existing account, and links the identity to it. */
+function logInAs(
+  state: ChatState,
+  source: CommandSource,
+  account: Readonly<Account>,
+  { company: ssoIdentity, mail }: VerifiedIdentity,
+): Decision<never> {
+  const { index, name, passwordHash } = account;
+  if (state.hooks.has(index)) return refuse('only-posts', name);
+  const person = state.people.personOf(index);
+  if (person.ban !== null) return refuse('banned', person.ban);
+
+  // Anybody could log in to an account without a password, so its other logins end.
+  const hadNoPassword = passwordHash === null;
+  const changes: Change[] = hadNoPassword ? [...endLogins(account, 'password', source)] : [];
+  // Disables password logins if the account had no password, or only a one-time password. Unlike null, which
+  // needs no password, `NO_PASSWORD` is a hash that no password matches.
+  if (hadNoPassword || person.oneTimePasswordUntilMs !== null)
+    changes.push({ kind: 'setPassword', account: index, passwordHash: NO_PASSWORD });
+
+  changes.push(...loginChanges(state, source, index), ...recordAppPassword(source, index, ''), {
+    kind: 'setPerson',
+    person: {
+      ...person,
+      ssoIdentity,
+      ssoLoginMs: state.atMs,
+      mail: person.mail === '' ? mail : person.mail,
+      oneTimePasswordUntilMs: null,
+      loginMs: wallTimeNow(state),
+      loginCode: null,
+      mailedUpTo: NO_MESSAGE,
+    },
+  });
+  return { result: { kind: 'logged-in', name }, changes };
+}
+
+/** Creates an account for a new identity, and logs in. No password opens that account. */
+function createForIdentity(
+  state: ChatState,
+  source: CommandSource,
+  { company: ssoIdentity, mail, name, displayName }: VerifiedIdentity,
+): Decision<never> {
+  const account = { name: freeName(state, name), passwordHash: NO_PASSWORD };
+  const { result, changes } = createPerson(state, source, account);
+
+  const identityFields = {
+    ssoIdentity,
+    ssoLoginMs: state.atMs,
+    mail,
+    displayName: displayNameFor(state, displayName),
+  };
+
+  return {
+    result,
+    changes: changes.map((it) =>
+      it.kind === 'setPerson' ? { ...it, person: { ...it.person, ...identityFields } } : it,
+    ),
+  };
+}
+
+const MAX_NAME_LENGTH = 32;
+
+/** Returns the first free name among `ann`, `ann2`, `ann3` and so on. */
+function freeName(state: ChatState, preferred: string): string {
+  let name = preferred;
+  for (let number = 2; isTaken(state, name) || isMentionAllName(name); number += 1)
+    name = `${preferred.slice(0, MAX_NAME_LENGTH - `${number}`.length)}${number}`;
+  return name;
+}
+
+/** The maximum number of accounts in one command, because their connections must be notified too. */
+const MAX_LOGOUTS = 200;
+
+/**
+ * Logs out users whose single sign-on has expired. The leader submits this periodically. App passwords are
+ * kept, but do not work until the next single sign-on. The stored kind is `rest`.
+ */
+export const expireSsoLogins = defineInternalCommand('rest', {
+  code: 79,
+  fields: {},
+  sender: 'node',
+  sinceVersion: VERSION_WITH.loginSettings,
+  decide(state) {
+    const changes: Change[] = [];
+    let loggedOutCount = 0;
+    for (const person of state.people.withSsoIdentity()) {
+      const account = isSsoExpired(state, person) ? state.accounts.get(person.account) : undefined;
+      const logouts = account === undefined ? [] : logOut(state, account, 'lapsed');
+      if (logouts.length === 0) continue;
+      changes.push(...logouts);
+      loggedOutCount += 1;
+      if (loggedOutCount === MAX_LOGOUTS) break;
+    }
+
+    return { result: operatorResult('', loggedOutCount), changes };
+  },
+});

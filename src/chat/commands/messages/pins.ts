@@ -1,0 +1,46 @@
+/*
+ * To add a query (a read-only request that a node answers from its own state), copy this file:
+ * 1. Its `sinceVersion` is the feature whose data it reads (`chat/version-table.ts`). A query changes
+ *    nothing, so it needs no new version, but clients must expect that an older node does not know it. Set
+ *    `slashCommand` to null, because the slash commands are frozen.
+ * 2. `answer` returns the reply's lines and its last line (a summary for people, `end` for clients), or a
+ *    refusal from `state/result.ts`. `listAnswer` and `namesAnswer` build the usual lists, and `formatLazily`
+ *    builds lines as the reader takes them.
+ * 3. It reads the state through a method of `ConversationViews`. A view reads messages through a
+ *    `MessageReader`. If its work grows with the chat, it is a generator whose loops begin with
+ *    `while (reader.turn.isOver()) yield;`. The state may change at each `yield`.
+ * 4. List it in `index.ts`, in the order of `help`. `transport/pipe/answers.ts` handles ReadIndex and fair
+ *    scheduling.
+ * 5. Test its answer, and add a line to `test/chat/all-queries.ts`. A new method of the views needs a call in
+ *    the `view-calls.ts` of both `test/chat/privacy` and `test/chat/fairness`. A query with a cursor needs an
+ *    entry in `test/chat/privacy/queries.ts`.
+ * 6. At its release, which is at once if its version is released, add it to docs/reference/protocol.md and
+ *    CHANGELOG.md, and a step to `test/end-to-end/worst-case`.
+ */
+import { counted, linesFor, defineQuery } from '../../views/query.ts';
+import { VERSION_WITH } from '../../version-table.ts';
+
+/** Lists the pinned messages of a conversation. */
+export const pins = defineQuery<'pins', { readonly conversation: string }>('pins', {
+  // The line that clients send. `with` stands for a room or a user.
+  syntax: 'pins|with',
+  sinceVersion: VERSION_WITH.pins,
+  help: { coveredBy: 'pin|17' }, // Explained in that command's help.
+  // The terminal client replaces WITH with the open conversation.
+  slashCommand: {
+    usage: '/pins',
+    line: 'pins|WITH',
+    help: 'list the pinned messages here',
+    helpPage: 'messages',
+  },
+  *answer(context, { conversation }) {
+    const pinned = yield* context.views.pins(context.account, conversation, context.scope);
+    return typeof pinned === 'string'
+      ? { refused: pinned, subject: conversation }
+      : {
+          lines: linesFor(context, pinned, false),
+          end: 'end',
+          words: counted(pinned.length, 'pinned message'),
+        };
+  },
+});

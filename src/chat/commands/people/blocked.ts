@@ -1,0 +1,18 @@
+import { namesAnswer, defineQuery } from '../../views/query.ts';
+import { VERSION_WITH } from '../../version-table.ts';
+
+/** Lists the users that the account has blocked. */
+export const blocked = defineQuery('blocked', {
+  syntax: 'blocked',
+  sinceVersion: VERSION_WITH.blocks,
+  help: { coveredBy: 'block|name' }, // Explained in that command's help.
+  slashCommand: {
+    usage: '/blocked',
+    line: 'blocked',
+    help: 'list the users that you have blocked',
+    helpPage: 'people',
+  },
+  *answer({ views, account, reader }) {
+    return namesAnswer(yield* views.blockedInSteps(account), 'blocked', reader);
+  },
+});

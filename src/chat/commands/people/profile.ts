@@ -1,0 +1,219 @@
+/*
+ * The command `profile|part|value`. Some parts were added by later versions of the rules. Such an "extension"
+ * names that version, and the error with which a cluster on an older version replies.
+ */
+
+import { defineCommand, done, refuse } from '../../rules/command.ts';
+import { text, word } from '../../schema/field.ts';
+import { fault, type Fault } from '../../schema/line.ts';
+import { findAccount, type Profile } from '../../state/people.ts';
+import { isValidQuietHours } from '../../text/quiet-hours.ts';
+import { MAX_DATE_MS, isoTime, parseUtcTime } from '../../text/search-terms.ts';
+import { normalText, profileFault } from '../../text/visible-text.ts';
+import { VERSION_WITH } from '../../version-table.ts';
+
+const PARTS = ['name', 'status', 'away', 'bot', 'quiet', 'until', 'hours'] as const;
+
+interface ProfileUpdate {
+  readonly part: (typeof PARTS)[number];
+  readonly words: string;
+}
+
+/** Notification pauses: the version that added them, and the usage error of the versions before it. */
+const PAUSE_EXTENSION = {
+  sinceVersion: VERSION_WITH.doNotDisturb,
+  ifUnsupported:
+    'profile takes name, status, away or bot, as in profile|name|Anna Müller; profile|name| clears it',
+};
+
+/**
+ * The usage error of every version from `doNotDisturb` on, including the current one. It is a released text,
+ * so it omits `until` and `hours`, which came later.
+ */
+const UNKNOWN_PART_ERROR =
+  'profile takes name, status, away, bot or quiet, as in profile|name|Anna Müller; profile|name| clears it';
+
+/** Status expiry (`until`) and quiet hours. Versions before `quietHours` reject them as unknown parts. */
+const SCHEDULE_EXTENSION = { sinceVersion: VERSION_WITH.quietHours, ifUnsupported: UNKNOWN_PART_ERROR };
+
+/**
+ * Parses a time in milliseconds since 1970, as `parseValue` put it into the command. Returns 0 if there is
+ * none.
+ */
+const parseEpochMs = (words: string): number =>
+  /^[0-9]{1,16}$/.test(words) ? Math.min(Number(words), MAX_DATE_MS) : 0;
+
+/**
+ * Sets one part of the profile: the display name, the status or its expiry (`until`), the away message, the
+ * bot flag, a notification pause (`quiet`), or quiet hours. `words` is the new value, and an empty one clears
+ * the part.
+ */
+export const profile = defineCommand('profile', {
+  code: 50,
+  fields: { part: word(...PARTS), words: text },
+  sender: 'account',
+  sinceVersion: VERSION_WITH.profiles,
+  decide(state, caller, { part, words }) {
+    const action = words === '' ? (`${part}-cleared` as const) : (`${part}-set` as const);
+    const setProfile = (update: Profile, subject = words) =>
+      done(action, { subject: subject === '' ? caller.name : subject }, [
+        { kind: 'setProfile', account: caller.index, to: update },
+      ]);
+
+    switch (part) {
+      case 'name': {
+        const accountWithName = findAccount(state, words);
+        return accountWithName === undefined || accountWithName.index === caller.index
+          ? setProfile({ displayName: words })
+          : refuse('name-of-another', words);
+      }
+
+      // A new status must not inherit the expiry of the previous one.
+      case 'status':
+        return setProfile({
+          status: words,
+          ...(state.people.personOf(caller.index).statusUntilMs !== 0 && { statusUntilMs: 0 }),
+        });
+
+      case 'until': {
+        const statusUntilMs = parseEpochMs(words);
+        return setProfile({ statusUntilMs }, statusUntilMs === 0 ? caller.name : isoTime(statusUntilMs));
+      }
+
+      case 'hours':
+        // Quiet hours are private, so they are not stored with `setProfile`.
+        return done(action, { subject: words }, [
+          { kind: 'setPerson', person: { ...state.people.personOf(caller.index), quietHours: words } },
+        ]);
+
+      case 'away':
+        return setProfile({ away: words });
+
+      case 'bot':
+        return setProfile({ isBot: words !== '' }, caller.name);
+
+      case 'quiet': {
+        const quietUntilMs = parseEpochMs(words);
+        const subject = quietUntilMs === 0 ? caller.name : isoTime(quietUntilMs);
+        // The pause is private, so it is not stored with `setProfile`.
+        return done(action, { subject }, [
+          { kind: 'setPerson', person: { ...state.people.personOf(caller.index), quietUntilMs } },
+        ]);
+      }
+
+      default:
+        return part satisfies never;
+    }
+  },
+
+  extensions: [
+    {
+      ...PAUSE_EXTENSION,
+      isUsedBy: ({ part }) => part === 'quiet',
+      helpRow: {
+        line: 'profile|quiet|2026-12-21',
+        help: 'get no push notices until then; profile|quiet| ends it',
+      },
+    },
+    {
+      ...SCHEDULE_EXTENSION,
+      isUsedBy: ({ part }) => part === 'until',
+      helpRow: { line: 'profile|until|2026-12-21', help: 'end your status then' },
+    },
+    {
+      ...SCHEDULE_EXTENSION,
+      isUsedBy: ({ part }) => part === 'hours',
+      helpRow: {
+        line: 'profile|hours|22:00-07:00 UTC',
+        help: 'pause notifications every day; takes any time zone',
+      },
+    },
+  ],
+
+  syntax: 'profile|name|words',
+  parse(rest) {
+    const [typed = '', ...others] = rest?.split('|') ?? [];
+    const part = PARTS.find((it) => it === typed.trim().toLowerCase());
+    // `UNKNOWN_PART_ERROR` mentions `quiet`, so versions without pauses get the text of `PAUSE_EXTENSION`
+    // instead.
+    if (part === undefined || others.length === 0) return fault(UNKNOWN_PART_ERROR, PAUSE_EXTENSION);
+
+    return parseValue(part, normalText(others.join('|')));
+  },
+  help: 'be shown by a name with any letters; status, away; people|words finds people, notify|#room|none mutes',
+  slashCommand: [
+    {
+      usage: '/name WORDS',
+      line: 'profile|name|WORDS',
+      help: 'set your display name',
+      helpPage: 'people',
+    },
+    {
+      usage: '/status WORDS',
+      line: 'profile|status|WORDS',
+      help: 'set your status; /status - clears it',
+      helpPage: 'people',
+    },
+    {
+      usage: '/away [WORDS]',
+      line: 'profile|away|WORDS',
+      help: 'set an away message; /away alone clears it',
+      helpPage: 'people',
+    },
+    {
+      usage: '/quiet TIME',
+      line: 'profile|quiet|WORDS',
+      help: 'pause notifications: /quiet 2026-12-21; - resumes them',
+      helpPage: 'people',
+      sinceVersion: PAUSE_EXTENSION.sinceVersion,
+    },
+  ],
+  replies: {
+    'name-set': 'you are shown as {subject} now',
+    'name-cleared': 'you are shown as {subject} now',
+    'status-set': 'your status: {subject}',
+    'status-cleared': 'you have no status now',
+    'away-set': 'you are away: {subject}',
+    'away-cleared': 'you are back',
+    'quiet-set': 'you are notified of nothing until {subject}',
+    'quiet-cleared': 'you are notified of messages again',
+    'until-set': 'your status ends at {subject}',
+    'until-cleared': 'your status does not end',
+    'hours-set': 'your quiet hours are {subject}',
+    'hours-cleared': 'you have no quiet hours now',
+    'bot-set': '{subject} is a bot',
+    'bot-cleared': '{subject} is no bot',
+  },
+});
+
+/** Checks the typed value of a part, and converts it to its form in the log. An empty one clears the part. */
+function parseValue(part: ProfileUpdate['part'], words: string): ProfileUpdate | Fault {
+  if (part === 'bot') {
+    const answer = words.toLowerCase();
+    if (answer === 'yes') return { part, words: answer };
+    if (answer === 'no' || answer === '') return { part, words: '' };
+    return fault('an account is a bot or not, as in profile|bot|yes');
+  }
+
+  if (part === 'hours') {
+    if (words === '' || isValidQuietHours(words)) return { part, words };
+    return fault(
+      'quiet hours are two different times and a time zone, as in profile|hours|22:00-07:00 Europe/Berlin',
+      SCHEDULE_EXTENSION,
+    );
+  }
+
+  if (part === 'quiet' || part === 'until') {
+    if (words === '') return { part, words };
+    // The stored time is at least 1, because 0 means none.
+    const untilMs = parseUtcTime(words);
+    if (untilMs !== null) return { part, words: `${Math.max(1, untilMs)}` };
+    return fault(
+      `say until when, as in profile|${part}|2026-12-21T18:00Z; profile|${part}| ends it`,
+      part === 'quiet' ? PAUSE_EXTENSION : SCHEDULE_EXTENSION,
+    );
+  }
+
+  const error = profileFault(part, words);
+  return error === null ? { part, words } : fault(error);
+}

@@ -1,0 +1,23 @@
+import { defineCommand } from '../../rules/command.ts';
+import { setBlock } from '../../rules/messages.ts';
+import { text } from '../../schema/field.ts';
+import { VERSION_WITH } from '../../version-table.ts';
+
+/** Ends a block against a user. Lines that they wrote while blocked stay hidden. */
+export const unblock = defineCommand('unblock', {
+  code: 21,
+  fields: { name: text },
+  sender: 'account',
+  sinceVersion: VERSION_WITH.blocks,
+  decide: (state, caller, { name }) => setBlock(state, caller, name, 'unblocked'),
+
+  syntax: 'unblock|name',
+  help: { coveredBy: 'block|name' }, // Explained in that command's help.
+  slashCommand: {
+    usage: '/unblock NAME',
+    line: 'unblock|NAME',
+    help: 'unblock a user',
+    helpPage: 'people',
+  },
+  replies: { unblocked: 'you unblocked {subject}' },
+});

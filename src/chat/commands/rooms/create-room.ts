@@ -1,0 +1,156 @@
+import { defineCommand, refuse, type Decision } from '../../rules/command.ts';
+import { NO_LINE_MS, doneInRoom, roomLine, addMember, refuseIfTooManyRooms } from '../../rules/rooms.ts';
+import { enforceQuotas } from '../../rules/limits.ts';
+import { text, word } from '../../schema/field.ts';
+import { added } from '../../schema/group.ts';
+import { fault, isFault, lineReader, type Fault } from '../../schema/line.ts';
+import type { ChatState } from '../../state/chat-state.ts';
+import type { RoomEntry, HistoryVisibility } from '../../state/conversation.ts';
+import type { Account } from '../../state/records.ts';
+import { refusalIn, refusalText } from '../../text/refusals.ts';
+import { quoteInput, nameFault, normalText, displayNameFault, roomNameFor } from '../../text/visible-text.ts';
+import { VERSION_WITH } from '../../version-table.ts';
+
+interface NewRoom {
+  readonly room: string;
+  readonly entry: RoomEntry;
+  readonly shows: HistoryVisibility;
+  /**
+   * Any text to show in place of the name. If it is set, `room` is only a suggestion, and gets a suffix if it
+   * is in use.
+   */
+  readonly displayName?: string | undefined;
+}
+
+/** The longest room name, including the `#`. */
+const MAX_NAME_LENGTH = 33;
+
+/** Chooses the name of a room that has a display name, as in `create|#Büro|name=#buero`. */
+const NAME_OPTION = 'name=#';
+
+const parseRoom = lineReader('create|#room');
+
+/**
+ * Creates a room. Its creator is the first member, and owns it. `entry` is who may join. `shows` is which
+ * history new members see: all of it, or only what follows their `joining`. The log calls the command
+ * `found`, and its outcomes `founded` and, for a room with a display name, `founded-as`.
+ */
+export const createRoom = defineCommand('found', {
+  code: 10,
+  fields: {
+    room: text,
+    entry: word('open', 'invited'),
+    shows: word('joining', 'all'),
+    displayName: added(text),
+  },
+  sender: 'account',
+  sinceVersion: VERSION_WITH.quotas,
+  needsSpaceFor: 'line', // Refused while the history has no space for another entry.
+  decide: (state, caller, body) => enforceQuotas(state, caller, decideCreateRoom(state, caller, body)),
+  // The rules that `decide` replaced, keyed by the first version that used each.
+  olderRules: { [VERSION_WITH.rooms]: decideCreateRoom },
+  extensions: {
+    sinceVersion: VERSION_WITH.roomDisplayNames,
+    isUsedBy: ({ displayName }) => displayName !== undefined,
+    ifUnsupported: ({ displayName = '' }) =>
+      refusalText('bad-room-name', { subject: quoteInput(displayName) }),
+  },
+
+  syntax: 'create|#room',
+  parse(rest): NewRoom | Fault {
+    const [typedName = '', ...options] = rest?.split('|').map((it) => it.trim()) ?? [];
+    if (!typedName.startsWith('#'))
+      return fault('create makes a room, as in create|#room; an account is made with 1|name');
+    const parsedRoom = parseRoom(typedName);
+    if (isFault(parsedRoom)) return parsedRoom;
+
+    // A text that is no valid room name, such as `#Büro`, may still serve as the display name.
+    const nameError = nameFault(typedName.slice(1), 'bad-room-name');
+    if (nameError !== null) return parseWithDisplayName(typedName, options, nameError);
+
+    return options.every(isAccessOption) ? { room: typedName, ...accessIn(options) } : fault(OPTIONS_USAGE);
+  },
+  help: 'create a room; rooms lists them, join|#room and leave|#room',
+  slashCommand: {
+    usage: '/create #ROOM',
+    line: 'create|#ROOM|open/invited/all',
+    action: 'enter',
+    help: 'create a room; add "invited" to make it private',
+    helpPage: 'rooms',
+  },
+  replies: { founded: 'you created {subject}', 'founded-as': 'you created {subject}, shown as {name}' },
+});
+
+const OPTIONS_USAGE = 'create takes a room, and invited and all if you like, as in create|#room|invited';
+
+const isAccessOption = (option: string): boolean => ['', 'open', 'invited', 'all'].includes(option);
+
+const accessIn = (options: readonly string[]): Pick<NewRoom, 'entry' | 'shows'> => ({
+  entry: options.includes('invited') ? 'invited' : 'open',
+  shows: options.includes('all') ? 'all' : 'joining',
+});
+
+/** Parses a line whose first field is a display name. `nameError` is why that field is no room name. */
+function parseWithDisplayName(
+  typedName: string,
+  options: readonly string[],
+  nameError: string,
+): NewRoom | Fault {
+  // Unlike a name, a display name may have other characters and be longer, which is what `bad-room-name`
+  // objects to. Any other error, such as a reserved name, still stands.
+  const displayName = normalText(typedName.slice(1));
+  const isUsable = displayName !== '' && !displayName.includes('~');
+  if (!isUsable || refusalIn(nameError)?.reason !== 'bad-room-name') return fault(nameError);
+
+  // Before display names existed, such a line failed with `nameError`. Clusters with older rules must still
+  // reply with it, in place of each of the errors below.
+  const extension = { sinceVersion: VERSION_WITH.roomDisplayNames, ifUnsupported: nameError };
+  const displayNameError = displayNameFault(displayName);
+  if (displayNameError !== null) return fault(displayNameError, extension);
+
+  const nameOption = options.find((it) => it.startsWith(NAME_OPTION));
+  const chosenName = nameOption?.slice(NAME_OPTION.length);
+  const chosenError = chosenName === undefined ? null : nameFault(chosenName, 'bad-room-name');
+  if (chosenError !== null) return fault(chosenError, extension);
+  if (!options.every((it) => it === nameOption || isAccessOption(it))) return fault(OPTIONS_USAGE, extension);
+
+  const room = chosenName === undefined ? roomNameFor(displayName) : `#${chosenName}`;
+  return { room, displayName, ...accessIn(options) };
+}
+
+function decideCreateRoom(
+  state: ChatState,
+  caller: Readonly<Account>,
+  { room: requestedName, entry, shows, displayName = '' }: NewRoom,
+): Decision<'founded' | 'founded-as'> {
+  const { conversations } = state;
+  const hasDisplayName = displayName !== '';
+  if (hasDisplayName && conversations.findRoom(`#${displayName}`) !== undefined)
+    return refuse('room-taken', `#${displayName}`);
+
+  const room = hasDisplayName ? withSuffixIfTaken(state, requestedName) : requestedName;
+  if (conversations.findRoom(room) !== undefined) return refuse('room-taken', room);
+
+  const { rooms } = conversations.limits;
+  if (conversations.rooms >= rooms) return refuse('too-many-rooms', room, rooms);
+  const refusal = refuseIfTooManyRooms(state, caller, room);
+  if (refusal !== null) return refusal;
+
+  const index = conversations.next;
+  return doneInRoom(state, NO_LINE_MS, hasDisplayName ? 'founded-as' : 'founded', room, displayName, [
+    { kind: 'addRoom', room: { name: room, entry, shows, owner: caller.index, displayName } },
+    addMember(state, index, caller.index),
+    roomLine(index, caller, 'joined', ''),
+  ]);
+}
+
+/** Appends the new room's index to a name that is in use, so that `#buro` becomes `#buro-17`. */
+function withSuffixIfTaken({ conversations }: ChatState, name: string): string {
+  return conversations.findRoom(name) === undefined ? name : numberedRoomName(name, conversations.next);
+}
+
+/** Appends a number to a room's name, and shortens the name if that is necessary. */
+export function numberedRoomName(name: string, number: number): string {
+  const suffix = `-${number}`;
+  return `${name.slice(0, MAX_NAME_LENGTH - suffix.length)}${suffix}`;
+}

@@ -1,0 +1,37 @@
+import { defineCommand, isRefusal } from '../../rules/command.ts';
+import { NO_LINE_MS, doneInRoom, latestLineMs, roomLine, addMember, roomToJoin } from '../../rules/rooms.ts';
+import { text } from '../../schema/field.ts';
+import { memberOf } from '../../state/conversation.ts';
+import { VERSION_WITH } from '../../version-table.ts';
+
+/** Joins a room. A user who was removed from it (`barred`) needs an invitation, even if the room is open. */
+export const join = defineCommand('join', {
+  code: 11,
+  fields: { room: text },
+  sender: 'account',
+  sinceVersion: VERSION_WITH.rooms,
+  needsSpaceFor: 'line', // Refused while the history has no space for another entry.
+  decide(state, caller, { room: name }) {
+    const room = roomToJoin(state, caller, name);
+    if (isRefusal(room)) return room;
+
+    const isMember = memberOf(room, caller.index) !== null;
+    if (isMember) return doneInRoom(state, NO_LINE_MS, 'joined', room.name, '', []);
+
+    return doneInRoom(state, latestLineMs(state, room), 'joined', room.name, '', [
+      addMember(state, room.index, caller.index),
+      roomLine(room.index, caller, 'joined', ''),
+    ]);
+  },
+
+  syntax: 'join|#room',
+  help: { coveredBy: 'create|#room' }, // Explained in that command's help.
+  slashCommand: {
+    usage: '/join #ROOM',
+    line: 'join|#ROOM',
+    action: 'enter',
+    help: 'join a room',
+    helpPage: 'rooms',
+  },
+  replies: { joined: 'you are in {subject}' },
+});

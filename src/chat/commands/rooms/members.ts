@@ -1,0 +1,20 @@
+import { memberLine } from '../../views/format-lines.ts';
+import { listAnswer, defineQuery } from '../../views/query.ts';
+import { VERSION_WITH } from '../../version-table.ts';
+
+/** Lists the members of a room. */
+export const members = defineQuery<'members', { readonly room: string }>('members', {
+  syntax: 'members|#room',
+  sinceVersion: VERSION_WITH.rooms,
+  help: 'list who is in a room; 3|#room|text says something there',
+  slashCommand: {
+    usage: '/members',
+    line: 'members|ROOM',
+    help: 'list the members of this room',
+    helpPage: 'rooms',
+  },
+  *answer({ views, account, reader }, { room }) {
+    const found = yield* views.membersInSteps(account, room);
+    return listAnswer(found, room, (it) => memberLine(it, reader), 'member');
+  },
+});

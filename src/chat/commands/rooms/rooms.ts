@@ -1,0 +1,23 @@
+import { roomLine } from '../../views/format-lines.ts';
+import { lineReader } from '../../schema/line.ts';
+import { listAnswer, defineQuery } from '../../views/query.ts';
+import { VERSION_WITH } from '../../version-table.ts';
+
+/** Lists the rooms that the account is in or may join. `rooms|#name` lists the one with that name. */
+export const rooms = defineQuery<'rooms', { readonly room?: string }>('rooms', {
+  syntax: 'rooms',
+  parse: (rest) => lineReader(rest?.startsWith('#') === true ? 'rooms|#room' : 'rooms')(rest),
+  sinceVersion: VERSION_WITH.rooms,
+  help: { coveredBy: 'create|#room' }, // Explained in that command's help.
+  slashCommand: {
+    usage: '/rooms',
+    line: 'rooms',
+    help: 'list the rooms that you can join',
+    helpPage: 'rooms',
+  },
+  *answer({ views, account, reader }, { room }) {
+    const found =
+      room === undefined ? yield* views.roomsInSteps(account) : [views.room(account, room) ?? []].flat();
+    return listAnswer(found, '', (it) => roomLine(it, reader), 'room');
+  },
+});

@@ -1,0 +1,92 @@
+/*
+ * To add a command, copy this file. The log, the rules, the parser and `help` all derive from the
+ * declaration. Paths start in `src/chat`, `src` or the repository's root.
+ *
+ * Declare it:
+ * 1. Name its feature in the unreleased row of `version-table.ts`, and use that as its `sinceVersion`. It
+ *    stays off until that version is released. Additions to a released command go in its `extensions`, and a
+ *    replaced rule goes in its `olderRules`.
+ * 2. Take the next free `code`, which a test title in `test/chat/commands/declarations.test.ts` names. Set
+ *    `slashCommand` to null, because the slash commands are frozen.
+ * 3. List it in `index.ts`, in the order of `help`. Its `help` is a line, or `{ coveredBy }` if another
+ *    command's line covers it. For one that the leader repeats, see `transport/pipe/recurring-commands.ts`.
+ *
+ * Write its rule:
+ * 4. Append new refusals to `REFUSALS` (`text/refusals.ts`). The usual replies are in `replies` below, and
+ *    only those of the protocol's part 1 are in `protocol/replies.ts`.
+ * 5. To store something, follow `state/records.ts`. To show it, add a query (`pins.ts`), or extend its type
+ *    in `views` and its text in `views/format-lines.ts`.
+ * 6. Announce it in the conversation with `addLineTo` or `roomLine`. Every client shows a line of the kind
+ *    `room` as text; only what clients must distinguish needs a new kind in
+ *    `state/messages/message-codec.ts`.
+ * 7. The page offers it only if `supports(state, feature)`. See `web/chat/messages/message-menu.tsx`.
+ *
+ * Test it:
+ * 8. Test its rule in `test/chat` with `chatWithNextRules()`, and add values to `test/chat/all-commands.ts`.
+ *    If it stores a text, or affects delivery, access or logins, add it to `test/simulation/oracle`.
+ *
+ * At its release, add it to docs/reference/protocol.md and CHANGELOG.md, its bytes to
+ * `test/chat/commands/released-commands.ts`, and a step to `test/end-to-end/worst-case`.
+ */
+import { defineCommand, isRefusal, refuse } from '../../rules/command.ts';
+import { doneInRoom, latestLineMs, roomLine, roomOfMember, refusePosting } from '../../rules/rooms.ts';
+import { text } from '../../schema/field.ts';
+import { fault, isFault, lineReader } from '../../schema/line.ts';
+import { isOperatorOf } from '../../state/conversation.ts';
+import { refusalText } from '../../text/refusals.ts';
+import { VERSION_WITH } from '../../version-table.ts';
+
+const MAX_TOPIC_LENGTH = 250;
+const parseRoom = lineReader('topic|#room');
+
+/** Sets the topic of a room. An empty one clears it. */
+export const topic = defineCommand('topic', {
+  code: 16,
+  fields: { room: text, topic: text },
+  sender: 'account',
+  sinceVersion: VERSION_WITH.rooms,
+  needsSpaceFor: 'line', // Refused while the history has no space for another entry.
+  decide(state, caller, { room: name, topic: newTopic }) {
+    const room = roomOfMember(state, caller, name);
+    if (isRefusal(room)) return room;
+    if (!isOperatorOf(room, caller.index)) {
+      if (room.topics === 'operators') return refuse('not-an-operator', room.name);
+      // Every member sees a new topic like a message, so it needs the right to post.
+      const refusal = refusePosting(room, caller);
+      if (refusal !== null) return refusal;
+    }
+
+    const action = newTopic === '' ? 'topic-cleared' : 'topic-set';
+    return doneInRoom(state, latestLineMs(state, room), action, room.name, '', [
+      { kind: 'setTopic', room: room.index, topic: newTopic },
+      roomLine(room.index, caller, 'topic', newTopic),
+    ]);
+  },
+
+  syntax: 'topic|#room|text',
+  parse(rest) {
+    const parsed = parseRoom(rest);
+    if (isFault(parsed)) return parsed;
+    const room = String(parsed['room']);
+
+    const barAt = rest?.indexOf('|') ?? -1;
+    if (barAt === -1)
+      return fault(`the topic is missing, as in topic|${room}|text; topic|${room}| clears it`);
+
+    const newTopic = rest?.slice(barAt + 1) ?? '';
+    return newTopic.length > MAX_TOPIC_LENGTH
+      ? fault(refusalText('too-long', { subject: 'the topic', limit: MAX_TOPIC_LENGTH }))
+      : { room, topic: newTopic };
+  },
+  help: 'set the topic; invite|#room|name, remove|#room|name, owner|#room|name',
+  slashCommand: {
+    usage: '/topic WORDS',
+    line: 'topic|ROOM|WORDS',
+    help: 'set the topic; /topic - clears it',
+    helpPage: 'rooms',
+  },
+  replies: {
+    'topic-set': 'you set the topic of {subject}',
+    'topic-cleared': 'you cleared the topic of {subject}',
+  },
+});

@@ -1,0 +1,18 @@
+import { hookLine } from '../../views/format-lines.ts';
+import { listAnswer, defineQuery } from '../../views/query.ts';
+import { VERSION_WITH } from '../../version-table.ts';
+
+/** Lists the webhooks of a room. Only its members may see them. */
+export const hooks = defineQuery<'hooks', { readonly room: string }>('hooks', {
+  syntax: 'hooks|#room',
+  sinceVersion: VERSION_WITH.webhooks,
+  help: { coveredBy: 'hook|#room|name|code' }, // Explained in that command's help.
+  slashCommand: {
+    usage: '/hooks',
+    line: 'hooks|ROOM',
+    help: 'list the webhooks of this room',
+    helpPage: 'rooms',
+  },
+  answer: ({ views, account, reader }, { room }) =>
+    listAnswer(views.hooks(account, room), room, (it) => hookLine(it, reader), 'webhook'),
+});
