@@ -26,7 +26,7 @@ import { NO_INDEX } from '../../src/raft/core/ids.ts';
 import { Backlog, unreadableEntriesError } from '../../src/raft/driver/backlog.ts';
 import { ClusterNode } from '../../src/raft/driver/cluster-node.ts';
 import { HttpGate } from '../../src/transport/http/http-gate.ts';
-import { PostSubmitter } from '../../src/transport/http/post-submitter.ts';
+import { PostSubmitter } from '../../src/transport/webhooks/post-submitter.ts';
 import { Feed } from '../../src/transport/irc/feed.ts';
 import { FileStore } from '../../src/uploads/file-store.ts';
 import { LineClient } from '../support/line-client.ts';

@@ -10,11 +10,11 @@ import {
   type HttpMeters,
   type HttpServerOptions,
 } from '../../src/transport/http/http-server.ts';
-import type { HookSource } from '../../src/transport/http/webhook-senders.ts';
+import type { HookSource } from '../../src/transport/webhooks/webhook-senders.ts';
 import { hookKeyOf } from '../../src/transport/pipe/secret-hashes.ts';
 import { SingleSignOn } from '../../src/transport/sso/single-sign-on.ts';
 import { adminSourceWith } from '../transport/http/admin/stub-admin-source.ts';
-import { STUB_HOOK } from '../transport/http/stub-hook.ts';
+import { STUB_HOOK } from '../transport/webhooks/stub-hook.ts';
 import { statusWith } from '../transport/http/stub-status.ts';
 import {
   BYSTANDER,

@@ -4,7 +4,7 @@ import { isUtf8 } from 'node:buffer';
 import { createReadStream } from 'node:fs';
 import { buffer } from 'node:stream/consumers';
 import { REPLACEMENT_CHARACTER, decodeText } from '../../config/config-error.ts';
-import { decode } from '../../transport/http/webhook-forms.ts';
+import { decode } from '../../transport/webhooks/webhook-forms.ts';
 import {
   readRecipients,
   withoutDuplicates,

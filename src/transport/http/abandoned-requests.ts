@@ -9,7 +9,7 @@ import type { QueueMeter } from '../../base/meters.ts';
 import { rateLimitKey } from '../pipe/rate-limits.ts';
 import type { ClientAddresses } from './http-gate.ts';
 import { headBytes } from './http-limits.ts';
-import { hasWaitingBody } from './waiting-bodies.ts';
+import { hasWaitingBody } from '../webhooks/waiting-bodies.ts';
 
 /** The space for the abandoned requests of one route. So a slow route does not block the others. */
 const ROUTE_SPACE_BYTES = 16 * 2 ** 20;

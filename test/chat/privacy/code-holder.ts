@@ -8,7 +8,7 @@ import type { ChatMachine } from '../../../src/chat/chat-machine.ts';
 import type { Route } from '../../../src/transport/http/admin/admin-guard.ts';
 import { signUploadTicket } from '../../../src/transport/http/file-routes.ts';
 import { buildHttpApp, routesOf } from '../../../src/transport/http/http-server.ts';
-import type { HookSource } from '../../../src/transport/http/webhook-senders.ts';
+import type { HookSource } from '../../../src/transport/webhooks/webhook-senders.ts';
 import type { FileStore } from '../../../src/uploads/file-store.ts';
 import { UNKNOWN_FILE_INFO, type IncomingUpload, type Upload } from '../../../src/uploads/upload.ts';
 import { adminSourceWith } from '../../transport/http/admin/stub-admin-source.ts';

@@ -341,7 +341,7 @@ export const observerBugs: readonly Mutant[] = [
     name: 'leak-messages-to-banned-webhook',
     origin: SHIPPED,
     breaks: 'A webhook that is off still reveals which of its rooms and messages exist.',
-    file: 'src/transport/http/webhook-senders.ts',
+    file: 'src/transport/webhooks/webhook-senders.ts',
     find: '    await this.checkActive(sender);\n    return sender;',
     replace: '    return sender;',
   }),

@@ -3,10 +3,10 @@ import { plantedByUs, type Mutant } from '../mutant.ts';
 const ROOMS = 'src/chat/views/hook-rooms.ts';
 const NAMES = 'src/chat/views/hook-names.ts';
 const POSTS = 'src/chat/views/hook-posts.ts';
-const HTTP = 'src/transport/http';
+const WEBHOOKS = 'src/transport/webhooks';
 
 const VIEW_TEST = 'test/chat/views/hook-rooms.test.ts';
-const ROUTE_TEST = 'test/transport/http/webhook-old-ids.ci.test.ts';
+const ROUTE_TEST = 'test/transport/webhooks/webhook-old-ids.ci.test.ts';
 const PRIVACY_TEST = 'test/chat/privacy/omissions/omissions.ci.test.ts';
 
 const bugs: readonly Omit<Mutant, 'origin'>[] = [
@@ -64,7 +64,7 @@ const bugs: readonly Omit<Mutant, 'origin'>[] = [
   {
     name: 'leak-resolved-names-in-response',
     breaks: 'A response has the converted text, and so the names behind the IDs that a code has guessed.',
-    file: `${HTTP}/slack-chat.ts`,
+    file: `${WEBHOOKS}/slack/slack-chat.ts`,
     find: 'const sentText = (message.text || markdown)',
     replace: 'const sentText = text',
     heldBy: PRIVACY_TEST,
@@ -116,7 +116,7 @@ const bugs: readonly Omit<Mutant, 'origin'>[] = [
   {
     name: 'references-resolved-by-lagging-node',
     breaks: 'A lagging node misses a mention, or names a room that has become private.',
-    file: `${HTTP}/webhook-names.ts`,
+    file: `${WEBHOOKS}/webhook-names.ts`,
     find: '  await senders.catchUp(sender.request);\n',
     replace: '',
     heldBy: ROUTE_TEST,
@@ -124,7 +124,7 @@ const bugs: readonly Omit<Mutant, 'origin'>[] = [
   {
     name: 'rooms-listed-for-replaced-code',
     breaks: 'A lagging node lists the rooms for a code that has been replaced.',
-    file: `${HTTP}/webhook-rooms.ts`,
+    file: `${WEBHOOKS}/webhook-rooms.ts`,
     find: 'if (hook === sender) throw',
     replace: 'if (hook === undefined) throw',
     heldBy: ROUTE_TEST,

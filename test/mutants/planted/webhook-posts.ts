@@ -2,7 +2,7 @@ import { plantedByUs, type Mutant } from '../mutant.ts';
 
 const POSTS = 'test/chat/conversations/whole-posts.test.ts';
 const EDITS = 'test/chat/conversations/post-edits.test.ts';
-const POSTER = 'test/transport/http/webhook-poster.test.ts';
+const POSTER = 'test/transport/webhooks/webhook-poster.test.ts';
 
 const bug = (
   name: string,
@@ -122,7 +122,7 @@ export const webhookPostBugs: readonly Mutant[] = [
   bug(
     'foreign-ts-edits-a-post',
     'A `ts` from another system edits the post that has its number.',
-    'transport/http/webhook-poster.ts',
+    'transport/webhooks/webhook-poster.ts',
     ' || !hasTime(post, seconds)',
     '',
     POSTER,
@@ -130,7 +130,7 @@ export const webhookPostBugs: readonly Mutant[] = [
   bug(
     'half-post-at-the-rate-limit',
     'A node submits the parts of a post that the rate limit admits only in part.',
-    'transport/http/post-submitter.ts',
+    'transport/webhooks/post-submitter.ts',
     'admits(waitingCount + partCount',
     'admits(partCount',
     POSTER,

@@ -11,14 +11,14 @@ import { nodeId } from '../../../src/base/ordered-log.ts';
 import type { FileViews } from '../../../src/chat/views/file-views.ts';
 import { signUploadTicket } from '../../../src/transport/http/file-routes.ts';
 import { startHttpServer, type HttpServerOptions } from '../../../src/transport/http/http-server.ts';
-import type { HookSource } from '../../../src/transport/http/webhook-senders.ts';
+import type { HookSource } from '../../../src/transport/webhooks/webhook-senders.ts';
 import { hookKeyOf } from '../../../src/transport/pipe/secret-hashes.ts';
 import { FileFolder } from '../../../src/uploads/file-folder.ts';
 import { inspectBytes } from '../../../src/uploads/file-look.ts';
 import { FileStore } from '../../../src/uploads/file-store.ts';
 import { until } from '../../support/until.ts';
 import { adminSourceWith } from './admin/stub-admin-source.ts';
-import { STUB_HOOK } from './stub-hook.ts';
+import { STUB_HOOK } from '../webhooks/stub-hook.ts';
 import { statusWith } from './stub-status.ts';
 
 export const CODE = 'a-code-that-nobody-guesses';

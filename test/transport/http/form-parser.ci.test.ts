@@ -12,7 +12,7 @@ import { Dicer } from '@fastify/busboy';
 import fc from 'fast-check';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { declaredBoundary } from '../../../src/transport/http/form-parser.ts';
-import { multipartForm } from '../../../src/transport/http/webhook-forms.ts';
+import { multipartForm } from '../../../src/transport/webhooks/webhook-forms.ts';
 import { CODE, FORM_TYPE, newTicket, startNode } from './flooded-node.ts';
 
 /** One part of a form. */

@@ -22,7 +22,7 @@ import {
   startHttpServer,
   type HttpServerOptions,
 } from '../../../src/transport/http/http-server.ts';
-import { STUB_HOOK } from './stub-hook.ts';
+import { STUB_HOOK } from '../webhooks/stub-hook.ts';
 import { statusWith } from './stub-status.ts';
 import { adminSourceWith } from './admin/stub-admin-source.ts';
 

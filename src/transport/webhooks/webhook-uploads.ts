@@ -8,7 +8,7 @@ import { TOO_MANY_UNSENT } from '../../uploads/unsent-uploads.ts';
 import type { Upload } from '../../uploads/upload.ts';
 import type { UploadTicketAnswer } from '../pipe/files.ts';
 import type { CreatorLimits } from './creator-limits.ts';
-import { IDLE_TIMEOUT_MS, UploadRefusal, discardBody, storeUpload } from './file-routes.ts';
+import { IDLE_TIMEOUT_MS, UploadRefusal, discardBody, storeUpload } from '../http/file-routes.ts';
 import type { FileReceiver } from './webhook-bodies.ts';
 import { HookError, refusalError, unreachable } from './webhook-errors.ts';
 import type { HookSenders, HookSource, Sender } from './webhook-senders.ts';

@@ -4,19 +4,19 @@
  */
 
 import { z } from 'zod';
-import { MAX_FILES } from '../../chat/commands/files/files.ts';
-import { NO_MESSAGE } from '../../chat/ids.ts';
-import { hookOf } from '../../chat/state/settings-and-hooks.ts';
-import type { Fields } from '../../chat/text/webhook-fields.ts';
-import { isFileId } from '../../uploads/upload.ts';
+import { MAX_FILES } from '../../../chat/commands/files/files.ts';
+import { NO_MESSAGE } from '../../../chat/ids.ts';
+import { hookOf } from '../../../chat/state/settings-and-hooks.ts';
+import type { Fields } from '../../../chat/text/webhook-fields.ts';
+import { isFileId } from '../../../uploads/upload.ts';
 import { LIST, TEXT, postOfTs, slackId, threadOfTs, tsOf } from './slack-arguments.ts';
-import { validated } from './webhook-bodies.ts';
-import { channelsIn } from './webhook-channels.ts';
-import { checkAddsNoFile, withNamedUploads } from './webhook-file-links.ts';
-import { convertWithNames } from './webhook-names.ts';
-import type { Sender } from './webhook-senders.ts';
-import type { HookServices } from './webhook-services.ts';
-import { MAX_POST_CHARACTERS, messageText } from './webhook-text.ts';
+import { validated } from '../webhook-bodies.ts';
+import { channelsIn } from '../webhook-channels.ts';
+import { checkAddsNoFile, withNamedUploads } from '../webhook-file-links.ts';
+import { convertWithNames } from '../webhook-names.ts';
+import type { Sender } from '../webhook-senders.ts';
+import type { HookServices } from '../webhook-services.ts';
+import { MAX_POST_CHARACTERS, messageText } from '../webhook-text.ts';
 
 const MESSAGE = z.object({
   channel: TEXT,

@@ -6,11 +6,11 @@
 import type { FastifyInstance, FastifyRequest } from 'fastify';
 import { rateLimitKey } from '../pipe/rate-limits.ts';
 import { hookKeyOf } from '../pipe/secret-hashes.ts';
-import { admits } from './admin/admin-guard.ts';
-import type { ClientAddresses } from './http-gate.ts';
-import { addMattermostRoutes } from './mattermost-api.ts';
-import { addSlackRoute } from './slack-api.ts';
-import { threadOfTs, tokenInHead } from './slack-arguments.ts';
+import { admits } from '../http/admin/admin-guard.ts';
+import type { ClientAddresses } from '../http/http-gate.ts';
+import { addMattermostRoutes } from './mattermost/mattermost-api.ts';
+import { addSlackRoute } from './slack/slack-api.ts';
+import { threadOfTs, tokenInHead } from './slack/slack-arguments.ts';
 import { boundWaitingBodies, type BodyLanes } from './waiting-bodies.ts';
 import { badForm, readWithFiles } from './webhook-bodies.ts';
 import { channelsIn } from './webhook-channels.ts';

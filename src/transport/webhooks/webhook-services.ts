@@ -1,7 +1,7 @@
 /* What the holder of a webhook's code can do. The routes of all three APIs share one set of these. */
 
 import { CreatorLimits } from './creator-limits.ts';
-import type { ClientAddresses } from './http-gate.ts';
+import type { ClientAddresses } from '../http/http-gate.ts';
 import { HookPoster } from './webhook-poster.ts';
 import { HookRooms } from './webhook-rooms.ts';
 import { HookSenders, type HookSource } from './webhook-senders.ts';

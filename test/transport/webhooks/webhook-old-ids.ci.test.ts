@@ -5,8 +5,8 @@ import { NEWEST, VERSION_WITH } from '../../../src/chat/version-table.ts';
 import { buildHttpApp } from '../../../src/transport/http/http-server.ts';
 import { copyOf } from '../../chat/snapshot/snapshot-helpers.ts';
 import { CODE, ImportedRooms } from '../../chat/views/imported-rooms.ts';
-import { adminSourceWith } from './admin/stub-admin-source.ts';
-import { statusWith } from './stub-status.ts';
+import { adminSourceWith } from '../http/admin/stub-admin-source.ts';
+import { statusWith } from '../http/stub-status.ts';
 
 const HOOK = `/hooks/${CODE}`;
 const ROUTES = [HOOK, '/api/chat.postMessage', '/api/v4/posts'];

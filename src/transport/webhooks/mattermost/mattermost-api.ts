@@ -3,15 +3,15 @@
 import { extname } from 'node:path';
 import type { FastifyInstance, FastifyReply } from 'fastify';
 import { z } from 'zod';
-import { admits } from './admin/admin-guard.ts';
-import { isForm } from './file-routes.ts';
+import { admits } from '../../http/admin/admin-guard.ts';
+import { isForm } from '../../http/file-routes.ts';
 import { mattermostId } from './mattermost-ids.ts';
 import { findChannelByTeamId, findChannelByTeamName, findTeam } from './mattermost-lookups.ts';
 import { createPost, editPost } from './mattermost-posts.ts';
-import { chunksOf, readWithFiles, validated } from './webhook-bodies.ts';
-import { HookError, onHookError } from './webhook-errors.ts';
-import { bearerToken, type Sender } from './webhook-senders.ts';
-import type { HookServices } from './webhook-services.ts';
+import { chunksOf, readWithFiles, validated } from '../webhook-bodies.ts';
+import { HookError, onHookError } from '../webhook-errors.ts';
+import { bearerToken, type Sender } from '../webhook-senders.ts';
+import type { HookServices } from '../webhook-services.ts';
 
 type Route = readonly [
   method: 'GET' | 'POST' | 'PUT',

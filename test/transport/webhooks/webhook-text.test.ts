@@ -8,8 +8,8 @@ import { describe, expect, it } from 'vitest';
 import { withoutYielding } from '../../../src/base/work.ts';
 import { convertSlackMessages } from '../../../src/chat/text/slack/convert.ts';
 import { NO_NAMES } from '../../../src/chat/text/slack/dialects.ts';
-import { decodeBody } from '../../../src/transport/http/webhook-forms.ts';
-import { mattermostText, messageText, postedText } from '../../../src/transport/http/webhook-text.ts';
+import { decodeBody } from '../../../src/transport/webhooks/webhook-forms.ts';
+import { mattermostText, messageText, postedText } from '../../../src/transport/webhooks/webhook-text.ts';
 import { SLACK_BODIES } from './slack-bodies.ts';
 
 /** The text that is posted for a body, or an empty string if it is refused. An object is sent as JSON. */

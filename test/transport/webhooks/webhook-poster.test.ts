@@ -6,11 +6,11 @@
 import type { FastifyRequest } from 'fastify';
 import { describe, expect, it } from 'vitest';
 import { refused } from '../../../src/chat/state/result.ts';
-import { CreatorLimits } from '../../../src/transport/http/creator-limits.ts';
+import { CreatorLimits } from '../../../src/transport/webhooks/creator-limits.ts';
 import type { ClientAddresses } from '../../../src/transport/http/http-gate.ts';
-import { HookPoster, type Post, type PostEdit } from '../../../src/transport/http/webhook-poster.ts';
-import { HookRooms } from '../../../src/transport/http/webhook-rooms.ts';
-import { HookSenders, type HookSource } from '../../../src/transport/http/webhook-senders.ts';
+import { HookPoster, type Post, type PostEdit } from '../../../src/transport/webhooks/webhook-poster.ts';
+import { HookRooms } from '../../../src/transport/webhooks/webhook-rooms.ts';
+import { HookSenders, type HookSource } from '../../../src/transport/webhooks/webhook-senders.ts';
 import { hookKeyOf } from '../../../src/transport/pipe/secret-hashes.ts';
 import type { ExternalCommand, TaskDone } from '../../../src/transport/pipe/submissions.ts';
 import { PostingChat } from '../../chat/conversations/posting-chat.ts';

@@ -6,12 +6,12 @@
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { refused, type ChatResult } from '../../../src/chat/state/result.ts';
 import { buildHttpApp } from '../../../src/transport/http/http-server.ts';
-import type { HookSource } from '../../../src/transport/http/webhook-senders.ts';
+import type { HookSource } from '../../../src/transport/webhooks/webhook-senders.ts';
 import { hookKeyOf } from '../../../src/transport/pipe/secret-hashes.ts';
 import type { TaskOutcome } from '../../../src/transport/pipe/submissions.ts';
 import { STUB_HOOK } from './stub-hook.ts';
-import { statusWith } from './stub-status.ts';
-import { adminSourceWith } from './admin/stub-admin-source.ts';
+import { statusWith } from '../http/stub-status.ts';
+import { adminSourceWith } from '../http/admin/stub-admin-source.ts';
 
 const CODE = 'a-code-that-nobody-guesses';
 /** The chat's result for a successful post. */

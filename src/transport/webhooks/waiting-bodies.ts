@@ -16,7 +16,7 @@ import { FairQueue } from '../../base/fair-queue.ts';
 import type { QueueMeter } from '../../base/meters.ts';
 import { unlessStopped } from '../../base/unless-stopped.ts';
 import { Throttle } from '../../uploads/throttle.ts';
-import { CODE_ACCEPTED, headBytes, unreadBytes } from './http-limits.ts';
+import { CODE_ACCEPTED, headBytes, unreadBytes } from '../http/http-limits.ts';
 import { HookError } from './webhook-errors.ts';
 import { ownTurn } from './webhook-turns.ts';
 

@@ -4,21 +4,21 @@
  */
 
 import { z } from 'zod';
-import { FILE_ID } from '../../chat/commands/files/file.ts';
-import { MAX_FILES } from '../../chat/commands/files/files.ts';
-import { fileUrlPath, sanitizeFileName } from '../../chat/text/file-address.ts';
-import type { Fields } from '../../chat/text/webhook-fields.ts';
+import { FILE_ID } from '../../../chat/commands/files/file.ts';
+import { MAX_FILES } from '../../../chat/commands/files/files.ts';
+import { fileUrlPath, sanitizeFileName } from '../../../chat/text/file-address.ts';
+import type { Fields } from '../../../chat/text/webhook-fields.ts';
 import { LIST, TEXT, threadOfTs } from './slack-arguments.ts';
-import { uploadName } from './upload-names.ts';
-import { validated } from './webhook-bodies.ts';
-import { channelsIn } from './webhook-channels.ts';
-import { withNamedUploads } from './webhook-file-links.ts';
-import { convertWithNames } from './webhook-names.ts';
-import type { Sender } from './webhook-senders.ts';
-import type { HookServices } from './webhook-services.ts';
-import { messageText } from './webhook-text.ts';
-import type { PostedFile } from './webhook-uploads.ts';
-import { wholeParameter } from './whole-parameter.ts';
+import { uploadName } from '../../http/upload-names.ts';
+import { validated } from '../webhook-bodies.ts';
+import { channelsIn } from '../webhook-channels.ts';
+import { withNamedUploads } from '../webhook-file-links.ts';
+import { convertWithNames } from '../webhook-names.ts';
+import type { Sender } from '../webhook-senders.ts';
+import type { HookServices } from '../webhook-services.ts';
+import { messageText } from '../webhook-text.ts';
+import type { PostedFile } from '../webhook-uploads.ts';
+import { wholeParameter } from '../../http/whole-parameter.ts';
 
 const UPLOAD = z.object({ filename: z.string().min(1), length: wholeParameter() });
 const FILE = z.object({ id: z.string().regex(FILE_ID, 'must be the file_id of an upload'), title: TEXT });

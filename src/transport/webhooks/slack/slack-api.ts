@@ -2,16 +2,16 @@
 
 import type { FastifyInstance, FastifyRequest } from 'fastify';
 import { z } from 'zod';
-import { isCredential, type Fields } from '../../chat/text/webhook-fields.ts';
-import { admits } from './admin/admin-guard.ts';
+import { isCredential, type Fields } from '../../../chat/text/webhook-fields.ts';
+import { admits } from '../../http/admin/admin-guard.ts';
 import { TEXT, readArguments, slackId, tokenInHead } from './slack-arguments.ts';
 import { postMessage, updateMessage } from './slack-chat.ts';
 import { listConversations } from './slack-conversations.ts';
 import { completeUpload, getUploadUrl } from './slack-files.ts';
-import { validated } from './webhook-bodies.ts';
-import { HookError, onHookError } from './webhook-errors.ts';
-import type { Sender } from './webhook-senders.ts';
-import type { HookServices } from './webhook-services.ts';
+import { validated } from '../webhook-bodies.ts';
+import { HookError, onHookError } from '../webhook-errors.ts';
+import type { Sender } from '../webhook-senders.ts';
+import type { HookServices } from '../webhook-services.ts';
 
 type Method = (services: HookServices, sender: Sender, args: Fields) => Promise<object>;
 

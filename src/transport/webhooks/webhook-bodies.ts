@@ -8,9 +8,9 @@ import type { FastifyRequest } from 'fastify';
 import type { z } from 'zod';
 import { MAX_FILES } from '../../chat/commands/files/files.ts';
 import type { Upload } from '../../uploads/upload.ts';
-import { bodyOf, isForm, type FormFile } from './file-routes.ts';
-import { createFormParser, declaredBoundary, parseForm } from './form-parser.ts';
-import { uploadName } from './upload-names.ts';
+import { bodyOf, isForm, type FormFile } from '../http/file-routes.ts';
+import { createFormParser, declaredBoundary, parseForm } from '../http/form-parser.ts';
+import { uploadName } from '../http/upload-names.ts';
 import { waitingBodyOf } from './waiting-bodies.ts';
 import { HookError } from './webhook-errors.ts';
 import {

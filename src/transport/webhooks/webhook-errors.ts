@@ -5,7 +5,7 @@ import { replyTo } from '../../chat/protocol/replies.ts';
 import type { ChatResult } from '../../chat/state/result.ts';
 import { RESTORED } from '../../chat/state/settings-and-hooks.ts';
 import { withoutBrackets } from '../../chat/text/read-replies.ts';
-import { refuseOnException } from './route-exceptions.ts';
+import { refuseOnException } from '../http/route-exceptions.ts';
 
 /**
  * For each fault: the status on `/hooks/`, the status in Mattermost's API, Slack's `error`, and Mattermost's

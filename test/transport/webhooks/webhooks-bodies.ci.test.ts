@@ -6,9 +6,9 @@
 
 import { describe, expect, it } from 'vitest';
 import { buildHttpApp } from '../../../src/transport/http/http-server.ts';
-import { adminSourceWith } from './admin/stub-admin-source.ts';
+import { adminSourceWith } from '../http/admin/stub-admin-source.ts';
 import { STUB_HOOK } from './stub-hook.ts';
-import { statusWith } from './stub-status.ts';
+import { statusWith } from '../http/stub-status.ts';
 
 const FORM = 'application/x-www-form-urlencoded';
 const JSON_TYPE = 'application/json';

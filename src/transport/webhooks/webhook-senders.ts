@@ -18,11 +18,11 @@ import type { FileService } from '../pipe/files.ts';
 import { rateLimitKey } from '../pipe/rate-limits.ts';
 import { hookKeyOf } from '../pipe/secret-hashes.ts';
 import type { NodeCommands } from '../pipe/submissions.ts';
-import { isThroughProxy } from './admin/admin-guard.ts';
-import type { UploadSource } from './file-routes.ts';
-import type { ClientAddresses } from './http-gate.ts';
-import { KeyedRateLimiter } from './http-limits.ts';
-import { CATCH_UP_TIMEOUT_MS } from './timeouts.ts';
+import { isThroughProxy } from '../http/admin/admin-guard.ts';
+import type { UploadSource } from '../http/file-routes.ts';
+import type { ClientAddresses } from '../http/http-gate.ts';
+import { KeyedRateLimiter } from '../http/http-limits.ts';
+import { CATCH_UP_TIMEOUT_MS } from '../http/timeouts.ts';
 import { HookError, refusalError, unreachable } from './webhook-errors.ts';
 
 /** What the routes need of the node. */

@@ -1,13 +1,13 @@
 /* Slack's `conversations.list`, with which scripts find a channel's ID. It lists only the webhook's rooms. */
 
 import { z } from 'zod';
-import { parseWhole } from '../../base/whole-number.ts';
-import type { Fields } from '../../chat/text/webhook-fields.ts';
-import type { OwnRoom } from '../../chat/views/hook-rooms.ts';
+import { parseWhole } from '../../../base/whole-number.ts';
+import type { Fields } from '../../../chat/text/webhook-fields.ts';
+import type { OwnRoom } from '../../../chat/views/hook-rooms.ts';
 import { TEXT, isOn, slackId } from './slack-arguments.ts';
-import { validated } from './webhook-bodies.ts';
-import type { Sender } from './webhook-senders.ts';
-import type { HookServices } from './webhook-services.ts';
+import { validated } from '../webhook-bodies.ts';
+import type { Sender } from '../webhook-senders.ts';
+import type { HookServices } from '../webhook-services.ts';
 
 /** A webhook is in no direct or group conversation, so the last two select nothing. */
 const TYPES = ['public_channel', 'private_channel', 'im', 'mpim'] as const;

@@ -14,9 +14,9 @@ import { conversationIndex, messageId } from '../../../src/chat/ids.ts';
 import type { HookView } from '../../../src/chat/views/hook-view.ts';
 import { buildHttpApp } from '../../../src/transport/http/http-server.ts';
 import { hookKeyOf } from '../../../src/transport/pipe/secret-hashes.ts';
-import { adminSourceWith } from './admin/stub-admin-source.ts';
+import { adminSourceWith } from '../http/admin/stub-admin-source.ts';
 import { STUB_HOOK } from './stub-hook.ts';
-import { statusWith } from './stub-status.ts';
+import { statusWith } from '../http/stub-status.ts';
 
 const LIMITS = { file: 0, ofSender: 2 ** 20, inAll: 2 ** 20 };
 const CODE = 'a-code-that-nobody-guesses';

@@ -9,13 +9,13 @@ import { describe, expect, it } from 'vitest';
 import { accountIndex } from '../../../src/chat/ids.ts';
 import { refused, type ChatResult } from '../../../src/chat/state/result.ts';
 import type { HookView } from '../../../src/chat/views/hook-view.ts';
-import { CreatorLimits, type PostSize } from '../../../src/transport/http/creator-limits.ts';
+import { CreatorLimits, type PostSize } from '../../../src/transport/webhooks/creator-limits.ts';
 import { buildHttpApp } from '../../../src/transport/http/http-server.ts';
-import { HookError } from '../../../src/transport/http/webhook-errors.ts';
+import { HookError } from '../../../src/transport/webhooks/webhook-errors.ts';
 import { hookKeyOf } from '../../../src/transport/pipe/secret-hashes.ts';
-import { adminSourceWith } from './admin/stub-admin-source.ts';
+import { adminSourceWith } from '../http/admin/stub-admin-source.ts';
 import { STUB_HOOK } from './stub-hook.ts';
-import { statusWith } from './stub-status.ts';
+import { statusWith } from '../http/stub-status.ts';
 
 /** The bytes of files that one creator's webhooks may post in a day. */
 const QUOTA = 2 ** 20;

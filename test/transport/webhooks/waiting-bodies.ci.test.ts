@@ -28,7 +28,7 @@ import {
   startNode,
   untilAtLeast,
   type Connection,
-} from './flooded-node.ts';
+} from '../http/flooded-node.ts';
 import { STUB_HOOK } from './stub-hook.ts';
 
 /** Its text is short, because a long one would be posted with several commands. */

@@ -9,7 +9,7 @@ import { decodeText } from '../../config/config-error.ts';
 import { isCredential, type Fields } from '../../chat/text/webhook-fields.ts';
 import { channelsInForm, isChannelField } from './webhook-channels.ts';
 import { hookKey } from './webhook-keys.ts';
-import { createFormParser, declaredBoundary, parseForm } from './form-parser.ts';
+import { createFormParser, declaredBoundary, parseForm } from '../http/form-parser.ts';
 
 export type Form = ReadonlyArray<readonly [name: string, value: string]>;
 

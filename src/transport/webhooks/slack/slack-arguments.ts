@@ -2,15 +2,15 @@
 
 import type { FastifyRequest } from 'fastify';
 import { z } from 'zod';
-import { isObject, type Fields } from '../../chat/text/webhook-fields.ts';
-import { isForm } from './file-routes.ts';
-import { badForm, checkSize, readEncodedForm, readFormFields, readText } from './webhook-bodies.ts';
-import { HookError } from './webhook-errors.ts';
-import { decode, formFields, MAX_FIELDS } from './webhook-forms.ts';
-import { withApiKeys } from './webhook-keys.ts';
-import type { Thread } from './webhook-poster.ts';
-import { bearerToken } from './webhook-senders.ts';
-import { parseLenientJson } from './webhook-text.ts';
+import { isObject, type Fields } from '../../../chat/text/webhook-fields.ts';
+import { isForm } from '../../http/file-routes.ts';
+import { badForm, checkSize, readEncodedForm, readFormFields, readText } from '../webhook-bodies.ts';
+import { HookError } from '../webhook-errors.ts';
+import { decode, formFields, MAX_FIELDS } from '../webhook-forms.ts';
+import { withApiKeys } from '../webhook-keys.ts';
+import type { Thread } from '../webhook-poster.ts';
+import { bearerToken } from '../webhook-senders.ts';
+import { parseLenientJson } from '../webhook-text.ts';
 
 /** The token in the header or the query, which is checked before the body is read. Empty if there is none. */
 export function tokenInHead(request: FastifyRequest): string {

@@ -14,12 +14,12 @@ import { RESTORED } from '../../../src/chat/state/settings-and-hooks.ts';
 import type { OwnRoom } from '../../../src/chat/views/hook-rooms.ts';
 import type { HookView } from '../../../src/chat/views/hook-view.ts';
 import { buildHttpApp } from '../../../src/transport/http/http-server.ts';
-import { withoutStraySlashes } from '../../../src/transport/http/webhooks.ts';
+import { withoutStraySlashes } from '../../../src/transport/webhooks/webhooks.ts';
 import { hookKeyOf } from '../../../src/transport/pipe/secret-hashes.ts';
 import type { TaskOutcome } from '../../../src/transport/pipe/submissions.ts';
-import { adminSourceWith } from './admin/stub-admin-source.ts';
+import { adminSourceWith } from '../http/admin/stub-admin-source.ts';
 import { STUB_HOOK } from './stub-hook.ts';
-import { statusWith } from './stub-status.ts';
+import { statusWith } from '../http/stub-status.ts';
 
 const CODE = 'a-code-that-nobody-guesses';
 const KEY = hookKeyOf(CODE);

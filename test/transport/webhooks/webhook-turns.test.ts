@@ -1,8 +1,8 @@
 /* How the conversions of posts share the event loop. The clock advances only in their steps. */
 
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { messageText } from '../../../src/transport/http/webhook-text.ts';
-import { inTurns } from '../../../src/transport/http/webhook-turns.ts';
+import { messageText } from '../../../src/transport/webhooks/webhook-text.ts';
+import { inTurns } from '../../../src/transport/webhooks/webhook-turns.ts';
 
 /** Runs `count` conversions of three steps at once, and returns the iteration in which each step ran. */
 async function iterationsOfSteps(count: number, stepMs: number): Promise<readonly number[]> {

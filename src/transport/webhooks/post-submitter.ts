@@ -9,10 +9,10 @@ import type { Done } from '../../chat/state/result.ts';
 import { MAX_BURST } from '../../chat/state/settings-and-hooks.ts';
 import type { ExternalCommand, TaskDone } from '../pipe/submissions.ts';
 import type { CreatorLimits, PostSize } from './creator-limits.ts';
-import { outcomeWithin } from './timeouts.ts';
+import { outcomeWithin } from '../http/timeouts.ts';
 import { HookError, refusalError, unreachable } from './webhook-errors.ts';
 import type { HookSenders, HookSource, Sender } from './webhook-senders.ts';
-import { markSubmitted } from './route-exceptions.ts';
+import { markSubmitted } from '../http/route-exceptions.ts';
 
 /** A command, with the size of each part that it stores. */
 export interface PostCommand {

@@ -6,11 +6,11 @@
  * that were imported from equally named channels of several teams, such as `town-square`.
  */
 
-import type { Fields } from '../../chat/text/webhook-fields.ts';
+import type { Fields } from '../../../chat/text/webhook-fields.ts';
 import { mattermostId, teamId } from './mattermost-ids.ts';
-import { HookError } from './webhook-errors.ts';
-import type { Sender } from './webhook-senders.ts';
-import type { HookServices } from './webhook-services.ts';
+import { HookError } from '../webhook-errors.ts';
+import type { Sender } from '../webhook-senders.ts';
+import type { HookServices } from '../webhook-services.ts';
 
 /** Mattermost's types of teams and channels. */
 const OPEN = 'O';

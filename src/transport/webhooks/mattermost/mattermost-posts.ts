@@ -5,22 +5,22 @@
  */
 
 import { z } from 'zod';
-import { FILE_ID } from '../../chat/commands/files/file.ts';
-import { MAX_FILES } from '../../chat/commands/files/files.ts';
-import { NO_MESSAGE } from '../../chat/ids.ts';
-import { isObject, type Fields } from '../../chat/text/webhook-fields.ts';
+import { FILE_ID } from '../../../chat/commands/files/file.ts';
+import { MAX_FILES } from '../../../chat/commands/files/files.ts';
+import { NO_MESSAGE } from '../../../chat/ids.ts';
+import { isObject, type Fields } from '../../../chat/text/webhook-fields.ts';
 import { mattermostId, messageIdIn } from './mattermost-ids.ts';
-import { TEXT as TEXT_OR_NUMBER } from './slack-arguments.ts';
-import { readText, validated } from './webhook-bodies.ts';
-import { channelsIn } from './webhook-channels.ts';
-import { checkAddsNoFile, withNamedUploads } from './webhook-file-links.ts';
-import { decode } from './webhook-forms.ts';
-import { withApiKeys } from './webhook-keys.ts';
-import { convertWithNames } from './webhook-names.ts';
-import type { Posted } from './webhook-poster.ts';
-import type { Sender } from './webhook-senders.ts';
-import type { HookServices } from './webhook-services.ts';
-import { MAX_POST_CHARACTERS, mattermostText, parseLenientJson } from './webhook-text.ts';
+import { TEXT as TEXT_OR_NUMBER } from '../slack/slack-arguments.ts';
+import { readText, validated } from '../webhook-bodies.ts';
+import { channelsIn } from '../webhook-channels.ts';
+import { checkAddsNoFile, withNamedUploads } from '../webhook-file-links.ts';
+import { decode } from '../webhook-forms.ts';
+import { withApiKeys } from '../webhook-keys.ts';
+import { convertWithNames } from '../webhook-names.ts';
+import type { Posted } from '../webhook-poster.ts';
+import type { Sender } from '../webhook-senders.ts';
+import type { HookServices } from '../webhook-services.ts';
+import { MAX_POST_CHARACTERS, mattermostText, parseLenientJson } from '../webhook-text.ts';
 
 /** Mattermost's own clients send about 40 characters. */
 const MAX_PENDING_ID_CHARACTERS = 1_000;

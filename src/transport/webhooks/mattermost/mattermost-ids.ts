@@ -1,8 +1,8 @@
 /* IDs in Mattermost's form, which has 26 characters. Ours begin with a letter for the kind. */
 
 import { createHash } from 'node:crypto';
-import { parseWhole } from '../../base/whole-number.ts';
-import { NO_MESSAGE } from '../../chat/ids.ts';
+import { parseWhole } from '../../../base/whole-number.ts';
+import { NO_MESSAGE } from '../../../chat/ids.ts';
 
 const DIGITS = 25;
 const PREFIXES = { user: 'u', channel: 'c', post: 'p' } as const;
