@@ -1,5 +1,11 @@
 import { leaveSomeRooms } from '../../rules/departures.ts';
-import { changeNothing, defineCommand, mayUse, type Decision, type CommandSource } from '../../rules/command.ts';
+import {
+  changeNothing,
+  defineCommand,
+  mayUse,
+  type Decision,
+  type CommandSource,
+} from '../../rules/command.ts';
 import { refuseIfAppPassword, unlessBanned } from '../../rules/logins.ts';
 import { text } from '../../schema/field.ts';
 import type { InFlightEntry } from '../../state/containers/message-lists.ts';

@@ -1,4 +1,10 @@
-import { changeNothing, defineCommand, mayUse, type Decision, type CommandSource } from '../../rules/command.ts';
+import {
+  changeNothing,
+  defineCommand,
+  mayUse,
+  type Decision,
+  type CommandSource,
+} from '../../rules/command.ts';
 import { unlessBanned } from '../../rules/logins.ts';
 import type { ChatState } from '../../state/chat-state.ts';
 import { text } from '../../schema/field.ts';

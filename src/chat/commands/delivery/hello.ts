@@ -1,5 +1,11 @@
 import { parsePositive } from '../../../base/whole-number.ts';
-import { changeNothing, defineCommand, refuse, type Decision, type CommandSource } from '../../rules/command.ts';
+import {
+  changeNothing,
+  defineCommand,
+  refuse,
+  type Decision,
+  type CommandSource,
+} from '../../rules/command.ts';
 import { evictUnboundClients } from '../../rules/logins.ts';
 import { refuseIfReserveFull } from '../../rules/limits.ts';
 import { client as clientField, whole } from '../../schema/field.ts';

@@ -15,7 +15,12 @@ import {
 } from '../../rules/command.ts';
 import { latestLineMs, roomLine, roomToWriteIn } from '../../rules/rooms.ts';
 import { enforceQuotas } from '../../rules/limits.ts';
-import { TICKET_EXTENSION, spendTicket, uploadTicket, type CommandTicket } from '../../rules/upload-tickets.ts';
+import {
+  TICKET_EXTENSION,
+  spendTicket,
+  uploadTicket,
+  type CommandTicket,
+} from '../../rules/upload-tickets.ts';
 import { message, name, textInPlace, type ValueOf } from '../../schema/field.ts';
 import { fault, firstField, isFault, lineReader } from '../../schema/line.ts';
 import type { Change } from '../../state/changes/change.ts';

@@ -13,7 +13,13 @@ import {
   isRefusal,
   type CommandSource,
 } from '../../rules/command.ts';
-import { latestDirectLineMs, latestLineMs, refuseHookBot, roomLine, roomToWriteIn } from '../../rules/rooms.ts';
+import {
+  latestDirectLineMs,
+  latestLineMs,
+  refuseHookBot,
+  roomLine,
+  roomToWriteIn,
+} from '../../rules/rooms.ts';
 import { refuseIfNoSpaceForLine, enforceQuotas } from '../../rules/limits.ts';
 import type { TextInPlace } from '../../bytes/byte-writer.ts';
 import { name, textInPlace, whole } from '../../schema/field.ts';

@@ -9,7 +9,13 @@ import {
 } from '../../rules/rooms.ts';
 import { text } from '../../schema/field.ts';
 import { NO_MESSAGE, type AccountIndex } from '../../ids.ts';
-import { isBarred, isBlocked, membershipIn, type Room, type RoomMembership } from '../../state/conversation.ts';
+import {
+  isBarred,
+  isBlocked,
+  membershipIn,
+  type Room,
+  type RoomMembership,
+} from '../../state/conversation.ts';
 import type { Change } from '../../state/changes/change.ts';
 import type { ChatState } from '../../state/chat-state.ts';
 import { findAccount } from '../../state/people.ts';
