@@ -6,6 +6,8 @@
  * - `copyIntoLarger`: grows a typed array.
  */
 
+import { MIB } from './units.ts';
+
 /** The size of a slab: a block of memory that is allocated at once and then cut into pieces. */
 export const SLAB_BYTES = 256 * 1024;
 /** V8 still counts one in this many of the bytes that `allocateUncounted` returns. */
@@ -105,7 +107,7 @@ export class SlabAllocator {
   }
 }
 
-const REUSED_SLAB_BYTES = 2 * 1024 * 1024;
+const REUSED_SLAB_BYTES = 2 * MIB;
 /** A piece larger than this fraction of a slab gets its own allocation. */
 const LARGE_FRACTION = 1 / 4;
 const MAX_SPARE_SLABS = 4;

@@ -7,6 +7,7 @@
  * delivering it.
  */
 
+import { MIB } from '../base/units.ts';
 import { ACK_AFTER_ROOM_LINES } from '../chat/text/receipts.ts';
 import type { SavedState } from './saved-state.ts';
 import type { PushedMessage } from './server-line.ts';
@@ -135,8 +136,8 @@ export const defaultLimits: Required<ClientLimits> = {
   maxInFlight: 256,
   // The nodes' 8 KiB, less room for the tag with the command's number (`#17|`) and the line ending.
   maxCommandBytes: 8 * 1024 - 32,
-  maxLineBytes: 16 * 1024 * 1024,
-  maxReplyBytes: 64 * 1024 * 1024,
+  maxLineBytes: 16 * MIB,
+  maxReplyBytes: 64 * MIB,
   connectTimeoutMs: 3_000,
   silenceMs: 6_000,
   pingMs: 15_000,

@@ -19,6 +19,7 @@
  */
 import { z } from 'zod';
 import { BlockList, isIP } from 'node:net';
+import { MIB, MINUTE_MS } from '../base/units.ts';
 import { ADDRESS_PATTERN, addressRule, parseAddress } from './address.ts';
 import { withScope, type Scope } from './scope.ts';
 
@@ -71,7 +72,6 @@ export function originText(description: string): z.ZodString {
 }
 
 const KIB = 1_024;
-const MIB = 1_024 * KIB;
 
 /** Enough for an office behind one address, but low enough to leave connections for others. */
 export const CONNECTIONS_PER_ADDRESS = 1_000;
@@ -250,8 +250,6 @@ export const LimitsSchema = z
   .describe(
     'Limits. Those on the chat and on clients apply only to a new cluster; after that, use conclave limits and conclave settings. Neither changes clientsPerAccount or clientsWithoutAccount. Those on traffic between nodes can change later.',
   );
-
-const MINUTE_MS = 60_000;
 
 /** The cluster's timings, which should be the same on all nodes. */
 export const TimingsSchema = z

@@ -3,6 +3,8 @@
  * that all users of a data folder share. `NodeDisk` implements it with real files.
  */
 
+import { MIB } from '../base/units.ts';
+
 /**
  * The Raft log's interface to one folder. It is kept small so that the simulator can replace it, and can
  * leave unsynced writes half done as a crash would. Names are plain file names within the folder.
@@ -181,4 +183,4 @@ export function systemCode(error: unknown): string {
  * A large file is synced each time this many bytes have been written to it. A single sync at the end would be
  * slow, and would delay the log's syncs.
  */
-export const SYNC_EVERY_BYTES = 4 * 1024 * 1024;
+export const SYNC_EVERY_BYTES = 4 * MIB;

@@ -1,5 +1,6 @@
 import * as fs from 'node:fs';
 import { basename, dirname } from 'node:path';
+import { MIB } from '../base/units.ts';
 import { makeFolder, syncFolder, writeWhole } from './durable-files.ts';
 import type { FolderLock } from './folder-lock.ts';
 import {
@@ -286,7 +287,7 @@ interface HeldFile {
   readonly inode: number;
 }
 
-const COPY_BUFFER_BYTES = 1024 * 1024;
+const COPY_BUFFER_BYTES = MIB;
 
 /**
  * Keeps a folder's files open. An open file survives the deletion of its name, so its content can still be

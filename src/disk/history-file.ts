@@ -2,6 +2,7 @@ import { crc32 } from 'node:zlib';
 import type { ColdBytes, ColdStore, ColdWindow, PendingReads } from '../base/cold-store.ts';
 import { BoundedCache } from '../base/caches.ts';
 import { SLAB_BYTES } from '../base/memory.ts';
+import { MIB } from '../base/units.ts';
 import type { RawFile } from './unnamed-file.ts';
 
 export interface HistoryFileSizes {
@@ -16,7 +17,7 @@ export interface HistoryFileSizes {
 
 const SIZES: HistoryFileSizes = {
   slabBytes: SLAB_BYTES,
-  warmBytes: 16 * 2 ** 20,
+  warmBytes: 16 * MIB,
   pageBytes: 16 * 1_024,
   cachedPages: 512,
 };

@@ -11,6 +11,7 @@ import { Readable } from 'node:stream';
 import { crc32 } from 'node:zlib';
 import type { Entry, ZipFile } from 'yauzl';
 import yauzl from 'yauzl';
+import { MIB } from '../base/units.ts';
 import { visibleText } from '../chat/text/visible-text.ts';
 import { ArchiveError, type ArchiveNotes } from './archive.ts';
 import { decodeUtf8, utf8Chunks } from './encodings.ts';
@@ -320,7 +321,6 @@ export async function readList(
   return [];
 }
 
-const MEGABYTE = 2 ** 20;
 const NEWLINE = 0x0a;
 
 /**
@@ -329,9 +329,9 @@ const NEWLINE = 0x0a;
  */
 export class TooLargeError extends Error {
   constructor(bytes: number, maxBytes: number) {
-    const needed = Math.ceil(bytes / MEGABYTE);
+    const needed = Math.ceil(bytes / MIB);
     super(
-      `is larger than the read limit of ${Math.floor(maxBytes / MEGABYTE)} MB: add --read-mb ${needed} to read it`,
+      `is larger than the read limit of ${Math.floor(maxBytes / MIB)} MB: add --read-mb ${needed} to read it`,
     );
   }
 }

@@ -1,3 +1,4 @@
+import { MIB } from '../base/units.ts';
 import { sanitizeFileName, fileSizeText, textWithFile } from '../chat/text/file-address.ts';
 import type { ArchiveFile, ArchiveRoom } from './archive.ts';
 import type { SortedLine } from './survey.ts';
@@ -91,8 +92,8 @@ const MAX_CHARACTERS = 176 * 1_024;
  * The same two sizes for its files. They count as unsent uploads until the batch is sent, and a node accepts
  * only 250 MB of those from one account.
  */
-const TARGET_FILE_BYTES = 16 * 2 ** 20;
-const MAX_FILE_BYTES = 128 * 2 ** 20;
+const TARGET_FILE_BYTES = 16 * MIB;
+const MAX_FILE_BYTES = 128 * MIB;
 
 /** Where the next batch of a conversation goes. */
 interface Destination {

@@ -14,6 +14,7 @@ import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import yazl from 'yazl';
+import { MIB } from '../base/units.ts';
 import { NO_MESSAGE, type AccountIndex, type ConversationIndex, type MessageId } from '../chat/ids.ts';
 import { memberOf, type Pair, type Room } from '../chat/state/conversation.ts';
 import { FLAG } from '../chat/state/messages/message-codec.ts';
@@ -128,7 +129,7 @@ const MAX_HEADER = 1_024;
 const MAX_NICKNAME = 64;
 const MAX_MESSAGE = 16_383;
 /** Mattermost reads lines of up to 16 MiB, and a thread is one line. */
-const MAX_THREAD_BYTES = 15 * 2 ** 20;
+const MAX_THREAD_BYTES = 15 * MIB;
 /** Mattermost's parser of addresses rejects a dot at either end of the local part, and two dots in a row. */
 const STRAY_DOT = /^\.|\.[.@]/;
 const RESERVED_CHANNELS = [DEFAULT_CHANNEL, 'off-topic'];

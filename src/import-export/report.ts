@@ -1,3 +1,4 @@
+import { DAY_MS, MIB } from '../base/units.ts';
 import { MAX_LIMITS } from '../chat/commands/administration/limits.ts';
 import { fileSizeText } from '../chat/text/file-address.ts';
 import { visibleText } from '../chat/text/visible-text.ts';
@@ -29,8 +30,6 @@ const DEFAULT_COMMANDS: Pick<CommandFormatter, 'cluster'> = {
 const TITLE_WIDTH = 16;
 /** How many names one sentence lists. */
 const MAX_NAMES = 12;
-const DAY_MS = 86_400_000;
-const MEGABYTE = 2 ** 20;
 /** The approximate memory that a line needs besides its text. */
 const LINE_BYTES = 120;
 /** The total memory that a line needs if the cluster keeps its text on disk. */
@@ -40,7 +39,7 @@ const STORED_BYTES = 40;
 /** Snapshots, the log and the history file together need up to this many times a line's stored size. */
 const DISK_FACTOR = 7;
 /** Smaller disk requirements are not reported. */
-const NOTABLE_BYTES = 100 * MEGABYTE;
+const NOTABLE_BYTES = 100 * MIB;
 /**
  * Suggested limits have 50% headroom, because once history is full, each new message displaces an old one.
  */
@@ -281,12 +280,12 @@ function* historyExcesses(
     ? Math.max(lines.size * INDEX_BYTES, (storedBytes * IMPORT_SHARE) / MAX_EXEMPT_FACTOR)
     : storedBytes;
   const share = facts.isTextExempt ? IMPORT_SHARE : HISTORY_SHARE;
-  const neededMb = neededBytes / MEGABYTE;
-  const historyMb = (limits.stateBytes * share) / MEGABYTE;
+  const neededMb = neededBytes / MIB;
+  const historyMb = (limits.stateBytes * share) / MIB;
   if (neededMb > historyMb) {
     const problem = `The messages need about ${formatCount(Math.ceil(neededMb))} MB of memory on each node, but history may use only ${formatCount(historyMb)} MB.`;
     const needed = (HEADROOM * neededMb) / share;
-    yield excess(problem, 'memoryMB', { current: limits.stateBytes / MEGABYTE, needed }, supportsImports);
+    yield excess(problem, 'memoryMB', { current: limits.stateBytes / MIB, needed }, supportsImports);
   }
 }
 
@@ -324,7 +323,7 @@ function* fileExcesses(archive: Archive, survey: Survey, facts: ImportFacts): Ge
 
   if (largestFile > limits.file) {
     const problem = `The largest file has ${fileSizeText(largestFile)}, but the limit is ${fileSizeText(limits.file)}.`;
-    yield excess(problem, 'fileMB', { current: limits.file / MEGABYTE, needed: largestFile / MEGABYTE });
+    yield excess(problem, 'fileMB', { current: limits.file / MIB, needed: largestFile / MIB });
   }
 
   // After an earlier import, the cluster's files include those of the export, so they are not added again.
@@ -332,8 +331,8 @@ function* fileExcesses(archive: Archive, survey: Survey, facts: ImportFacts): Ge
   const otherFileBytes = isFirstImport ? facts.fileBytes : 0;
   if (fileBytes + otherFileBytes > limits.files) {
     const problem = `The files have ${fileSizeText(fileBytes)}, but the cluster has space for ${fileSizeText(Math.max(0, limits.files - otherFileBytes))}.`;
-    const needed = (fileBytes + otherFileBytes) / MEGABYTE;
-    yield excess(problem, 'filesMB', { current: limits.files / MEGABYTE, needed });
+    const needed = (fileBytes + otherFileBytes) / MIB;
+    yield excess(problem, 'filesMB', { current: limits.files / MIB, needed });
   }
 
   // The largest file may have no sender.
@@ -344,8 +343,8 @@ function* fileExcesses(archive: Archive, survey: Survey, facts: ImportFacts): Ge
         ? ' A larger file stops the import, unless fileMB or filesMB already excludes it.'
         : '';
     const problem = `One person has ${fileSizeText(senderBytes)} of files, but the limit is ${fileSizeText(limits.filesOfSender)}. Their next upload deletes the oldest.${stop}`;
-    const needed = senderBytes / MEGABYTE;
-    yield excess(problem, 'filesOfSenderMB', { current: limits.filesOfSender / MEGABYTE, needed });
+    const needed = senderBytes / MIB;
+    yield excess(problem, 'filesOfSenderMB', { current: limits.filesOfSender / MIB, needed });
   }
 }
 

@@ -1,6 +1,7 @@
 import { closeSync, mkdtempSync, openSync, readSync, rmSync, writeSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { GIB, MIB } from '../base/units.ts';
 import {
   ArchiveError,
   NO_LINE,
@@ -60,7 +61,7 @@ const SLACKDUMP = /(?:^|\/)(?:slackdump\.sqlite|[CDG][A-Z0-9]{6,}(?:-[\d.]+)?\.j
 const pathDepth = (name: string): number => name.split('/').length;
 
 /** Texts are written in chunks of this size. */
-const WRITE_BYTES = 1_048_576;
+const WRITE_BYTES = MIB;
 /** The size of the read buffer. Consecutive lines are often adjacent in the file. */
 const READ_BYTES = 16_384;
 const INITIAL_CAPACITY = 16_384;
@@ -70,7 +71,7 @@ const INITIAL_CAPACITY = 16_384;
  */
 const TARGET_RANGE_LINES = 250;
 /** A safety limit, far above the text that any cluster can hold. */
-const MAX_BYTES = 64 * 2 ** 30;
+const MAX_BYTES = 64 * GIB;
 
 /** A line after sorting. Its time may have been raised by a few milliseconds, to be unique in its room. */
 export interface SortedLine extends ArchiveLine {

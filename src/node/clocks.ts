@@ -6,6 +6,7 @@
 
 import type { Logger } from 'pino';
 import type { NodeId } from '../base/ordered-log.ts';
+import { DAY_MS, HOUR_MS, MINUTE_MS } from '../base/units.ts';
 
 /** A node's wall clock and monotonic clock, both in milliseconds. */
 interface OwnClocks {
@@ -128,9 +129,9 @@ export class CommonClock {
 }
 
 const UNITS = [
-  ['day', 86_400_000],
-  ['hour', 3_600_000],
-  ['minute', 60_000],
+  ['day', DAY_MS],
+  ['hour', HOUR_MS],
+  ['minute', MINUTE_MS],
   ['second', 1_000],
 ] as const;
 

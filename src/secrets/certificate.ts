@@ -2,11 +2,11 @@ import { X509Certificate, createPrivateKey } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { isIP } from 'node:net';
 import { createSecureContext, rootCertificates, type SecureContext } from 'node:tls';
+import { HOUR_MS } from '../base/units.ts';
 import type { CertificateFiles } from '../config/cluster-config.ts';
 import { ConfigError, decodeText } from '../config/config-error.ts';
 import { WatchedFiles } from '../disk/durable-files.ts';
 
-const HOUR_MS = 3_600_000;
 /** Automatic renewal happens weeks before expiry, so a warning at this point means that it failed. */
 const EXPIRY_WARNING_MS = 7 * 24 * HOUR_MS;
 

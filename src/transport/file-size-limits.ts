@@ -4,6 +4,7 @@
  * one of those would therefore delete the older files, and then its own.
  */
 
+import { MIB } from '../base/units.ts';
 import { MAX_PICTURE_BYTES } from '../chat/commands/people/picture.ts';
 import type { FileLimits } from '../chat/state/message-metadata.ts';
 import { refusalText } from '../chat/text/refusals.ts';
@@ -17,7 +18,7 @@ export function oversizeReason(
   if (files.reduce((sum, { bytes }) => sum + bytes, 0) <= maxBytes) return null;
 
   const setting = inAll < ofSender ? 'filesMB' : 'filesOfSenderMB';
-  return refusalText('files-too-large', { subject: setting, limit: Math.floor(maxBytes / 2 ** 20) });
+  return refusalText('files-too-large', { subject: setting, limit: Math.floor(maxBytes / MIB) });
 }
 
 /**

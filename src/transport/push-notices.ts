@@ -16,6 +16,7 @@ import { BoundedCache } from '../base/caches.ts';
 import { FairQueue } from '../base/fair-queue.ts';
 import type { QueueMeter } from '../base/meters.ts';
 import { runView } from '../base/run-view.ts';
+import { MIB } from '../base/units.ts';
 import type { AccountIndex, MessageId } from '../chat/ids.ts';
 import type { ChatViews } from '../chat/views/chat-views.ts';
 import type { PushNotice } from '../chat/views/integration-views.ts';
@@ -53,7 +54,7 @@ interface PushNoticesParts {
   readonly limitBytes?: number;
 }
 
-const LIMIT_BYTES = 16 * 2 ** 20;
+const LIMIT_BYTES = 16 * MIB;
 /** The delay for online users, so that a message read on a computer causes no notification on the phone. */
 const ONLINE_DELAY_MS = 30_000;
 /** A notification is given up if it waits this long in a queue, or still fails this long after it was due. */
@@ -76,7 +77,7 @@ export class PushNotices {
   /** Every pending item, whichever stage it is in. */
   readonly #queue: FairQueue<Pending>;
   /** The messages that were scheduled recently, so that none is scheduled twice. Its sender owns an entry. */
-  readonly #scheduled = new BoundedCache<MessageId, true>('notified messages', 2 ** 20, () => 120);
+  readonly #scheduled = new BoundedCache<MessageId, true>('notified messages', MIB, () => 120);
   /** The items that are in no line yet. `poll` moves each to its line once it is due. */
   readonly #waiting = new Set<Batch | Delivery>();
   readonly #deferrals = new Deferrals();

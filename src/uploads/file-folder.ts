@@ -7,14 +7,15 @@ import { existsSync } from 'node:fs';
 import { mkdir, open, readFile, readdir, rename, rm, stat, statfs, type FileHandle } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { createHash, randomBytes } from 'node:crypto';
+import { MIB } from '../base/units.ts';
 import { diskSpace } from '../disk/disk-space.ts';
 import { isNotFound } from '../disk/disk.ts';
 import { FileFolderError, rethrowAsFolderError, isFileId, readUpload, type Upload } from './upload.ts';
 import { SerialQueue } from './serial-queue.ts';
 
 /** Disk space reserved for the Raft log. Uploads are refused before the chat has to stop. */
-export const LOG_RESERVE_BYTES = 512 * 2 ** 20;
-const CHECK_SPACE_EVERY_BYTES = 16 * 2 ** 20;
+export const LOG_RESERVE_BYTES = 512 * MIB;
+const CHECK_SPACE_EVERY_BYTES = 16 * MIB;
 
 /**
  * What a read does after an error such as EACCES or EIO. Most callers can treat the file as absent, and fetch
@@ -184,7 +185,7 @@ const PART_SUFFIX = '.part';
 /** The suffix of a file's metadata. */
 const METADATA_SUFFIX = '.json';
 /** Syncing larger amounts at once would delay the log's own syncs. */
-const SYNC_EVERY_BYTES = 2 ** 20;
+const SYNC_EVERY_BYTES = MIB;
 
 /** A file that is being written. Its bytes can be read at `path` meanwhile. */
 export class IncomingFile {

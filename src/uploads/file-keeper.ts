@@ -8,6 +8,7 @@
  */
 
 import type { NodeId } from '../base/ordered-log.ts';
+import { DAY_MS } from '../base/units.ts';
 
 /** A task for `FileStore`, which reports the outcome of each `copy` and `fetch` once. */
 export type FileTask =
@@ -88,7 +89,7 @@ export const RECENT_MS = 60_000;
 /** The longest pause between two rounds of fetching a missing file. */
 const MAX_ROUND_PAUSE_MS = 60_000;
 /** How long a file without a message is kept, because its message may still come. */
-export const KEEP_UNREFERENCED_MS = 24 * 3_600_000;
+export const KEEP_UNREFERENCED_MS = DAY_MS;
 /** How long an upload can be attached to a message. Later, a node may have removed it. */
 export const SENDABLE_FOR_MS = KEEP_UNREFERENCED_MS / 2;
 

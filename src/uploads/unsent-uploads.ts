@@ -1,4 +1,5 @@
 import type { QueueMeter } from '../base/meters.ts';
+import { GIB, MIB } from '../base/units.ts';
 
 /**
  * Limits on one node for *unsent* uploads, which no chat message refers to yet. They are rare, because the
@@ -8,8 +9,8 @@ import type { QueueMeter } from '../base/meters.ts';
  * there while it uses less than `MAX_BYTES_PER_ACCOUNT`, and less than its share of what is free. The
  * *reserve* is further space, which admits only small uploads of accounts that have used little.
  */
-const MAX_BYTES_PER_ACCOUNT = 250 * 2 ** 20;
-const MAX_TOTAL_BYTES = 2 ** 30;
+const MAX_BYTES_PER_ACCOUNT = 250 * MIB;
+const MAX_TOTAL_BYTES = GIB;
 /** Each file counts as at least this many bytes, to cover its metadata file and folder entries. */
 const MIN_BYTES_PER_FILE = 8_192;
 /** An account may use this share of the free regular space, so a few accounts cannot take all of it. */

@@ -3,6 +3,7 @@
  * of single sign-ons. The configuration is stored as settings, because only operators change it.
  */
 
+import { DAY_MS } from '../../base/units.ts';
 import type { ChatState } from './chat-state.ts';
 import type { Change } from './changes/change.ts';
 import type { Person } from './people.ts';
@@ -99,8 +100,6 @@ export function switchService<S extends Service>(
     ...Object.entries(details ?? {}).map(([name, value]) => set(`${service}.${name}`, String(value))),
   ];
 }
-
-const DAY_MS = 86_400_000;
 
 /**
  * The cluster time at which a user's logins expire; null: never. They are then suspended until the next

@@ -5,6 +5,7 @@
  */
 
 import type { Pausing } from '../../base/cold-store.ts';
+import { GIB, MIB } from '../../base/units.ts';
 import {
   account,
   conversation,
@@ -118,7 +119,7 @@ interface CachedReactions {
  * 500 for each emoji and 24 for each account.
  */
 export const newReactionCache = (): BoundedCache<readonly Reaction[], CachedReactions> =>
-  new BoundedCache('reactions', 4 * 2 ** 20, (_, stored) =>
+  new BoundedCache('reactions', 4 * MIB, (_, stored) =>
     stored.reduce((bytes, { by }) => bytes + 500 + 24 * by.length, 400),
   );
 
@@ -241,9 +242,8 @@ export interface FileLimits {
   readonly ofSender: number;
 }
 
-const GIGABYTE = 2 ** 30;
 /** These limits hold until an operator changes them. */
-export const DEFAULT_LIMITS: FileLimits = { file: 25 * 2 ** 20, inAll: 10 * GIGABYTE, ofSender: GIGABYTE };
+export const DEFAULT_LIMITS: FileLimits = { file: 25 * MIB, inAll: 10 * GIB, ofSender: GIB };
 
 /** The maximum number of files that one command removes. */
 const MAX_EVICTIONS = 64;

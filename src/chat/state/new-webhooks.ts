@@ -4,13 +4,13 @@
  * user. Deleting a webhook, changing the node or restarting it therefore resets nothing.
  */
 
+import { HOUR_MS } from '../../base/units.ts';
 import type { AccountIndex } from '../ids.ts';
 import { account, whole, type ValueOf } from '../schema/field.ts';
 import { record } from '../schema/record.ts';
 import type { ChatState } from './chat-state.ts';
 import { SHARED } from './settings-and-hooks.ts';
 
-const HOUR_MS = 3_600_000;
 /** The limit while the setting is not stored. It is part of the rules, and so never changes. */
 const DEFAULT_PER_HOUR = 1_000;
 

@@ -12,6 +12,7 @@
  * It has a `trimmedTo` of its own, so finding its oldest lines needs no index.
  */
 
+import { HOUR_MS } from '../../base/units.ts';
 import { Hour } from './conversation-tables.ts';
 import { dropExpired, dropLine, trimToLineLimit } from './changes/lines.ts';
 import { dropPin, hasTooManyFiles, evictFiles } from './message-metadata.ts';
@@ -23,7 +24,6 @@ import type { ShareUsage } from './share-usage.ts';
 import { accountOfShare, isWebhookShare, type Share } from './shares.ts';
 
 const HOURS_A_DAY = 24;
-const HOUR_MS = 3_600_000;
 /**
  * The share of the state's message and byte limits that history may use. Above it, the oldest lines are
  * removed.

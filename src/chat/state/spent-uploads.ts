@@ -7,6 +7,7 @@
  * once it is so old that the state may have dropped its file's ID. No wall clock takes part.
  */
 
+import { DAY_MS, MINUTE_MS } from '../../base/units.ts';
 import { account, digest, list, whole, withMemoryCost, type ValueOf } from '../schema/field.ts';
 import { group } from '../schema/group.ts';
 import { record } from '../schema/record.ts';
@@ -15,12 +16,11 @@ import type { ChatState } from './chat-state.ts';
 import type { StoredTables } from './containers/stored-tables.ts';
 
 /** A ticket permits an upload for 12 hours, and the upload can be sent for 12 more. */
-export const SPENT_FOR_MS = 24 * 3_600_000;
+export const SPENT_FOR_MS = DAY_MS;
 /** The most IDs that are kept for one account. Each new one rehashes them all. */
 export const MAX_SPENT = 100;
 /** The most records that one command removes. */
 const MAX_DROPS = 64;
-const MINUTE_MS = 60_000;
 
 /** The IDs that an account has sent, oldest first, each with the cluster time of its command. */
 const SpentIds = record(

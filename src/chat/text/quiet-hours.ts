@@ -3,8 +3,9 @@
  * this while applying a replicated command, because time zone data differs between versions of Node.
  */
 
+import { MINUTE_MS } from '../../base/units.ts';
+
 const HOURS = /^([01]\d|2[0-3]):([0-5]\d)-([01]\d|2[0-3]):([0-5]\d) ([A-Za-z][\w/+-]{0,63})$/;
-const MINUTE_MS = 60_000;
 const DAY_MINUTES = 1_440;
 
 interface QuietHours {

@@ -9,6 +9,7 @@
 
 import type { Pausing } from '../../base/cold-store.ts';
 import { meterFor } from '../../base/caches.ts';
+import { MIB } from '../../base/units.ts';
 import { countEntries } from '../../base/work.ts';
 import {
   NO_MESSAGE,
@@ -32,9 +33,9 @@ import { loadWithParents, type MessageReader } from './message-reader.ts';
  */
 const INDEXED_LINES = 1_000_000;
 /** An index is rebuilt above this size. A line takes 44 to 116 bytes, so `INDEXED_LINES` always fit. */
-const MAX_BYTES = 124 * 2 ** 20;
+const MAX_BYTES = 124 * MIB;
 /** The most that one batch of lines adds: a chunk of each column, and all buckets. */
-const BATCH_BYTES = 4 * 2 ** 20;
+const BATCH_BYTES = 4 * MIB;
 /** An index with fewer lines is never rebuilt, even if all of them were removed. */
 const MIN_LINES_FOR_REBUILD = 10_000;
 /** A request indexes this many lines itself in a few milliseconds, so it need not wait for a build. */

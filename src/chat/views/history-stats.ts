@@ -3,12 +3,12 @@
  * "line" is one item of history, a message or an event.
  */
 
+import { HOUR_MS } from '../../base/units.ts';
 import { conversationIndex } from '../ids.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { HISTORY_SHARE, MAX_EXEMPT_FACTOR, NEARLY_FULL } from '../state/retention.ts';
 import { VERSION_WITH } from '../version-table.ts';
 
-const HOUR_MS = 3_600_000;
 const HOURS_A_DAY = 24;
 /** Growth is the median over this many days, so that one import or flood does not count. */
 const GROWTH_DAYS = 3;

@@ -1,11 +1,12 @@
 import { BoundedCache } from '../../base/caches.ts';
+import { MIB } from '../../base/units.ts';
 import { NO_MESSAGE, type ConversationIndex, type MessageId, type MessageIdOrNone } from '../ids.ts';
 import type { ChatState } from '../state/chat-state.ts';
 
 /** Lines scanned in one batch. */
 const LINES_PER_BATCH = 256;
 /** The size of the cache. It fits the edits of the longest conversation, which has a million lines. */
-const MAX_BYTES = 32 * 2 ** 20;
+const MAX_BYTES = 32 * MIB;
 
 /**
  * The memory of a cache entry. A map has slots of 28 bytes, and doubles their number when it is full, so its

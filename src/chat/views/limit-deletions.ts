@@ -3,15 +3,13 @@
  * state/retention.ts: history may fill `HISTORY_SHARE` of a limit, and the whole state `NEARLY_FULL` of it.
  */
 
+import { HOUR_MS, MIB } from '../../base/units.ts';
 import { conversationIndex } from '../ids.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { pinsOf } from '../state/message-metadata.ts';
 import { HISTORY_SHARE, MAX_EXEMPT_FACTOR, NEARLY_FULL } from '../state/retention.ts';
 import { webhookShareOf } from '../state/shares.ts';
 import { VERSION_WITH } from '../version-table.ts';
-
-const HOUR_MS = 3_600_000;
-const MEGABYTE = 2 ** 20;
 
 /**
  * Estimates what the limit `name` would delete at the value `limit`: lines of history, or files for
@@ -31,13 +29,13 @@ export function* deletionsByLimit(state: ChatState, name: string, limit: number)
       if (limit >= state.messages.live) yield linesOverCount(state, limit);
       return;
     case 'memoryMB':
-      if (limit * MEGABYTE >= state.limitedBytes) yield linesOverMemory(state, limit * MEGABYTE);
+      if (limit * MIB >= state.limitedBytes) yield linesOverMemory(state, limit * MIB);
       return;
     case 'filesMB':
-      yield* filesOverTotal(state, limit * MEGABYTE);
+      yield* filesOverTotal(state, limit * MIB);
       return;
     case 'filesOfSenderMB':
-      yield* sendersOverQuota(state, limit * MEGABYTE);
+      yield* sendersOverQuota(state, limit * MIB);
       return;
     default:
     // No other limit deletes anything.

@@ -4,6 +4,7 @@
  */
 
 import { BoundedCache } from '../../base/caches.ts';
+import { MIB } from '../../base/units.ts';
 import { NO_MESSAGE, type AccountIndex, type ConversationIndex, type MessageId } from '../ids.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import type { Room } from '../state/conversation.ts';
@@ -67,7 +68,7 @@ const MAX_LINES_FOR_JOINS = 64;
 export class Subscribers {
   readonly #cache = new BoundedCache<ConversationIndex, CachedSubscribers>(
     'push subscribers',
-    4 * 2 ** 20,
+    4 * MIB,
     ({ accounts }) => 400 + 12 * accounts.length,
   );
 

@@ -10,6 +10,7 @@
  */
 
 import type { Pausing } from '../../base/cold-store.ts';
+import { DAY_MS } from '../../base/units.ts';
 import { NO_MESSAGE, type ConversationIndex, type MessageId } from '../ids.ts';
 import { budgets } from '../state/budgets.ts';
 import { FLAG } from '../state/messages/message-codec.ts';
@@ -30,7 +31,7 @@ const MAX_INDEX_BATCHES = 1_000;
  * Below a room's read mark, a reminder looks for unread comments only if they are this recent. Otherwise each
  * check of an absent user would scan all the history of their rooms.
  */
-const COMMENT_REMINDER_MS = 7 * 24 * 3_600_000;
+const COMMENT_REMINDER_MS = 7 * DAY_MS;
 
 /** What is counted, and where. */
 interface MentionQuery {

@@ -10,6 +10,7 @@
 
 import type { Pausing } from '../../base/cold-store.ts';
 import { BoundedCache } from '../../base/caches.ts';
+import { MIB } from '../../base/units.ts';
 import type { Block, Marks } from '../state/conversation.ts';
 import { isText, type LineHead } from '../state/messages/message-codec.ts';
 import { NO_MESSAGE, type ConversationIndex, type MessageId, type MessageIdOrNone } from '../ids.ts';
@@ -22,7 +23,7 @@ import { mentionMatcher, withoutHere } from '../text/mentions.ts';
 /**
  * The size of the cache. It fits about 30,000 counts without unread texts. Evicted ones are counted again.
  */
-const MAX_CACHED_BYTES = 32 * 2 ** 20;
+const MAX_CACHED_BYTES = 32 * MIB;
 
 /** An account's unread counts in one conversation. */
 export interface Unread {

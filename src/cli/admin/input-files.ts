@@ -3,6 +3,7 @@
 import { isUtf8 } from 'node:buffer';
 import { createReadStream } from 'node:fs';
 import { buffer } from 'node:stream/consumers';
+import { MIB } from '../../base/units.ts';
 import { REPLACEMENT_CHARACTER, decodeText } from '../../config/config-error.ts';
 import { decode } from '../../transport/webhooks/webhook-forms.ts';
 import {
@@ -16,7 +17,7 @@ const MAX_FILE_MB = 4;
 
 /** Reads a file or a pipe, such as /dev/stdin. */
 async function readBytes(file: string): Promise<Buffer> {
-  const maxBytes = MAX_FILE_MB * 2 ** 20;
+  const maxBytes = MAX_FILE_MB * MIB;
   // `end` is inclusive, so one more byte is read if there is one.
   const bytes = await buffer(createReadStream(file, { end: maxBytes })).catch((error: Error) => {
     throw new CliError(`${file} cannot be read: ${error.message}`);

@@ -8,6 +8,7 @@
 
 import { readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
+import { DAY_MS } from '../../base/units.ts';
 
 export interface NightlyBackup {
   readonly name: string;
@@ -20,7 +21,7 @@ export interface NightlyBackup {
  * Half a day short of a week, so that the run in the seventh night deletes a backup even if it starts a
  * little earlier than the run that saved it.
  */
-const EXPIRES_AFTER_MS = 6.5 * 24 * 3_600_000;
+const EXPIRES_AFTER_MS = 6.5 * DAY_MS;
 const CLUSTER_DIGITS = 8;
 /** Matches a backup's name at the start of a file name, so also in `NAME.files` and in a draft's name. */
 const NAME = /^nightly-(\d{4}-\d\d-\d\dT\d\d)(\d\d)(\d\d)Z-([0-9a-f]+)\.backup/;

@@ -15,6 +15,7 @@ import {
 } from 'node:http';
 import { connect } from 'node:net';
 import { pipeline, type Writable } from 'node:stream';
+import { MIB } from '../../base/units.ts';
 import { dialAddress, formatAddress, type Address } from '../../config/address.ts';
 import type { NodeId } from '../../base/ordered-log.ts';
 import type { MemberStatus, NodeStatus } from '../../status/node-status.ts';
@@ -199,7 +200,7 @@ export interface HttpReply {
 const lastWorkingKey = new Map<string, string>();
 
 /** The size limit for a response that is buffered in memory. */
-const MAX_BYTES = 64 * 2 ** 20;
+const MAX_BYTES = 64 * MIB;
 
 /** A request's timeout is measured in this many timer ticks; see `Exchange`. */
 const TIMEOUT_TICKS = 10;

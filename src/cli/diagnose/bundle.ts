@@ -8,6 +8,7 @@ import { execFileSync } from 'node:child_process';
 import { chmodSync, existsSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { release, totalmem } from 'node:os';
 import { join } from 'node:path';
+import { MIB } from '../../base/units.ts';
 import { ENDPOINTS } from '../../config/check-cluster.ts';
 import { formatAddress } from '../../config/address.ts';
 import { nodeDataDir, type ClusterConfig } from '../../config/cluster-config.ts';
@@ -37,7 +38,7 @@ const JOURNAL_TIMEOUT_MS = 10_000;
  * @returns the exit code: 0 once the file is written, even if the cluster is unhealthy.
  */
 export async function bundleCommand(file: string, options: DoctorOptions): Promise<number> {
-  const versions = `Conclave ${THIS_RELEASE.version}, Node.js ${process.version}, ${process.platform} ${release()} ${process.arch}, ${Math.round(totalmem() / 2 ** 20)} MB of memory`;
+  const versions = `Conclave ${THIS_RELEASE.version}, Node.js ${process.version}, ${process.platform} ${release()} ${process.arch}, ${Math.round(totalmem() / MIB)} MB of memory`;
   const { sections, attachment } = await collect({ ...options, onFault: () => undefined }).catch(
     (error: unknown): Contents => ({ sections: [['doctor', explainError(error).sentence]], attachment: '' }),
   );

@@ -4,6 +4,7 @@
  * checks: small functions that return one sentence per problem, and nothing if all is well.
  */
 
+import { DAY_MS, HOUR_MS, MIB } from '../../base/units.ts';
 import type { UnlinkedAccounts, WebhookSummary } from '../../chat/views/people-views.ts';
 import type { ClusterConfig } from '../../config/cluster-config.ts';
 import type { ConfigError } from '../../config/config-error.ts';
@@ -213,7 +214,6 @@ export interface Findings {
 const runningNodes = ({ answers }: Examination): readonly NodeStatus[] =>
   answers.flatMap((answer) => (answer.kind === 'up' ? [answer.status] : []));
 
-const DAY_MS = 24 * 3_600_000;
 /**
  * How many days before a certificate expires the warnings start: 21 for this command, and 7 for the node's
  * own alarm. In those last days, this command shows the node's alarm instead of a warning of its own.
@@ -375,7 +375,6 @@ function lowOpenFileLimit({
       ];
 }
 
-const HOUR_MS = 3_600_000;
 /** The minimum period for a disk usage trend. Shorter ones are distorted by snapshots and log compaction. */
 const MIN_TREND_MS = HOUR_MS;
 const DISK_FULL_NOTICE_MS = 28 * 24 * HOUR_MS;
@@ -427,7 +426,6 @@ function fullInMs(freeBytes: number, { bytes, inMs }: DiskStatus['shrunk']): num
 
 /** The fraction by which uploaded files may exceed their limit until older ones are deleted. */
 const OVERSHOOT = 1 / 8;
-const MEGABYTE = 2 ** 20;
 
 /**
  * Checks that all nodes have all uploaded files, and reports their size and the remaining allowance. Pure.
@@ -471,9 +469,9 @@ function diskTooSmall({ files: fileStatus, disk }: NodeStatus): readonly string[
   // Files can use what they have now and the free space, less the log's share. The largest limit that fits
   // leaves room for the overshoot within that, and is rounded down to a multiple of 100 MB.
   const fitsMB =
-    100 * Math.floor((fileStatus.bytes + disk.freeBytes - MIN_FREE_BYTES) / (1 + OVERSHOOT) / MEGABYTE / 100);
+    100 * Math.floor((fileStatus.bytes + disk.freeBytes - MIN_FREE_BYTES) / (1 + OVERSHOOT) / MIB / 100);
   const fix =
-    fitsMB * MEGABYTE > fileStatus.bytes
+    fitsMB * MIB > fileStatus.bytes
       ? `, or lower the limit: npx --no conclave limits filesMB=${fitsMB}`
       : ' or free up space. A limit that fits this disk would delete the oldest files';
   return [

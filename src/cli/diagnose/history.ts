@@ -6,6 +6,7 @@
  * responded. All functions are pure.
  */
 
+import { MIB } from '../../base/units.ts';
 import { HISTORY_SHARE } from '../../chat/state/retention.ts';
 import { KEEP_HISTORY } from '../../config/limits-schema.ts';
 import type { HistoryStatus, NodeStatus } from '../../status/node-status.ts';
@@ -78,7 +79,7 @@ export function historyRetention(up: readonly NodeStatus[]): readonly string[] {
 /** Says how to raise the limit that history reaches first, or that it cannot be raised. */
 function adviceForSpace({ lines, linesLeft, limitedBy }: HistoryStatus, memoryLimitBytes: number): string {
   if (limitedBy === 'memoryMB') {
-    const twiceMB = Math.ceil((2 * memoryLimitBytes) / 2 ** 20);
+    const twiceMB = Math.ceil((2 * memoryLimitBytes) / MIB);
     return `Give the nodes more heap, and raise the limit: npx --no conclave limits memoryMB=${twiceMB}`;
   }
 

@@ -1,6 +1,7 @@
 /* The checks of `conclave doctor` on each machine's nightly backup. */
 
 import { join } from 'node:path';
+import { DAY_MS } from '../../base/units.ts';
 import { NIGHTLY_REPORT_FILE } from '../../node/backups/nightly-report.ts';
 import { durationText } from '../../node/clocks.ts';
 import type { NightlyBackupStatus } from '../../status/nightly-backup.ts';
@@ -8,7 +9,7 @@ import type { NodeStatus } from '../../status/node-status.ts';
 import { groupByMessage } from './cluster-health.ts';
 
 /** The maximum age of a backup. It matches the alerts in `monitoring/alerts.yml`. */
-export const MAX_BACKUP_AGE_MS = 2 * 24 * 3_600_000;
+export const MAX_BACKUP_AGE_MS = 2 * DAY_MS;
 
 const GUIDE = 'docs/guides/nightly-backups.md';
 

@@ -1,3 +1,5 @@
+import { DAY_MS } from '../../base/units.ts';
+
 /**
  * The last day on which each major version of Node.js gets security fixes
  * (https://nodejs.org/en/about/previous-releases).
@@ -10,7 +12,6 @@ const END_OF_LIFE: ReadonlyMap<number, string> = new Map([
   [25, '2026-06-01'],
   [26, '2029-04-30'],
 ]);
-const DAY_MS = 24 * 3_600_000;
 /** How long before that day an upgrade is recommended. */
 const NOTICE_MS = 90 * DAY_MS;
 

@@ -12,6 +12,7 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Readable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { DAY_MS } from '../../base/units.ts';
 import type { Archive, ArchiveFile, ArchivePerson } from '../../import-export/archive.ts';
 import type { Batch, BatchResult, ImportTarget, UploadedFile } from '../../import-export/import-run.ts';
 import type { Revocation, RightsTarget } from '../../import-export/lost-rights.ts';
@@ -35,7 +36,6 @@ import { publishFile } from '../../disk/durable-files.ts';
 
 /** How long a one-time password is valid. */
 export const WELCOME_DAYS = 30;
-const DAY_MS = 86_400_000;
 
 const TIMEOUT_MS = 15_000;
 /** How long requests are retried while the cluster has no leader. */

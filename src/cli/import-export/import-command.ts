@@ -8,6 +8,7 @@
  * origin is the ID that a chat or conversation had in its export.
  */
 
+import { MIB } from '../../base/units.ts';
 import { accessReport, type Differences } from '../../import-export/access-report.ts';
 import { reviewAccess, type AccessReview, type Exposure } from '../../import-export/access.ts';
 import type { Archive } from '../../import-export/archive.ts';
@@ -66,7 +67,6 @@ export interface ImportOptions extends ClusterOptions {
   readonly readMb: number;
 }
 
-const MEGABYTE = 2 ** 20;
 const DEFAULT_READ_MB = 100;
 /** Stands in for the cluster's accounts and rooms in a dry run without a cluster. */
 const NO_FACTS = { people: [], rooms: [] };
@@ -82,7 +82,7 @@ export async function importCommand(file: string, options: ImportOptions): Promi
   if (options.undo === true && options.restrict !== undefined)
     throw new CliError('--undo and --restrict cannot be combined. Pass one of them.');
   if (options.undo === true)
-    return undoImport(file, options, options.readMb * MEGABYTE, followUpCommands(file, options));
+    return undoImport(file, options, options.readMb * MIB, followUpCommands(file, options));
 
   // If no cluster responds, `fetched` is a string that says why. A dry run works without a cluster. `reason`
   // is shown only if an import is impossible, so with a cluster it can only be that the cluster is too old.
@@ -96,7 +96,7 @@ export async function importCommand(file: string, options: ImportOptions): Promi
   if (changesCluster && facts?.takes !== true) throw new CliError(`nothing was imported: ${reason}`);
 
   // Match an earlier import: reuse its origin, and detect usernames that now belong to someone else.
-  const opened = withEarlierOrigin(await openArchive(file, options.readMb * MEGABYTE), facts ?? NO_FACTS);
+  const opened = withEarlierOrigin(await openArchive(file, options.readMb * MIB), facts ?? NO_FACTS);
   const archive = withReusedNames(opened, facts ?? NO_FACTS, splitNames(options.same ?? ''));
 
   let cluster: ImportCluster | null = null;

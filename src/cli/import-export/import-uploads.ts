@@ -9,6 +9,7 @@ import { request } from 'node:http';
 import type { Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { MIB } from '../../base/units.ts';
 import { safeLine } from '../../chat/text/visible-text.ts';
 import type { ArchiveFile } from '../../import-export/archive.ts';
 import type { UploadedFile } from '../../import-export/import-run.ts';
@@ -57,7 +58,7 @@ export async function uploadFile(
   context: UploadContext,
 ): Promise<UploadedFile | null> {
   if (file.bytes > context.maxSenderBytes) {
-    const command = `npx --no conclave limits filesOfSenderMB=${Math.ceil(file.bytes / 2 ** 20)}`;
+    const command = `npx --no conclave limits filesOfSenderMB=${Math.ceil(file.bytes / MIB)}`;
     const fix = `Raise that with "${command}", or lower fileMB to skip such files`;
     throw stopError(file, 'it exceeds the allowance of one sender', fix);
   }

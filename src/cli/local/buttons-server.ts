@@ -12,6 +12,7 @@ import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import fastify from 'fastify';
 import type { WebSocket } from 'ws';
 import { z } from 'zod';
+import { MIB } from '../../base/units.ts';
 import { CONTROL_ACTIONS, type NodeInfoMessage, type ControlsMessage } from '../../status/cluster-events.ts';
 import { addWebRoutes, type Site } from '../../transport/http/web-routes.ts';
 import { openWebSockets, type Refusal, type SocketHandler } from '../../transport/http/web-sockets.ts';
@@ -338,7 +339,7 @@ class NodeStream {
 }
 
 /** The size limit for one event, far above any real one. */
-const MAX_EVENT_LENGTH = 1 << 20;
+const MAX_EVENT_LENGTH = MIB;
 
 /** Splits a stream of server-sent events into complete events. */
 export class EventSplitter {

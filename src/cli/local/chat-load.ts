@@ -10,6 +10,7 @@
 import { randomBytes } from 'node:crypto';
 import { LineSplitter } from '../../base/line-splitter.ts';
 import { connect, type Socket } from 'node:net';
+import { MIB } from '../../base/units.ts';
 import { formatAddress, type Address } from '../../config/address.ts';
 import { CliError } from '../output.ts';
 import { GREETING } from '../../chat/protocol/replies.ts';
@@ -287,7 +288,7 @@ export type LineMeaning = 'acknowledged' | 'refused' | 'other';
 type LineClassifier = (bytes: Uint8Array, start: number, end: number) => LineMeaning;
 
 /** The limit for one line. Nodes never exceed it, so a longer line comes from another program. */
-const MAX_LINE_BYTES = 16 * 2 ** 20;
+const MAX_LINE_BYTES = 16 * MIB;
 
 /** Classifies the lines of a socket without decoding them, because the load generator must cost little. */
 export class ReplyLines {

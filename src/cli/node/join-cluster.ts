@@ -6,6 +6,7 @@
 
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
+import { MIB } from '../../base/units.ts';
 import { limitChat } from '../../chat/commands/administration/limits.ts';
 import { addressRule, dialAddress, formatAddress, parseAddress, type Address } from '../../config/address.ts';
 import type { ClusterConfig, NodeConfig } from '../../config/cluster-config.ts';
@@ -161,7 +162,7 @@ function heapTooSmallText(
   if (versions.behaviour < limitChat.sinceVersion) return null;
   const maxBytes = maxChatBytes(heapBytes, limits.stateHeapPercent);
   if (memory.limitBytes <= maxBytes) return null;
-  const [limitMB, capacityMB] = [memory.limitBytes, maxBytes].map((bytes) => Math.floor(bytes / 2 ** 20));
+  const [limitMB, capacityMB] = [memory.limitBytes, maxBytes].map((bytes) => Math.floor(bytes / MIB));
   return `${self} has too little memory to join: the chat may use ${limitMB} MB, but this process can hold only ${capacityMB} MB. ${heapAdvice(memory.limitBytes)}, or lower the limit first: npx --no conclave limits memoryMB=${capacityMB}`;
 }
 

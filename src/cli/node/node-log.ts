@@ -6,6 +6,7 @@
 import type { Writable } from 'node:stream';
 import type { Logger } from 'pino';
 import pino from 'pino';
+import { MIB } from '../../base/units.ts';
 import type { ClusterConfig } from '../../config/cluster-config.ts';
 import type { NodeId } from '../../base/ordered-log.ts';
 import type { RecentLog } from '../../node/monitoring/recent-log.ts';
@@ -13,7 +14,7 @@ import { rewriteCommands, coloursFor, visibleJson, type Colours, type Style } fr
 import { journalPrefix } from './systemd.ts';
 
 /** How much log output is buffered for a slow reader. Further lines are dropped. */
-const MAX_BUFFERED_BYTES = 1_048_576;
+const MAX_BUFFERED_BYTES = MIB;
 
 /**
  * Opens a node's log on standard output. If the reader stalls or exits, lines are dropped, and the node never

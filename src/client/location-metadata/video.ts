@@ -1,3 +1,4 @@
+import { MIB } from '../../base/units.ts';
 import { cleanXmp } from './xmp.ts';
 import { type Range, dropTracks } from './tracks.ts';
 
@@ -24,7 +25,7 @@ const MOOV = 0x6d6f6f76;
 /** The longest box header: length, type and 64-bit length. */
 const HEADER_BYTES = 16;
 /** The size limit for the `moov` box. An hour of video needs a few megabytes. */
-const MAX_MOOV_BYTES = 64 * 2 ** 20;
+const MAX_MOOV_BYTES = 64 * MIB;
 
 const ZEROS = new Uint8Array(64 * 1_024);
 

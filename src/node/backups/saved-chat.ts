@@ -5,6 +5,7 @@
 import { stat } from 'node:fs/promises';
 import { basename, dirname, resolve } from 'node:path';
 import type { NodeId } from '../../base/ordered-log.ts';
+import { DAY_MS, HOUR_MS } from '../../base/units.ts';
 import { ChatMachine } from '../../chat/chat-machine.ts';
 import { nodeDataDir, type ClusterConfig } from '../../config/cluster-config.ts';
 import { NodeDisk } from '../../disk/node-disk.ts';
@@ -159,9 +160,9 @@ export async function createClusterFrom(
 /** An upper bound on a cluster's long-term rate of messages per millisecond. */
 const MAX_MESSAGES_PER_MS = 100;
 /** A margin for clock skew and short bursts. */
-const MARGIN_MS = 3_600_000;
+const MARGIN_MS = HOUR_MS;
 /** The age assumed for a state without a timestamp. */
-const LONG_AGO_MS = 10 * 365 * 24 * 3_600_000;
+const LONG_AGO_MS = 10 * 365 * DAY_MS;
 
 /** An upper bound on the messages that a cluster can have accepted since `atMs`. */
 function maxMessagesSince(atMs: number | null, nowMs: number): number {

@@ -1,9 +1,10 @@
 import { appendFileSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { DAY_MS } from '../../base/units.ts';
 import { NOTES_FOLDER } from '../../disk/disk.ts';
 import { adoptPath } from '../../disk/durable-files.ts';
 
-const WARN_FOR_MS = 7 * 24 * 3_600_000;
+const WARN_FOR_MS = 7 * DAY_MS;
 
 /**
  * Records failed reads of the history file, in which a node stores old messages. Such a failure stops the

@@ -5,6 +5,7 @@
  * - In idle time, searches are prepared by computing each slab's search text.
  */
 
+import { MIB } from '../../base/units.ts';
 import type { ColdMessages, PrepareSearch } from '../../chat/state/messages/cold-messages.ts';
 import type { HistoryFile } from '../../disk/history-file.ts';
 
@@ -14,7 +15,7 @@ import type { HistoryFile } from '../../disk/history-file.ts';
  */
 const SWEEPS_BETWEEN_ERASURES = 6;
 /** Background work pauses while more than this many bytes wait in memory to be written to the file. */
-const MAX_UNWRITTEN_BYTES = 2 * 2 ** 20;
+const MAX_UNWRITTEN_BYTES = 2 * MIB;
 
 export interface HistoryKeeperParts {
   readonly file: Pick<HistoryFile, 'retry' | 'sweep' | 'status'>;

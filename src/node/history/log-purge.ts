@@ -1,8 +1,7 @@
+import { HOUR_MS, MINUTE_MS } from '../../base/units.ts';
 import type { ClusterNode } from '../../raft/driver/cluster-node.ts';
 import type { DiskLogStore } from '../../raft/storage/stores.ts';
 
-const MINUTE_MS = 60_000;
-const HOUR_MS = 60 * MINUTE_MS;
 /**
  * The time between purges. Deleted text must be gone within a week, and this allows two purges in that time.
  */

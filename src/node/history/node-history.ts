@@ -6,6 +6,7 @@
 
 import { join } from 'node:path';
 import type { Worker } from 'node:worker_threads';
+import { HOUR_MS, MIB } from '../../base/units.ts';
 import type { ChatMachine } from '../../chat/chat-machine.ts';
 import { NO_MESSAGE } from '../../chat/ids.ts';
 import type { PrepareSearch } from '../../chat/state/messages/cold-messages.ts';
@@ -20,7 +21,6 @@ import { startThread } from '../start-thread.ts';
 import type { Alarms } from '../monitoring/operator-log.ts';
 
 const SECOND_MS = 1_000;
-const HOUR_MS = 3_600_000;
 /** From this many messages on, the statistics in the status are cached. */
 const LARGE_CHAT_MESSAGES = 100_000;
 /**
@@ -31,7 +31,7 @@ const BUSY_MESSAGES = 50;
 /** The thread that prepares searches ends after this long without work. */
 const THREAD_IDLE_MS = 10_000;
 /** The disk space that the history file leaves free for the Raft log. */
-const LOG_RESERVE_BYTES = 128 * 2 ** 20;
+const LOG_RESERVE_BYTES = 128 * MIB;
 
 /** Opens a history file in this folder. The file is unlinked immediately. */
 export const openHistoryFile = (folder: string, onFailure: (error: HistoryReadError) => void): HistoryFile =>

@@ -5,6 +5,7 @@
  */
 
 import { Counter, Gauge, Registry, type Metric } from 'prom-client';
+import { MIB } from '../../base/units.ts';
 import type { PipeCounts } from '../../transport/pipe/pipe-service.ts';
 import type { BucketCounts, RaftCounts } from './counts.ts';
 import type { DiskStatus, NodeStatus } from '../../status/node-status.ts';
@@ -399,8 +400,6 @@ const LISTENERS: readonly Definition[] = [
     read: ({ http }) => http,
   },
 ];
-
-const MIB = 2 ** 20;
 
 /** Reads one number of each meter. */
 const byName = <Meter>(meters: Readonly<Record<string, Meter>>, read: (meter: Meter) => number) =>

@@ -5,6 +5,7 @@
  */
 
 import { allMeters } from '../../base/caches.ts';
+import { MIB } from '../../base/units.ts';
 import { limitChat } from '../../chat/commands/administration/limits.ts';
 import { suspendedWarning } from '../../chat/state/settings-and-hooks.ts';
 import type { ChatViews } from '../../chat/views/chat-views.ts';
@@ -228,7 +229,7 @@ function memoryWarning(views: ChatViews, { versions }: NodeSnapshot): readonly s
   return [`the chat uses ${percent}% of its memory limit; at 100%, new messages are rejected. ${advice}`];
 }
 
-const wholeMB = (bytes: number): number => Math.floor(bytes / 2 ** 20);
+const wholeMB = (bytes: number): number => Math.floor(bytes / MIB);
 
 /**
  * Warns while push notifications, webhooks, single sign-on or email are suspended. A restore from a backup

@@ -11,6 +11,7 @@ import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { readdir, stat, statfs } from 'node:fs/promises';
 import { join } from 'node:path';
+import { DAY_MS } from '../../base/units.ts';
 import { diskSpace } from '../../disk/disk-space.ts';
 import type { DiskStatus } from '../../status/node-status.ts';
 
@@ -174,7 +175,7 @@ const TREND_INTERVAL_MS = 600_000;
  * messages, which would look like a filling disk.
  */
 const REBUILDING_MS = 600_000;
-const TREND_PERIOD_MS = 24 * 3_600_000;
+const TREND_PERIOD_MS = DAY_MS;
 
 /** One sample of a disk's space. */
 export interface DiskSample {

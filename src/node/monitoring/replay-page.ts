@@ -1,9 +1,10 @@
 import { execFile } from 'node:child_process';
+import { MIB } from '../../base/units.ts';
 import { programFile } from '../../config/folders.ts';
 import type { ClusterConfig } from '../../config/cluster-config.ts';
 
 const TIMEOUT_MS = 60_000;
-const MAX_BYTES = 64 * 1024 * 1024;
+const MAX_BYTES = 64 * MIB;
 
 /**
  * Runs `conclave replay` with this node's configuration, and resolves with its HTML page about the last

@@ -6,6 +6,7 @@
  *   limits in the file apply only to a new cluster, and `conclave limits` changes them afterwards.
  */
 
+import { HOUR_MS, MIB } from '../../base/units.ts';
 import { CHAT_LIMITS, type ChatLimitName } from '../../chat/commands/administration/limits.ts';
 import type { ChatLimits } from '../../chat/state/records.ts';
 import { DEFAULT_CONVERSATION_LIMITS, type ConversationLimits } from '../../chat/state/conversation.ts';
@@ -23,10 +24,10 @@ const STOP_PHASE_MS = 1_000;
 /** The maximum size of the entries that are deferred for a follower that the majority does not need. */
 const MAX_DEFERRED_BYTES = 16 * 1_024;
 /** How much of a snapshot is sent ahead of the follower's acknowledgments. */
-const SNAPSHOT_WINDOW_BYTES = 1_048_576;
+const SNAPSHOT_WINDOW_BYTES = MIB;
 const SNAPSHOT_RESEND_MS = 1_000;
 const SNAPSHOT_STALL_MS = 30_000;
-const SNAPSHOT_TRANSFER_MS = 3_600_000;
+const SNAPSHOT_TRANSFER_MS = HOUR_MS;
 
 /** Converts the configuration to Raft's settings, with milliseconds as ticks. */
 export function raftSettings({ timings, limits, storage }: ClusterConfig): RaftSettings {
@@ -228,7 +229,6 @@ export function ignoredLimitsWarning(
   return `${file} changes limits that were fixed when the cluster was created: ${differences.join('; ')}`;
 }
 
-const MEGABYTE = 2 ** 20;
 /**
  * The share of the heap that the chat may use. A node holds the chat twice while it loads a snapshot, and
  * needs some memory for its work.
@@ -249,7 +249,7 @@ export const maxChatBytes = (heapBytes: number, percent = 0): number =>
 
 /** Advice for the operator on giving a node enough memory for a chat of this size. */
 export const heapAdvice = (chatBytes: number): string =>
-  `Give the process more memory, for example with NODE_OPTIONS=--max-old-space-size=${Math.ceil((100 * chatBytes) / ADVISED_HEAP_PERCENT / MEGABYTE)}`;
+  `Give the process more memory, for example with NODE_OPTIONS=--max-old-space-size=${Math.ceil((100 * chatBytes) / ADVISED_HEAP_PERCENT / MIB)}`;
 
 interface HeapSources {
   readonly self: NodeId;
@@ -282,8 +282,8 @@ export async function validateMemoryLimit(
   ];
   const smallest = heaps.reduce((min, heap) => (heap.bytes < min.bytes ? heap : min));
 
-  const maxMB = Math.floor(maxChatBytes(smallest.bytes) / MEGABYTE);
-  return chatBytes <= maxMB * MEGABYTE
+  const maxMB = Math.floor(maxChatBytes(smallest.bytes) / MIB);
+  return chatBytes <= maxMB * MIB
     ? null
     : `a node holds the chat twice while it loads a snapshot, so ${smallest.id} can hold only ${maxMB} MB. ${heapAdvice(chatBytes)}, or choose a lower limit`;
 }

@@ -4,6 +4,7 @@
  * and reads evicted entries back into `ReadBackEntries`.
  */
 
+import { MIB } from '../../base/units.ts';
 import { DiskError } from '../../disk/disk.ts';
 import { isOnlyOnDisk, type Entry } from '../core/entry.ts';
 import { NO_INDEX, logIndex, type LogIndex } from '../core/ids.ts';
@@ -13,7 +14,7 @@ import type { ReplicaStore } from './make-replica.ts';
 import type { SupportedVersions } from './versions.ts';
 
 /** Bytes of entries that are read ahead of being applied. */
-const READ_AHEAD_BYTES = 1024 * 1024;
+const READ_AHEAD_BYTES = MIB;
 /**
  * The most entries that are read ahead. More would wait so long that V8 moves them to its old generation,
  * which it rarely collects. This limit and `READ_AHEAD_BYTES` together define the read-ahead *window*.

@@ -5,6 +5,7 @@
  */
 
 import type { NodeId } from '../../base/ordered-log.ts';
+import { MIB } from '../../base/units.ts';
 import type { Effect } from '../core/effect.ts';
 import type { Entry } from '../core/entry.ts';
 import type { Input } from '../core/input.ts';
@@ -25,7 +26,7 @@ import type { Replica } from './replica.ts';
 const HEDGE_AFTER_MS = 1;
 
 /** Copying this many bytes can take 10 ms, which is long enough to delay heartbeats. */
-const LONG_COPY_BYTES = 8 * 1024 * 1024;
+const LONG_COPY_BYTES = 8 * MIB;
 
 /** The effects that `Replica` carries out, because they need more than the disk and the network. */
 export type OtherEffect = Exclude<Effect, { kind: 'send' | 'persist' | 'commit' }>;

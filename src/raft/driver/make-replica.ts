@@ -9,6 +9,7 @@
 
 import { ReusedSlabs } from '../../base/memory.ts';
 import type { LogListener, NodeId, StateMachine } from '../../base/ordered-log.ts';
+import { MIB } from '../../base/units.ts';
 import { sealEntry, sealEntryIn } from '../codec/entries-and-messages.ts';
 import type { HardState } from '../core/effect.ts';
 import type { Entry } from '../core/entry.ts';
@@ -95,8 +96,8 @@ export function makeReplica<Result>(
 }
 
 /** The defaults of `keptLogBytes` and `waitingLogBytes` in `RaftSettings`. */
-const KEPT_LOG_BYTES = 4 * 1024 * 1024;
-const WAITING_LOG_BYTES = 64 * 1024 * 1024;
+const KEPT_LOG_BYTES = 4 * MIB;
+const WAITING_LOG_BYTES = 64 * MIB;
 
 /** Times in ticks, sizes in bytes. */
 export interface RaftSettings extends ReplicaTimings {

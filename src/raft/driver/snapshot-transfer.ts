@@ -7,6 +7,7 @@
  */
 
 import type { NodeId } from '../../base/ordered-log.ts';
+import { MIB } from '../../base/units.ts';
 import type { LogIndex, Term } from '../core/ids.ts';
 import type { Raft } from '../core/raft.ts';
 import type { SnapshotMeta } from '../core/snapshot-meta.ts';
@@ -309,7 +310,7 @@ export class SnapshotSender {
 }
 
 /** The most bytes queued for the disk. Further chunks are dropped, and answered with the current progress. */
-const MAX_QUEUED_BYTES = 2 * 1024 * 1024;
+const MAX_QUEUED_BYTES = 2 * MIB;
 
 interface SnapshotReceiverParts {
   readonly store: SnapshotStore;

@@ -1,6 +1,7 @@
 /// <reference lib="esnext.disposable" preserve="true" />
 import { isPromise, isUint8Array } from 'node:util/types';
 import { describeValue } from '../../base/arguments.ts';
+import { MIB } from '../../base/units.ts';
 import type { Observer } from '../driver/node-status.ts';
 import type { PeerAddress, PeerNetwork, PeerNetworkListener } from '../driver/peers.ts';
 import type { DiskAlarm } from '../runtime/raft-folder.ts';
@@ -225,9 +226,9 @@ function assertAtLeastOne(name: string, value: unknown): void {
     throw new ReplicaOptionsError(`${name} must be at least 1, not ${describeValue(value)}.`);
 }
 
-const SNAPSHOT_EVERY_BYTES = 64 * 1024 * 1024;
+const SNAPSHOT_EVERY_BYTES = 64 * MIB;
 /** The size of one file of the log. */
-export const SEGMENT_BYTES = 16 * 1024 * 1024;
+export const SEGMENT_BYTES = 16 * MIB;
 
 /**
  * Returns the settings that `startReplica` uses, for ticks of 10 ms. Use them as a basis for your own
@@ -242,9 +243,9 @@ export const replicaSettings = (snapshotEveryBytes: number = SNAPSHOT_EVERY_BYTE
   heartbeatTicks: 5,
   silenceTicks: 300,
   stopPhaseTicks: 100,
-  maxUncommittedBytes: 64 * 1024 * 1024,
+  maxUncommittedBytes: 64 * MIB,
   maxAppendBytes: 256 * 1024,
-  maxInflightBytes: 8 * 1024 * 1024,
+  maxInflightBytes: 8 * MIB,
   putOffBytes: 16 * 1024,
   snapshots: {
     everyLogBytes: snapshotEveryBytes,
@@ -259,7 +260,7 @@ export const replicaSettings = (snapshotEveryBytes: number = SNAPSHOT_EVERY_BYTE
   },
   submitter: {
     waitingCommands: 100_000,
-    waitingBytes: 64 * 1024 * 1024,
+    waitingBytes: 64 * MIB,
     windowCommands: 16_384,
     batchCommands: 4_096,
     batchBytes: 64 * 1024,

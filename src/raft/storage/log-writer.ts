@@ -8,6 +8,7 @@
  * segment is *covered* once a snapshot includes all its entries, and can then be deleted.
  */
 
+import { MIB } from '../../base/units.ts';
 import { alignLogWithSnapshot } from '../core/align-log.ts';
 import type { HardState } from '../core/effect.ts';
 import { NO_TERM, term, type LogIndex, type Term } from '../core/ids.ts';
@@ -37,7 +38,7 @@ import { recoverLog, type FoundLog } from './recover-log.ts';
 import { bytesOf, encodeBatch, encodeBody, recordsOf, type LogRecord, type RecordBody } from './records.ts';
 import { EntryReader, type EntriesRead, type EntryId, type TermRuns } from './log-reader.ts';
 
-const REWRITE_BLOCK_BYTES = 16 * 1024 * 1024;
+const REWRITE_BLOCK_BYTES = 16 * MIB;
 /** Passed to `SegmentReserver.prepare` to ask for no particular size. It then reserves `segmentBytes`. */
 const USUAL_SIZE = 0;
 
@@ -178,7 +179,7 @@ interface BlockedWrite {
  * The space that is withheld from commands in the last available segment, for votes, no-ops, memberships and
  * resets. It is `bytes`, or the fraction `ofSegment` of a segment if that is less.
  */
-const WITHHELD_SPACE = { bytes: 1024 * 1024, ofSegment: 1 / 4 };
+const WITHHELD_SPACE = { bytes: MIB, ofSegment: 1 / 4 };
 
 /**
  * Writes appends in order, with one sync per batch. Appends that arrive during a write are queued, and

@@ -7,6 +7,7 @@
  * deletes nothing. It *sets files aside*, by renaming or copying them to `aside-NUMBER-…`.
  */
 
+import { MIB } from '../../base/units.ts';
 import { term } from '../core/ids.ts';
 import {
   DiskError,
@@ -429,7 +430,7 @@ export interface FolderOptions {
   readonly keptCommands?: 'all' | 'of-short-log';
 }
 
-const ZERO_BLOCK_BYTES = 1024 * 1024;
+const ZERO_BLOCK_BYTES = MIB;
 
 /** The number and reason in the names of files that are set aside. */
 interface AsideLabel {

@@ -9,6 +9,7 @@
  */
 
 import { crc32 } from 'node:zlib';
+import { MIB } from '../../base/units.ts';
 import { ByteReader, CodecError, continueChecksum, putU64, viewOf } from '../codec/bytes.ts';
 import { logIndex, term } from '../core/ids.ts';
 import type { SnapshotMeta } from '../core/snapshot-meta.ts';
@@ -63,7 +64,7 @@ const MAGIC = new TextEncoder().encode('CNCLVSNP');
 const TRAILER_MARKER = 0xffff_ffff;
 /** The fixed part of the head: index, term and cluster time, of 8 bytes each. */
 const META_BYTES = 24;
-const MAX_HEAD_BYTES = 16 * 1024 * 1024;
+const MAX_HEAD_BYTES = 16 * MIB;
 const FILE_NAME = /^snapshot-(\d{16})-(\d{16})-([0-9a-f]{8})\.snap$/;
 
 /**

@@ -6,13 +6,14 @@
 
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import type { QueueMeter } from '../../base/meters.ts';
+import { MIB } from '../../base/units.ts';
 import { rateLimitKey } from '../pipe/rate-limits.ts';
 import type { ClientAddresses } from './http-gate.ts';
 import { headBytes } from './http-limits.ts';
 import { hasWaitingBody } from '../webhooks/waiting-bodies.ts';
 
 /** The space for the abandoned requests of one route. So a slow route does not block the others. */
-const ROUTE_SPACE_BYTES = 16 * 2 ** 20;
+const ROUTE_SPACE_BYTES = 16 * MIB;
 /**
  * An address may use this share of a route's free space. So a flood blocks only its own address, and leaves
  * most of the space to the next one.

@@ -9,6 +9,7 @@ import type { IncomingHttpHeaders, IncomingMessage } from 'node:http';
 import fastifySend from '@fastify/send';
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import { createHmac, timingSafeEqual } from 'node:crypto';
+import { MIB } from '../../base/units.ts';
 import { unlessStopped } from '../../base/unless-stopped.ts';
 import type { FileViews } from '../../chat/views/file-views.ts';
 import type { StoredFile } from '../../chat/state/message-metadata.ts';
@@ -285,11 +286,7 @@ export class UploadRefusal extends Error {
   }
 
   static tooLarge(maxBytes: number): UploadRefusal {
-    return new UploadRefusal(
-      413,
-      'too-large',
-      `A file may have ${Math.floor(maxBytes / 2 ** 20)} MB at most.`,
-    );
+    return new UploadRefusal(413, 'too-large', `A file may have ${Math.floor(maxBytes / MIB)} MB at most.`);
   }
 }
 

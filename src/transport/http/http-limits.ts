@@ -7,6 +7,7 @@ import { BoundedCache } from '../../base/caches.ts';
 import type { IncomingMessage } from 'node:http';
 import { Readable } from 'node:stream';
 import type { FastifyInstance } from 'fastify';
+import { MIB } from '../../base/units.ts';
 import { TokenBucket, type RateLimit } from '../pipe/rate-limits.ts';
 
 /**
@@ -222,7 +223,7 @@ export class FairSlots<Holder> {
 }
 
 /** The memory of one `KeyedRateLimiter`. At about 300 bytes a key, it fits 10,000 addresses. */
-const MAX_BYTES = 3 * 2 ** 20;
+const MAX_BYTES = 3 * MIB;
 
 /** A rate limiter with one token bucket per key, such as an address. It keeps a bounded number of keys. */
 export class KeyedRateLimiter {

@@ -20,6 +20,7 @@ import type { Readable } from 'node:stream';
 import { TLSSocket } from 'node:tls';
 import { z } from 'zod';
 import type { ConnectionMeter } from '../../base/meters.ts';
+import { MIB } from '../../base/units.ts';
 import { unlessStopped } from '../../base/unless-stopped.ts';
 import {
   FileFolderError,
@@ -59,7 +60,7 @@ const HEAP_TIMEOUT_MS = 3_000;
 /** The path at which a node lists its files. */
 const INVENTORY_PATH = '/inventory';
 /** Enough for about three million files, each listed as both held and unverified. */
-const MAX_INVENTORY_BYTES = 256 * 2 ** 20;
+const MAX_INVENTORY_BYTES = 256 * MIB;
 /** Pairs of a file's ID and its size. */
 const Sizes = z.array(z.tuple([z.string(), z.number()])).transform((entries) => new Map(entries));
 const InventoryBody = z.object({

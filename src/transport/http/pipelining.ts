@@ -9,10 +9,11 @@ import type { Socket } from 'node:net';
 import type { FastifyInstance } from 'fastify';
 import { FairQueue } from '../../base/fair-queue.ts';
 import type { QueueMeter } from '../../base/meters.ts';
+import { MIB } from '../../base/units.ts';
 import { rateLimitKey } from '../pipe/rate-limits.ts';
 import { headBytes, unreadBytes } from './http-limits.ts';
 
-const MAX_WAITING_BYTES = 16 * 2 ** 20;
+const MAX_WAITING_BYTES = 16 * MIB;
 const MAX_WAITING_BYTES_PER_ADDRESS = MAX_WAITING_BYTES / 2;
 
 /** Node gives a response its socket when the responses before it have been sent. */

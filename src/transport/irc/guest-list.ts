@@ -1,4 +1,5 @@
 import { BoundedCache } from '../../base/caches.ts';
+import { MIB } from '../../base/units.ts';
 import { NO_MESSAGE, type AccountIndex } from '../../chat/ids.ts';
 import { idOfName } from '../../chat/text/account-ids.ts';
 import type { IrcContext } from './irc-context.ts';
@@ -30,7 +31,7 @@ interface Reason {
 }
 
 /** The memory for the table of guests, and again for that of quits. Each fits over 10,000 usual entries. */
-const MAX_BYTES = 6 * 2 ** 20;
+const MAX_BYTES = 6 * MIB;
 /** How many names are kept for `WHOWAS`. */
 const MAX_PAST_GUESTS = 200;
 /** How long a reason is kept. */

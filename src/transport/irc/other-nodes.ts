@@ -1,6 +1,7 @@
 import { FairQueue } from '../../base/fair-queue.ts';
 import type { QueueMeter } from '../../base/meters.ts';
 import type { NodeId } from '../../base/ordered-log.ts';
+import { MIB } from '../../base/units.ts';
 import type { IrcEvent } from './irc-events.ts';
 
 /** The longest time that a client waits for the other nodes to be notified. */
@@ -8,7 +9,7 @@ const WAIT_MS = 300;
 /** An unreachable node is skipped for this long, because it may be down. */
 const BACKOFF_MS = 10_000;
 /** The bound for the events that one node has not received. It fits those of about 500 users. */
-const MAX_QUEUED_BYTES = 1.5 * 2 ** 20;
+const MAX_QUEUED_BYTES = 1.5 * MIB;
 /** The memory of a queued event besides its text, with its callback and its timer. */
 const EVENT_OVERHEAD_BYTES = 800;
 const MAX_BATCH_SIZE = 100;

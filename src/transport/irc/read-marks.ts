@@ -1,4 +1,5 @@
 import { BoundedCache } from '../../base/caches.ts';
+import { MIB } from '../../base/units.ts';
 import { accountNamed, type IrcContext } from './irc-context.ts';
 
 /**
@@ -6,7 +7,7 @@ import { accountNamed, type IrcContext } from './irc-context.ts';
  * message, which may be much older or not exist.
  */
 export class ReadMarks {
-  readonly #marks = new BoundedCache<string, number>('IRC read marks', 4 * 2 ** 20, () => 300);
+  readonly #marks = new BoundedCache<string, number>('IRC read marks', 4 * MIB, () => 300);
 
   /** Moves a mark forward. An earlier time is ignored. */
   raise(account: string, conversation: string, timeMs: number): void {

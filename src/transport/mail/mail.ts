@@ -7,6 +7,7 @@
 import { randomUUID } from 'node:crypto';
 import { FairQueue } from '../../base/fair-queue.ts';
 import type { QueueMeter } from '../../base/meters.ts';
+import { DAY_MS, HOUR_MS, MIB, MINUTE_MS } from '../../base/units.ts';
 import type { MailServer } from '../../chat/state/login-and-mail.ts';
 import type { AccountIndex } from '../../chat/ids.ts';
 import { idOfName } from '../../chat/text/account-ids.ts';
@@ -47,10 +48,9 @@ export interface MailParts {
 const ADDRESS_PURPOSE = 'mail address';
 const PASSWORD_PURPOSE = 'mailed password';
 const UNSUBSCRIBE_PURPOSE = 'end of mail';
-const DAY_MS = 86_400_000;
 /** How long each kind of link stays valid. */
 const ADDRESS_LINK_TTL_MS = DAY_MS;
-const PASSWORD_LINK_TTL_MS = 3_600_000;
+const PASSWORD_LINK_TTL_MS = HOUR_MS;
 const UNSUBSCRIBE_TTL_MS = 365 * DAY_MS;
 
 /**
@@ -96,7 +96,7 @@ interface UnsubscribeTicket {
 /** Concurrent deliveries. Many servers accept only a few connections at once. */
 const MAX_CONCURRENT = 3;
 /** The bound for unsent emails. It fits about a thousand, even if each has another requester. */
-const MAX_UNSENT_BYTES = 5 * 2 ** 20;
+const MAX_UNSENT_BYTES = 5 * MIB;
 /** The memory of a queued email besides its texts, with its timer and its request for a password reset. */
 const EMAIL_OVERHEAD_BYTES = 2_000;
 /** The pauses before each retry. */
@@ -441,7 +441,8 @@ export class AccountMail {
       const retryDelayMs = isFinal ? null : (retryAfterMs[0] ?? null);
       if (!isFinal && retryDelayMs === null) this.#givenUpCount += 1;
 
-      const what = retryDelayMs === null ? 'was not sent' : `will be retried in ${retryDelayMs / 60_000} min`;
+      const what =
+        retryDelayMs === null ? 'was not sent' : `will be retried in ${retryDelayMs / MINUTE_MS} min`;
       this.#parts.warn(
         `an email ${what}: ${describeFailure(server, error)}`,
         retryDelayMs === null ? 'lost' : 'waits',

@@ -9,6 +9,7 @@
 
 import { randomUUID } from 'node:crypto';
 import type { Pausing } from '../../base/cold-store.ts';
+import { HOUR_MS } from '../../base/units.ts';
 import { workDone } from '../../base/work.ts';
 import { NO_MESSAGE, type AccountIndex, type MessageId, type MessageIdOrNone } from '../../chat/ids.ts';
 import type { ChatViews } from '../../chat/views/chat-views.ts';
@@ -38,7 +39,7 @@ export interface MissedParts {
 }
 
 /** A user who returns within this time gets no email. */
-const ABSENCE_MS = 3_600_000;
+const ABSENCE_MS = HOUR_MS;
 /** The pause after a temporary failure. It grows to an hour after `QUICK_RETRIES` failures. */
 const RETRY_AFTER_MS = 600_000;
 const QUICK_RETRIES = 12;

@@ -2,6 +2,7 @@ import { randomUUID } from 'node:crypto';
 import { z } from 'zod';
 import type { QueueMeter } from '../../base/meters.ts';
 import type { NodeId } from '../../base/ordered-log.ts';
+import { HOUR_MS, MIB } from '../../base/units.ts';
 import { WorkLimit } from '../../base/work-limit.ts';
 
 /** The HTTP path on the peer port at which nodes exchange these messages. */
@@ -10,7 +11,7 @@ export const RESETS_PATH = '/password-resets';
 /** Each other node waits this much longer than the one before it, so that usually only one sends. */
 const TAKE_OVER_AFTER_MS = 120_000;
 /** The bound for the requests of peers, and the memory of one with its timer. */
-const MAX_STANDBY_BYTES = 2 * 2 ** 20;
+const MAX_STANDBY_BYTES = 2 * MIB;
 const REQUEST_BYTES = 2_000;
 /** The messages on their way to peers, which are their owners. Each holds a connection. */
 const MESSAGES_IN_PROGRESS = { bytesEach: 64 * 1_024, max: 256, maxPerOwner: 64 };
@@ -23,7 +24,7 @@ const RequestSchema = z.object({
   credentialVersion: z.int().optional(),
 });
 const PeerMessageSchema = z.discriminatedUnion('kind', [
-  z.object({ kind: z.literal('requested'), request: RequestSchema, afterMs: z.int().min(0).max(3_600_000) }),
+  z.object({ kind: z.literal('requested'), request: RequestSchema, afterMs: z.int().min(0).max(HOUR_MS) }),
   z.object({ kind: z.literal('finished'), id: z.uuid() }),
 ]);
 

@@ -3,6 +3,7 @@
  * docs/reference/raft-library.md.
  */
 import { describeValue } from '../../base/arguments.ts';
+import { MIB } from '../../base/units.ts';
 import { parseAddress } from '../../config/address.ts';
 import {
   MIN_SECRET_CHARACTERS,
@@ -30,7 +31,6 @@ export type {
 export type { ReplicaNetwork } from '../../raft/library/replica-options.ts';
 export type { NodeId } from '../../base/ordered-log.ts';
 
-const MIB = 1024 * 1024;
 const MAX_FRAME_BYTES = 128 * MIB;
 /**
  * Leaves ample room for the headers around a command. An oversized frame would be resent forever, and block

@@ -10,6 +10,7 @@
  * a program, and one without from a person, who gets a more readable answer.
  */
 
+import { MIB } from '../../base/units.ts';
 import { QUERIES } from '../../chat/commands/index.ts';
 import type { AccountIndex } from '../../chat/ids.ts';
 import {
@@ -379,7 +380,7 @@ export class Answers {
     const { views, files } = this.#context;
     const limit = maxUploadBytes(views.files()?.limits);
     if (bytes > limit) {
-      const limitMib = Math.floor(limit / 2 ** 20);
+      const limitMib = Math.floor(limit / MIB);
       return pending.answer(conversationReply(refused('file-too-large', '', limitMib)));
     }
     if (files === undefined) return pending.answer(nothingDone('this node keeps no files'));

@@ -6,6 +6,7 @@
 
 import { isIPv6 } from 'node:net';
 import { BoundedCache } from '../../base/caches.ts';
+import { MIB, MINUTE_MS } from '../../base/units.ts';
 import type { Connection } from './connection.ts';
 import type { PipeOptions } from './pipe-context.ts';
 
@@ -75,7 +76,7 @@ export class TokenBucket {
 
 const SECONDS_PER_HOUR = 3_600;
 /** The memory for all addresses' quotas. At 500 bytes each, it fits over 10,000. */
-const MAX_QUOTA_BYTES = 5 * 2 ** 20;
+const MAX_QUOTA_BYTES = 5 * MIB;
 
 /** The shared limits of all connections from one address: on commands, and on creating accounts. */
 export interface Quota {
@@ -124,12 +125,12 @@ export class AddressQuotas {
 const FIRST_WAIT_MS = 1_000;
 const LONGEST_WAIT_MS = 60_000;
 /** Failures are forgotten after this time without a wrong password. */
-const FORGOTTEN_AFTER_MS = 15 * 60_000;
+const FORGOTTEN_AFTER_MS = 15 * MINUTE_MS;
 /**
  * The memory for the records of wrong passwords. At 400 bytes each, it fits over 10,000. Passwords are
  * checked slowly, so an attacker needs minutes to evict a record by making that many others.
  */
-const MAX_GUESSER_BYTES = 4 * 2 ** 20;
+const MAX_GUESSER_BYTES = 4 * MIB;
 
 /** An address that has given wrong passwords for an account. */
 interface Guesser {

@@ -13,6 +13,7 @@
  *    when the command is submitted.
  */
 
+import { HOUR_MS } from '../../base/units.ts';
 import type { CommandBody } from '../../chat/commands/index.ts';
 import type { ChatViews } from '../../chat/views/chat-views.ts';
 import type { PipeContext } from './pipe-context.ts';
@@ -68,7 +69,7 @@ const RECURRING_COMMANDS: readonly RecurringCommand[] = [
     body: { kind: 'rest' },
     occasion: 'with-upkeep',
     isActive: (views) => (views.people()?.provider ?? null) !== null,
-    pauseMs: 3_600_000,
+    pauseMs: HOUR_MS,
     hasWork: (views) => views.people()?.hasExpiredSsoLogins === true,
     nextBatchAfterMs: 5_000,
     needsClock: true,

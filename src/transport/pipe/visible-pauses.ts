@@ -7,12 +7,12 @@
  * so that neither their text nor their timing can depend on the end of a pause.
  */
 
+import { MINUTE_MS } from '../../base/units.ts';
 import { accountIndex, type AccountIndex } from '../../chat/ids.ts';
 import type { ChangeSet } from '../../chat/state/presence.ts';
 import { VERSION_WITH } from '../../chat/version-table.ts';
 import type { PipeContext } from './pipe-context.ts';
 
-const MINUTE_MS = 60_000;
 /** The most accounts that one call of `check` looks at. */
 export const ACCOUNTS_PER_CHECK = 250;
 

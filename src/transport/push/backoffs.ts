@@ -4,6 +4,7 @@
  */
 
 import { BoundedCache } from '../../base/caches.ts';
+import { MIB } from '../../base/units.ts';
 import type { AccountIndex } from '../../chat/ids.ts';
 import type { Subscription } from '../../chat/state/settings-and-hooks.ts';
 
@@ -14,7 +15,7 @@ export class Backoffs {
   /** The end of each pause, by origin, or by address and the subscription's account. */
   readonly #untilMs = new BoundedCache<string, number>(
     'push backoffs',
-    2 * 2 ** 20,
+    2 * MIB,
     (_, key) => 200 + key.length,
   );
   /** For each origin, the accounts whose requests got no response since its last one. */

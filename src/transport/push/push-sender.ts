@@ -1,5 +1,6 @@
 /* Delivers a notification to one browser's push service, and interprets the response. */
 
+import { HOUR_MS } from '../../base/units.ts';
 import type { Subscription } from '../../chat/state/settings-and-hooks.ts';
 import type { PushNotice } from '../../chat/views/integration-views.ts';
 import type { OutgoingHttps } from '../outgoing/outgoing-https.ts';
@@ -37,7 +38,7 @@ const RETRY_STATUSES: ReadonlySet<number> = new Set([406, 408, 429]);
 const DEFAULT_BACKOFF_MS = 60_000;
 /** The range in which `Retry-After` is obeyed. */
 const MIN_BACKOFF_MS = 1_000;
-const MAX_BACKOFF_MS = 3_600_000;
+const MAX_BACKOFF_MS = HOUR_MS;
 
 /** Sends notifications to the push services of browsers, and backs off after a failure. */
 export class PushSender {

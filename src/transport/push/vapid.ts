@@ -3,10 +3,11 @@
 import { createECDH } from 'node:crypto';
 import { SignJWT, importJWK } from 'jose';
 import { BoundedCache } from '../../base/caches.ts';
+import { HOUR_MS } from '../../base/units.ts';
 
 /** Services accept a token that is valid for 24 hours at most. Ours is renewed after half of its lifetime. */
 const TOKEN_LIFETIME = '12h';
-const TOKEN_RENEWAL_MS = 6 * 3_600_000;
+const TOKEN_RENEWAL_MS = 6 * HOUR_MS;
 /** The bound for the cached tokens. It fits about a hundred. */
 const MAX_CACHED_BYTES = 2 ** 17;
 

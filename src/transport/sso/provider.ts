@@ -7,6 +7,7 @@
  */
 
 import type * as Oidc from 'openid-client';
+import { HOUR_MS } from '../../base/units.ts';
 import type { Provider } from '../../chat/state/login-and-mail.ts';
 import { OutgoingHttps, loadHttpsLibrary } from '../outgoing/outgoing-https.ts';
 import {
@@ -43,7 +44,7 @@ const TIMEOUT_S = 5;
 /** The tolerated skew of the provider's clock. */
 const CLOCK_TOLERANCE_S = 60;
 /** How long the discovery document is cached. */
-const DISCOVERY_TTL_MS = 3_600_000;
+const DISCOVERY_TTL_MS = HOUR_MS;
 /** How much longer a stale discovery document is used after a failed refresh. */
 const RETRY_AFTER_MS = 60_000;
 const BASIC_SCOPES = 'openid email profile';

@@ -20,6 +20,7 @@ import {
   randomBytes,
   timingSafeEqual,
 } from 'node:crypto';
+import { DAY_MS, MINUTE_MS } from '../../base/units.ts';
 import { WorkLimit } from '../../base/work-limit.ts';
 import type { QueueMeter } from '../../base/meters.ts';
 import type { Provider } from '../../chat/state/login-and-mail.ts';
@@ -60,7 +61,7 @@ const MAX_COOKIE_CHARACTERS = 2_400;
 const MAX_TABS = 4;
 /** `conclave doctor` shows this many recent problems, for this long. */
 const MAX_PROBLEMS = 3;
-const PROBLEM_TTL_MS = 86_400_000;
+const PROBLEM_TTL_MS = DAY_MS;
 const MAX_PROBLEM_CHARACTERS = 700;
 
 /** The steps that wait for the provider. Each may hold a connection to it. */
@@ -214,7 +215,7 @@ export class SingleSignOn {
     const nowMs = this.#parts.nowMs();
     return this.#problems
       .filter(({ atMs }) => nowMs - atMs < PROBLEM_TTL_MS)
-      .map(({ atMs, text }) => `${Math.max(0, Math.round((nowMs - atMs) / 60_000))} min ago, ${text}`);
+      .map(({ atMs, text }) => `${Math.max(0, Math.round((nowMs - atMs) / MINUTE_MS))} min ago, ${text}`);
   }
 
   #recordProblem(problem: string): void {

@@ -8,6 +8,7 @@
  */
 
 import { BoundedCache } from '../../base/caches.ts';
+import { DAY_MS, MIB } from '../../base/units.ts';
 import type { AccountIndex } from '../../chat/ids.ts';
 import { MAX_BURST } from '../../chat/state/settings-and-hooks.ts';
 import { MAX_PART_BYTES } from '../../chat/text/split-text.ts';
@@ -23,11 +24,11 @@ const POSTS: RateLimit = { atOnce: 4 * MAX_BURST, perSecond: 2 };
 const TEXT_BYTES: RateLimit = { atOnce: 2 * MAX_BURST * MAX_PART_BYTES, perSecond: 2 * MAX_PART_BYTES };
 
 /** In this period, a creator's webhooks can add as many bytes of files as one account can keep. */
-const FILE_PERIOD_MS = 24 * 3_600_000;
+const FILE_PERIOD_MS = DAY_MS;
 /** The most webhooks of one creator that can post files in one period. It bounds the size of `Usage`. */
 const MAX_BOTS = 1_000;
 /** The usage of about 5,000 creators, at 800 bytes each. The least recently active one is dropped. */
-const MAX_CACHE_BYTES = 4 * 2 ** 20;
+const MAX_CACHE_BYTES = 4 * MIB;
 
 /** Each webhook posts as an account of its own, its `bot`. `creator` is null if an operator created it. */
 type Webhook = Pick<HookView, 'bot' | 'creator' | 'hasCreatorShares'>;

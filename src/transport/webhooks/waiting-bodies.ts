@@ -14,13 +14,12 @@
 import type { FastifyInstance, FastifyRequest } from 'fastify';
 import { FairQueue } from '../../base/fair-queue.ts';
 import type { QueueMeter } from '../../base/meters.ts';
+import { MIB } from '../../base/units.ts';
 import { unlessStopped } from '../../base/unless-stopped.ts';
 import { Throttle } from '../../uploads/throttle.ts';
 import { CODE_ACCEPTED, headBytes, unreadBytes } from '../http/http-limits.ts';
 import { HookError } from './webhook-errors.ts';
 import { ownTurn } from './webhook-turns.ts';
-
-const MIB = 2 ** 20;
 
 interface LaneLimits {
   /** The bounds for the bytes that the lane's requests hold in memory. */

@@ -9,6 +9,7 @@
  * `people.countedFrom` on, and not at all while that is 0.
  */
 
+import { HOUR_MS } from '../../../base/units.ts';
 import { Hour, countAsHistory, uncountAsHistory } from '../conversation-tables.ts';
 import { conversationFact, dropNotificationLevel, otherSide, type Conversation } from '../conversation.ts';
 import { textInPlace, type TextInPlace } from '../../bytes/byte-writer.ts';
@@ -30,8 +31,6 @@ import {
 import { indexAbove } from '../containers/message-lists.ts';
 import type { ChatState } from '../chat-state.ts';
 import type { LineHead, LineKind } from '../messages/message-codec.ts';
-
-const HOUR_MS = 3_600_000;
 
 /**
  * The header of the line that `addLine` is storing. One object is reused for all lines, because it is written

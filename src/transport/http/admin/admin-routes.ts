@@ -18,6 +18,7 @@
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import { z } from 'zod';
 import { setImmediate as nextTurn } from 'node:timers/promises';
+import { MIB } from '../../../base/units.ts';
 import type { AdminAnswer, AdminRequest } from '../../../raft/driver/membership-policy.ts';
 import type { AdminSource } from './admin-source.ts';
 import { NewMemberBody, NodeName, EmptyBody, TransferBody, explainBody, badRequest } from './admin-bodies.ts';
@@ -225,7 +226,6 @@ export const LimitsBody = z.strictObject({
 
 const LimitsRequest = LimitsBody.extend({ dryRun: z.boolean().optional() });
 
-const MEGABYTE = 2 ** 20;
 /** Pairs each file limit's public name (in megabytes) with its field in `FileLimits` (in bytes). */
 const FILE_LIMIT_NAMES: readonly (readonly [string, keyof FileLimits])[] = [
   ['fileMB', 'file'],
@@ -237,7 +237,7 @@ const FILE_LIMIT_NAMES: readonly (readonly [string, keyof FileLimits])[] = [
 export const shownFileLimits = (limits: FileLimits | null): Readonly<Record<string, number>> =>
   limits === null
     ? {}
-    : Object.fromEntries(FILE_LIMIT_NAMES.map(([name, limit]) => [name, limits[limit] / MEGABYTE]));
+    : Object.fromEntries(FILE_LIMIT_NAMES.map(([name, limit]) => [name, limits[limit] / MIB]));
 
 /*
  * The limits form three groups, each with a command of its own: those of the whole chat (such as `memoryMB`),
@@ -361,8 +361,8 @@ async function validateChanges(source: AdminSource, changes: readonly Change[]):
 
   // A higher memory limit must fit into every node. A lower one needs no such check.
   const memoryMB = changes.find(([name]) => name === 'memoryMB')?.[1] ?? 0;
-  if (memoryMB * MEGABYTE <= current.stateBytes) return null;
-  const refusal = await source.checkMemory(memoryMB * MEGABYTE);
+  if (memoryMB * MIB <= current.stateBytes) return null;
+  const refusal = await source.checkMemory(memoryMB * MIB);
   return refusal === null ? null : refused(refusal);
 }
 
@@ -395,7 +395,7 @@ function commandsFor(source: AdminSource, changes: readonly Change[]): readonly 
   if (before.files !== null && fileValues !== null) {
     const limits = { ...before.files };
     for (const [name, limit] of FILE_LIMIT_NAMES)
-      if (fileValues[name] !== undefined) limits[limit] = fileValues[name] * MEGABYTE;
+      if (fileValues[name] !== undefined) limits[limit] = fileValues[name] * MIB;
     commands.push((done) => source.limitFiles(limits, done));
   }
   return commands;

@@ -8,6 +8,7 @@
 import { setImmediate } from 'node:timers/promises';
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import { z } from 'zod';
+import { MIB } from '../../../base/units.ts';
 import { importBatch } from '../../../chat/commands/imports/import-batch.ts';
 import type { CommandBody } from '../../../chat/commands/index.ts';
 import { MAX_REVOKED } from '../../../chat/commands/imports/revoke-imported.ts';
@@ -62,7 +63,7 @@ export type ImportAnswer =
   /** `why: 'taken'` means that the room name is in use, or that the two users already have a conversation. */
   | { readonly code: 'refused'; readonly message: string; readonly why: 'taken' | 'full' | 'other' };
 
-const MAX_BODY_BYTES = 2 ** 20;
+const MAX_BODY_BYTES = MIB;
 
 const wholeNumber = z.number().int().min(0).max(Number.MAX_SAFE_INTEGER);
 const account = wholeNumber.transform(accountIndex);

@@ -1,13 +1,14 @@
 import { createHash } from 'node:crypto';
 import type { FastifyInstance, FastifyReply } from 'fastify';
 import { z } from 'zod';
+import { HOUR_MS } from '../../../base/units.ts';
 import type { AdminSource } from './admin-source.ts';
 import { badRequest } from './admin-bodies.ts';
 import { send } from './admin-replies.ts';
 import { admits } from './admin-guard.ts';
 
 const VALID_HOURS = 12;
-const VALID_MS = VALID_HOURS * 3_600_000;
+const VALID_MS = VALID_HOURS * HOUR_MS;
 const MAX_TOKENS = 32;
 const COOKIE = 'conclave-replay';
 const TOKEN_IN_COOKIE = new RegExp(`(?:^|; )${COOKIE}=([^;]+)`);

@@ -3,9 +3,9 @@
 import { randomBytes } from 'node:crypto';
 import type { FastifyInstance } from 'fastify';
 import type { z } from 'zod';
+import { DAY_MS } from '../../../base/units.ts';
 import { inviteTeam } from '../../../chat/operator/invite-team.ts';
 import { invite } from '../../../chat/operator/invite.ts';
-import { DAY_MS } from '../../../chat/operator/operator-command.ts';
 import { invitationUrl } from '../../../chat/text/invitation-link.ts';
 import { MAX_INVITEES, addressesIn } from '../../../chat/text/mail-addresses.ts';
 import { emailInvitees, inviteesOf, type InviteeReport } from '../../mail/team-invitations.ts';

@@ -4,6 +4,7 @@
  */
 
 import { createHmac, randomBytes, timingSafeEqual } from 'node:crypto';
+import { HOUR_MS, MIB, MINUTE_MS } from '../../../base/units.ts';
 import { limitCombiningMarks } from '../../../chat/text/search-terms.ts';
 import { BoundedCache } from '../../../base/caches.ts';
 import type { PasswordAnswer } from '../pipe-context.ts';
@@ -20,7 +21,7 @@ export const SCRYPT_COST: ScryptJob['cost'] = { N: 2 ** LOG2_N, r: R, p: P };
 const SALT_BYTES = 16;
 export const HASH_BYTES = 32;
 /** After a failed check, further checks for that account are not delegated to other nodes for this long. */
-const NO_DELEGATION_MS = 15 * 60_000;
+const NO_DELEGATION_MS = 15 * MINUTE_MS;
 
 /** Matches `$scrypt$ln=15,r=8,p=3$salt$hash`. `ln` is log2 of N, and the salt and the hash are in base64. */
 const STORED_HASH_PATTERN =
@@ -51,7 +52,7 @@ export class PasswordHasher {
   readonly #pool: ScryptPool;
   readonly #nowMs: () => number;
   /** For each stored hash, the start time of its last check. A successful check removes the entry. */
-  readonly #lastAttemptMs = new BoundedCache<string, number>('password checks', 3 * 2 ** 20, () => 300);
+  readonly #lastAttemptMs = new BoundedCache<string, number>('password checks', 3 * MIB, () => 300);
 
   constructor(nowMs: () => number = () => performance.now(), pool = new ScryptPool()) {
     this.#pool = pool;
@@ -153,7 +154,7 @@ const parseStoredHash = (text: string): StoredHash | null => {
 const base64 = (bytes: Buffer): string => bytes.toString('base64').replaceAll('=', '');
 
 /** How long a verified password is cached after its last full check. */
-const CACHE_TTL_MS = 12 * 60 * 60_000;
+const CACHE_TTL_MS = 12 * HOUR_MS;
 
 /** A cache entry. It holds a digest of a verified password, never the password itself. */
 interface CacheEntry {
@@ -169,7 +170,7 @@ interface CacheEntry {
 class PasswordCache {
   readonly #key = randomBytes(32);
   /** Keyed by the stored hash, so an entry stops matching when the password changes. */
-  readonly #entries = new BoundedCache<string, CacheEntry>('verified passwords', 10 * 2 ** 20, () => 1_000);
+  readonly #entries = new BoundedCache<string, CacheEntry>('verified passwords', 10 * MIB, () => 1_000);
   readonly #nowMs: () => number;
 
   constructor(nowMs: () => number) {

@@ -4,9 +4,10 @@
  */
 
 import { scrypt } from 'node:crypto';
+import { MIB } from '../../../base/units.ts';
 
 /** The memory limit for one hash. It is needed because the cost parameters come from the stored hash. */
-const MAX_MEMORY_BYTES = 256 << 20;
+const MAX_MEMORY_BYTES = 256 * MIB;
 
 export interface ScryptJob {
   readonly password: string;

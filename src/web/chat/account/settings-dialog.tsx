@@ -6,6 +6,7 @@
 
 import type { JSX } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
+import { HOUR_MS } from '../../../base/units.ts';
 import { Button } from '../../shared/controls.tsx';
 import { say, LANGUAGES, chooseLanguage, chosenLanguage, type LanguageCode } from '../i18n/say.ts';
 import { isQuiet, unreadTotals, type ChatState } from '../model/chat-state.ts';
@@ -209,7 +210,6 @@ function NotificationSettings({ notifier }: { readonly notifier: Notifier }): JS
   );
 }
 
-const HOUR_MS = 3_600_000;
 const MORNING_HOUR = 8;
 
 /** Returns the next morning in the user's time zone. */

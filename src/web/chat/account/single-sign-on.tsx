@@ -5,6 +5,7 @@
 
 import type { JSX } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
+import { DAY_MS } from '../../../base/units.ts';
 import { Button } from '../../shared/controls.tsx';
 import { daysAgo } from '../i18n/dates.ts';
 import { say, locale } from '../i18n/say.ts';
@@ -71,7 +72,7 @@ export function SsoSettings({ provider, expiry }: SsoSettingsProps): JSX.Element
   );
 }
 
-const REMINDER_LEAD_MS = 7 * 86_400_000;
+const REMINDER_LEAD_MS = 7 * DAY_MS;
 
 /**
  * Whether the single sign-on should be renewed: in its last week, or in the last quarter of its lifetime if

@@ -1,5 +1,6 @@
 /* Formats dates and times for the user's locale. Times are passed as ISO-8601 strings. */
 
+import { DAY_MS } from '../../../base/units.ts';
 import { locale, say } from './say.ts';
 
 const CLOCK = new Intl.DateTimeFormat(locale, { hour: 'numeric', minute: '2-digit' });
@@ -8,7 +9,6 @@ const DAY = new Intl.DateTimeFormat(locale, { weekday: 'long', day: 'numeric', m
 const DAY_AND_YEAR = new Intl.DateTimeFormat(locale, { day: 'numeric', month: 'long', year: 'numeric' });
 const SHORT_DAY = new Intl.DateTimeFormat(locale, { day: 'numeric', month: 'short' });
 const DATE_TIME = new Intl.DateTimeFormat(locale, { dateStyle: 'medium', timeStyle: 'short' });
-const DAY_MS = 86_400_000;
 
 export const formatTime = (time: string): string => CLOCK.format(new Date(time));
 

@@ -9,6 +9,7 @@
  */
 
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
+import { MINUTE_MS } from '../../../base/units.ts';
 import type { ConversationLine } from '../../../client/server-line.ts';
 import { SENT_EVENT } from '../composer/composer.tsx';
 import type { Route, Conversation } from '../model/conversation.ts';
@@ -318,7 +319,7 @@ function showUnread(scroller: HTMLElement | null): void {
 }
 
 /** After this long without input, the user counts as away, even if the page is visible. */
-const IDLE_MS = 5 * 60_000;
+const IDLE_MS = 5 * MINUTE_MS;
 
 let lastInputMs = Date.now();
 for (const eventType of ['pointermove', 'pointerdown', 'keydown', 'wheel', 'focus'])

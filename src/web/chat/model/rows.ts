@@ -6,6 +6,7 @@
  * that appears only in its thread.
  */
 
+import { DAY_MS, MINUTE_MS } from '../../../base/units.ts';
 import { roomEventIn } from '../../../chat/text/room-events.ts';
 import { parseFileText } from '../../../chat/text/file-address.ts';
 import { MAX_PART_BYTES } from '../../../chat/text/split-text.ts';
@@ -18,11 +19,11 @@ import { isText, keyOf, loadedLine } from './conversation.ts';
 import type { ReplySummaries, Page } from './history.ts';
 
 /** Messages of one person within this time are shown under one name. */
-const GROUPING_MS = 5 * 60_000;
+const GROUPING_MS = 5 * MINUTE_MS;
 /** The files or parts of one message follow each other within this time, even across a failover. */
 const ONE_MESSAGE_MS = 10_000;
 /** Members can see for this long that an operator deleted a message. */
-const REMOVAL_SHOWN_MS = 86_400_000;
+const REMOVAL_SHOWN_MS = DAY_MS;
 
 /**
  * Whether a line is shown. A deleted message disappears, unless it starts a thread, or an operator deleted it

@@ -1,5 +1,6 @@
 /* Parses slash commands, such as `/join #lobby`, into effects that the composer carries out. */
 
+import { MINUTE_MS } from '../../../base/units.ts';
 import { ME } from '../../../chat/text/markup.ts';
 import {
   addressIn,
@@ -43,7 +44,6 @@ interface SlashCommand {
 }
 
 const SHRUG = String.raw`¯\_(ツ)_/¯`;
-const MINUTE_MS = 60_000;
 const MAX_NAMES = 50;
 
 const send = (...lines: readonly string[]): Effect => ({ kind: 'send', lines });

@@ -2,6 +2,7 @@
 
 import type { JSX } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
+import { MINUTE_MS } from '../../../base/units.ts';
 import type { Person } from '../../../client/people.ts';
 import { say } from '../i18n/say.ts';
 import type { ChatState } from '../model/chat-state.ts';
@@ -49,8 +50,6 @@ export function PausedSign({ person }: { readonly person: Person | undefined }):
     </span>
   );
 }
-
-const MINUTE_MS = 60_000;
 
 /** The moon icon beside the user's name while notifications are paused. */
 export function QuietSign({ state }: { readonly state: ChatState }): JSX.Element | null {

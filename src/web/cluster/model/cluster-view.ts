@@ -6,6 +6,7 @@
  * - The page's formats for durations and counts.
  */
 
+import { HOUR_MS, MINUTE_MS } from '../../../base/units.ts';
 import type {
   NodeInfoMessage,
   ControlledNode,
@@ -356,8 +357,6 @@ export class Flights {
 }
 
 const SECOND_MS = 1_000;
-const MINUTE_MS = 60_000;
-const HOUR_MS = 60 * MINUTE_MS;
 
 /** Formats a duration, as in `40 ms`, `2.4 s` or `3 min`. */
 export function formatDuration(ms: number): string {
