@@ -302,4 +302,17 @@ export const replicationBugs: readonly Mutant[] = [
     replace: '',
     heldBy: 'test/raft/driver/long-frames.test.ts',
   },
+  {
+    name: 'leader-overwrites-entry',
+    origin: plantedByUs,
+    breaks: 'A leader replaces its last entry with a new one while the old one is not on its disk yet.',
+    file: 'src/raft/core/replication-leader.ts',
+    find: '  appendToOwnLog(state, role, proposals);\n',
+    replace: `
+      const last = state.log.lastIndex;
+      if (last > state.commitIndex && last > state.durability.durableIndex) state.truncateFrom(last);
+      appendToOwnLog(state, role, proposals);
+    `,
+    heldBy: 'test/raft/core/random-schedules.test.ts',
+  },
 ];

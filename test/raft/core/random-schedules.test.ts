@@ -1,16 +1,18 @@
 /*
- * A schedule is a list of random numbers, each of which picks the next event in a simulated cluster. Raft's
- * safety properties are checked throughout, and `heal` checks that the cluster recovers.
+ * A schedule is a list of random numbers, each of which picks the next event in a simulated cluster. After
+ * each event, `support/safety-checker.ts` checks the paper's five safety properties. At the end, `heal` stops
+ * all faults, and checks that the cluster recovers.
  */
 
 import fc from 'fast-check';
 import { describe, it } from 'vitest';
 import { EVENT_KINDS, RandomSchedule, BASIC_EVENT_KINDS } from './support/random-schedule.ts';
+import { SAFETY_PROPERTIES } from './support/safety-checker.ts';
 import { FIVE, THREE } from './support/server.ts';
 import { assertCovering } from '../../support/assert-covering.ts';
 import { randomRuns } from '../../support/test-depth.ts';
 
-const RUNS = randomRuns(60);
+const RUNS = randomRuns(480);
 
 /** One event of the basic kinds: no compaction, membership change or lost disk. */
 const choice = fc
@@ -23,7 +25,7 @@ describe('random schedules with lost, duplicated and reordered messages, crashes
   it.each([
     ['three', THREE],
     ['five', FIVE],
-  ] as const)('stay safe and recover after healing, with %s nodes', (_, ids) => {
+  ] as const)(`%s nodes keep ${SAFETY_PROPERTIES.join(', ')}, and recover`, (_, ids) => {
     let elections = 0;
     let commits = 0;
     const check = (eventChoices: readonly number[]): void => {

@@ -6,15 +6,27 @@ import { majorityOf } from '../../../../src/raft/core/quorum.ts';
 import type { Raft } from '../../../../src/raft/core/raft.ts';
 import type { Cluster } from './cluster.ts';
 
-/**
- * Watches a cluster, and throws when one of Raft's safety properties (Figure 3) is violated or a read is
- * stale. It does not check Leader Append-Only.
- */
+/** The five properties that Raft guarantees at all times (Figure 3). */
+export const SAFETY_PROPERTIES = [
+  'Election Safety',
+  'Leader Append-Only',
+  'Log Matching',
+  'Leader Completeness',
+  'State Machine Safety',
+] as const;
+
+function violated(property: (typeof SAFETY_PROPERTIES)[number], evidence: string): never {
+  throw new Error(`${property} is violated: ${evidence}`);
+}
+
+/** Watches a cluster, and throws when one of the `SAFETY_PROPERTIES` is violated or a read is stale. */
 export class SafetyChecker {
   readonly #cluster: Cluster;
   readonly #leaders = new Map<Term, NodeId>();
   /** The latest term that each node has led. */
   readonly #lastLedTerm = new Map<NodeId, Term>();
+  /** The log of each term's leader, as of the last check. */
+  readonly #leaderLogs = new Map<Term, readonly Entry[]>();
   readonly #committed: Entry[] = [];
   /** For each entry of `#committed`, the term of the leader that committed it. */
   readonly #committedInTerm: number[] = [];
@@ -58,6 +70,8 @@ export class SafetyChecker {
       const emitted = effects[this.#effectsRead];
       if (emitted !== undefined) this.#checkEffect(emitted.node, emitted.effect);
     }
+
+    for (const leader of this.#cluster.leaders) this.#checkLeaderAppendOnly(leader);
     this.#checkLogMatching();
   }
 
@@ -82,7 +96,7 @@ export class SafetyChecker {
    */
   #checkElection(node: NodeId, term: Term): void {
     const other = this.#leaders.get(term);
-    if (other !== undefined) throw new Error(`${other} and ${node} both led term ${term}`);
+    if (other !== undefined) violated('Election Safety', `${other} and ${node} both led term ${term}`);
     this.#leaders.set(term, node);
     this.#lastLedTerm.set(node, term);
 
@@ -99,7 +113,7 @@ export class SafetyChecker {
     if (committedInTerm >= term || entry.index <= log.baseIndex) return;
 
     if (log.termAt(entry.index) !== entry.term)
-      throw new Error(`leader ${leader} of term ${term} lacks committed ${entry.index}`);
+      violated('Leader Completeness', `leader ${leader} of term ${term} lacks committed ${entry.index}`);
   }
 
   /** Checks State Machine Safety, and that each newly committed entry is on the disks of a majority. */
@@ -114,7 +128,8 @@ export class SafetyChecker {
         if (this.disksIntact) this.#checkHolders(core, entry);
         this.#committed.push(entry);
         this.#committedInTerm.push(this.#lastLedTerm.get(node) ?? 0);
-      } else if (before !== entry) throw new Error(`${node} committed another entry at ${index}`);
+      } else if (before !== entry)
+        violated('State Machine Safety', `${node} committed another entry at ${index}`);
     }
   }
 
@@ -131,9 +146,29 @@ export class SafetyChecker {
     if (index === 0) return;
     const entry = this.#committed[index - 1];
     if (entry?.term !== term)
-      throw new Error(
+      violated(
+        'State Machine Safety',
         `${node} dropped its log up to ${index} of term ${term}; committed there: ${entry?.term}`,
       );
+  }
+
+  /** Checks Leader Append-Only: during its term, a leader never overwrites or deletes an entry of its log. */
+  #checkLeaderAppendOnly(leader: NodeId): void {
+    const { term, log } = this.#cluster.core(leader);
+
+    for (const entry of this.#leaderLogs.get(term) ?? []) {
+      const isInSnapshot = entry.index <= log.baseIndex;
+      if (isInSnapshot) continue;
+
+      if (entry.index > log.lastIndex)
+        violated('Leader Append-Only', `leader ${leader} deleted entry ${entry.index}`);
+      if (log.entryAt(entry.index) !== entry)
+        violated('Leader Append-Only', `leader ${leader} overwrote entry ${entry.index}`);
+    }
+
+    const length = log.lastIndex - log.baseIndex;
+    const entries = Array.from({ length }, (_, at) => log.entryAt(logIndex(log.firstIndex + at)));
+    this.#leaderLogs.set(term, entries);
   }
 
   /** Checks Log Matching: two logs with the same term at an index are identical up to that index. */
@@ -146,7 +181,7 @@ export class SafetyChecker {
         for (let index = Math.min(a.lastIndex, b.lastIndex); index > from; index -= 1) {
           const [left, right] = [a.entryAt(logIndex(index)), b.entryAt(logIndex(index))];
           if (same && left !== right)
-            throw new Error(`logs differ at ${index}, below an entry that they share`);
+            violated('Log Matching', `logs differ at ${index}, below an entry that they share`);
           same ||= left.term === right.term;
         }
       }
