@@ -6,7 +6,7 @@
 import { readFileSync } from 'node:fs';
 import { parse, printParseErrorCode, visit, type ParseError } from 'jsonc-parser';
 import { quoteInput, visibleText } from '../chat/text/visible-text.ts';
-import { detectJsonEncoding } from '../base/json-encoding.ts';
+import { detectJsonEncoding } from '../base/text-encoding.ts';
 
 /**
  * The configuration is unusable. The message is one sentence that names the file and, if there is one, the

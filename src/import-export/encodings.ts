@@ -1,4 +1,4 @@
-import { detectJsonEncoding } from '../base/json-encoding.ts';
+import { detectJsonEncoding } from '../base/text-encoding.ts';
 import { visibleText } from '../chat/text/visible-text.ts';
 import { ArchiveError } from './archive.ts';
 

@@ -3,7 +3,7 @@
 import type { Socket } from 'node:net';
 import type { ConnectionMeter } from '../base/meters.ts';
 import { FairSlots } from './http/http-limits.ts';
-import { rateLimitKey } from './pipe/rate-limits.ts';
+import { rateLimitKey } from './pipe/abuse-limits.ts';
 
 /** The usual owner of a socket's slot. */
 export const addressKeyOf = (socket: Socket): string => rateLimitKey(socket.remoteAddress ?? '');

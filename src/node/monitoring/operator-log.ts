@@ -10,7 +10,7 @@
 import type { Logger } from 'pino';
 import type { NodeId } from '../../base/ordered-log.ts';
 import type { DiskAlarm } from '../../raft/runtime/raft-folder.ts';
-import type { Problem, Reporter } from '../../transport/pipe/rate-limits.ts';
+import type { Problem, Reporter } from '../../transport/pipe/abuse-limits.ts';
 import type { PeerLinkEvent } from '../../transport/peers/peer-links.ts';
 import type { RaftEvent } from '../../raft/driver/node-status.ts';
 import type { Doubt } from '../../raft/storage/folder-identity.ts';

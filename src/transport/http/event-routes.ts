@@ -10,7 +10,7 @@ import type { ConnectionMeter, QueueMeter } from '../../base/meters.ts';
 import { ClientAddresses } from './http-gate.ts';
 import { admits } from './admin/admin-guard.ts';
 import type { SocketHandler } from './web-sockets.ts';
-import { isOwnMachine, rateLimitKey } from '../pipe/rate-limits.ts';
+import { isOwnMachine, rateLimitKey } from '../pipe/abuse-limits.ts';
 import { FairSlots } from './http-limits.ts';
 
 /** The source of this node's events for `GET /events`. */

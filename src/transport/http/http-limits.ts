@@ -8,7 +8,7 @@ import type { IncomingMessage } from 'node:http';
 import { Readable } from 'node:stream';
 import type { FastifyInstance } from 'fastify';
 import { MIB } from '../../base/units.ts';
-import { TokenBucket, type RateLimit } from '../pipe/rate-limits.ts';
+import { TokenBucket, type RateLimit } from '../pipe/abuse-limits.ts';
 
 /**
  * If a response is sent before the request's body is read, the client gets this much time, and may send this

@@ -9,7 +9,7 @@ import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import type { SignInRedirect, SingleSignOn } from '../sso/single-sign-on.ts';
 import { MAIL_TEXTS, languageFor, type MailLanguage, type MailTexts } from '../mail/mail-texts.ts';
 import { ProviderError } from '../sso/provider.ts';
-import { rateLimitKey } from '../pipe/rate-limits.ts';
+import { rateLimitKey } from '../pipe/abuse-limits.ts';
 import { admits } from './admin/admin-guard.ts';
 import type { ClientAddresses } from './http-gate.ts';
 import { KeyedRateLimiter } from './http-limits.ts';

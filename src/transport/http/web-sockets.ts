@@ -15,7 +15,7 @@ import { FramePacer } from './frame-pacer.ts';
 import { ClientAddresses, senderOf } from './http-gate.ts';
 import { WEB_SOCKET_ACCEPTED } from './http-limits.ts';
 import { UnfinishedMessages } from './unfinished-messages.ts';
-import { rateLimitKey } from '../pipe/rate-limits.ts';
+import { rateLimitKey } from '../pipe/abuse-limits.ts';
 import type { IrcServer } from '../irc/irc-server.ts';
 import { languageFor } from '../mail/mail-texts.ts';
 import { RequestExceptions } from '../request-exceptions.ts';

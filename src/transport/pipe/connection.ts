@@ -21,7 +21,7 @@ import type { ReadId, SubmissionId } from '../../base/ordered-log.ts';
 import { Outbox } from './outbox.ts';
 import type { PasswordJobId, PipeListener, SocketId } from './pipe-context.ts';
 import type { Feed } from './feeds.ts';
-import { TokenBucket, rateLimitKey, type RateLimit, type Quota } from './rate-limits.ts';
+import { TokenBucket, rateLimitKey, type RateLimit, type Quota } from './abuse-limits.ts';
 import { isCostly } from './request-traits.ts';
 
 /**

@@ -9,7 +9,7 @@ import type { ClusterConfig } from '../../config/cluster-config.ts';
 import { LimitsSchema, AbuseLimitsSchema, TimingsSchema } from '../../config/limits-schema.ts';
 import type { NodeId, OrderedLog } from '../../base/ordered-log.ts';
 import type { FileService } from './files.ts';
-import type { Reporter } from './rate-limits.ts';
+import type { Reporter } from './abuse-limits.ts';
 import type { ReachableNode } from './redirect.ts';
 import type { AccountMail } from '../mail/mail.ts';
 import type { RequestExceptions } from '../request-exceptions.ts';

@@ -12,7 +12,7 @@ import { Writes } from './outbox.ts';
 import { PasswordRequests } from './passwords/passwords.ts';
 import type { PasswordAnswer, PasswordJobId, PipeContext, PipeListener, SocketId } from './pipe-context.ts';
 import { ChangeNotices, Pushes } from './pushes.ts';
-import { Problems, Reports, type Problem } from './rate-limits.ts';
+import { Problems, Reports, type Problem } from './abuse-limits.ts';
 import { KnownNodes, Redirect, type ReachableNode } from './redirect.ts';
 import { RequestFlow, type Turn } from './request-flow.ts';
 import { RequestRunner } from './request-runner.ts';

@@ -7,7 +7,7 @@
 import { isIP } from 'node:net';
 import { Networks } from '../../config/limits-schema.ts';
 import type { PipeListener, PipeOptions, SocketId } from './pipe-context.ts';
-import { rateLimitKey } from './rate-limits.ts';
+import { rateLimitKey } from './abuse-limits.ts';
 
 /** A proxy connection whose PROXY header is incomplete. */
 interface PendingHandshake {

@@ -15,7 +15,7 @@ import { MAX_BURST } from '../../chat/state/settings-and-hooks.ts';
 import type { HookView } from '../../chat/views/hook-view.ts';
 import type { IntegrationViews } from '../../chat/views/integration-views.ts';
 import type { FileService } from '../pipe/files.ts';
-import { rateLimitKey } from '../pipe/rate-limits.ts';
+import { rateLimitKey } from '../pipe/abuse-limits.ts';
 import { hookKeyOf } from '../pipe/secret-hashes.ts';
 import type { NodeCommands } from '../pipe/submissions.ts';
 import { isThroughProxy } from '../http/admin/admin-guard.ts';

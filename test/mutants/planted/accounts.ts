@@ -126,7 +126,7 @@ export const accountBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks:
       'Failed logins are counted per account instead of per account and address, so anyone can lock a user out.',
-    file: 'src/transport/pipe/rate-limits.ts',
+    file: 'src/transport/pipe/abuse-limits.ts',
     find: '`${account} ${addressKey}`',
     replace: '`${account} ${addressKey.length * 0}`',
     heldBy: ABUSE_LIMITS_TEST,

@@ -10,7 +10,7 @@ import { alignTable } from '../../../src/cli/output.ts';
 import { Alarms, PeerLog, reportTo } from '../../../src/node/monitoring/operator-log.ts';
 import { RecentEvents } from '../../../src/node/monitoring/event-stream.ts';
 import { nodeId } from '../../../src/base/ordered-log.ts';
-import { Reports } from '../../../src/transport/pipe/rate-limits.ts';
+import { Reports } from '../../../src/transport/pipe/abuse-limits.ts';
 
 interface Line {
   readonly level: number;

@@ -15,7 +15,7 @@ import {
   type PipeOutput,
   type SocketId,
 } from '../../../src/transport/pipe/pipe-context.ts';
-import type { Report } from '../../../src/transport/pipe/rate-limits.ts';
+import type { Report } from '../../../src/transport/pipe/abuse-limits.ts';
 import type { ReachableNode } from '../../../src/transport/pipe/redirect.ts';
 import { PipeService } from '../../../src/transport/pipe/pipe-service.ts';
 import { LocalCluster, type LocalLog } from '../../support/local-log.ts';

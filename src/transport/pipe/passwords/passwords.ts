@@ -32,7 +32,7 @@ import { wait, type Connection, type PendingRequest, type Steps } from '../conne
 import { PasswordJobs, type PasswordTask } from './password-queue.ts';
 import type { PasswordAnswer, PasswordJobId } from '../pipe-context.ts';
 import type { PipeService } from '../pipe-service.ts';
-import { LoginThrottle } from '../rate-limits.ts';
+import { LoginThrottle } from '../abuse-limits.ts';
 import { isOpenToNetwork } from '../request-guard.ts';
 import { guessedTooOften, tooManyAccounts } from '../failure-reasons.ts';
 import type { CommandBody, ParsedCommand } from '../../../chat/commands/index.ts';
