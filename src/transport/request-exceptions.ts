@@ -9,7 +9,7 @@
 
 import { channel } from 'node:diagnostics_channel';
 import type { OrderedLog } from '../base/ordered-log.ts';
-import { TokenBucket } from './pipe/abuse-limits.ts';
+import { TokenBucket } from './rate-limits.ts';
 
 interface ExceptionOutput {
   log(message: string, stack: string): void;

@@ -2,8 +2,8 @@
 
 import type { Socket } from 'node:net';
 import type { ConnectionMeter } from '../base/meters.ts';
-import { FairSlots } from './http/http-limits.ts';
 import { rateLimitKey } from './pipe/abuse-limits.ts';
+import { FairSlots } from './rate-limits.ts';
 
 /** The usual owner of a socket's slot. */
 export const addressKeyOf = (socket: Socket): string => rateLimitKey(socket.remoteAddress ?? '');

@@ -5,7 +5,7 @@
 
 import type { WebSocket } from 'ws';
 import type { QueueMeter } from '../../base/meters.ts';
-import { TokenBucket } from '../pipe/abuse-limits.ts';
+import { TokenBucket } from '../rate-limits.ts';
 
 /**
  * The rate of pings and pongs above which a client is disconnected. It also bounds the padding between the

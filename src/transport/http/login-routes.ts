@@ -6,13 +6,13 @@
 
 import { createHash } from 'node:crypto';
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
+import { KeyedRateLimiter } from '../rate-limits.ts';
 import type { SignInRedirect, SingleSignOn } from '../sso/single-sign-on.ts';
 import { MAIL_TEXTS, languageFor, type MailLanguage, type MailTexts } from '../mail/mail-texts.ts';
 import { ProviderError } from '../sso/provider.ts';
 import { rateLimitKey } from '../pipe/abuse-limits.ts';
 import { admits } from './admin/admin-guard.ts';
 import type { ClientAddresses } from './http-gate.ts';
-import { KeyedRateLimiter } from './http-limits.ts';
 import type { ExternalCommand, TaskDone } from '../pipe/submissions.ts';
 import { outcomeWithin } from './timeouts.ts';
 

@@ -8,7 +8,7 @@
 import { countBytes } from '../../base/work.ts';
 import type { ConversationViews } from '../../chat/views/conversation-views.ts';
 import { NO_MESSAGE, type AccountIndex } from '../../chat/ids.ts';
-import { TokenBucket } from '../pipe/abuse-limits.ts';
+import { TokenBucket } from '../rate-limits.ts';
 import { recordQuit } from './accounts.ts';
 import { Reactions } from './conversation-lines.ts';
 import { Capabilities, MultilineInput, Responses } from './ircv3.ts';

@@ -15,7 +15,7 @@ import { invitationUrl } from '../../chat/text/invitation-link.ts';
 import { VERSION_WITH } from '../../chat/version-table.ts';
 import type { ChatViews } from '../../chat/views/chat-views.ts';
 import type { PersonSummary } from '../../chat/views/people-views.ts';
-import { KeyedRateLimiter } from '../http/http-limits.ts';
+import { KeyedRateLimiter } from '../rate-limits.ts';
 import { sign, verifySigned } from '../sso/single-sign-on.ts';
 import { invitationEmail, type InvitationFacts } from './invitation-email.ts';
 import { fillPlaceholders, mailTextsFor, preventAutolink } from './mail-texts.ts';

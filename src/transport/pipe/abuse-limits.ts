@@ -1,12 +1,12 @@
 /*
- * Abuse protection for client connections. In this order: the key by which addresses are counted, token
- * buckets and per-address quotas, the throttling of password guesses, counts of recent problems for warnings,
- * and reports for the log.
+ * Abuse protection for client connections. In this order: per-address quotas, the throttling of password
+ * guesses, counts of recent problems for warnings, and reports for the log.
  */
 
 import { isIPv6 } from 'node:net';
 import { BoundedCache } from '../../base/caches.ts';
 import { MIB, MINUTE_MS } from '../../base/units.ts';
+import { TokenBucket, type RateLimit } from '../rate-limits.ts';
 import type { Connection } from './connection.ts';
 import type { PipeOptions } from './pipe-context.ts';
 
@@ -38,41 +38,6 @@ export function rateLimitKey(address: string): string {
 /** Whether the address is loopback, which the operator and local programs use. */
 export const isOwnMachine = (addressKey: string): boolean =>
   addressKey === '127.0.0.1' || addressKey === '::1';
-
-/**
- * A rate limit with a sustained rate (`perSecond`) and a burst (`atOnce`). Changes take effect immediately,
- * also for clients that are being throttled.
- */
-export interface RateLimit {
-  readonly perSecond: number;
-  readonly atOnce: number;
-}
-
-/** Tracks one client's use of a rate limit. */
-export class TokenBucket {
-  readonly #limit: RateLimit;
-  /** Tokens used. The number decays at the sustained rate. */
-  #used = 0;
-  #refilledAtMs: number;
-
-  constructor(limit: RateLimit, nowMs: number) {
-    this.#limit = limit;
-    this.#refilledAtMs = nowMs;
-  }
-
-  /** Refills the bucket, and returns true if no token is available. */
-  isEmpty(nowMs: number): boolean {
-    const { perSecond, atOnce } = this.#limit;
-    this.#used = Math.max(0, this.#used - ((nowMs - this.#refilledAtMs) / 1_000) * perSecond);
-    this.#refilledAtMs = nowMs;
-    return atOnce - this.#used < 1;
-  }
-
-  /** Takes tokens. The bucket can go into debt, which must be refilled first. */
-  take(tokens = 1): void {
-    this.#used += tokens;
-  }
-}
 
 const SECONDS_PER_HOUR = 3_600;
 /** The memory for all addresses' quotas. At 500 bytes each, it fits over 10,000. */

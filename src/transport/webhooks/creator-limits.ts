@@ -13,7 +13,7 @@ import type { AccountIndex } from '../../chat/ids.ts';
 import { MAX_BURST } from '../../chat/state/settings-and-hooks.ts';
 import { MAX_PART_BYTES } from '../../chat/text/split-text.ts';
 import type { HookView } from '../../chat/views/hook-view.ts';
-import { TokenBucket, type RateLimit } from '../pipe/abuse-limits.ts';
+import { TokenBucket, type RateLimit } from '../rate-limits.ts';
 import { HookError } from './webhook-errors.ts';
 
 /*

@@ -21,8 +21,8 @@ import type { NodeCommands } from '../pipe/submissions.ts';
 import { isThroughProxy } from '../http/admin/admin-guard.ts';
 import type { UploadSource } from '../http/file-routes.ts';
 import type { ClientAddresses } from '../http/http-gate.ts';
-import { KeyedRateLimiter } from '../http/http-limits.ts';
 import { CATCH_UP_TIMEOUT_MS } from '../http/timeouts.ts';
+import { KeyedRateLimiter } from '../rate-limits.ts';
 import { HookError, refusalError, unreachable } from './webhook-errors.ts';
 
 /** What the routes need of the node. */

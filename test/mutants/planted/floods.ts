@@ -150,7 +150,7 @@ export const floodBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks:
       "At the limit for connections, the oldest owner loses one, so a flood closes a bystander's request.",
-    file: 'src/transport/http/http-limits.ts',
+    file: 'src/transport/rate-limits.ts',
     find: 'if (holders.size > largest.size) {',
     replace: 'if (largest.size === 0) {',
     heldBy,
@@ -295,7 +295,7 @@ export const floodBugs: readonly Mutant[] = [
     name: 'flood-slot-owner-stays',
     origin: plantedByUs,
     breaks: 'The limit for connections remembers every address that it has ever counted.',
-    file: 'src/transport/http/http-limits.ts',
+    file: 'src/transport/rate-limits.ts',
     find: '    if (holders.size === 0) this.#byOwner.delete(owner);\n',
     replace: '',
     heldBy,
