@@ -6,7 +6,7 @@
 import { readFileSync } from 'node:fs';
 import { parse, printParseErrorCode, visit, type ParseError } from 'jsonc-parser';
 import { quoteInput, visibleText } from '../chat/text/visible-text.ts';
-import { detectJsonEncoding } from '../base/text-encoding.ts';
+import { decodeText } from '../base/text-encoding.ts';
 
 /**
  * The configuration is unusable. The message is one sentence that names the file and, if there is one, the
@@ -65,9 +65,6 @@ export function valueAt(root: unknown, path: KeyPath): unknown {
   return value;
 }
 
-/** The character that replaces invalid UTF-8. */
-export const REPLACEMENT_CHARACTER = '\uFFFD';
-
 /**
  * Reads a file that a person may have saved with any editor or shell.
  * @throws {ConfigError}
@@ -86,11 +83,6 @@ function explainReadError(code: string): string {
     return 'no such file. Create it with "npx --no conclave init", or specify another with --config FILE or CONCLAVE_CONFIG.';
   if (code === 'EISDIR') return 'is a folder, not a configuration file.';
   return `cannot be read (${code}).`;
-}
-
-/** Decodes UTF-8 or UTF-16 (which PowerShell's `>` writes), and removes a byte order mark. */
-export function decodeText(bytes: Uint8Array): string {
-  return new TextDecoder(detectJsonEncoding(bytes)).decode(bytes);
 }
 
 /** The messages for the parser's error codes. */

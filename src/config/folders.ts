@@ -4,8 +4,8 @@ import { existsSync, readdirSync, realpathSync } from 'node:fs';
 import { basename, dirname, isAbsolute, join, relative, resolve, sep } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { homedir } from 'node:os';
+import { REPLACEMENT_CHARACTER } from '../base/text-encoding.ts';
 import { IDENTITY_FILE } from '../disk/disk.ts';
-import { REPLACEMENT_CHARACTER } from './config-error.ts';
 
 /**
  * The folder of Conclave's `package.json`. It is searched for, because this code may run from source or from

@@ -8,6 +8,7 @@ import { existsSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { z } from 'zod';
 import { nodeId, type NodeId } from '../base/ordered-log.ts';
+import { decodeText } from '../base/text-encoding.ts';
 import { formatAddress, parseAddress, type Address } from './address.ts';
 import { explainIssues, findContradiction } from './check-cluster.ts';
 import type { ClusterConfig, NodeConfig } from './cluster-config.ts';
@@ -21,7 +22,7 @@ import {
   TlsSchema,
   type ClusterFile,
 } from './cluster-schema.ts';
-import { ConfigError, decodeText, formatKeyPath, parseJson, readText } from './config-error.ts';
+import { ConfigError, formatKeyPath, parseJson, readText } from './config-error.ts';
 import { findDataFolder, programFile } from './folders.ts';
 import { JOINED_FILE } from '../disk/disk.ts';
 import { makeFolder, replaceFile } from '../disk/durable-files.ts';

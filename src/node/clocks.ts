@@ -5,8 +5,8 @@
  */
 
 import type { Logger } from 'pino';
+import { durationText } from '../base/duration-text.ts';
 import type { NodeId } from '../base/ordered-log.ts';
-import { DAY_MS, HOUR_MS, MINUTE_MS } from '../base/units.ts';
 
 /** A node's wall clock and monotonic clock, both in milliseconds. */
 interface OwnClocks {
@@ -126,20 +126,6 @@ export class CommonClock {
     const others = [...this.#readings].map(([node, readings]) => [node, Math.max(...readings)] as const);
     return new Map([[this.#self, this.#own.wallMs() - this.#own.monotonicMs()], ...others]);
   }
-}
-
-const UNITS = [
-  ['day', DAY_MS],
-  ['hour', HOUR_MS],
-  ['minute', MINUTE_MS],
-  ['second', 1_000],
-] as const;
-
-/** Formats a duration, such as `400 days` or `3 hours`, in the largest unit that fits at least twice. */
-export function durationText(ms: number): string {
-  const [unit, size] = UNITS.find(([, length]) => ms >= 2 * length) ?? UNITS[3];
-  const count = Math.round(ms / size);
-  return `${count} ${unit}${count === 1 ? '' : 's'}`;
 }
 
 /** Returns a warning for each wrong clock. `knownClocks` includes this node's. Pure. */

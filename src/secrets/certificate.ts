@@ -2,9 +2,10 @@ import { X509Certificate, createPrivateKey } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { isIP } from 'node:net';
 import { createSecureContext, rootCertificates, type SecureContext } from 'node:tls';
+import { decodeText } from '../base/text-encoding.ts';
 import { HOUR_MS } from '../base/units.ts';
 import type { CertificateFiles } from '../config/cluster-config.ts';
-import { ConfigError, decodeText } from '../config/config-error.ts';
+import { ConfigError } from '../config/config-error.ts';
 import { WatchedFiles } from '../disk/durable-files.ts';
 
 /** Automatic renewal happens weeks before expiry, so a warning at this point means that it failed. */

@@ -13,7 +13,7 @@ import { join } from 'node:path';
 import { channel } from 'node:diagnostics_channel';
 import type { Socket } from 'node:net';
 import { TLSSocket, connect, createSecureContext, type SecureContextOptions } from 'node:tls';
-import { decodeText } from '../config/config-error.ts';
+import { decodeText } from '../base/text-encoding.ts';
 
 /** The contents of `cluster.secret.json`, which authenticate a cluster's nodes and operators. */
 export interface ClusterKeys {

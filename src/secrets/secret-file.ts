@@ -6,7 +6,8 @@
 import { readFileSync, statSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { z } from 'zod';
-import { ConfigError, decodeText, formatKeyPath } from '../config/config-error.ts';
+import { decodeText } from '../base/text-encoding.ts';
+import { ConfigError, formatKeyPath } from '../config/config-error.ts';
 import { replaceFile } from '../disk/durable-files.ts';
 import { MIN_SECRET_CHARACTERS, type ClusterKeys } from './cluster-keys.ts';
 

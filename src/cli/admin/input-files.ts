@@ -3,8 +3,8 @@
 import { isUtf8 } from 'node:buffer';
 import { createReadStream } from 'node:fs';
 import { buffer } from 'node:stream/consumers';
+import { REPLACEMENT_CHARACTER, decodeText } from '../../base/text-encoding.ts';
 import { MIB } from '../../base/units.ts';
-import { REPLACEMENT_CHARACTER, decodeText } from '../../config/config-error.ts';
 import { decode } from '../../transport/webhooks/webhook-forms.ts';
 import {
   readRecipients,

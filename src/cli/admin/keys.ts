@@ -2,6 +2,7 @@ import { randomBytes } from 'node:crypto';
 import { existsSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
 import { applyEdits, modify } from 'jsonc-parser';
+import { decodeText } from '../../base/text-encoding.ts';
 import { formatAddress, formatHost, parseAddress } from '../../config/address.ts';
 import { adoptPath, replaceFile } from '../../disk/durable-files.ts';
 import {
@@ -21,7 +22,6 @@ import { shellQuote } from '../../base/shell-quote.ts';
 import { CliError, EXIT, alignTable, printLines, shellPath } from '../output.ts';
 import type { ClusterConfig, NodeConfig } from '../../config/cluster-config.ts';
 import { configFilePath, loadConfig } from '../../config/load-config.ts';
-import { decodeText } from '../../config/config-error.ts';
 import { queryCluster, queryFromSeeds } from '../api/query-cluster.ts';
 import { isTimedOut, type NodeAnswer } from '../api/query-node.ts';
 import { keysStatusOf } from '../../node/node-keys.ts';

@@ -11,6 +11,7 @@ import { existsSync, readFileSync, readdirSync } from 'node:fs';
 import { hostname, userInfo } from 'node:os';
 import { join } from 'node:path';
 import { z } from 'zod';
+import { decodeText } from '../../base/text-encoding.ts';
 import { loadLeniently } from '../../config/last-valid.ts';
 import { configFilePath } from '../../config/load-config.ts';
 import { CliError, printError } from '../output.ts';
@@ -24,7 +25,7 @@ import {
   type SharedKey,
   type Credentials,
 } from '../../secrets/cluster-keys.ts';
-import { ConfigError, decodeText } from '../../config/config-error.ts';
+import { ConfigError } from '../../config/config-error.ts';
 import { permissionWarning, readSecretFile } from '../../secrets/secret-file.ts';
 import { configToRun, type StartOptions } from '../node/preflight.ts';
 

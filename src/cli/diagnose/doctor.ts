@@ -4,6 +4,7 @@
  * checks: small functions that return one sentence per problem, and nothing if all is well.
  */
 
+import { durationText } from '../../base/duration-text.ts';
 import { DAY_MS, HOUR_MS, MIB } from '../../base/units.ts';
 import type { UnlinkedAccounts, WebhookSummary } from '../../chat/views/people-views.ts';
 import type { ClusterConfig } from '../../config/cluster-config.ts';
@@ -24,7 +25,6 @@ import { historyFull, historyRetention, historySize } from './history.ts';
 import { readAsOperator } from '../admin/people.ts';
 import { requestHttp, type NodeAnswer } from '../api/query-node.ts';
 import type { DiskStatus, MemberStatus, NodeStatus } from '../../status/node-status.ts';
-import { durationText } from '../../node/clocks.ts';
 import { connectionBounds } from '../../node/monitoring/process-and-disk.ts';
 import {
   TWO_VOTERS_ADVICE,

@@ -1,9 +1,9 @@
 /* The checks of `conclave doctor` on each machine's nightly backup. */
 
 import { join } from 'node:path';
+import { durationText } from '../../base/duration-text.ts';
 import { DAY_MS } from '../../base/units.ts';
 import { NIGHTLY_REPORT_FILE } from '../../node/backups/nightly-report.ts';
-import { durationText } from '../../node/clocks.ts';
 import type { NightlyBackupStatus } from '../../status/nightly-backup.ts';
 import type { NodeStatus } from '../../status/node-status.ts';
 import { groupByMessage } from './cluster-health.ts';

@@ -6,6 +6,7 @@
 
 import { createHash } from 'node:crypto';
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
+import { outcomeWithin } from '../callback-timeouts.ts';
 import { KeyedRateLimiter } from '../rate-limits.ts';
 import type { SignInRedirect, SingleSignOn } from '../sso/single-sign-on.ts';
 import { MAIL_TEXTS, languageFor, type MailLanguage, type MailTexts } from '../mail/mail-texts.ts';
@@ -14,7 +15,6 @@ import { rateLimitKey } from '../pipe/abuse-limits.ts';
 import { admits } from './admin/admin-guard.ts';
 import type { ClientAddresses } from './http-gate.ts';
 import type { ExternalCommand, TaskDone } from '../pipe/submissions.ts';
-import { outcomeWithin } from './timeouts.ts';
 
 const COOKIE = 'conclave-login';
 /** The format of `for=HASH`, which is the hash of a code that the chat page generates for one sign-in. */

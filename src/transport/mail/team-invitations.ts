@@ -8,7 +8,7 @@
 import { createHmac, randomUUID } from 'node:crypto';
 import { addressOf } from '../../chat/rules/team-invitations.ts';
 import type { PeopleViews } from '../../chat/views/people-views.ts';
-import { outcomeWithin } from '../http/timeouts.ts';
+import { outcomeWithin } from '../callback-timeouts.ts';
 import { invitationKeyOf } from '../pipe/secret-hashes.ts';
 import type { ExternalCommand, TaskDone } from '../pipe/submissions.ts';
 import type { InvitationFacts } from './invitation-email.ts';

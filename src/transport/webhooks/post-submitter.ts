@@ -7,9 +7,9 @@
 import { REPEATED } from '../../chat/commands/webhooks/post.ts';
 import type { Done } from '../../chat/state/result.ts';
 import { MAX_BURST } from '../../chat/state/settings-and-hooks.ts';
+import { outcomeWithin } from '../callback-timeouts.ts';
 import type { ExternalCommand, TaskDone } from '../pipe/submissions.ts';
 import type { CreatorLimits, PostSize } from './creator-limits.ts';
-import { outcomeWithin } from '../http/timeouts.ts';
 import { HookError, refusalError, unreachable } from './webhook-errors.ts';
 import type { HookSenders, HookSource, Sender } from './webhook-senders.ts';
 import { markSubmitted } from '../http/route-exceptions.ts';

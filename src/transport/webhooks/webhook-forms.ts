@@ -5,7 +5,7 @@
  */
 
 import { isUtf8 } from 'node:buffer';
-import { decodeText } from '../../config/config-error.ts';
+import { decodeText } from '../../base/text-encoding.ts';
 import { isCredential, type Fields } from '../../chat/text/webhook-fields.ts';
 import { channelsInForm, isChannelField } from './webhook-channels.ts';
 import { hookKey } from './webhook-keys.ts';

@@ -17,11 +17,12 @@ import { MAX_OLD_NAME_LENGTH, TOPIC_SETTERS, WRITERS } from '../../../chat/state
 import type { ChatResult } from '../../../chat/state/result.ts';
 import { displayNameFault, nameFault, profileFault } from '../../../chat/text/visible-text.ts';
 import type { ExportViews } from '../../../chat/views/export-views.ts';
+import { outcomeWithin } from '../../callback-timeouts.ts';
 import type { TaskDone } from '../../pipe/submissions.ts';
 import type { AdminSource } from './admin-source.ts';
 import { badRequest } from './admin-bodies.ts';
 import { NO_MAJORITY, OUTCOME_UNKNOWN, send } from './admin-replies.ts';
-import { ADMIN_TIMEOUT_MS, CATCH_UP_TIMEOUT_MS, outcomeWithin } from '../timeouts.ts';
+import { ADMIN_TIMEOUT_MS, CATCH_UP_TIMEOUT_MS } from '../timeouts.ts';
 import { bodyOf, streamJsonList } from './json-stream.ts';
 import { admits } from './admin-guard.ts';
 import { wholeParameter } from '../whole-parameter.ts';

@@ -13,8 +13,9 @@ import type { DeclaredOperatorCommand } from '../../../chat/operator/operator-co
 import { addressesIn } from '../../../chat/text/mail-addresses.ts';
 import type { ChatResult } from '../../../chat/state/result.ts';
 import type { PeopleViews, WebhookSummary } from '../../../chat/views/people-views.ts';
+import { withCallbackTimeout } from '../../callback-timeouts.ts';
 import { invitationEmail } from '../../mail/invitation-email.ts';
-import { ADMIN_TIMEOUT_MS, withCallbackTimeout, withKeepAlive } from '../timeouts.ts';
+import { ADMIN_TIMEOUT_MS, withKeepAlive } from '../timeouts.ts';
 import { badRequest } from './admin-bodies.ts';
 import { NO_MAJORITY, OUTCOME_UNKNOWN, refusalOf, send, type AdminReply } from './admin-replies.ts';
 import type { AdminSource, OperatorDone, PeopleSource } from './admin-source.ts';
