@@ -3,8 +3,9 @@ import type { ChangeRefusal, ProposalRefusal, RoleChangeReason } from '../core/e
 import { votersOf } from '../core/membership.ts';
 import { majorityOf } from '../core/quorum.ts';
 import type { PeerProgress } from '../core/raft.ts';
+import type { DiskSpace } from './disk-space.ts';
 import { MembershipPolicy, NewFolders, type AdminDone, type AdminRequest } from './membership-policy.ts';
-import { withAnnouncedAddresses, hasSameAddresses, type ClusterMembers, type DiskSpace } from './peers.ts';
+import { withAnnouncedAddresses, hasSameAddresses, type ClusterMembers } from './peers.ts';
 import type { CoreRunner } from './core-runner.ts';
 import type { CommandBatch } from './command-batch.ts';
 import { ENDED, type IncarnationPayload } from './incarnation-payload.ts';

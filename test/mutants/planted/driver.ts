@@ -271,7 +271,7 @@ export const driverBugs: readonly Mutant[] = [
     name: 'driver-freed-disk-still-full',
     origin: plantedByUs,
     breaks: "A node never learns that a peer's disk has space again.",
-    file: 'src/raft/driver/peers.ts',
+    file: 'src/raft/driver/disk-space.ts',
     find: '    if (this.#parts.peers.recordDiskSpace(from, status))',
     replace: "    if (status === 'short' && this.#parts.peers.recordDiskSpace(from, status))",
     heldBy,

@@ -147,7 +147,7 @@ export const resourceLimitBugs: readonly Mutant[] = [
     origin: shippedBy('dqlite', '#589'),
     breaks:
       'A node with a full disk still accepts commands, which use up the space reserved for votes and no-ops.',
-    file: 'src/raft/driver/peers.ts',
+    file: 'src/raft/driver/disk-space.ts',
     find: "    if (this.#reservedBytes + bytes > this.#parts.store.roomBytes) return 'no-room';\n",
     replace: '',
   },
@@ -155,7 +155,7 @@ export const resourceLimitBugs: readonly Mutant[] = [
     name: 'room-never-found-again',
     origin: shippedBy('dqlite', '#589'),
     breaks: 'A node keeps reporting a full disk after space has been freed.',
-    file: 'src/raft/driver/peers.ts',
+    file: 'src/raft/driver/disk-space.ts',
     find: "this.#ticksFull = store.lacks === 'nothing' ? 0 : this.#ticksFull + 1;",
     replace:
       "this.#ticksFull += store.lacks === 'nothing' && this.#ticksFull < settings.electionTicks ? 0 : 1;",

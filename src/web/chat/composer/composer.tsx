@@ -24,7 +24,8 @@ import type { Mentionable } from '../model/names.ts';
 import { resolveMentions, type ResolvedText } from '../model/typed-mentions.ts';
 import { keyLabel } from '../navigation/switcher.tsx';
 import type { ChatSession } from '../session/chat-session.ts';
-import type { Drafts, RecentEmoji } from '../session/drafts.ts';
+import type { Drafts } from '../session/drafts.ts';
+import type { RecentEmoji } from '../session/recent-emoji.ts';
 import { useStore } from '../session/store.ts';
 import { ConfirmButton } from '../ui/dialog-parts.tsx';
 import {

@@ -8,7 +8,7 @@ import type { ConversationLine } from '../../../client/server-line.ts';
 import { fetchJsonFromAnyNode } from '../../shared/connections/open-connection.ts';
 import { Button } from '../../shared/controls.tsx';
 import { say, answerText, language, type LanguageCode } from '../i18n/say.ts';
-import type { RecentEmoji } from '../session/drafts.ts';
+import type { RecentEmoji } from '../session/recent-emoji.ts';
 import { Popup, moveInGrid } from '../ui/dialog-parts.tsx';
 import { hasKeyboard } from '../ui/elements.tsx';
 import { typeInto } from './text-editing.ts';

@@ -17,7 +17,7 @@ import type { FollowAction } from '../model/following.ts';
 import { forwardedTexts } from '../model/forward.ts';
 import type { WholeLine } from '../model/rows.ts';
 import type { ChatSession } from '../session/chat-session.ts';
-import type { RecentEmoji } from '../session/drafts.ts';
+import type { RecentEmoji } from '../session/recent-emoji.ts';
 import { ConfirmButton, Popup, moveInGrid } from '../ui/dialog-parts.tsx';
 import { copyText } from '../ui/clipboard.ts';
 import { Icon, type IconName } from '../ui/elements.tsx';

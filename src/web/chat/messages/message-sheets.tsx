@@ -15,7 +15,7 @@ import { supports } from '../model/features.ts';
 import { isRoomOperator, mayPreview } from '../model/membership.ts';
 import { loadedMessage, type WholeLine } from '../model/rows.ts';
 import type { ChatSession, Outcome } from '../session/chat-session.ts';
-import type { RecentEmoji } from '../session/drafts.ts';
+import type { RecentEmoji } from '../session/recent-emoji.ts';
 import { deleteMessage, threadRootOf } from '../session/related-lines.ts';
 import { AuthorCard } from './author.tsx';
 import { useFollowAction } from './follow-thread.ts';

@@ -1,5 +1,5 @@
 /*
- * Stores in the browser what the user has typed but not sent, and the emoji that they used last.
+ * Stores in the browser what the user has typed but not sent.
  * A conversation's stored draft is its held texts, one per line, followed by the text in the composer. A held
  * text is the caption of a file that is still uploading. The composer hides it, but after a reload it is an
  * ordinary part of the draft.
@@ -197,36 +197,6 @@ export class Drafts {
       return (JSON.parse(this.#read(name)) as Value) ?? fallback;
     } catch {
       return fallback;
-    }
-  }
-}
-
-const EMOJI_KEY = 'conclave.emoji';
-const MAX_EMOJI = 16;
-const DEFAULT_EMOJI = ['👍', '❤️', '😂', '🎉', '😮', '🙏', '👀', '✅'];
-
-/** The emoji that the user has chosen, the most recent first. */
-export class RecentEmoji {
-  readonly #storage: BrowserStorage;
-
-  constructor(storage: BrowserStorage) {
-    this.#storage = storage;
-  }
-
-  get last(): readonly string[] {
-    const used = (this.#storage.getItem(EMOJI_KEY) ?? '').split(' ').filter(Boolean);
-    return [...new Set([...used, ...DEFAULT_EMOJI])].slice(0, MAX_EMOJI);
-  }
-
-  forget(): void {
-    this.#storage.removeItem(EMOJI_KEY);
-  }
-
-  use(emoji: string): void {
-    try {
-      this.#storage.setItem(EMOJI_KEY, [...new Set([emoji, ...this.last])].slice(0, MAX_EMOJI).join(' '));
-    } catch {
-      // The browser's storage is full. This is only a convenience.
     }
   }
 }

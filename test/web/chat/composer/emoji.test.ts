@@ -8,8 +8,8 @@ import {
   expandEmojiCodes,
   type EmojiFile,
 } from '../../../../src/web/chat/composer/emoji.tsx';
-import { RecentEmoji } from '../../../../src/web/chat/session/drafts.ts';
 import { MemoryStorage } from '../../../../src/web/chat/session/device-storage.ts';
+import { RecentEmoji } from '../../../../src/web/chat/session/recent-emoji.ts';
 
 const { emojiFile } = (await import(new URL('../../../../bin/build/emoji.js', import.meta.url).href)) as {
   readonly emojiFile: (language?: string) => { readonly bytes: Buffer };
