@@ -9,6 +9,7 @@ import { formatAddress, isWildcardHost, parseAddress, type Address } from './add
 import { ClusterFileSchema, type ClusterFile } from './cluster-schema.ts';
 import { formatKeyPath, valueAt, type KeyPath } from './config-error.ts';
 import { quoteInput } from '../chat/text/visible-text.ts';
+import { isLoopbackHost } from './ip-address.ts';
 
 /**
  * A violated constraint. `path` is the key to blame, and `what` the error message that follows the key's
@@ -121,13 +122,6 @@ function checkIrc({ nodes }: ClusterFile): Contradiction | undefined {
         path: ['nodes', index, 'irc'],
         what: 'must be a loopback address, such as 127.0.0.1:6667, because it has no TLS. For remote clients, set ircTls.',
       };
-}
-
-function isLoopbackHost(host: string): boolean {
-  // The URL parser reads numbers as the system does. `127.1` is an address, but `127.0.0.256` would be looked
-  // up as a name.
-  if (/^127(\.\d+)+$/.test(host)) return URL.canParse(`http://${host}`);
-  return /^(localhost|\[?::1\]?)$/i.test(host);
 }
 
 /** A node that listens for TLS needs a certificate and its key. */

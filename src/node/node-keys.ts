@@ -9,6 +9,7 @@ import type { Logger } from 'pino';
 import { existsSync, mkdirSync } from 'node:fs';
 import { dirname } from 'node:path';
 import type { ClusterConfig, NodeConfig } from '../config/cluster-config.ts';
+import { isLoopback } from '../config/ip-address.ts';
 import { WatchedFiles, replaceFile } from '../disk/durable-files.ts';
 import {
   derive,
@@ -23,7 +24,7 @@ import {
   type Credentials,
 } from '../secrets/cluster-keys.ts';
 import { permissionWarning, parseSecretFile, readSecretBytes } from '../secrets/secret-file.ts';
-import { LOCAL_OPERATOR_NAME, isLoopback } from '../transport/http/admin/admin-guard.ts';
+import { LOCAL_OPERATOR_NAME } from '../transport/http/admin/admin-guard.ts';
 import type { KeysStatus } from '../status/node-status.ts';
 import type { Alarms } from './monitoring/operator-log.ts';
 

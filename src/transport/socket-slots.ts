@@ -2,7 +2,7 @@
 
 import type { Socket } from 'node:net';
 import type { ConnectionMeter } from '../base/meters.ts';
-import { rateLimitKey } from './pipe/abuse-limits.ts';
+import { rateLimitKey } from '../config/ip-address.ts';
 import { FairSlots } from './rate-limits.ts';
 
 /** The usual owner of a socket's slot. */

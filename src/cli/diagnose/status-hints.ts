@@ -4,7 +4,7 @@
  */
 
 import { parseAddress } from '../../config/address.ts';
-import { isLoopback } from '../../transport/http/admin/admin-guard.ts';
+import { isLoopback } from '../../config/ip-address.ts';
 import { DO_NOT_RESTART } from '../../node/settings/start-check.ts';
 import { joinWithAnd } from '../../base/join-with-and.ts';
 import type { KeysStatus, NodeStatus, WaitingSetting } from '../../status/node-status.ts';

@@ -11,6 +11,7 @@ import { limitChat } from '../../chat/commands/administration/limits.ts';
 import { addressRule, dialAddress, formatAddress, parseAddress, type Address } from '../../config/address.ts';
 import type { ClusterConfig, NodeConfig } from '../../config/cluster-config.ts';
 import { ConfigError } from '../../config/config-error.ts';
+import { isLoopback } from '../../config/ip-address.ts';
 import { SettingsSchema, saveJoined, loadJoined, type NodeSettings } from '../../config/load-config.ts';
 import { NodeDisk } from '../../disk/node-disk.ts';
 import { readIdentity } from '../../raft/storage/folder-identity.ts';
@@ -26,7 +27,6 @@ import { isForeign } from '../api/one-cluster.ts';
 import { queryFromSeeds } from '../api/query-cluster.ts';
 import { sendAdminRequest } from '../api/admin-request.ts';
 import { queryAddress, requestHttp, failureReason } from '../api/query-node.ts';
-import { isLoopback } from '../../transport/http/admin/admin-guard.ts';
 import { findFreePorts } from './preflight.ts';
 
 interface JoinOptions extends AddressOptions {

@@ -20,6 +20,7 @@ import {
   isWithin,
   programFile,
 } from '../../config/folders.ts';
+import { isLoopback } from '../../config/ip-address.ts';
 import { configFilePath, loadConfig } from '../../config/load-config.ts';
 import { lastValidConfig } from '../../config/last-valid.ts';
 import { shellQuote } from '../../base/shell-quote.ts';
@@ -27,7 +28,6 @@ import { CliError, NotYetError, shellPath } from '../output.ts';
 import { NODE_ID_PATTERN } from '../../config/cluster-schema.ts';
 import { formatAddress, isWildcardHost } from '../../config/address.ts';
 import { ConfigError } from '../../config/config-error.ts';
-import { isLoopback } from '../../transport/http/admin/admin-guard.ts';
 import { ListenError } from '../../transport/listen-error.ts';
 import { queryNode } from '../api/query-node.ts';
 import { tryToListen } from '../../node/settings/start-check.ts';

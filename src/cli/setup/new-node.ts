@@ -14,9 +14,9 @@ import { nodeId } from '../../base/ordered-log.ts';
 import { formatAddress, formatHost, isWildcardHost, type Address } from '../../config/address.ts';
 import type { CertificateFiles, NodeConfig } from '../../config/cluster-config.ts';
 import { MAX_NODES } from '../../config/cluster-size.ts';
+import { isLoopback } from '../../config/ip-address.ts';
 import { checkCertificate } from '../../secrets/certificate.ts';
 import { joinWithAnd } from '../../base/join-with-and.ts';
-import { isLoopback } from '../../transport/http/admin/admin-guard.ts';
 import { CliError } from '../output.ts';
 import { canListenOn } from '../node/preflight.ts';
 

@@ -7,7 +7,7 @@
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import type { QueueMeter } from '../../base/meters.ts';
 import { MIB } from '../../base/units.ts';
-import { rateLimitKey } from '../pipe/abuse-limits.ts';
+import { rateLimitKey } from '../../config/ip-address.ts';
 import type { ClientAddresses } from './http-gate.ts';
 import { headBytes } from './http-limits.ts';
 import { hasWaitingBody } from '../webhooks/waiting-bodies.ts';

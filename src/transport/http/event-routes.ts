@@ -7,11 +7,11 @@
 import type { FastifyInstance, FastifyReply } from 'fastify';
 import type { WebSocket } from 'ws';
 import type { ConnectionMeter, QueueMeter } from '../../base/meters.ts';
+import { isOwnMachine, rateLimitKey } from '../../config/ip-address.ts';
 import { FairSlots } from '../rate-limits.ts';
 import { ClientAddresses } from './http-gate.ts';
 import { admits } from './admin/admin-guard.ts';
 import type { SocketHandler } from './web-sockets.ts';
-import { isOwnMachine, rateLimitKey } from '../pipe/abuse-limits.ts';
 
 /** The source of this node's events for `GET /events`. */
 export interface EventStream {

@@ -9,10 +9,11 @@ import { isIP } from 'node:net';
 import proxyAddr from '@fastify/proxy-addr';
 import { formatAddress } from '../../config/address.ts';
 import type { ClusterConfig } from '../../config/cluster-config.ts';
+import { isLoopback, unmapIPv4 } from '../../config/ip-address.ts';
 import { publicUrlIn } from '../../config/shared-settings.ts';
 import type { MemberStatus } from '../../status/node-status.ts';
 import { Networks } from '../../config/limits-schema.ts';
-import { isLoopback, isThroughProxy } from './admin/admin-guard.ts';
+import { isThroughProxy } from './admin/admin-guard.ts';
 
 /**
  * Decides which browser requests a node accepts. It checks `Host` against DNS rebinding, and `Origin` against
@@ -96,10 +97,7 @@ function hostOf(header: string): string | undefined {
 
 /** Normalizes a host to lower case, without brackets or the prefix of an IPv4-mapped address. */
 function normalizeHost(host: string): string {
-  return host
-    .toLowerCase()
-    .replace(/^\[|\]$/g, '')
-    .replace(/^::ffff:(?=\d+\.)/, '');
+  return unmapIPv4(host.toLowerCase().replace(/^\[|\]$/g, ''));
 }
 
 /** Where a browser reaches a node. */
@@ -311,6 +309,6 @@ function normalizeAddress(text: string): string {
   const bare = text.trim().replace(/^"(.*)"$/, '$1');
   // The groups capture the address in `[2001:db8::1]` or `[2001:db8::1]:443`, and in `192.0.2.1:443`.
   const [, inBrackets = '', withPort = ''] = /^(?:\[([^\]]+)\](?::\d+)?|([\d.]+):\d+)$/.exec(bare) ?? [];
-  const address = (inBrackets || withPort || bare).replace(/^::ffff:(?=\d+\.)/i, '');
+  const address = unmapIPv4(inBrackets || withPort || bare);
   return isIP(address) === 0 ? bare : address;
 }

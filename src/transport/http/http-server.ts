@@ -10,13 +10,13 @@ import fastify from 'fastify';
 import type { ConnectionMeter, QueueMeter } from '../../base/meters.ts';
 import { MAX_ENCODED_NAME_LENGTH } from '../../chat/text/file-address.ts';
 import { formatAddress, isWildcardHost, type Address } from '../../config/address.ts';
+import { isLoopback } from '../../config/ip-address.ts';
 import type { FindOperator } from '../../secrets/cluster-keys.ts';
 import { MAX_ARRIVALS } from '../../uploads/arrivals.ts';
 import { ListenError } from '../listen-error.ts';
 import {
   AdminGuard,
   admits,
-  isLoopback,
   isAuthenticated,
   isThroughProxy,
   enableKeyAuth,

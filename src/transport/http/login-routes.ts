@@ -6,12 +6,12 @@
 
 import { createHash } from 'node:crypto';
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
+import { rateLimitKey } from '../../config/ip-address.ts';
 import { outcomeWithin } from '../callback-timeouts.ts';
 import { KeyedRateLimiter } from '../rate-limits.ts';
 import type { SignInRedirect, SingleSignOn } from '../sso/single-sign-on.ts';
 import { MAIL_TEXTS, languageFor, type MailLanguage, type MailTexts } from '../mail/mail-texts.ts';
 import { ProviderError } from '../sso/provider.ts';
-import { rateLimitKey } from '../pipe/abuse-limits.ts';
 import { admits } from './admin/admin-guard.ts';
 import type { ClientAddresses } from './http-gate.ts';
 import type { ExternalCommand, TaskDone } from '../pipe/submissions.ts';

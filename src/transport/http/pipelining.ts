@@ -10,7 +10,7 @@ import type { FastifyInstance } from 'fastify';
 import { FairQueue } from '../../base/fair-queue.ts';
 import type { QueueMeter } from '../../base/meters.ts';
 import { MIB } from '../../base/units.ts';
-import { rateLimitKey } from '../pipe/abuse-limits.ts';
+import { rateLimitKey } from '../../config/ip-address.ts';
 import { headBytes, unreadBytes } from './http-limits.ts';
 
 const MAX_WAITING_BYTES = 16 * MIB;

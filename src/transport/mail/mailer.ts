@@ -8,7 +8,7 @@ import { connect, isIP, type Socket } from 'node:net';
 import { Readable } from 'node:stream';
 import type SMTPConnection from 'nodemailer/lib/smtp-connection';
 import type { MailServer } from '../../chat/state/login-and-mail.ts';
-import { isLoopback } from '../http/admin/admin-guard.ts';
+import { isLoopback } from '../../config/ip-address.ts';
 
 /** A plain-text email. */
 export interface Email {

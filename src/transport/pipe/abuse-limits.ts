@@ -3,41 +3,12 @@
  * guesses, counts of recent problems for warnings, and reports for the log.
  */
 
-import { isIPv6 } from 'node:net';
 import { BoundedCache } from '../../base/caches.ts';
 import { MIB, MINUTE_MS } from '../../base/units.ts';
+import { isOwnMachine } from '../../config/ip-address.ts';
 import { TokenBucket, type RateLimit } from '../rate-limits.ts';
 import type { Connection } from './connection.ts';
 import type { PipeOptions } from './pipe-context.ts';
-
-/**
- * An IPv6 address has 8 groups. The first 4 are its /64 network, which belongs to one customer, who can use
- * any address in it.
- */
-const GROUPS_OF_NETWORK = 4;
-const IPV6_GROUPS = 8;
-
-/** Returns the key for per-address limits, which is an IPv4 address or the /64 network of an IPv6 address. */
-export function rateLimitKey(address: string): string {
-  // `::ffff:192.0.2.7` is an IPv4 address written as IPv6.
-  const unmapped = address.replace(/^::ffff:(?=\d+\.)/i, '');
-  if (!isIPv6(unmapped) || unmapped === '::1') return unmapped;
-
-  // Drop the zone (`%eth0`), and expand `::` to groups of zeros.
-  const [head = '', tail] = (unmapped.split('%')[0] ?? '').split('::');
-  const before = head === '' ? [] : head.split(':');
-  const after = tail === undefined || tail === '' ? [] : tail.split(':');
-  const zeros =
-    tail === undefined ? [] : Array.from({ length: IPV6_GROUPS - before.length - after.length }, () => '0');
-
-  // Write each group in its shortest form, so that `2001:0DB8::1` and `2001:db8::2` have the same key.
-  const network = [...before, ...zeros, ...after].slice(0, GROUPS_OF_NETWORK);
-  return `${network.map((group) => Number.parseInt(group, 16).toString(16)).join(':')}::/64`;
-}
-
-/** Whether the address is loopback, which the operator and local programs use. */
-export const isOwnMachine = (addressKey: string): boolean =>
-  addressKey === '127.0.0.1' || addressKey === '::1';
 
 const SECONDS_PER_HOUR = 3_600;
 /** The memory for all addresses' quotas. At 500 bytes each, it fits over 10,000. */

@@ -7,11 +7,12 @@
 
 import { connectionNumber } from '../../chat/ids.ts';
 import { formatReply, nothingDone } from '../../chat/protocol/replies.ts';
+import { isOwnMachine, rateLimitKey } from '../../config/ip-address.ts';
 import { Connection, type ConnectionRules } from './connection.ts';
 import type { PipeListener, PipeOptions, SocketId } from './pipe-context.ts';
 import type { PipeService } from './pipe-service.ts';
 import { ProxyHandshakes, type ProxiedClient } from './proxy-protocol.ts';
-import { AddressQuotas, isOwnMachine, rateLimitKey } from './abuse-limits.ts';
+import { AddressQuotas } from './abuse-limits.ts';
 import { EVICTED, HIT_A_BUG, NO_PROXY_HEADER, SHUTTING_DOWN } from './failure-reasons.ts';
 
 /**

@@ -18,11 +18,12 @@ import type { ParsedLine, Request } from '../../chat/protocol/requests.ts';
 import type { LoggedOutBecause } from '../../chat/state/records.ts';
 import type { ChatResult } from '../../chat/state/result.ts';
 import type { ReadId, SubmissionId } from '../../base/ordered-log.ts';
+import { rateLimitKey } from '../../config/ip-address.ts';
 import { TokenBucket, type RateLimit } from '../rate-limits.ts';
 import { Outbox } from './outbox.ts';
 import type { PasswordJobId, PipeListener, SocketId } from './pipe-context.ts';
 import type { Feed } from './feeds.ts';
-import { rateLimitKey, type Quota } from './abuse-limits.ts';
+import type { Quota } from './abuse-limits.ts';
 import { isCostly } from './request-traits.ts';
 
 /**

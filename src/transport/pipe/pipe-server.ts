@@ -8,6 +8,7 @@ import { createServer, type AddressInfo, type Server, type Socket } from 'node:n
 import type { Duplex, Writable } from 'node:stream';
 import type { ConnectionMeter } from '../../base/meters.ts';
 import { formatAddress } from '../../config/address.ts';
+import { isLoopback } from '../../config/ip-address.ts';
 import { ListenError } from '../listen-error.ts';
 import { slotsFor } from './admission.ts';
 import { Arrivals } from './arrivals.ts';
@@ -371,14 +372,11 @@ export class PipeServer implements PipeOutput {
   }
 }
 
-/** Matches 127.x.x.x, ::1, and 127.x.x.x written as an IPv6 address. */
-const LOOPBACK = /^(127\.|::1$|::ffff:127\.)/;
-
 /** Describes a plain TCP listener. With `guess` framing, a pause can end a command that has no newline. */
 const listenerOf = (server: Server): PipeListener => {
   const address = server.address();
-  const isLoopback = address !== null && typeof address === 'object' && LOOPBACK.test(address.address);
-  return { reach: isLoopback ? 'loopback' : 'network', framing: 'guess' };
+  const isLocal = address !== null && typeof address === 'object' && isLoopback(address.address);
+  return { reach: isLocal ? 'loopback' : 'network', framing: 'guess' };
 };
 
 /**

@@ -5,9 +5,9 @@
  */
 
 import { isIP } from 'node:net';
+import { rateLimitKey, unmapIPv4 } from '../../config/ip-address.ts';
 import { Networks } from '../../config/limits-schema.ts';
 import type { PipeListener, PipeOptions, SocketId } from './pipe-context.ts';
-import { rateLimitKey } from './abuse-limits.ts';
 
 /** A proxy connection whose PROXY header is incomplete. */
 interface PendingHandshake {
@@ -35,8 +35,7 @@ export class ProxyHandshakes {
 
   /** Returns whether the socket comes from a trusted proxy, and if so waits for its header. */
   opened(socket: SocketId, listener: PipeListener, address: string): boolean {
-    // Strip the prefix of an IPv4-mapped IPv6 address.
-    const unmapped = address.replace(/^::ffff:(?=\d+\.)/i, '');
+    const unmapped = unmapIPv4(address);
     // Only plain TCP listeners (`guess` framing) use the PROXY protocol. WebSockets use an HTTP header
     // instead.
     if (listener.framing !== 'guess' || !this.#proxies.has(unmapped)) return false;

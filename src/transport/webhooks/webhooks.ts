@@ -4,7 +4,7 @@
  */
 
 import type { FastifyInstance, FastifyRequest } from 'fastify';
-import { rateLimitKey } from '../pipe/abuse-limits.ts';
+import { rateLimitKey } from '../../config/ip-address.ts';
 import { hookKeyOf } from '../pipe/secret-hashes.ts';
 import { admits } from '../http/admin/admin-guard.ts';
 import type { ClientAddresses } from '../http/http-gate.ts';

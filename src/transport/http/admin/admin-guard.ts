@@ -6,10 +6,10 @@
  * - `isThroughProxy` detects proxies, whose requests look local but are not.
  */
 
-import { isIPv4 } from 'node:net';
 import type { Server, Socket } from 'node:net';
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import type { IncomingMessage } from 'node:http';
+import { isLoopback } from '../../../config/ip-address.ts';
 import { acceptPsk, type FindOperator } from '../../../secrets/cluster-keys.ts';
 import { send } from './admin-replies.ts';
 
@@ -123,12 +123,6 @@ const isFromBrowser = ({ headers }: FastifyRequest): boolean =>
   headers.origin !== undefined || headers['sec-fetch-site'] !== undefined;
 
 const refused = (why: string): Caller => ({ kind: 'refused', why });
-
-/** Whether an address is `::1` or in 127.0.0.0/8, also in its IPv4-mapped form `::ffff:127.0.0.1`. */
-export function isLoopback(address: string): boolean {
-  const unmapped = address.replace(/^::ffff:(?=\d+\.)/, '');
-  return unmapped === '::1' || (unmapped.startsWith('127.') && isIPv4(unmapped));
-}
 
 /** Who may use a route, that is, whom the route admits. Every route must declare it. */
 export type Admits =

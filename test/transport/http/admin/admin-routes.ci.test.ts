@@ -6,7 +6,6 @@
 import { networkInterfaces } from 'node:os';
 import { describe, expect, it } from 'vitest';
 import type { AdminAnswer, AdminRequest } from '../../../../src/raft/driver/membership-policy.ts';
-import { isLoopback } from '../../../../src/transport/http/admin/admin-guard.ts';
 import {
   buildHttpApp,
   startHttpServer,
@@ -160,17 +159,4 @@ describe('admin routes', () => {
     const { app } = nodeThatAnswers(done);
     expect((await app.inject('/settings')).json()).toEqual({ openAccounts: 'loopback' });
   });
-});
-
-describe('isLoopback', () => {
-  it.each(['127.0.0.1', '127.9.9.9', '::1', '::ffff:127.0.0.1'])('accepts %s', (address) => {
-    expect(isLoopback(address)).toBe(true);
-  });
-
-  it.each(['128.0.0.1', '10.127.0.1', '::', '127.0.0.1.evil.example', '127.0.0.256', ''])(
-    'rejects %j',
-    (address) => {
-      expect(isLoopback(address)).toBe(false);
-    },
-  );
 });
