@@ -38,7 +38,7 @@ async function startServer() {
     MAX_CONNECTIONS,
     maxHeadBytes(MAX_HEAD_BYTES),
   );
-  abandoned.watch(app);
+  abandoned.watch(app, () => false);
   for (const [path, answer] of Object.entries(ENDINGS))
     app.get(path, (_request, reply) => gate.wait().then(() => answer(reply)));
   app.get('/writes-itself', (_request, reply) => void reply.hijack().raw.write('a stream without an end'));

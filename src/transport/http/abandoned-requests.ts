@@ -10,7 +10,6 @@ import { MIB } from '../../base/units.ts';
 import { rateLimitKey } from '../../config/ip-address.ts';
 import type { ClientAddresses } from './http-gate.ts';
 import { headBytes } from './http-limits.ts';
-import { hasWaitingBody } from '../webhooks/waiting-bodies.ts';
 
 /** The space for the abandoned requests of one route. So a slow route does not block the others. */
 const ROUTE_SPACE_BYTES = 16 * MIB;
@@ -54,11 +53,13 @@ export class AbandonedRequests {
     return ROUTE_SPACE_BYTES + this.#burstBytes;
   }
 
-  /** Watches each request from just before its route until its response. */
-  watch(app: FastifyInstance): void {
+  /**
+   * Watches each request from just before its route until its response.
+   * @param isCountedElsewhere whether another limit counts the request until it is answered.
+   */
+  watch(app: FastifyInstance, isCountedElsewhere: (request: FastifyRequest) => boolean): void {
     app.addHook('preHandler', (request, reply, done) => {
-      // The requests of webhooks count in their lanes until they are answered.
-      if (hasWaitingBody(request)) return done();
+      if (isCountedElsewhere(request)) return done();
       // This hook runs a second time if a route passes its request on with `callNotFound`.
       if (this.#unanswered.has(request)) return done();
       if (!this.#hasSpaceFor(request)) return this.#refuse(reply);

@@ -32,7 +32,7 @@ import { boundBodies, limitHandlerTime, maxHeadBytes } from './http-limits.ts';
 import { Backlogs, boundPipelining } from './pipelining.ts';
 import { EventSockets, addEventsRoute, eventMetersOf, type EventStream } from './event-routes.ts';
 import { addFileRoutes, type FileRouteSource } from './file-routes.ts';
-import { BodyLanes } from '../webhooks/waiting-bodies.ts';
+import { BodyLanes, hasWaitingBody } from '../webhooks/waiting-bodies.ts';
 import type { HookSource } from '../webhooks/webhook-senders.ts';
 import { addHookRoutes, isHookRequest, withoutStraySlashes } from '../webhooks/webhooks.ts';
 import type { SingleSignOn } from '../sso/single-sign-on.ts';
@@ -278,7 +278,7 @@ export function buildHttpApp(options: HttpAppOptions, queues = createQueues(opti
   // the requests that the checks refuse.
   boundPipelining(app, queues.backlogs);
   boundBodies(app, REQUEST_TIMEOUT_MS);
-  queues.abandoned.watch(app);
+  queues.abandoned.watch(app, hasWaitingBody);
   limitHandlerTime(app);
   addRequestChecks(app, options, gate, guard);
   addNotFoundHandler(app);

@@ -223,6 +223,7 @@ export class WaitingBody {
 
 const waitingBodies = new WeakMap<FastifyRequest, WaitingBody>();
 
+/** Whether this is a webhook's request, which counts in its lane until it is answered. */
 export const hasWaitingBody = (request: FastifyRequest): boolean => waitingBodies.has(request);
 
 export function waitingBodyOf(request: FastifyRequest): WaitingBody {
