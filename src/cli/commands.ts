@@ -8,7 +8,7 @@ import { Command, InvalidArgumentError, Option } from 'commander';
 import { parseWhole } from '../base/whole-number.ts';
 import type { ReplayOptions } from './replay/replay.ts';
 import type { DeclaredOperatorCommand } from '../chat/operator/operator-command.ts';
-import { NEWEST, VERSION_WITH } from '../chat/version-table.ts';
+import { NEWEST } from '../chat/version-table.ts';
 import { programFile } from '../config/folders.ts';
 import type { Release } from '../node/release.ts';
 import type { LimitsOptions } from './admin/limits.ts';
@@ -72,8 +72,6 @@ export function buildProgram(
   operatorCommands: readonly DeclaredOperatorCommand[],
   release?: Release,
 ): Command {
-  const newestRules = release?.rules.length ?? NEWEST;
-  const hasAdministrators = newestRules >= VERSION_WITH.administrators;
   const program = new Command('conclave')
     .description(
       'A chat server that keeps running when a machine dies. No database or other service to install.',
@@ -90,9 +88,7 @@ export function buildProgram(
     .description('start all configured nodes on this machine; Ctrl-C stops them')
     .option(...CONFIG_OPTION)
     .option(...DATA_OPTION)
-    .action(async (options: StartOptions) =>
-      finish((await import('./local/up.ts')).upCommand(options, hasAdministrators)),
-    );
+    .action(async (options: StartOptions) => finish((await import('./local/up.ts')).upCommand(options)));
 
   program
     .command('node')
@@ -221,7 +217,7 @@ export function buildProgram(
 
   addBackupCommands(program, finish);
   addImportExport(program, finish);
-  addKeysCommands(program, finish, hasAdministrators);
+  addKeysCommands(program, finish);
 
   const withCluster = (command: Command): Command =>
     command
@@ -235,9 +231,10 @@ export function buildProgram(
       finish((await import('./admin/settings.ts')).settingsCommand(changes, options)),
     );
 
+  const newestRules = release?.rules.length ?? NEWEST;
   const supported = operatorCommands.filter(({ sinceVersion }) => sinceVersion <= newestRules);
   addPeople(program, finish, withCluster, supported);
-  if (newestRules >= VERSION_WITH.deletionByDate) addMessages(program, finish, withCluster);
+  addMessages(program, finish, withCluster);
 
   program
     .command('demo')
@@ -481,7 +478,7 @@ function addImportExport(program: Command, finish: Finish): void {
 }
 
 /** Adds the commands about the cluster's secret and its operators' keys: `init`, `secret` and `keys`. */
-function addKeysCommands(program: Command, finish: Finish, hasAdministrators: boolean): void {
+function addKeysCommands(program: Command, finish: Finish): void {
   program
     .command('init')
     .description('create the configuration and secret for a new cluster on one or more machines')
@@ -491,7 +488,7 @@ function addKeysCommands(program: Command, finish: Finish, hasAdministrators: bo
     .option('--data <folder>', 'data folder on every machine (default: ./data)')
     .option('--start', 'copy both files to the other machines with ssh, and start all nodes')
     .action(async (hosts: string[], options: InitOptions) =>
-      finish((await import('./setup/init.ts')).initCommand(hosts, options, hasAdministrators)),
+      finish((await import('./setup/init.ts')).initCommand(hosts, options)),
     );
 
   const secret = program.command('secret').description('show or change the cluster secret');

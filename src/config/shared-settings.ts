@@ -13,7 +13,6 @@ import { z } from 'zod';
 import { shellQuote } from '../base/shell-quote.ts';
 import { MAX_SHARED_CHARACTERS } from '../chat/state/settings-and-hooks.ts';
 import { MAX_TEAM_NAME_LENGTH, TEAM_NAME, isTeamName } from '../chat/state/team-name.ts';
-import { NEWEST, VERSION_WITH } from '../chat/version-table.ts';
 import { longestFrame, nearestKey } from './check-cluster.ts';
 import type { ClusterConfig } from './cluster-config.ts';
 import { ClusterFileSchema, NODE_ID_PATTERN, NodeSchema } from './cluster-schema.ts';
@@ -62,14 +61,10 @@ export function nodeInSettingName(name: string): string | null {
 }
 
 function schemaOf(name: string): z.ZodType | undefined {
-  // This setting is listed only once its version is released. `isShared` decides whether it exists.
-  if (name === TEAM_NAME) return TeamNameSchema;
   return SHARED_SCHEMAS.get(nodeInSettingName(name) === null ? name : PUBLIC_URL);
 }
 
-/** @param newestRules the newest version of the chat rules that the running release has. */
-export const isShared = (name: string, newestRules: number = NEWEST): boolean =>
-  name === TEAM_NAME ? newestRules >= VERSION_WITH.teamName : schemaOf(name) !== undefined;
+export const isShared = (name: string): boolean => schemaOf(name) !== undefined;
 
 const defaultOf = (name: string): unknown => schemaOf(name)?.parse(undefined);
 
@@ -242,9 +237,9 @@ export function reportWithShared(settings: object, fileConfig: ClusterConfig, sh
 }
 
 /** Validates a setting's value, and returns an error message or null. A value of null resets the setting. */
-export function settingError(name: string, value: unknown, newestRules: number = NEWEST): string | null {
+export function settingError(name: string, value: unknown): string | null {
   const schema = schemaOf(name);
-  if (schema === undefined || !isShared(name, newestRules)) return unknownSetting(name);
+  if (schema === undefined) return unknownSetting(name);
 
   const [issue] = value === null ? [] : (schema.safeParse(value).error?.issues ?? []);
   if (issue !== undefined) {

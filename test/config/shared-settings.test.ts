@@ -5,7 +5,6 @@
 
 import { execFileSync } from 'node:child_process';
 import { expect, it } from 'vitest';
-import { VERSION_WITH } from '../../src/chat/version-table.ts';
 import { parseChanges } from '../../src/cli/admin/settings.ts';
 import { resolveConfig } from '../../src/config/load-config.ts';
 import {
@@ -61,9 +60,8 @@ it.each([
   expect(errorOf(change)).toContain(advice);
 });
 
-it("knows the team's name only in a release whose rules have it", () => {
-  expect(settingError('teamName', 'Acme', VERSION_WITH.teamName - 1)).toContain('Unknown setting teamName.');
-  expect(settingError('teamName', 'Acme', VERSION_WITH.teamName)).toBeNull();
+it("accepts the team's name as a shared setting", () => {
+  expect(settingError('teamName', 'Acme')).toBeNull();
   expect(isShared('teamName')).toBe(true);
 });
 

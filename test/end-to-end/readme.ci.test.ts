@@ -232,7 +232,6 @@ describe('README', () => {
         verdict: 'leader n1, term 2, can lose 1 more node',
         clusterPage: 'http://localhost:41777/cluster#Zk0cUu2Tn1LrGx8yQdW4Fg',
         folder: repository.replace(/\/$/, ''),
-        hasAdministrators: true,
       },
       (_style, text) => text,
     ).replaceAll(repository.replace(/\/$/, ''), '/home/ann/conclave');

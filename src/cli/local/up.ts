@@ -41,11 +41,10 @@ import { NodeControls, LinkTokens } from './node-controls.ts';
 
 /**
  * `conclave up`: runs all nodes as child processes and prints their logs, until it is asked to stop.
- * @param hasAdministrators whether users can be administrators in this release.
  * @returns the exit code: 0 after a stop, 1 if no node is left.
  * @throws {CliError} if so many nodes cannot start that no majority is left.
  */
-export async function upCommand(options: StartOptions, hasAdministrators: boolean): Promise<number> {
+export async function upCommand(options: StartOptions): Promise<number> {
   makeTerminalNonBlocking();
   const config = configToRun(options, process.cwd());
   await preflight(config, config.nodes);
@@ -63,7 +62,6 @@ export async function upCommand(options: StartOptions, hasAdministrators: boolea
     paint: coloursFor(process.stdout),
     write: (text) => writeIfRoom(process.stdout, rewriteCommands(text)),
     startupLog,
-    hasAdministrators,
   });
 
   onStopSignals({ stop: () => launched.stop(), stopNow: () => launched.kill() });
@@ -94,7 +92,6 @@ interface LaunchOptions {
    * all.
    */
   readonly startupLog?: 'all' | 'warnings';
-  readonly hasAdministrators?: boolean;
   /** A script to run instead of Conclave, for tests. */
   readonly program?: string;
 }
@@ -219,17 +216,14 @@ class TerminalCluster implements LaunchedCluster {
   }
 
   #banner(healthSummary: string, nonMembers: readonly UnlistedNode[], clusterPage: string): string {
-    const { config, folder, paint, hasAdministrators = false } = this.#options;
+    const { config, folder, paint } = this.#options;
     const nodes = this.#cluster.processes.flatMap((process) => {
       const addresses = this.#cluster.addresses(process.node);
       return addresses === undefined || process.hasExited || nonMembers.some(({ id }) => id === process.node)
         ? []
         : [{ id: process.node, pid: process.pid, addresses }];
     });
-    return renderBanner(
-      { config, nodes, nonMembers, verdict: healthSummary, folder, clusterPage, hasAdministrators },
-      paint,
-    );
+    return renderBanner({ config, nodes, nonMembers, verdict: healthSummary, folder, clusterPage }, paint);
   }
 
   #onExit(exited: NodeProcess, { code, signal }: NodeExit): void {
@@ -296,8 +290,6 @@ interface BannerInput {
   readonly clusterPage: string;
   /** The folder in which the commands would be typed. */
   readonly folder: string;
-  /** Whether to show the command that makes a user an administrator. */
-  readonly hasAdministrators?: boolean;
 }
 
 /** The width of the labels in the startup summary, including the gap after them. */
@@ -325,7 +317,7 @@ export function renderBanner(input: BannerInput, paint: Colours): string {
   if (firstNode?.irc !== undefined) addRow('IRC', ircLine(firstNode.irc));
   addRow('status', inFolder(folder, `npx --no conclave status${configFlag}`));
   const grant = `npx --no conclave users grant-admin NAME${configFlag}${dataArgument(config, folder)}`;
-  if (input.hasAdministrators === true) addRow('administrator', inFolder(folder, grant));
+  addRow('administrator', inFolder(folder, grant));
   lines.push('');
 
   // A line for each node, in aligned columns.

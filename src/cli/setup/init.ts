@@ -53,16 +53,16 @@ const ADMIN_COMMAND = 'npx --no conclave users grant-admin NAME';
 /** What to do once the cluster runs. */
 type LaterStep = readonly [text: string, command: string];
 
+const LATER_STEPS: readonly LaterStep[] = [
+  [ADMIN_STEP, ADMIN_COMMAND],
+  [PUSH_STEP, PUSH_COMMAND],
+];
+
 /**
  * `conclave init HOST…`: writes the configuration and the secret for a new cluster, and prints the next
  * steps.
- * @param hasAdministrators whether users can be administrators in this release.
  */
-export async function initCommand(
-  hosts: readonly string[],
-  options: InitOptions,
-  hasAdministrators: boolean,
-): Promise<number> {
+export async function initCommand(hosts: readonly string[], options: InitOptions): Promise<number> {
   if (options.start === true) requireUnit('--start', 'Run init without --start.');
 
   const folder = folderFor(options);
@@ -89,13 +89,9 @@ export async function initCommand(
   writeFileSync(configFile, text, { flag: 'wx' });
   adoptPath(configFile);
 
-  const laterSteps: readonly LaterStep[] = [
-    ...(hasAdministrators ? [[ADMIN_STEP, ADMIN_COMMAND] as const] : []),
-    [PUSH_STEP, PUSH_COMMAND],
-  ];
-  if (options.start === true) return startAll(nodes, [configFile, secretFile], laterSteps);
+  if (options.start === true) return startAll(nodes, [configFile, secretFile]);
 
-  printNextSteps({ nodes, folder, configFile, secretFile }, options, laterSteps);
+  printNextSteps({ nodes, folder, configFile, secretFile }, options);
   return EXIT.ok;
 }
 
@@ -111,7 +107,6 @@ interface CreatedFiles {
 function printNextSteps(
   { nodes, folder, configFile, secretFile }: CreatedFiles,
   { cert, key }: InitOptions,
-  laterSteps: readonly LaterStep[],
 ): void {
   // Null unless Conclave was installed with a systemd unit, such as `conclave@`.
   const unit = systemdTemplate();
@@ -128,7 +123,7 @@ function printNextSteps(
     ['Start the node on each machine:', nodes.map(({ id, peer }) => `${start(id)}   # on ${peer.host}`)],
     ['Check the cluster from any of the machines:', [inClusterFolder('npx --no conclave status')]],
     ...(unit === null ? [] : [[NIGHTLY_STEP, NIGHTLY_COMMANDS] as const]),
-    ...laterSteps.map(([text, command]) => [text, [inClusterFolder(command)]] as const),
+    ...LATER_STEPS.map(([text, command]) => [text, [inClusterFolder(command)]] as const),
   ]);
 
   const shown = (file: string): string => shellPath(file, process.cwd());
@@ -194,11 +189,7 @@ const STARTUP_TIMEOUT_MS = 60_000;
 const POLL_EVERY_MS = 200;
 
 /** Runs the commands that `init` would print, and waits until all nodes follow a leader. */
-async function startAll(
-  nodes: readonly NodeConfig[],
-  files: readonly [string, string],
-  laterSteps: readonly LaterStep[],
-): Promise<number> {
+async function startAll(nodes: readonly NodeConfig[], files: readonly [string, string]): Promise<number> {
   const starts = nodes.map(
     ({ id, peer: { host } }) =>
       `${isThisMachine(host) ? '' : `ssh ${host} `}systemctl enable --now ${systemdTemplate()}${id}`,
@@ -226,7 +217,7 @@ async function startAll(
         `The cluster is running: ${line}`,
         ...nodeCountAdvice(nodes.length),
         ...NIGHTLY_NOTE,
-        ...laterSteps.map((step) => step.join(' ')),
+        ...LATER_STEPS.map((step) => step.join(' ')),
         `To chat, open ${page}`,
       );
       return EXIT.ok;

@@ -159,8 +159,8 @@ describe('the commands that need version 7 of the rules', () => {
     expect(await callOf(line, VERSION_7)).toEqual(call);
   });
 
-  it('offer conclave messages delete only in a release that supports it', () => {
-    expect([verbsOf('messages', VERSION_6), verbsOf('messages', VERSION_7)]).toEqual([[], ['delete']]);
+  it('offer conclave messages delete', () => {
+    expect(verbsOf('messages', THIS_RELEASE)).toEqual(['delete']);
   });
 });
 

@@ -29,6 +29,7 @@ it('shows the leader, how to chat, how to kill each node, and the data folder', 
   terminal chat  cd /home/ann && npx --no conclave chat --config ./five.json
   netcat         nc localhost 6666
   status         cd /home/ann && npx --no conclave status --config ./five.json
+  administrator  cd /home/ann && npx --no conclave users grant-admin NAME --config ./five.json
 
   n1  clients 127.0.0.1:6666  http 127.0.0.1:8001  kill it: kill -9 4711
   n2  clients 127.0.0.1:6667  http 127.0.0.1:8002  kill it: kill -9 4712

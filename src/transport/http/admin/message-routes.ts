@@ -3,7 +3,6 @@
 import type { FastifyInstance } from 'fastify';
 import { z } from 'zod';
 import { runView } from '../../../base/run-view.ts';
-import { NEWEST } from '../../../chat/version-table.ts';
 import { dayOf, deleteMessages, messageCount } from '../../../chat/operator/delete-messages.ts';
 import { refuse } from '../../../chat/rules/command.ts';
 import { parseUtcTime } from '../../../chat/text/search-terms.ts';
@@ -26,10 +25,9 @@ const BeforeBody = z.strictObject({
 
 /**
  * Adds `POST /messages/count`, which previews a deletion, and the route of the operator command
- * `deleteMessages`. A node whose chat rules are too old for that command gets neither.
+ * `deleteMessages`.
  */
 export function addMessageRoutes(app: FastifyInstance, source: AdminSource): void {
-  if ((source.people.newestRules ?? NEWEST) < deleteMessages.sinceVersion) return;
   const requests = new PeopleRequests(source.people, source);
 
   app.post('/messages/count', admits('operators'), (request, reply) =>

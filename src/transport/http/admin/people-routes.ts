@@ -8,7 +8,6 @@ import type { FastifyInstance } from 'fastify';
 import { z } from 'zod';
 import { runView } from '../../../base/run-view.ts';
 import { emailStatusOf } from '../../../chat/rules/team-invitations.ts';
-import { NEWEST, VERSION_WITH } from '../../../chat/version-table.ts';
 import { shownAuditEntry } from '../../../chat/views/audit-entries.ts';
 import { badRequest } from './admin-bodies.ts';
 import { admits } from './admin-guard.ts';
@@ -37,11 +36,10 @@ export function addPeopleRoutes(
 ): void {
   const requests = new PeopleRequests(source, admin);
   addOperatorCommandRoutes(app, requests, source);
-  if ((source.newestRules ?? NEWEST) >= VERSION_WITH.teamInvitations)
-    addTeamInvitationRoute(app, requests, source);
+  addTeamInvitationRoute(app, requests, source);
   addShortReads(app, requests);
   addListRoutes(app, requests);
-  addAccountReads(app, requests, source);
+  addAccountReads(app, requests);
   addExportRoute(app, requests, source);
 }
 
@@ -99,11 +97,10 @@ function addListRoutes(app: FastifyInstance, requests: PeopleRequests): void {
 }
 
 /** Adds the reads of the accounts that are not linked to single sign-on, and of one account. */
-function addAccountReads(app: FastifyInstance, requests: PeopleRequests, source: PeopleSource): void {
-  if ((source.newestRules ?? NEWEST) >= VERSION_WITH.administrators)
-    app.get('/login/unlinked', admits('operators'), (_request, reply) =>
-      requests.handleRead(reply, (views) => runView(views.unlinkedAccounts())),
-    );
+function addAccountReads(app: FastifyInstance, requests: PeopleRequests): void {
+  app.get('/login/unlinked', admits('operators'), (_request, reply) =>
+    requests.handleRead(reply, (views) => runView(views.unlinkedAccounts())),
+  );
 
   app.get<NameInPath>('/people/:name', admits('operators'), (request, reply) =>
     requests.handleRead(reply, (views) => {

@@ -42,7 +42,7 @@ export function addSettingsRoute(app: FastifyInstance, source: AdminSource): voi
     if (stored === null) return send(reply, UPGRADE_NEEDED);
 
     const changes = Object.entries(SettingsBody.safeParse(request.body).data ?? {});
-    const error = errorIn(changes, nodes, source.people.newestRules);
+    const error = errorIn(changes, nodes);
     if (error !== null) return send(reply, { code: 'bad-request', message: visibleText(error) });
 
     const namesTeam = changes.some(([name]) => name === TEAM_NAME);
@@ -67,7 +67,7 @@ type Changes = readonly (readonly [name: string, value: unknown])[];
  * Returns why the changes are invalid; null if they are valid. A setting whose name includes a node ID is
  * that node's own URL.
  */
-function errorIn(changes: Changes, nodes: readonly string[], newestRules: number | undefined): string | null {
+function errorIn(changes: Changes, nodes: readonly string[]): string | null {
   if (changes.length === 0 || changes.length > MAX_SHARED)
     return 'The body must be an object with settings and their values, such as {"openAccounts": "nowhere"}.';
 
@@ -76,7 +76,7 @@ function errorIn(changes: Changes, nodes: readonly string[], newestRules: number
     // The URL of a removed node can still be reset.
     if (node !== null && value !== null && !nodes.includes(node))
       return `Unknown node ${node} (nodes: ${nodes.join(', ')}).`;
-    const error = settingError(name, value, newestRules);
+    const error = settingError(name, value);
     if (error !== null) return error;
   }
   return null;

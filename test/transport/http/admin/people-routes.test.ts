@@ -217,8 +217,4 @@ describe('GET /login/unlinked', () => {
     // ann and eve are unlinked too.
     expect([count, names.length]).toEqual([32, 20]);
   });
-
-  it('does not exist in a release without version 7', async () => {
-    expect(await startNode(6).request('GET', '/login/unlinked')).toMatchObject({ statusCode: 404 });
-  });
 });
