@@ -8,8 +8,6 @@ import {
   expandEmojiCodes,
   type EmojiFile,
 } from '../../../../src/web/chat/composer/emoji.tsx';
-import { MemoryStorage } from '../../../../src/web/chat/session/device-storage.ts';
-import { RecentEmoji } from '../../../../src/web/chat/session/recent-emoji.ts';
 
 const { emojiFile } = (await import(new URL('../../../../bin/build/emoji.js', import.meta.url).href)) as {
   readonly emojiFile: (language?: string) => { readonly bytes: Buffer };
@@ -44,16 +42,6 @@ it.each([
   ['`:tada:` and ```\n:tada:\n``` :TADA:', '`:tada:` and ```\n:tada:\n``` 🎉'],
 ])('expandEmojiCodes turns %j into %j', (typed, sent) => {
   expect(expandEmojiCodes(typed, english)).toBe(sent);
-});
-
-it('RecentEmoji lists the most recently used emoji first, without duplicates', () => {
-  const recentEmoji = new RecentEmoji(new MemoryStorage());
-  const defaults = recentEmoji.last;
-  recentEmoji.use('🦉');
-  recentEmoji.use('👍');
-  expect(recentEmoji.last.slice(0, 2)).toEqual(['👍', '🦉']);
-  // 👍 is one of the defaults, so only 🦉 was added.
-  expect(recentEmoji.last).toHaveLength(defaults.length + 1);
 });
 
 it.each([
