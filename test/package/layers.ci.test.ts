@@ -15,13 +15,15 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join, relative } from 'node:path';
+import { parse } from 'jsonc-parser';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 
 const ROOT = join(import.meta.dirname, '../..');
-const config = JSON.parse(readFileSync(join(ROOT, '.oxlintrc.json'), 'utf8')) as {
+const config = parse(readFileSync(join(ROOT, '.oxlintrc.json'), 'utf8')) as {
   overrides: { files: string[]; rules: object }[];
 };
 
+const BUILT_IN = ['node:fs', 'node:fs/promises'];
 /** The layers of `src/chat` from the bottom up. Each may import only those before it. */
 const CHAT_LAYERS = ['text', 'schema', 'state', 'rules', 'views', 'operator', 'commands'];
 /** The modules that a layer of `src/chat` must not import. */
@@ -32,33 +34,39 @@ const forbiddenInChat = (layer: string): string[] => [
   'chat/versions.ts',
   'chat/chat-machine.ts',
   'raft',
-  'node:fs',
+  ...BUILT_IN,
 ];
 const SERVER = ['raft', 'transport', 'node', 'cli', 'config'];
-const NOT_IN_BROWSERS = [...SERVER, 'disk', 'uploads', 'secrets', 'import-export', 'chat/state', 'node:fs'];
+const NOT_IN_BROWSERS = [...SERVER, 'disk', 'uploads', 'secrets', 'import-export', 'chat/state', ...BUILT_IN];
 const COMPONENTS = ['account', 'composer', 'files', 'messages', 'navigation', 'rooms', 'ui', 'page.tsx'].map(
   (name) => `web/chat/${name}`,
 );
 
 /** For each folder of `src`, the folders, files and built-in modules that it must not import. */
 const FORBIDDEN: Record<string, string[]> = {
-  base: ['disk', 'chat', 'node:fs'],
+  base: ['disk', 'chat', ...BUILT_IN],
   disk: [...SERVER, 'chat', 'uploads'],
   secrets: ['chat', 'raft', 'transport', 'client', 'node', 'cli'],
   uploads: [...SERVER, 'chat', 'client'],
   'import-export': [...SERVER, 'client', 'uploads', 'secrets'],
-  status: [...SERVER, 'node:fs'],
+  status: [...SERVER, ...BUILT_IN],
   raft: ['chat', 'transport', 'client', 'node', 'cli', 'config'],
-  'raft/core': ['raft/driver', 'raft/storage', 'chat', 'node:fs'],
-  chat: [...SERVER, 'client', 'node:fs'],
+  'raft/core': ['raft/driver', 'raft/storage', 'chat', ...BUILT_IN],
+  chat: [...SERVER, 'client', ...BUILT_IN],
   'chat/bytes': forbiddenInChat('text'),
   ...Object.fromEntries(CHAT_LAYERS.map((layer) => [`chat/${layer}`, forbiddenInChat(layer)])),
-  transport: ['node', 'cli'],
+  'chat/commands/rooms': forbiddenInChat('commands'),
+  transport: ['node', 'cli', 'transport/webhooks'],
+  'transport/http': ['node', 'cli', 'transport/webhooks'],
+  'transport/mail': ['node', 'cli', 'transport/webhooks', 'transport/http'],
+  'transport/webhooks': ['node', 'cli'],
   client: ['node', 'cli'],
   web: NOT_IN_BROWSERS,
   'web/chat/session': [...NOT_IN_BROWSERS, ...COMPONENTS],
   'web/chat/model': [...NOT_IN_BROWSERS, ...COMPONENTS, 'web/chat/session'],
 };
+/** The folders in `FORBIDDEN` that get their rules from an outer folder. */
+const INHERITING = ['chat/commands/rooms', 'transport/http', 'transport/webhooks'];
 
 type Diagnostic = { code: string; filename: string; labels: { span: { line: number } }[] };
 
@@ -121,7 +129,8 @@ describe('layer rules of the linter', () => {
     const folders = config.overrides
       .filter(({ rules }) => 'no-restricted-imports' in rules)
       .flatMap(({ files }) => files);
-    expect(new Set(folders)).toEqual(new Set(Object.keys(FORBIDDEN).map((layer) => `src/${layer}/**`)));
+    const layers = Object.keys(FORBIDDEN).filter((layer) => !INHERITING.includes(layer));
+    expect(new Set(folders)).toEqual(new Set(layers.map((layer) => `src/${layer}/**`)));
   });
 
   it('refer only to folders and files that exist', () => {
@@ -184,8 +193,10 @@ describe('the rules of the linter around the message store', () => {
   });
 
   it("reject operators' views in every transport but the admin routes", () => {
-    const files = ['pipe', 'irc', 'mail', 'http', 'http/admin'].map((name) => `src/transport/${name}/new.ts`);
+    const files = ['pipe', 'irc', 'mail', 'webhooks', 'http', 'http/admin'].map(
+      (name) => `src/transport/${name}/new.ts`,
+    );
     // All four bypasses are rejected in each folder but the last.
-    expect(Object.values(rejectedIn(files, TRANSPORT_BYPASSES))).toEqual([4, 4, 4, 4, 0]);
+    expect(Object.values(rejectedIn(files, TRANSPORT_BYPASSES))).toEqual([4, 4, 4, 4, 4, 0]);
   });
 });
