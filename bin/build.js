@@ -7,6 +7,9 @@
  * npm runs this file after `npm ci` and around `npm pack`. The hook is `postprepare`, because npm reports a
  * `prepare` script to everybody who installs the package. Processes may start during a build: shared chunks
  * are named by their contents, and entries are replaced atomically.
+ *
+ * `postprepare` reports a failed build, but does not fail the install. `npm ci --omit=dev` has no build
+ * tools, and a clone with all its dependencies can run from the sources.
  */
 import {
   existsSync,
@@ -70,6 +73,16 @@ function stampFor(sources, sourcesDigest, files) {
   return newestMs < Date.now() - 1_000 && digestOf(read(root, sources)) === sourcesDigest ? stamp : null;
 }
 
+/** Runs one step of the build. If it fails, prints the step and the error, and exits. */
+async function step(description, work) {
+  try {
+    return await work();
+  } catch (error) {
+    process.stderr.write(`conclave: the build could not ${description}: ${error.message}\n`);
+    return process.exit(1);
+  }
+}
+
 async function make() {
   const { bundle } = await import('./build/bundle.js');
   const { declare } = await import('./build/declare.js');
@@ -78,13 +91,18 @@ async function make() {
   const library = Object.values(exports)
     .filter((path) => path.startsWith('./dist/'))
     .map((path) => path.replace('./dist/', 'src/').replace(/\.js$/, '.ts'));
-  const web = await bundleWeb(root, 'small');
-  const program = await bundle(root, [SOURCE, ...THREADS, ...library], web.inputs);
+
+  const web = await step('bundle the web pages', () => bundleWeb(root, 'small'));
+  const program = await step('bundle the program', () =>
+    bundle(root, [SOURCE, ...THREADS, ...library], web.inputs),
+  );
+  const types = await step('generate the types', () => declare(root, library));
+
   const sources = new Map([...program.sources, ...web.sources]);
   const outputs = new Map([...program.outputs, ...siteOf(web)]);
-  const types = declare(root, library);
   const files = new Map([...types, ...outputs]);
-  for (const [name, bytes] of files) writeAtomically(name, bytes);
+  await step('write dist/', () => files.forEach((bytes, name) => writeAtomically(name, bytes)));
+
   const sourcesDigest = digestOf(sources);
   // The types are not in the digest, because no process loads them.
   const current = {

@@ -25,8 +25,8 @@ export function declare(root, entries) {
     };
     writeFileSync(join(folder, 'tsconfig.json'), JSON.stringify(options));
     const tsc = join(root, 'node_modules/typescript/bin/tsc');
-    const { status, stdout } = spawnSync(process.execPath, [tsc, '-p', folder], { encoding: 'utf8' });
-    if (status !== 0) throw new Error(`tsc makes no types of the library:\n${stdout}`);
+    const { status, stdout, stderr } = spawnSync(process.execPath, [tsc, '-p', folder], { encoding: 'utf8' });
+    if (status !== 0) throw new Error(`tsc failed:\n${stdout}${stderr}`);
     return new Map(
       readdirSync(folder, { recursive: true })
         .filter((name) => name.endsWith('.d.ts'))
