@@ -45,17 +45,14 @@ export interface InitOptions {
 const CONFIG_FILE = 'cluster.config.json';
 const SUBFOLDER = 'cluster';
 const NIGHTLY_STEP = 'Turn on nightly backups on each machine:';
-const PUSH_STEP = 'Once the page has HTTPS, turn on push notifications for phones:';
-const PUSH_COMMAND = 'npx --no conclave push on --contact you@example.com';
-const ADMIN_STEP = 'Once you have an account, make it an administrator:';
-const ADMIN_COMMAND = 'npx --no conclave users grant-admin NAME';
 
 /** What to do once the cluster runs. */
-type LaterStep = readonly [text: string, command: string];
-
-const LATER_STEPS: readonly LaterStep[] = [
-  [ADMIN_STEP, ADMIN_COMMAND],
-  [PUSH_STEP, PUSH_COMMAND],
+const LATER_STEPS: readonly (readonly [text: string, command: string])[] = [
+  ['Once you have an account, make it an administrator:', 'npx --no conclave users grant-admin NAME'],
+  [
+    'Once the page has HTTPS, turn on push notifications for phones:',
+    'npx --no conclave push on --contact you@example.com',
+  ],
 ];
 
 /**
