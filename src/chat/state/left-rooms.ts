@@ -1,7 +1,7 @@
 /*
  * The rooms that an account has left, declined an invitation to, or was removed from. Others cannot add it to
- * these rooms, and can only invite it (`commands/rooms/add.ts`). In `record`, `item` and `fact` are the type's
- * codes in snapshots and in the state's hash, and `bytes` estimates its memory use.
+ * these rooms, and can only invite it (`commands/rooms/add.ts`). In `record`, `item` and `fact` are the
+ * type's codes in snapshots and in the state's hash, and `bytes` estimates its memory use.
  */
 
 import { account, conversation, list, whole, withMemoryCost, type ValueOf } from '../schema/field.ts';

@@ -1,6 +1,7 @@
 /*
  * A client checks its node by repeating its `hello`. Such a "ping" needs no entry in the log, unless the
- * command would have an effect. This file tells the two cases apart, so it mirrors `commands/delivery/hello.ts`.
+ * command would have an effect. This file tells the two cases apart, so it mirrors
+ * `commands/delivery/hello.ts`.
  */
 
 import { countEntries } from '../../base/work.ts';

@@ -4,8 +4,9 @@
  * submits again and again. This file declares those commands, and schedules them.
  *
  * To add a recurring command, follow `depart`:
- * 1. Declare the command like `chat/commands/accounts/depart.ts`, by the steps in `chat/commands/rooms/topic.ts`. Let it do
- *    a bounded amount of work, and nothing if none is left: two leaders in a row may both submit it.
+ * 1. Declare the command like `chat/commands/accounts/depart.ts`, by the steps in
+ *    `chat/commands/rooms/topic.ts`. Let it do a bounded amount of work, and nothing if none is left: two
+ *    leaders in a row may both submit it.
  * 2. Add a getter like `hasDepartures` to a view in `chat/views`, and list it in
  *    `test/chat/privacy/view-calls.ts`. It must be false under rules that lack the command.
  * 3. Add an entry to `RECURRING_COMMANDS`. Take `every-second`, unless you need another occasion.
