@@ -33,7 +33,6 @@ export const add = defineOperatorCommand('add', {
     return { subject: name, changes };
   },
 
-  // The rest declares its HTTP route, and its command line.
   method: 'POST',
   path: '/people',
   usage: 'users create <name>',

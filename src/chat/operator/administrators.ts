@@ -1,4 +1,7 @@
-/* The operator commands that grant and revoke an administrator's role. `commands/administration/administer.ts` uses it. */
+/*
+ * The operator commands that grant and revoke an administrator's role. What the role allows is in
+ * `commands/administration/administer.ts`.
+ */
 
 import { changeNothing, refuse } from '../rules/command.ts';
 import { refuseHookBot } from '../rules/rooms.ts';

@@ -28,7 +28,6 @@ export const ban = defineOperatorCommand('ban', {
     };
   }),
 
-  // The rest declares its HTTP route, and its command line.
   method: 'POST',
   path: '/people/:name/ban',
   usage: 'users ban <name> [reason]',

@@ -18,7 +18,6 @@ export const clear = defineOperatorCommand('clear', {
     return { changes: [{ kind: 'dropMail', mail }], note: `${direction} ${count}`, count };
   }),
 
-  // The rest declares its HTTP route, and its command line.
   method: 'POST',
   path: '/people/:name/clear',
   usage: 'users delete-unread <name> <mail>',

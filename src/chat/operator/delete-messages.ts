@@ -24,7 +24,7 @@ export const deleteMessages = defineOperatorCommand('delete-messages', {
     return { subject: day, changes: [], note: messageCount(found), count: found };
   },
 
-  // The rest declares its HTTP route. `usage` is empty, because its subcommand is written by hand.
+  // `usage` is empty, because its subcommand is written by hand.
   method: 'POST',
   path: '/messages/delete',
   usage: '',

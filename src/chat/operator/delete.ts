@@ -15,7 +15,6 @@ export const deletePerson = defineOperatorCommand('delete', {
     ],
   })),
 
-  // The rest declares its HTTP route, and its command line.
   method: 'DELETE',
   path: '/people/:name',
   usage: 'users delete <name>',

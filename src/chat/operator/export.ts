@@ -9,7 +9,6 @@ export const exportPerson = defineOperatorCommand('export', {
   fields: { name: text },
   decide: withAccount(() => ({ changes: [] })),
 
-  // The rest declares its HTTP route, and its command line.
   method: 'POST',
   path: '/people/:name/export',
   usage: 'users export <name>',

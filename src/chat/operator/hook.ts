@@ -22,7 +22,6 @@ export const hook = defineOperatorCommand('hook', {
     return toOperatorOutcome(decision, room.name, name);
   },
 
-  // The rest declares its HTTP route, and its command line.
   method: 'POST',
   path: '/webhooks',
   usage: 'webhooks create <room> <name>',

@@ -55,13 +55,12 @@ export const revokeInvitationsBy = ({ people }: ChatState, inviter: AccountIndex
 
 /**
  * The operator command that creates an invitation to sign up. In `formatReply`, `count` is the invitation's
- * number, and `page` the URL of the web page, if there is one.
+ * number.
  */
 export const invite = defineOperatorCommand('invite', {
   fields,
   decide: createInvitation,
 
-  // The rest declares its HTTP route, and its command line.
   method: 'POST',
   path: '/invitations',
   usage: 'invitations create',

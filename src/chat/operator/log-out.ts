@@ -7,7 +7,6 @@ export const logOut = defineOperatorCommand('log-out', {
   fields: { name: text },
   decide: withAccount((_state, account) => ({ changes: endLogins(account, 'operator', null) })),
 
-  // The rest declares its HTTP route, and its command line.
   method: 'POST',
   path: '/people/:name/logout',
   usage: 'users logout <name>',

@@ -86,7 +86,6 @@ export const login = defineOperatorCommand('login', {
   validate: ({ issuer, client }) =>
     issuer !== '' && client === '' ? '--client is required: the client ID from the provider' : null,
 
-  // The rest declares its HTTP route, and its command line.
   method: 'POST',
   path: '/login',
   usage: 'sso setup <issuer>',

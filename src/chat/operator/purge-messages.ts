@@ -25,7 +25,6 @@ export const purgeMessages = defineOperatorCommand('unsay', {
     return { changes: [], note: `${found}${where}${since}`, count: found };
   }),
 
-  // The rest declares its HTTP route, and its command line.
   method: 'POST',
   path: '/people/:name/unsay',
   usage: 'users delete-messages <name>',

@@ -30,7 +30,6 @@ export const pushServices = defineOperatorCommand('push-services', {
     return { subject: value, changes, count: names.length };
   },
 
-  // The rest declares its HTTP route, and its command line.
   method: 'POST',
   path: '/push/services',
   usage: 'push services <services>',

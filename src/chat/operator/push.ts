@@ -25,7 +25,6 @@ export const push = defineOperatorCommand('push', {
     };
   },
 
-  // The rest declares its HTTP route, and its command line.
   method: 'POST',
   path: '/push',
   usage: 'push <push>',

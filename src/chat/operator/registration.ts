@@ -16,7 +16,6 @@ export const registration = defineOperatorCommand('registration', {
     changes: [{ kind: 'setRegistration', registration }],
   }),
 
-  // The rest declares its HTTP route, and its command line.
   method: 'POST',
   path: '/registration',
   usage: 'users registration [registration]',

@@ -14,7 +14,6 @@ export const removePicture = defineOperatorCommand('remove-picture', {
       : changeNothing(operatorResult(name, 0)),
   ),
 
-  // The rest declares its HTTP route, and its command line.
   method: 'DELETE',
   path: '/people/:name/picture',
   usage: 'users delete-picture <name>',

@@ -33,7 +33,6 @@ export const reset = defineOperatorCommand('reset', {
     };
   }),
 
-  // The rest declares its HTTP route, and its command line.
   method: 'POST',
   path: '/people/:name/password',
   usage: 'users reset-password <name>',

@@ -10,7 +10,6 @@ export const revoke = defineOperatorCommand('revoke', {
       ? { subject: `${invitation}`, changes: [{ kind: 'dropInvitation', number: invitation }] }
       : refuse('no-invitation', `${invitation}`),
 
-  // The rest declares its HTTP route, and its command line.
   method: 'DELETE',
   path: '/invitations/:number',
   usage: 'invitations delete <number>',

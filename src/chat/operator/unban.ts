@@ -18,7 +18,6 @@ export const unban = defineOperatorCommand('unban', {
     return { changes: [{ kind: 'setPerson', person }, ...revoked] };
   }),
 
-  // The rest declares its HTTP route, and its command line.
   method: 'POST',
   path: '/people/:name/unban',
   usage: 'users unban <name>',

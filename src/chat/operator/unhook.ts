@@ -19,7 +19,6 @@ export const unhook = defineOperatorCommand('unhook', {
     return toOperatorOutcome(decision, room.name, name);
   },
 
-  // The rest declares its HTTP route, and its command line.
   method: 'DELETE',
   path: '/webhooks/:room/:name',
   usage: 'webhooks delete <room> <name>',

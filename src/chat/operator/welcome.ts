@@ -33,7 +33,6 @@ export const welcome = defineOperatorCommand('welcome', {
     return missing.length === 0 ? null : `there is no room ${missing.join(' and no ')}`;
   },
 
-  // The rest declares its HTTP route, and its command line.
   method: 'POST',
   path: '/welcome',
   usage: 'rooms welcome <rooms>',

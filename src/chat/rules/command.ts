@@ -90,8 +90,9 @@ export type Help = string | { readonly coveredBy: string } | null;
 /** The part of a command's declaration that describes its protocol line, help and replies. */
 interface ProtocolSpec<Typed, Action extends string> {
   /**
-   * The template of the protocol line, such as `invite|#room|name`. `schema/line.ts` defines the
-   * placeholders.
+   * The template of the protocol line, such as `invite|#room|name`. It begins with the command word, which is
+   * a digit for the oldest commands. `schema/line.ts` defines the placeholders: `17` is a message ID, for
+   * example, and `with` is a room or a user.
    */
   readonly syntax: string;
   /**
@@ -109,7 +110,7 @@ interface ProtocolSpec<Typed, Action extends string> {
   readonly replies?: Readonly<Record<Action, string>>;
   /**
    * Set to `account` if the command concerns the account or the connection. By default, a command concerns
-   * conversations.
+   * conversations, and a connection without `hello` receives the lines of its rooms from then on.
    */
   readonly scope?: 'account';
   /**
@@ -347,8 +348,9 @@ export interface SlashCommand<Action = TerminalAction> {
   /** Such as `/invite NAME`. Capitals are placeholders, and brackets mark optional parts. */
   readonly usage: string;
   /**
-   * The line that is sent, such as `invite|ROOM|NAME`. Capitals are the placeholders of
-   * `client/terminal/typed-line.ts`.
+   * The line that is sent, such as `invite|ROOM|NAME`. The terminal client fills in the capitals
+   * (`client/terminal/typed-line.ts`). For example, WITH is the open conversation, MESSAGE the chosen
+   * message, MINE the user's last message, and CODE a random code.
    */
   readonly line: string;
   /** What the terminal client does with the line. Missing: it sends it, and shows the reply. */

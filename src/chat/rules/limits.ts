@@ -1,7 +1,7 @@
 /*
  * The checks that keep the chat within its limits. The first part guards the cluster-wide limits on memory
- * and stored lines (messages and events). The second part has the quotas, which stop one account from using
- * up a shared resource: undelivered messages, rooms and group conversations.
+ * and stored lines. The second part has the quotas, which stop one account from using up a shared resource:
+ * undelivered messages, rooms and group conversations.
  */
 
 import type { Change } from '../state/changes/change.ts';

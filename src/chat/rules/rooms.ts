@@ -7,8 +7,8 @@
  * `membershipIn` reads it, and ignores a "void" invitation, one whose sender has since been banned or
  * deleted. `members` is the number of members.
  *
- * A "line" is a message or event in a room's history. A room with `groupAccounts` is a group conversation,
- * which refusals call a `talk`. A webhook posts through a bot account that is a member of the room.
+ * A room with `groupAccounts` is a group conversation, which refusals call a `talk`. A webhook posts through
+ * a bot account that is a member of the room.
  */
 
 import { NO_MESSAGE, messageId, type AccountIndex, type MessageId } from '../ids.ts';

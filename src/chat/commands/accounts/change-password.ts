@@ -38,6 +38,6 @@ export const changePassword = defineCommand('change-password', {
   help: 'change your password',
   slashCommand: null,
   replies: { 'password-changed': 'your password is changed, and you are logged out everywhere else' },
-  scope: 'account', // It does not concern conversations.
-  runsAlone: 'always', // Waits for the connection's earlier commands.
+  scope: 'account',
+  runsAlone: 'always',
 });

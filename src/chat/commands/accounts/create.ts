@@ -13,13 +13,11 @@ export const create = defineCommand('create', {
   sender: 'anyone',
   sinceVersion: VERSION_WITH.reservedNameAll,
   decide: (state, source, account) => refuseNameAll(createIfRegistrationOpen(state, source, account)),
-  // The rules that `decide` replaced, keyed by the first version that used each.
   olderRules: {
     [VERSION_WITH.accounts]: createAccount,
     [VERSION_WITH.registration]: createIfRegistrationOpen,
   },
 
-  // The line that clients send. `1` is the command word.
   syntax: '1|name|password',
   parse(rest) {
     const [name, password] = firstField(rest);
@@ -34,9 +32,9 @@ export const create = defineCommand('create', {
     help: 'create an account; asks for a password',
     helpPage: 'talk',
   },
-  scope: 'account', // It does not concern conversations.
-  runsAlone: 'if-logged-in', // Then it waits for the connection's earlier commands.
-  bindsConnectionTo: 'login', // The cluster must be told when this connection ends.
+  scope: 'account',
+  runsAlone: 'if-logged-in',
+  bindsConnectionTo: 'login',
 });
 
 /** Creates the account if registration is open to everybody. */

@@ -24,10 +24,8 @@ export const deleteAccount = defineCommand('delete', {
   sender: 'anyone',
   sinceVersion: VERSION_WITH.bansWithoutLogin,
   decide: unlessBanned(decideDeletion),
-  // The rules that `decide` replaced, keyed by the first version that used each.
   olderRules: { [VERSION_WITH.accounts]: decideDeletion },
 
-  // The line that clients send. `5` is the command word.
   syntax: '5|id',
   help: 'delete your account',
   slashCommand: {
@@ -37,7 +35,7 @@ export const deleteAccount = defineCommand('delete', {
     help: 'delete your account; repeat to confirm',
     helpPage: 'people',
   },
-  scope: 'account', // It does not concern conversations.
+  scope: 'account',
 });
 
 function decideDeletion(

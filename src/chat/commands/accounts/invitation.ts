@@ -60,5 +60,5 @@ export const invitation = defineCommand('invitation', {
   help: 'let one person sign up with a random code of your choice',
   slashCommand: null,
   replies: { 'invitation-made': 'one person can sign up with this code within 7 days' },
-  scope: 'account', // It does not concern conversations.
+  scope: 'account',
 });

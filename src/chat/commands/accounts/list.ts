@@ -6,7 +6,6 @@ import { VERSION_WITH } from '../../version-table.ts';
  * is built, so that an expensive one does not block the parser.
  */
 export const list = defineQuery('list', {
-  // The line that clients send. `2` is the command word.
   syntax: '2',
   parse: (rest) => ({ pattern: rest === null || rest.trim() === '' ? null : rest.trim() }),
   sinceVersion: VERSION_WITH.accounts,

@@ -20,7 +20,6 @@ export const register = defineCommand('register', {
   sender: 'anyone',
   sinceVersion: VERSION_WITH.reservedNameAll,
   decide: (state, source, body) => refuseNameAll(registerInvited(state, source, body)),
-  // The rules that `decide` replaced, keyed by the first version that used each.
   olderRules: { [VERSION_WITH.registration]: registerInvited },
 
   syntax: 'register|code|name|password',
@@ -34,9 +33,9 @@ export const register = defineCommand('register', {
   },
   help: null,
   slashCommand: null,
-  scope: 'account', // It does not concern conversations.
-  runsAlone: 'if-logged-in', // Then it waits for the connection's earlier commands.
-  bindsConnectionTo: 'login', // The cluster must be told when this connection ends.
+  scope: 'account',
+  runsAlone: 'if-logged-in',
+  bindsConnectionTo: 'login',
 });
 
 function registerInvited(

@@ -19,7 +19,7 @@ export const welcome = defineCommand('welcome', {
   fields: {},
   sender: 'account',
   sinceVersion: VERSION_WITH.welcomeRooms,
-  needsSpaceFor: 'line', // Refused while the history has no space for another entry.
+  needsSpaceFor: 'line',
   decide(state, caller) {
     const names = state.people.personOf(caller.index).isBot ? [] : welcomeRooms(state);
 

@@ -63,7 +63,6 @@ export const activityRead = defineCommand('activity-read', {
     ]);
   },
 
-  // The line that clients send. `17` stands for a message ID.
   syntax: 'activity-read|17',
   parse(rest) {
     const parsed = parseActivityRead(rest);

@@ -22,7 +22,7 @@ export const chats = defineQuery<'chats', { readonly noWait: boolean }>('chats',
     return fields.length === 0 ? { noWait } : fault('chats takes nothing but nowait, as in chats|nowait');
   },
   sinceVersion: VERSION_WITH.conversations,
-  help: { coveredBy: 'search|words' }, // Explained in that command's help.
+  help: { coveredBy: 'search|words' },
   slashCommand: {
     usage: '/chats',
     line: 'chats',

@@ -51,8 +51,7 @@ export const read = defineCommand('read', {
     ifUnsupported: (typed) => ({ ...typed, seen: false }),
   },
 
-  // The line that clients send. `17` stands for a message ID, and `with` for a room or a user. An optional
-  // third argument sets `seen`, as in `read|#lobby|17|seen`.
+  // An optional third argument sets `seen`, as in `read|#lobby|17|seen`.
   syntax: 'read|with|17',
   parse(rest) {
     const parsed = parseReadLine(rest);
@@ -84,8 +83,7 @@ export const unread = defineCommand('unread', {
   },
 
   syntax: 'unread|17',
-  help: { coveredBy: 'star|name|yes' }, // Explained in that command's help.
-  // The terminal client replaces MESSAGE with the ID of the chosen message.
+  help: { coveredBy: 'star|name|yes' },
   slashCommand: {
     usage: '/unread [NAME]',
     line: 'unread|MESSAGE',

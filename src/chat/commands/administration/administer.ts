@@ -115,7 +115,7 @@ export const administer = defineCommand('administer', {
     'admin-owner': '{subject} now owns the room',
     'admin-password-link': 'a link to a new password is on its way to {subject}',
   },
-  scope: 'account', // It does not concern conversations.
+  scope: 'account',
 });
 
 function refuseOverDailyLimit(state: ChatState, { index }: Readonly<Account>): Decision<never> | null {

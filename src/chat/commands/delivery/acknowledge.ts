@@ -16,11 +16,10 @@ export const acknowledge = defineCommand('acknowledge', {
       ? acknowledgeForClient(source, id)
       : acknowledgeForDevice(state, source, source.client.key, id),
 
-  // The line that clients send. `6` is the command word, and `17` stands for a message ID.
   syntax: '6|17',
   help: null,
   slashCommand: null,
-  scope: 'account', // It does not concern conversations.
+  scope: 'account',
 });
 
 /**

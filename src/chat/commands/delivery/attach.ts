@@ -5,8 +5,8 @@ import { VERSION_WITH } from '../../version-table.ts';
 import { decideLogin } from '../logins/login.ts';
 
 /**
- * Logs in a client that keeps no client ID, such as an IRC client, as a new device (a client that receives
- * all its account's conversations). `proof` is the result of the node's password check.
+ * Logs in a client that keeps no client ID, such as an IRC client, as a new device. `proof` is the result of
+ * the node's password check.
  *
  * The device starts reading after the message `after`, where the client's previous device stopped; 0 selects
  * the default. The position is part of the login, because setting it later would lose messages if the

@@ -22,10 +22,8 @@ export const collect = defineCommand('collect', {
   sender: 'anyone',
   sinceVersion: VERSION_WITH.bansWithoutLogin,
   decide: unlessBanned(collectMailbox),
-  // The rules that `decide` replaced, keyed by the first version that used each.
   olderRules: { [VERSION_WITH.mailboxes]: collectMailbox },
 
-  // The line that clients send. `4` is the command word.
   syntax: '4|id',
   help: 'read what came while you were away',
   slashCommand: {
@@ -34,8 +32,8 @@ export const collect = defineCommand('collect', {
     help: 'show the messages in a mailbox',
     helpPage: 'people',
   },
-  scope: 'account', // It does not concern conversations.
-  bindsConnectionTo: 'mail', // The cluster must be told when this connection ends.
+  scope: 'account',
+  bindsConnectionTo: 'mail',
 });
 
 function collectMailbox(

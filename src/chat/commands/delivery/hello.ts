@@ -56,9 +56,9 @@ export const hello = defineCommand('hello', {
   },
   help: null,
   slashCommand: null,
-  scope: 'account', // It does not concern conversations.
-  runsAlone: 'always', // Waits for the connection's earlier commands.
-  bindsConnectionTo: 'login', // The cluster must be told when this connection ends.
+  scope: 'account',
+  runsAlone: 'always',
+  bindsConnectionTo: 'login',
   numbered: false,
 });
 

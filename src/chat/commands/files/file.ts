@@ -50,7 +50,7 @@ export const file = defineCommand('file', {
   sender: 'account',
   sinceVersion: VERSION_WITH.files,
   extensions: TICKET_EXTENSION,
-  needsSpaceFor: 'line', // Refused while the history has no space for another entry.
+  needsSpaceFor: 'line',
   decide: (state, caller, { to, text, file: attachment, ticket }) =>
     withFile(state, caller, attachment, ticket, () => sendTo(state, caller, to, text)),
 
@@ -67,7 +67,6 @@ export const file = defineCommand('file', {
         );
   },
   help: 'send a file that you have uploaded; upload|81234 says how to do that',
-  // The terminal client replaces WITH with the open conversation.
   slashCommand: {
     usage: '/send PATH',
     line: 'file|WITH|PATH',
@@ -170,7 +169,6 @@ export const answer = defineCommand('answer', {
   decide: (state, caller, { message: replyTarget, text, file, ticket }) =>
     withFile(state, caller, file, ticket, () => withSharedReply(replyTo(state, caller, replyTarget, text))),
 
-  // The line that clients send. `17` stands for a message ID.
   syntax: 'answer|17|ID|caption',
   /** The node builds the text from these fields, and adds the upload's metadata. */
   parse(rest) {

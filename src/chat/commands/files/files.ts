@@ -51,7 +51,7 @@ export const files = defineCommand('files', {
   sender: 'account',
   sinceVersion: VERSION_WITH.multiFileMessages,
   extensions: TICKET_EXTENSION,
-  needsSpaceFor: 'line', // Refused while the history has no space for another entry.
+  needsSpaceFor: 'line',
   decide(state, caller, { target: to, parts, ticket }) {
     const [first] = parts;
     if (first === undefined || parts.length > MAX_FILES) return refuse('too-many-files', '', MAX_FILES);

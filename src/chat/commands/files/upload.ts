@@ -8,7 +8,7 @@ import { VERSION_WITH } from '../../version-table.ts';
  * for `POST /files` that any node accepts.
  */
 export const upload = defineQuery<'upload', { readonly bytes: number }>('upload', {
-  // The line that clients send. `81234` stands for the size in bytes.
+  // `81234` stands for the size in bytes.
   syntax: 'upload|81234',
   parse(rest) {
     const bytes = parseWhole(rest?.trim() ?? '');
@@ -17,7 +17,7 @@ export const upload = defineQuery<'upload', { readonly bytes: number }>('upload'
       : { bytes };
   },
   sinceVersion: VERSION_WITH.files,
-  help: { coveredBy: 'file|#lobby|ID|caption' }, // Explained in that command's help.
+  help: { coveredBy: 'file|#lobby|ID|caption' },
   slashCommand: null,
   answer: 'by-node',
 });

@@ -24,7 +24,6 @@ export const history = defineQuery('history', {
   },
   sinceVersion: VERSION_WITH.conversations,
   help: 'read what was said before, with somebody or in a #room',
-  // The terminal client replaces WHERE with the named or the open conversation.
   slashCommand: {
     usage: '/history [NAME]',
     line: 'history|WHERE|COUNT',

@@ -4,10 +4,9 @@ import { VERSION_WITH } from '../../version-table.ts';
 
 /** Returns one message by its ID. */
 export const show = defineQuery<'show', { readonly message: MessageId }>('show', {
-  // The line that clients send. `17` stands for a message ID.
   syntax: 'show|17',
   sinceVersion: VERSION_WITH.repliesAndReactions,
-  help: { coveredBy: 'reply|17|text' }, // Explained in that command's help.
+  help: { coveredBy: 'reply|17|text' },
   slashCommand: null,
   *answer(context, { message }) {
     const line = yield* context.views.read(() => context.views.line(context.account, message, context.scope));

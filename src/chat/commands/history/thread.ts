@@ -11,7 +11,6 @@ import { VERSION_WITH } from '../../version-table.ts';
  * `upTo` is the cursor for the next page, or 0 after the last.
  */
 export const thread = defineQuery<'thread', ThreadQuery>('thread', {
-  // The line that clients send. `17` stands for a message ID.
   syntax: 'thread|17',
   parse(rest) {
     const [message = '', cursor = '', ...others] = rest?.split('|').map((it) => it.trim()) ?? [];
@@ -25,8 +24,7 @@ export const thread = defineQuery<'thread', ThreadQuery>('thread', {
     return { message: messageId(id), after };
   },
   sinceVersion: VERSION_WITH.repliesAndReactions,
-  help: { coveredBy: 'reply|17|text' }, // Explained in that command's help.
-  // The terminal client replaces MESSAGE with the ID of the chosen message.
+  help: { coveredBy: 'reply|17|text' },
   slashCommand: {
     usage: '/thread [NAME]',
     line: 'thread|MESSAGE',

@@ -62,7 +62,6 @@ export const app = defineCommand('app', {
         );
   },
   help: 'let a program log in with a password of its own; apps lists them, unapp|name ends one',
-  // The terminal client replaces CODE with a random code.
   slashCommand: {
     usage: '/app NAME',
     line: 'app|NAME|CODE',
@@ -72,7 +71,7 @@ export const app = defineCommand('app', {
   replies: {
     'app-made': '{subject} may log in with this code as its password, and do nothing else to your account',
   },
-  scope: 'account', // It does not concern conversations.
+  scope: 'account',
 });
 
 /** Revokes an app password, and ends every login that used it. */
@@ -92,7 +91,7 @@ export const unapp = defineCommand('unapp', {
   },
 
   syntax: 'unapp|name',
-  help: { coveredBy: 'app|name|code' }, // Explained in that command's help.
+  help: { coveredBy: 'app|name|code' },
   slashCommand: {
     usage: '/unapp NAME',
     line: 'unapp|NAME',

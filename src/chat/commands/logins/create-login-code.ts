@@ -39,5 +39,5 @@ export const createLoginCode = defineCommand('make-pass', {
   help: 'let another device of yours log in with enter|id|code, within a minute',
   slashCommand: null,
   replies: { 'pass-made': 'whoever has this code may log in as {subject} once, within a minute' },
-  scope: 'account', // It does not concern conversations.
+  scope: 'account',
 });

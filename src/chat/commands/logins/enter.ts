@@ -30,9 +30,9 @@ export const enter = defineCommand('enter', {
       ? fault('enter takes an account ID and a code made with pass, as in enter|id|code')
       : { id, code };
   },
-  help: { coveredBy: 'pass|code' }, // Explained in that command's help.
+  help: { coveredBy: 'pass|code' },
   slashCommand: null,
-  scope: 'account', // It does not concern conversations.
-  runsAlone: 'always', // Waits for the connection's earlier commands.
-  bindsConnectionTo: 'login', // The cluster must be told when this connection ends.
+  scope: 'account',
+  runsAlone: 'always',
+  bindsConnectionTo: 'login',
 });

@@ -23,12 +23,10 @@ export const login = defineCommand('login', {
   sender: 'anyone',
   sinceVersion: VERSION_WITH.people,
   decide: (state, source, body) => decideLogin(state, source, body, logInByPassword),
-  // The rules that `decide` replaced, keyed by the first version that used each.
   olderRules: {
     [VERSION_WITH.accounts]: (state, source, body) => decideLogin(state, source, body, logInWithoutPerson),
   },
 
-  // The line that clients send. `0` is the command word.
   syntax: '0|id|password',
   parse(rest) {
     const [id, password] = firstField(rest);
@@ -42,9 +40,9 @@ export const login = defineCommand('login', {
     help: 'log in',
     helpPage: 'talk',
   },
-  scope: 'account', // It does not concern conversations.
-  runsAlone: 'always', // Waits for the connection's earlier commands.
-  bindsConnectionTo: 'login', // The cluster must be told when this connection ends.
+  scope: 'account',
+  runsAlone: 'always',
+  bindsConnectionTo: 'login',
 });
 
 /**

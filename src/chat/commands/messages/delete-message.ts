@@ -31,17 +31,14 @@ export const erase = defineCommand('erase', {
   sinceVersion: VERSION_WITH.deletionByOperators,
   decide: (state, caller, { message: id }) =>
     withUnpin(state, id, deleteAsOperator(state, caller, id) ?? deleteOwn(state, caller, id, seesMessage)),
-  // The rules that `decide` replaced, keyed by the first version that used each.
   olderRules: {
     [VERSION_WITH.edits]: (state, caller, { message: id }) => deleteOwn(state, caller, id),
     [VERSION_WITH.pins]: (state, caller, { message: id }) =>
       withUnpin(state, id, deleteOwn(state, caller, id, seesMessage)),
   },
 
-  // The line that clients send. `17` stands for a message ID.
   syntax: 'delete|17',
-  help: { coveredBy: 'edit|17|text' }, // Explained in that command's help.
-  // The terminal client replaces MINE with the ID of the user's last message.
+  help: { coveredBy: 'edit|17|text' },
   slashCommand: {
     usage: '/undo',
     line: 'delete|MINE',

@@ -21,7 +21,7 @@ export const edit = defineCommand('edit', {
   fields: { message, text },
   sender: 'account',
   sinceVersion: VERSION_WITH.messageMetadata,
-  needsSpaceFor: 'line', // Refused while the history has no space for another entry.
+  needsSpaceFor: 'line',
   decide(state, caller, body) {
     const decision = decideEdit(state, caller, body, seesMessage);
     const [rewritten, ...notifications] = decision.changes;
@@ -40,13 +40,10 @@ export const edit = defineCommand('edit', {
       changes: [rewritten, { kind: 'setMetadata', metadata }, ...notifications],
     };
   },
-  // The rules that `decide` replaced, keyed by the first version that used each.
   olderRules: { [VERSION_WITH.edits]: (state, caller, body) => decideEdit(state, caller, body) },
 
-  // The line that clients send. `17` stands for a message ID.
   syntax: 'edit|17|text',
   help: 'change a message that you sent, by its number; delete|17',
-  // The terminal client replaces MINE with the ID of the user's last message.
   slashCommand: {
     usage: '/edit TEXT',
     line: 'edit|MINE|TEXT',

@@ -4,22 +4,20 @@ import { text, textInPlace } from '../../schema/field.ts';
 import { VERSION_WITH } from '../../version-table.ts';
 
 /**
- * Sends a text that bots must never answer, like IRC's NOTICE. It goes only to devices (clients that receive
- * all their account's conversations). Other connections are not sent a message's kind, so a bot there could
- * not tell it from an ordinary text.
+ * Sends a text that bots must never answer, like IRC's NOTICE. It goes only to devices. Other connections are
+ * not sent a message's kind, so a bot there could not tell it from an ordinary text.
  */
 export const notice = defineCommand('notice', {
   code: 41,
   fields: { to: text, text: textInPlace },
   sender: 'account',
   sinceVersion: VERSION_WITH.notices,
-  needsSpaceFor: 'line', // Refused while the history has no space for another entry.
+  needsSpaceFor: 'line',
   decide: (state, caller, { to, text: words }) =>
     addLineTo(state, caller, to, { kind: 'notice', text: words }, 'noticed'),
 
   syntax: 'notice|to|text',
   help: 'send a message that no program answers',
-  // The terminal client replaces WITH with the open conversation.
   slashCommand: {
     usage: '/notice TEXT',
     line: 'notice|WITH|TEXT',

@@ -36,10 +36,8 @@ export const pin = defineCommand('pin', {
     );
   },
 
-  // The line that clients send. `17` stands for a message ID.
   syntax: 'pin|17',
   help: 'pin a message to its conversation, by its number; unpin|17, pins|name',
-  // The terminal client replaces LATEST with the ID of the chosen message.
   slashCommand: {
     usage: '/pin [NAME]',
     line: 'pin|LATEST',

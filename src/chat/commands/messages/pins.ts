@@ -22,11 +22,9 @@ import { VERSION_WITH } from '../../version-table.ts';
 
 /** Lists the pinned messages of a conversation. */
 export const pins = defineQuery<'pins', { readonly conversation: string }>('pins', {
-  // The line that clients send. `with` stands for a room or a user.
   syntax: 'pins|with',
   sinceVersion: VERSION_WITH.pins,
-  help: { coveredBy: 'pin|17' }, // Explained in that command's help.
-  // The terminal client replaces WITH with the open conversation.
+  help: { coveredBy: 'pin|17' },
   slashCommand: {
     usage: '/pins',
     line: 'pins|WITH',

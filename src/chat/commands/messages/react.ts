@@ -47,10 +47,8 @@ export const react = defineCommand('react', {
     ]);
   },
 
-  // The line that clients send. `17` stands for a message ID.
   syntax: 'react|17|emoji',
   help: 'put an emoji below a message, by its number; unreact|17|emoji, reactions|name',
-  // The terminal client replaces MESSAGE with the ID of the chosen message.
   slashCommand: {
     usage: '/react [NAME] EMOJI',
     line: 'react|MESSAGE|EMOJI',

@@ -10,7 +10,6 @@ import { VERSION_WITH } from '../../version-table.ts';
  * messages. `next` is the message at which the scan continues; it is 0 when the scan is complete.
  */
 export const reactions = defineQuery('reactions', {
-  // The line that clients send. `with` stands for a room or a user.
   syntax: 'reactions|with',
   parse(rest) {
     const [conversation = '', from = '', to = from, ...others] =
@@ -27,8 +26,7 @@ export const reactions = defineQuery('reactions', {
     return { conversation, between: { first, last } };
   },
   sinceVersion: VERSION_WITH.repliesAndReactions,
-  help: { coveredBy: 'react|17|emoji' }, // Explained in that command's help.
-  // The terminal client replaces WITH with the open conversation.
+  help: { coveredBy: 'react|17|emoji' },
   slashCommand: {
     usage: '/reactions',
     line: 'reactions|WITH',

@@ -33,13 +33,11 @@ export const reply = defineCommand('reply', {
   fields: { message, text: textInPlace },
   sender: 'account',
   sinceVersion: VERSION_WITH.repliesAndReactions,
-  needsSpaceFor: 'line', // Refused while the history has no space for another entry.
+  needsSpaceFor: 'line',
   decide: (state, caller, { message: replyTarget, text }) => replyTo(state, caller, replyTarget, text),
 
-  // The line that clients send. `17` stands for a message ID.
   syntax: 'reply|17|text',
   help: 'answer a message, by its number; show|17, thread|17',
-  // The terminal client replaces MESSAGE with the ID of the chosen message.
   slashCommand: {
     usage: '/reply [NAME] TEXT',
     line: 'reply|MESSAGE|TEXT',
@@ -67,10 +65,7 @@ export const comment = defineCommand('comment', {
   slashCommand: null,
 });
 
-/**
- * Adds the text to the conversation of the message that it replies to. That is a `pair` (the direct messages
- * of two users) or a room. `flags` apply only in a room.
- */
+/** Adds the text to the conversation of the message that it replies to. `flags` apply only in a room. */
 export function replyTo(
   state: ChatState,
   caller: Readonly<Account>,

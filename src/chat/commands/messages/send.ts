@@ -56,10 +56,8 @@ export const send = defineCommand('send', {
   sinceVersion: VERSION_WITH.quotas,
   decide: (state, sender, body, source) =>
     enforceQuotas(state, sender, sendToUserOrRoom(state, sender, body, source)),
-  // The rules that `decide` replaced, keyed by the first version that used each.
   olderRules: { [VERSION_WITH.mailboxes]: sendByVersion1, [VERSION_WITH.conversations]: sendToUserOrRoom },
 
-  // The line that clients send. `3` is the command word.
   syntax: '3|name|text',
   parse(rest) {
     const fields = rest ?? '';

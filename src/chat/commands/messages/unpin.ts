@@ -26,9 +26,8 @@ export const unpin = defineCommand('unpin', {
     );
   },
 
-  // The line that clients send. `17` stands for a message ID.
   syntax: 'unpin|17',
-  help: { coveredBy: 'pin|17' }, // Explained in that command's help.
+  help: { coveredBy: 'pin|17' },
   slashCommand: {
     usage: '/unpin NUMBER',
     line: 'unpin|NUMBER',

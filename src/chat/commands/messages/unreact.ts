@@ -29,10 +29,8 @@ export const unreact = defineCommand('unreact', {
     return done('unreacted', replyFields, [{ kind: 'setMetadata', metadata: { ...metadata, reactions } }]);
   },
 
-  // The line that clients send. `17` stands for a message ID.
   syntax: 'unreact|17|emoji',
-  help: { coveredBy: 'react|17|emoji' }, // Explained in that command's help.
-  // The terminal client replaces MESSAGE with the ID of the chosen message.
+  help: { coveredBy: 'react|17|emoji' },
   slashCommand: {
     usage: '/unreact [NAME] EMOJI',
     line: 'unreact|MESSAGE|EMOJI',

@@ -58,7 +58,7 @@ export const mail = defineCommand('mail', {
     helpPage: 'people',
   },
   replies: { 'mail-removed': 'you get no mail any more' },
-  scope: 'account', // It does not concern conversations.
+  scope: 'account',
   // Waits for earlier commands, because on a connection that is not logged in, this line requests a password
   // reset.
   runsAlone: 'always',

@@ -32,7 +32,6 @@ export const notify = defineCommand('notify', {
     ]);
   },
 
-  // The line that clients send. `with` stands for a room or a user.
   syntax: 'notify|with|level',
   parse(rest) {
     const parsed = parseConversation(rest);
@@ -44,8 +43,7 @@ export const notify = defineCommand('notify', {
       ? fault('notify takes all, mentions or none, as in notify|#room|all')
       : { conversation: String(parsed['conversation']), level };
   },
-  help: { coveredBy: 'profile|name|words' }, // Explained in that command's help.
-  // The terminal client replaces WITH with the open conversation, and USUAL with the default level.
+  help: { coveredBy: 'profile|name|words' },
   slashCommand: [
     {
       usage: '/mute',

@@ -65,5 +65,5 @@ export const push = defineCommand('push', {
   help: null,
   slashCommand: null,
   replies: { 'push-begun': 'this browser is told of messages for {subject} while no page is open' },
-  scope: 'account', // It does not concern conversations.
+  scope: 'account',
 });

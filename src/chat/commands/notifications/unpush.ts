@@ -24,5 +24,5 @@ export const unpush = defineCommand('unpush', {
   help: null,
   slashCommand: null,
   replies: { 'push-ended': 'this browser is not told of messages for {subject} any more' },
-  scope: 'account', // It does not concern conversations.
+  scope: 'account',
 });

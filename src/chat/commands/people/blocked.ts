@@ -5,7 +5,7 @@ import { VERSION_WITH } from '../../version-table.ts';
 export const blocked = defineQuery('blocked', {
   syntax: 'blocked',
   sinceVersion: VERSION_WITH.blocks,
-  help: { coveredBy: 'block|name' }, // Explained in that command's help.
+  help: { coveredBy: 'block|name' },
   slashCommand: {
     usage: '/blocked',
     line: 'blocked',

@@ -12,7 +12,7 @@ export const unblock = defineCommand('unblock', {
   decide: (state, caller, { name }) => setBlock(state, caller, name, 'unblocked'),
 
   syntax: 'unblock|name',
-  help: { coveredBy: 'block|name' }, // Explained in that command's help.
+  help: { coveredBy: 'block|name' },
   slashCommand: {
     usage: '/unblock NAME',
     line: 'unblock|NAME',

@@ -23,7 +23,7 @@ export const add = defineCommand('add', {
   fields: { room: text, name: text },
   sender: 'account',
   sinceVersion: VERSION_WITH.addedMembers,
-  needsSpaceFor: 'line', // Refused while the history has no space for another entry.
+  needsSpaceFor: 'line',
   decide(state, caller, body) {
     const found = findInvitee(state, caller, body);
     if (isRefusal(found)) return found;

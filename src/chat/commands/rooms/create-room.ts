@@ -45,9 +45,8 @@ export const createRoom = defineCommand('found', {
   },
   sender: 'account',
   sinceVersion: VERSION_WITH.quotas,
-  needsSpaceFor: 'line', // Refused while the history has no space for another entry.
+  needsSpaceFor: 'line',
   decide: (state, caller, body) => enforceQuotas(state, caller, decideCreateRoom(state, caller, body)),
-  // The rules that `decide` replaced, keyed by the first version that used each.
   olderRules: { [VERSION_WITH.rooms]: decideCreateRoom },
   extensions: {
     sinceVersion: VERSION_WITH.roomDisplayNames,

@@ -31,14 +31,14 @@ export const invite = defineCommand('invite', {
   fields: { room: text, name: text },
   sender: 'account',
   sinceVersion: VERSION_WITH.rooms,
-  needsSpaceFor: 'line', // Refused while the history has no space for another entry.
+  needsSpaceFor: 'line',
   decide(state, caller, body) {
     const found = findInvitee(state, caller, body);
     return isRefusal(found) ? found : decideInvitation(state, caller, found);
   },
 
   syntax: 'invite|#room|name',
-  help: { coveredBy: 'topic|#room|text' }, // Explained in that command's help.
+  help: { coveredBy: 'topic|#room|text' },
   slashCommand: {
     usage: '/invite NAME',
     line: 'invite|ROOM|NAME',

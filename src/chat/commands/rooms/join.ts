@@ -10,7 +10,7 @@ export const join = defineCommand('join', {
   fields: { room: text },
   sender: 'account',
   sinceVersion: VERSION_WITH.rooms,
-  needsSpaceFor: 'line', // Refused while the history has no space for another entry.
+  needsSpaceFor: 'line',
   decide(state, caller, { room: name }) {
     const room = roomToJoin(state, caller, name);
     if (isRefusal(room)) return room;
@@ -25,7 +25,7 @@ export const join = defineCommand('join', {
   },
 
   syntax: 'join|#room',
-  help: { coveredBy: 'create|#room' }, // Explained in that command's help.
+  help: { coveredBy: 'create|#room' },
   slashCommand: {
     usage: '/join #ROOM',
     line: 'join|#ROOM',

@@ -35,11 +35,10 @@ export const leave = defineCommand('leave', {
       ...rememberLeaving(state, room, caller.index),
     ]);
   },
-  // The rules that `decide` replaced, keyed by the first version that used each.
   olderRules: { [VERSION_WITH.rooms]: leaveRoom },
 
   syntax: 'leave|#room',
-  help: { coveredBy: 'create|#room' }, // Explained in that command's help.
+  help: { coveredBy: 'create|#room' },
   slashCommand: { usage: '/leave', line: 'leave|ROOM', help: 'leave this room', helpPage: 'rooms' },
   replies: { left: 'you left {subject}', declined: 'you are not invited to {subject} any more' },
 });

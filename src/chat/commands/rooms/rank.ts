@@ -72,7 +72,7 @@ export const rank = defineCommand('rank', {
         )
       : { room: String(parsed['room']), name: String(parsed['name']), rank: rank satisfies RequestedRank };
   },
-  help: { coveredBy: 'room|#room|shows|all' }, // Explained in that command's help.
+  help: { coveredBy: 'room|#room|shows|all' },
   slashCommand: [
     {
       usage: '/ban NAME',

@@ -19,7 +19,6 @@ export const remove = defineCommand('remove', {
     const found = memberToRemove(state, caller, body);
     return isRefusal(found) ? found : decideRemoval(state, caller, found);
   },
-  // The rules that `decide` replaced, keyed by the first version that used each.
   olderRules: {
     /** Before version 4, only the owner removes members, and may also remove themselves. */
     [VERSION_WITH.rooms](state, caller, body) {
@@ -29,7 +28,7 @@ export const remove = defineCommand('remove', {
   },
 
   syntax: 'remove|#room|name',
-  help: { coveredBy: 'topic|#room|text' }, // Explained in that command's help.
+  help: { coveredBy: 'topic|#room|text' },
   slashCommand: {
     usage: '/remove NAME',
     line: 'remove|ROOM|NAME',

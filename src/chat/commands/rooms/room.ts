@@ -72,7 +72,7 @@ export const room = defineCommand('room', {
   fields: { room: text, setting: word(...SETTINGS), to: text },
   sender: 'account',
   sinceVersion: VERSION_WITH.roomSettings,
-  needsSpaceFor: 'line', // Refused while the history has no space for another entry.
+  needsSpaceFor: 'line',
   decide(state, caller, { room: roomName, setting, to }) {
     const target = roomOfOperator(state, caller, roomName);
     if (isRefusal(target)) return target;

@@ -8,7 +8,7 @@ export const rooms = defineQuery<'rooms', { readonly room?: string }>('rooms', {
   syntax: 'rooms',
   parse: (rest) => lineReader(rest?.startsWith('#') === true ? 'rooms|#room' : 'rooms')(rest),
   sinceVersion: VERSION_WITH.rooms,
-  help: { coveredBy: 'create|#room' }, // Explained in that command's help.
+  help: { coveredBy: 'create|#room' },
   slashCommand: {
     usage: '/rooms',
     line: 'rooms',

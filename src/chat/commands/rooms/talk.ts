@@ -41,7 +41,7 @@ export const openGroup = defineCommand('talk', {
   fields: { names: list(text) },
   sender: 'account',
   sinceVersion: VERSION_WITH.groupConversations,
-  needsSpaceFor: 'line', // Refused while the history has no space for another entry.
+  needsSpaceFor: 'line',
   decide(state, caller, { names }) {
     const people = findParticipants(state, caller, names);
     if (isRefusal(people)) return people;

@@ -45,7 +45,7 @@ export const topic = defineCommand('topic', {
   fields: { room: text, topic: text },
   sender: 'account',
   sinceVersion: VERSION_WITH.rooms,
-  needsSpaceFor: 'line', // Refused while the history has no space for another entry.
+  needsSpaceFor: 'line',
   decide(state, caller, { room: name, topic: newTopic }) {
     const room = roomOfMember(state, caller, name);
     if (isRefusal(room)) return room;

@@ -20,7 +20,7 @@ export const transferOwnership = defineCommand('hand-on', {
   },
 
   syntax: 'owner|#room|name',
-  help: { coveredBy: 'topic|#room|text' }, // Explained in that command's help.
+  help: { coveredBy: 'topic|#room|text' },
   slashCommand: {
     usage: '/owner NAME',
     line: 'owner|ROOM|NAME',

@@ -19,7 +19,7 @@ export const hook = defineCommand('hook', {
   fields: { room: text, name: text, key: digest },
   sender: 'account',
   sinceVersion: VERSION_WITH.webhooks,
-  needsSpaceFor: 'line', // Refused while the history has no space for another entry.
+  needsSpaceFor: 'line',
   decide(state, caller, body) {
     const room = roomOfOperator(state, caller, body.room);
     if (isRefusal(room)) return room;
@@ -43,7 +43,6 @@ export const hook = defineCommand('hook', {
         );
   },
   help: 'let programs post into a room at /hooks/code; hooks|#room, unhook|#room|name',
-  // The terminal client replaces CODE with a random code.
   slashCommand: {
     usage: '/hook NAME',
     line: 'hook|ROOM|NAME|CODE',

@@ -6,7 +6,7 @@ import { VERSION_WITH } from '../../version-table.ts';
 export const hooks = defineQuery<'hooks', { readonly room: string }>('hooks', {
   syntax: 'hooks|#room',
   sinceVersion: VERSION_WITH.webhooks,
-  help: { coveredBy: 'hook|#room|name|code' }, // Explained in that command's help.
+  help: { coveredBy: 'hook|#room|name|code' },
   slashCommand: {
     usage: '/hooks',
     line: 'hooks|ROOM',

@@ -24,7 +24,7 @@ export const unhook = defineCommand('unhook', {
     const parsed = parseHook(rest);
     return isFault(parsed) ? parsed : { room: String(parsed['room']), name: hookOf(String(parsed['name'])) };
   },
-  help: { coveredBy: 'hook|#room|name|code' }, // Explained in that command's help.
+  help: { coveredBy: 'hook|#room|name|code' },
   slashCommand: {
     usage: '/unhook NAME',
     line: 'unhook|ROOM|NAME',
