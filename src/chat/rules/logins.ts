@@ -117,6 +117,15 @@ export function logInByPassword(
   return logIn(state, source, account);
 }
 
+/**
+ * Whether this connection may read the account's mailbox and delete the account. It must be logged in as the
+ * account, unless that has no password.
+ */
+export const mayUse = (
+  source: CommandSource,
+  account: { readonly index: AccountIndex; readonly passwordHash: string | null },
+): boolean => account.passwordHash === null || source.login === account.index;
+
 /** The name of the app password with which the caller logged in; '' if none. */
 const appPasswordOf = ({ client, connection }: CommandSource): string => (client ?? connection)?.app ?? '';
 

@@ -5,7 +5,8 @@
  */
 
 import type { Pausing } from '../../base/cold-store.ts';
-import type { Help, SlashCommands } from '../rules/command.ts';
+import type { Help } from '../rules/command.ts';
+import type { SlashCommands } from '../rules/slash-command.ts';
 import { lineReader, type LineReader } from '../schema/line.ts';
 import type { AccountIndex } from '../ids.ts';
 import type { Refusal } from '../state/result.ts';

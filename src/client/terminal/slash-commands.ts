@@ -13,7 +13,7 @@ import {
   type HelpPage,
   type TerminalAction,
   type SlashCommand,
-} from '../../chat/rules/command.ts';
+} from '../../chat/rules/slash-command.ts';
 import { commandWordOf } from '../../chat/schema/line.ts';
 import { NEWEST, VERSION_WITH } from '../../chat/version-table.ts';
 import { namesInList } from '../../chat/text/read-replies.ts';

@@ -3,7 +3,7 @@ import { NO_MESSAGE } from '../../chat/ids.ts';
 import { nameOfId } from '../../chat/text/account-ids.ts';
 import { accountId } from '../requests.ts';
 import { findForm, type KnownForm } from './slash-commands.ts';
-import type { SlashCommand } from '../../chat/rules/command.ts';
+import type { SlashCommand } from '../../chat/rules/slash-command.ts';
 import { newSecretCode } from '../saved-state.ts';
 
 /*

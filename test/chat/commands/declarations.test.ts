@@ -7,7 +7,7 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { COMMANDS, LOGGED_COMMANDS, PROTOCOL_REQUESTS } from '../../../src/chat/commands/index.ts';
-import { slashCommandsOf } from '../../../src/chat/rules/command.ts';
+import { slashCommandsOf } from '../../../src/chat/rules/slash-command.ts';
 import { commandWordOf } from '../../../src/chat/schema/line.ts';
 import { NEWEST } from '../../../src/chat/version-table.ts';
 import { helpFor as pipeHelpFor, parseLine } from '../../../src/chat/protocol/requests.ts';

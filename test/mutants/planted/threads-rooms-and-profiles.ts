@@ -105,7 +105,7 @@ export const threadRoomAndProfileBugs: readonly Mutant[] = [
     name: 'blocks-forgotten',
     origin: plantedByUs,
     breaks: 'Ended blocks are dropped to stay within the limit, so the messages that they hid reappear.',
-    file: 'src/chat/rules/messages.ts',
+    file: 'src/chat/rules/blocks.ts',
     find: 'keepsEndedBlocks ? Infinity : activeLimit',
     replace: 'activeLimit',
     heldBy: 'test/transport/pipe/lifted-blocks.test.ts',

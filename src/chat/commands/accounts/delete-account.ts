@@ -1,12 +1,6 @@
 import { leaveSomeRooms } from '../../rules/departures.ts';
-import {
-  changeNothing,
-  defineCommand,
-  mayUse,
-  type Decision,
-  type CommandSource,
-} from '../../rules/command.ts';
-import { refuseIfAppPassword, unlessBanned } from '../../rules/logins.ts';
+import { changeNothing, defineCommand, type Decision, type CommandSource } from '../../rules/command.ts';
+import { refuseIfAppPassword, unlessBanned, mayUse } from '../../rules/logins.ts';
 import { text } from '../../schema/field.ts';
 import type { InFlightEntry } from '../../state/containers/message-lists.ts';
 import type { ChatState } from '../../state/chat-state.ts';

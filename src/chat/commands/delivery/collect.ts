@@ -1,11 +1,5 @@
-import {
-  changeNothing,
-  defineCommand,
-  mayUse,
-  type Decision,
-  type CommandSource,
-} from '../../rules/command.ts';
-import { unlessBanned } from '../../rules/logins.ts';
+import { changeNothing, defineCommand, type Decision, type CommandSource } from '../../rules/command.ts';
+import { unlessBanned, mayUse } from '../../rules/logins.ts';
 import type { ChatState } from '../../state/chat-state.ts';
 import { text } from '../../schema/field.ts';
 import { accountWithId } from '../../state/people.ts';

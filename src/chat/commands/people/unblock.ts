@@ -1,5 +1,5 @@
+import { setBlock } from '../../rules/blocks.ts';
 import { defineCommand } from '../../rules/command.ts';
-import { setBlock } from '../../rules/messages.ts';
 import { text } from '../../schema/field.ts';
 import { VERSION_WITH } from '../../version-table.ts';
 
