@@ -53,8 +53,7 @@ export function rulesOfVersion(version: number): Rules {
   const deciders = new Map<string, Decide>();
   for (const command of LOGGED_COMMANDS as readonly unknown[] as readonly Command[]) {
     // Use the command's newest rule that this version includes. A command of a later version has none.
-    const ruleVersion = Math.max(...[...command.rules.keys()].filter((it) => it <= version));
-    const rule = command.rules.get(ruleVersion);
+    const rule = command.rules.find(({ sinceVersion }) => sinceVersion <= version)?.decide;
     if (rule === undefined) continue;
 
     const hidesRooms = version >= VERSION_WITH.hiddenRooms;

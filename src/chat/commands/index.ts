@@ -31,7 +31,7 @@ import { delivered } from './delivery/delivered.ts';
 import { edit } from './messages/edit.ts';
 import { enter } from './logins/enter.ts';
 import { endPush } from './notifications/end-push.ts';
-import { erase } from './messages/delete-message.ts';
+import { deleteMessage } from './messages/delete-message.ts';
 import { files } from './files/files.ts';
 import { follow } from './activity/follow.ts';
 import { createRoom } from './rooms/create-room.ts';
@@ -150,7 +150,7 @@ export const PROTOCOL_REQUESTS = [
   mute,
   follow,
   edit,
-  erase,
+  deleteMessage,
   reply,
   comment,
   show,

@@ -1,4 +1,4 @@
-import { createAccount } from '../rules/logins.ts';
+import { refuseNewAccount } from '../rules/new-accounts.ts';
 import { text, whole } from '../schema/field.ts';
 import { Person } from '../state/people.ts';
 import { wallTimeNow } from '../state/conversation-tables.ts';
@@ -16,16 +16,15 @@ import {
  */
 export const add = defineOperatorCommand('add', {
   fields: { name: text, passwordHash: text, forMs: whole },
-  decide(state, { name, passwordHash, forMs }, source) {
-    const decision = createAccount(state, source, { name, passwordHash });
-    if (decision.result.kind !== 'created') return decision;
+  decide(state, { name, passwordHash, forMs }) {
+    const refusal = refuseNewAccount(state, name);
+    if (refusal !== null) return refusal;
 
     const person = {
       ...Person.create({ account: state.nextAccount }),
       createdMs: wallTimeNow(state),
       oneTimePasswordUntilMs: state.atMs + forMs,
     };
-    // The changes of `createAccount` are not used, because the new account must not be logged in anywhere.
     const changes = [
       { kind: 'createAccount', name, passwordHash },
       { kind: 'setPerson', person },

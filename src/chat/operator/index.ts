@@ -42,7 +42,7 @@ import { unban } from './unban.ts';
 import { unhook } from './unhook.ts';
 import { purgeMessages } from './purge-messages.ts';
 import { welcome } from './welcome.ts';
-import { operatorResult } from '../state/result.ts';
+import { operatorResult, type ChatResult } from '../state/result.ts';
 import { auditChange } from '../rules/audit.ts';
 
 /**
@@ -120,3 +120,8 @@ export function decideOperatorCommand(
   const audit = auditChange(state, { by: operator, what: command.kind, subject, note, administrator });
   return { result: operatorResult(subject, count), changes: [...changes, audit] };
 }
+
+/** Whether an operator command was carried out. `ordered` is the stored word for that. */
+export const isOperatorSuccess = (
+  result: ChatResult,
+): result is Extract<ChatResult, { readonly kind: 'ordered' }> => result.kind === 'ordered';

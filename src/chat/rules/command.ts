@@ -1,9 +1,14 @@
 /*
- * How commands are declared, and the helpers that their rules use. One declaration defines a command's
- * encoding in the log, its rule, its protocol line (the text that a client sends) and its help. A "rule" is
- * the function that decides a command: it returns a result and a list of changes. Rules have numbered
- * versions, and a released one never changes, because every replica must decide an old log in the same way.
- * See `commands/rooms/topic.ts` for an example.
+ * How commands are declared, and how their rules report a decision. `commands/rooms/topic.ts` is an example.
+ *
+ * One declaration defines a command's encoding in the log, its rule, and the protocol line that clients send.
+ * A "rule" is the function that decides a command: it reads the state, and returns a result and a list of
+ * changes. docs/reference/glossary.md defines the terms that rules use, such as line, device and cluster
+ * time.
+ *
+ * Every replica must decide an old log in the same way, so a released rule never changes. New behavior gets a
+ * new version (`version-table.ts`). `sinceVersion` is always the version that introduced the thing it is on:
+ * a command, one of its rules, or an extension.
  */
 
 import { constant, type Codec } from '../schema/field.ts';
@@ -42,21 +47,37 @@ export type Rule<Sender extends SenderKind, Body, Action extends string = string
   source: CommandSource,
 ) => Decision<Action>;
 
-/** The part of a command's declaration that the log and the rules use. */
-interface RuleSpec<Sender extends SenderKind, Fields extends Codecs, Action extends string> {
+/** A rule, which is in force from `sinceVersion` until a newer rule of its command replaces it. */
+interface VersionedRule<Sender extends SenderKind, Body, Action extends string = string> {
+  readonly sinceVersion: number;
+  readonly decide: Rule<Sender, Body, Action>;
+}
+
+/**
+ * The part of a command's declaration that decides it. Most commands have only ever had one rule, and declare
+ * its `sinceVersion` and `decide` directly. The others list their `rules`, newest first:
+ *
+ *     rules: [
+ *       { sinceVersion: VERSION_WITH.people, decide: decideLogin },
+ *       { sinceVersion: VERSION_WITH.accounts, decide: loginBeforeVersion3 },
+ *     ],
+ */
+type RulesSpec<Sender extends SenderKind, Body, Action extends string> =
+  | (VersionedRule<Sender, Body, Action> & { readonly rules?: never })
+  | {
+      readonly rules: readonly VersionedRule<Sender, Body, Action>[];
+      readonly sinceVersion?: never;
+      readonly decide?: never;
+    };
+
+/** The part of a command's declaration that describes its entry in the log. */
+interface LogSpec<Sender extends SenderKind, Fields extends Codecs> {
   /** The command's code in the log. Never reused. */
   readonly code: number;
   /** The fields in the log, in their order there. */
   readonly fields: Fields;
   /** Who may submit the command. */
   readonly sender: Sender;
-  /**
-   * The first version of the rules that uses `decide`. The command itself is older if it has `olderRules`.
-   */
-  readonly sinceVersion: number;
-  readonly decide: Rule<Sender, ValuesOf<Fields>, Action>;
-  /** The rules that `decide` has replaced, keyed by the first version that used each. */
-  readonly olderRules?: Readonly<Record<number, Rule<Sender, ValuesOf<Fields>>>>;
   /**
    * Set if the command adds a line (a message or event) to a conversation. It is then refused while the
    * history has no space for one.
@@ -66,16 +87,18 @@ interface RuleSpec<Sender extends SenderKind, Fields extends Codecs, Action exte
   readonly extensions?: CommandExtension<ValuesOf<Fields>> | readonly CommandExtension<ValuesOf<Fields>>[];
 }
 
-/** Options or fields that were added to an existing command. */
+/**
+ * Options or fields that were added to an existing command, such as the rank `speaker` to `rank`. Until the
+ * cluster reaches `sinceVersion`, it may have nodes that don't know them, and all nodes must act like those.
+ */
 export interface CommandExtension<Body> {
-  /** The version of the rules that introduced them. Before it, a command with them is unreadable. */
+  /** Under earlier versions, a log entry that uses the extension is unreadable. */
   readonly sinceVersion: number;
-  /** Whether a command uses them, in the log or as it was typed. */
+  /** Whether a command uses the extension, in the log or as it was typed. */
   readonly isUsedBy: (body: Body) => boolean;
   /**
-   * What a node does with such a command before that version, so that it behaves like an older node. A text
-   * is the error with which it refuses. A function returns either such a text, or the command without the
-   * additions.
+   * The error for a client that uses the extension too early. A function computes that error, or returns the
+   * command without the extension, which the node then submits.
    */
   readonly ifUnsupported: string | ((typed: Body) => Body | string);
   /** A row of `help` that describes the addition. */
@@ -139,10 +162,10 @@ export interface Command<Body = unknown> {
   readonly codec: Codec<Body>;
   readonly sender: SenderKind;
   readonly needsSpaceFor: 'line' | null;
-  /** The first version of the rules that supports it. */
+  /** The version that introduced the command, and so its oldest rule. */
   readonly sinceVersion: number;
-  /** Its rules, keyed by the first version that used each. */
-  readonly rules: ReadonlyMap<number, Rule<SenderKind, Body>>;
+  /** Newest first. */
+  readonly rules: readonly VersionedRule<SenderKind, Body>[];
   readonly extensions: readonly CommandExtension<Body>[];
 }
 
@@ -175,35 +198,15 @@ export function defineInternalCommand<
   Fields extends Codecs,
 >(
   kind: Kind,
-  {
-    code,
-    fields,
-    sender,
-    sinceVersion,
-    decide,
-    olderRules = {},
-    needsSpaceFor,
-    extensions = [],
-  }: RuleSpec<Sender, Fields, never>,
+  declared: LogSpec<Sender, Fields> & RulesSpec<Sender, ValuesOf<Fields>, never>,
 ): Command<BodyOf<Kind, Fields>> {
-  const rules = new Map<number, unknown>(
-    Object.entries(olderRules).map(([version, rule]) => [Number(version), rule]),
-  );
-  rules.set(sinceVersion, decide);
-
-  return {
-    kind,
-    code,
-    codec: codecOf(kind, { kind: constant(kind), ...fields }) as Codec<BodyOf<Kind, Fields>>,
-    sender,
-    needsSpaceFor: needsSpaceFor ?? null,
-    sinceVersion: Math.min(...rules.keys()),
-    rules: rules as ReadonlyMap<number, Rule<SenderKind, BodyOf<Kind, Fields>>>,
-    extensions: [extensions].flat() as unknown as readonly CommandExtension<BodyOf<Kind, Fields>>[],
-  };
+  return buildCommand(kind, declared);
 }
 
-/** Declares a command that clients can send as a protocol line. */
+/**
+ * Declares a command that clients can send as a protocol line. The type parameters are inferred: `Action`
+ * from the keys of `replies`, and `Typed` from what `parse` returns.
+ */
 export function defineCommand<
   const Kind extends string,
   Sender extends SenderKind,
@@ -212,18 +215,20 @@ export function defineCommand<
   Typed extends object = ValuesOf<Fields>,
 >(
   kind: Kind,
-  declared: RuleSpec<Sender, Fields, NoInfer<Action>> & ProtocolSpec<Typed, Action>,
+  declared: LogSpec<Sender, Fields> &
+    RulesSpec<Sender, ValuesOf<Fields>, NoInfer<Action>> &
+    ProtocolSpec<Typed, Action>,
 ): ProtocolCommand<BodyOf<Kind, Fields>, { readonly kind: Kind } & Typed> {
-  const { syntax, parse, help, slashCommand, scope, runsAlone, bindsConnectionTo, numbered } = declared;
+  const { fields, syntax, help, slashCommand, scope, runsAlone, bindsConnectionTo, numbered } = declared;
   const replies: Readonly<Record<string, string>> = declared.replies ?? {};
+  const parse = declared.parse ?? defaultParser(kind, syntax, fields);
+  const lastField = Object.keys(fields).at(-1) ?? null;
 
   return {
-    ...defineInternalCommand(kind, declared as unknown as RuleSpec<Sender, Fields, never>),
+    ...buildCommand<Kind, Sender, Fields>(kind, declared),
     protocol: {
       syntax,
-      parse: (parse ?? defaultParser(kind, syntax, declared.fields)) as LineReader<
-        { readonly kind: Kind } & Typed
-      >,
+      parse: parse as LineReader<{ readonly kind: Kind } & Typed>,
       help,
       slashCommand,
       replies,
@@ -231,8 +236,29 @@ export function defineCommand<
       runsAlone: runsAlone ?? 'never',
       bindsConnectionTo: bindsConnectionTo ?? 'nothing',
       isNumbered: numbered ?? true,
-      textField: syntax.endsWith('|text') ? (Object.keys(declared.fields).at(-1) ?? null) : null,
+      textField: syntax.endsWith('|text') ? lastField : null,
     },
+  };
+}
+
+/** Builds the part that all commands have, with or without a protocol line. */
+function buildCommand<Kind extends string, Sender extends SenderKind, Fields extends Codecs>(
+  kind: Kind,
+  declared: LogSpec<Sender, Fields> & RulesSpec<Sender, ValuesOf<Fields>, string>,
+): Command<BodyOf<Kind, Fields>> {
+  type Body = BodyOf<Kind, Fields>;
+  const { code, fields, sender, needsSpaceFor = null, extensions = [] } = declared;
+  const rules = declared.rules ?? [{ sinceVersion: declared.sinceVersion, decide: declared.decide }];
+
+  return {
+    kind,
+    code,
+    codec: codecOf(kind, { kind: constant(kind), ...fields }) as Codec<Body>,
+    sender,
+    needsSpaceFor,
+    sinceVersion: Math.min(...rules.map((it) => it.sinceVersion)),
+    rules: rules as unknown as readonly VersionedRule<SenderKind, Body>[],
+    extensions: [extensions].flat() as unknown as readonly CommandExtension<Body>[],
   };
 }
 
@@ -246,7 +272,8 @@ function defaultParser(kind: string, line: string, fields: Codecs): LineReader<o
 
 /**
  * The outcome of a command: its result, and its changes in the order in which they are applied. `Action`
- * lists the possible actions of a `done` result.
+ * lists the keys of `replies` that a `done` result may select. It is `never` for a refusal, and for results
+ * with a kind of their own, such as `created`.
  */
 export interface Decision<Action extends string = string> {
   readonly result: ResultOf<Action>;

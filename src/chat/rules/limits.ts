@@ -38,6 +38,27 @@ export function refuseIfNoSpaceForLine(state: ChatState): Decision<never> | null
   return refuseIfFull(state);
 }
 
+/** The refusal if no further account can be stored; null if one can. */
+export function refuseIfNoSpaceForAccount(state: ChatState): Decision<never> | null {
+  const limit = state.limits.accounts;
+  if (state.accounts.size >= limit) return changeNothing({ kind: 'full', what: 'accounts', limit });
+  return refuseIfFull(state);
+}
+
+/** The refusal if the recipient's mailbox has no space for another message; null if it has. */
+export function refuseIfMailboxFull(state: ChatState, recipient: Readonly<Account>): Decision<never> | null {
+  if (spaceInMailbox(state, recipient) > 0) return null;
+  return changeNothing({
+    kind: 'mailbox-full',
+    recipient: recipient.name,
+    limit: state.limits.mailboxMessages,
+  });
+}
+
+/** How many more messages a mailbox can hold. Those in flight (`outstanding`) take space in it too. */
+const spaceInMailbox = ({ limits }: ChatState, { mailbox, outstanding }: Readonly<Account>): number =>
+  limits.mailboxMessages - mailbox.size - outstanding;
+
 /** Whether there is space below this limit, or will be once history has been removed. */
 function hasSpace({ conversations }: ChatState, amount: number, limit: number): boolean {
   const { history } = conversations;
@@ -79,36 +100,19 @@ const STORE_FACTOR = 1 / 4;
 const ROOMS_FACTOR = 1 / 4;
 
 /**
- * Returns the decision, or a refusal if its direct messages or new rooms would exceed the account's quota.
- */
-export function enforceQuotas<Action extends string>(
-  state: ChatState,
-  { index: account }: Readonly<Account>,
-  decision: Decision<Action>,
-): Decision<Action> {
-  // The decision's changes show what the command would use up.
-  for (const change of decision.changes) {
-    let refusal: Decision<never> | null = null;
-    if (change.kind === 'sendDirect') refusal = checkUnreadQuota(state, account, change.to);
-    else if (change.kind === 'addRoom') refusal = checkRoomQuota(state, account, change.room.name);
-    if (refusal !== null) return refusal;
-  }
-  return decision;
-}
-
-/**
  * Checks the sender's quotas for undelivered messages, first in the recipient's mailbox and then in the whole
  * message store.
  */
-function checkUnreadQuota(state: ChatState, sender: AccountIndex, to: AccountIndex): Decision<never> | null {
+export function checkUnreadQuota(
+  state: ChatState,
+  sender: AccountIndex,
+  recipient: Readonly<Account>,
+): Decision<never> | null {
   const { limits, people, conversations, messages } = state;
-  const recipient = state.accounts.get(to);
-  const pair = conversations.pairOf(sender, to);
-  if (recipient === undefined) return null;
 
-  // Messages in flight to the recipient (`outstanding`) take space in the mailbox too.
-  const unread = pair === undefined ? 0 : people.unreadBySender.messagesTo(sender, to, pair);
-  const leftInMailbox = limits.mailboxMessages - recipient.mailbox.size - recipient.outstanding;
+  const pair = conversations.pairOf(sender, recipient.index);
+  const unread = pair === undefined ? 0 : people.unreadBySender.messagesTo(sender, recipient.index, pair);
+  const leftInMailbox = spaceInMailbox(state, recipient);
   if (isUsedUp(unread, quota(leftInMailbox, limits.mailboxMessages, MAILBOX_FACTOR)))
     return refuse('unread-by', recipient.name, unread);
 

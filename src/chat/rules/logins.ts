@@ -1,6 +1,6 @@
 /*
- * The rules for logins: logging in, app passwords, the password check ("proof"), new accounts, logging out,
- * and the eviction of old clients.
+ * The rules for logins: logging in, app passwords, the password check ("proof"), logging out, and the
+ * eviction of old clients.
  *
  * A "client" has identified itself with `hello`, and keeps its login across connections. A "device" is a
  * client that receives all its account's conversations. An account has any number of device logins, and at
@@ -13,13 +13,12 @@ import type { Change } from '../state/changes/change.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { sameConnection, type Account, type LoggedOutBecause, type Session } from '../state/records.ts';
 import { wallTimeNow } from '../state/conversation-tables.ts';
-import { changeNothing, refuse, type Decision, type CommandSource } from './command.ts';
+import { refuse, type Decision, type CommandSource } from './command.ts';
 import { UnreadableBytesError } from '../bytes/byte-reader.ts';
 import type { Codec } from '../schema/field.ts';
 import { basic } from '../schema/layout.ts';
-import { Person, findAccount, accountWithId, isTaken, nameKey } from '../state/people.ts';
-import { isSsoExpired, isSsoRequired, providerOf } from '../state/login-and-mail.ts';
-import { refuseIfFull } from './limits.ts';
+import { nameKey, type Person } from '../state/people.ts';
+import { isSsoExpired, providerOf } from '../state/login-and-mail.ts';
 import { oldestClients } from '../state/presence.ts';
 
 /**
@@ -64,57 +63,53 @@ function deviceLoginChanges(
   return changes;
 }
 
-/**
- * Decides a login whose password or code was correct. It is refused if the account is a webhook's bot
- * (`only-posts`) or banned, must choose a password first, or has an expired single sign-on (`rests`). `app`
- * names the app password, if one was used.
- */
-export function logIn(
+/** The refusal if the account cannot log in now, even with a correct password or code; otherwise null. */
+export function refuseIfLockedOut(
   state: ChatState,
-  source: CommandSource,
   { index, name }: Readonly<Account>,
-  app = '',
-): Decision<never> {
-  if (state.hooks.has(index)) return refuse('only-posts', name);
+): Decision<never> | null {
+  const isWebhookBot = state.hooks.has(index);
+  if (isWebhookBot) return refuse('only-posts', name);
 
   const person = state.people.personOf(index);
   if (person.ban !== null) return refuse('banned', person.ban);
   if (person.oneTimePasswordUntilMs !== null)
     return refuse(person.oneTimePasswordUntilMs < state.atMs ? 'password-lapsed' : 'choose-password', name);
   if (isSsoExpired(state, person)) return refuse('rests', providerOf(state)?.name ?? '');
+  return null;
+}
 
+/**
+ * The change that stores the time of a login, and revokes the user's one-time login code. The user is back,
+ * so messages that they miss later may be emailed again (`mailedUpTo`).
+ */
+export const recordLogin = (state: ChatState, person: Person): Change => ({
+  kind: 'setPerson',
+  person: { ...person, mailedUpTo: NO_MESSAGE, loginMs: wallTimeNow(state), loginCode: null },
+});
+
+/** Stands in for the name of the app password, if a login used none. */
+export const NO_APP_PASSWORD = '';
+
+/** Decides a login with a correct login code, or with the correct app password that `app` names. */
+export function logIn(
+  state: ChatState,
+  source: CommandSource,
+  account: Readonly<Account>,
+  app = NO_APP_PASSWORD,
+): Decision<never> {
+  const refusal = refuseIfLockedOut(state, account);
+  if (refusal !== null) return refusal;
+
+  const { index, name } = account;
   return {
     result: { kind: 'logged-in', name },
     changes: [
       ...loginChanges(state, source, index),
       ...recordAppPassword(source, index, app),
-      {
-        kind: 'setPerson',
-        // The user is back, so messages that they miss later may be emailed again (`mailedUpTo`). Any login
-        // also revokes their one-time login code.
-        person: { ...person, mailedUpTo: NO_MESSAGE, loginMs: wallTimeNow(state), loginCode: null },
-      },
+      recordLogin(state, state.people.personOf(index)),
     ],
   };
-}
-
-/**
- * Decides a login whose password was correct. If operators require single sign-on, it refuses a user who is
- * linked to an identity at the provider.
- */
-export function logInByPassword(
-  state: ChatState,
-  source: CommandSource,
-  account: Readonly<Account>,
-): Decision<never> {
-  const { ssoIdentity, oneTimePasswordUntilMs, ban } = state.people.personOf(account.index);
-  // Two cases are left to `logIn`: a one-time password from an operator, and a banned user, who should get
-  // the refusal about the ban.
-  const isOwnPasswordOfLinkedUser = ssoIdentity !== '' && oneTimePasswordUntilMs === null && ban === null;
-  if (isOwnPasswordOfLinkedUser && isSsoRequired(state))
-    return refuse('sso-required', providerOf(state)?.name ?? '');
-
-  return logIn(state, source, account);
 }
 
 /**
@@ -125,6 +120,20 @@ export const mayUse = (
   source: CommandSource,
   account: { readonly index: AccountIndex; readonly passwordHash: string | null },
 ): boolean => account.passwordHash === null || source.login === account.index;
+
+/**
+ * The refusal if the account has no password and is banned; otherwise null. A ban is normally enforced at
+ * login, but such an account can be used without one.
+ */
+export function refuseIfBannedWithoutPassword(
+  state: ChatState,
+  account: Readonly<Account>,
+): Decision<never> | null {
+  if (account.passwordHash !== null) return null;
+
+  const { ban } = state.people.personOf(account.index);
+  return ban === null ? null : refuse('banned', ban);
+}
 
 /** The name of the app password with which the caller logged in; '' if none. */
 const appPasswordOf = ({ client, connection }: CommandSource): string => (client ?? connection)?.app ?? '';
@@ -238,62 +247,6 @@ export function checkProof(
   return proof.passwordMatches ? 'proven' : 'refused';
 }
 
-export interface NewAccount {
-  readonly name: string;
-  /**
-   * A self-describing scrypt string with its salt and parameters, or null for an account without a password.
-   */
-  readonly passwordHash: string | null;
-}
-
-/** Creates an account together with its `Person` record. */
-export function createPerson(state: ChatState, source: CommandSource, account: NewAccount): Decision<never> {
-  const { result, changes } = createAccount(state, source, account);
-  if (result.kind !== 'created') return { result, changes };
-
-  const now = wallTimeNow(state);
-  const person = { ...Person.create({ account: state.nextAccount }), createdMs: now, loginMs: now };
-  return { result, changes: [...changes, { kind: 'setPerson', person }] };
-}
-
-/**
- * Returns the display name that an import or a provider supplied for a new account. Returns '' if it is the
- * name or ID of an existing account.
- */
-export const displayNameFor = (state: ChatState, displayName: string): string =>
-  findAccount(state, displayName) === undefined ? displayName : '';
-
-/** `@all` mentions everyone, so no new account can have this name from version 4 of the rules on. */
-export const isMentionAllName = (name: string): boolean => nameKey(name) === 'all';
-
-/** Turns the creation of an account called `all` into a refusal. */
-export const refuseNameAll = (decision: Decision<never>): Decision<never> =>
-  decision.result.kind === 'created' && isMentionAllName(decision.result.name)
-    ? changeNothing({ kind: 'name-taken', name: decision.result.name })
-    : decision;
-
-/** Creates an account and logs the caller in to it, unless the name is in use or a limit is reached. */
-export function createAccount(
-  state: ChatState,
-  source: CommandSource,
-  { name, passwordHash }: NewAccount,
-): Decision<never> {
-  if (isTaken(state, name)) return changeNothing({ kind: 'name-taken', name });
-
-  const limit = state.limits.accounts;
-  if (state.accounts.size >= limit) return changeNothing({ kind: 'full', what: 'accounts', limit });
-  const full = refuseIfFull(state);
-  if (full !== null) return full;
-
-  return {
-    result: { kind: 'created', name },
-    changes: [
-      { kind: 'createAccount', name, passwordHash },
-      ...loginChanges(state, source, state.nextAccount),
-    ],
-  };
-}
-
 /**
  * The changes that end an account's logins, except the one that sent the command. They also revoke its login
  * code, app passwords and push subscriptions.
@@ -334,26 +287,6 @@ export function logOut(
 
 const belongsTo = (session: Session, { client, at }: CommandSource): boolean =>
   session.kind === 'client' ? session.client === client?.key : sameConnection(session.at, at);
-
-type RuleWithAccountId = (
-  state: ChatState,
-  source: CommandSource,
-  body: { readonly id: string },
-) => Decision<never>;
-
-/**
- * Wraps a rule so that it refuses banned accounts without a password. A ban is normally enforced at login,
- * but such an account can be used without one. Up to version 3 of the rules, the nodes make this check
- * themselves.
- */
-export const unlessBanned =
-  (rule: RuleWithAccountId): RuleWithAccountId =>
-  (state, source, body) => {
-    const account = accountWithId(state, body.id);
-    const needsNoLogin = account !== undefined && account.passwordHash === null;
-    const ban = needsNoLogin ? state.people.personOf(account.index).ban : null;
-    return ban === null ? rule(state, source, body) : refuse('banned', ban);
-  };
 
 /*
  * The number of clients is limited, both per account and for clients without an account. The oldest are

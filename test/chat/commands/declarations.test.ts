@@ -43,6 +43,13 @@ describe('command declarations', () => {
     expect(new Set(codes).size).toBe(codes.length);
   });
 
+  it('list their rules newest first, with at most one for each version', () => {
+    for (const { kind, rules } of LOGGED_COMMANDS) {
+      const versions = rules.map(({ sinceVersion }) => sinceVersion);
+      expect(versions, kind).toEqual([...new Set(versions)].sort((a, b) => b - a));
+    }
+  });
+
   it.each(PROTOCOL_REQUESTS.filter(({ sinceVersion }) => sinceVersion <= NEWEST))(
     '$kind is documented in docs/reference/protocol.md',
     ({ protocol }) => {

@@ -13,8 +13,8 @@ export const accountBugs: readonly Mutant[] = [
     breaks:
       'The ban check is skipped for an account without a password, so anyone can still read or delete it.',
     file: 'src/chat/rules/logins.ts',
-    find: "return ban === null ? rule(state, source, body) : refuse('banned', ban);",
-    replace: "return ban === undefined ? refuse('banned', '') : rule(state, source, body);",
+    find: "return ban === null ? null : refuse('banned', ban);",
+    replace: "return ban === undefined ? refuse('banned', '') : null;",
     heldBy: 'test/chat/people/operator-commands.test.ts',
   },
   {

@@ -62,7 +62,7 @@ export const addedMemberBugs: readonly Mutant[] = [
     {
       name: 'third-author-edits-elsewhere',
       breaks: "A third author's edit in an imported direct conversation is reported in another one.",
-      file: 'src/chat/rules/messages.ts',
+      file: 'src/chat/commands/messages/own-message.ts',
       find: 'rules >= VERSION_WITH.editsInPlace',
       replace: 'rules > VERSION_WITH.editsInPlace',
     },

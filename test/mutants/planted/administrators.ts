@@ -100,8 +100,8 @@ export const administratorBugs: readonly Mutant[] = [
     name: 'required-sso-ignored',
     origin: plantedByUs,
     breaks: "A password still logs in to a linked account, which bypasses the provider's second factor.",
-    file: 'src/chat/rules/logins.ts',
-    find: 'isOwnPasswordOfLinkedUser && isSsoRequired(state)',
+    file: 'src/chat/commands/logins/login.ts',
+    find: 'isLinked && isSsoRequired(state)',
     replace: 'false',
   },
   {

@@ -9,9 +9,9 @@ export const chatBugs: readonly Mutant[] = [
     name: 'apply-reads-the-clock',
     origin: shippedBy('nomad', '#13725'),
     breaks: 'A message gets its timestamp from the local clock when it is applied, so replicas diverge.',
-    file: 'src/chat/rules/older-rules.ts',
-    find: '        wallTimeMs,\n        text,\n',
-    replace: '        wallTimeMs: Date.now(),\n        text,\n',
+    file: 'src/chat/commands/messages/send.ts',
+    find: 'wallTimeMs, text, pushTo',
+    replace: 'wallTimeMs: Date.now(), text, pushTo',
   },
   {
     name: 'apply-takes-chances',

@@ -1,10 +1,8 @@
-import { NO_MESSAGE } from '../../ids.ts';
 import { changeNothing, defineInternalCommand, refuse } from '../../rules/command.ts';
-import { checkProof, loginChanges, loginProof } from '../../rules/logins.ts';
+import { checkProof, loginChanges, loginProof, recordLogin } from '../../rules/logins.ts';
 import { text } from '../../schema/field.ts';
 import { isSsoExpired, providerOf } from '../../state/login-and-mail.ts';
 import { accountWithId } from '../../state/people.ts';
-import { wallTimeNow } from '../../state/conversation-tables.ts';
 import { VERSION_WITH } from '../../version-table.ts';
 
 /**
@@ -38,16 +36,7 @@ export const choosePassword = defineInternalCommand('choose-password', {
       result: { kind: 'logged-in', name: account.name },
       changes: [
         { kind: 'setPassword', account: account.index, passwordHash },
-        {
-          kind: 'setPerson',
-          person: {
-            ...person,
-            oneTimePasswordUntilMs: null,
-            loginMs: wallTimeNow(state),
-            loginCode: null,
-            mailedUpTo: NO_MESSAGE,
-          },
-        },
+        recordLogin(state, { ...person, oneTimePasswordUntilMs: null }),
         ...loginChanges(state, source, account.index),
       ],
     };

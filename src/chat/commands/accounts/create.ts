@@ -1,22 +1,68 @@
-import { defineCommand, refuse, type Decision, type CommandSource } from '../../rules/command.ts';
-import { createAccount, createPerson, refuseNameAll, type NewAccount } from '../../rules/logins.ts';
+/*
+ * Creating an account: `1|ann|secret`. The node that receives this line hashes the password, so only the hash
+ * enters the log. Every replica then runs `decideCreate`, and applies the changes that it returns.
+ */
+
+import {
+  defineCommand,
+  refuse,
+  changeNothing,
+  type Decision,
+  type CommandSource,
+} from '../../rules/command.ts';
+import { refuseIfNoSpaceForAccount } from '../../rules/limits.ts';
+import { loginChanges } from '../../rules/logins.ts';
+import {
+  isMentionAllName,
+  newPerson,
+  refuseNewAccount,
+  signUpChanges,
+  type NewAccount,
+} from '../../rules/new-accounts.ts';
 import { optional, text } from '../../schema/field.ts';
 import { fault, firstField } from '../../schema/line.ts';
 import type { ChatState } from '../../state/chat-state.ts';
+import { isTaken } from '../../state/people.ts';
 import { nameFault } from '../../text/visible-text.ts';
 import { VERSION_WITH } from '../../version-table.ts';
 
-/** Creates an account, and logs the connection in. */
+/** Creates an account, and logs the connection in to it. */
+function decideCreate(
+  state: ChatState,
+  source: CommandSource,
+  { name, passwordHash }: NewAccount,
+): Decision<never> {
+  // Registration must be open to everybody. People with an invitation use `register`.
+  const { registration } = state.people;
+  if (registration === 'invited') return refuse('invitation-needed', '');
+  if (registration === 'closed') return refuse('registration-closed', '');
+
+  if (isTaken(state, name)) return changeNothing({ kind: 'name-taken', name });
+  const full = refuseIfNoSpaceForAccount(state);
+  if (full !== null) return full;
+
+  // The name `all` is reserved, because `@all` mentions everyone.
+  if (isMentionAllName(name)) return changeNothing({ kind: 'name-taken', name });
+
+  return {
+    result: { kind: 'created', name },
+    changes: [
+      { kind: 'createAccount', name, passwordHash },
+      ...loginChanges(state, source, state.nextAccount),
+      { kind: 'setPerson', person: newPerson(state) },
+    ],
+  };
+}
+
 export const create = defineCommand('create', {
   code: 1,
   fields: { name: text, passwordHash: optional(text) },
   sender: 'anyone',
-  sinceVersion: VERSION_WITH.reservedNameAll,
-  decide: (state, source, account) => refuseNameAll(createIfRegistrationOpen(state, source, account)),
-  olderRules: {
-    [VERSION_WITH.accounts]: createAccount,
-    [VERSION_WITH.registration]: createIfRegistrationOpen,
-  },
+  rules: [
+    { sinceVersion: VERSION_WITH.reservedNameAll, decide: decideCreate },
+    { sinceVersion: VERSION_WITH.registration, decide: createInVersion3 },
+    { sinceVersion: VERSION_WITH.accounts, decide: createBeforeVersion3 },
+  ],
 
   syntax: '1|name|password',
   parse(rest) {
@@ -37,14 +83,38 @@ export const create = defineCommand('create', {
   bindsConnectionTo: 'login',
 });
 
-/** Creates the account if registration is open to everybody. */
-function createIfRegistrationOpen(
-  state: ChatState,
-  source: CommandSource,
-  account: NewAccount,
-): Decision<never> {
+/* Older rules, for old logs and for clusters that have not upgraded. */
+
+/** The name `all` is still allowed. */
+function createInVersion3(state: ChatState, source: CommandSource, account: NewAccount): Decision<never> {
   const { registration } = state.people;
   if (registration === 'invited') return refuse('invitation-needed', '');
   if (registration === 'closed') return refuse('registration-closed', '');
-  return createPerson(state, source, account);
+
+  const { name } = account;
+  const refusal = refuseNewAccount(state, name);
+  if (refusal !== null) return refusal;
+
+  return {
+    result: { kind: 'created', name },
+    changes: signUpChanges(state, source, account, newPerson(state)),
+  };
+}
+
+/** Registration is always open, and an account has no `Person` record. */
+function createBeforeVersion3(
+  state: ChatState,
+  source: CommandSource,
+  { name, passwordHash }: NewAccount,
+): Decision<never> {
+  const refusal = refuseNewAccount(state, name);
+  if (refusal !== null) return refusal;
+
+  return {
+    result: { kind: 'created', name },
+    changes: [
+      { kind: 'createAccount', name, passwordHash },
+      ...loginChanges(state, source, state.nextAccount),
+    ],
+  };
 }

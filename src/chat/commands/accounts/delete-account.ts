@@ -1,6 +1,8 @@
+/* Deleting an account: `5|ann123`. For deleting a message, see `messages/delete-message.ts`. */
+
 import { leaveSomeRooms } from '../../rules/departures.ts';
 import { changeNothing, defineCommand, type Decision, type CommandSource } from '../../rules/command.ts';
-import { refuseIfAppPassword, unlessBanned, mayUse } from '../../rules/logins.ts';
+import { refuseIfAppPassword, mayUse, refuseIfBannedWithoutPassword } from '../../rules/logins.ts';
 import { text } from '../../schema/field.ts';
 import type { InFlightEntry } from '../../state/containers/message-lists.ts';
 import type { ChatState } from '../../state/chat-state.ts';
@@ -8,17 +10,69 @@ import { accountWithId } from '../../state/people.ts';
 import type { Account } from '../../state/records.ts';
 import { VERSION_WITH } from '../../version-table.ts';
 
+interface DeleteAccount {
+  /** The account's name, followed by `123`. */
+  readonly id: string;
+}
+
+/** Deletes an account, unless direct messages to it would be lost unread. */
+function decideDeleteAccount(
+  state: ChatState,
+  source: CommandSource,
+  { id }: DeleteAccount,
+): Decision<never> {
+  const account = accountWithId(state, id);
+  if (account === undefined) return changeNothing({ kind: 'no-account', id });
+
+  // An account with a password must be logged in, and not just with an app password. Anyone may delete an
+  // account without a password, unless it is banned.
+  if (!mayUse(source, account)) return changeNothing({ kind: 'login-first' });
+  const hasPassword = account.passwordHash !== null;
+  const refusal = hasPassword ? refuseIfAppPassword(source) : refuseIfBannedWithoutPassword(state, account);
+  if (refusal !== null) return refusal;
+
+  if (hasUnreadMessages(source, account)) return changeNothing({ kind: 'mailbox-not-empty' });
+
+  return {
+    result: { kind: 'deleted' },
+    changes: [
+      // If it is in too many rooms for one command, the leader removes it from the rest with `depart`.
+      ...leaveSomeRooms(state, account),
+      { kind: 'deleteAccount', account: account.index, by: source.at },
+    ],
+  };
+}
+
 /**
- * Deletes an account, which leaves its rooms first. It is refused while the account has unread direct
- * messages, in its mailbox or in flight (`outstanding`).
+ * An unread message either waits in the account's mailbox, or is in flight (`outstanding`): sent to a
+ * connection, but not confirmed yet.
  */
+const hasUnreadMessages = (source: CommandSource, account: Readonly<Account>): boolean =>
+  account.mailbox.size > 0 || account.outstanding > countReadInFlight(source, account);
+
+/**
+ * Messages in flight to the caller's own connection count as read, so that one can read the mailbox and then
+ * delete the account at once. The exception is a message that was pushed to a client (a program that sent
+ * `hello`), because the client must acknowledge it.
+ */
+function countReadInFlight(source: CommandSource, account: Readonly<Account>): number {
+  if (source.connection === undefined || account.outstanding === 0) return 0;
+
+  const isRead = (it: InFlightEntry) =>
+    it.account === account.index && (it.by === 'collect' || source.client === undefined);
+  let count = 0;
+  for (const entry of source.connection.inFlight) if (isRead(entry)) count += 1;
+  return count;
+}
+
 export const deleteAccount = defineCommand('delete', {
   code: 7,
   fields: { id: text },
   sender: 'anyone',
-  sinceVersion: VERSION_WITH.bansWithoutLogin,
-  decide: unlessBanned(decideDeletion),
-  olderRules: { [VERSION_WITH.accounts]: decideDeletion },
+  rules: [
+    { sinceVersion: VERSION_WITH.bansWithoutLogin, decide: decideDeleteAccount },
+    { sinceVersion: VERSION_WITH.accounts, decide: deleteBeforeVersion4 },
+  ],
 
   syntax: '5|id',
   help: 'delete your account',
@@ -32,19 +86,18 @@ export const deleteAccount = defineCommand('delete', {
   scope: 'account',
 });
 
-function decideDeletion(
+/* Older rules, for old logs and for clusters that have not upgraded. */
+
+/** There are no app passwords, and the node checks for a ban before it submits the command. */
+function deleteBeforeVersion4(
   state: ChatState,
   source: CommandSource,
-  { id }: { readonly id: string },
+  { id }: DeleteAccount,
 ): Decision<never> {
   const account = accountWithId(state, id);
   if (account === undefined) return changeNothing({ kind: 'no-account', id });
   if (!mayUse(source, account)) return changeNothing({ kind: 'login-first' });
-  const refusal = account.passwordHash === null ? null : refuseIfAppPassword(source);
-  if (refusal !== null) return refusal;
-
-  if (account.mailbox.size > 0 || account.outstanding > countReadInFlight(source, account))
-    return changeNothing({ kind: 'mailbox-not-empty' });
+  if (hasUnreadMessages(source, account)) return changeNothing({ kind: 'mailbox-not-empty' });
 
   return {
     result: { kind: 'deleted' },
@@ -53,19 +106,4 @@ function decideDeletion(
       { kind: 'deleteAccount', account: account.index, by: source.at },
     ],
   };
-}
-
-/**
- * Counts the account's messages that are in flight to the requesting connection and already count as read. On
- * a connection without `hello`, all of them do. For a client, only those do that it fetched with `collect`,
- * because it must acknowledge pushed ones.
- */
-function countReadInFlight(source: CommandSource, account: Readonly<Account>): number {
-  if (source.connection === undefined || account.outstanding === 0) return 0;
-
-  const isRead = (it: InFlightEntry) =>
-    it.account === account.index && (it.by === 'collect' || source.client === undefined);
-  let count = 0;
-  for (const entry of source.connection.inFlight) if (isRead(entry)) count += 1;
-  return count;
 }

@@ -1,6 +1,23 @@
+/*
+ * Creating an account with an invitation: `register|CODE|ann|secret`. The code must be valid even while
+ * registration is open. People without one can then use `create`, which needs none.
+ */
+
 import { auditChange } from '../../rules/audit.ts';
-import { defineCommand, refuse, type Decision, type CommandSource } from '../../rules/command.ts';
-import { createPerson, refuseNameAll, type NewAccount } from '../../rules/logins.ts';
+import {
+  defineCommand,
+  refuse,
+  changeNothing,
+  type Decision,
+  type CommandSource,
+} from '../../rules/command.ts';
+import {
+  isMentionAllName,
+  newPerson,
+  refuseNewAccount,
+  signUpChanges,
+  type NewAccount,
+} from '../../rules/new-accounts.ts';
 import { digest, optional, text } from '../../schema/field.ts';
 import { fault, firstField } from '../../schema/line.ts';
 import type { Change } from '../../state/changes/change.ts';
@@ -9,18 +26,69 @@ import type { Invitation } from '../../state/people.ts';
 import { nameFault } from '../../text/visible-text.ts';
 import { VERSION_WITH } from '../../version-table.ts';
 
+interface Register extends NewAccount {
+  /** The digest of the invitation's code. */
+  readonly invitation: string;
+}
+
+/** Creates an account, logs the connection in to it, and counts one use of the invitation. */
+function decideRegister(state: ChatState, source: CommandSource, body: Register): Decision<never> {
+  if (state.people.registration === 'closed') return refuse('registration-closed', '');
+  const invitation = findValidInvitation(state, body.invitation);
+  if (invitation === undefined) return refuse('no-invitation', '');
+
+  const { name } = body;
+  const refusal = refuseNewAccount(state, name);
+  if (refusal !== null) return refusal;
+  if (isMentionAllName(name)) return changeNothing({ kind: 'name-taken', name });
+
+  // The account does not get the email address that the invitation was sent to. The inviter knows the code
+  // too, so using it does not prove that one owns the address.
+  const person = { ...newPerson(state), invitedBy: invitation.inviter };
+  return {
+    result: { kind: 'created', name },
+    changes: [
+      ...signUpChanges(state, source, body, person),
+      countUse(invitation),
+      ...auditSignUp(state, invitation, name),
+    ],
+  };
+}
+
+const findValidInvitation = (state: ChatState, key: string): Invitation | undefined =>
+  state.people.invitations
+    .ascending()
+    .find((it) => it.key === key && it.uses > 0 && it.untilMs >= state.atMs && !isInviterGone(state, it));
+
 /**
- * Creates an account with an invitation. If registration is open, a valid code is not needed, but is still
- * used up.
+ * A user's invitations stop working when that user is banned or deleted. An operator's invitation has the
+ * inviter 0.
  */
+const isInviterGone = ({ accounts, people }: ChatState, { inviter }: Invitation): boolean =>
+  inviter !== 0 && (accounts.get(inviter) === undefined || people.personOf(inviter).ban !== null);
+
+function countUse(invitation: Invitation): Change {
+  // An invitation for an email address has one use. It is dropped at once, so that the address is not kept.
+  if (invitation.mail !== undefined) return { kind: 'dropInvitation', number: invitation.number };
+  return { kind: 'setInvitation', invitation: { ...invitation, uses: invitation.uses - 1 } };
+}
+
+/** Records in the audit log who used the invitation, from version 8 on. */
+function auditSignUp(state: ChatState, invitation: Invitation, name: string): readonly Change[] {
+  if (state.rules < VERSION_WITH.teamInvitations) return [];
+
+  const subject = `${invitation.number}`;
+  return [auditChange(state, { by: name, what: 'invite', subject, note: '', isSignUp: true })];
+}
+
 export const register = defineCommand('register', {
   code: 28,
-  /** `invitation` is a digest of the invitation's code. */
   fields: { invitation: digest, name: text, passwordHash: optional(text) },
   sender: 'anyone',
-  sinceVersion: VERSION_WITH.reservedNameAll,
-  decide: (state, source, body) => refuseNameAll(registerInvited(state, source, body)),
-  olderRules: { [VERSION_WITH.registration]: registerInvited },
+  rules: [
+    { sinceVersion: VERSION_WITH.reservedNameAll, decide: decideRegister },
+    { sinceVersion: VERSION_WITH.registration, decide: registerInVersion3 },
+  ],
 
   syntax: 'register|code|name|password',
   parse(rest) {
@@ -38,51 +106,21 @@ export const register = defineCommand('register', {
   bindsConnectionTo: 'login',
 });
 
-function registerInvited(
-  state: ChatState,
-  source: CommandSource,
-  { invitation: key, name, passwordHash }: NewAccount & { readonly invitation: string },
-): Decision<never> {
-  const { registration, invitations } = state.people;
-  if (registration === 'closed') return refuse('registration-closed', '');
+/* Older rules, for old logs and for clusters that have not upgraded. */
 
-  const invitation = invitations
-    .ascending()
-    .find((it) => it.key === key && it.uses > 0 && it.untilMs >= state.atMs && !isInviterGone(state, it));
+/** The name `all` is still allowed. */
+function registerInVersion3(state: ChatState, source: CommandSource, body: Register): Decision<never> {
+  if (state.people.registration === 'closed') return refuse('registration-closed', '');
+  const invitation = findValidInvitation(state, body.invitation);
   if (invitation === undefined) return refuse('no-invitation', '');
 
-  const decision = createPerson(state, source, { name, passwordHash });
-  if (decision.result.kind !== 'created') return decision;
+  const { name } = body;
+  const refusal = refuseNewAccount(state, name);
+  if (refusal !== null) return refusal;
 
-  // Records the inviter in the new account.
-  const changes = decision.changes.map((it): Change =>
-    it.kind === 'setPerson' && it.person.account === state.nextAccount
-      ? { ...it, person: { ...it.person, invitedBy: invitation.inviter } }
-      : it,
-  );
-  return { result: decision.result, changes: [...changes, ...recordUse(state, invitation, name)] };
+  const person = { ...newPerson(state), invitedBy: invitation.inviter };
+  return {
+    result: { kind: 'created', name },
+    changes: [...signUpChanges(state, source, body, person), countUse(invitation)],
+  };
 }
-
-/**
- * The changes that count a use of the invitation. The new account does not get the invitation's address,
- * because whoever created the invitation knows its code too.
- */
-function recordUse(state: ChatState, invitation: Invitation, name: string): readonly Change[] {
-  const { number, mail } = invitation;
-  // An invitation with an address has one use. It is dropped at once, so that the address is not kept.
-  const use: Change =
-    mail === undefined
-      ? { kind: 'setInvitation', invitation: { ...invitation, uses: invitation.uses - 1 } }
-      : { kind: 'dropInvitation', number };
-  if (state.rules < VERSION_WITH.teamInvitations) return [use];
-
-  const entry = { by: name, what: 'invite', subject: `${number}`, note: '', isSignUp: true } as const;
-  return [use, auditChange(state, entry)];
-}
-
-/**
- * A user's invitations stop working when that user is banned or deleted. An operator's invitation has the
- * inviter 0.
- */
-const isInviterGone = ({ accounts, people }: ChatState, { inviter }: Invitation): boolean =>
-  inviter !== 0 && (accounts.get(inviter) === undefined || people.personOf(inviter).ban !== null);

@@ -1,38 +1,31 @@
 import { changeNothing, defineInternalCommand } from '../../rules/command.ts';
-import { isMentionAllName } from '../../rules/logins.ts';
+import { isMentionAllName } from '../../rules/new-accounts.ts';
 import { text } from '../../schema/field.ts';
-import { OPERATOR_COMMANDS, decideOperatorCommand, operatorCommandCodec } from '../../operator/index.ts';
+import {
+  OPERATOR_COMMANDS,
+  decideOperatorCommand,
+  operatorCommandCodec,
+  isOperatorSuccess,
+} from '../../operator/index.ts';
 import { VERSIONS, VERSION_WITH } from '../../version-table.ts';
 
-type OperatorRule = typeof decideOperatorCommand;
-
-/** Wraps a rule so that it refuses to add an account called `all`, because `@all` mentions everyone. */
-const rejectingNameAll =
-  (rule: OperatorRule): OperatorRule =>
-  (state, ref, body, source) => {
+function ruleOfVersion(version: number): typeof decideOperatorCommand {
+  return (state, ref, body, source) => {
     const { command } = body;
-    const decision = rule(state, ref, body, source);
-    // `ordered` is the result kind of a successful operator command.
-    const hasSucceeded = decision.result.kind === 'ordered';
-    return command.kind === 'add' && isMentionAllName(command.name) && hasSucceeded
-      ? changeNothing({ kind: 'name-taken', name: command.name })
-      : decision;
+    if (OPERATOR_COMMANDS[command.kind].sinceVersion > version) return changeNothing({ kind: 'unreadable' });
+
+    const decision = decideOperatorCommand(state, ref, body, source);
+
+    // The reserved name `all` is checked last, so any other refusal of a new account comes first.
+    const addsAccount = command.kind === 'add' && isOperatorSuccess(decision.result);
+    if (addsAccount && version >= VERSION_WITH.reservedNameAll && isMentionAllName(command.name))
+      return changeNothing({ kind: 'name-taken', name: command.name });
+    return decision;
   };
-
-/** The rule of one version. It rejects the operator commands of later versions as unreadable. */
-function ruleOfVersion(version: number): OperatorRule {
-  const rule: OperatorRule = (state, ref, body, source) =>
-    OPERATOR_COMMANDS[body.command.kind].sinceVersion > version
-      ? changeNothing({ kind: 'unreadable' })
-      : decideOperatorCommand(state, ref, body, source);
-
-  return version >= VERSION_WITH.reservedNameAll ? rejectingNameAll(rule) : rule;
 }
 
 /** Any version can add operator commands, so each has a rule of its own. */
 const versions = VERSIONS.map((it) => it.version).filter((it) => it >= VERSION_WITH.operatorCommands);
-const lastVersion = Math.max(...versions);
-const olderVersions = versions.filter((it) => it < lastVersion);
 
 /**
  * The log entry that carries an operator command, such as adding or banning a user (see `chat/operator`). Its
@@ -43,9 +36,7 @@ export const runOperatorCommand = defineInternalCommand('operate', {
   /** `operator` is the operator's name, for the audit log. */
   fields: { operator: text, command: operatorCommandCodec },
   sender: 'node',
-  sinceVersion: lastVersion,
-  decide: ruleOfVersion(lastVersion),
-  olderRules: Object.fromEntries(olderVersions.map((it) => [it, ruleOfVersion(it)])),
+  rules: versions.toReversed().map((version) => ({ sinceVersion: version, decide: ruleOfVersion(version) })),
   // The field `inviter` is newer than the operator command `invite`.
   extensions: {
     sinceVersion: VERSION_WITH.userInvitations,

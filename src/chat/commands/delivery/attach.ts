@@ -1,5 +1,5 @@
 import { defineInternalCommand } from '../../rules/command.ts';
-import { logInByPassword, loginProof } from '../../rules/logins.ts';
+import { loginProof } from '../../rules/logins.ts';
 import { messageOrNone, text } from '../../schema/field.ts';
 import { VERSION_WITH } from '../../version-table.ts';
 import { decideLogin } from '../logins/login.ts';
@@ -18,7 +18,7 @@ export const attach = defineInternalCommand('attach', {
   sender: 'anyone',
   sinceVersion: VERSION_WITH.loginWithPosition,
   decide(state, source, { id, proof, after }) {
-    const { result, changes } = decideLogin(state, source, { id, proof }, logInByPassword);
+    const { result, changes } = decideLogin(state, source, { id, proof });
     return {
       result,
       changes: changes.map((it) => (it.kind === 'beginDeviceLogin' ? { ...it, after } : it)),

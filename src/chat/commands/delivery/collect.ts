@@ -1,43 +1,33 @@
+/* Reading a mailbox: `4|ann123`. It holds the direct messages that the account has not received yet. */
+
 import { changeNothing, defineCommand, type Decision, type CommandSource } from '../../rules/command.ts';
-import { unlessBanned, mayUse } from '../../rules/logins.ts';
+import { mayUse, refuseIfBannedWithoutPassword } from '../../rules/logins.ts';
 import type { ChatState } from '../../state/chat-state.ts';
 import { text } from '../../schema/field.ts';
 import { accountWithId } from '../../state/people.ts';
 import { StoredMail } from '../../state/messages/message-codec.ts';
+import type { Account } from '../../state/records.ts';
 import { VERSION_WITH } from '../../version-table.ts';
 import { idOfName } from '../../text/account-ids.ts';
 
-/**
- * Returns the messages in an account's mailbox, which holds the direct messages that it has not received yet.
- */
-export const collect = defineCommand('collect', {
-  code: 5,
-  fields: { id: text },
-  sender: 'anyone',
-  sinceVersion: VERSION_WITH.bansWithoutLogin,
-  decide: unlessBanned(collectMailbox),
-  olderRules: { [VERSION_WITH.mailboxes]: collectMailbox },
+interface Collect {
+  readonly id: string;
+}
 
-  syntax: '4|id',
-  help: 'read what came while you were away',
-  slashCommand: {
-    usage: '/read [ID]',
-    line: '4|ID',
-    help: 'show the messages in a mailbox',
-    helpPage: 'people',
-  },
-  scope: 'account',
-  bindsConnectionTo: 'mail',
-});
-
-function collectMailbox(
-  state: ChatState,
-  source: CommandSource,
-  { id }: { readonly id: string },
-): Decision<never> {
+function decideCollect(state: ChatState, source: CommandSource, { id }: Collect): Decision<never> {
   const account = accountWithId(state, id);
   if (account === undefined) return changeNothing({ kind: 'no-account', id });
   if (!mayUse(source, account)) return changeNothing({ kind: 'login-first' });
+
+  return refuseIfBannedWithoutPassword(state, account) ?? collectMailbox(state, source, account);
+}
+
+/** Returns the messages, and takes them out of the mailbox. */
+function collectMailbox(
+  state: ChatState,
+  source: CommandSource,
+  account: Readonly<Account>,
+): Decision<never> {
   if (account.mailbox.size === 0) return changeNothing({ kind: 'nothing-kept' });
 
   const messages = new StoredMail(state.messages, account.mailbox);
@@ -59,4 +49,36 @@ function collectMailbox(
     result: { ...collected, upTo: (source.connection?.lastOrdinal ?? 0) + account.mailbox.size },
     changes: [{ kind: 'collectMailbox', account: account.index, at: source.at }],
   };
+}
+
+export const collect = defineCommand('collect', {
+  code: 5,
+  fields: { id: text },
+  sender: 'anyone',
+  rules: [
+    { sinceVersion: VERSION_WITH.bansWithoutLogin, decide: decideCollect },
+    { sinceVersion: VERSION_WITH.mailboxes, decide: collectBeforeVersion4 },
+  ],
+
+  syntax: '4|id',
+  help: 'read what came while you were away',
+  slashCommand: {
+    usage: '/read [ID]',
+    line: '4|ID',
+    help: 'show the messages in a mailbox',
+    helpPage: 'people',
+  },
+  scope: 'account',
+  bindsConnectionTo: 'mail',
+});
+
+/* Older rules, for old logs and for clusters that have not upgraded. */
+
+/** The node checks for a ban before it submits the command. */
+function collectBeforeVersion4(state: ChatState, source: CommandSource, { id }: Collect): Decision<never> {
+  const account = accountWithId(state, id);
+  if (account === undefined) return changeNothing({ kind: 'no-account', id });
+  if (!mayUse(source, account)) return changeNothing({ kind: 'login-first' });
+
+  return collectMailbox(state, source, account);
 }

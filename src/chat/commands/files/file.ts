@@ -14,7 +14,6 @@ import {
   type Decision,
 } from '../../rules/command.ts';
 import { latestLineMs, roomLine, roomToWriteIn } from '../../rules/rooms.ts';
-import { enforceQuotas } from '../../rules/limits.ts';
 import {
   TICKET_EXTENSION,
   spendTicket,
@@ -152,8 +151,7 @@ export function sendTo(
 
   const recipient = findAccount(state, to);
   if (recipient === undefined) return changeNothing({ kind: 'no-recipient', to });
-  const sent = sendDirect(state, caller, recipient, NOT_A_REPLY, text, state.conversations.offsetMs);
-  return enforceQuotas(state, caller, sent);
+  return sendDirect(state, caller, recipient, NOT_A_REPLY, text);
 }
 
 const parseReplyTarget = lineReader('answer|17');

@@ -1,5 +1,5 @@
 import { defineInternalCommand } from '../../rules/command.ts';
-import { displayNameFor } from '../../rules/logins.ts';
+import { displayNameFor } from '../../rules/new-accounts.ts';
 import { accountOrNone, list, text, whole, type ValueOf } from '../../schema/field.ts';
 import { group } from '../../schema/group.ts';
 import { accountIndex, type AccountIndex } from '../../ids.ts';

@@ -1,31 +1,81 @@
-import { changeNothing, defineCommand, type Decision, type CommandSource } from '../../rules/command.ts';
-import { checkProof, logInByPassword, loginProof, type LoginProof } from '../../rules/logins.ts';
+/*
+ * Logging in: `0|ann123|secret`. The node that receives this line checks the password against its own
+ * replica, so only the outcome, the "proof", enters the log. Every replica then runs `decideLogin`.
+ */
+
+import {
+  changeNothing,
+  defineCommand,
+  refuse,
+  type Decision,
+  type CommandSource,
+} from '../../rules/command.ts';
+import {
+  checkProof,
+  loginProof,
+  NO_APP_PASSWORD,
+  loginChanges,
+  recordAppPassword,
+  recordLogin,
+  refuseIfLockedOut,
+  type LoginProof,
+} from '../../rules/logins.ts';
 import { text } from '../../schema/field.ts';
 import { fault, firstField } from '../../schema/line.ts';
-import { logInWithoutPerson } from '../../rules/older-rules.ts';
 import type { ChatState } from '../../state/chat-state.ts';
-import { accountWithId } from '../../state/people.ts';
-import type { Account } from '../../state/records.ts';
+import { isSsoRequired, providerOf } from '../../state/login-and-mail.ts';
+import { accountWithId, type Person } from '../../state/people.ts';
 import { VERSION_WITH } from '../../version-table.ts';
 
-export interface Login {
+interface Login {
+  /** The account's name, followed by `123`. */
   readonly id: string;
   readonly proof: LoginProof;
 }
 
-/**
- * Logs the connection in. `proof` is the result of the node's password check, so the password stays out of
- * the log.
- */
+/** Logs the connection in to an account. */
+export function decideLogin(state: ChatState, source: CommandSource, { id, proof }: Login): Decision<never> {
+  const account = accountWithId(state, id);
+  if (account === undefined) return changeNothing({ kind: 'not-recognized', id });
+
+  // The password may have changed since the node checked it. The node must then check it again.
+  const verdict = checkProof(account, proof);
+  if (verdict === 'not-checked') return changeNothing({ kind: 'check-again' });
+  if (verdict === 'refused') return changeNothing({ kind: 'not-recognized', id });
+
+  // A correct password is not always enough. A banned user, for example, is locked out.
+  const person = state.people.personOf(account.index);
+  const refusal = refuseIfSsoRequired(state, person) ?? refuseIfLockedOut(state, account);
+  if (refusal !== null) return refusal;
+
+  return {
+    result: { kind: 'logged-in', name: account.name },
+    changes: [
+      ...loginChanges(state, source, account.index),
+      // If the connection was logged in with an app password, it now gets the account's full rights.
+      ...recordAppPassword(source, account.index, NO_APP_PASSWORD),
+      recordLogin(state, person),
+    ],
+  };
+}
+
+/** Operators can require single sign-on. Users who are linked to the provider then can't use a password. */
+function refuseIfSsoRequired(state: ChatState, person: Person): Decision<never> | null {
+  // `refuseIfLockedOut` has more useful refusals for these two cases.
+  if (person.ban !== null || person.oneTimePasswordUntilMs !== null) return null;
+
+  const isLinked = person.ssoIdentity !== '';
+  return isLinked && isSsoRequired(state) ? refuse('sso-required', providerOf(state)?.name ?? '') : null;
+}
+
 export const login = defineCommand('login', {
   code: 2,
   fields: { id: text, proof: loginProof },
   sender: 'anyone',
-  sinceVersion: VERSION_WITH.people,
-  decide: (state, source, body) => decideLogin(state, source, body, logInByPassword),
-  olderRules: {
-    [VERSION_WITH.accounts]: (state, source, body) => decideLogin(state, source, body, logInWithoutPerson),
-  },
+  rules: [
+    { sinceVersion: VERSION_WITH.people, decide: decideLogin },
+    { sinceVersion: VERSION_WITH.accounts, decide: loginBeforeVersion3 },
+  ],
 
   syntax: '0|id|password',
   parse(rest) {
@@ -45,27 +95,19 @@ export const login = defineCommand('login', {
   bindsConnectionTo: 'login',
 });
 
-/**
- * Evaluates the node's password check, and calls `onProven` if the password was correct. If the check was not
- * of the account's current password, `check-again` makes the node repeat it.
- */
-export function decideLogin(
-  state: ChatState,
-  source: CommandSource,
-  { id, proof }: Login,
-  onProven: (state: ChatState, source: CommandSource, account: Readonly<Account>) => Decision<never>,
-): Decision<never> {
+/* Older rules, for old logs and for clusters that have not upgraded. */
+
+/** A correct password is always enough, and the time of a login is not recorded. */
+function loginBeforeVersion3(state: ChatState, source: CommandSource, { id, proof }: Login): Decision<never> {
   const account = accountWithId(state, id);
   if (account === undefined) return changeNothing({ kind: 'not-recognized', id });
+
   const verdict = checkProof(account, proof);
-  switch (verdict) {
-    case 'refused':
-      return changeNothing({ kind: 'not-recognized', id });
-    case 'not-checked':
-      return changeNothing({ kind: 'check-again' });
-    case 'proven':
-      return onProven(state, source, account);
-    default:
-      return verdict satisfies never;
-  }
+  if (verdict === 'not-checked') return changeNothing({ kind: 'check-again' });
+  if (verdict === 'refused') return changeNothing({ kind: 'not-recognized', id });
+
+  return {
+    result: { kind: 'logged-in', name: account.name },
+    changes: loginChanges(state, source, account.index),
+  };
 }

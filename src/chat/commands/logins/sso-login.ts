@@ -8,21 +8,25 @@
 import { NO_MESSAGE } from '../../ids.ts';
 import {
   defineCommand,
-  type Decision,
   defineInternalCommand,
-  type CommandSource,
   refuse,
+  type Decision,
+  type CommandSource,
 } from '../../rules/command.ts';
 import {
-  createPerson,
-  displayNameFor,
   endLogins,
-  isMentionAllName,
   loginChanges,
   logOut,
   recordAppPassword,
   refuseIfAppPassword,
 } from '../../rules/logins.ts';
+import {
+  displayNameFor,
+  isMentionAllName,
+  newPerson,
+  refuseNewAccount,
+  signUpChanges,
+} from '../../rules/new-accounts.ts';
 import { digest, text } from '../../schema/field.ts';
 import { fault, firstField } from '../../schema/line.ts';
 import type { ChatState } from '../../state/chat-state.ts';
@@ -162,20 +166,19 @@ function createForIdentity(
   { company: ssoIdentity, mail, name, displayName }: VerifiedIdentity,
 ): Decision<never> {
   const account = { name: freeName(state, name), passwordHash: NO_PASSWORD };
-  const { result, changes } = createPerson(state, source, account);
+  const refusal = refuseNewAccount(state, account.name);
+  if (refusal !== null) return refusal;
 
-  const identityFields = {
+  const person = {
+    ...newPerson(state),
     ssoIdentity,
     ssoLoginMs: state.atMs,
     mail,
     displayName: displayNameFor(state, displayName),
   };
-
   return {
-    result,
-    changes: changes.map((it) =>
-      it.kind === 'setPerson' ? { ...it, person: { ...it.person, ...identityFields } } : it,
-    ),
+    result: { kind: 'created', name: account.name },
+    changes: signUpChanges(state, source, account, person),
   };
 }
 

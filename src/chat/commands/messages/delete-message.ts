@@ -1,41 +1,141 @@
 /*
- * Deleting a message. The log calls the command `erase`, because `delete` is the command that deletes an
- * account. A deletion is a `rewrite`: the message keeps its place in the history with an empty text, and a
- * `deletion` event is appended for the devices that already have it.
+ * Deleting a message: `delete|17`. The message keeps its place in the history, but loses its text, reactions,
+ * file and pin. A `deletion` event announces that to the devices that already have it.
  */
 
 import { causedBy } from '../../rules/caused-lines.ts';
-import { defineCommand, done, refuse, type Decision } from '../../rules/command.ts';
-import { rewrite } from '../../rules/messages.ts';
-import { latestLineMs } from '../../rules/rooms.ts';
+import { defineCommand, refuse, isRefusal, type Decision } from '../../rules/command.ts';
 import { message } from '../../schema/field.ts';
 import type { MessageId } from '../../ids.ts';
-import { timeOfLine } from '../../state/changes/lines.ts';
+import type { Change } from '../../state/changes/change.ts';
 import type { ChatState } from '../../state/chat-state.ts';
-import { isOperatorOf } from '../../state/conversation.ts';
+import { isOperatorOf, otherSide, type Room } from '../../state/conversation.ts';
 import { isPinned } from '../../state/message-metadata.ts';
 import type { Account } from '../../state/records.ts';
 import { sees, viewerIn } from '../../views/visibility.ts';
-import { seesMessage } from './visible-message.ts';
-import { isText } from '../../state/messages/message-codec.ts';
+import { isText, type StoredLine } from '../../state/messages/message-codec.ts';
 import { VERSION_WITH } from '../../version-table.ts';
+import {
+  announce,
+  doneWithMessage,
+  findOwnMessage,
+  isThirdAuthor,
+  seesBeforeVersion4,
+  type OwnMessage,
+} from './own-message.ts';
 
-/**
- * Deletes a message's text, reactions, file and pin. Users delete their own messages, and room operators also
- * those of others.
- */
-export const erase = defineCommand('erase', {
+interface DeleteMessage {
+  readonly message: MessageId;
+}
+
+/** Deletes a message. Users delete their own, and room operators also those of others. */
+function decideDeleteMessage(
+  state: ChatState,
+  caller: Readonly<Account>,
+  { message: id }: DeleteMessage,
+): Decision<'deleted'> {
+  const moderated = findModeratedMessage(state, caller, id);
+  if (moderated !== null) return deleteAsRoomOperator(state, caller, moderated);
+
+  const own = findOwnMessage(state, caller, id);
+  if (isRefusal(own)) return own;
+
+  return doneWithMessage(state, 'deleted', own, [
+    eraseText(id),
+    announce(state, caller, own, 'deletion'),
+    ...cancelDelivery(state, caller, own),
+    ...unpinIfPinned(state, own),
+  ]);
+}
+
+/** Another user's message, in a room of which the caller is an operator. */
+interface ModeratedMessage {
+  readonly id: MessageId;
+  readonly conversation: Readonly<Room>;
+  readonly line: StoredLine;
+}
+
+function findModeratedMessage(
+  state: ChatState,
+  caller: Readonly<Account>,
+  id: MessageId,
+): ModeratedMessage | null {
+  const line = state.messages.line(id);
+  if (line === undefined || line.sender === caller.index) return null;
+  const isEvent = !isText(line.kind) && line.kind !== 'deleted';
+  if (isEvent) return null;
+
+  // `viewer` describes what the caller may read in the message's conversation; null if nothing.
+  const viewer = viewerIn(state, null, caller.index, line.conversation);
+  if (viewer === null) return null;
+  const { conversation } = viewer;
+  if (conversation.kind !== 'room' || !isOperatorOf(conversation, caller.index)) return null;
+
+  // The room operator must be allowed to read that part of the history, but may have blocked the author.
+  return sees({ ...viewer, blocks: [] }, id, line) ? { id, conversation, line } : null;
+}
+
+function deleteAsRoomOperator(
+  state: ChatState,
+  caller: Readonly<Account>,
+  moderated: ModeratedMessage,
+): Decision<'deleted'> {
+  const { id, conversation: room, line } = moderated;
+  if (line.kind === 'deleted') return refuse('deleted-message', `${id}`);
+
+  // Only the owner may delete the message of another room operator.
+  if (isOperatorOf(room, line.sender) && room.owner !== caller.index)
+    return refuse('not-the-owner', room.name);
+
+  // The event has the message's author as its sender, and its text names the room operator. `causedBy` keeps
+  // it from counting against the author's share of the history.
+  const event = {
+    kind: 'deletion',
+    sender: line.sender,
+    from: line.from,
+    about: id,
+    text: caller.name,
+  } as const;
+  return doneWithMessage(state, 'deleted', moderated, [
+    eraseText(id),
+    ...causedBy(state, caller.index, [{ kind: 'addRoomLine', room: room.index, line: event }]),
+    ...unpinIfPinned(state, moderated),
+  ]);
+}
+
+const eraseText = (id: MessageId): Change => ({ kind: 'rewrite', message: id, newKind: 'deleted', text: '' });
+
+/** Takes a direct message out of its recipient's mailbox, in case it still waits there. */
+function cancelDelivery(
+  state: ChatState,
+  caller: Readonly<Account>,
+  { id, conversation }: OwnMessage,
+): readonly Change[] {
+  // Messages in rooms are in no mailbox. Nor are those that an import put between two other users.
+  if (conversation.kind === 'room' || isThirdAuthor(state, conversation, caller.index)) return [];
+
+  const recipient = otherSide(conversation, caller.index);
+  return [{ kind: 'removeFromMailbox', from: recipient.account, message: id }];
+}
+
+function unpinIfPinned(
+  state: ChatState,
+  { id, conversation }: OwnMessage | ModeratedMessage,
+): readonly Change[] {
+  if (!isPinned(state, conversation.index, id)) return [];
+  return [{ kind: 'unpin', conversation: conversation.index, message: id }];
+}
+
+/** The log calls this command `erase`, because `delete` is the one that deletes an account. */
+export const deleteMessage = defineCommand('erase', {
   code: 18,
   fields: { message },
   sender: 'account',
-  sinceVersion: VERSION_WITH.deletionByOperators,
-  decide: (state, caller, { message: id }) =>
-    withUnpin(state, id, deleteAsOperator(state, caller, id) ?? deleteOwn(state, caller, id, seesMessage)),
-  olderRules: {
-    [VERSION_WITH.edits]: (state, caller, { message: id }) => deleteOwn(state, caller, id),
-    [VERSION_WITH.pins]: (state, caller, { message: id }) =>
-      withUnpin(state, id, deleteOwn(state, caller, id, seesMessage)),
-  },
+  rules: [
+    { sinceVersion: VERSION_WITH.deletionByOperators, decide: decideDeleteMessage },
+    { sinceVersion: VERSION_WITH.pins, decide: deleteInVersion4 },
+    { sinceVersion: VERSION_WITH.edits, decide: deleteBeforeVersion4 },
+  ],
 
   syntax: 'delete|17',
   help: { coveredBy: 'edit|17|text' },
@@ -49,62 +149,37 @@ export const erase = defineCommand('erase', {
   replies: { deleted: 'you deleted message {subject}' },
 });
 
-/** Deletes the caller's own message. `canSee` only selects the refusal for another user's message. */
-const deleteOwn = (
+/* Older rules, for old logs and for clusters that have not upgraded. */
+
+/** Only the author can delete a message. */
+function deleteInVersion4(
   state: ChatState,
   caller: Readonly<Account>,
-  id: MessageId,
-  canSee?: typeof seesMessage,
-): Decision<'deleted'> =>
-  rewrite(
-    state,
-    caller,
-    id,
-    { action: 'deleted', newKind: 'deleted', announcement: 'deletion', text: '' },
-    canSee,
-  );
+  { message: id }: DeleteMessage,
+): Decision<'deleted'> {
+  const own = findOwnMessage(state, caller, id);
+  if (isRefusal(own)) return own;
 
-/** Extends a successful deletion (one that has changes) so that it also unpins the message. */
-function withUnpin(state: ChatState, id: MessageId, decision: Decision<'deleted'>): Decision<'deleted'> {
-  const conversation = state.messages.lineHead(id)?.conversation;
-  if (decision.changes.length === 0 || conversation === undefined || !isPinned(state, conversation, id))
-    return decision;
-  const { result, changes } = decision;
-  return { result, changes: [...changes, { kind: 'unpin', conversation, message: id }] };
+  return doneWithMessage(state, 'deleted', own, [
+    eraseText(id),
+    announce(state, caller, own, 'deletion'),
+    ...cancelDelivery(state, caller, own),
+    ...unpinIfPinned(state, own),
+  ]);
 }
 
-/**
- * Lets a room operator delete another user's message, even if the operator blocks that user. Returns null if
- * this rule does not apply.
- */
-function deleteAsOperator(
+/** Only the author can delete a message, and there are no pins. */
+function deleteBeforeVersion4(
   state: ChatState,
   caller: Readonly<Account>,
-  id: MessageId,
-): Decision<'deleted'> | null {
-  const line = state.messages.line(id);
-  if (line === undefined) return null;
-  // `viewer` describes what the caller may read in the message's conversation; null if nothing.
-  const viewer = viewerIn(state, null, caller.index, line.conversation);
-  const room = viewer?.conversation;
-  if (viewer === null || room?.kind !== 'room' || line.sender === caller.index) return null;
+  { message: id }: DeleteMessage,
+): Decision<'deleted'> {
+  const own = findOwnMessage(state, caller, id, seesBeforeVersion4);
+  if (isRefusal(own)) return own;
 
-  // Blocks are ignored here, but the room operator must be allowed to read that part of the history.
-  if (!isOperatorOf(room, caller.index) || !sees({ ...viewer, blocks: [] }, id, line)) return null;
-
-  // Another room operator has already deleted it.
-  if (line.kind === 'deleted') return refuse('deleted-message', `${id}`);
-  if (!isText(line.kind)) return null;
-  // Only the owner may delete the message of another room operator.
-  if (isOperatorOf(room, line.sender) && room.owner !== caller.index)
-    return refuse('not-the-owner', room.name);
-
-  // The event keeps the message's author as its sender, and its text names the room operator.
-  const { sender, from } = line;
-  const event = { kind: 'deletion', sender, from, about: id, text: caller.name } as const;
-  const wallTimeMs = timeOfLine(state, latestLineMs(state, room));
-  return done('deleted', { subject: `${id}`, id: state.nextMessage, wallTimeMs }, [
-    { kind: 'rewrite', message: id, newKind: 'deleted', text: '' },
-    ...causedBy(state, caller.index, [{ kind: 'addRoomLine', room: room.index, line: event }]),
+  return doneWithMessage(state, 'deleted', own, [
+    eraseText(id),
+    announce(state, caller, own, 'deletion'),
+    ...cancelDelivery(state, caller, own),
   ]);
 }

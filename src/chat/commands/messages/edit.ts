@@ -1,46 +1,91 @@
-import { defineCommand, type Decision } from '../../rules/command.ts';
-import { rewrite } from '../../rules/messages.ts';
-import { message, text, type ValueOf } from '../../schema/field.ts';
+/*
+ * Editing a message: `edit|17|new text`. The stored message changes in place, and an `edit` event announces
+ * that to the devices that already have the old text.
+ */
+
+import type { MessageId } from '../../ids.ts';
+import { defineCommand, refuse, isRefusal, type Decision } from '../../rules/command.ts';
+import { refusePosting } from '../../rules/rooms.ts';
+import { message, text } from '../../schema/field.ts';
+import type { Change } from '../../state/changes/change.ts';
 import type { ChatState } from '../../state/chat-state.ts';
+import { isBlocked, otherSide } from '../../state/conversation.ts';
 import { MessageMetadata } from '../../state/message-metadata.ts';
 import type { Account } from '../../state/records.ts';
 import { VERSION_WITH } from '../../version-table.ts';
-import { seesMessage } from './visible-message.ts';
+import {
+  announce,
+  doneWithMessage,
+  findOwnMessage,
+  isThirdAuthor,
+  seesBeforeVersion4,
+  type OwnMessage,
+} from './own-message.ts';
 
 interface Edit {
-  readonly message: ValueOf<typeof message>;
+  readonly message: MessageId;
   readonly text: string;
 }
 
-/**
- * Changes the text of a message. It also appends an `edit` event to the conversation, which updates devices
- * that already have the message.
- */
+/** Changes the text of one of the caller's own messages. */
+function decideEdit(
+  state: ChatState,
+  caller: Readonly<Account>,
+  { message: id, text: newText }: Edit,
+): Decision<'edited'> {
+  const own = findOwnMessage(state, caller, id);
+  if (isRefusal(own)) return own;
+  const refusal = refuseIfCannotWrite(state, caller, own);
+  if (refusal !== null) return refusal;
+
+  return doneWithMessage(state, 'edited', own, [
+    replaceText(own, newText),
+    updateMetadata(state, id, newText),
+    announce(state, caller, own, 'edit'),
+  ]);
+}
+
+/** An edit shows others a new text, so the caller must still have the right to write to them. */
+function refuseIfCannotWrite(
+  state: ChatState,
+  caller: Readonly<Account>,
+  { conversation }: OwnMessage,
+): Decision<never> | null {
+  if (conversation.kind === 'room') return refusePosting(conversation, caller);
+
+  // An import can put the caller's message into the direct conversation of two others. Both then read it.
+  const readers = isThirdAuthor(state, conversation, caller.index)
+    ? [conversation.first, conversation.second]
+    : [otherSide(conversation, caller.index)];
+  const blocker = readers.find(({ account }) => isBlocked(state, account, caller.index));
+  return blocker === undefined ? null : refuse('blocked-by', blocker.name);
+}
+
+/** Replaces the text, and marks the message as edited. A notice stays one, so that bots don't answer it. */
+function replaceText({ id, isNotice }: OwnMessage, newText: string): Change {
+  return { kind: 'rewrite', message: id, newKind: isNotice ? 'notice' : 'edited', text: newText };
+}
+
+/** Records the message's last edit, and detaches its file unless the new text still links to it. */
+function updateMetadata(state: ChatState, id: MessageId, newText: string): Change {
+  const oldMetadata = state.messageMetadata.get(id) ?? MessageMetadata.create({ message: id });
+  const { file } = oldMetadata;
+  const keepsFile = file !== null && newText.includes(`/files/${file.id}/`);
+
+  // An edit is identified by its event, which gets the next message ID.
+  const metadata = { ...oldMetadata, edit: state.nextMessage, file: keepsFile ? file : null };
+  return { kind: 'setMetadata', metadata };
+}
+
 export const edit = defineCommand('edit', {
   code: 17,
   fields: { message, text },
   sender: 'account',
-  sinceVersion: VERSION_WITH.messageMetadata,
   needsSpaceFor: 'line',
-  decide(state, caller, body) {
-    const decision = decideEdit(state, caller, body, seesMessage);
-    const [rewritten, ...notifications] = decision.changes;
-    // The first change replaces the text, and the others announce that. A refusal has no changes.
-    if (rewritten === undefined) return decision;
-
-    // The metadata's `edit` is the ID of the announcing event, which is the next line. A file stays attached
-    // only if the new text still links to it.
-    const oldMetadata =
-      state.messageMetadata.get(body.message) ?? MessageMetadata.create({ message: body.message });
-    const keepsFile = oldMetadata.file !== null && body.text.includes(`/files/${oldMetadata.file.id}/`);
-    const metadata = { ...oldMetadata, edit: state.nextMessage, file: keepsFile ? oldMetadata.file : null };
-
-    return {
-      result: decision.result,
-      changes: [rewritten, { kind: 'setMetadata', metadata }, ...notifications],
-    };
-  },
-  olderRules: { [VERSION_WITH.edits]: (state, caller, body) => decideEdit(state, caller, body) },
+  rules: [
+    { sinceVersion: VERSION_WITH.messageMetadata, decide: decideEdit },
+    { sinceVersion: VERSION_WITH.edits, decide: editBeforeVersion4 },
+  ],
 
   syntax: 'edit|17|text',
   help: 'change a message that you sent, by its number; delete|17',
@@ -54,16 +99,21 @@ export const edit = defineCommand('edit', {
   replies: { edited: 'you changed message {subject}' },
 });
 
-const decideEdit = (
+/* Older rules, for old logs and for clusters that have not upgraded. */
+
+/** Messages have no metadata. */
+function editBeforeVersion4(
   state: ChatState,
   caller: Readonly<Account>,
   { message: id, text: newText }: Edit,
-  canSee?: typeof seesMessage,
-): Decision<'edited'> =>
-  rewrite(
-    state,
-    caller,
-    id,
-    { action: 'edited', newKind: 'edited', announcement: 'edit', text: newText },
-    canSee,
-  );
+): Decision<'edited'> {
+  const own = findOwnMessage(state, caller, id, seesBeforeVersion4);
+  if (isRefusal(own)) return own;
+  const refusal = refuseIfCannotWrite(state, caller, own);
+  if (refusal !== null) return refusal;
+
+  return doneWithMessage(state, 'edited', own, [
+    replaceText(own, newText),
+    announce(state, caller, own, 'edit'),
+  ]);
+}

@@ -11,8 +11,7 @@ import {
   withSharedReply,
   type Decision,
 } from '../../rules/command.ts';
-import { enforceQuotas } from '../../rules/limits.ts';
-import { refusePosting } from '../../rules/rooms.ts';
+import { refusePosting, latestLineMs } from '../../rules/rooms.ts';
 import { message, textInPlace, type ValueOf } from '../../schema/field.ts';
 import type { MessageId } from '../../ids.ts';
 import type { ChatState } from '../../state/chat-state.ts';
@@ -77,20 +76,18 @@ export function replyTo(
   if (isRefusal(target)) return target;
 
   const { conversation } = target;
-  const { offsetMs, lines } = state.conversations;
-
   if (conversation.kind === 'pair') {
     const other = otherSide(conversation, caller.index);
     const recipient = state.accounts.get(other.account);
     if (recipient === undefined) return changeNothing({ kind: 'no-recipient', to: other.name });
-    return enforceQuotas(state, caller, sendDirect(state, caller, recipient, replyTarget, text, offsetMs));
+    return sendDirect(state, caller, recipient, replyTarget, text);
   }
 
   const refusal = refusePosting(conversation, caller);
   if (refusal !== null) return refusal;
 
   const { name, index } = conversation;
-  const wallTimeMs = timeOfLine(state, lines.latestMs(index));
+  const wallTimeMs = timeOfLine(state, latestLineMs(state, conversation));
   return done('replied', { subject: name, id: state.nextMessage, wallTimeMs }, [
     {
       kind: 'addRoomLine',

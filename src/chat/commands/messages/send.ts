@@ -1,7 +1,6 @@
 /*
- * The command that sends a message, to a room or directly to a user. It also keeps the cluster's wall clock:
- * rules may use only "cluster time", a replicated monotonic clock, so the state stores each node's offset
- * from it to wall-clock time, and derives the timestamps of messages from those offsets.
+ * Sending a message: `3|wayne|hello` to a user, or `3|#general|hello` to a room. Every replica runs
+ * `decideSend`, and stores the message. The nodes that the recipients are connected to then deliver it.
  */
 
 import {
@@ -9,8 +8,8 @@ import {
   defineCommand,
   done,
   refuse,
-  type Decision,
   isRefusal,
+  type Decision,
   type CommandSource,
 } from '../../rules/command.ts';
 import {
@@ -20,23 +19,26 @@ import {
   roomLine,
   roomToWriteIn,
 } from '../../rules/rooms.ts';
-import { refuseIfNoSpaceForLine, enforceQuotas } from '../../rules/limits.ts';
+import { refuseIfNoSpaceForLine, checkUnreadQuota, refuseIfMailboxFull } from '../../rules/limits.ts';
 import type { TextInPlace } from '../../bytes/byte-writer.ts';
+import {
+  afterClockUpdate,
+  clockUpdateFor,
+  timestampAfter,
+  type ClockUpdate,
+} from '../../rules/wall-clock.ts';
 import { name, textInPlace, whole } from '../../schema/field.ts';
 import { fault } from '../../schema/line.ts';
-import { sendByVersion1 } from '../../rules/older-rules.ts';
 import type { MessageId } from '../../ids.ts';
 import { isBlocked } from '../../state/conversation.ts';
-import { timeOfLine } from '../../state/changes/lines.ts';
-import type { Change } from '../../state/changes/change.ts';
 import type { ChatState } from '../../state/chat-state.ts';
 import { onlineConnection } from '../../state/presence.ts';
 import { findAccount } from '../../state/people.ts';
 import type { Account, ConnectionRef } from '../../state/records.ts';
-import { wallClockOffset, withClock } from '../../state/conversation-tables.ts';
+import type { ChatResult } from '../../state/result.ts';
 import { VERSION_WITH } from '../../version-table.ts';
 
-export interface Send {
+interface Send {
   /** A name, an account ID, or a room. */
   readonly to: string;
   /** The wall-clock time of the node that received the command. It only affects the times that users see. */
@@ -48,15 +50,101 @@ export interface Send {
 /** Stands in for the ID of the message that a text replies to, if it replies to none. */
 export const NOT_A_REPLY = 0;
 
-/** Sends a text to a person or a room. */
+/** Sends a text to a user or a room. `versions.ts` has already checked that the sender is logged in. */
+function decideSend(
+  state: ChatState,
+  sender: Readonly<Account>,
+  { to, wallTimeMs, text }: Send,
+  source: CommandSource,
+): Decision<'said'> {
+  // A rule must not read a clock, so timestamps come from the times that nodes report in their commands.
+  const clockUpdate = clockUpdateFor(state, source.at.node, wallTimeMs);
+  if (to.startsWith('#')) return sendToRoom(state, sender, to, text, clockUpdate);
+
+  const recipient = findAccount(state, to);
+  if (recipient === undefined) return changeNothing({ kind: 'no-recipient', to });
+  return sendDirect(state, sender, recipient, NOT_A_REPLY, text, clockUpdate);
+}
+
+/** Sends a direct message. Replies and files are sent this way too. */
+export function sendDirect(
+  state: ChatState,
+  sender: Readonly<Account>,
+  recipient: Readonly<Account>,
+  replyTarget: MessageId | typeof NOT_A_REPLY,
+  text: Send['text'],
+  clockUpdate: ClockUpdate = null,
+): Decision<never> {
+  // The recipient must accept messages from the sender. A webhook's bot accepts none.
+  const botRefusal = refuseHookBot(state, recipient);
+  if (botRefusal !== null) return botRefusal;
+  if (isBlocked(state, recipient.index, sender.index)) return refuse('blocked-by', recipient.name);
+
+  // There must be space, and one sender may fill only a part of it with unread messages.
+  const full =
+    refuseIfMailboxFull(state, recipient) ??
+    refuseIfNoSpaceForLine(state) ??
+    checkUnreadQuota(state, sender.index, recipient);
+  if (full !== null) return full;
+
+  // The message is pushed to the recipient's connection. Without one, it waits in their mailbox.
+  const pushTo = onlineConnection(state, recipient)?.ref ?? null;
+  const line = { kind: 'text', sender: sender.index, from: sender.name, about: replyTarget, text } as const;
+  return {
+    result: sentResult(state, sender, recipient, pushTo, clockUpdate),
+    changes: afterClockUpdate(clockUpdate, { kind: 'sendDirect', to: recipient.index, line, pushTo }),
+  };
+}
+
+/** Adds a message to a room's history, from which its members receive it. */
+function sendToRoom(
+  state: ChatState,
+  sender: Readonly<Account>,
+  roomName: string,
+  text: Send['text'],
+  clockUpdate: ClockUpdate,
+): Decision<'said'> {
+  const full = refuseIfNoSpaceForLine(state);
+  if (full !== null) return full;
+  const room = roomToWriteIn(state, sender, roomName);
+  if (isRefusal(room)) return room;
+
+  const wallTimeMs = timestampAfter(state, clockUpdate, latestLineMs(state, room));
+  const changes = afterClockUpdate(clockUpdate, roomLine(room.index, sender, 'text', text));
+  return done('said', { subject: room.name, id: state.nextMessage, wallTimeMs }, changes);
+}
+
+/** Tells the sender of a direct message its ID and time, and whether the recipient is online. */
+function sentResult(
+  state: ChatState,
+  sender: Readonly<Account>,
+  recipient: Readonly<Account>,
+  pushTo: ConnectionRef | null,
+  clockUpdate: ClockUpdate,
+): Extract<ChatResult, { readonly kind: 'sent' }> {
+  // A device, such as the web page, is never `pushTo`, because it receives its messages from the history.
+  const isOnline =
+    pushTo !== null || (recipient.devices.length > 0 && state.presence.online.has(recipient.index));
+
+  return {
+    kind: 'sent',
+    id: state.nextMessage,
+    sender: sender.name,
+    recipient: recipient.name,
+    wallTimeMs: timestampAfter(state, clockUpdate, latestDirectLineMs(state, sender.index, recipient.index)),
+    state: isOnline ? 'pushed' : 'kept',
+  };
+}
+
 export const send = defineCommand('send', {
   code: 4,
   fields: { to: name, wallTimeMs: whole, text: textInPlace },
   sender: 'account',
-  sinceVersion: VERSION_WITH.quotas,
-  decide: (state, sender, body, source) =>
-    enforceQuotas(state, sender, sendToUserOrRoom(state, sender, body, source)),
-  olderRules: { [VERSION_WITH.mailboxes]: sendByVersion1, [VERSION_WITH.conversations]: sendToUserOrRoom },
+  rules: [
+    { sinceVersion: VERSION_WITH.quotas, decide: decideSend },
+    { sinceVersion: VERSION_WITH.conversations, decide: sendInVersion2 },
+    { sinceVersion: VERSION_WITH.mailboxes, decide: sendInVersion1 },
+  ],
 
   syntax: '3|name|text',
   parse(rest) {
@@ -79,127 +167,55 @@ export const send = defineCommand('send', {
   replies: { said: 'sent to {subject}' },
 });
 
-/**
- * Sends to a user or a room. If the command changes the clock offset of the sender's node, this line's time
- * must already reflect that. The state still has the old offset, so the cluster's new one is computed here.
- */
-function sendToUserOrRoom(
+/* Older rules, for old logs and for clusters that have not upgraded. */
+
+/** There are no quotas, and no webhooks. */
+function sendInVersion2(
   state: ChatState,
   sender: Readonly<Account>,
-  body: Send,
-  { at }: CommandSource,
+  { to, wallTimeMs, text }: Send,
+  source: CommandSource,
 ): Decision<'said'> {
-  const { conversations } = state;
-  const clockUpdate = clockChange(state, at.node, body.wallTimeMs);
-  const offsetMs =
-    clockUpdate === null
-      ? conversations.offsetMs
-      : wallClockOffset(withClock(conversations, clockUpdate.node, clockUpdate.offsetMs));
+  const clockUpdate = clockUpdateFor(state, source.at.node, wallTimeMs);
+  if (to.startsWith('#')) return sendToRoom(state, sender, to, text, clockUpdate);
 
-  const decision = body.to.startsWith('#')
-    ? (refuseIfNoSpaceForLine(state) ?? sendToRoom(state, sender, body, offsetMs))
-    : sendToUser(state, sender, body, offsetMs);
-
-  // A refusal has no changes, and does not update the clock either.
-  if (clockUpdate === null || decision.changes.length === 0) return decision;
-  return { result: decision.result, changes: [clockUpdate, ...decision.changes] };
-}
-
-function sendToRoom(
-  state: ChatState,
-  sender: Readonly<Account>,
-  { to, text }: Send,
-  offsetMs: number,
-): Decision<'said'> {
-  const room = roomToWriteIn(state, sender, to);
-  if (isRefusal(room)) return room;
-  const wallTimeMs = timeOfLine(state, latestLineMs(state, room), offsetMs);
-  return done('said', { subject: room.name, id: state.nextMessage, wallTimeMs }, [
-    roomLine(room.index, sender, 'text', text),
-  ]);
-}
-
-function sendToUser(
-  state: ChatState,
-  sender: Readonly<Account>,
-  { to, text }: Send,
-  offsetMs: number,
-): Decision<never> {
   const recipient = findAccount(state, to);
-  return recipient === undefined
-    ? changeNothing({ kind: 'no-recipient', to })
-    : sendDirect(state, sender, recipient, NOT_A_REPLY, text, offsetMs);
-}
-
-/**
- * Sends a direct message. `replyTarget` is the message that it replies to, and `offsetMs` converts cluster
- * time to the message's wall-clock time. The result's `state` is `pushed` if the recipient is online, and
- * `kept` if the message waits in their mailbox.
- */
-export function sendDirect(
-  state: ChatState,
-  sender: Readonly<Account>,
-  recipient: Readonly<Account>,
-  replyTarget: MessageId | typeof NOT_A_REPLY,
-  text: Send['text'],
-  offsetMs: number,
-): Decision<never> {
-  const botRefusal = refuseHookBot(state, recipient);
-  if (botRefusal !== null) return botRefusal;
+  if (recipient === undefined) return changeNothing({ kind: 'no-recipient', to });
   if (isBlocked(state, recipient.index, sender.index)) return refuse('blocked-by', recipient.name);
-
-  // Messages in flight to the recipient (`outstanding`) take space in the mailbox too.
-  const { mailboxMessages } = state.limits;
-  if (recipient.mailbox.size + recipient.outstanding >= mailboxMessages)
-    return changeNothing({ kind: 'mailbox-full', recipient: recipient.name, limit: mailboxMessages });
-  const full = refuseIfNoSpaceForLine(state);
+  const full = refuseIfMailboxFull(state, recipient) ?? refuseIfNoSpaceForLine(state);
   if (full !== null) return full;
 
-  // `pushTo` is the connection of the recipient's session, their one login that is not a device. They are
-  // also online if only a device of theirs is.
   const pushTo = onlineConnection(state, recipient)?.ref ?? null;
-  const isOnline =
-    pushTo !== null || (recipient.devices.length > 0 && state.presence.online.has(recipient.index));
+  const line = { kind: 'text', sender: sender.index, from: sender.name, about: NOT_A_REPLY, text } as const;
+  return {
+    result: sentResult(state, sender, recipient, pushTo, clockUpdate),
+    changes: afterClockUpdate(clockUpdate, { kind: 'sendDirect', to: recipient.index, line, pushTo }),
+  };
+}
 
-  const latestMs = latestDirectLineMs(state, sender.index, recipient.index);
+/** There are no rooms, and there is no history: a message is removed once it has arrived. */
+function sendInVersion1(
+  state: ChatState,
+  sender: Readonly<Account>,
+  { to, wallTimeMs, text }: Send,
+): Decision<never> {
+  const recipient = findAccount(state, to);
+  if (recipient === undefined) return changeNothing({ kind: 'no-recipient', to });
+  const full = refuseIfMailboxFull(state, recipient) ?? refuseIfNoSpaceForLine(state);
+  if (full !== null) return full;
+
+  const pushTo = onlineConnection(state, recipient)?.ref ?? null;
   return {
     result: {
       kind: 'sent',
       id: state.nextMessage,
       sender: sender.name,
       recipient: recipient.name,
-      wallTimeMs: timeOfLine(state, latestMs, offsetMs),
-      state: isOnline ? 'pushed' : 'kept',
+      wallTimeMs,
+      state: pushTo === null ? 'kept' : 'pushed',
     },
     changes: [
-      {
-        kind: 'sendDirect',
-        to: recipient.index,
-        line: { kind: 'text', sender: sender.index, from: sender.name, about: replyTarget, text },
-        pushTo,
-      },
+      { kind: 'storeMessage', account: recipient.index, from: sender.name, wallTimeMs, text, pushTo },
     ],
   };
-}
-
-/**
- * A node's clock offset is updated only if it differs by more than this, because a command may have waited
- * that long.
- */
-const CLOCK_TOLERANCE_MS = 5_000;
-
-/**
- * Returns the change that updates a node's offset between wall-clock and cluster time, or null if the stored
- * offset is close enough.
- */
-export function clockChange(
-  { conversations, atMs }: ChatState,
-  node: ConnectionRef['node'],
-  wallTimeMs: number,
-): Extract<Change, { readonly kind: 'setClock' }> | null {
-  const offsetMs = wallTimeMs - atMs;
-  const storedOffsetMs = conversations.clocks.get(node);
-  return storedOffsetMs !== undefined && Math.abs(offsetMs - storedOffsetMs) <= CLOCK_TOLERANCE_MS
-    ? null
-    : { kind: 'setClock', node, offsetMs };
 }

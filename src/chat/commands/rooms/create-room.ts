@@ -1,6 +1,6 @@
 import { defineCommand, refuse, type Decision } from '../../rules/command.ts';
 import { NO_LINE_MS, doneInRoom, roomLine, addMember, refuseIfTooManyRooms } from '../../rules/rooms.ts';
-import { enforceQuotas } from '../../rules/limits.ts';
+import { checkRoomQuota } from '../../rules/limits.ts';
 import { text, word } from '../../schema/field.ts';
 import { added } from '../../schema/group.ts';
 import { fault, isFault, lineReader, type Fault } from '../../schema/line.ts';
@@ -44,10 +44,11 @@ export const createRoom = defineCommand('found', {
     displayName: added(text),
   },
   sender: 'account',
-  sinceVersion: VERSION_WITH.quotas,
   needsSpaceFor: 'line',
-  decide: (state, caller, body) => enforceQuotas(state, caller, decideCreateRoom(state, caller, body)),
-  olderRules: { [VERSION_WITH.rooms]: decideCreateRoom },
+  rules: [
+    { sinceVersion: VERSION_WITH.quotas, decide: decideCreateRoom },
+    { sinceVersion: VERSION_WITH.rooms, decide: createRoomInVersion2 },
+  ],
   extensions: {
     sinceVersion: VERSION_WITH.roomDisplayNames,
     isUsedBy: ({ displayName }) => displayName !== undefined,
@@ -120,23 +121,35 @@ function parseWithDisplayName(
 function decideCreateRoom(
   state: ChatState,
   caller: Readonly<Account>,
-  { room: requestedName, entry, shows, displayName = '' }: NewRoom,
+  requested: NewRoom,
 ): Decision<'founded' | 'founded-as'> {
-  const { conversations } = state;
+  const { displayName = '' } = requested;
   const hasDisplayName = displayName !== '';
-  if (hasDisplayName && conversations.findRoom(`#${displayName}`) !== undefined)
+  if (hasDisplayName && state.conversations.findRoom(`#${displayName}`) !== undefined)
     return refuse('room-taken', `#${displayName}`);
 
-  const room = hasDisplayName ? withSuffixIfTaken(state, requestedName) : requestedName;
+  const room = hasDisplayName ? withSuffixIfTaken(state, requested.room) : requested.room;
+  const refusal = refuseNewRoom(state, caller, room) ?? checkRoomQuota(state, caller.index, room);
+  return refusal ?? addRoom(state, caller, { ...requested, room });
+}
+
+/** The refusal if the name is in use, or if the cluster or the caller has too many rooms; otherwise null. */
+function refuseNewRoom(state: ChatState, caller: Readonly<Account>, room: string): Decision<never> | null {
+  const { conversations } = state;
   if (conversations.findRoom(room) !== undefined) return refuse('room-taken', room);
 
   const { rooms } = conversations.limits;
   if (conversations.rooms >= rooms) return refuse('too-many-rooms', room, rooms);
-  const refusal = refuseIfTooManyRooms(state, caller, room);
-  if (refusal !== null) return refusal;
+  return refuseIfTooManyRooms(state, caller, room);
+}
 
-  const index = conversations.next;
-  return doneInRoom(state, NO_LINE_MS, hasDisplayName ? 'founded-as' : 'founded', room, displayName, [
+function addRoom(
+  state: ChatState,
+  caller: Readonly<Account>,
+  { room, entry, shows, displayName = '' }: NewRoom,
+): Decision<'founded' | 'founded-as'> {
+  const index = state.conversations.next;
+  return doneInRoom(state, NO_LINE_MS, displayName === '' ? 'founded' : 'founded-as', room, displayName, [
     { kind: 'addRoom', room: { name: room, entry, shows, owner: caller.index, displayName } },
     addMember(state, index, caller.index),
     roomLine(index, caller, 'joined', ''),
@@ -152,4 +165,15 @@ function withSuffixIfTaken({ conversations }: ChatState, name: string): string {
 export function numberedRoomName(name: string, number: number): string {
   const suffix = `-${number}`;
   return `${name.slice(0, MAX_NAME_LENGTH - suffix.length)}${suffix}`;
+}
+
+/* Older rules, for old logs and for clusters that have not upgraded. */
+
+/** There are no quotas, and no display names. */
+function createRoomInVersion2(
+  state: ChatState,
+  caller: Readonly<Account>,
+  requested: NewRoom,
+): Decision<'founded' | 'founded-as'> {
+  return refuseNewRoom(state, caller, requested.room) ?? addRoom(state, caller, requested);
 }

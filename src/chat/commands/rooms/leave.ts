@@ -19,29 +19,36 @@ export const leave = defineCommand('leave', {
   code: 12,
   fields: { room: text },
   sender: 'account',
-  sinceVersion: VERSION_WITH.declinedInvitations,
-  decide(state, caller, body) {
-    const room = findRoom(state, body.room);
-    const status = room === null ? undefined : membershipIn(state, room, caller.index);
-    if (room === null || status?.kind !== 'invited') return leaveRoom(state, caller, body);
-
-    return done('declined', { subject: room.name }, [
-      {
-        kind: 'setMembership',
-        room: room.index,
-        account: caller.index,
-        membership: afterInvitation(state, status),
-      },
-      ...rememberLeaving(state, room, caller.index),
-    ]);
-  },
-  olderRules: { [VERSION_WITH.rooms]: leaveRoom },
+  rules: [
+    { sinceVersion: VERSION_WITH.declinedInvitations, decide: leaveOrDecline },
+    { sinceVersion: VERSION_WITH.rooms, decide: leaveRoom },
+  ],
 
   syntax: 'leave|#room',
   help: { coveredBy: 'create|#room' },
   slashCommand: { usage: '/leave', line: 'leave|ROOM', help: 'leave this room', helpPage: 'rooms' },
   replies: { left: 'you left {subject}', declined: 'you are not invited to {subject} any more' },
 });
+
+function leaveOrDecline(
+  state: ChatState,
+  caller: Readonly<Account>,
+  body: { readonly room: string },
+): Decision<'left' | 'declined'> {
+  const room = findRoom(state, body.room);
+  const status = room === null ? undefined : membershipIn(state, room, caller.index);
+  if (room === null || status?.kind !== 'invited') return leaveRoom(state, caller, body);
+
+  return done('declined', { subject: room.name }, [
+    {
+      kind: 'setMembership',
+      room: room.index,
+      account: caller.index,
+      membership: afterInvitation(state, status),
+    },
+    ...rememberLeaving(state, room, caller.index),
+  ]);
+}
 
 function leaveRoom(
   state: ChatState,

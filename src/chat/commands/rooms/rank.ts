@@ -48,15 +48,16 @@ export const rank = defineCommand('rank', {
   code: 53,
   fields: { room: text, name: text, rank: word(...RANKS) },
   sender: 'account',
-  sinceVersion: VERSION_WITH.ranksByOperators,
-  decide: (state, caller, body) => decideRank(state, caller, body, rankRefusal),
-  /** In version 4, only the owner changes the rank of members. */
-  olderRules: {
-    [VERSION_WITH.ranks]: (state, caller, body) =>
-      decideRank(state, caller, body, (room, account) =>
-        room.owner === account ? null : refuse('not-the-owner', room.name),
-      ),
-  },
+  rules: [
+    {
+      sinceVersion: VERSION_WITH.ranksByOperators,
+      decide: (state, caller, body) => decideRank(state, caller, body, rankRefusal),
+    },
+    {
+      sinceVersion: VERSION_WITH.ranks,
+      decide: (state, caller, body) => decideRank(state, caller, body, rankRefusalInVersion4),
+    },
+  ],
   extensions: { ...SPEAKER_EXTENSION, isUsedBy: ({ rank: requested }) => requested === 'speaker' },
 
   syntax: 'rank|#room|name|rank',
@@ -131,6 +132,10 @@ const rankRefusal: RankCheck = (room, account, membership, requested) => {
     return refuseUnprivileged(room, 'not-the-owner');
   return isOperatorOf(room, account) ? null : refuseUnprivileged(room, 'not-an-operator');
 };
+
+/** Only the owner changes the rank of members. */
+const rankRefusalInVersion4: RankCheck = (room, account) =>
+  room.owner === account ? null : refuse('not-the-owner', room.name);
 
 function decideRank(
   state: ChatState,

@@ -14,18 +14,10 @@ export const remove = defineCommand('remove', {
   code: 14,
   fields: { room: text, name: text },
   sender: 'account',
-  sinceVersion: VERSION_WITH.ranks,
-  decide(state, caller, body) {
-    const found = memberToRemove(state, caller, body);
-    return isRefusal(found) ? found : decideRemoval(state, caller, found);
-  },
-  olderRules: {
-    /** Before version 4, only the owner removes members, and may also remove themselves. */
-    [VERSION_WITH.rooms](state, caller, body) {
-      const found = memberForOwner(state, caller, body);
-      return isRefusal(found) ? found : decideRemoval(state, caller, found);
-    },
-  },
+  rules: [
+    { sinceVersion: VERSION_WITH.ranks, decide: decideRemove },
+    { sinceVersion: VERSION_WITH.rooms, decide: removeBeforeVersion4 },
+  ],
 
   syntax: 'remove|#room|name',
   help: { coveredBy: 'topic|#room|text' },
@@ -38,16 +30,34 @@ export const remove = defineCommand('remove', {
   replies: { removed: 'you removed {name} from {subject}' },
 });
 
-const decideRemoval = (
+interface Remove {
+  readonly room: string;
+  readonly name: string;
+}
+
+function decideRemove(state: ChatState, caller: Readonly<Account>, body: Remove): Decision<'removed'> {
+  const found = memberToRemove(state, caller, body);
+  return isRefusal(found) ? found : removeAndBar(state, caller, found.room, found.person);
+}
+
+function removeAndBar(
   state: ChatState,
   caller: Readonly<Account>,
-  { room, person }: { readonly room: Readonly<Room>; readonly person: Readonly<Account> },
-): Decision<'removed'> =>
-  doneInRoom(
-    state,
-    latestLineMs(state, room),
-    'removed',
-    room.name,
-    person.name,
-    removeMember(state, room, caller, person, { kind: 'barred' }),
-  );
+  room: Readonly<Room>,
+  person: Readonly<Account>,
+): Decision<'removed'> {
+  const changes = removeMember(state, room, caller, person, { kind: 'barred' });
+  return doneInRoom(state, latestLineMs(state, room), 'removed', room.name, person.name, changes);
+}
+
+/* Older rules, for old logs and for clusters that have not upgraded. */
+
+/** Only the owner removes members, and may also remove themselves. */
+function removeBeforeVersion4(
+  state: ChatState,
+  caller: Readonly<Account>,
+  body: Remove,
+): Decision<'removed'> {
+  const found = memberForOwner(state, caller, body);
+  return isRefusal(found) ? found : removeAndBar(state, caller, found.room, found.person);
+}

@@ -4,12 +4,11 @@
  *
  * Declare it:
  * 1. Name its feature in the unreleased row of `version-table.ts`, and use that as its `sinceVersion`. It
- *    stays off until that version is released. Additions to a released command go in its `extensions`, and a
- *    replaced rule goes in its `olderRules`.
+ *    stays off until that version is released.
  * 2. Take the next free `code`, which a test title in `test/chat/commands/declarations.test.ts` names. Set
  *    `slashCommand` to null, because the slash commands are frozen.
- * 3. List it in `index.ts`, in the order of `help`. Its `help` is a line, or `{ coveredBy }` if another
- *    command's line covers it. For one that the leader repeats, see `transport/pipe/recurring-commands.ts`.
+ * 3. List it in `commands/index.ts`, in the order of `help`. For a command that the leader repeats, see
+ *    `transport/pipe/recurring-commands.ts`.
  *
  * Write its rule:
  * 4. Append new refusals to `REFUSALS` (`text/refusals.ts`). The usual replies are in `replies` below, and
@@ -27,6 +26,11 @@
  *
  * At its release, add it to docs/reference/protocol.md and CHANGELOG.md, its bytes to
  * `test/chat/commands/released-commands.ts`, and a step to `test/end-to-end/worst-case`.
+ *
+ * To change a released command:
+ * - Declare a new option or field in its `extensions`, as `commands/rooms/rank.ts` does.
+ * - Put a new rule first in its list of `rules`, and move the replaced one to the end of the file, as
+ *   `commands/accounts/create.ts` does. The helpers that older rules call must keep their behavior too.
  */
 import { defineCommand, isRefusal, refuse } from '../../rules/command.ts';
 import { doneInRoom, latestLineMs, roomLine, roomOfMember, refusePosting } from '../../rules/rooms.ts';
