@@ -1,4 +1,4 @@
-import { ADMINISTRATOR_COMMANDS } from '../../src/chat/commands/administration/administer.ts';
+import { ADMINISTRATOR_COMMANDS } from '../../src/chat/commands/administration/admin-actions.ts';
 import type { CommandBody } from '../../src/chat/commands/index.ts';
 import type { LoginProof } from '../../src/chat/rules/logins.ts';
 import {

@@ -93,14 +93,19 @@ export const operatorCommandCodec = oneOf(
   Object.fromEntries(AUDIT_KINDS.map((kind) => [kind, OPERATOR_COMMANDS[kind].fields])),
 ) as unknown as Codec<OperatorCommand>;
 
+export interface OperatorRequest {
+  /** The operator's name, for the audit log. */
+  readonly operator: string;
+  readonly command: OperatorCommand;
+}
+
 /**
  * Decides an operator command. A successful one gets an audit entry that names the operator.
  * @param administrator set if an administrator sent the command. `operator` is then their name.
  */
 export function decideOperatorCommand(
   state: ChatState,
-  _ref: unknown,
-  { operator, command }: { readonly operator: string; readonly command: OperatorCommand },
+  { operator, command }: OperatorRequest,
   source: CommandSource,
   administrator?: AccountIndex,
 ): Decision<never> {

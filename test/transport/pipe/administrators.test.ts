@@ -11,7 +11,7 @@
  */
 
 import { beforeEach, describe, expect, it } from 'vitest';
-import { ADMINISTRATOR_COMMANDS } from '../../../src/chat/commands/administration/administer.ts';
+import { ADMINISTRATOR_COMMANDS } from '../../../src/chat/commands/administration/admin-actions.ts';
 import { RULES } from '../../../src/chat/versions.ts';
 import { copyOf } from '../../chat/snapshot/snapshot-helpers.ts';
 import { APP_PASSWORD, AdministeredChat, SITE } from './administered-chat.ts';

@@ -4,9 +4,7 @@
  * administrator from becoming another user, or from reading more than before (SECURITY.md).
  */
 
-import { parsePositive } from '../../../base/whole-number.ts';
-import { withRoomPrefix } from '../../operator/hook.ts';
-import { OPERATOR_COMMANDS, decideOperatorCommand, type OperatorCommand } from '../../operator/index.ts';
+import { decideOperatorCommand, isOperatorSuccess } from '../../operator/index.ts';
 import { DAY_MS } from '../../operator/operator-command.ts';
 import { auditChange } from '../../rules/audit.ts';
 import {
@@ -20,10 +18,9 @@ import {
 import { refuseIfFull } from '../../rules/limits.ts';
 import { refuseIfAppPassword } from '../../rules/logins.ts';
 import { findRoom, refuseHookBot } from '../../rules/rooms.ts';
-import { MAX_USER_INVITATIONS, inviteAll, invitees } from '../../rules/team-invitations.ts';
-import { text, type Codec, type ValueOf } from '../../schema/field.ts';
-import { oneOf } from '../../schema/group.ts';
-import { fault, firstField, type Fault } from '../../schema/line.ts';
+import { MAX_USER_INVITATIONS, inviteAll, type invitees } from '../../rules/team-invitations.ts';
+import type { ValueOf } from '../../schema/field.ts';
+import { isFault } from '../../schema/line.ts';
 import type { Change } from '../../state/changes/change.ts';
 import type { ChatState } from '../../state/chat-state.ts';
 import { lacksActiveOwner } from '../../state/conversation.ts';
@@ -32,43 +29,18 @@ import { isOn } from '../../state/login-and-mail.ts';
 import { findAccount } from '../../state/people.ts';
 import type { Account } from '../../state/records.ts';
 import { operatorResult } from '../../state/result.ts';
-import { MAX_INVITEES, addressCandidatesIn, addressesIn, isMailAddress } from '../../text/mail-addresses.ts';
-import { refusalText } from '../../text/refusals.ts';
 import { VERSION_WITH } from '../../version-table.ts';
-import { CODE_PATTERN, VALID_MS, invitationsOfUsers } from '../accounts/invitation.ts';
-
-/** The operator commands that an administrator may send. Their order is stored. */
-export const ADMINISTRATOR_COMMANDS = ['invite', 'revoke', 'ban', 'unban', 'unhook', 'owner'] as const;
-
-type AllowedCommand = Extract<OperatorCommand, { readonly kind: (typeof ADMINISTRATOR_COMMANDS)[number] }>;
-/** What an administrator can do. The last two run no operator command, and are decided in this file. */
-type Action =
-  | AllowedCommand
-  | { readonly kind: 'password-link'; readonly name: string }
-  | { readonly kind: 'invite-team'; readonly invitees: ValueOf<typeof invitees> };
-
-/**
- * An action as it was typed. The node replaces an invitation's code with its digest. From `seed`, it derives
- * a code for each address.
- */
-type TypedAction =
-  | Exclude<Action, { readonly kind: 'invite' | 'invite-team' }>
-  | { readonly kind: 'invite'; readonly code: string; readonly note: string }
-  | { readonly kind: 'invite-team'; readonly seed: string; readonly addresses: readonly string[] };
-
-const actionCodec = oneOf('administratorAction', {
-  ...Object.fromEntries(ADMINISTRATOR_COMMANDS.map((kind) => [kind, OPERATOR_COMMANDS[kind].fields])),
-  'password-link': { name: text },
-  'invite-team': { invitees },
-}) as unknown as Codec<Action>;
+import { VALID_MS, invitationsOfUsers } from '../accounts/invitation.ts';
+import {
+  INVITE_TEAM_EXTENSION,
+  actionCodec,
+  parseAction,
+  type Action,
+  type AllowedCommand,
+} from './admin-actions.ts';
 
 /** Limits one administrator's audit entries, so that they cannot push earlier ones out of the log. */
 const MAX_ACTIONS_PER_DAY = 100;
-const MAX_NOTE_LENGTH = 200;
-
-const USAGE =
-  'admin takes invite|CODE|note, revoke|7, ban|name|reason, unban|name, unhook|#room|name, owner|#room|name ' +
-  'or password-link|name; CODE is 16 to 128 random letters and digits';
 
 /** Runs an action for an administrator. The result's `subject` is that of the audit entry. */
 export const administer = defineCommand('administer', {
@@ -83,23 +55,21 @@ export const administer = defineCommand('administer', {
     if (refusal !== null) return refusal;
 
     const decision = decideAction(state, caller, action, source);
+    if (!isOperatorSuccess(decision.result)) return decision;
 
-    // `ordered` is the result kind of a successful operator command. It becomes a reply for the user.
-    const { result, changes } = decision;
-    const hasSucceeded = result.kind === 'ordered';
-    return hasSucceeded ? done(`admin-${action.kind}`, { subject: result.subject }, changes) : decision;
+    // That result is meant for an operator's command line. A user gets one of the `replies` below.
+    return done(`admin-${action.kind}`, { subject: decision.result.subject }, decision.changes);
   },
   extensions: {
-    sinceVersion: VERSION_WITH.teamInvitations,
+    ...INVITE_TEAM_EXTENSION,
     isUsedBy: ({ action }) => action.kind === 'invite-team',
-    ifUnsupported: USAGE,
     helpRow: { line: 'admin|invite-team|SEED|addresses', help: 'invite up to 100 people by email' },
   },
 
   syntax: 'admin|ban|name|reason',
   parse(rest) {
     const action = parseAction(rest);
-    return 'fault' in action ? action : { action };
+    return isFault(action) ? action : { action };
   },
   help: 'for administrators; also invite, revoke, unban, unhook, owner and password-link',
   slashCommand: null,
@@ -126,7 +96,7 @@ function refuseOverDailyLimit(state: ChatState, { index }: Readonly<Account>): D
     : refuse('too-many-admin-actions', '', MAX_ACTIONS_PER_DAY);
 }
 
-/** Returns a refusal for an action that only an operator may take. */
+/** The checks that an administrator must pass in addition to those of the operator command. */
 function refuseAction(state: ChatState, action: Action): Decision<never> | null {
   switch (action.kind) {
     case 'revoke':
@@ -205,13 +175,15 @@ function decideAction(
 /** Decides the operator command, with the administrator in the operator's place in the audit entry. */
 function runAsAdministrator(
   state: ChatState,
-  { index, name }: Readonly<Account>,
+  caller: Readonly<Account>,
   action: AllowedCommand,
   source: CommandSource,
 ): Decision<never> {
   // An administrator's invitation has the same terms as any user's: one account, within a week.
-  const command = action.kind === 'invite' ? { ...action, uses: 1, forMs: VALID_MS, inviter: index } : action;
-  const { result, changes } = decideOperatorCommand(state, null, { operator: name, command }, source, index);
+  const command =
+    action.kind === 'invite' ? { ...action, uses: 1, forMs: VALID_MS, inviter: caller.index } : action;
+  const body = { operator: caller.name, command };
+  const { result, changes } = decideOperatorCommand(state, body, source, caller.index);
 
   // Operators get `no-room` or `no-hook`, from which an administrator could learn that a private room exists.
   if (action.kind === 'unhook' && result.kind === 'refused') return refuse('no-hook', action.name);
@@ -257,36 +229,4 @@ function inviteTeam(
   const { subject, note, count, changes } = invited;
   const audit = auditChange(state, { by: name, administrator: index, what: 'invite-team', subject, note });
   return { result: operatorResult(subject, count), changes: [...changes, audit] };
-}
-
-/** Parses an action's word and its one or two arguments, as in `ban|ann|spam`. */
-function parseAction(rest: string | null): TypedAction | Fault {
-  const [word, fields] = firstField(rest);
-  const [first, remainder] = firstField(fields);
-  const second = remainder?.trim() ?? '';
-  const kind = word.toLowerCase();
-  if (kind === 'invite-team') return parseInviteTeam(first, second);
-  if (second.length > MAX_NOTE_LENGTH)
-    return fault(refusalText('too-long', { subject: 'the text', limit: MAX_NOTE_LENGTH }));
-
-  if (kind === 'invite' && CODE_PATTERN.test(first)) return { kind, code: first, note: second };
-  const invitation = parsePositive(first);
-  if (kind === 'revoke' && invitation !== null) return { kind, invitation };
-  if (kind === 'ban' && first !== '') return { kind, name: first, note: second };
-  if ((kind === 'unban' || kind === 'password-link') && first !== '') return { kind, name: first };
-  if ((kind === 'unhook' || kind === 'owner') && first !== '' && second !== '')
-    return { kind, room: withRoomPrefix(first), name: second };
-
-  return fault(USAGE);
-}
-
-/** One invalid address fails the whole list, so that nobody is left out unnoticed. */
-function parseInviteTeam(seed: string, list: string): TypedAction | Fault {
-  const addresses = addressesIn(list);
-  const hasRightCount = addresses.length > 0 && addresses.length <= MAX_INVITEES;
-  if (CODE_PATTERN.test(seed) && hasRightCount && addressCandidatesIn(list).every(isMailAddress))
-    return { kind: 'invite-team', seed, addresses };
-
-  const usage = `admin|invite-team takes 16 to 128 random letters and digits, and 1 to ${MAX_INVITEES} valid email addresses`;
-  return { ...fault(usage), newer: { sinceVersion: VERSION_WITH.teamInvitations, ifUnsupported: USAGE } };
 }

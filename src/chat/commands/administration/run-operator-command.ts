@@ -1,4 +1,4 @@
-import { changeNothing, defineInternalCommand } from '../../rules/command.ts';
+import { changeNothing, defineInternalCommand, type Rule } from '../../rules/command.ts';
 import { isMentionAllName } from '../../rules/new-accounts.ts';
 import { text } from '../../schema/field.ts';
 import {
@@ -6,15 +6,16 @@ import {
   decideOperatorCommand,
   operatorCommandCodec,
   isOperatorSuccess,
+  type OperatorRequest,
 } from '../../operator/index.ts';
 import { VERSIONS, VERSION_WITH } from '../../version-table.ts';
 
-function ruleOfVersion(version: number): typeof decideOperatorCommand {
-  return (state, ref, body, source) => {
+function ruleOfVersion(version: number): Rule<'node', OperatorRequest, never> {
+  return (state, _node, body, source) => {
     const { command } = body;
     if (OPERATOR_COMMANDS[command.kind].sinceVersion > version) return changeNothing({ kind: 'unreadable' });
 
-    const decision = decideOperatorCommand(state, ref, body, source);
+    const decision = decideOperatorCommand(state, body, source);
 
     // The reserved name `all` is checked last, so any other refusal of a new account comes first.
     const addsAccount = command.kind === 'add' && isOperatorSuccess(decision.result);
@@ -33,7 +34,6 @@ const versions = VERSIONS.map((it) => it.version).filter((it) => it >= VERSION_W
  */
 export const runOperatorCommand = defineInternalCommand('operate', {
   code: 29,
-  /** `operator` is the operator's name, for the audit log. */
   fields: { operator: text, command: operatorCommandCodec },
   sender: 'node',
   rules: versions.toReversed().map((version) => ({ sinceVersion: version, decide: ruleOfVersion(version) })),
