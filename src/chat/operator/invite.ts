@@ -4,7 +4,6 @@ import { added, type ValuesOf } from '../schema/group.ts';
 import { account, digest, text, whole } from '../schema/field.ts';
 import type { Change } from '../state/changes/change.ts';
 import type { ChatState } from '../state/chat-state.ts';
-import { NEWEST, VERSION_WITH } from '../version-table.ts';
 import { addressesIn } from '../text/mail-addresses.ts';
 import { MAX_INVITATIONS } from '../state/people.ts';
 import {
@@ -69,14 +68,10 @@ export const invite = defineOperatorCommand('invite', {
     uses: number(10_000, 1, 'how many accounts it can create'),
     days: number(3_650, 14, 'how many days it is valid'),
     note: optionalText('a note for the list of invitations'),
-    ...(NEWEST >= VERSION_WITH.loginSettings && {
-      to: {
-        ...optionalText(
-          'email addresses to send it to; all get the same code, with one use for each address',
-        ),
-        type: 'addresses' as const,
-      },
-    }),
+    to: {
+      ...optionalText('email addresses to send it to; all get the same code, with one use for each address'),
+      type: 'addresses' as const,
+    },
   },
   secret: 'code',
   returnsCount: true,
