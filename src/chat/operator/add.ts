@@ -1,14 +1,9 @@
+import { DAY_MS } from '../../base/units.ts';
 import { refuseNewAccount } from '../rules/new-accounts.ts';
 import { text, whole } from '../schema/field.ts';
 import { Person } from '../state/people.ts';
 import { wallTimeNow } from '../state/conversation-tables.ts';
-import {
-  DAY_MS,
-  passwordInstructions,
-  newName,
-  defineOperatorCommand,
-  passwordDays,
-} from './operator-command.ts';
+import { passwordInstructions, newName, defineOperatorCommand, passwordDays } from './operator-command.ts';
 
 /**
  * The operator command that creates an account with a one-time password. The user has `forMs` to replace it

@@ -1,3 +1,4 @@
+import { DAY_MS } from '../../base/units.ts';
 import type { AccountIndex } from '../ids.ts';
 import { refuse, type Decision } from '../rules/command.ts';
 import { added, type ValuesOf } from '../schema/group.ts';
@@ -6,13 +7,7 @@ import type { Change } from '../state/changes/change.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { addressesIn } from '../text/mail-addresses.ts';
 import { MAX_INVITATIONS } from '../state/people.ts';
-import {
-  DAY_MS,
-  optionalText,
-  number,
-  defineOperatorCommand,
-  type OperatorOutcome,
-} from './operator-command.ts';
+import { optionalText, number, defineOperatorCommand, type OperatorOutcome } from './operator-command.ts';
 
 /**
  * `key` is the digest of the invitation's secret code, `uses` how many accounts it can create, and `forMs`

@@ -275,5 +275,3 @@ export const passwordInstructions = (name: string, secret: string, days: number)
 
 /** How many days a one-time password is valid. */
 export const passwordDays = number(365, 7, 'how many days the one-time password is valid');
-
-export const DAY_MS = 86_400_000;

@@ -1,9 +1,9 @@
+import { DAY_MS } from '../../base/units.ts';
 import { endLogins } from '../rules/logins.ts';
 import { refuseHookBot } from '../rules/rooms.ts';
 import { text, whole } from '../schema/field.ts';
 import {
   withAccount,
-  DAY_MS,
   passwordInstructions,
   defineOperatorCommand,
   passwordDays,

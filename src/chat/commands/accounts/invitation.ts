@@ -1,3 +1,4 @@
+import { DAY_MS } from '../../../base/units.ts';
 import { defineCommand, done, isRefusal, refuse } from '../../rules/command.ts';
 import { refuseIfFull } from '../../rules/limits.ts';
 import { refuseIfAppPassword } from '../../rules/logins.ts';
@@ -5,7 +6,6 @@ import { MAX_USER_INVITATIONS } from '../../rules/team-invitations.ts';
 import { digest } from '../../schema/field.ts';
 import { fault } from '../../schema/line.ts';
 import { createInvitation } from '../../operator/invite.ts';
-import { DAY_MS } from '../../operator/operator-command.ts';
 import type { ChatState } from '../../state/chat-state.ts';
 import type { Invitation } from '../../state/people.ts';
 import { invitationsPerUser } from '../../state/settings-and-hooks.ts';

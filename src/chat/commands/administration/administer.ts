@@ -4,8 +4,8 @@
  * administrator from becoming another user, or from reading more than before (SECURITY.md).
  */
 
+import { DAY_MS } from '../../../base/units.ts';
 import { decideOperatorCommand, isOperatorSuccess } from '../../operator/index.ts';
-import { DAY_MS } from '../../operator/operator-command.ts';
 import { auditChange } from '../../rules/audit.ts';
 import {
   defineCommand,

@@ -3,6 +3,7 @@
  * `limitFiles` for files, and `limitChat` for memory, messages, accounts and mailboxes.
  */
 
+import { MIB } from '../../../base/units.ts';
 import { defineInternalCommand, refuse } from '../../rules/command.ts';
 import { conversationLimits } from '../../state/conversation.ts';
 import { optional, whole } from '../../schema/field.ts';
@@ -54,11 +55,9 @@ export const limitFiles = defineInternalCommand('limit-files', {
   }),
 });
 
-const MEGABYTE = 2 ** 20;
-
 /** The current usage for each limit. */
 const USAGE_BY_LIMIT = {
-  memoryMB: ({ limitedBytes }: ChatState): number => Math.ceil(limitedBytes / MEGABYTE),
+  memoryMB: ({ limitedBytes }: ChatState): number => Math.ceil(limitedBytes / MIB),
   storedMessages: ({ messages }: ChatState): number => messages.live,
   accounts: ({ accounts }: ChatState): number => accounts.size,
   /** The messages in the fullest mailbox, including those in flight (`outstanding`). */
@@ -79,7 +78,7 @@ export const shownChatLimits = ({
   accounts,
   mailboxMessages,
 }: ChatLimits): Readonly<Record<ChatLimitName, number>> => ({
-  memoryMB: Math.floor(stateBytes / MEGABYTE),
+  memoryMB: Math.floor(stateBytes / MIB),
   storedMessages,
   accounts,
   mailboxMessages,
@@ -117,7 +116,7 @@ export const limitChat = defineInternalCommand('limit-chat', {
           limits: {
             ...limits,
             stateBytes:
-              memoryMB === null ? limits.stateBytes : Math.min(memoryMB * MEGABYTE, Number.MAX_SAFE_INTEGER),
+              memoryMB === null ? limits.stateBytes : Math.min(memoryMB * MIB, Number.MAX_SAFE_INTEGER),
             storedMessages: storedMessages ?? limits.storedMessages,
             accounts: accounts ?? limits.accounts,
             mailboxMessages: mailboxMessages ?? limits.mailboxMessages,

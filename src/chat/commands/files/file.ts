@@ -4,6 +4,7 @@
  * `claimFiles` and `sendTo`.
  */
 
+import { MIB } from '../../../base/units.ts';
 import {
   changeNothing,
   defineCommand,
@@ -34,7 +35,6 @@ import type { AccountIndex, MessageId } from '../../ids.ts';
 import { VERSION_WITH } from '../../version-table.ts';
 import { replyTo } from '../messages/reply.ts';
 
-const MEGABYTE = 2 ** 20;
 /** The fraction by which files may exceed their limit until older ones have been removed. */
 const MAX_OVERSHOOT = 1 / 8;
 export const FILE_ID = /^[0-9a-f]{32}$/;
@@ -126,7 +126,7 @@ export function claimFiles(
 function fileRefusal(state: ChatState, attachment: StoredFile): Decision<never> | null {
   const limits = fileLimits(state);
   if (attachment.bytes > limits.file)
-    return refuse('file-too-large', attachment.name, Math.ceil(limits.file / MEGABYTE));
+    return refuse('file-too-large', attachment.name, Math.ceil(limits.file / MIB));
   if (fileWithId(state, attachment.id) !== null) return refuse('file-sent', attachment.name);
   if (state.files.bytes > limits.inAll * (1 + MAX_OVERSHOOT)) return refuse('files-full', attachment.name);
   return null;

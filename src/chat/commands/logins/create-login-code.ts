@@ -1,3 +1,4 @@
+import { MINUTE_MS } from '../../../base/units.ts';
 import { defineCommand, done } from '../../rules/command.ts';
 import { refuseIfAppPassword } from '../../rules/logins.ts';
 import { digest } from '../../schema/field.ts';
@@ -5,7 +6,7 @@ import { fault } from '../../schema/line.ts';
 import { VERSION_WITH } from '../../version-table.ts';
 
 /** Long enough for another device, or another page of the same browser, to log in. */
-const CODE_VALID_MS = 60_000;
+const CODE_VALID_MS = MINUTE_MS;
 /** The shortest code that a client may choose. */
 const MIN_CHARACTERS = 16;
 

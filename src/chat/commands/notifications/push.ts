@@ -1,3 +1,4 @@
+import { DAY_MS } from '../../../base/units.ts';
 import { defineCommand, done, refuse } from '../../rules/command.ts';
 import { refuseIfFull } from '../../rules/limits.ts';
 import { refuseIfAppPassword } from '../../rules/logins.ts';
@@ -17,7 +18,7 @@ const ADDRESS = /^https:\/\/[\x21-\x7b\x7d\x7e]{1,1000}$/;
 const KEY = /^B[A-P][A-Za-z0-9_-]{85}$/;
 const AUTH = /^[A-Za-z0-9_-]{22}$/;
 /** Repeating a subscription within this time changes nothing. */
-const FRESH_MS = 86_400_000;
+const FRESH_MS = DAY_MS;
 
 /** Subscribes a browser to push notifications, which it gets while no page is open. */
 export const push = defineCommand('push', {
