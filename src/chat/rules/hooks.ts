@@ -25,8 +25,8 @@ import {
   servesRoom,
 } from '../state/settings-and-hooks.ts';
 import { VERSION_WITH } from '../version-table.ts';
-import { changeNothing, isRefusal, refuse, type Decision } from './command.ts';
-import { refuseIfFull } from './limits.ts';
+import { isRefusal, refuse, type Decision } from './command.ts';
+import { refuseIfFull, refuseIfNoSpaceForAccount } from './limits.ts';
 import { NO_LINE_MS, addMember, deleteHookChanges, doneInRoom, latestLineMs, roomLine } from './rooms.ts';
 
 /** The most webhooks in one room. */
@@ -184,12 +184,7 @@ function addRoom(state: ChatState, room: Readonly<Room>, bot: Readonly<Account>)
 function refuseNewBot(state: ChatState, room: Readonly<Room>, bot: string): Decision<never> | null {
   if (isTaken(state, bot)) return refuse('bot-taken', bot);
 
-  const refusal = refuseIfNoSpaceForBot(state, room);
-  if (refusal !== null) return refusal;
-
-  const { accounts: limit } = state.limits;
-  if (state.accounts.size >= limit) return changeNothing({ kind: 'full', what: 'accounts', limit });
-  return refuseIfFull(state);
+  return refuseIfNoSpaceForBot(state, room) ?? refuseIfNoSpaceForAccount(state);
 }
 
 function refuseIfNoSpaceForBot(state: ChatState, room: Readonly<Room>): Decision<never> | null {

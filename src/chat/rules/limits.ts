@@ -45,9 +45,13 @@ export function refuseIfNoSpaceForAccount(state: ChatState): Decision<never> | n
   return refuseIfFull(state);
 }
 
-/** The refusal if the recipient's mailbox has no space for another message; null if it has. */
-export function refuseIfMailboxFull(state: ChatState, recipient: Readonly<Account>): Decision<never> | null {
-  if (spaceInMailbox(state, recipient) > 0) return null;
+/** The refusal if the recipient's mailbox has no space for `count` more messages; null if it has. */
+export function refuseIfMailboxFull(
+  state: ChatState,
+  recipient: Readonly<Account>,
+  count = 1,
+): Decision<never> | null {
+  if (spaceInMailbox(state, recipient) >= count) return null;
   return changeNothing({
     kind: 'mailbox-full',
     recipient: recipient.name,

@@ -139,16 +139,16 @@ export function refuseIfBannedWithoutPassword(
 const appPasswordOf = ({ client, connection }: CommandSource): string => (client ?? connection)?.app ?? '';
 
 /**
- * Records which app password a login used; `app` is '' for none. A caller who logs in to the same account
- * again gets the rights of the latest password. Any other login starts without an app password. No change is
- * needed if the record already equals `app`.
+ * Records which app password a login used. A caller who logs in to the same account again gets the rights of
+ * the latest password. Any other login starts without an app password. No change is needed if the record
+ * already equals `app`.
  */
 export function recordAppPassword(
   source: CommandSource,
   account: AccountIndex,
   app: string,
 ): readonly Change[] {
-  const recorded = source.login === account ? appPasswordOf(source) : '';
+  const recorded = source.login === account ? appPasswordOf(source) : NO_APP_PASSWORD;
   return app === recorded ? [] : [{ kind: 'setApp', at: source.at, app }];
 }
 

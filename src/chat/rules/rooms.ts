@@ -268,9 +268,9 @@ export function refuseAsOwner(
 /**
  * Chooses the next owner of the room. A deactivated member inherits it only if no active one remains.
  *
- * A deleted account leaves its rooms over several commands, and is listed
- * in `departures` until then. Such an account is the last resort: when it leaves in turn, it can pass the
- * room on to a user who has joined meanwhile.
+ * A deleted account leaves its rooms over several commands, and is listed in `departures` until then. Such an
+ * account is the last resort: when it leaves in turn, it can pass the room on to a user who has joined
+ * meanwhile.
  */
 function nextOwnerOf(state: ChatState, room: Readonly<Room>): AccountIndex | null {
   const isDeleted = (account: AccountIndex): boolean => state.people.departures.has(account);

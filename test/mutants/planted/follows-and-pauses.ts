@@ -35,8 +35,8 @@ export const followAndPauseBugs: readonly Mutant[] = [
     name: 'follow-survives-muting',
     breaks: 'A thread can be both muted and followed.',
     file: 'src/chat/commands/activity/activity-marks.ts',
-    find: 'isMuted ? withoutFollow(before, id) : before',
-    replace: 'before',
+    find: 'withoutFollow(marks, id)',
+    replace: 'marks',
   },
   {
     ...FOLLOWS,

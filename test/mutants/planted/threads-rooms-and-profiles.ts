@@ -39,8 +39,8 @@ export const threadRoomAndProfileBugs: readonly Mutant[] = [
     breaks:
       'The mailbox check ignores the number of files, so a message with several files can exceed the limit.',
     file: 'src/chat/commands/files/files.ts',
-    find: 'recipient.outstanding + parts.length > limit',
-    replace: 'recipient.outstanding > limit',
+    find: 'recipient, parts.length)',
+    replace: 'recipient)',
     heldBy: 'test/transport/pipe/several-files.test.ts',
   },
   {

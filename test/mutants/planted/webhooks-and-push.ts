@@ -102,7 +102,7 @@ export const webhookAndPushBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks: 'A post can have any number of files.',
     file: 'src/chat/commands/webhooks/post.ts',
-    find: 'parts.length > MAX_FILES',
+    find: 'attachments.length > MAX_FILES',
     replace: 'false',
   },
   {

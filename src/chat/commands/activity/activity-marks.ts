@@ -92,15 +92,23 @@ export const mute = defineCommand('mute', {
   sender: 'account',
   sinceVersion: VERSION_WITH.activityMarks,
   decide(state, caller, { message: id, muted: isMuted }) {
-    const visible = isMuted ? findVisibleMessage(state, caller, id) : null;
-    if (visible !== null && isRefusal(visible)) return visible;
+    const marks = activityMarksOf(state, caller.index);
+    const otherMuted = marks.muted.filter((it) => it !== id);
+    const subject = `${id}`;
+
+    // Unmuting checks nothing, because the first message may be gone by now.
+    if (!isMuted)
+      return done('thread-unmuted', { subject }, [
+        { kind: 'setActivityMarks', marks: { ...marks, muted: otherMuted } },
+      ]);
+
+    const visible = findVisibleMessage(state, caller, id);
+    if (isRefusal(visible)) return visible;
 
     // Muting a followed thread unfollows it.
-    const before = activityMarksOf(state, caller.index);
-    const marks = isMuted ? withoutFollow(before, id) : before;
-    const muted = [...marks.muted.filter((it) => it !== id), ...(isMuted ? [id] : [])].slice(-MAX_MARKS);
-    return done(isMuted ? 'thread-muted' : 'thread-unmuted', { subject: `${id}` }, [
-      { kind: 'setActivityMarks', marks: { ...marks, muted } },
+    const muted = [...otherMuted, id].slice(-MAX_MARKS);
+    return done('thread-muted', { subject }, [
+      { kind: 'setActivityMarks', marks: { ...withoutFollow(marks, id), muted } },
     ]);
   },
 

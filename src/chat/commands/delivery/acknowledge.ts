@@ -11,7 +11,7 @@ export const acknowledge = defineCommand('acknowledge', {
   sender: 'anyone',
   sinceVersion: VERSION_WITH.clients,
   decide: (state, source, { message: id }) =>
-    // Only a device (a client that follows all its account's conversations) has a `receivedUpTo`.
+    // Only a device has a `receivedUpTo`.
     source.client === undefined || source.client.receivedUpTo === null
       ? acknowledgeForClient(source, id)
       : acknowledgeForDevice(state, source, source.client.key, id),

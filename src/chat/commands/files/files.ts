@@ -7,6 +7,7 @@ import {
   withSharedReply,
   type Decision,
 } from '../../rules/command.ts';
+import { refuseIfMailboxFull } from '../../rules/limits.ts';
 import { TICKET_EXTENSION, uploadTicket } from '../../rules/upload-tickets.ts';
 import { list, message, name, textInPlace, type ValueOf } from '../../schema/field.ts';
 import { group, oneOf } from '../../schema/group.ts';
@@ -37,9 +38,9 @@ type Target = ValueOf<typeof target>;
 export const fileParts = list(group('part', { text: textInPlace, file: storedFile }));
 
 /**
- * Sends several files as one message. It is stored as consecutive lines (history entries) with one file each,
- * because older clients can show only one file per line. Before a node submits this command, it builds each
- * line's text, and has a majority of the nodes store the files.
+ * Sends several files as one message. It is stored as consecutive lines with one file each, because older
+ * clients can show only one file per line. Before a node submits this command, it builds each line's text,
+ * and has a majority of the nodes store the files.
  */
 export const files = defineCommand('files', {
   code: 87,
@@ -68,9 +69,8 @@ export const files = defineCommand('files', {
 
     // A mailbox needs space for all the lines, and has been checked for one only.
     const recipient = firstLine.kind === 'sendDirect' ? state.accounts.get(firstLine.to) : undefined;
-    const limit = state.limits.mailboxMessages;
-    if (recipient !== undefined && recipient.mailbox.size + recipient.outstanding + parts.length > limit)
-      return changeNothing({ kind: 'mailbox-full', recipient: recipient.name, limit });
+    const full = recipient === undefined ? null : refuseIfMailboxFull(state, recipient, parts.length);
+    if (full !== null) return full;
 
     return { result, changes: fileLines(state, firstLine, parts, claim) };
   },

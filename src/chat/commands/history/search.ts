@@ -43,10 +43,12 @@ export const search = defineQuery('search', {
     if (typeof page === 'string') return { refused: page, subject: conversation ?? '' };
 
     const { found, below: cursor } = page;
+    const isLastPage = cursor === SCAN_COMPLETE;
+    const moreHint = isLastPage ? '' : ` down to message ${cursor}, and there may be more`;
     return {
       lines: linesFor(ctx, found, true),
-      end: cursor === SCAN_COMPLETE ? 'end' : `more|${cursor}`,
-      words: `${found.length} found${cursor === SCAN_COMPLETE ? '' : ` down to message ${cursor}, and there may be more`}`,
+      end: isLastPage ? 'end' : `more|${cursor}`,
+      words: `${found.length} found${moreHint}`,
     };
   },
 });

@@ -5,7 +5,6 @@
  * it.
  */
 
-import { NO_MESSAGE } from '../../ids.ts';
 import {
   defineCommand,
   defineInternalCommand,
@@ -19,6 +18,8 @@ import {
   logOut,
   recordAppPassword,
   refuseIfAppPassword,
+  NO_APP_PASSWORD,
+  recordLogin,
 } from '../../rules/logins.ts';
 import {
   displayNameFor,
@@ -30,7 +31,6 @@ import {
 import { digest, text } from '../../schema/field.ts';
 import { fault, firstField } from '../../schema/line.ts';
 import type { ChatState } from '../../state/chat-state.ts';
-import { wallTimeNow } from '../../state/conversation-tables.ts';
 import { isSsoExpired, providerOf } from '../../state/login-and-mail.ts';
 import { isTaken, mailKey, type Person } from '../../state/people.ts';
 import type { Account } from '../../state/records.ts';
@@ -53,7 +53,6 @@ interface VerifiedIdentity {
 /**
  * Logs in to the account that is linked to the identity. An identity that is not linked yet is linked to the
  * caller's account if they are logged in, else to the account with its email address, else to a new account.
- * The field `company` is the identity: a digest of the user's ID at the provider.
  */
 export const ssoLogin = defineCommand('vouch', {
   code: 77,
@@ -143,19 +142,18 @@ function logInAs(
   if (hadNoPassword || person.oneTimePasswordUntilMs !== null)
     changes.push({ kind: 'setPassword', account: index, passwordHash: NO_PASSWORD });
 
-  changes.push(...loginChanges(state, source, index), ...recordAppPassword(source, index, ''), {
-    kind: 'setPerson',
-    person: {
-      ...person,
-      ssoIdentity,
-      ssoLoginMs: state.atMs,
-      mail: person.mail === '' ? mail : person.mail,
-      oneTimePasswordUntilMs: null,
-      loginMs: wallTimeNow(state),
-      loginCode: null,
-      mailedUpTo: NO_MESSAGE,
-    },
-  });
+  const linkedPerson = {
+    ...person,
+    ssoIdentity,
+    ssoLoginMs: state.atMs,
+    mail: person.mail === '' ? mail : person.mail,
+    oneTimePasswordUntilMs: null,
+  };
+  changes.push(
+    ...loginChanges(state, source, index),
+    ...recordAppPassword(source, index, NO_APP_PASSWORD),
+    recordLogin(state, linkedPerson),
+  );
   return { result: { kind: 'logged-in', name }, changes };
 }
 

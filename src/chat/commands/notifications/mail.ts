@@ -7,14 +7,20 @@
 
 import { NO_MESSAGE } from '../../ids.ts';
 import { changeNothing, defineCommand, done, defineInternalCommand, refuse } from '../../rules/command.ts';
-import { endLogins, loginChanges, recordAppPassword, refuseIfAppPassword } from '../../rules/logins.ts';
+import {
+  endLogins,
+  loginChanges,
+  recordAppPassword,
+  refuseIfAppPassword,
+  NO_APP_PASSWORD,
+  recordLogin,
+} from '../../rules/logins.ts';
 import { refuseHookBot } from '../../rules/rooms.ts';
 import { account as accountField, messageOrNone, text, whole } from '../../schema/field.ts';
 import { fault } from '../../schema/line.ts';
 import { mailKey } from '../../state/people.ts';
 import { providerOf } from '../../state/login-and-mail.ts';
 import { asciiAddress, isMailAddress } from '../../text/mail-addresses.ts';
-import { wallTimeNow } from '../../state/conversation-tables.ts';
 import { refusalText } from '../../text/refusals.ts';
 import { operatorResult } from '../../state/result.ts';
 import { VERSION_WITH } from '../../version-table.ts';
@@ -149,17 +155,8 @@ export const renewPassword = defineInternalCommand('renew-password', {
         { kind: 'setPassword', account: index, passwordHash },
         ...endLogins(account, 'password', source),
         ...loginChanges(state, source, index),
-        ...recordAppPassword(source, index, ''),
-        {
-          kind: 'setPerson',
-          person: {
-            ...person,
-            oneTimePasswordUntilMs: null,
-            loginMs: wallTimeNow(state),
-            loginCode: null,
-            mailedUpTo: NO_MESSAGE,
-          },
-        },
+        ...recordAppPassword(source, index, NO_APP_PASSWORD),
+        recordLogin(state, { ...person, oneTimePasswordUntilMs: null }),
       ],
     };
   },

@@ -1,7 +1,4 @@
-/*
- * The command `profile|part|value`. Some parts were added by later versions of the rules. Such an "extension"
- * names that version, and the error with which a cluster on an older version replies.
- */
+/* The command `profile|part|value`, which sets one part of the caller's profile. */
 
 import { defineCommand, done, refuse } from '../../rules/command.ts';
 import { text, word } from '../../schema/field.ts';

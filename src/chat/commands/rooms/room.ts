@@ -36,8 +36,8 @@ type RoomOutcome =
   | `topics-${(typeof TOPIC_SETTERS)[number]}`;
 
 /**
- * The settings `writes` and `topics` are an "extension": a later version of the rules added them. A cluster
- * on an older version replies to them, and to any unknown setting, with `ifUnsupported`.
+ * The settings `writes` and `topics` are newer than the command. A cluster on an older version replies to
+ * them, and to any unknown setting, with `ifUnsupported`.
  */
 const POSTING_EXTENSION = {
   sinceVersion: VERSION_WITH.postingRights,
@@ -129,23 +129,21 @@ export const room = defineCommand('room', {
     const parsed = parseRoom(rest);
     if (isFault(parsed)) return parsed;
 
+    const roomName = String(parsed['room']);
     const [, typed = '', value = ''] = rest?.split('|').map((it) => it.trim()) ?? [];
     const setting = SETTINGS.find((it) => it === typed.toLowerCase());
     if (setting === undefined) return fault(UNKNOWN_SETTING_ERROR, POSTING_EXTENSION);
 
     if (setting === 'display') {
-      // The display name is the whole rest of the line, without a leading `#`.
-      const displayName = normalText(rest?.split('|').slice(2).join('|').trim().replace(/^#/, '') ?? '');
-      const displayNameError = displayNameFault(displayName);
-      return displayNameError === null
-        ? { room: String(parsed['room']), setting, to: displayName }
-        : fault(displayNameError, DISPLAY_EXTENSION);
+      // A display name may contain `|`, so it is the whole rest of the line.
+      const restOfLine = rest?.split('|').slice(2).join('|') ?? '';
+      return parseDisplayName(roomName, restOfLine);
     }
 
     const prefixedName = value.startsWith('#') ? value : `#${value}`;
     const to = setting === 'name' ? prefixedName : value.toLowerCase();
     const error = valueError(setting, to);
-    if (error === null) return { room: String(parsed['room']), setting, to };
+    if (error === null) return { room: roomName, setting, to };
     return setting === 'writes' || setting === 'topics' ? fault(error, POSTING_EXTENSION) : fault(error);
   },
   help: 'let newcomers read what is said from now on; room|#room|name|#new, rank|#room|name|operator',
@@ -203,6 +201,14 @@ interface ParsedRequest {
   readonly room: string;
   readonly setting: Setting;
   readonly to: string;
+}
+
+/** A leading `#` is not part of the display name. */
+function parseDisplayName(roomName: string, typed: string): ParsedRequest | Fault {
+  const displayName = normalText(typed.trim().replace(/^#/, ''));
+  const error = displayNameFault(displayName);
+  if (error !== null) return fault(error, DISPLAY_EXTENSION);
+  return { room: roomName, setting: 'display', to: displayName };
 }
 
 function valueError(setting: Exclude<Setting, 'display'>, to: string): string | null {

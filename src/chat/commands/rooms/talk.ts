@@ -46,33 +46,9 @@ export const openGroup = defineCommand('talk', {
     const people = findParticipants(state, caller, names);
     if (isRefusal(people)) return people;
 
-    // The same people always get the same conversation, in whatever order they are named.
-    const participants = people.map(({ index }) => index).toSorted((a, b) => a - b);
-    const existing = findGroup(state, participants);
-
-    // A conversation from before a deactivation still opens.
-    const deactivated = people.filter(({ index }) => isPassedOver(state, index));
-    if (existing === null && deactivated[0] !== undefined)
-      return refuse('is-deactivated', deactivated[0].name);
-
-    const isMember = ({ index }: ReadonlyAccount): boolean =>
-      existing !== null && memberOf(existing, index) !== null;
-    const toAdd = people.filter(
-      (it) => !isMember(it) && !deactivated.includes(it) && !isBlocked(state, it.index, caller.index),
-    );
-
-    // A new conversation is refused if only the caller is left to add, because all the other users block the
-    // caller. The refusal names the first of them.
-    const blocker = existing === null && toAdd.length === 1 ? people[1] : undefined;
-    if (blocker !== undefined) return refuse('blocked-by', blocker.name);
-
-    for (const person of toAdd) {
-      const refusal = refuseIfTooManyRooms(state, person, '', 'groups');
-      if (refusal !== null) return person === caller ? refusal : refuse('in-too-many-talks', person.name);
-    }
-
-    if (existing === null) return createGroup(state, caller, participants, people, toAdd);
-    return addMembers(state, caller, existing.index, existing.name, latestLineMs(state, existing), toAdd);
+    const existing = findGroup(state, people);
+    if (existing === null) return createGroup(state, caller, people);
+    return reopenGroup(state, caller, existing, people);
   },
 
   syntax: 'talk|names',
@@ -111,28 +87,32 @@ function findParticipants(
   return [caller, ...others];
 }
 
-function findGroup(
-  { conversations }: ChatState,
-  participants: readonly AccountIndex[],
-): Readonly<Room> | null {
-  const index = conversations.findGroup(participants);
+/** Sorted, so that the same people always get the same conversation, in whatever order they are named. */
+const groupAccountsOf = (people: readonly ReadonlyAccount[]): readonly AccountIndex[] =>
+  people.map(({ index }) => index).toSorted((a, b) => a - b);
+
+function findGroup({ conversations }: ChatState, people: readonly ReadonlyAccount[]): Readonly<Room> | null {
+  const index = conversations.findGroup(groupAccountsOf(people));
   const room = index === undefined ? undefined : conversations.table.get(index);
   return room?.kind === 'room' ? room : null;
 }
 
-/**
- * Creates a group conversation. `people` are all its users, and `participants` their account indexes in
- * ascending order. Only `toAdd`, those who do not block the caller, become members now.
- */
+/** Creates a group conversation. Those who block the caller are participants, but don't become members. */
 function createGroup(
   state: ChatState,
   caller: ReadonlyAccount,
-  participants: readonly AccountIndex[],
   people: readonly ReadonlyAccount[],
-  toAdd: readonly ReadonlyAccount[],
 ): Decision<'talking'> {
-  const quotaRefusal = checkGroupQuota(state, caller.index);
-  if (quotaRefusal !== null) return quotaRefusal;
+  const deactivated = people.find(({ index }) => isPassedOver(state, index));
+  if (deactivated !== undefined) return refuse('is-deactivated', deactivated.name);
+
+  const toAdd = withoutBlockers(state, caller, people);
+  const isBlockedByAll = toAdd.length === 1;
+  const [, firstOther] = people;
+  if (isBlockedByAll && firstOther !== undefined) return refuse('blocked-by', firstOther.name);
+
+  const refusal = refuseIfInTooManyGroups(state, caller, toAdd) ?? checkGroupQuota(state, caller.index);
+  if (refusal !== null) return refusal;
 
   const index = state.conversations.next;
   const name = groupName(
@@ -142,9 +122,45 @@ function createGroup(
   const { result, changes } = addMembers(state, caller, index, name, NO_LINE_MS, toAdd);
 
   // The account index 0 means that it has no owner.
-  const ownership = { owner: accountIndex(0), groupAccounts: participants, createdBy: caller.index };
+  const ownership = {
+    owner: accountIndex(0),
+    groupAccounts: groupAccountsOf(people),
+    createdBy: caller.index,
+  };
   const room = { name, entry: 'invited', shows: 'all', ...ownership } as const;
   return { result, changes: [{ kind: 'addRoom', room }, ...changes] };
+}
+
+/** Opens an existing conversation, even if a participant has been deactivated since it began. */
+function reopenGroup(
+  state: ChatState,
+  caller: ReadonlyAccount,
+  group: Readonly<Room>,
+  people: readonly ReadonlyAccount[],
+): Decision<'talking'> {
+  const absent = people.filter(({ index }) => memberOf(group, index) === null);
+  const toAdd = withoutBlockers(state, caller, absent).filter(({ index }) => !isPassedOver(state, index));
+
+  const refusal = refuseIfInTooManyGroups(state, caller, toAdd);
+  return refusal ?? addMembers(state, caller, group.index, group.name, latestLineMs(state, group), toAdd);
+}
+
+const withoutBlockers = (
+  state: ChatState,
+  caller: ReadonlyAccount,
+  people: readonly ReadonlyAccount[],
+): readonly ReadonlyAccount[] => people.filter((it) => !isBlocked(state, it.index, caller.index));
+
+function refuseIfInTooManyGroups(
+  state: ChatState,
+  caller: ReadonlyAccount,
+  toAdd: readonly ReadonlyAccount[],
+): Decision<never> | null {
+  for (const person of toAdd) {
+    const refusal = refuseIfTooManyRooms(state, person, '', 'groups');
+    if (refusal !== null) return person === caller ? refusal : refuse('in-too-many-talks', person.name);
+  }
+  return null;
 }
 
 /** Adds all members before the `joined` lines, so that each member sees who else joined. */

@@ -46,8 +46,8 @@ export const editPost = defineInternalCommand('edit-post', {
     if (head === undefined) return refuse('no-message', `${first}`);
     const poster = findPoster(state, hook, head.conversation);
     if (isRefusal(poster)) return poster;
-    const use = claimParts(state, poster, 1 + moreTexts.length);
-    if (isRefusal(use)) return use;
+    const rateLimitChanges = claimParts(state, poster, 1 + moreTexts.length);
+    if (isRefusal(rateLimitChanges)) return rateLimitChanges;
 
     // The new texts fill the parts that exist. That leaves either parts or texts over.
     const oldParts = laterPartsOf(state, first);
@@ -62,7 +62,7 @@ export const editPost = defineInternalCommand('edit-post', {
     const newParts = idsFrom(state.nextMessage + edited.length, extraTexts.length);
     const flags = head.flags & FLAG.thread;
     const changes: Change[] = [
-      ...use,
+      ...rateLimitChanges,
       ...edited.flatMap((id, at) => editPart(state, poster, id, newTexts[at] ?? '', at)),
       ...extraTexts.map((part) => botLine(poster, { kind: 'notice', about: first, text: part.text, flags })),
       ...markAsLaterParts(newParts, first),

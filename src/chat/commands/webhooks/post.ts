@@ -27,13 +27,13 @@ import { findVisibleMessage } from '../messages/visible-message.ts';
 const FIELDS = {
   /** The digest of the code in the webhook's URL. */
   key: digest,
-  /** Unused if there are `parts`. */
+  /** Unused if the post has files. */
   text: textInPlace,
   /** One of the webhook's rooms. The default is the first. */
   roomIndex: added(conversation),
   /** The message in that room to reply to. A broadcast also appears outside the thread. */
   thread: added(group('thread', { message, isBroadcast: flag })),
-  /** The files, each with the text of its line. */
+  /** The attached files, each with the text of its line. They are not the parts of a long text. */
   parts: added(fileParts),
   ticket: uploadTicket,
   /** The later parts of a long text. They follow the text or the files. */
@@ -87,13 +87,22 @@ function answerRepeat(state: ChatState, hook: Hook, { pendingId }: Post): Decisi
 }
 
 function decideNewPost(state: ChatState, hook: Hook, body: Post): Decision {
-  const { text, roomIndex = hook.room, thread, parts = [], ticket, moreTexts = [], pendingId } = body;
+  const {
+    text,
+    roomIndex = hook.room,
+    thread,
+    parts: attachments = [],
+    ticket,
+    moreTexts = [],
+    pendingId,
+  } = body;
+
   const poster = findPoster(state, withFirstPost(state, hook), roomIndex);
   if (isRefusal(poster)) return poster;
   const { bot, room } = poster;
 
-  const use = claimParts(state, poster, 1 + moreTexts.length);
-  if (isRefusal(use)) return use;
+  const rateLimitChanges = claimParts(state, poster, 1 + moreTexts.length);
+  if (isRefusal(rateLimitChanges)) return rateLimitChanges;
 
   if (thread !== undefined) {
     const parent = findVisibleMessage(state, bot, thread.message);
@@ -101,8 +110,8 @@ function decideNewPost(state: ChatState, hook: Hook, body: Post): Decision {
       return refuse('no-message', `${thread.message}`);
   }
 
-  if (parts.length > MAX_FILES) return refuse('too-many-files', '', MAX_FILES);
-  const files = parts.map(({ file }) => file);
+  if (attachments.length > MAX_FILES) return refuse('too-many-files', '', MAX_FILES);
+  const files = attachments.map(({ file }) => file);
   const claim = files.length === 0 ? [] : claimFiles(state, bot.index, files, ticket);
   if (isRefusal(claim)) return claim;
 
@@ -111,9 +120,9 @@ function decideNewPost(state: ChatState, hook: Hook, body: Post): Decision {
   const about: MessageIdOrNone = thread?.message ?? NOT_A_REPLY;
   const flags = thread?.isBroadcast === false ? FLAG.thread : 0;
   const notice = (part: Post['text']) => botLine(poster, { kind: 'notice', about, text: part, flags });
-  const firstLines = files.length === 0 ? [notice(text)] : fileLines(state, notice(text), parts, claim);
+  const firstLines = files.length === 0 ? [notice(text)] : fileLines(state, notice(text), attachments, claim);
   const changes: Change[] = [
-    ...use,
+    ...rateLimitChanges,
     ...firstLines,
     ...moreTexts.map((part) => notice(part.text)),
     ...linkParts(state, body),
@@ -128,7 +137,10 @@ function decideNewPost(state: ChatState, hook: Hook, body: Post): Decision {
   return withTrim(state, done('noticed', { subject: room.name, id, wallTimeMs }, changes));
 }
 
-/** The webhook with the next line as its `firstPost`, if its code has none yet. */
+/**
+ * Returns the webhook with the next line as its `firstPost`, if its code has none yet. A code may edit only
+ * the posts from that one on.
+ */
 function withFirstPost({ rules, nextMessage }: ChatState, hook: Hook): Hook {
   const isFirst = rules >= VERSION_WITH.postEdits && hook.firstPost === NO_MESSAGE;
   return isFirst ? { ...hook, firstPost: nextMessage } : hook;
@@ -137,11 +149,11 @@ function withFirstPost({ rules, nextMessage }: ChatState, hook: Hook): Hook {
 /** The changes that link the parts of a new post. They must follow the changes that add its lines. */
 function linkParts(
   { nextMessage: first }: ChatState,
-  { parts = [], moreTexts = [] }: Post,
+  { parts: attachments = [], moreTexts = [] }: Post,
 ): readonly Change[] {
   if (moreTexts.length === 0) return [];
 
   // The first part has one line for each file.
-  const laterParts = idsFrom(first + Math.max(1, parts.length), moreTexts.length);
+  const laterParts = idsFrom(first + Math.max(1, attachments.length), moreTexts.length);
   return [{ kind: 'setLaterParts', message: first, laterParts }, ...markAsLaterParts(laterParts, first)];
 }
