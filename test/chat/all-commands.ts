@@ -17,6 +17,7 @@ import { withTicket } from '../support/with-ticket.ts';
 import { n1, n2, type Chat, type TestConnection } from './harness.ts';
 import { KEYS, postMakers } from './post-makers.ts';
 import type { Step } from './random-log.ts';
+import { blocking } from './views/blocking-views.ts';
 
 type Random = ReturnType<typeof seededRandom>;
 type Fields<Union extends { readonly kind: string }, Kind> = Omit<
@@ -124,7 +125,9 @@ export class AllCommands {
     if (account === undefined || views === null || this.#oneIn(10)) return body;
     const named = 'room' in body ? body.room : 'to' in body ? body.to : '';
     if (named.startsWith('#') && body.kind !== 'found' && body.kind !== 'join') {
-      const role = views.rooms(account).find(({ name }) => name === named)?.role;
+      const role = blocking(views)
+        .rooms(account)
+        .find(({ name }) => name === named)?.role;
       if (role === undefined)
         return { kind: 'found', room: named, entry: this.#pick('open', 'open', 'invited'), shows: 'all' };
       if (role === 'none' || role === 'invited') return { kind: 'join', room: named };

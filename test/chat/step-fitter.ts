@@ -3,6 +3,7 @@ import type { CommandBody } from '../../src/chat/commands/index.ts';
 import { connectionNumber, messageId, type AccountIndex, type ClientKey } from '../../src/chat/ids.ts';
 import { create, login, logout, type Chat, type TestConnection } from './harness.ts';
 import type { RawStep, Step, Submission } from './random-log.ts';
+import { blocking } from './views/blocking-views.ts';
 
 const NAMES = ['ann', 'Bob', 'cleo'];
 
@@ -186,7 +187,7 @@ export class StepFitter {
 
   /** Replaces the command with one that creates or joins the room if the account is not in it yet. */
   #inRoom(account: AccountIndex, room: string, body: CommandBody): CommandBody {
-    const known = this.#chat.machine.conversations()?.rooms(account) ?? [];
+    const known = blocking(this.#chat.machine.conversations())?.rooms(account) ?? [];
     if (room === ANY_GROUP_CONVERSATION) {
       const group = known.find((it) => it.talk !== null)?.name;
       if (group === undefined) return { kind: 'talk', names: NAMES.slice(0, 3) };

@@ -14,6 +14,7 @@ import { createClient, type Change, type ChatClient } from '../../src/client/ind
 import { pipedChat } from '../../src/client/terminal/terminal-chat.ts';
 import { serveChat, type ServedChat } from '../support/served-chat.ts';
 import { until } from '../support/until.ts';
+import { blocking } from '../chat/views/blocking-views.ts';
 import { fakeTerminal } from './terminal/fake-terminal.ts';
 
 let chat: ServedChat;
@@ -57,7 +58,7 @@ async function createRoomWithMember(
 /** The server's record of this user's conversation, with its unread count. */
 function chatOf(name: string, conversation: string) {
   const account = chat.machine.credentialById(`${name}123`)!.account;
-  return chat.machine.conversations()!.chatByName(account, conversation)!;
+  return blocking(chat.machine.conversations()!).chatByName(account, conversation)!;
 }
 
 const terminal = (options: { readonly stateFile?: string } = {}) =>

@@ -16,6 +16,7 @@ import { writeMattermost } from '../../src/import-export/mattermost-writer.ts';
 import { originOf } from '../../src/import-export/plan.ts';
 import { accountIndex } from '../../src/chat/ids.ts';
 import { n1, chatWithNewestRules, send, type Chat, type TestConnection } from '../chat/harness.ts';
+import { blocking } from '../chat/views/blocking-views.ts';
 import { chatOfVersion5, importInto, type ImportChoices } from './import-target.ts';
 import { SLACK_PEOPLE, ScratchFolder, slackWith, type Contents } from './export-fixtures.ts';
 
@@ -51,7 +52,8 @@ function messagesSeenBy(
       .facts()
       .people.find((person) => person.name === name)?.account ?? 0;
   const page =
-    source.machine.conversations()?.page(accountIndex(account), conversation, WHOLE_HISTORY) ?? 'no-room';
+    blocking(source.machine.conversations())?.page(accountIndex(account), conversation, WHOLE_HISTORY) ??
+    'no-room';
   return typeof page === 'string' ? page : page.lines.map(({ from, text }) => [from, text] as const);
 }
 

@@ -16,6 +16,7 @@ import { writeMattermost } from '../../src/import-export/mattermost-writer.ts';
 import { openArchive } from '../../src/import-export/survey.ts';
 import { textWithFile } from '../../src/chat/text/file-address.ts';
 import { TypingUsers } from '../chat/conversations/typing-users.ts';
+import { blocking } from '../chat/views/blocking-views.ts';
 import { READ_BYTES, ScratchFolder, linesIn } from './export-fixtures.ts';
 
 let scratch: ScratchFolder;
@@ -267,8 +268,9 @@ describe("exporting a chat in Mattermost's format", () => {
   it('writes people, rooms and messages that read back unchanged', async () => {
     const driver = sampleChat();
     const idOf = (text: string): number =>
-      driver.views.linesAfter(driver.account('ann'), 0, 100, 'all').find((line) => line.text === text)?.id ??
-      0;
+      blocking(driver.views)
+        .linesAfter(driver.account('ann'), 0, 100, 'all')
+        .find((line) => line.text === text)?.id ?? 0;
     const id = idOf('hello');
 
     driver.typeAll(

@@ -9,6 +9,7 @@ import { afterAll, beforeAll, expect, it } from 'vitest';
 import { openFiles, readText } from '../../src/import-export/archive-files.ts';
 import { writeMattermost, type ExportSummary } from '../../src/import-export/mattermost-writer.ts';
 import { TypingUsers } from '../chat/conversations/typing-users.ts';
+import { blocking } from '../chat/views/blocking-views.ts';
 import { importInto } from './import-target.ts';
 import { READ_BYTES, ScratchFolder } from './export-fixtures.ts';
 
@@ -67,7 +68,7 @@ beforeAll(async () => {
     '3|#lobby|hello',
     'rank|#lobby|troll|banned',
   );
-  const hello = driver.views
+  const hello = blocking(driver.views)
     .linesAfter(driver.account('Ann'), 0, 100, 'all')
     .find((line) => line.text === 'hello');
 
@@ -76,7 +77,7 @@ beforeAll(async () => {
 
   // The user troll posts identical messages, a very long one, and an emoji with a long name.
   driver.typeAll('troll', 'create|#odd|all', '3|#odd|+1', '3|#odd|+1', `3|#odd|${'word '.repeat(8_000)}word`);
-  const repeatedMessage = driver.views
+  const repeatedMessage = blocking(driver.views)
     .linesAfter(driver.account('troll'), 0, 100, 'all')
     .find((line) => line.text === '+1');
   driver.typeAll(

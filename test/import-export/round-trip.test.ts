@@ -15,6 +15,7 @@ import { memberOf } from '../../src/chat/state/conversation.ts';
 import { parseFileText, textWithFile } from '../../src/chat/text/file-address.ts';
 import { TypingUsers } from '../chat/conversations/typing-users.ts';
 import { n1, chatWithNewestRules } from '../chat/harness.ts';
+import { blocking } from '../chat/views/blocking-views.ts';
 import { importInto } from './import-target.ts';
 import { ScratchFolder } from './export-fixtures.ts';
 
@@ -74,7 +75,9 @@ it('restores the same chat from its own export', async () => {
   const driver = new TypingUsers('ann', 'Ben.B', 'cem').upgraded();
   driver.asNode({ kind: 'clock', wallTimeMs: START_TIME_MS });
   const idOf = (text: string): number =>
-    driver.views.linesAfter(driver.account('ann'), 0, 200, 'all').find((line) => line.text === text)?.id ?? 0;
+    blocking(driver.views)
+      .linesAfter(driver.account('ann'), 0, 200, 'all')
+      .find((line) => line.text === text)?.id ?? 0;
   const file = { id: FILE_ID, name: 'a cat.png', type: 'image/png', bytes: 5, checksum: 'c' };
 
   driver.typeAll(

@@ -245,7 +245,7 @@ describe('a node stops', () => {
       'a failed read of the history file',
       'history|#tea',
       new HistoryReadError('EIO'),
-      () => vi.spyOn(ConversationViews.prototype, 'loadPage'),
+      () => vi.spyOn(ConversationViews.prototype, 'page'),
     ],
   ])('after %s', async (_, line, error, spy) => {
     spy().mockImplementationOnce(throwing(error));

@@ -57,7 +57,7 @@ import {
   roomCountFor,
   roomIndexFor,
   roomNamesOf,
-  roomsInSteps,
+  roomsFor,
   shareRoom,
   storedEmoji,
 } from './room-views.ts';
@@ -66,14 +66,12 @@ import { mapInSteps, sortInSteps } from './in-steps.ts';
 import { MessageReader, readWithoutBlocking, type ReadScope } from './message-reader.ts';
 import { withUnreadMentions } from './unread-mentions.ts';
 import { UnreadTexts } from './unread-texts.ts';
-import { withoutYielding } from '../../base/work.ts';
 import {
   type Line,
   type Page,
   type PageQuery,
   type ChatMarks,
   type ChatSummary,
-  newestFirst,
   type RoomSummary,
   type MemberSummary,
   type MessageReactions,
@@ -89,8 +87,10 @@ import { isText, type LineHead } from '../state/messages/message-codec.ts';
  * methods pass an account's `MessageReader` and this node's caches to a function of the same folder.
  *
  * A "line" is one item of a conversation's history, and a "chat" is a conversation's summary in an account's
- * list. A `Refusal` is a string that names why the account gets no result. Methods that are generators yield
- * so that the event loop can run, and the state may change at each `yield`.
+ * list. A `Refusal` is a string that names why the account gets no result.
+ *
+ * A method that returns `Pausing` is a generator. It yields so that the event loop can run, and the state
+ * may change at each `yield`. All other methods return at once.
  */
 export class ConversationViews {
   readonly #state: ChatState;
@@ -167,17 +167,9 @@ export class ConversationViews {
 
   /**
    * Returns the next lines above `after` that the account may read, in order, of all conversations or only of
-   * rooms.
+   * rooms. It scans at most `query.scanBudget` lines, including those that the account may not see.
    */
-  linesAfter(account: AccountIndex, after: number, max: number, of: 'all' | 'rooms'): readonly Line[] {
-    return withoutYielding(this.loadLines(account, after, { max, of, scanBudget: Infinity })).lines;
-  }
-
-  /**
-   * Like `linesAfter`, but it yields, and scans at most `query.scanBudget` lines, including those that the
-   * account may not see.
-   */
-  loadLines(account: AccountIndex, after: number, query: LinesQuery): Pausing<NextLines> {
+  linesAfter(account: AccountIndex, after: number, query: LinesQuery): Pausing<NextLines> {
     return nextLines(this.#reader(account), after, query);
   }
 
@@ -227,12 +219,7 @@ export class ConversationViews {
   }
 
   /** Returns a page of history. `scanBudget` is roughly the most hidden lines to skip. */
-  page(account: AccountIndex, conversation: string, query: PageQuery, scanBudget?: number): Page | Refusal {
-    return withoutYielding(this.loadPage(account, conversation, query, scanBudget));
-  }
-
-  /** Like `page`, but yields. */
-  loadPage(
+  page(
     account: AccountIndex,
     conversation: string,
     query: PageQuery,
@@ -247,42 +234,22 @@ export class ConversationViews {
     return this.#state.conversations.of(account).slice();
   }
 
-  /** The account's conversations with their unread counts, newest first. Like `chat`, it never yields. */
-  chats(account: AccountIndex): readonly ChatSummary[] {
-    return this.conversationsOf(account)
-      .flatMap((index) => this.chat(account, index) ?? [])
-      .sort(newestFirst);
-  }
-
-  /**
-   * One conversation's summary. It counts all unread messages without yielding, so a node uses `loadChat` or
-   * `marks` instead.
-   */
-  chat(account: AccountIndex, conversation: ConversationIndex): ChatSummary | null {
-    return withoutYielding(this.loadChat(account, conversation));
-  }
-
-  /** Like `chat`, but yields. */
-  loadChat(account: AccountIndex, conversation: ConversationIndex): Pausing<ChatSummary | null> {
+  /** One conversation's summary, with its unread counts. */
+  chat(account: AccountIndex, conversation: ConversationIndex): Pausing<ChatSummary | null> {
     return summaryOf(this.#reader(account), this.#unread, conversation);
   }
 
   /** How far the account has read a conversation, and how far others have received its messages. */
-  marks(account: AccountIndex, conversation: ConversationIndex): ChatMarks | null {
-    return withoutYielding(this.loadMarks(account, conversation));
-  }
-
-  /** Like `marks`, but yields. */
-  loadMarks(account: AccountIndex, conversation: ConversationIndex): Pausing<ChatMarks | null> {
+  marks(account: AccountIndex, conversation: ConversationIndex): Pausing<ChatMarks | null> {
     return marksOf(this.#reader(account), conversation);
   }
 
   /**
-   * Like `loadChat`, but its count of mentions covers older messages too, and leaves out those that were
+   * Like `chat`, but its count of mentions covers older messages too, and leaves out those that were
    * answered or read in Activity.
    * @param counts `unseen` is for email reminders. It adds mentions in thread-only replies, and leaves out
    * `@here` and messages that were marked as unread again.
-   * @param isLate ends the wait for the index of Activity. The count is then that of `loadChat`.
+   * @param isLate ends the wait for the index of Activity. The count is then that of `chat`.
    */
   *fullChat(
     account: AccountIndex,
@@ -302,22 +269,7 @@ export class ConversationViews {
     });
   }
 
-  /** Like `chat`, by the account's name for the conversation. */
-  chatByName(account: AccountIndex, conversation: string): ChatSummary | null {
-    const found = findConversation(this.#state, account, conversation);
-    return typeof found === 'string' ? null : this.chat(account, found.index);
-  }
-
-  /** Like `marks`, by the account's name for the conversation. */
-  marksByName(account: AccountIndex, conversation: string): ChatMarks | null {
-    const found = findConversation(this.#state, account, conversation);
-    return typeof found === 'string' ? null : this.marks(account, found.index);
-  }
-
-  /**
-   * How far the account has read a conversation; null if it does not take part. Unlike `marksByName`, it
-   * reads no history.
-   */
+  /** How far the account has read a conversation; null if it does not take part. It reads no history. */
   readUpTo(account: AccountIndex, conversation: string): MessageId | null {
     const found = findConversation(this.#state, account, conversation);
     return typeof found === 'string' ? null : (marksIn(found, account)?.readUpTo ?? null);
@@ -332,13 +284,8 @@ export class ConversationViews {
   }
 
   /** Open rooms, and rooms that the account is in or invited to, sorted by name. */
-  rooms(account: AccountIndex): readonly RoomSummary[] {
-    return withoutYielding(this.roomsInSteps(account));
-  }
-
-  /** Like `rooms`, but yields. */
-  roomsInSteps(account: AccountIndex): Pausing<readonly RoomSummary[]> {
-    return roomsInSteps(this.#state, account);
+  rooms(account: AccountIndex): Pausing<readonly RoomSummary[]> {
+    return roomsFor(this.#state, account);
   }
 
   roomCount(account: AccountIndex): number {
@@ -388,12 +335,7 @@ export class ConversationViews {
     return shareRoom(this.#state, account, other);
   }
 
-  members(account: AccountIndex, room: string): readonly MemberSummary[] | Refusal {
-    return withoutYielding(this.membersInSteps(account, room));
-  }
-
-  /** Like `members`, but yields. */
-  membersInSteps(account: AccountIndex, room: string): ReturnType<typeof membersOf> {
+  members(account: AccountIndex, room: string): Pausing<readonly MemberSummary[] | Refusal> {
     return membersOf(this.#state, account, room);
   }
 
@@ -403,12 +345,7 @@ export class ConversationViews {
   }
 
   /** People who are invited to a room, and, for its operators, those who were removed or banned. */
-  outsiders(account: AccountIndex, room: string): readonly OutsiderSummary[] | Refusal {
-    return withoutYielding(this.outsidersInSteps(account, room));
-  }
-
-  /** Like `outsiders`, but yields. */
-  outsidersInSteps(account: AccountIndex, room: string): ReturnType<typeof outsidersOf> {
+  outsiders(account: AccountIndex, room: string): Pausing<readonly OutsiderSummary[] | Refusal> {
     return outsidersOf(this.#state, account, room);
   }
 
@@ -567,12 +504,7 @@ export class ConversationViews {
   }
 
   /** The names of the users whom the account currently blocks. */
-  blocked(account: AccountIndex): readonly string[] {
-    return withoutYielding(this.blockedInSteps(account));
-  }
-
-  /** Like `blocked`, but yields. */
-  blockedInSteps(account: AccountIndex): Pausing<readonly string[]> {
+  blocked(account: AccountIndex): Pausing<readonly string[]> {
     // A block that was lifted stays on record, with its end in `upTo`.
     return mapInSteps(blocksOf(this.#state, account), ({ blocked, upTo }) =>
       upTo === null ? this.accountName(blocked) : null,
@@ -583,12 +515,8 @@ export class ConversationViews {
     return this.#state.presence.online.size;
   }
 
-  online(): readonly string[] {
-    return withoutYielding(this.onlineInSteps());
-  }
-
-  /** Like `online`, but yields. */
-  *onlineInSteps(): Pausing<readonly string[]> {
+  /** The sorted names of the users who are online. */
+  *online(): Pausing<readonly string[]> {
     const names = yield* mapInSteps(this.#state.presence.online, (account) => this.accountName(account));
     return yield* sortInSteps(names, (a, b) => (a < b ? -1 : 1));
   }

@@ -46,7 +46,7 @@ import { mapInSteps, sortInSteps } from './in-steps.ts';
 import type { Access, MessageReader } from './message-reader.ts';
 
 /** Open rooms, and rooms that the account is in or invited to. */
-export function* roomsInSteps(state: ChatState, account: AccountIndex): Pausing<readonly RoomSummary[]> {
+export function* roomsFor(state: ChatState, account: AccountIndex): Pausing<readonly RoomSummary[]> {
   const rooms = yield* mapInSteps(state.conversations.roomIndexes(), (index) => {
     const room = state.conversations.table.get(index);
     return room?.kind === 'room' ? summaryFor(state, room, account) : null;
@@ -54,7 +54,7 @@ export function* roomsInSteps(state: ChatState, account: AccountIndex): Pausing<
   return yield* sortInSteps(rooms, (a, b) => (a.name < b.name ? -1 : 1));
 }
 
-/** How many rooms `roomsInSteps` lists. */
+/** How many rooms `roomsFor` lists. */
 export function roomCountFor(state: ChatState, account: AccountIndex): number {
   const { conversations } = state;
   let count = 0;

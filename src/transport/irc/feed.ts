@@ -10,6 +10,7 @@ import { roomEventIn } from '../../chat/text/room-events.ts';
 import { NO_MESSAGE, messageId, type MessageId } from '../../chat/ids.ts';
 import type { Line } from '../../chat/views/conversation-types.ts';
 import { parseConversationLine } from '../../client/server-line.ts';
+import { withoutYielding } from '../../base/work.ts';
 import { profileOf, conversationLines } from './conversation-lines.ts';
 import type { ServerLine } from './irc-line.ts';
 import { readView, type IrcJob } from './commands/command.ts';
@@ -184,7 +185,7 @@ export class Feed {
 
     // `from` is exclusive, so this finds the line at the mark, or else the last visible one before it.
     const query = { direction: 'before', from: readUpTo + 1, max: 1 } as const;
-    const page = views.page(account, conversation, query, READ_MARK_SCAN_BUDGET);
+    const page = withoutYielding(views.page(account, conversation, query, READ_MARK_SCAN_BUDGET));
     // A string is a refusal to read the conversation.
     const line = typeof page === 'string' ? undefined : page.lines.at(-1);
     if (line === undefined) return 0;

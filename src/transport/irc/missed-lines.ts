@@ -89,7 +89,7 @@ export function* findMissedLines(session: IrcSession, { after, upTo }: Range): P
   // Scan the rest page by page. The last page may reach beyond the range.
   let from = scanAfter;
   while (from < upTo) {
-    const { lines } = yield* views.loadLines(account, from, { max: PAGE, of: 'all', scanBudget: Infinity });
+    const { lines } = yield* views.linesAfter(account, from, { max: PAGE, of: 'all', scanBudget: Infinity });
     session.chargeWork(WORK_PER_LINE * lines.length);
 
     for (const { id, conversation, kind, about, text } of lines) {

@@ -318,7 +318,7 @@ export class RoomList {
 
   /** Returns the room's members; none if the view refuses (with a string) to show them. */
   *members(name: string): Pausing<readonly MemberSummary[]> {
-    const members = yield* this.#session.views.membersInSteps(this.#session.account, name);
+    const members = yield* this.#session.views.members(this.#session.account, name);
     if (typeof members === 'string') return [];
     this.#session.chargeWork(members.length);
     return members;

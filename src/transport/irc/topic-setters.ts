@@ -68,7 +68,7 @@ function* searchNewLines(session: IrcSession, room: string, known: Searched): Pa
   for (let lineCount = 0; lineCount < MAX_LINES && from > known.upTo + 1;) {
     const max = Math.min(lineCount === 0 ? FIRST_PAGE_SIZE : PAGE_SIZE, MAX_LINES - lineCount);
     const query = { direction: 'before', from, max } as const;
-    const page = yield* session.views.loadPage(session.account, room, query, PAGE_SIZE);
+    const page = yield* session.views.page(session.account, room, query, PAGE_SIZE);
     // A string is a refusal to read the room.
     if (typeof page === 'string') return null;
     session.chargeWork(WORK_PER_LINE * page.lines.length);

@@ -304,7 +304,7 @@ function* readBatch(
   watchesActivity: boolean,
 ): Pausing<Batch> {
   const { last } = views;
-  const { lines, upTo } = yield* views.loadLines(account, after, query);
+  const { lines, upTo } = yield* views.linesAfter(account, after, query);
   const matches = watchesActivity ? yield* activityMatches(views, account, lines) : null;
   if (views.last === last) return { lines, upTo, matches };
 

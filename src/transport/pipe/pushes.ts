@@ -539,7 +539,7 @@ function* noticesFor(account: AccountIndex, changes: ChangeSet, views: Conversat
   // Loading read marks may pause. An empty notice then counts as one of the batch, so that the turn can end.
   const withNewMarks: Iterable<ConversationIndex> = changes.marks.get(account) ?? [];
   for (const conversation of withNewMarks) {
-    const loading = views.loadMarks(account, conversation);
+    const loading = views.marks(account, conversation);
     let step = loading.next();
     for (; step.done !== true; step = loading.next()) yield '';
     yield step.value === null ? CHANGED_NOTICE : marksNotices(step.value);

@@ -107,7 +107,7 @@ export class MeteredChat {
     const account = this.hostile.account(user);
     for (const [at, index] of views.conversationsOf(account).slice(0, MAX_CONVERSATIONS).entries()) {
       // A request that times out leaves its count unfinished.
-      if (at % 8 === 0) views.loadChat(account, index).next();
+      if (at % 8 === 0) views.chat(account, index).next();
       const chat = history.finish(views.fullChat(account, index, 'unseen'));
       if (chat === null) continue;
       const last = messageId(chat.last);

@@ -12,6 +12,7 @@ import { describe, expect, it } from 'vitest';
 import { chatLine, roomLine } from '../../../src/chat/views/format-lines.ts';
 import { n1 } from '../harness.ts';
 import { copyOf } from '../snapshot/snapshot-helpers.ts';
+import { blocking } from '../views/blocking-views.ts';
 import { TypingUsers } from './typing-users.ts';
 
 const PEOPLE = ['ann', 'ben', 'cleo', 'zoe'] as const;
@@ -20,7 +21,7 @@ const cannotChange = (room: string): string =>
 
 const fourUsers = (): TypingUsers => new TypingUsers(...PEOPLE);
 const membersOf = (users: TypingUsers, viewer: string, room: string): readonly string[] | string => {
-  const members = users.views.members(users.account(viewer), room);
+  const members = blocking(users.views).members(users.account(viewer), room);
   return typeof members === 'string' ? members : members.map(({ name }) => name);
 };
 
@@ -72,7 +73,7 @@ describe('a group conversation', () => {
       expect(users.type('cleo', line), line).toBe(`[there is no room ${room}]`);
 
     // `chatLine` and `roomLine` format a row of a list, for a program or for a person.
-    const [chat] = users.views.chats(users.account('zoe'));
+    const [chat] = blocking(users.views).chats(users.account('zoe'));
     expect(chatLine(chat!, 'program')).toMatch(/;notify=all;talk=ann,ben$/);
     expect(roomLine(users.room('zoe', room)!, 'program')).toBe(
       `${room}|entry=invited;members=3;role=member;shows=all;talk=ann,ben|`,

@@ -28,6 +28,7 @@ import {
   type TestConnection,
 } from '../harness.ts';
 import { copyOf } from '../snapshot/snapshot-helpers.ts';
+import { blocking } from '../views/blocking-views.ts';
 
 /** `shows` is the history that new members see: all of it, or only the lines since their joining. */
 const createRoom = (room: string, shows: 'joining' | 'all' = 'joining'): CommandBody => ({
@@ -68,7 +69,8 @@ function connectDevice(chat: Chat, secret: string, name: string): TestConnection
 /** The texts of the lines that a device of this user would receive. */
 const linesFor = (chat: Chat, name: string): readonly string[] => {
   const account = chat.machine.credentialById(`${name}123`)?.account;
-  const lines = account === undefined ? [] : chat.machine.conversations()?.linesAfter(account, 0, 100, 'all');
+  const lines =
+    account === undefined ? [] : blocking(chat.machine.conversations())?.linesAfter(account, 0, 100, 'all');
   return (lines ?? []).map(({ text }) => text);
 };
 
@@ -135,7 +137,7 @@ describe('conversations', () => {
 
     chat.do(bob, send('#a', 'hello all'));
     const account = chat.view(ann)?.account?.index;
-    const chats = account === undefined ? [] : chat.machine.conversations()?.chats(account);
+    const chats = account === undefined ? [] : blocking(chat.machine.conversations())?.chats(account);
     expect(chats?.find(({ name }) => name === '#a')?.unread).toBe(0);
     expect(linesFor(chat, 'ann')).not.toContain('hello all');
   });
@@ -159,8 +161,7 @@ describe('conversations', () => {
     }
 
     const account = chat.view(ann)!.account!.index;
-    const times = chat.machine
-      .conversations()!
+    const times = blocking(chat.machine.conversations()!)
       .linesAfter(account, 0, 10, 'all')
       .map((line) => line.wallTimeMs);
     // Sorting the times and removing duplicates changes nothing.
@@ -262,7 +263,7 @@ describe('conversations', () => {
     const account = chat.view(ann)!.account!.index;
 
     const page = (direction: 'before' | 'after', from: number) =>
-      chat.machine.conversations()!.page(account, '#a', { direction, from, max: 5 });
+      blocking(chat.machine.conversations()!).page(account, '#a', { direction, from, max: 5 });
     // Only the two joins, lines 1 and 2, are visible. The 25 hidden lines would fill five pages.
     expect(page('before', Infinity)).toMatchObject({
       lines: [{ kind: 'joined' }, { kind: 'joined' }],
@@ -281,9 +282,11 @@ describe('conversations', () => {
     expect(linesFor(chat, 'bob')).toEqual(['']);
 
     const account = chat.view(bob)!.account!.index;
-    const page = chat.machine
-      .conversations()!
-      .page(account, '#a', { direction: 'before', from: Infinity, max: 9 });
+    const page = blocking(chat.machine.conversations()!).page(account, '#a', {
+      direction: 'before',
+      from: Infinity,
+      max: 9,
+    });
     expect(page).toMatchObject({ lines: [{ kind: 'joined' }, { text: 'early' }, { kind: 'joined' }] });
   });
 

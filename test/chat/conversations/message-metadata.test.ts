@@ -22,6 +22,7 @@ import { NamedUsers } from './named-users.ts';
 import { searchAll } from '../views/search-all.ts';
 import { withoutYielding } from '../../../src/base/work.ts';
 import { VERSION_WITH } from '../../../src/chat/version-table.ts';
+import { blocking } from '../views/blocking-views.ts';
 
 const DAY_MS = 86_400_000;
 /** Connection number 0 stands for the node itself, which submits operator and maintenance commands. */
@@ -82,7 +83,7 @@ describe('an upgrade to version 4', () => {
   it('counts mentions in messages that were already unread', () => {
     const users = new HallUsers(VERSION_WITH.people);
     users.do('ann', send('#hall', '@bob tea?'));
-    const hall = () => users.views.chatByName(users.account('bob'), '#hall');
+    const hall = () => blocking(users.views).chatByName(users.account('bob'), '#hall');
     expect(hall()).toMatchObject({ unread: 1, notifications: null });
     users.chat.machine.behaviourChanged(VERSION_WITH.messageMetadata);
     expect(hall()).toMatchObject({ unread: 1, notifications: { mentions: 1 } });
@@ -124,7 +125,9 @@ describe('notices', () => {
   it('count as unread, are searchable, and stay notices when edited', () => {
     const users = new HallUsers();
     const id = users.say('ann', notice('#hall', 'the disk is full'));
-    const hall = users.views.chats(users.account('bob')).find(({ name }) => name === '#hall');
+    const hall = blocking(users.views)
+      .chats(users.account('bob'))
+      .find(({ name }) => name === '#hall');
     expect(hall).toMatchObject({ unread: 1, last: id });
     users.do('ann', edit(id, 'the disk is nearly full'));
     expect(searchAll(users.views, users.account('bob'), 'nearly')).toMatchObject([

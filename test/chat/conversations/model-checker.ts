@@ -21,6 +21,7 @@ import type { ChatLimits } from '../../../src/chat/state/records.ts';
 import { searchAll } from '../views/search-all.ts';
 import { withoutYielding } from '../../../src/base/work.ts';
 import { expectEqual } from '../../support/expect-equal.ts';
+import { blocking } from '../views/blocking-views.ts';
 
 const ALL = 10_000;
 
@@ -77,7 +78,7 @@ export class ModelChecker {
 
     const accounts = [...state.accounts.values()];
     const online = accounts.filter(({ index }) => isOnline(state, index));
-    expectEqual(views.online(), online.map(({ name }) => name).sort());
+    expectEqual(blocking(views).online(), online.map(({ name }) => name).sort());
     for (const { index, name } of accounts) {
       const account = accountIndex(index);
       if (state.quotas !== null)
@@ -86,16 +87,20 @@ export class ModelChecker {
       // The lines that the account's devices get.
       const readable = readableBy(state, conversations, index);
       const shown = readable.filter(({ id }) => isShown(conversations, index, id));
-      expectEqual(views.linesAfter(account, 0, ALL, 'all'), shown, `what ${name} is shown`);
+      expectEqual(blocking(views).linesAfter(account, 0, ALL, 'all'), shown, `what ${name} is shown`);
 
       // Its list of conversations, each with its history and pins.
       const chats = chatsOf(state, conversations, index);
-      const listed = views.chats(account);
+      const listed = blocking(views).chats(account);
       expectEqual(listed.map(comparableFields), chats.map(comparableFields), `the conversations of ${name}`);
       for (const [at, chat] of chats.entries()) {
         // The real chat may count receipts for messages that are no longer stored.
         expect(listed[at]?.receivedUpTo).toBeGreaterThanOrEqual(chat.receivedUpTo);
-        const page = views.page(account, chat.name, { direction: 'before', from: Infinity, max: ALL });
+        const page = blocking(views).page(account, chat.name, {
+          direction: 'before',
+          from: Infinity,
+          max: ALL,
+        });
         const lines = readable.filter((it) => it.id >= conversations.first && it.conversation === chat.name);
         expectEqual(page, { lines, more: false }, `the history of ${chat.name} for ${name}`);
         const pinned = conversations.pins.flatMap((id) => lines.find((it) => it.id === id) ?? []);
@@ -113,7 +118,7 @@ export class ModelChecker {
       );
 
       expectEqual(
-        views.blocked(account).toSorted(),
+        blocking(views).blocked(account).toSorted(),
         (conversations.blocks.get(index) ?? [])
           .flatMap(({ who, upTo }) => (upTo === null ? (state.accounts.get(who)?.name ?? []) : []))
           .sort(),
@@ -122,13 +127,15 @@ export class ModelChecker {
       // Its list of rooms, and the members of every room, which only members may see.
       const rooms = roomsFor(state, conversations, index);
       expectEqual(
-        views.rooms(account).map((room) => ({ ...room, talk: room.talk })),
+        blocking(views)
+          .rooms(account)
+          .map((room) => ({ ...room, talk: room.talk })),
         rooms.toSorted(byName),
       );
       for (const room of conversations.rooms) {
         const isMember = room.memberships.get(index)?.kind === 'member';
         const isKnown = room.entry === 'open' || room.memberships.has(index);
-        const members = views.members(account, room.name);
+        const members = blocking(views).members(account, room.name);
         const found =
           typeof members === 'string' ? members : [...members].map(withoutDisplayName).sort(byName);
         if (!isMember) expectEqual(found, isKnown ? 'not-a-member' : 'no-room');

@@ -8,6 +8,7 @@ import type { ConversationViews } from '../../../src/chat/views/conversation-vie
 import type { Line } from '../../../src/chat/views/conversation-types.ts';
 import { NEXT_RULES } from '../../support/next-rules.ts';
 import { Chat, type TestConnection } from '../harness.ts';
+import { blocking } from '../views/blocking-views.ts';
 
 /** A page request for all lines of a conversation. */
 const ALL = { direction: 'before', from: Infinity, max: 10_000 } as const;
@@ -47,7 +48,7 @@ export class NamedUsers {
 
   /** The lines that the user sees in a conversation. Empty if they have no access. */
   history(name: string, conversation = '#hall'): readonly Line[] {
-    const page = this.views.page(this.account(name), conversation, ALL);
+    const page = blocking(this.views).page(this.account(name), conversation, ALL);
     return typeof page === 'string' ? [] : page.lines;
   }
 }

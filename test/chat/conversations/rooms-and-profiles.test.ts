@@ -18,6 +18,7 @@ import type { CommandBody } from '../../../src/chat/commands/index.ts';
 import { RULES } from '../../../src/chat/versions.ts';
 import { foldForSearch } from '../../../src/chat/text/search-terms.ts';
 import { Chat, n1 } from '../harness.ts';
+import { blocking } from '../views/blocking-views.ts';
 import { ALL, TypingUsers } from './typing-users.ts';
 
 describe('room operators', () => {
@@ -179,7 +180,7 @@ describe('renaming a room', () => {
     expect(users.type('bob', '3|#hall|hi')).toBe('[sent to #loft]');
 
     // The five lines are ann's join, the first rename, bob's join, the second rename and bob's message.
-    const page = users.views.page(users.account('ann'), '#loft', ALL);
+    const page = blocking(users.views).page(users.account('ann'), '#loft', ALL);
     expect(page).toMatchObject({
       lines: [{}, { kind: 'room', from: 'ann', text: 'renamed #den to #hall' }, {}, {}, {}],
     });
@@ -292,7 +293,7 @@ describe('notification levels', () => {
     users.type('bob', '3|ann|hello');
     const notifications = () =>
       Object.fromEntries(
-        users.views
+        blocking(users.views)
           .chats(users.account('ann'))
           .map((conversation) => [conversation.name, conversation.notifications]),
       );

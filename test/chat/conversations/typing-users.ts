@@ -6,6 +6,7 @@ import type { ChatResult } from '../../../src/chat/state/result.ts';
 import { n1 } from '../harness.ts';
 import { NEWEST } from '../../../src/chat/version-table.ts';
 import { withTicket } from '../../support/with-ticket.ts';
+import { blocking } from '../views/blocking-views.ts';
 import { NamedUsers } from './named-users.ts';
 
 const replyOf = (result: ChatResult): string =>
@@ -57,19 +58,21 @@ export class TypingUsers extends NamedUsers {
   }
 
   texts(name: string, room: string): readonly string[] | string {
-    const page = this.views.page(this.account(name), room, ALL);
+    const page = blocking(this.views).page(this.account(name), room, ALL);
     return typeof page === 'string'
       ? page
       : page.lines.filter(({ kind }) => kind === 'text').map(({ text }) => text);
   }
 
   room(name: string, room: string) {
-    const found = this.views.rooms(this.account(name)).find((it) => it.name === room);
+    const found = blocking(this.views)
+      .rooms(this.account(name))
+      .find((it) => it.name === room);
     return found && { ...found, talk: found.talk };
   }
 
   ownerOf(room: string, viewer: string): string | undefined {
-    const members = this.views.members(this.account(viewer), room);
+    const members = blocking(this.views).members(this.account(viewer), room);
     return typeof members === 'string' ? members : members.find(({ role }) => role === 'owner')?.name;
   }
 }

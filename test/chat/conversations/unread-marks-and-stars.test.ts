@@ -9,6 +9,7 @@
 
 import { describe, expect, it } from 'vitest';
 import { chatLine } from '../../../src/chat/views/format-lines.ts';
+import { blocking } from '../views/blocking-views.ts';
 import { TypingUsers } from './typing-users.ts';
 
 /**
@@ -25,7 +26,7 @@ function denWithMessages(): readonly [TypingUsers, number] {
 }
 
 const summaryOf = (users: TypingUsers, name: string, conversation: string) =>
-  users.views.chatByName(users.account(name), conversation)!;
+  blocking(users.views).chatByName(users.account(name), conversation)!;
 const lastLineId = (users: TypingUsers, name: string, conversation: string): number =>
   users.history(name, conversation).at(-1)!.id;
 

@@ -9,6 +9,7 @@
 
 import { describe, expect, it } from 'vitest';
 import { finished } from '../../support/run-generator.ts';
+import { blocking } from '../views/blocking-views.ts';
 import { ALL, TypingUsers } from './typing-users.ts';
 
 const CODE = 'a-code-that-nobody-guesses';
@@ -27,7 +28,7 @@ function usersInLobby(): TypingUsers {
 
 const hooksOf = (users: TypingUsers) => users.views.hooks(users.account('ann'), '#lobby');
 const lobbyMembers = (users: TypingUsers): readonly string[] => {
-  const members = users.views.members(users.account('ann'), '#lobby');
+  const members = blocking(users.views).members(users.account('ann'), '#lobby');
   return typeof members === 'string' ? [members] : members.map(({ name }) => name);
 };
 
@@ -35,7 +36,7 @@ describe('webhooks', () => {
   it('post notices to their room from a bot account of their own', () => {
     const users = usersInLobby();
     expect(post(users)).toBe('[notice sent to #lobby]');
-    const page = users.views.page(users.account('bob'), '#lobby', ALL);
+    const page = blocking(users.views).page(users.account('bob'), '#lobby', ALL);
     expect(typeof page === 'string' ? page : page.lines.at(-1)).toMatchObject({
       from: 'alerts-bot',
       kind: 'notice',

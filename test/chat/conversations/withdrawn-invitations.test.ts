@@ -13,6 +13,7 @@ import { beforeEach, describe, expect, it } from 'vitest';
 import { DEFAULT_CONVERSATION_LIMITS } from '../../../src/chat/state/conversation.ts';
 import { NEWEST } from '../../../src/chat/version-table.ts';
 import { copyOf } from '../snapshot/snapshot-helpers.ts';
+import { blocking } from '../views/blocking-views.ts';
 import { TypingUsersOnVersion5, type TypingUsers } from './typing-users.ts';
 
 const JOINED = '[you are in #den]';
@@ -52,7 +53,9 @@ describe("a member's invitation to a room", () => {
     // The room is hidden from eve, and she is missing from `outsiders`, which lists the invited users. The
     // invitation that ann sent to cleo stays valid.
     expect(users.room('eve', '#den')).toBeUndefined();
-    expect(JSON.stringify(users.views.outsiders(users.account('ann'), '#den'))).not.toContain('eve');
+    expect(JSON.stringify(blocking(users.views).outsiders(users.account('ann'), '#den'))).not.toContain(
+      'eve',
+    );
     for (const line of ['join|#den', 'leave|#den']) expect(users.type('eve', line)).toBe(HIDDEN);
     expect(users.type('cleo', 'join|#den')).toBe(JOINED);
   });
@@ -105,7 +108,7 @@ describe("a member's invitation to a room", () => {
     users.type('bob', 'invite|#den|eve');
 
     const copy = copyOf(users.chat.machine).conversations()!;
-    expect(copy.rooms(users.account('eve'))).toMatchObject([{ name: '#den', role: 'invited' }]);
+    expect(blocking(copy).rooms(users.account('eve'))).toMatchObject([{ name: '#den', role: 'invited' }]);
     expect(users.type('eve', 'join|#den')).toBe(JOINED);
   });
 

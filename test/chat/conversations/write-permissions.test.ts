@@ -12,6 +12,7 @@ import { describe, expect, it } from 'vitest';
 import { chatLine, memberLine, roomLine } from '../../../src/chat/views/format-lines.ts';
 import type { CommandBody } from '../../../src/chat/commands/index.ts';
 import type { ChatResult } from '../../../src/chat/state/result.ts';
+import { blocking } from '../views/blocking-views.ts';
 import { TypingUsers } from './typing-users.ts';
 
 /** Ann owns #news, bob is a room operator, and cleo is a member. */
@@ -148,7 +149,7 @@ describe('an archived room', () => {
   it("stays in its members' lists, marked as archived", () => {
     const users = usersInNews();
     users.type('ann', 'room|#news|writes|nobody');
-    const [chat] = users.views.chats(users.account('cleo'));
+    const [chat] = blocking(users.views).chats(users.account('cleo'));
     const room = users.room('cleo', '#news')!;
     expect(roomLine(room, 'program')).toBe(
       '#news|entry=open;members=3;role=member;shows=joining;writes=nobody|',

@@ -4,6 +4,7 @@
  */
 
 import type { Pause } from '../../../src/base/cold-store.ts';
+import { withoutYielding } from '../../../src/base/work.ts';
 import type { ChatMachine } from '../../../src/chat/chat-machine.ts';
 import type { AccountIndex, ConversationIndex, MessageId } from '../../../src/chat/ids.ts';
 import type { ConversationViews } from '../../../src/chat/views/conversation-views.ts';
@@ -33,11 +34,8 @@ type Methods<Class> = {
   [Name in keyof Class]: Class[Name] extends (...args: never) => unknown ? Name : never;
 }[keyof Class];
 
-/**
- * `in a query`: its query is measured. `drains a generator`: it runs a measured generator without yielding,
- * so only tests may call it (`draining-views.test.ts`).
- */
-type Entry = ((call: Call) => unknown) | 'in a query' | 'drains a generator' | 'reads no state';
+/** A call, or the reason why none is needed. `in a query` means that its query is measured. */
+type Entry = ((call: Call) => unknown) | 'in a query' | 'reads no state';
 
 /** A page of pushed lines, and how far a device may be behind. It is far below the size of a chat. */
 const PAGE = 8;
@@ -46,19 +44,20 @@ const CONVERSATION_VIEWS = {
   isViewOf: 'reads no state',
   read: 'reads no state',
   takeChanges: ({ views }) => views.takeChanges(n1),
-  loadLines: ({ views, account, after, of }) =>
-    views.loadLines(account, after, { max: PAGE, of, scanBudget: Infinity }),
+  linesAfter: ({ views, account, after, of }) =>
+    views.linesAfter(account, after, { max: PAGE, of, scanBudget: Infinity }),
   isBehind: ({ views, account, after }) => views.isBehind(account, after, PAGE),
   unreceived: ({ views, account }) => views.unreceived(account),
   unreceivedLines: ({ views, account, after }) =>
     views.read(() => views.unreceivedLines(account, after, views.last, PAGE)),
   conversationsOf: 'in a query',
-  loadChat: ({ views, account, index }) => views.loadChat(account, index),
+  chat: ({ views, account, index }) => views.chat(account, index),
   fullChat: ({ views, account, index }) => views.fullChat(account, index, 'unseen'),
-  loadMarks: ({ views, account, index }) => views.loadMarks(account, index),
+  marks: ({ views, account, index }) => views.marks(account, index),
   firstSince: ({ views, account, place, id }) => views.firstSince(account, place, id),
+  // IRC reads a page without yielding, so the budget for the scan alone must bound the work.
   page: ({ views, account, place, id }) =>
-    views.page(account, place, { direction: 'before', from: id, max: PAGE }, PAGE),
+    withoutYielding(views.page(account, place, { direction: 'before', from: id, max: PAGE }, PAGE)),
   roomCount: ({ views, account }) => views.roomCount(account),
   roomNamesOf: ({ views, account }) => views.roomNamesOf(account),
   leftRooms: ({ views, account }) => views.leftRooms(account),
@@ -90,10 +89,9 @@ const CONVERSATION_VIEWS = {
   accountName: ({ views, other }) => views.accountName(other),
   privateProfile: ({ views, account }) => views.privateProfile(account),
   isOnline: ({ views, other }) => views.isOnline(other),
-  loadPage: 'in a query',
-  roomsInSteps: 'in a query',
-  membersInSteps: 'in a query',
-  outsidersInSteps: 'in a query',
+  rooms: 'in a query',
+  members: 'in a query',
+  outsiders: 'in a query',
   hooks: 'in a query',
   apps: 'in a query',
   administration: 'in a query',
@@ -104,19 +102,8 @@ const CONVERSATION_VIEWS = {
   searchByTime: 'in a query',
   reactions: 'in a query',
   pins: 'in a query',
-  blockedInSteps: 'in a query',
-  onlineInSteps: 'in a query',
-  linesAfter: 'drains a generator',
-  chats: 'drains a generator',
-  chat: 'drains a generator',
-  chatByName: 'drains a generator',
-  rooms: 'drains a generator',
-  members: 'drains a generator',
-  outsiders: 'drains a generator',
-  blocked: 'drains a generator',
-  online: 'drains a generator',
-  marks: 'drains a generator',
-  marksByName: 'drains a generator',
+  blocked: 'in a query',
+  online: 'in a query',
 } satisfies Record<Methods<ConversationViews>, Entry>;
 
 const INTEGRATION_VIEWS = {
@@ -153,8 +140,4 @@ export type ViewName = keyof typeof ENTRIES;
 
 export const VIEW_CALLS = Object.entries<Entry>(ENTRIES).flatMap(([name, call]) =>
   typeof call === 'function' ? [{ name: name as ViewName, call }] : [],
-);
-
-export const DRAINING_VIEWS = Object.entries<Entry>(ENTRIES).flatMap(([name, entry]) =>
-  entry === 'drains a generator' ? name : [],
 );

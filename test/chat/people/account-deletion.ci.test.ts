@@ -14,6 +14,7 @@ import { describe, expect, it } from 'vitest';
 import { PipeHarness } from '../../transport/pipe/pipe-harness.ts';
 import { TypingUsersOnVersion5, type TypingUsers } from '../conversations/typing-users.ts';
 import { copyOf } from '../snapshot/snapshot-helpers.ts';
+import { blocking } from '../views/blocking-views.ts';
 
 const ROOMS = Array.from({ length: 250 }, (_, at) => `#r${at}`);
 const LAST_ROOM = '#r249';
@@ -29,7 +30,7 @@ function withManyRooms(): TypingUsers {
 
 /** The rooms in which cleo, who is in all of them, has seen this user leave. */
 const roomsLeftBy = (users: TypingUsers, name: string): readonly string[] =>
-  users.views
+  blocking(users.views)
     .linesAfter(users.account('cleo'), 0, Infinity, 'rooms')
     .flatMap(({ kind, from, conversation }) => (kind === 'left' && from === name ? conversation : []));
 
@@ -84,7 +85,7 @@ describe('a deleted account', () => {
     const users = withManyRooms().upgraded();
     users.type('ann', '5|ann123');
     users.chat.createUser('ann');
-    expect(users.views.members(users.account('ben'), LAST_ROOM)).toMatchObject([
+    expect(blocking(users.views).members(users.account('ben'), LAST_ROOM)).toMatchObject([
       { name: 'ben' },
       { name: 'cleo' },
     ]);

@@ -14,6 +14,7 @@ import { NEXT } from '../../support/next-rules.ts';
 import { AllCommands } from '../all-commands.ts';
 import { AllQueries, PREVIEW_KINDS, type QueryPools } from '../all-queries.ts';
 import { Chat } from '../harness.ts';
+import { blocking } from '../views/blocking-views.ts';
 import { WORDS, drawFile, drawText, mapPieces, withFile } from './content.ts';
 import { Dice } from './dice.ts';
 import { drawIrcLine } from './irc-lines.ts';
@@ -404,7 +405,9 @@ class Script {
     const name = OBSERVER;
 
     // Draw a change. Its weights depend on whether the observer is in the room, and whether it uses previews.
-    const isBlocked = this.#chat.machine.conversations()!.blocked(this.#accountOf(name)).includes(author);
+    const isBlocked = blocking(this.#chat.machine.conversations()!)
+      .blocked(this.#accountOf(name))
+      .includes(author);
     const outside = {
       [isBlocked ? 'unblock' : 'block']: 3,
       join: 1,

@@ -57,18 +57,21 @@ const CONVERSATION_CALLS: Calls<ConversationViews> = {
   last: 'getter',
   onlineCount: 'getter',
 
-  linesAfter: (views, { account, message, max }) => views.linesAfter(account, message, max, 'rooms'),
-  loadLines: (views, { account, message, max, finish }) =>
-    [max, 30].map((scanBudget) =>
-      finish(views.loadLines(account, message, { max, of: 'all', scanBudget, characters: 100 })),
+  linesAfter: (views, { account, message, max, finish }) => [
+    finish(views.linesAfter(account, message, { max, of: 'rooms', scanBudget: Infinity })).lines,
+    ...[max, 30].map((scanBudget) =>
+      finish(views.linesAfter(account, message, { max, of: 'all', scanBudget, characters: 100 })),
     ),
+  ],
   isBehind: (views, { account, message, max, finish }) => finish(views.isBehind(account, message, max)),
   unreceived: (views, { account }) => views.unreceived(account),
   unreceivedLines: (views, { account, max }) => views.unreceivedLines(account, 0, Infinity, max, 100),
-  page: (views, { account, conversation, message, max }) =>
-    DIRECTIONS.map((direction) => views.page(account, conversation, { direction, from: message, max }, 5)),
-  loadPage: (views, { account, room, max, finish }) =>
-    finish(views.loadPage(account, room, { direction: 'before', from: Infinity, max })),
+  page: (views, { account, conversation, room, message, max, finish }) => [
+    ...DIRECTIONS.map((direction) =>
+      finish(views.page(account, conversation, { direction, from: message, max }, 5)),
+    ),
+    finish(views.page(account, room, { direction: 'before', from: Infinity, max })),
+  ],
   firstSince: (views, { account, conversation, timeMs }) => views.firstSince(account, conversation, timeMs),
   line: (views, { account, messages }) => messages.map((id) => views.line(account, id)),
   seesLine: (views, { account, messages }) => messages.map((id) => views.seesLine(account, id)),
@@ -82,15 +85,11 @@ const CONVERSATION_CALLS: Calls<ConversationViews> = {
   },
 
   conversationsOf: (views, { account }) => views.conversationsOf(account),
-  chats: (views, { account }) => views.chats(account),
-  chat: (views, { account, indexes }) => indexes.map((index) => views.chat(account, index)),
-  loadChat: (views, { account, indexes, finish }) => indexes.map((it) => finish(views.loadChat(account, it))),
+  chat: (views, { account, indexes, finish }) =>
+    [...indexes, ...views.conversationsOf(account)].map((it) => finish(views.chat(account, it))),
   fullChat: (views, { account, indexes, finish }) =>
     indexes.map((it) => [finish(views.fullChat(account, it)), finish(views.fullChat(account, it, 'unseen'))]),
-  chatByName: (views, { account, conversation }) => views.chatByName(account, conversation),
-  marks: (views, { account, indexes }) => indexes.map((index) => views.marks(account, index)),
   readUpTo: (views, { account, conversation }) => views.readUpTo(account, conversation),
-  marksByName: (views, { account, conversation }) => views.marksByName(account, conversation),
 
   activity: (views, { account, finish }) =>
     (['entries', 'threads'] as const).map((of) => finish(views.activity(account, { of, below: Infinity }))),
@@ -105,8 +104,7 @@ const CONVERSATION_CALLS: Calls<ConversationViews> = {
   pins: (views, { account, conversation, finish }) => finish(views.pins(account, conversation)),
   pinnedIn: (views, { account, indexes }) => indexes.map((index) => views.pinnedIn(account, index)),
 
-  rooms: (views, { account }) => views.rooms(account),
-  roomsInSteps: (views, { account, finish }) => finish(views.roomsInSteps(account)),
+  rooms: (views, { account, finish }) => finish(views.rooms(account)),
   roomCount: (views, { account }) => views.roomCount(account),
   roomNamesOf: (views, { account }) => views.roomNamesOf(account),
   roomIndex: (views, { account, room }) => views.roomIndex(account, room),
@@ -117,9 +115,7 @@ const CONVERSATION_CALLS: Calls<ConversationViews> = {
   canSeeRoom: (views, { account, room }) => views.canSeeRoom(account, room),
   ownerOf: (views, { account, room }) => views.ownerOf(account, room),
   shareRoom: (views, { account, other }) => views.shareRoom(account, other),
-  members: (views, { account, room }) => views.members(account, room),
   member: (views, { account, room, name }) => views.member(account, room, name),
-  outsiders: (views, { account, room }) => views.outsiders(account, room),
   hooks: (views, { account, room }) => views.hooks(account, room),
 
   apps: (views, { account }) => views.apps(account),
@@ -128,15 +124,13 @@ const CONVERSATION_CALLS: Calls<ConversationViews> = {
   findPeople: (views, { finish }) => finish(views.findPeople({ words: '', after: 0 })),
   publicProfile: (views, { name }) => views.publicProfile(name),
   privateProfile: (views, { account }) => views.privateProfile(account),
-  blocked: (views, { account }) => views.blocked(account),
-  online: (views) => views.online(),
-  loadMarks: (views, { account, indexes, finish }) =>
-    indexes.map((it) => finish(views.loadMarks(account, it))),
-  membersInSteps: (views, { account, room, finish }) => finish(views.membersInSteps(account, room)),
-  outsidersInSteps: (views, { account, room, finish }) => finish(views.outsidersInSteps(account, room)),
+  marks: (views, { account, indexes, finish }) =>
+    [...indexes, ...views.conversationsOf(account)].map((it) => finish(views.marks(account, it))),
+  members: (views, { account, room, finish }) => finish(views.members(account, room)),
+  outsiders: (views, { account, room, finish }) => finish(views.outsiders(account, room)),
   leftRooms: (views, { account, finish }) => finish(views.leftRooms(account)),
-  blockedInSteps: (views, { account, finish }) => finish(views.blockedInSteps(account)),
-  onlineInSteps: (views, { finish }) => finish(views.onlineInSteps()),
+  blocked: (views, { account, finish }) => finish(views.blocked(account)),
+  online: (views, { finish }) => finish(views.online()),
   accountName: (views, { other }) => views.accountName(other),
   isOnline: (views, { other }) => views.isOnline(other),
 };

@@ -17,6 +17,7 @@ import { searchTerms } from '../../../src/chat/text/search-terms.ts';
 import { Turn } from '../../../src/chat/state/budgets.ts';
 import { withoutYielding } from '../../../src/base/work.ts';
 import type { ConversationViews } from '../../../src/chat/views/conversation-views.ts';
+import { blocking } from './blocking-views.ts';
 
 /** A stub state whose conversations hold these IDs, with only the parts that `mergeConversationIds` reads. */
 const stateOf = (conversations: readonly (readonly number[])[]): ChatState =>
@@ -131,12 +132,12 @@ describe('query cost', () => {
 
     const { machine } = chat.cluster;
     const account = machine.credentialById('bob123')!.account;
-    const [first] = machine.conversations()!.chats(account);
+    const [first] = blocking(machine.conversations()!).chats(account);
     expect(first).toMatchObject({ unread: 50, notifications: { mentions: 50 } });
 
     const lineReads = vi.spyOn(MessageStore.prototype, 'line');
     const headerReads = vi.spyOn(MessageStore.prototype, 'lineHead');
-    expect(machine.conversations()!.chats(account)).toEqual([first]);
+    expect(blocking(machine.conversations()!).chats(account)).toEqual([first]);
     // Only the last line is read, for its time.
     expect(lineReads).toHaveBeenCalledTimes(1);
     expect(new Set(headerReads.mock.calls.flat())).toEqual(new Set(lineReads.mock.calls.flat()));
@@ -159,13 +160,13 @@ describe('query cost', () => {
     expect(withoutYielding(machine.conversations()!.isBehind(account, from, 1_000))).toBe(true);
     expect(lines.mock.calls.length).toBeLessThanOrEqual(5_000);
 
-    // Each call of `loadLines` examines at most 256 lines, and returns how far it has got.
+    // Each call of `linesAfter` examines at most 256 lines, and returns how far it has got.
     lines.mockClear();
     const query = { max: 64, of: 'all', scanBudget: 256 } as const;
     let steps = 0;
     const found: string[] = [];
     for (let upTo: number = from; upTo < machine.conversations()!.last; steps += 1) {
-      const next = withoutYielding(machine.conversations()!.loadLines(account, upTo, query));
+      const next = withoutYielding(machine.conversations()!.linesAfter(account, upTo, query));
       found.push(...next.lines.map(({ text }) => text));
       upTo = next.upTo;
     }

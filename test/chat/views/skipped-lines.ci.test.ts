@@ -12,6 +12,7 @@
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { MessageStore } from '../../../src/chat/state/messages/message-store.ts';
 import { QueryChat, STORAGES } from './query-chat.ts';
+import { blocking } from './blocking-views.ts';
 
 const FLOOD_LINES = 2_000;
 /** The maximum number of message reads in one step. */
@@ -106,7 +107,7 @@ describe.each(STORAGES)('queries with messages in %s', (storage) => {
     const reads = countReads();
     // Line 4 is ann's first message, after the three joins. The next two that eve may see lie on both sides
     // of the flood.
-    const loading = views.loadLines(chat.account('eve'), 4, { max: 2, of: 'all', scanBudget: Infinity });
+    const loading = views.linesAfter(chat.account('eve'), 4, { max: 2, of: 'all', scanBudget: Infinity });
     let step = loading.next();
     for (; step.done !== true; step = loading.next()) {
       chat.disk.raw.settle();
@@ -125,12 +126,12 @@ describe('the read marks that are pushed to a device', () => {
     const [room] = chat.views.conversationsOf(eve);
 
     const reads = countReads();
-    const marks = chat.views.marks(eve, room!);
+    const marks = blocking(chat.views).marks(eve, room!);
     expect(reads.total()).toBeLessThan(50);
 
     // The marks agree with the full summary, except that after a flood of blocked lines they report no line
     // as received beyond the read mark.
-    const { readUpTo, receivedUpTo } = chat.views.chat(eve, room!)!;
+    const { readUpTo, receivedUpTo } = blocking(chat.views).chat(eve, room!)!;
     expect(marks).toEqual({
       name: '#hall',
       readUpTo,

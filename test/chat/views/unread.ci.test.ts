@@ -33,6 +33,7 @@ import { ReadMarks } from '../../../src/web/chat/session/read-marks.ts';
 import { Store } from '../../../src/web/chat/session/store.ts';
 import { randomRuns } from '../../support/test-depth.ts';
 import { TypingUsers } from '../conversations/typing-users.ts';
+import { blocking } from './blocking-views.ts';
 
 /** The open room #hall, which shows its history to newcomers. Ann has not joined yet. */
 class Hall extends TypingUsers {
@@ -103,7 +104,7 @@ class Page {
   /** Receives what a node pushes after a command. */
   async catchUp(): Promise<void> {
     const hall = this.#hall;
-    for (const line of hall.views.linesAfter(hall.account('ann'), this.#last, 100, 'all')) {
+    for (const line of blocking(hall.views).linesAfter(hall.account('ann'), this.#last, 100, 'all')) {
       const { isEntry, thread } = await hall.match(line.id);
       if (isEntry) this.#activity.onEntry(`${thread}|${fieldsOf(line, true)}`);
 

@@ -20,6 +20,7 @@ import { send } from '../harness.ts';
 import { NamedUsers } from '../conversations/named-users.ts';
 import { copyOf } from '../snapshot/snapshot-helpers.ts';
 import { searchAll } from './search-all.ts';
+import { blocking } from './blocking-views.ts';
 
 const PEOPLE = ['ann', 'bob', 'cleo'] as const;
 const ROOMS = ['#hall', '#open'] as const;
@@ -56,7 +57,7 @@ class Device {
   }
 
   receive(views: ConversationViews): void {
-    for (const line of views.linesAfter(this.account, this.#upTo, NO_LIMIT, 'all')) {
+    for (const line of blocking(views).linesAfter(this.account, this.#upTo, NO_LIMIT, 'all')) {
       this.#applyLine(line);
       this.#upTo = line.id;
     }
@@ -108,7 +109,9 @@ class ThreeUsers extends NamedUsers {
   }
 
   summary(name: string, conversation = '#hall') {
-    return this.views.chats(this.account(name)).find((summary) => summary.name === conversation);
+    return blocking(this.views)
+      .chats(this.account(name))
+      .find((summary) => summary.name === conversation);
   }
 }
 
@@ -121,7 +124,7 @@ function expectViewsAgree(users: ThreeUsers, device: Device): void {
   const found = searchAll(views, account, 't');
   const texts: Line[] = [];
 
-  for (const { name: conversation, last, lastMs, unread, readUpTo } of views.chats(account)) {
+  for (const { name: conversation, last, lastMs, unread, readUpTo } of blocking(views).chats(account)) {
     const lines = users.history(name, conversation);
     const messages = lines.filter(({ kind }) => isMessage(kind));
     texts.push(...lines.filter(({ kind }) => isText(kind)));
@@ -207,7 +210,7 @@ describe('message visibility', () => {
         // A restored replica has no caches, and must give the same answers.
         const restored = copyOf(users.chat.machine, RULES).conversations()!;
         for (const { account } of users.devices)
-          expect(restored.chats(account)).toEqual(users.views.chats(account));
+          expect(blocking(restored).chats(account)).toEqual(blocking(users.views).chats(account));
       }),
       { numRuns: 150 },
     );
@@ -235,7 +238,7 @@ describe('message visibility', () => {
 
     const [device] = users.devices.filter(({ account }) => account === users.account('bob'));
     // bob's join is the line `id + 1`, and only the edit follows it.
-    expect(users.views.linesAfter(device!.account, id + 1, 9, 'all')).toMatchObject([
+    expect(blocking(users.views).linesAfter(device!.account, id + 1, 9, 'all')).toMatchObject([
       { kind: 'edit', about: id, text: 'welcome, all' },
     ]);
   });
@@ -255,7 +258,7 @@ describe('message visibility', () => {
 
     expect(users.texts('bob')).toEqual(['stays']);
     // After the third message, bob gets two lines. The edit reaches him as a deletion.
-    expect(users.views.linesAfter(users.account('bob'), first + 2, 9, 'all')).toMatchObject([
+    expect(blocking(users.views).linesAfter(users.account('bob'), first + 2, 9, 'all')).toMatchObject([
       { kind: 'deletion', about: first, text: '' },
       { kind: 'deletion', about: first + 1, text: '' },
     ]);

@@ -95,8 +95,13 @@ export const floodBugs: readonly Mutant[] = [
     origin: inRelease070,
     breaks: "IRC's ban list searches a room's invitations without yielding.",
     file: 'src/transport/irc/commands/rooms.ts',
-    find: 'yield* session.views.outsidersInSteps(session.account, room.name)',
-    replace: 'session.views.outsiders(session.account, room.name)',
+    find: `function* listBans(session: IrcSession, room: RoomSummary): IrcJob {
+  // Outsiders are the invited and banned users. Only room operators see the bans, so nobody else causes a
+  // search. A string means that the list was refused.
+  const outsiders = isOperator(room) ? yield* session.views.outsiders(session.account, room.name)`,
+    replace: `import { withoutYielding } from '../../../base/work.ts';
+function* listBans(session: IrcSession, room: RoomSummary): IrcJob {
+  const outsiders = isOperator(room) ? withoutYielding(session.views.outsiders(session.account, room.name))`,
     heldBy: 'test/chat/fairness/draining-views.test.ts',
   },
   {

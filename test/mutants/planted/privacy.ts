@@ -252,7 +252,7 @@ export const privacyBugs: readonly Mutant[] = [
     find: "rooms.push({ kind: 'room', ...room });",
     replace: `{
       const owner = [1, 2, 3, 4].find((it) => conversations.accountName(it as never) === conversations.ownerOf(person.account, name));
-      const newest = conversations.page((owner ?? person.account) as never, name, { direction: 'before', from: Infinity, max: 20 });
+      const newest = yield* conversations.page((owner ?? person.account) as never, name, { direction: 'before', from: Infinity, max: 20 });
       rooms.push({ kind: 'room', ...room, newest });
     }`,
   }),

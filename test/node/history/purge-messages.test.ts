@@ -26,6 +26,7 @@ import { checkedLogin, delivered, n1, type TestConnection } from '../../chat/har
 import { copyOf } from '../../chat/snapshot/snapshot-helpers.ts';
 import { withoutYielding } from '../../../src/base/work.ts';
 import { NEWEST } from '../../../src/chat/version-table.ts';
+import { blocking } from '../../chat/views/blocking-views.ts';
 
 type PurgeCommand = Extract<OperatorCommand, { readonly kind: 'unsay' }>;
 const START_MS = 1_700_000_000_000;
@@ -143,7 +144,11 @@ describe('purgeMessages', () => {
     chat.logOut('bob');
     chat.say('spammer', 'bob', 'buy');
     await chat.purge();
-    expect(chat.views.chats(chat.account('bob')).map(({ name }) => name)).toEqual(['#hall']);
+    expect(
+      blocking(chat.views)
+        .chats(chat.account('bob'))
+        .map(({ name }) => name),
+    ).toEqual(['#hall']);
     expect(chat.chat.machine.people()?.byName('bob')?.kept).toBe(0);
   });
 

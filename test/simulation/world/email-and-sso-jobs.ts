@@ -1,6 +1,7 @@
 import type { AccountIndex, MessageId } from '../../../src/chat/ids.ts';
 import type { OperatorCommand } from '../../../src/chat/operator/index.ts';
 import type { ExternalCommand } from '../../../src/transport/pipe/submissions.ts';
+import { blocking } from '../../chat/views/blocking-views.ts';
 import { CommandSubmitter } from './command-submitter.ts';
 import type { Stream } from './dice.ts';
 import type { NodeHost } from './node-host.ts';
@@ -90,7 +91,7 @@ export class EmailAndSsoJobs {
     const absent = new Map<AccountIndex, Absent>();
     this.#absent.set(process, absent);
     for (const account of away) {
-      const chats = process.machine.conversations()?.chats(account) ?? [];
+      const chats = blocking(process.machine.conversations())?.chats(account) ?? [];
       const upTo = chats.find(({ unread }) => unread > 0)?.last ?? 0;
       if (upTo === 0) continue;
 

@@ -22,6 +22,7 @@ import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
 import { removalCommands } from '../../../src/node/history/purge-messages.ts';
 import { NEWEST } from '../../../src/chat/version-table.ts';
 import { LineClient } from '../../support/line-client.ts';
+import { blocking } from '../../chat/views/blocking-views.ts';
 import { IrcChat, type IrcClient } from './irc-harness.ts';
 
 let chat: IrcChat;
@@ -281,7 +282,9 @@ test('a kicked user can rejoin in the first turn after the kick', async () => {
   const apply = machine.apply.bind(machine);
   const spy = vi.spyOn(machine, 'apply').mockImplementation((...args) => {
     queueMicrotask(() =>
-      outsidersBetweenTurns.add(JSON.stringify(machine.conversations()?.outsiders(account, '#rejoin'))),
+      outsidersBetweenTurns.add(
+        JSON.stringify(blocking(machine.conversations())?.outsiders(account, '#rejoin')),
+      ),
     );
     return apply(...args);
   });

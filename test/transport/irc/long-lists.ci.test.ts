@@ -94,8 +94,8 @@ test.each(['MARKREAD bob', 'MARKREAD bob timestamp=2020-01-01T00:00:00Z', 'CHATH
     harness.createUser('bob').send('0|bob123', '3|ann|hi');
     for (let turns = 0; turns < 3; turns += 1) client.turn();
 
-    // `marksByName` finds how far others have received ann's messages, and may scan the whole conversation.
-    const searches = vi.spyOn(client.session.views, 'marksByName');
+    // `marks` finds how far others have received ann's messages, and may scan the whole conversation.
+    const searches = vi.spyOn(client.session.views, 'marks');
     onTestFinished(() => searches.mockRestore());
     const from = client.received.length;
     client.send(command);

@@ -11,6 +11,7 @@ import { conversationReply, invalidReply } from '../../../src/chat/protocol/repl
 import { nameFault } from '../../../src/chat/text/visible-text.ts';
 import { REFUSALS, type Refusal } from '../../../src/chat/text/refusals.ts';
 import { errorText } from '../../../src/transport/irc/error-text.ts';
+import { blocking } from '../../chat/views/blocking-views.ts';
 import { SimulatedIrcNodes } from './simulated-irc-nodes.ts';
 
 describe('NICK', () => {
@@ -47,7 +48,7 @@ describe('MODE', () => {
     const [ann, bob] = [await nodes.logIn('ann'), await nodes.logIn('bob')];
 
     const { views, account } = ann.session;
-    const firstLine = views.linesAfter(account, 0, 1, 'rooms')[0];
+    const firstLine = blocking(views).linesAfter(account, 0, 1, 'rooms')[0];
     const created = Math.floor((firstLine?.wallTimeMs ?? 0) / 1_000);
     expect(creationTimeIn(await nodes.ask(ann, 'MODE #tea'))).toBe(created);
     expect(creationTimeIn(await nodes.ask(bob, 'MODE #tea'))).toBe(created);

@@ -25,6 +25,7 @@ import { AccountMail, type Email, type Outcome } from '../../../src/transport/ma
 import { MissedMail } from '../../../src/transport/mail/missed-mail.ts';
 import { RULES } from '../../../src/chat/versions.ts';
 import { PipeHarness } from '../pipe/pipe-harness.ts';
+import { blocking } from '../../chat/views/blocking-views.ts';
 
 const SITE = 'https://chat.example.com';
 const SERVER = { server: 'smtp://mail.example.com:587', from: 'chat@example.com', user: '', password: '' };
@@ -427,7 +428,7 @@ test('omits messages that the user marked as unread from a reminder', async () =
   const bob = chat.createUser('bob');
   bob.send('3|ann|hello', '3|ann|again');
   const { account } = chat.cluster.machine.people()!.byName('ann')!;
-  const chatWithBob = () => chat.cluster.machine.conversations()!.chats(account)[0]!;
+  const chatWithBob = () => blocking(chat.cluster.machine.conversations()!).chats(account)[0]!;
   const { last } = chatWithBob();
   // ann reads both messages, and then marks the conversation as unread from the first one on.
   chat.connect().send('0|ann123|secret', `read|bob|${last}`, `unread|${last - 1}`, 'bye');

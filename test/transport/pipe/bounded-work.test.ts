@@ -28,6 +28,7 @@ import { PipeServer } from '../../../src/transport/pipe/pipe-server.ts';
 import type { PipeService } from '../../../src/transport/pipe/pipe-service.ts';
 import { login, chatWithNewestRules, send } from '../../chat/harness.ts';
 import { SmallHistory } from '../../support/history-in-file.ts';
+import { blocking } from '../../chat/views/blocking-views.ts';
 import { PipeHarness, type SimulatedConnection } from './pipe-harness.ts';
 
 const LONG = 'x'.repeat(8_000);
@@ -180,7 +181,9 @@ describe('account with many conversations', () => {
     ann.read();
 
     const searches = vi.spyOn(IdList.prototype, 'after');
-    expect(views.linesAfter(accountOf(chat, 'ann'), from, 10, 'all')).toMatchObject([{ text: 'at last' }]);
+    expect(blocking(views).linesAfter(accountOf(chat, 'ann'), from, 10, 'all')).toMatchObject([
+      { text: 'at last' },
+    ]);
     expect(searches.mock.calls.length).toBeLessThan(5);
   });
 });

@@ -16,6 +16,7 @@ import { MAX_HOOK_ROOMS } from '../../../src/chat/rules/hooks.ts';
 import type { ChatResult } from '../../../src/chat/state/result.ts';
 import { hookKeyOf } from '../../../src/transport/pipe/secret-hashes.ts';
 import type { ExternalCommand } from '../../../src/transport/pipe/submissions.ts';
+import { blocking } from '../../chat/views/blocking-views.ts';
 import { Team } from './team.ts';
 
 const CODE = 'a-code-that-nobody-guesses';
@@ -47,7 +48,9 @@ class HookTeam extends Team {
   indexOf(room: string) {
     const conversations = this.machine.conversations()!;
     const ben = this.account('ben');
-    return conversations.conversationsOf(ben).find((it) => conversations.chat(ben, it)?.name === room)!;
+    return conversations
+      .conversationsOf(ben)
+      .find((it) => blocking(conversations).chat(ben, it)?.name === room)!;
   }
 
   /** Returns the room that got the post, or the reason for the refusal. */

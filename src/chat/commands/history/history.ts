@@ -32,7 +32,7 @@ export const history = defineQuery('history', {
     helpPage: 'talk',
   },
   *answer(context, { conversation, query }) {
-    const page = yield* context.views.loadPage(context.account, conversation, query, Infinity, context.scope);
+    const page = yield* context.views.page(context.account, conversation, query, Infinity, context.scope);
     if (typeof page === 'string') return { refused: page, subject: conversation };
 
     const { lines, more } = page;

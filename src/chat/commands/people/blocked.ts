@@ -13,6 +13,6 @@ export const blocked = defineQuery('blocked', {
     helpPage: 'people',
   },
   *answer({ views, account, reader }) {
-    return namesAnswer(yield* views.blockedInSteps(account), 'blocked', reader);
+    return namesAnswer(yield* views.blocked(account), 'blocked', reader);
   },
 });

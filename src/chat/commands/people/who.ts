@@ -18,7 +18,7 @@ export const who = defineQuery<'who', { readonly watch: 'on' | 'off' | null }>('
   help: 'list who is online',
   slashCommand: { usage: '/who', line: 'who', help: 'list who is online', helpPage: 'people' },
   *answer({ views, reader, watchPeople }, { watch }) {
-    if (watch === null) return namesAnswer(yield* views.onlineInSteps(), 'online', reader);
+    if (watch === null) return namesAnswer(yield* views.online(), 'online', reader);
     watchPeople(watch);
     return {
       lines: [],

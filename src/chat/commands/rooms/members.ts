@@ -14,7 +14,7 @@ export const members = defineQuery<'members', { readonly room: string }>('member
     helpPage: 'rooms',
   },
   *answer({ views, account, reader }, { room }) {
-    const found = yield* views.membersInSteps(account, room);
+    const found = yield* views.members(account, room);
     return listAnswer(found, room, (it) => memberLine(it, reader), 'member');
   },
 });

@@ -18,7 +18,7 @@ export const outsiders = defineQuery<'outsiders', { readonly room: string }>('ou
   },
   *answer({ views, account, reader }, { room }) {
     return listAnswer(
-      yield* views.outsidersInSteps(account, room),
+      yield* views.outsiders(account, room),
       room,
       ({ name, is: status, invitedBy }) =>
         reader === 'program' ? `${name}|is=${status}${fieldIf('by', invitedBy)}` : `[${name}, ${status}]`,

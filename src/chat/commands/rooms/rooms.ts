@@ -16,8 +16,7 @@ export const rooms = defineQuery<'rooms', { readonly room?: string }>('rooms', {
     helpPage: 'rooms',
   },
   *answer({ views, account, reader }, { room }) {
-    const found =
-      room === undefined ? yield* views.roomsInSteps(account) : [views.room(account, room) ?? []].flat();
+    const found = room === undefined ? yield* views.rooms(account) : [views.room(account, room) ?? []].flat();
     return listAnswer(found, '', (it) => roomLine(it, reader), 'room');
   },
 });

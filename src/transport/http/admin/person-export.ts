@@ -77,7 +77,7 @@ export function* exportPage(
 
   // Read the next messages from all of the account's conversations. With no limit on the scanning, a page
   // that is not full means that none are left.
-  const { lines } = yield* conversations.loadLines(account, after, {
+  const { lines } = yield* conversations.linesAfter(account, after, {
     max: LINES_PER_PAGE,
     of: 'all',
     scanBudget: Infinity,
@@ -140,7 +140,7 @@ function* accountRecords(
 
   return [
     { kind: 'account', ...toApiUser(person), ...ownSettings(person) },
-    { kind: 'blocked', names: yield* conversations.blockedInSteps(person.account) },
+    { kind: 'blocked', names: yield* conversations.blocked(person.account) },
     ...rooms,
   ];
 }

@@ -283,7 +283,7 @@ class HistoryReader {
 
     while (found.length < max) {
       const query = { direction, from: cursor, max: MAX_HISTORY };
-      const page = yield* this.#session.views.loadPage(account, this.#name, query, MAX_HISTORY);
+      const page = yield* this.#session.views.page(account, this.#name, query, MAX_HISTORY);
       // A string is a refusal, for example if the user may not read the conversation.
       if (typeof page === 'string') break;
 
@@ -499,7 +499,7 @@ function* targets(session: IrcSession, [from = '', to = '', count = '']: readonl
 
   const found: { readonly name: string; readonly lastMs: number }[] = [];
   for (const conversation of session.views.conversationsOf(session.account)) {
-    const summary = yield* session.views.loadChat(session.account, conversation);
+    const summary = yield* session.views.chat(session.account, conversation);
     const { name = '', last = NO_MESSAGE, lastMs = 0 } = summary ?? {};
     yield;
     // The last line's time is only an upper bound, because that line may be an event such as a join.

@@ -156,7 +156,7 @@ export function topic(session: IrcSession, [name = '', text]: readonly string[])
 }
 
 function* listInvitations(session: IrcSession): IrcJob {
-  const rooms = yield* session.views.roomsInSteps(session.account);
+  const rooms = yield* session.views.rooms(session.account);
   session.chargeWork(rooms.length);
   for (const room of rooms) if (room.role === 'invited') session.reply('336', room.name);
   session.reply('337', 'End of /INVITE list');
@@ -299,7 +299,7 @@ const MAX_SKIPPED_LINES = 100;
  */
 function* showRoomModes(session: IrcSession, room: RoomSummary): IrcJob {
   const query = { direction: 'after', from: NO_MESSAGE, max: 1 } as const;
-  const page = yield* session.views.loadPage(session.account, room.name, query, MAX_SKIPPED_LINES);
+  const page = yield* session.views.page(session.account, room.name, query, MAX_SKIPPED_LINES);
   // A string is a refusal, which a user gets who is not in the room.
   const oldest = typeof page === 'string' ? undefined : page.lines[0];
 
@@ -450,9 +450,7 @@ const banMask = (name: string): string => `${name}!*@*`;
 function* listBans(session: IrcSession, room: RoomSummary): IrcJob {
   // Outsiders are the invited and banned users. Only room operators see the bans, so nobody else causes a
   // search. A string means that the list was refused.
-  const outsiders = isOperator(room)
-    ? yield* session.views.outsidersInSteps(session.account, room.name)
-    : null;
+  const outsiders = isOperator(room) ? yield* session.views.outsiders(session.account, room.name) : null;
   if (outsiders !== null && typeof outsiders !== 'string') {
     // Finding them also passes over the members.
     session.chargeWork(room.members + outsiders.length);
@@ -508,7 +506,7 @@ function* list(session: IrcSession, [text = '']: readonly string[]): IrcJob {
   const masks = requested.filter((item) => conditionOf(item) === null).map((item) => matcherOf(item));
 
   session.reply('321', 'Channel', 'Users  Name');
-  const rooms = yield* session.views.roomsInSteps(session.account);
+  const rooms = yield* session.views.rooms(session.account);
 
   // The work per room grows with the query's length, because each room is compared with every mask.
   const workPerRoom = 1 + text.length / CHARACTERS_PER_WORK_UNIT;

@@ -26,6 +26,7 @@ import { withTicket } from '../../../support/with-ticket.ts';
 import { Chat, n1, chatWithNewestRules, send, type TestConnection } from '../../harness.ts';
 import { copyOf } from '../../snapshot/snapshot-helpers.ts';
 import { withoutYielding } from '../../../../src/base/work.ts';
+import { blocking } from '../../views/blocking-views.ts';
 
 type ImportBatch = Extract<CommandBody, { readonly kind: 'bring' }>;
 type Line = ImportBatch['lines'][number];
@@ -93,7 +94,7 @@ const views = (chat: Chat) => {
   return found;
 };
 const linesOf = (chat: Chat, account: typeof ANN, room: string) => {
-  const page = views(chat).page(account, room, WHOLE_HISTORY);
+  const page = blocking(views(chat)).page(account, room, WHOLE_HISTORY);
   return typeof page === 'string' ? page : page.lines;
 };
 const textsOf = (chat: Chat, account: typeof ANN, room: string) => {
@@ -165,11 +166,13 @@ describe('import of a batch of lines', () => {
 
     const ann = chat.connect();
     chat.do(ann, { kind: 'login', id: 'ann123', proof: { kind: 'none' } });
-    expect(views(chat).rooms(ANN)).toEqual([]);
+    expect(blocking(views(chat)).rooms(ANN)).toEqual([]);
     expect(chat.do(ann, { kind: 'join', room: '#lobby' })).toMatchObject({ why: 'no-room' });
 
     chat.do(NODE, batch({ after: PAST + 5, lines: [], opening: OPENING }));
-    expect(views(chat).rooms(ANN)).toMatchObject([{ name: '#lobby', topic: 'Everything', members: 2 }]);
+    expect(blocking(views(chat)).rooms(ANN)).toMatchObject([
+      { name: '#lobby', topic: 'Everything', members: 2 },
+    ]);
     expect(views(chat).ownerOf(ANN, '#lobby')).toBe('ben');
     expectConsistent(chat);
   });
@@ -177,15 +180,15 @@ describe('import of a batch of lines', () => {
   it('pushes nothing to devices, and leaves nothing unread', () => {
     const chat = newChat();
     chat.do(NODE, batch({ opening: OPENING }));
-    expect(views(chat).chatByName(BEN, '#lobby')).toMatchObject({ unread: 0 });
+    expect(blocking(views(chat)).chatByName(BEN, '#lobby')).toMatchObject({ unread: 0 });
     // Devices fetch imported lines only when the user scrolls back.
-    expect(views(chat).linesAfter(BEN, 0, 100, 'all')).toEqual([]);
+    expect(blocking(views(chat)).linesAfter(BEN, 0, 100, 'all')).toEqual([]);
 
     const ann = chat.connect();
     chat.do(ann, { kind: 'login', id: 'ann123', proof: { kind: 'none' } });
     chat.do(ann, send('#lobby', 'here we are'));
-    expect(views(chat).linesAfter(BEN, 0, 100, 'all')).toMatchObject([{ text: 'here we are' }]);
-    expect(views(chat).chatByName(BEN, '#lobby')).toMatchObject({ unread: 1 });
+    expect(blocking(views(chat)).linesAfter(BEN, 0, 100, 'all')).toMatchObject([{ text: 'here we are' }]);
+    expect(blocking(views(chat)).chatByName(BEN, '#lobby')).toMatchObject({ unread: 1 });
   });
 
   it('appends to an earlier import, unless a user has written there since', () => {
@@ -193,7 +196,7 @@ describe('import of a batch of lines', () => {
     chat.do(NODE, batch({ opening: OPENING }));
     chat.do(NODE, batch({ after: PAST + 5, lines: [textLine('a week later')] }));
     expect(textsOf(chat, ANN, '#lobby')).toEqual(['hello', 'hi', 'a week later']);
-    expect(views(chat).chatByName(BEN, '#lobby')).toMatchObject({ unread: 0 });
+    expect(blocking(views(chat)).chatByName(BEN, '#lobby')).toMatchObject({ unread: 0 });
 
     // After ann has written, a further batch changes nothing.
     const ann = chat.connect();
@@ -217,9 +220,9 @@ describe('import of a batch of lines', () => {
 
     for (const account of [ANN, BEN, accountIndex(3)]) {
       expect(textsOf(chat, account, '#lobby')).toEqual(['hello', 'hi', 'a week later']);
-      expect(views(chat).chatByName(account, '#lobby')).toMatchObject({ unread: 0 });
+      expect(blocking(views(chat)).chatByName(account, '#lobby')).toMatchObject({ unread: 0 });
     }
-    expect(views(chat).rooms(ANN)).toMatchObject([{ members: 3, writes: 'all' }]);
+    expect(blocking(views(chat)).rooms(ANN)).toMatchObject([{ members: 3, writes: 'all' }]);
     expect(views(chat).ownerOf(ANN, '#lobby')).toBe('ben');
     expectConsistent(chat);
   });
@@ -275,7 +278,10 @@ describe('import of a batch of lines', () => {
     expectConsistent(chat);
 
     expect(textsOf(chat, BEN, '#ann-ben-zoe~1')).toEqual(['hello', 'hi']);
-    expect(views(chat).chatByName(BEN, '#ann-ben-zoe~1')).toMatchObject({ unread: 0, talk: ['ann', 'zoe'] });
+    expect(blocking(views(chat)).chatByName(BEN, '#ann-ben-zoe~1')).toMatchObject({
+      unread: 0,
+      talk: ['ann', 'zoe'],
+    });
 
     // The older conversation wins, also on a replica restored from a snapshot.
     for (const replica of [chat, chat.withMachine(copyOf(chat.machine))])
@@ -302,7 +308,7 @@ describe('import of a batch of lines', () => {
     const pair = { beginning: { kind: 'pair', one: BEN, other: ANN }, origin: 'slack T1 D1' } as const;
     chat.do(NODE, batch(pair));
     expect(textsOf(chat, BEN, 'ann')).toEqual(['hello', 'hi']);
-    expect(views(chat).chatByName(BEN, 'ann')).toMatchObject({ unread: 0 });
+    expect(blocking(views(chat)).chatByName(BEN, 'ann')).toMatchObject({ unread: 0 });
     expectConsistent(chat);
 
     // zoe (account 3) already has a conversation with ann, so an import for these two is refused.
@@ -510,8 +516,8 @@ describe('undoing an import', () => {
       count: 3,
     });
     expectConsistent(chat);
-    expect(views(chat).chats(ANN)).toEqual([]);
-    expect(views(chat).rooms(ANN)).toEqual([]);
+    expect(blocking(views(chat)).chats(ANN)).toEqual([]);
+    expect(blocking(views(chat)).rooms(ANN)).toEqual([]);
     // The webhook's bot account is gone too.
     expect(chat.names()).toEqual(['ann', 'ben']);
     expect(chat.machine.people()?.auditLog).toMatchObject([
@@ -555,7 +561,7 @@ describe('undoing an import', () => {
     expect(chat.do(NODE, undo(PAIR.origin))).toMatchObject({ count: 0 });
     expectConsistent(chat);
     expect(chat.do(NODE, undo(PAIR.origin))).toMatchObject({ count: 1 });
-    expect(views(chat).chats(ANN)).toEqual([]);
+    expect(blocking(views(chat)).chats(ANN)).toEqual([]);
     expectConsistent(chat);
   });
 });

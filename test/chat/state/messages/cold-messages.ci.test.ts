@@ -28,6 +28,7 @@ import { Chat, collect, textsOf } from '../../harness.ts';
 import { applyStep } from '../../random-log.ts';
 import { piecesOf, restore } from '../../snapshot/snapshot-helpers.ts';
 import { searchAll } from '../../views/search-all.ts';
+import { blocking } from '../../views/blocking-views.ts';
 
 const ANN = accountIndex(1);
 
@@ -93,8 +94,10 @@ describe('messages in the history file', () => {
         search(machine, history, account, word),
       );
       // `receivedUpTo` comes from a per-node cache that includes deleted messages, so ignore it.
-      const chats = views.chats(account).map((summary) => ({ ...summary, receivedUpTo: 0 }));
-      return { searches, lines: views.linesAfter(account, 0, Infinity, 'all'), chats };
+      const chats = blocking(views)
+        .chats(account)
+        .map((summary) => ({ ...summary, receivedUpTo: 0 }));
+      return { searches, lines: blocking(views).linesAfter(account, 0, Infinity, 'all'), chats };
     });
   }
 

@@ -14,6 +14,7 @@ import { deletionCommands, removalCommands } from '../../../../src/node/history/
 import { AllCommands } from '../../../chat/all-commands.ts';
 import { mapPieces } from '../../../chat/privacy/content.ts';
 import type { Dice } from '../../../chat/privacy/dice.ts';
+import { blocking } from '../../../chat/views/blocking-views.ts';
 import { START_MS, type Cluster } from './cluster.ts';
 
 export const NAMES = ['ann', 'Bob', 'cleo', 'dan'] as const;
@@ -155,7 +156,7 @@ export class CommandDraw {
   #linesOf(conversation: string): readonly Line[] {
     const account = this.#cluster.accountOf(this.sender);
     if (account === undefined) return [];
-    const page = this.#cluster.views.page(account, conversation, {
+    const page = blocking(this.#cluster.views).page(account, conversation, {
       direction: 'before',
       from: Infinity,
       max: 200,
@@ -177,7 +178,7 @@ export class CommandDraw {
     // A device reads a conversation that has something new, and mostly all of it.
     if (body.kind === 'read' && !this.#dice.oneIn(4)) {
       const account = this.#cluster.accountOf(this.sender);
-      const chats = account === undefined ? [] : this.#cluster.views.chats(account);
+      const chats = account === undefined ? [] : blocking(this.#cluster.views).chats(account);
       const chat = this.#dice.among(chats.filter(({ unread }) => unread > 0));
       if (chat !== undefined) return { ...body, conversation: chat.name, message: messageId(chat.last) };
     }

@@ -11,6 +11,7 @@ import { fieldsOf } from '../../../../src/chat/views/format-lines.ts';
 import { parseConversationLine, type ConversationLine } from '../../../../src/client/server-line.ts';
 import { withFileUrl } from '../../../../src/transport/pipe/files.ts';
 import { ALL_IDS } from '../../../../src/web/chat/model/reloading.ts';
+import { blocking } from '../../../chat/views/blocking-views.ts';
 import type { Cluster } from './cluster.ts';
 import { rowText, type Details } from './shown.ts';
 
@@ -25,7 +26,7 @@ export class Stored {
 
   /** The number of unread messages in each conversation that has any. */
   unread(): ReadonlyMap<string, number> {
-    const chats = this.#cluster.views.chats(this.#account);
+    const chats = blocking(this.#cluster.views).chats(this.#account);
     return new Map(chats.flatMap(({ name, unread }) => (unread > 0 ? [[name, unread] as const] : [])));
   }
 
@@ -38,7 +39,7 @@ export class Stored {
   /** The lines of one of the account's conversations that have a row. */
   lines(conversation: string, range = ALL_IDS): readonly ConversationLine[] {
     const query = { direction: 'after', from: Math.max(0, range.first - 1), max: 1e6 } as const;
-    const page = this.#cluster.views.page(this.#account, conversation, query);
+    const page = blocking(this.#cluster.views).page(this.#account, conversation, query);
     const lines = typeof page === 'string' ? [] : page.lines;
 
     const rows = lines.filter(({ id, kind }) => id <= range.last && kind !== 'edit' && kind !== 'deletion');
@@ -86,7 +87,11 @@ export class Stored {
   /** Those of these entries of Activity that the account has not read. */
   unreadAmong(entries: readonly ConversationLine[]): readonly ConversationLine[] {
     const { views } = this.#cluster;
-    const marks = new Map(views.chats(this.#account).map((chat) => [chat.name, chat]));
+    const marks = new Map(
+      blocking(views)
+        .chats(this.#account)
+        .map((chat) => [chat.name, chat]),
+    );
     const { readUpTo: upTo, opened: also } = views.activityMarks(this.#account);
     return entries.filter((it) => isUnread(it, marks.get(it.conversation) ?? NOTHING_READ, { upTo, also }));
   }
