@@ -83,6 +83,45 @@ export function buildProgram(
     .showHelpAfterError(rewriteCommands('(for usage, run npx --no conclave help)'));
 
   // Subcommands inherit exitOverride when they are created, so it must be set first.
+  addStartCommands(program, finish, release);
+  addDiagnosisCommands(program, finish);
+  addMembers(program, finish);
+  addMachineCommands(program, finish);
+  addClusterCommands(program, finish);
+  addBackupCommands(program, finish);
+  addImportExport(program, finish);
+  addKeysCommands(program, finish);
+
+  const newestRules = release?.rules.length ?? NEWEST;
+  const supported = operatorCommands.filter(({ sinceVersion }) => sinceVersion <= newestRules);
+  addPeople(program, finish, withAdminOptions, supported);
+  addMessages(program, finish, withAdminOptions);
+
+  addLoadCommands(program, finish);
+  addInfoCommands(program, finish);
+
+  groupHelp(program);
+  return program;
+}
+
+/** Arranges the commands under `HELP_GROUPS`. Commander lists groups and commands in their stored order. */
+function groupHelp(program: Command): void {
+  const order = Object.values(HELP_GROUPS).flat();
+  (program.commands as Command[]).sort((a, b) => order.indexOf(a.name()) - order.indexOf(b.name()));
+  for (const [heading, names] of Object.entries(HELP_GROUPS))
+    for (const command of program.commands) if (names.includes(command.name())) command.helpGroup(heading);
+  program.commandsGroup('About:').helpCommand(true);
+}
+
+/** Adds the options with which a command finds a cluster and its local nodes' data. */
+const withAdminOptions = (command: Command): Command =>
+  command
+    .option(...CONFIG_OPTION)
+    .option(...NODES_DATA_OPTION)
+    .option(...ASK_OPTION);
+
+/** Adds `up`, `node` and `chat`. */
+function addStartCommands(program: Command, finish: Finish, release?: Release): void {
   program
     .command('up')
     .description('start all configured nodes on this machine; Ctrl-C stops them')
@@ -120,7 +159,10 @@ export function buildProgram(
     .action(async (options: { config?: string; nodes?: string[]; state?: string }) =>
       finish((await import('./chat.ts')).chatCommand(options)),
     );
+}
 
+/** Adds `status`, `doctor` and `replay`. */
+function addDiagnosisCommands(program: Command, finish: Finish): void {
   program
     .command('status')
     .description('show the state of every node; exits with 0 if the cluster accepts messages')
@@ -168,10 +210,10 @@ export function buildProgram(
     .action(async (file: string, options: ReplayOptions) =>
       finish((await import('./replay/replay.ts')).replayCommand(file, options)),
     );
+}
 
-  addMembers(program, finish);
-  addMachineCommands(program, finish);
-
+/** Adds `transfer`, `upgrade`, `snapshot`, `limits` and `settings`, which act on a running cluster. */
+function addClusterCommands(program: Command, finish: Finish): void {
   program
     .command('transfer')
     .description('transfer leadership to another node')
@@ -215,27 +257,16 @@ export function buildProgram(
       finish((await import('./admin/limits.ts')).limitsCommand(changes, options)),
     );
 
-  addBackupCommands(program, finish);
-  addImportExport(program, finish);
-  addKeysCommands(program, finish);
-
-  const withCluster = (command: Command): Command =>
-    command
-      .option(...CONFIG_OPTION)
-      .option(...NODES_DATA_OPTION)
-      .option(...ASK_OPTION);
-  withCluster(program.command('settings'))
+  withAdminOptions(program.command('settings'))
     .description('show or change the settings of all nodes: public URL, proxies, limits for clients')
     .argument('[changes...]', 'NAME=VALUE pairs; NAME= resets a setting; omit them to show all settings')
     .action(async (changes: string[], options: ClusterOptions) =>
       finish((await import('./admin/settings.ts')).settingsCommand(changes, options)),
     );
+}
 
-  const newestRules = release?.rules.length ?? NEWEST;
-  const supported = operatorCommands.filter(({ sinceVersion }) => sinceVersion <= newestRules);
-  addPeople(program, finish, withCluster, supported);
-  addMessages(program, finish, withCluster);
-
+/** Adds `demo` and `bench`, which put a cluster under load. */
+function addLoadCommands(program: Command, finish: Finish): void {
   program
     .command('demo')
     .description(
@@ -258,7 +289,10 @@ export function buildProgram(
     .action(async (options: BenchOptions) =>
       finish((await import('./local/bench.ts')).benchCommand(options)),
     );
+}
 
+/** Adds `stop`, `schema` and `version`, which only print information. */
+function addInfoCommands(program: Command, finish: Finish): void {
   program
     .command('stop', { hidden: true })
     .description('show how to stop the nodes on this machine')
@@ -276,18 +310,6 @@ export function buildProgram(
     .command('version')
     .description('print the version of this program')
     .action(() => printLines(ownVersion()));
-
-  groupHelp(program);
-  return program;
-}
-
-/** Arranges the commands under `HELP_GROUPS`. Commander lists groups and commands in their stored order. */
-function groupHelp(program: Command): void {
-  const order = Object.values(HELP_GROUPS).flat();
-  (program.commands as Command[]).sort((a, b) => order.indexOf(a.name()) - order.indexOf(b.name()));
-  for (const [heading, names] of Object.entries(HELP_GROUPS))
-    for (const command of program.commands) if (names.includes(command.name())) command.helpGroup(heading);
-  program.commandsGroup('About:').helpCommand(true);
 }
 
 function addMembers(program: Command, finish: Finish): void {

@@ -85,15 +85,20 @@ export async function buildDraft<Result>(
   path: string,
   fill: (draft: string) => Promise<Result>,
 ): Promise<Result> {
-  // A draft that was reserved, or left by a killed command, must not be missing even for a moment.
+  // A draft that was reserved, or left by a killed command, keeps the node from starting an empty chat. It
+  // must not be missing even for a moment, so it is only ever emptied.
   const draft = draftOf(path, freeNumberOf(path));
-  const clear = existsSync(draft) ? emptyDraft : removeDraft;
-  clear(draft);
+  const existedBefore = existsSync(draft);
+  const clearDraft = (): void => {
+    if (existedBefore) emptyDraft(draft);
+    else removeDraft(draft);
+  };
+  clearDraft();
 
   try {
     return await fill(draft);
   } catch (error) {
-    clear(draft);
+    clearDraft();
     throw error;
   }
 }

@@ -249,7 +249,7 @@ const bugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks: 'A failed restore or recovery leaves its unfinished folder on the disk that it has filled.',
     file: 'src/cli/node/folder-draft.ts',
-    find: '    clear(draft);\n    throw error;',
+    find: '    clearDraft();\n    throw error;',
     replace: '    throw error;',
   },
   {
