@@ -210,7 +210,7 @@ export class Connection {
   }
 
   /** Whether lines or requests are waiting that may continue once the output buffer has room. */
-  get waitsForRoom(): boolean {
+  get hasWaitingRequests(): boolean {
     return this.framer.hasBacklog || this.queue.nextToStart !== undefined;
   }
 

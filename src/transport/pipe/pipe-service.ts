@@ -28,6 +28,8 @@ import { RequestExceptions } from '../request-exceptions.ts';
  *
  * This class routes each input to the components that handle it. An "incarnation" is one run of this node as
  * the log records it, and its connections end with it. A "client" is a connection that has sent `hello`.
+ * A "push" writes a direct message to a connection unasked. The message counts as delivered once TCP has
+ * acknowledged it, and this node has reported that to the cluster. Otherwise it returns to the mailbox.
  */
 export class PipeService implements LogListener<ChatResult> {
   readonly #bySocket = new Map<SocketId, Connection>();
@@ -42,21 +44,33 @@ export class PipeService implements LogListener<ChatResult> {
 
   readonly context: PipeContext;
   readonly exceptions: RequestExceptions;
+
+  // The path of a request: `flow` parses lines and orders their replies, and `runner` executes them.
+  readonly flow: RequestFlow;
+  readonly runner: RequestRunner;
+  readonly passwords: PasswordRequests;
+
+  // Queries, which this node answers from its own state.
+  readonly reads: LinearizableReads;
+  readonly answers: Answers;
+
+  // Commands for the log. `submissions` tracks all pending ones, and the other three submit the node's own.
   readonly submissions: Submissions;
   readonly deliveries: Deliveries;
   readonly logouts: Logouts;
   readonly nodeCommands: NodeCommands;
+
+  // Output. `signOff` closes a connection once its output has arrived and its logout is applied.
   readonly writes: Writes;
   readonly pushes: Pushes;
   readonly notices: ChangeNotices;
-  readonly reads: LinearizableReads;
-  readonly answers: Answers;
-  readonly flow: RequestFlow;
-  readonly passwords: PasswordRequests;
-  readonly runner: RequestRunner;
   readonly signOff: SignOff;
+
+  // The other nodes, and whether clients should use one of those.
   readonly knownNodes: KnownNodes;
   readonly redirect: Redirect;
+
+  // What operators see in the node's log, status and metrics.
   readonly reports: Reports;
   readonly problems = new Problems();
   readonly counts = new PipeCounts();
@@ -145,8 +159,10 @@ export class PipeService implements LogListener<ChatResult> {
   /** Handles bytes from a socket. The service keeps the buffer, so the caller must not change it. */
   received(socket: SocketId, bytes: Uint8Array): void {
     const connection = this.#bySocket.get(socket);
-    if (connection?.phase.kind === 'open') this.flow.received(connection, bytes);
-    if (connection !== undefined) return;
+    if (connection !== undefined) {
+      if (connection.phase.kind === 'open') this.flow.received(connection, bytes);
+      return;
+    }
 
     // The socket is not admitted yet, because it comes from a proxy whose header is incomplete.
     const afterProxyHeader = this.#connectionLimits.received(socket, bytes);
@@ -166,15 +182,23 @@ export class PipeService implements LogListener<ChatResult> {
     connection.framer.end();
     connection.phase = { kind: 'finishing', by: 'client' };
 
-    // Messages pushed since the socket was last read may have been written after the client left, so they do
-    // not count as delivered. Those up to `collectedOrdinal` are tracked again, because the client has asked
-    // for them by reading its mailbox.
+    this.#settleDeliveries(connection);
+    this.flow.finish(connection);
+  }
+
+  /** Decides which messages count as delivered to a connection whose input has just ended. */
+  #settleDeliveries(connection: Connection): void {
+    // The input ended at some time after the sockets were last read. The user may have left then, so stop
+    // tracking every message that was written since.
     connection.outbox.ignoreDeliveriesSince(this.flow.readUpToMs);
+
+    // That may have dropped too many. A script can ask for its mailbox, end its input, and then read the
+    // reply. So track the messages up to the last one of that reply again.
     this.writes.markWrittenUpTo(connection, connection.collectedOrdinal);
+
+    // Report the arrived messages before the logout returns them to the mailbox. Ask TCP about the others.
     this.deliveries.submitNow(connection);
     if (connection.hasUnconfirmedMessages) this.writes.checkArrival(connection);
-
-    this.flow.finish(connection);
   }
 
   /** Handles a closed socket. Its earlier commands are still executed, and the replies are dropped. */
@@ -208,7 +232,7 @@ export class PipeService implements LogListener<ChatResult> {
     this.pushes.onDrain(connection);
     this.notices.onDrain(connection);
     this.answers.onDrain(connection);
-    if (connection.waitsForRoom) this.flow.advance(connection);
+    if (connection.hasWaitingRequests) this.flow.advance(connection);
     this.signOff.proceed(connection);
   }
 
@@ -224,12 +248,14 @@ export class PipeService implements LogListener<ChatResult> {
     // If the kernel has seen the end of the input while the connection is still `open`, record nothing.
     // `ended` is about to be called, and decides which messages count as delivered.
     if (phase.kind !== 'open' || input === 'open') connection.outbox.arrived(bytes);
+
+    // Reports are batched while the connection is open. One that is ending must report before its logout.
     if (phase.kind === 'open') this.deliveries.scheduleReport(connection);
     else this.deliveries.submitNow(connection);
     if (connection.hasUnconfirmedMessages) this.context.output.checkArrival(socket, 'soon');
 
     // A request that ends the login, or the closing of the connection, may have waited for this arrival.
-    if (connection.waitsForRoom) this.flow.advance(connection);
+    if (connection.hasWaitingRequests) this.flow.advance(connection);
     this.signOff.proceed(connection);
   }
 
@@ -263,13 +289,14 @@ export class PipeService implements LogListener<ChatResult> {
 
   /**
    * Does a slice of long work, such as lists and mailboxes. Returns whether more remains; other work should
-   * get its turn first.
+   * get its turn first. A `new` turn renews the time budget.
    */
   work(turn: Turn = 'new'): 'more' | 'idle' {
     const { answers, flow, notices, pushes, runner } = this;
-    const hasOpenWork = [answers.work(turn), runner.work()].includes('more');
-    const hasMoreWork = hasOpenWork || flow.areLinesWaiting || notices.areWaiting || pushes.areWaiting;
-    return hasMoreWork ? 'more' : 'idle';
+    const hasMoreAnswers = answers.work(turn) === 'more';
+    const hasMoreRequests = runner.work() === 'more';
+    const waitsForFlush = flow.areLinesWaiting || notices.areWaiting || pushes.areWaiting;
+    return hasMoreAnswers || hasMoreRequests || waitsForFlush ? 'more' : 'idle';
   }
 
   /**
@@ -513,7 +540,6 @@ const MESSAGE_OUTCOMES: ReadonlySet<string> = new Set(['said', 'replied', 'notic
 /** Returns the ID of the user message that a command added, or null. */
 function messageIdOf(result: ChatResult): MessageId | null {
   if (result.kind === 'sent') return result.id;
-  return result.kind === 'done' && result.id !== NO_MESSAGE && MESSAGE_OUTCOMES.has(result.action)
-    ? result.id
-    : null;
+  if (result.kind !== 'done' || result.id === NO_MESSAGE) return null;
+  return MESSAGE_OUTCOMES.has(result.action) ? result.id : null;
 }

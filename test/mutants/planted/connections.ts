@@ -77,9 +77,9 @@ export const connectionBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks: 'Commands that waited for space in the output are dropped.',
     file: 'src/transport/pipe/pipe-service.ts',
-    find: '    this.answers.onDrain(connection);\n    if (connection.waitsForRoom) this.flow.advance(connection);',
+    find: '    this.answers.onDrain(connection);\n    if (connection.hasWaitingRequests) this.flow.advance(connection);',
     replace:
-      '    this.answers.onDrain(connection);\n    if (connection.waitsForRoom) connection.framer.discard();',
+      '    this.answers.onDrain(connection);\n    if (connection.hasWaitingRequests) connection.framer.discard();',
     heldBy: ORDER,
   },
   {
