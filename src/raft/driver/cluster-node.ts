@@ -178,16 +178,23 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
     return this.#replica?.core.leader ?? null;
   }
 
-  /**
-   * True if this node was removed from its cluster ("left out"), so commands and reads would wait forever.
+  /*
+   * The next two getters have released names that sound alike. They differ for a node that is joining:
+   *
+   *                                               isRemoved   isLeftOut
+   *   a member                                    false       false
+   *   joining, and copying older memberships      true        false
+   *   removed, and no longer served by a leader   true        true
    */
+
+  /** True once this node's removal has taken full effect, so that commands and reads would wait forever. */
   get isLeftOut(): boolean {
-    return this.#replica?.membershipNotifier.isLeftOut === true;
+    return this.#replica?.membershipNotifier.isRemovalComplete === true;
   }
 
-  /** True if the newest committed membership that this node knows lacks it, also while it joins. */
+  /** True if the newest committed membership that this node knows does not list it. */
   get isRemoved(): boolean {
-    return this.#replica?.membershipNotifier.isRemoved === true;
+    return this.#replica?.membershipNotifier.isMissingFromMembership === true;
   }
 
   /** The core, for inspection. Null until this node has joined a cluster. */
@@ -498,8 +505,8 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
     const { from, folderId } = greeting;
     const isSilent = (replica.leadership.ticksSinceHeard(from) ?? 0) >= this.#parts.settings.silenceTicks;
 
-    // If two processes run on copies of the member's folder, the older one (which is "superseded") is the
-    // duplicate. It is admitted again once the newer one has gone silent.
+    // If two processes run on copies of the member's folder, the older one is the duplicate.
+    // It is admitted again once the newer one has gone silent.
     if (folderId === memberFolderId) return !isSilent && this.#duplicates.isSuperseded(greeting);
 
     // A process with another folder may be the member itself, after a wipe. It is a duplicate only while the

@@ -49,7 +49,7 @@ export class CoreRunner<Result> {
   /** Followers whose clients wait for what this turn has applied. They are sent the commit index at once. */
   readonly #nodesToNotify = new Set<NodeId>();
   /**
-   * When `hedge` stops waiting for a commit beyond `commitIndex`. Null if no follower has deferred entries.
+   * When a commit beyond `commitIndex` is overdue. Null if no follower has deferred entries.
    */
   #hedgeDeadline: { readonly commitIndex: LogIndex; readonly endsAtMs: number } | null = null;
   /**
@@ -144,7 +144,7 @@ export class CoreRunner<Result> {
    * majority, and defers ("puts off") the others. If nothing is committed within `HEDGE_AFTER_MS`, this sends
    * the deferred entries too.
    */
-  hedge(): void {
+  sendDeferredIfOverdue(): void {
     const { core, nowMs, scheduleLater } = this.#parts;
     if (!core.hasPutOff) {
       this.#hedgeDeadline = null;

@@ -41,7 +41,7 @@ export class MembershipNotifier<Result> {
   }
 
   /** True if this node is not a member, according to its own log or to a peer that is further ahead. */
-  get isRemoved(): boolean {
+  get isMissingFromMembership(): boolean {
     const { core, id } = this.#parts;
     const ownCommitted = core.membershipCommitted ? this.#members.inForce : null;
     const latest = this.#newerPeerMembership ?? ownCommitted;
@@ -51,14 +51,13 @@ export class MembershipNotifier<Result> {
   /**
    * True if this node was removed, so its commands and reads will never be answered.
    *
-   * `isRemoved` alone does not show that. A node that joins or rejoins first copies older memberships that
-   * lack it, and looks removed meanwhile. But such a node has a leader, or has not been a member since it
-   * started.
+   * To be missing from the membership does not show that. A node that joins or rejoins first copies older
+   * memberships that lack it. But such a node has a leader, or has not been a member since it started.
    */
-  get isLeftOut(): boolean {
+  get isRemovalComplete(): boolean {
     const { core, applier } = this.#parts;
     const isFullyApplied = applier.appliedIndex === core.commitIndex;
-    return core.leader === null && this.#wasMember && isFullyApplied && this.isRemoved;
+    return core.leader === null && this.#wasMember && isFullyApplied && this.isMissingFromMembership;
   }
 
   /**
@@ -76,7 +75,7 @@ export class MembershipNotifier<Result> {
     const neverVotes = own?.role === 'learner' && !own.promote;
 
     const isJoining = !this.#wasMember && core.leader !== null;
-    return { standing: core.standing, isRemoved: this.isRemoved && !isJoining, neverVotes };
+    return { standing: core.standing, isRemoved: this.isMissingFromMembership && !isJoining, neverVotes };
   }
 
   /** Called when the current membership changes or is committed. */

@@ -274,7 +274,7 @@ export function replicaStatus<Result>(sources: StatusSources<Result>): NodeSnaps
     doubt,
     members,
     membershipCommitted: core.membershipCommitted,
-    removed: replica.membershipNotifier.isRemoved,
+    removed: replica.membershipNotifier.isMissingFromMembership,
     snapshot: snapshot === null ? null : { index: snapshot.meta.index, bytes: snapshot.bytes },
     damagedSnapshotAt: replica.snapshots.damagedAt,
     unreadableLogAt: replica.snapshots.unreadableLogAt,

@@ -133,38 +133,56 @@ export class Replica<Result> {
    * Runs one turn. Throws `RaftInvariantError` if a Raft invariant is violated, and the node must then stop.
    */
   turn(): void {
-    // Part 1: process the inputs, and let the components react to them. This node sends its own commands to
-    // the leader, and a leader proposes all the commands that it has accepted.
+    // A turn has three parts. `time` limits each of them, and what is left over waits for the next turn.
     this.#core.recorder.beginTurn(this.time.begin());
+    this.#stepCore();
+    this.#sendAndPersist();
+
+    this.time.nextPart();
+    this.#advanceSnapshots();
+
+    this.time.nextPart();
+    this.#applyAndReport();
+    this.#markDurableEnd();
+  }
+
+  /**
+   * Processes the inputs. Then this node sends its own commands to the leader, and a leader proposes all the
+   * commands that it has accepted. The resulting messages and entries are only collected so far.
+   */
+  #stepCore(): void {
     this.#processInbox();
     this.#advanceStop();
     if (!this.snapshots.isLoading)
       this.ownSession.sendPending(this.#stopping === null ? 'staying' : 'leaving');
     this.leadership.proposeAccepted();
+  }
 
-    // Send and store the messages and entries that this has produced. A leader defers sending entries to the
-    // followers that its majority does not need, and `hedge` adds those if the commit takes too long.
-    this.runner.hedge();
+  #sendAndPersist(): void {
+    // A leader sends new entries only to as many followers as it needs for a majority, and to the others
+    // later. If the commit is overdue, those others get them in this turn.
+    this.runner.sendDeferredIfOverdue();
     this.runner.flush();
     this.runner.persist();
 
-    // Drop old commands from memory. That is safe here, because it drops only entries that were committed
-    // before this turn, and this turn's messages have been sent.
+    // Drop old commands from memory. This turn no longer needs them: its messages have been sent, and only
+    // entries that were committed before it are dropped.
     this.runner.evictCommands(this.#parts.backlog);
     this.diskSpace.endTurn();
+  }
 
-    // Part 2: take, send or load a snapshot.
-    this.time.nextPart();
+  /** Continues to take, send or load a snapshot. One that is fully loaded replaces the state. */
+  #advanceSnapshots(): void {
     const loaded = this.snapshots.turn();
     if (loaded !== null) this.applying.installSnapshot(loaded);
+  }
 
-    // Part 3: apply committed entries, and report the results.
-    this.time.nextPart();
+  #applyAndReport(): void {
+    // The committed entries follow the snapshot that is loading, so they must wait for it.
     if (!this.snapshots.isLoading) this.applying.applyCommitted();
     this.runner.sendCommitNotifications();
     this.applying.finishReads();
     this.#reportLeader();
-    this.#markDurableEnd();
   }
 
   /** Whether a turn has ended between two commands of an entry. */
@@ -213,9 +231,9 @@ export class Replica<Result> {
   }
 
   /**
-   * Records on disk how far the log is durable, so that a later loss of its end can be detected. It does so
-   * only in turns with a tick, because usually the next batch is written sooner, and records the same more
-   * cheaply.
+   * Records on disk how far the log is durable, so that a later loss of its end can be detected. Every batch
+   * of entries records that too, without an extra write. So this waits for a tick, in case a batch comes
+   * first.
    */
   #markDurableEnd(): void {
     if (!this.#hasTicked) return;
@@ -252,6 +270,7 @@ export class Replica<Result> {
           this.#handleFrame(input.from, input.bytes);
         return;
       case 'arriving':
+        // Part of a large frame has arrived, which shows that its sender is alive.
         this.leadership.recordContact(input.from);
         this.runner.step(input);
         return;
@@ -331,9 +350,10 @@ export class Replica<Result> {
         this.ownSession.refused(from, frame.refusal);
         return;
       case 'first-entry':
-        // This node already has the first entry.
+        // It invites a node with an empty folder into a new cluster. A replica already has a cluster.
         return;
       case 'cluster':
+        // The sender's committed membership, from which a removed node learns of its removal.
         this.membershipNotifier.onReport(from, frame.report);
         return;
       case 'snapshot-chunk':
@@ -436,14 +456,14 @@ export class Replica<Result> {
     this.#reportedStatus = status;
     this.#parts.observer({ kind: 'standing-changed', standing: status });
 
+    // A node stops voting because it was removed, or because its name now belongs to another data folder.
     const isMember = this.#core.membership.members.some(({ id }) => id === this.#parts.id);
     const why = isMember ? SUPERSEDED_REASON : REMOVED_REASON;
     this.#parts.observer(status === 'voting' ? { kind: 'readmitted' } : { kind: 'recovering', why });
   }
 
   /**
-   * Sends this node's commands, or its request for an incarnation (a numbered run of its process), to the
-   * leader. The leader may be this node.
+   * Sends this node's commands, or its request for an incarnation, to the leader, which may be this node.
    */
   sendToLeader(leader: NodeId, message: LeaderMessage): void {
     if (leader !== this.#parts.id) this.runner.send(leader, message);

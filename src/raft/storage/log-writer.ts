@@ -2,10 +2,10 @@
  * Opens the Raft log on disk (`openLog`, `startLog`), and appends to it (`LogWriter`).
  *
  * The log is a series of preallocated files, called *segments*. Each `append` is queued, and the queued
- * appends that share one synced write form a numbered *batch* on disk. To *reserve* a segment is to
- * preallocate its file. A *mark* in each segment's header block records how far the segment is durable, so
- * that a later loss can be detected. A *sealed* mark adds that the log continues in the next segment. A
- * segment is *covered* once a snapshot includes all its entries, and can then be deleted.
+ * appends that share one synced write form a numbered *batch* on disk. A *mark* in each segment's header
+ * block records how far the segment is durable, so that a later loss can be detected. A *sealed* mark adds
+ * that the log continues in the next segment. A segment is *covered* once a snapshot includes all its
+ * entries, and can then be deleted.
  */
 
 import { MIB } from '../../base/units.ts';
@@ -25,21 +25,21 @@ import {
   OlderSegments,
   RECORDS_START,
   SEGMENT_IDENTITY_BYTES,
-  SegmentReserver,
+  SegmentPreallocator,
   encodeHeader,
   withAdvancedPosition,
   nextMark,
   type LogEnd,
   type NextMark,
   type OpenSegment,
-  type ReservedSegment,
+  type PreallocatedSegment,
 } from './segments.ts';
 import { recoverLog, type FoundLog } from './recover-log.ts';
 import { bytesOf, encodeBatch, encodeBody, recordsOf, type LogRecord, type RecordBody } from './records.ts';
 import { EntryReader, type EntriesRead, type EntryId, type TermRuns } from './log-reader.ts';
 
 const REWRITE_BLOCK_BYTES = 16 * MIB;
-/** Passed to `SegmentReserver.prepare` to ask for no particular size. It then reserves `segmentBytes`. */
+/** Asks the preallocator for no particular size, so that it uses `segmentBytes`. */
 const USUAL_SIZE = 0;
 
 export interface OpenedLog {
@@ -48,9 +48,9 @@ export interface OpenedLog {
 }
 
 /**
- * Recovers the log of a folder and opens it for appending. In an empty folder the first segments are reserved
- * in the background, and the first batch waits for them. Throws what `recoverLog` throws, before anything was
- * changed.
+ * Recovers the log of a folder and opens it for appending. In an empty folder the first segments are
+ * preallocated in the background, and the first batch waits for them. Throws what `recoverLog` throws, before
+ * anything was changed.
  */
 export function openLog(options: LogOptions): OpenedLog {
   const { disk, folderId, pastFolderIds, snapshot } = options;
@@ -176,10 +176,10 @@ interface BlockedWrite {
 }
 
 /**
- * The space that is withheld from commands in the last available segment, for votes, no-ops, memberships and
- * resets. It is `bytes`, or the fraction `ofSegment` of a segment if that is less.
+ * The bytes of the last available segment that no command may use. They are left for Raft's own records:
+ * votes, no-ops, memberships and resets.
  */
-const WITHHELD_SPACE = { bytes: MIB, ofSegment: 1 / 4 };
+const bytesForRaftRecords = (segmentBytes: number): number => Math.min(MIB, segmentBytes / 4);
 
 /**
  * Writes appends in order, with one sync per batch. Appends that arrive during a write are queued, and
@@ -192,7 +192,7 @@ const WITHHELD_SPACE = { bytes: MIB, ofSegment: 1 / 4 };
  * A mark must never claim more than is durable. So it is written after the sync of its records, and becomes
  * durable with the next sync.
  *
- * The next segment is reserved (preallocated) as soon as one is begun, so a full disk is detected with a
+ * The next segment is preallocated as soon as one is begun, so a full disk is detected with a
  * whole segment left. That remainder is used for votes, no-ops, memberships, resets, and commands of earlier
  * terms. A write that fails for lack of space or of file descriptors is retried. `lacks` names the missing
  * resource, or is `nothing`.
@@ -201,7 +201,7 @@ class LogWriter implements DiskLogStore {
   readonly #disk: Disk;
   readonly #options: LogOptions;
   readonly #folderId: Uint8Array;
-  readonly #reserver: SegmentReserver;
+  readonly #preallocator: SegmentPreallocator;
   readonly #olderSegments: OlderSegments;
   /** The terms of the log, including the queued appends. */
   readonly #terms: TermRuns;
@@ -245,7 +245,7 @@ class LogWriter implements DiskLogStore {
 
     // An unused segment from an earlier process becomes the next one. In an empty folder, that is segment 1.
     const lastSequence = found.current?.sequence ?? found.older.at(-1)?.sequence ?? 0;
-    this.#reserver = new SegmentReserver({
+    this.#preallocator = new SegmentPreallocator({
       disk: options.disk,
       sequence: found.spare?.sequence ?? lastSequence + 1,
       segmentBytes: options.segmentBytes,
@@ -254,7 +254,7 @@ class LogWriter implements DiskLogStore {
       onShortageChange: () => this.#reportShortage(),
       onFailure: (error) => this.#fail(error),
     });
-    this.#reserver.prepare(USUAL_SIZE);
+    this.#preallocator.prepare(USUAL_SIZE);
 
     this.#reader = new EntryReader(
       options.disk,
@@ -345,17 +345,19 @@ class LogWriter implements DiskLogStore {
     this.#disk.write(segment.name, mark.offset, [mark.bytes], this.#onWriteDone(onWritten, onShortage));
   }
 
+  /** The limit for new commands. They are refused as soon as the disk is full. */
   get roomBytes(): number {
-    return this.lacks === 'nothing' ? this.reserveBytes : 0;
+    return this.lacks === 'nothing' ? this.#bytesLeftForCommands : 0;
   }
 
-  /**
-   * The bytes of commands that still fit into the log's preallocated space, even while the disk is full.
-   * Commands of earlier terms may always use them. New commands get `roomBytes`, which is 0 during a
-   * shortage.
-   */
+  /** The limit for commands of earlier terms. A new leader must commit them, even if the disk is full. */
   get reserveBytes(): number {
-    const spareBytes = this.#reserver.readyBytes;
+    return this.#bytesLeftForCommands;
+  }
+
+  /** The bytes of commands that still fit into the preallocated segments. */
+  get #bytesLeftForCommands(): number {
+    const spareBytes = this.#preallocator.readyBytes;
     if (this.#state === 'failed' || this.#blockedWrite !== null) return 0;
 
     // With the next segment ready and nothing queued, there is no limit.
@@ -364,15 +366,15 @@ class LogWriter implements DiskLogStore {
     const { capacity = 0, position = 0 } = this.#segment ?? {};
     // Count the last available segment: the next one if it is ready, otherwise the rest of the current one.
     const freeBytes = spareBytes > 0 ? spareBytes - RECORDS_START : capacity - position - this.#writingBytes;
-    const { bytes, ofSegment } = WITHHELD_SPACE;
-    const withheldBytes = Math.min(bytes, this.#options.segmentBytes * ofSegment);
-    return Math.max(0, Math.floor(freeBytes - withheldBytes - this.#queuedBytes));
+    const usableBytes = freeBytes - bytesForRaftRecords(this.#options.segmentBytes);
+    return Math.max(0, Math.floor(usableBytes - this.#queuedBytes));
   }
 
   get lacks(): Lack {
-    return this.#blockedWrite?.lack ?? this.#reserver.lacks;
+    return this.#blockedWrite?.lack ?? this.#preallocator.lacks;
   }
 
+  /** Retries the write or the preallocation that lacked a resource. */
   retryReserve(): void {
     if (this.#state === 'failed') return;
 
@@ -383,7 +385,7 @@ class LogWriter implements DiskLogStore {
       retry?.();
     }
 
-    this.#reserver.retry();
+    this.#preallocator.retry();
   }
 
   /**
@@ -397,7 +399,7 @@ class LogWriter implements DiskLogStore {
     // A segment ends early only if the next one is ready, and it is not empty itself.
     const segment = this.#segment;
     const endsEarly =
-      this.#mustEndSegment && this.#reserver.readyBytes > 0 && segment?.position !== RECORDS_START;
+      this.#mustEndSegment && this.#preallocator.readyBytes > 0 && segment?.position !== RECORDS_START;
     this.#mustEndSegment = false;
 
     if (segment !== null && !endsEarly) {
@@ -412,12 +414,12 @@ class LogWriter implements DiskLogStore {
     }
 
     // The next segment must hold its header, the term and vote, and the first append. If no such segment is
-    // ready yet, the reserver's `onReady` calls this method again.
+    // ready yet, the preallocator's `onReady` calls this method again.
     const neededBytes = RECORDS_START + bytesOf([hardStateBody(this.#hardState)]) + first.bytes;
-    const reserved = this.#reserver.take(neededBytes);
-    if (reserved === null) return;
+    const preallocated = this.#preallocator.take(neededBytes);
+    if (preallocated === null) return;
     this.#state = 'busy';
-    this.#beginSegment(reserved);
+    this.#beginSegment(preallocated);
   }
 
   #countThatFit(segment: OpenSegment): number {
@@ -475,8 +477,8 @@ class LogWriter implements DiskLogStore {
    * Starts a segment. First its header is made durable, then the previous segment's seal, and only then are
    * records written.
    */
-  #beginSegment(reserved: ReservedSegment): void {
-    const { name, sequence, bytes } = reserved;
+  #beginSegment(preallocated: PreallocatedSegment): void {
+    const { name, sequence, bytes } = preallocated;
     const identity = this.#options.randomBytes(SEGMENT_IDENTITY_BYTES);
     const previousBatch = this.#end.batch;
     const predecessor = { firstIndex: this.#end.index + 1, previousBatch, previousTerm: this.#end.term };
@@ -498,10 +500,10 @@ class LogWriter implements DiskLogStore {
       this.#isMarked = true;
       this.#state = 'idle';
 
-      // Reserve the next segment now, so that a full disk is detected with a whole segment left. It must not
-      // be reserved before this segment's header is durable. A crash could then leave two files without a
+      // Preallocate the next segment now, so that a full disk is detected with a whole segment left. That
+      // must wait until this segment's header is durable. A crash could otherwise leave two files without a
       // header, and recovery accepts only one.
-      this.#reserver.prepare(USUAL_SIZE);
+      this.#preallocator.prepare(USUAL_SIZE);
       this.#writeNext();
     };
 

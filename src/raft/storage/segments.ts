@@ -3,7 +3,7 @@
  * 1. A segment's name and header.
  * 2. Its *marks*, which record how far it is durable, so that lost data can be detected.
  * 3. `OlderSegments`, which decides when a full segment can be deleted.
- * 4. `SegmentReserver`, which preallocates the next segment.
+ * 4. `SegmentPreallocator`, which preallocates the next segment.
  *
  * A *batch* is the log records of one synced write. It is *torn* if a crash left it incomplete.
  */
@@ -340,13 +340,13 @@ export class OlderSegments {
 }
 
 /** A file full of zeros, ready to become a segment. */
-export interface ReservedSegment {
+export interface PreallocatedSegment {
   readonly name: string;
   readonly sequence: number;
   readonly bytes: number;
 }
 
-interface ReserverOptions {
+interface PreallocatorOptions {
   readonly disk: Disk;
   /** Sequence number of the next segment. */
   readonly sequence: number;
@@ -354,7 +354,7 @@ interface ReserverOptions {
   readonly segmentBytes: number;
   /** The size of the next segment's file if an earlier process left one, or else 0. */
   readonly spareBytes: number;
-  /** Called when an attempt to reserve has ended, so `take` may now succeed. */
+  /** Called when an attempt to preallocate has ended, so `take` may now succeed. */
   readonly onReady: () => void;
   /** Called when `lacks`, the resource that is short, changes. */
   readonly onShortageChange: () => void;
@@ -362,21 +362,21 @@ interface ReserverOptions {
 }
 
 /**
- * Preallocates the next segment. A full disk or too many open files is not fatal. The reserver reports it
+ * Preallocates the next segment. A full disk or too many open files is not fatal. The preallocator reports it
  * once, and tries again on each `retry`.
  */
-export class SegmentReserver {
-  readonly #options: ReserverOptions;
+export class SegmentPreallocator {
+  readonly #options: PreallocatorOptions;
   #sequence: number;
   /** The size of the next segment's file, or 0 if there is none. */
   #spareBytes: number;
   /** The largest size that was requested for it. A large batch may need more than `segmentBytes`. */
   #wantedBytes = 0;
   /** `refused` means that the last attempt lacked a resource. Only `retry` starts the next one. */
-  #state: 'idle' | 'reserving' | 'refused' = 'idle';
+  #state: 'idle' | 'preallocating' | 'refused' = 'idle';
   #shortage: Lack = 'nothing';
 
-  constructor(options: ReserverOptions) {
+  constructor(options: PreallocatorOptions) {
     this.#options = options;
     this.#sequence = options.sequence;
     this.#spareBytes = options.spareBytes;
@@ -384,37 +384,37 @@ export class SegmentReserver {
 
   /**
    * The resource that the last attempt ran out of, such as disk space. It stays set during retries, until a
-   * segment is reserved.
+   * segment is preallocated.
    */
   get lacks(): Lack {
     return this.#shortage;
   }
 
-  /** The size of the reserved segment, or 0 if none is ready. */
+  /** The size of the preallocated segment, or 0 if none is ready. */
   get readyBytes(): number {
-    return this.#state === 'reserving' ? 0 : this.#spareBytes;
+    return this.#state === 'preallocating' ? 0 : this.#spareBytes;
   }
 
   /**
-   * Reserves a next segment of at least `bytes` in the background, unless that is done, in progress or
+   * Preallocates a next segment of at least `bytes` in the background, unless that is done, in progress or
    * waiting for `retry`.
    */
   prepare(bytes: number): void {
     this.#wantedBytes = Math.max(this.#wantedBytes, this.#options.segmentBytes, bytes);
-    if (this.#state === 'idle' && this.#spareBytes < this.#wantedBytes) this.#reserve();
+    if (this.#state === 'idle' && this.#spareBytes < this.#wantedBytes) this.#preallocate();
   }
 
   /**
    * Takes the next segment if one of at least `bytes` is ready. Otherwise prepares it and returns null, and
    * `onReady` follows.
    */
-  take(bytes: number): ReservedSegment | null {
-    if (this.#spareBytes < bytes || this.#state === 'reserving') {
+  take(bytes: number): PreallocatedSegment | null {
+    if (this.#spareBytes < bytes || this.#state === 'preallocating') {
       this.prepare(bytes);
       return null;
     }
 
-    const reserved = {
+    const preallocated = {
       name: segmentFileName(this.#sequence),
       sequence: this.#sequence,
       bytes: this.#spareBytes,
@@ -424,17 +424,17 @@ export class SegmentReserver {
     this.#spareBytes = 0;
     // After a refused attempt, the wanted size stays, because `retry` uses it.
     if (this.#state === 'idle') this.#wantedBytes = 0;
-    return reserved;
+    return preallocated;
   }
 
   /** Tries again if the last attempt failed for lack of a resource. */
   retry(): void {
-    if (this.#state === 'refused') this.#reserve();
+    if (this.#state === 'refused') this.#preallocate();
   }
 
-  #reserve(): void {
+  #preallocate(): void {
     const bytes = this.#wantedBytes;
-    this.#state = 'reserving';
+    this.#state = 'preallocating';
     this.#options.disk.reserve(segmentFileName(this.#sequence), bytes, (error) => {
       if (error === null) {
         this.#state = 'idle';

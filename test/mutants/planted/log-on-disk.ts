@@ -124,8 +124,8 @@ export const logOnDiskBugs: readonly Mutant[] = [
     breaks:
       'The log never retries allocating a segment after the disk was full, even when there is space again.',
     file: 'src/raft/storage/segments.ts',
-    find: "if (this.#state === 'refused') this.#reserve();",
-    replace: "if (this.#state === 'refused' && this.#sequence < 0) this.#reserve();",
+    find: "if (this.#state === 'refused') this.#preallocate();",
+    replace: "if (this.#state === 'refused' && this.#sequence < 0) this.#preallocate();",
   },
   {
     name: 'lost-log-starts-empty',

@@ -166,8 +166,8 @@ export const resourceLimitBugs: readonly Mutant[] = [
     breaks:
       'The last segment reserves no space for votes and no-ops, so nodes with full disks cannot elect a leader.',
     file: 'src/raft/storage/log-writer.ts',
-    find: 'segmentBytes * ofSegment);',
-    replace: 'segmentBytes * ofSegment * 0);',
+    find: 'Math.min(MIB, segmentBytes / 4);',
+    replace: 'Math.min(MIB, segmentBytes * 0);',
   },
   {
     name: 'room-given-twice',
