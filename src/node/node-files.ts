@@ -11,7 +11,7 @@ import type { Logger } from 'pino';
 import { BoundedCache } from '../base/caches.ts';
 import type { ChatViews } from '../chat/views/chat-views.ts';
 import type { AccountIndex } from '../chat/ids.ts';
-import { CopyVerifier, withCheck, type OpenFile, type ReportIntact } from '../uploads/copy-verifier.ts';
+import { CopyVerifier, withCheck, type OpenFile, type OnVerdict } from '../uploads/copy-verifier.ts';
 import { FileFolder } from '../uploads/file-folder.ts';
 import { FileInspector } from '../uploads/file-inspector.ts';
 import { FileInventory, type Inventory, type InventoryCheck } from '../uploads/file-inventory.ts';
@@ -167,9 +167,9 @@ export class NodeFiles implements FileService, SurveySource {
    * while it serves a file. It then repairs the file, and omits it from its inventory until that succeeds.
    */
   async #verifyRemotely(node: NodeId, inventory: Inventory): Promise<Inventory> {
-    const download = async (id: string, report: ReportIntact): Promise<OpenFile | null> => {
+    const download = async (id: string, onVerdict: OnVerdict): Promise<OpenFile | null> => {
       const referenced = this.#context?.views.files()?.find(id) ?? null;
-      return referenced && withCheck(await this.peers.fetch(node, id), referenced, report);
+      return referenced && withCheck(await this.peers.fetch(node, id), referenced, onVerdict);
     };
     const verifier =
       this.#remoteVerifiers.get(node) ?? new CopyVerifier(download, DOWNLOADED_BYTES_PER_SECOND);

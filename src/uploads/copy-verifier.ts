@@ -4,6 +4,10 @@
  *
  * The leader asks for the progress again and again, and those questions keep the work going. Each copy is
  * read once for a removal, unless it changes or this process restarts.
+ *
+ * The work has two halves. `withCheck` wraps an open file, and hashes its bytes for whoever reads them, such
+ * as a node that copies the file. `CopyVerifier` is a reader that wants only the verdict, and drops the
+ * bytes.
  */
 
 import { createHash } from 'node:crypto';
@@ -17,10 +21,14 @@ export interface OpenFile {
   readonly body: Readable;
 }
 
-export type ReportIntact = (isIntact: boolean) => void;
+/**
+ * Receives the verdict on a copy. It is a callback, because the verdict comes while the file is being read,
+ * and never if the reader stops early.
+ */
+export type OnVerdict = (isIntact: boolean) => void;
 
-/** Opens a copy, and reports whether it is intact by the time that it has been read. See `withCheck`. */
-type OpenChecked = (id: string, report: ReportIntact) => Promise<OpenFile | null>;
+/** Opens a copy on this disk or on another node, and returns `withCheck` of it. */
+type OpenChecked = (id: string, onVerdict: OnVerdict) => Promise<OpenFile | null>;
 
 interface Copy {
   readonly id: string;
@@ -37,7 +45,7 @@ const FORGET_AFTER_MS = 600_000;
 const WAIT_MS = 200;
 
 export class CopyVerifier {
-  readonly #open: OpenChecked;
+  readonly #openChecked: OpenChecked;
   readonly #throttle: Throttle;
   /** The `changedAtMs` of each intact copy, by file ID. */
   readonly #intact = new Map<string, number>();
@@ -48,8 +56,8 @@ export class CopyVerifier {
   #problem: string | null = null;
   #isClosed = false;
 
-  constructor(open: OpenChecked, bytesPerSecond: number) {
-    this.#open = open;
+  constructor(openChecked: OpenChecked, bytesPerSecond: number) {
+    this.#openChecked = openChecked;
     this.#throttle = new Throttle(bytesPerSecond);
   }
 
@@ -104,11 +112,14 @@ export class CopyVerifier {
   async #read({ id, changedAtMs }: Copy): Promise<void> {
     const reading = { id, bytes: 0 };
     this.#reading = reading;
-    const file = await this.#open(id, (isIntact) => {
+
+    const rememberIfIntact: OnVerdict = (isIntact) => {
       if (isIntact) this.#intact.set(id, changedAtMs);
-    });
+    };
+    const file = await this.#openChecked(id, rememberIfIntact);
     if (file === null) return;
 
+    // Reading the file to its end produces the verdict.
     for await (const { byteLength } of file.body as AsyncIterable<Uint8Array>) {
       if (this.#isClosed) return;
       reading.bytes += byteLength;
@@ -121,15 +132,15 @@ export class CopyVerifier {
 export function withCheck(
   file: OpenFile | null,
   referenced: ReferencedFile,
-  report: ReportIntact,
+  onVerdict: OnVerdict,
 ): OpenFile | null {
   // A receiver checks the metadata first, so a file with wrong metadata cannot be copied either.
   if (file?.upload.checksum !== referenced.checksum) {
-    report(false);
+    onVerdict(false);
     return file;
   }
 
-  const body = Readable.from(checkedBytes(file.body, referenced, report), { objectMode: false });
+  const body = Readable.from(checkedBytes(file.body, referenced, onVerdict), { objectMode: false });
   // The file is opened before the generator starts, and must be closed even if that never happens.
   file.body.on('error', () => undefined);
   body.once('close', () => file.body.destroy());
@@ -140,7 +151,7 @@ export function withCheck(
 async function* checkedBytes(
   body: AsyncIterable<Uint8Array>,
   { bytes, checksum }: ReferencedFile,
-  report: ReportIntact,
+  onVerdict: OnVerdict,
 ): AsyncGenerator<Uint8Array, void> {
   const hash = createHash('sha256');
   let readBytes = 0;
@@ -149,15 +160,15 @@ async function* checkedBytes(
       hash.update(chunk);
       readBytes += chunk.byteLength;
       // Report before the last chunk is passed on, because the receiver may hang up as soon as it has it.
-      if (readBytes === bytes) report(hash.copy().digest('hex') === checksum);
+      if (readBytes === bytes) onVerdict(hash.copy().digest('hex') === checksum);
       yield chunk;
     }
   } catch (error) {
     // Other errors, such as wrong permissions, can be corrected. The file is then worth waiting for.
-    if ((error as NodeJS.ErrnoException).code === 'EIO') report(false);
+    if ((error as NodeJS.ErrnoException).code === 'EIO') onVerdict(false);
     throw error;
   }
 
   // An empty file has no last chunk.
-  if (readBytes === 0) report(hash.digest('hex') === checksum);
+  if (readBytes === 0) onVerdict(hash.digest('hex') === checksum);
 }

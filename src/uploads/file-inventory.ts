@@ -5,7 +5,7 @@
 
 import { stat } from 'node:fs/promises';
 import { basename } from 'node:path';
-import { CopyVerifier, withCheck, type OpenFile, type ReportIntact } from './copy-verifier.ts';
+import { CopyVerifier, withCheck, type OpenFile, type OnVerdict } from './copy-verifier.ts';
 import type { FileFolder, HeldFile } from './file-folder.ts';
 import type { FileStore } from './file-store.ts';
 import type { ReferencedFile } from './upload.ts';
@@ -55,7 +55,7 @@ export class FileInventory {
   readonly #problems = new Map<'local' | 'remote', { readonly why: string; readonly atMs: number }>();
   readonly #verifier = new CopyVerifier(
     // Only a file's message has the checksum to compare with.
-    async (id, report) => (this.#findReferenced(id) === null ? null : this.open(id, report)),
+    async (id, onVerdict) => (this.#findReferenced(id) === null ? null : this.open(id, onVerdict)),
     VERIFIED_BYTES_PER_SECOND,
   );
   #listing: Promise<Listing> | null = null;
@@ -95,7 +95,7 @@ export class FileInventory {
   }
 
   /** Like `FileStore.open`, and verifies the file of a message while it is read. */
-  async open(id: string, report?: ReportIntact): Promise<OpenFile | null> {
+  async open(id: string, onVerdict?: OnVerdict): Promise<OpenFile | null> {
     // An unreadable file must not look absent, or the other nodes would conclude that it is lost.
     const held = await this.#folder.statFile(id, 'throw');
     const referenced = this.#findReferenced(id);
@@ -104,7 +104,7 @@ export class FileInventory {
 
     return withCheck(file, referenced, (isIntact) => {
       this.#record(id, held.modifiedAtMs, isIntact);
-      report?.(isIntact);
+      onVerdict?.(isIntact);
     });
   }
 

@@ -38,8 +38,25 @@ function webpHeaderAsFile(firstBytes: Uint8Array): Uint8Array {
   return header;
 }
 
-/** The marker bytes of a GIF's blocks, and the regular length of a graphic control extension. */
-const GIF = { extension: 0x21, control: 0xf9, controlBytes: 4, frame: 0x2c, trailer: 0x3b };
+/** A GIF is a header, followed by blocks. Each block begins with one of these bytes. */
+const GIF_MARKER = { extension: 0x21, frame: 0x2c, trailer: 0x3b };
+
+/* The offsets of the fields in each part of a GIF. `end` is where its fixed fields end. */
+const GIF_HEADER = { flags: 10, end: 13 };
+const GIF_FRAME = { left: 1, top: 3, width: 5, height: 7, flags: 9, end: 10 };
+const GIF_EXTENSION = { label: 1, end: 2 };
+
+/** The label and the regular data length of the extension that sets a frame's delay and transparency. */
+const GRAPHIC_CONTROL = { label: 0xf9, dataBytes: 4 };
+/** A frame's data is preceded by the code size of its compression. */
+const CODE_SIZE_BYTES = 1;
+
+/** The size of the optional table of RGB colors that follows a GIF's header or a frame's fields. */
+function colorTableBytes(flags: number): number {
+  const hasTable = (flags & 0b1000_0000) !== 0;
+  const bitsPerPixel = (flags & 0b111) + 1;
+  return hasTable ? 3 * (1 << bitsPerPixel) : 0;
+}
 
 /**
  * The size of a GIF with all its frames, or null if it is ambiguous. Browsers enlarge the picture for a frame
@@ -53,26 +70,33 @@ function gifWithFrames(firstBytes: Uint8Array): ReturnType<typeof gif> {
   const byte = (at: number): number => firstBytes[at] ?? 0;
   const u16 = (at: number): number => byte(at) + 256 * byte(at + 1);
 
-  // Returns the offset after an optional color table at `at`. Bit 7 of `flags` announces it, and bits 0 to 2
-  // give n for its 2^(n+1) colors of 3 bytes.
-  const skipColorTable = (flags: number, at: number): number => at + (flags & 0x80 ? 6 << (flags & 7) : 0);
+  // A block's data is a chain of pieces that each start with their length. A length of 0 ends it.
+  const endOfData = (start: number): number => {
+    let at = start;
+    while (byte(at) > 0) at += 1 + byte(at);
+    return at + 1;
+  };
 
-  // The blocks follow the 13-byte header, whose flags are in byte 10.
-  for (let at = skipColorTable(byte(10), 13); at < firstBytes.length && byte(at) !== GIF.trailer; at += 1) {
-    if (byte(at) === GIF.frame) {
-      // After its marker, a frame has its left, top, width and height (two bytes each), and its flags at byte
-      // 9. Its color table and one byte of code size come before the data, hence 10 + 1.
-      size.width = Math.max(size.width, u16(at + 1) + u16(at + 5));
-      size.height = Math.max(size.height, u16(at + 3) + u16(at + 7));
-      at = skipColorTable(byte(at + 9), at + 11);
-    } else if (byte(at) === GIF.extension) {
+  let at = GIF_HEADER.end + colorTableBytes(byte(GIF_HEADER.flags));
+  while (at < firstBytes.length && byte(at) !== GIF_MARKER.trailer) {
+    if (byte(at) === GIF_MARKER.frame) {
+      size.width = Math.max(size.width, u16(at + GIF_FRAME.left) + u16(at + GIF_FRAME.width));
+      size.height = Math.max(size.height, u16(at + GIF_FRAME.top) + u16(at + GIF_FRAME.height));
+
+      const tableBytes = colorTableBytes(byte(at + GIF_FRAME.flags));
+      at = endOfData(at + GIF_FRAME.end + tableBytes + CODE_SIZE_BYTES);
+    } else if (byte(at) === GIF_MARKER.extension) {
       // Decoders disagree about where a short control block ends, so it could hide a frame.
-      if (byte(at + 1) === GIF.control && (firstBytes[at + 2] ?? Infinity) < GIF.controlBytes) return null;
-      at += 2;
-    } else continue;
+      const dataStart = at + GIF_EXTENSION.end;
+      const isControl = byte(at + GIF_EXTENSION.label) === GRAPHIC_CONTROL.label;
+      const isShort = dataStart < firstBytes.length && byte(dataStart) < GRAPHIC_CONTROL.dataBytes;
+      if (isControl && isShort) return null;
 
-    // Skips the data, which is a chain of blocks that each start with their length.
-    while (byte(at) > 0) at += byte(at) + 1;
+      at = endOfData(dataStart);
+    } else {
+      // A stray byte between blocks.
+      at += 1;
+    }
   }
 
   return size;
@@ -91,10 +115,13 @@ function jpegWithGainMap(firstBytes: Uint8Array): ReturnType<typeof jpeg> {
   // `MPF` marks a multi-picture file. Each embedded picture begins with its own start marker.
   if (!size || !bytes.includes('MPF\0')) return size;
 
-  for (let count = 0, at = 0; (at = bytes.indexOf(JPEG_START, at + 1)) > 0; count += 1) {
+  let at = bytes.indexOf(JPEG_START, 1);
+  for (let checked = 0; at !== -1; checked += 1) {
+    if (checked === MAX_EMBEDDED_PICTURES) return null;
+
     const { width = 0, height = 0 } = jpeg(firstBytes.subarray(at)) ?? {};
-    if (count === MAX_EMBEDDED_PICTURES || Math.max(width, height) > Math.max(size.width, size.height))
-      return null;
+    if (Math.max(width, height) > Math.max(size.width, size.height)) return null;
+    at = bytes.indexOf(JPEG_START, at + 1);
   }
   return size;
 }

@@ -7,6 +7,7 @@
 import { createReadStream } from 'node:fs';
 import type { Readable } from 'node:stream';
 import type { ConnectionMeter, QueueMeter } from '../base/meters.ts';
+import { DAY_MS, HOUR_MS, MINUTE_MS } from '../base/units.ts';
 import { unlessStopped } from '../base/unless-stopped.ts';
 import { WorkLimit } from '../base/work-limit.ts';
 import { Arrival, FileWaiters, MAX_ARRIVALS, admitUpload, type Arrivals } from './arrivals.ts';
@@ -42,15 +43,15 @@ const UPLOAD_TICKET_REVOKED =
   "the ticket's account was deleted, or its webhook has a new code: request a new one";
 const TICK_MS = 250;
 /** How often files that never got a message are removed. */
-const SWEEP_EVERY_MS = 3_600_000;
+const SWEEP_EVERY_MS = HOUR_MS;
 /** How often the folder is listed, to notice files that were removed by hand. */
-const LIST_EVERY_MS = 300_000;
+const LIST_EVERY_MS = 5 * MINUTE_MS;
 /**
  * How often to check whether the whole folder was removed or replaced. This is frequent because
  * `conclave status` counts copies.
  */
 const POLL_EVERY_MS = 2_000;
-const SCRUB_EVERY_MS = 24 * 3_600_000;
+const SCRUB_EVERY_MS = DAY_MS;
 /** The limit for all incoming files together. A higher rate would slow the chat. */
 const BYTES_PER_SECOND = 5_000_000;
 /** The calls of `replicateUnsent` in progress. Each may hold a connection to another node. */
