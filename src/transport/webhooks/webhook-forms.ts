@@ -45,21 +45,31 @@ export const MAX_FIELDS = 100;
 export async function decodeBody(bytes: Buffer, contentType: string): Promise<Body> {
   const text = decode(bytes, contentType);
 
-  // A multipart body has a `--boundary` line, followed by a `Content-…` header. Unless it is declared as
-  // multipart, it must begin with them.
-  const firstPart = /^--(.{1,100})\r?\ncontent-[\w-]{1,30}:/im.exec(text);
-  const hasField = /^content-disposition: *form-data/im.test(text);
-  const isDeclaredMultipart = /^multipart\//i.test(contentType);
-  if (firstPart !== null && hasField && (firstPart.index === 0 || isDeclaredMultipart)) {
-    // A script may declare no boundary, or another one than it uses.
-    const declared = declaredBoundary(contentType);
-    const isUsed = declared !== null && `\n${text}`.includes(`\n--${declared}\r\n`);
-    return multipartForm(bytes, isUsed ? declared : (firstPart[1] ?? null));
-  }
+  const boundary = multipartBoundary(text, contentType);
+  if (boundary !== null) return multipartForm(bytes, boundary);
 
   const isBinary = text.includes('\0') && !isUtf8(bytes);
   if (isBinary) return { kind: 'refused', why: 'file' };
   return urlEncodedForm(text, contentType) ?? plainText(text);
+}
+
+/** The start of a part: a `--boundary` line, followed by a `Content-…` header. Captures the boundary. */
+const PART_START = /^--(.{1,100})\r?\ncontent-[\w-]{1,30}:/im;
+
+/** Returns the boundary between the parts of a multipart form, or null if the text is no such form. */
+function multipartBoundary(text: string, contentType: string): string | null {
+  const firstPart = PART_START.exec(text);
+  const hasField = /^content-disposition: *form-data/im.test(text);
+  if (firstPart === null || !hasField) return null;
+
+  // A part in the middle of a text may be a mere quotation.
+  const isDeclaredMultipart = /^multipart\//i.test(contentType);
+  if (firstPart.index > 0 && !isDeclaredMultipart) return null;
+
+  // A script may declare no boundary, or another one than it uses.
+  const declared = declaredBoundary(contentType);
+  const isUsed = declared !== null && `\n${text}`.includes(`\n--${declared}\r\n`);
+  return isUsed ? declared : (firstPart[1] ?? null);
 }
 
 /**
@@ -78,9 +88,10 @@ export function decode(bytes: Buffer, contentType: string): string {
   // Without a declared charset, the text stays UTF-8 if at least one multi-byte character was valid.
   // Otherwise it is read as `latin1`, which `TextDecoder` takes to mean Windows-1252.
   const isMostlyUtf8 = /[\x80-\ufffc]/.test(unicode);
-  const [, charset = isMostlyUtf8 ? 'utf-8' : 'latin1'] = /charset="?([\w-]+)/i.exec(contentType) ?? [];
+  const guessedCharset = isMostlyUtf8 ? 'utf-8' : 'latin1';
+  const declaredCharset = /charset="?([\w-]+)/i.exec(contentType)?.[1];
   try {
-    const decoder = new TextDecoder(charset);
+    const decoder = new TextDecoder(declaredCharset ?? guessedCharset);
     // Unless it streams, Node 20 decodes Windows-1252 without the euro sign and typographic quotes.
     return decoder.decode(bytes, { stream: true }) + decoder.decode();
   } catch {
@@ -121,29 +132,41 @@ function urlEncodedForm(text: string, contentType: string): Body | null {
   if (!FIELD.test(text)) return null;
   const form = formFields(text, contentType);
 
-  // A properly encoded form has no whitespace, and no `&` except between fields.
-  const isEncoded = !/\s|&(?![^&=]{1,64}=|$)/.test(text.trim());
-
-  // Detects a log line that contains a URL. In `level=error url=https://example.com/?a=1&text=b`, the fields
-  // belong to the URL. The signs are whitespace, and then a `?`, before the first `&`.
-  const isLogLine = /^(?!text=|payload=)[^\s&]*\s[^&?]*\?[^\s&?]+&/i.test(text);
-
-  const provesForm = ([name]: Form[number]): boolean => {
-    const key = hookKey(name);
-    const isSlackField = key === 'payload' || (key === 'text' && !/^text\/plain/i.test(contentType));
-    return (isSlackField && !isLogLine) || (isEncoded && isCredential(name));
-  };
-  if (!form.some(provesForm)) return null;
+  const slackFields = /^text\/plain/i.test(contentType) ? ['payload'] : ['payload', 'text'];
+  const isSlackForm = form.some(([name]) => slackFields.includes(hookKey(name))) && !isLogLineWithUrl(text);
+  if (!isSlackForm) {
+    const hasCredential = isProperlyEncoded(text) && form.some(([name]) => isCredential(name));
+    if (!hasCredential) return null;
+  }
 
   return form.length > MAX_FIELDS ? { kind: 'refused', why: 'bad-form' } : { kind: 'form', form };
 }
 
-/**
- * `curl -d 'disk full' -d token=abc` sends `disk full&token=abc`. The second alternative matches such an
- * appended field, and captures its name and value. The first matches the query of a URL, so that its fields
- * are left alone.
- */
-const JOINED_FIELD = /\?\w[^\s"]*|&([\w.%[\]-]{1,64})=([^\s&]*)(?=&|\s*$)/g;
+/** Matches whitespace, or an `&` that neither begins a field nor ends the text. */
+const UNENCODED_CHARACTER = /\s|&(?![^&=]{1,64}=|$)/;
+
+const isProperlyEncoded = (text: string): boolean => !UNENCODED_CHARACTER.test(text.trim());
+
+/** Matches up to the first `&` of a line such as `level=error url=https://example.com/?a=1&text=b`. */
+const WORDS_THEN_URL = new RegExp(
+  [
+    /^[^\s&]*\s/.source, // `level=error `
+    /[^&?]*\?/.source, // `url=https://example.com/?`
+    /[^\s&?]+&/.source, // `a=1&`
+  ].join(''),
+);
+
+/** Whether what looks like the fields of a form is the query of a URL within the text. */
+function isLogLineWithUrl(text: string): boolean {
+  const startsWithSlackField = /^(?:text|payload)=/i.test(text);
+  return !startsWithSlackField && WORDS_THEN_URL.test(text);
+}
+
+/** `curl -d 'disk full' -d token=abc` sends `disk full&token=abc`. This captures `token` and `abc`. */
+const APPENDED_FIELD = /&([\w.%[\]-]{1,64})=([^\s&]*)(?=&|\s*$)/;
+const URL_QUERY = /\?\w[^\s"]*/;
+/** A query is matched as a whole and captures nothing, so that its fields are left alone. */
+const QUERY_OR_APPENDED_FIELD = new RegExp(`${URL_QUERY.source}|${APPENDED_FIELD.source}`, 'g');
 
 /** Returns plain text without any credential that was appended as a field. Reads an appended `channel`. */
 function plainText(body: string): Body {
@@ -152,7 +175,7 @@ function plainText(body: string): Body {
 
   const appended: Form[number][] = [];
   // The extra `&` lets a field at the very start match too. It is sliced off below.
-  const text = `&${body}`.replace(JOINED_FIELD, (field, name = '', value = '') => {
+  const text = `&${body}`.replace(QUERY_OR_APPENDED_FIELD, (field, name = '', value = '') => {
     if (isChannelField(name)) appended.push([hookKey(name), percentDecoded(value, '')]);
     return isCredential(name) ? '' : field;
   });
