@@ -1,6 +1,9 @@
 /*
  * The results of the sidebar's search field. They fill the main panel, or on a phone the space below the
  * field.
+ *
+ * `search` loads the messages into `state.found`, a page at a time. It returns only the cursor of the next
+ * page (`next`) and any `problem`, or null if a newer search has replaced it.
  */
 
 import type { JSX } from 'preact';
@@ -54,9 +57,10 @@ export function SearchResults(props: SearchResultsProps): JSX.Element {
   /** The search whose results are shown. They stay while the next ones are loading. */
   const [searched, setSearched] = useState<Searched | null>(null);
 
+  // A message with several files consists of several lines, and the search finds only one of them.
   const lines = state.found?.filter(({ kind }) => kind !== 'deleted') ?? [];
   const messages = useWholeTexts(lines, { state, session });
-  const textOf = useEmojiCodes(messages);
+  const textWithEmoji = useEmojiCodes(messages);
 
   useDebouncedEffect([query, session], DEBOUNCE_MS, async (isCurrent) => {
     const found = query.length >= MIN_QUERY_LENGTH ? await session.findPeople(query) : [];
@@ -74,15 +78,15 @@ export function SearchResults(props: SearchResultsProps): JSX.Element {
     if (outcome !== null) setSearched({ ...outcome, query });
   };
 
-  // Closing the results ends the search.
-  useEffect(() => () => void search(session, ''), [session]);
+  // Closing the results ends the search, as an empty query does.
+  const endSearch = (): void => void search(session, '');
+  useEffect(() => endSearch, [session]);
 
   // While the user types on, the people found for the start of the query stay listed.
-  const conversations = conversationsMatching(
-    state,
-    query,
-    query.startsWith(people.query) ? people.names : [],
-  );
+  const foundPeople = query.startsWith(people.query) ? people.names : [];
+  const conversations = conversationsMatching(state, query, foundPeople);
+
+  const isUpToDate = searched?.query === query;
   const shown = (name: string): string => shownName(state.people, name);
   return (
     <section class="conversation results" aria-label={say('searchResults')} hidden={isHidden}>
@@ -101,12 +105,12 @@ export function SearchResults(props: SearchResultsProps): JSX.Element {
         <h3 class="date">{say('messages')}</h3>
         <p class="soft summary" role="status">
           {searched === null ? say('searching') : summaryOf(searched, messages.length)}
-          {searched?.query === query && conversations.length > 0 && (
+          {isUpToDate && conversations.length > 0 && (
             <span class="for-readers"> {say('conversationsFound', { n: conversations.length })}</span>
           )}
         </p>
         <PagedList
-          isBusy={searched?.query !== query}
+          isBusy={!isUpToDate}
           more={say('searchOlder')}
           onMore={searched?.next ? () => void searchOlder() : null}
           rows={messages.map((line) => (
@@ -121,7 +125,12 @@ export function SearchResults(props: SearchResultsProps): JSX.Element {
                   <span class="preview" dir="auto">
                     {sayWith('someoneSaid', {
                       name: shown(line.from),
-                      text: <HighlightedText text={plainTextWithNames(textOf(line), shown)} query={query} />,
+                      text: (
+                        <HighlightedText
+                          text={plainTextWithNames(textWithEmoji(line), shown)}
+                          query={query}
+                        />
+                      ),
                     })}
                   </span>
                 </span>
@@ -148,22 +157,39 @@ const REGEX_SPECIALS = /[\\^$.*+?()[\]{}|]/g;
  */
 const MAX_MATCH_OFFSET = 60;
 
-/** A text with the search terms highlighted. */
-function HighlightedText({ text, query }: { readonly text: string; readonly query: string }): JSX.Element {
+/** A pattern whose one group matches any word or phrase of the query, in folded text. Null if it has none. */
+function termsPattern(query: string): RegExp | null {
   const terms = Array.from(foldForSearch(query).matchAll(TERM), ([word, phrase]) => phrase?.trim() ?? word);
   const words = terms.filter((word) => word !== '' && !FILTER.test(word));
+  if (words.length === 0) return null;
 
-  // The words are searched for in the folded text, which has no case or accents, and the same offsets are
-  // marked in the original. That works only if folding has kept the length. It would drop the invisible
-  // characters that set the direction of a text, so spaces take their places.
+  const escaped = words.map((word) => word.replaceAll(REGEX_SPECIALS, '\\$&'));
+  return new RegExp(`(${escaped.join('|')})`);
+}
+
+/** The offset from which a text is shown. For a late match, it is the start of a word shortly before. */
+function excerptStart(text: string, firstMatch: number): number {
+  if (firstMatch <= MAX_MATCH_OFFSET) return 0;
+  return text.lastIndexOf(' ', firstMatch - MAX_MATCH_OFFSET / 2) + 1;
+}
+
+/**
+ * Removes case and accents, so that `Café` becomes `cafe`. An offset in the result is also valid in the
+ * original. Returns null if it would not be, because the length has changed.
+ */
+function foldKeepingOffsets(text: string): string | null {
+  // Folding would drop the invisible characters that set the direction of a text, so spaces replace them.
   const folded = foldForSearch(text.replaceAll(/\p{Bidi_Control}/gu, ' '));
-  if (words.length === 0 || folded.length !== text.length) return <>{text}</>;
+  return folded.length === text.length ? folded : null;
+}
 
-  const pattern = new RegExp(`(${words.map((word) => word.replaceAll(REGEX_SPECIALS, '\\$&')).join('|')})`);
-  // A late match is moved into view. The text then starts with a word about 30 characters before it.
-  const firstMatch = folded.search(pattern);
-  const start =
-    firstMatch > MAX_MATCH_OFFSET ? text.lastIndexOf(' ', firstMatch - MAX_MATCH_OFFSET / 2) + 1 : 0;
+/** A text with the search terms highlighted. They are found in the folded text, and marked in this one. */
+function HighlightedText({ text, query }: { readonly text: string; readonly query: string }): JSX.Element {
+  const pattern = termsPattern(query);
+  const folded = foldKeepingOffsets(text);
+  if (pattern === null || folded === null) return <>{text}</>;
+
+  const start = excerptStart(text, folded.search(pattern));
 
   // The pattern has one group, so `split` keeps the matches, at odd indexes.
   let at = start;

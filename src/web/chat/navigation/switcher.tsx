@@ -76,9 +76,11 @@ function recentConversations(
   open: string | null,
 ): readonly string[] {
   const names = new Map(listedConversations(state).map(({ name }) => [keyOf(name), name]));
-  return [...new Set([...visited, ...names.keys()])].flatMap((key) =>
-    key === keyOf(open ?? '') ? [] : (names.get(key) ?? []),
-  );
+  names.delete(keyOf(open ?? ''));
+
+  // A visited conversation is skipped if it is no longer listed.
+  const orderedKeys = new Set([...visited, ...names.keys()]);
+  return [...orderedKeys].flatMap((key) => names.get(key) ?? []);
 }
 
 interface SwitcherProps {
@@ -124,10 +126,11 @@ export function Switcher(props: SwitcherProps): JSX.Element {
     list.current?.closest('dialog')?.close();
     onClose();
 
-    // The focus must arrive in the main panel, even if that has no composer to take it.
-    if (name !== undefined) document.querySelector('main')?.focus();
-    if (name !== undefined) openConversation(name);
-    else if (query !== '') onSearch(query);
+    if (name !== undefined) {
+      // The focus must arrive in the main panel, even if that has no composer to take it.
+      document.querySelector('main')?.focus();
+      openConversation(name);
+    } else if (query !== '') onSearch(query);
   };
   const onKeyDown = (event: KeyboardEvent): void => {
     if (isImeKey(event) || optionCount === 0) return;
@@ -252,11 +255,9 @@ function onGlobalKey(event: KeyboardEvent): void {
   if (document.querySelector('dialog[open]') !== null) return;
   if (altKey && (key === 'ArrowDown' || key === 'ArrowUp')) {
     event.preventDefault();
-    const next = nextEntry(key === 'ArrowDown' ? 1 : -1, shiftKey ? '.unread' : '');
-    // No other conversation is unread if there is no next entry, or if it is the open one. Activity's link is
-    // in `.above`.
-    const isCaughtUp = shiftKey && next?.hasAttribute('aria-current') !== false;
-    (isCaughtUp ? document.querySelector<HTMLElement>('.above .entry.unread') : next)?.click();
+    const direction = key === 'ArrowDown' ? 'down' : 'up';
+    const entry = shiftKey ? nextUnreadEntry(direction) : nextEntry(direction);
+    entry?.click();
   } else if (belongsInComposer(event)) {
     const conversation = event.target instanceof Element ? event.target.closest('.conversation') : null;
     (conversation ?? document).querySelector<HTMLElement>('.composer textarea')?.focus();
@@ -267,24 +268,40 @@ function onGlobalKey(event: KeyboardEvent): void {
 function belongsInComposer(event: KeyboardEvent): boolean {
   const { key, altKey, ctrlKey, metaKey, target } = event;
   if (target instanceof Element && target.closest('input, textarea, select') !== null) return false;
-  const hasModifier = ctrlKey || metaKey;
-  return hasModifier ? shortcutKey(event) === 'v' : !altKey && key !== ' ' && Array.from(key).length === 1;
+  if (ctrlKey || metaKey) return shortcutKey(event) === 'v';
+
+  // Other keys have longer names, such as `Enter`.
+  const isCharacter = Array.from(key).length === 1;
+  return isCharacter && key !== ' ' && !altKey;
+}
+
+type Direction = 'up' | 'down';
+
+const isOpenEntry = (entry: HTMLElement): boolean => entry.hasAttribute('aria-current');
+
+/** The sidebar's link to Activity, if that has new entries. */
+const UNREAD_ACTIVITY = '.above .entry.unread';
+
+/** Returns the entry of the next unread conversation, or that of Activity if no other one is unread. */
+function nextUnreadEntry(direction: Direction): HTMLElement | null {
+  const next = nextEntry(direction, '.unread');
+  if (next !== undefined && !isOpenEntry(next)) return next;
+  return document.querySelector<HTMLElement>(UNREAD_ACTIVITY);
 }
 
 /**
  * Returns the sidebar entry after or before the open one, wrapping around. `filter` is a CSS selector that
  * the other entries must match.
  */
-function nextEntry(step: 1 | -1, filter: string): HTMLElement | undefined {
+function nextEntry(direction: Direction, filter = ''): HTMLElement | undefined {
   const entries = [
     ...document.querySelectorAll<HTMLElement>(
       `.list:not([hidden]) .entry${filter}, .list .entry[aria-current]`,
     ),
   ];
-  /**
-   * The index of the open entry; -1 if none is open. A step down then starts from -1 and goes to the first
-   * entry. A step up starts from 0 and goes to -1, which `at` takes for the last.
-   */
-  const at = entries.findIndex((entry) => entry.hasAttribute('aria-current'));
-  return entries.at((Math.max(at, step === 1 ? -1 : 0) + step) % entries.length);
+
+  // If none is open, the index is -1. Down then leads to the first entry, and up to the last.
+  const openIndex = entries.findIndex(isOpenEntry);
+  if (direction === 'down') return entries[openIndex + 1] ?? entries[0];
+  return entries[openIndex - 1] ?? entries.at(-1);
 }

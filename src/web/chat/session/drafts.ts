@@ -25,6 +25,9 @@ export interface Edit {
   readonly mentions?: ShownMentions;
 }
 
+/** Each text is wrapped in an object, so that equal texts can be told apart. */
+type HeldTexts = readonly { readonly text: string }[];
+
 /** A text that is held back until its file is uploaded. */
 export interface HeldText {
   /** Drops the text after it has been sent. */
@@ -47,8 +50,8 @@ export class Drafts {
    * which may be full, or in which another tab may have overwritten the same draft.
    */
   readonly #written = new Map<string, string>();
-  /** The held texts, by conversation. Each is wrapped in an object, so that equal texts can be told apart. */
-  readonly #held = new Map<string, readonly { readonly text: string }[]>();
+  /** The held texts, by conversation. */
+  readonly #held = new Map<string, HeldTexts>();
 
   constructor(storage: BrowserStorage, account: string) {
     this.#storage = storage;
@@ -57,9 +60,12 @@ export class Drafts {
 
   /** Returns the text for a conversation's composer. */
   of(conversation: string): string {
-    const all = this.#read(conversation);
+    const stored = this.#read(conversation);
     const held = this.#heldPrefix(conversation);
-    return (all.startsWith(held) ? all.slice(held.length) : all).replace(/\n$/, '');
+    const typed = stored.startsWith(held) ? stored.slice(held.length) : stored;
+
+    // A held text is stored with a newline. After a reload, that would leave an empty line in the composer.
+    return typed.replace(/\n$/, '');
   }
 
   save(conversation: string, text: string): void {
@@ -97,12 +103,20 @@ export class Drafts {
    * @param before the stored value before that change.
    */
   changedElsewhere(key: string, before: string): void {
-    const name = key.slice(this.#prefix.length);
-    // Only this account's plain drafts count, not keys with a suffix, and not a draft with held texts.
-    if (!key.startsWith(this.#prefix) || name.includes('|') || this.#heldPrefix(name) !== '') return;
+    const isOwnAccount = key.startsWith(this.#prefix);
+    if (!isOwnAccount) return;
 
-    // If this tab last wrote something else than what the other tab replaced, the user has typed here.
-    if ((this.#written.get(name) ?? before) !== before) return;
+    // Replies, edits and refused messages are not taken over. Nor is a draft while this tab holds part of it.
+    const name = key.slice(this.#prefix.length);
+    const hasSuffix = name.includes('|');
+    const hasHeldTexts = this.#heldPrefix(name) !== '';
+    if (hasSuffix || hasHeldTexts) return;
+
+    const writtenHere = this.#written.get(name);
+    const hasOwnText = writtenHere !== undefined && writtenHere !== before;
+    if (hasOwnText) return;
+
+    // Without this tab's copy, the composer reads the other tab's text from the storage.
     this.#written.delete(name);
     this.revision.change((times) => times + 1);
   }
@@ -122,7 +136,7 @@ export class Drafts {
 
   /** Whether the conversation has an unsent draft or edit. */
   hasDraft(conversation: string): boolean {
-    return (this.of(conversation).trim() || this.#read(conversation + EDIT_SUFFIX)) !== '';
+    return this.of(conversation).trim() !== '' || this.#read(conversation + EDIT_SUFFIX) !== '';
   }
 
   saveEdit(conversation: string, edit: Edit | null): void {
@@ -162,10 +176,7 @@ export class Drafts {
     return (this.#held.get(keyOf(conversation)) ?? []).map(({ text }) => `${text}\n`).join('');
   }
 
-  #changeHeld(
-    conversation: string,
-    change: (held: readonly { readonly text: string }[]) => readonly { readonly text: string }[],
-  ): void {
+  #changeHeld(conversation: string, change: (held: HeldTexts) => HeldTexts): void {
     const typed = this.of(conversation);
     this.#held.set(keyOf(conversation), change(this.#held.get(keyOf(conversation)) ?? []));
     this.save(conversation, typed);
