@@ -1,6 +1,9 @@
 /*
  * Builds the program that `MeteredNode` runs: `main.ts` and the real sources, with the calls to `counters.ts`
  * compiled in. The result is a folder like an installed package.
+ *
+ * Those calls measure what a flood of requests costs. Work is counted in *steps*: function calls and rounds
+ * of loops. Objects are counted by *site*, which is a file with the name of a class or variable.
  */
 
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
@@ -54,6 +57,7 @@ export async function buildNode(folder: string): Promise<string> {
   return outfile;
 }
 
+/** Runs the work of helper threads in the main thread, because the test's clock cannot wait for another. */
 const withoutThreads: Plugin = {
   name: 'without-threads',
   setup: (bundler) =>
@@ -62,13 +66,15 @@ const withoutThreads: Plugin = {
     })),
 };
 
+/** Makes the servers and parsers count their steps, and the servers also register their objects. */
 const withCounters: Plugin = {
   name: 'with-counters',
   setup: (bundler) =>
     bundler.onLoad({ filter: /(\.ts|(busboy|ws)[/\\].*\.js)$/ }, ({ path }) => {
       const isServer = SERVERS.test(path);
-      // Reading the count of work must not add to it.
-      if (basename(path) === 'work.ts' || (!isServer && !PARSERS.test(path))) return null;
+      if (!isServer && !PARSERS.test(path)) return null;
+      // This file holds the chat's own count of work. Reading that count must not add steps.
+      if (basename(path) === 'work.ts') return null;
 
       const contents = instrument(path, readFileSync(path, 'utf8'), (insertions) => ({
         ...countingSteps(insertions, STEPS),
@@ -78,26 +84,37 @@ const withCounters: Plugin = {
     }),
 };
 
+/** The names of a class's instance fields, as they are written after a dot. */
+function fieldNamesOf({ body }: Class): string[] {
+  return body.body.flatMap((member) => {
+    if (member.type !== 'PropertyDefinition' || member.static || member.computed) return [];
+    if (member.key.type === 'PrivateIdentifier') return `#${member.key.name}`;
+    return member.key.type === 'Identifier' ? member.key.name : [];
+  });
+}
+
 /** A visitor that registers every instance of a class, and every map or set that a variable holds. */
 function registeringObjects(insertions: Insertions, file: string): VisitorObject {
-  const inClass = ({ id, body }: Class): void => {
-    const site = JSON.stringify(`${file} ${id?.name}`);
-    const fields = body.body.flatMap((member) => {
-      if (member.type !== 'PropertyDefinition' || member.static || member.computed) return [];
-      if (member.key.type === 'PrivateIdentifier') return `#${member.key.name}`;
-      return member.key.type === 'Identifier' ? member.key.name : [];
-    });
+  const quotedSite = (name: string | undefined): string => JSON.stringify(`${file} ${name}`);
 
-    // Only code inside the class can read its private fields.
-    const reader = `(it)=>({${fields.map((field) => `"${field}":it.${field}`).join()}})`;
-    insertions.prepend(body, `static{$describe(${site},${reader})}#registered=void $register(${site},this);`);
+  // Only code inside a class can read its private fields. So `class Queue { #items }` in `a.ts` gains:
+  //
+  //   static { $describe("a.ts Queue", (it) => ({ "#items": it.#items })) }
+  //   #registered = void $register("a.ts Queue", this);
+  const inClass = (declaration: Class): void => {
+    const site = quotedSite(declaration.id?.name);
+    const properties = fieldNamesOf(declaration).map((field) => `"${field}":it.${field}`);
+    const describeFields = `static{$describe(${site},(it)=>({${properties.join()}}))}`;
+    const registerInstance = `#registered=void $register(${site},this);`;
+    insertions.prepend(declaration.body, describeFields + registerInstance);
   };
 
+  // `const seen = new Set()` becomes `const seen = $register("a.ts seen", new Set())`.
   const inVariable = ({ id, init }: VariableDeclarator): void => {
-    if (id.type !== 'Identifier' || init?.type !== 'NewExpression' || init.callee.type !== 'Identifier')
-      return;
-    if (['Map', 'Set'].includes(init.callee.name))
-      insertions.wrap(init, `$register(${JSON.stringify(`${file} ${id.name}`)},`, ')');
+    if (id.type !== 'Identifier' || init?.type !== 'NewExpression') return;
+
+    const isCollection = init.callee.type === 'Identifier' && ['Map', 'Set'].includes(init.callee.name);
+    if (isCollection) insertions.wrap(init, `$register(${quotedSite(id.name)},`, ')');
   };
 
   return { ClassDeclaration: inClass, VariableDeclarator: inVariable };

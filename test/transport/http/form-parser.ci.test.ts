@@ -25,15 +25,30 @@ const BEARER = { authorization: `Bearer ${CODE}` };
 describe('a form of empty parts', () => {
   afterEach(() => vi.restoreAllMocks());
 
-  // Each row has a title, the path, the boundary, the form's start, its size in bytes, and the headers.
-  it.each([
-    ['/hooks/', `/hooks/${CODE}`, 'b', '', 500_000, BEARER],
-    ['/hooks/, after a file', `/hooks/${CODE}`, 'b', FILE, 200_000, BEARER],
-    ['/hooks/, with backslashes', `/hooks/${CODE}`, '\\', field('a', 'b', '\\\\'), 200_000, BEARER],
-    ['/files', `/files?ticket=${newTicket()}`, 'b', '', 500_000, {}],
-    ['/api/v4/files', '/api/v4/files', 'b', '', 500_000, BEARER],
-    ["Slack's API, with backslashes", '/api/chat.postMessage', '\\', '', 260_000, {}],
-  ])('is refused after a few hundred parts on %s', async (_, path, boundary, start, bytes, headers) => {
+  interface Flood {
+    readonly path: string;
+    readonly headers?: Record<string, string>;
+    readonly boundary?: string;
+    /** What precedes the empty parts. */
+    readonly start?: string;
+    /** The size of all empty parts together. */
+    readonly bytes: number;
+  }
+
+  const hook = { path: `/hooks/${CODE}`, headers: BEARER };
+
+  it.each<[string, Flood]>([
+    ['/hooks/', { ...hook, bytes: 500_000 }],
+    ['/hooks/, after a file', { ...hook, start: FILE, bytes: 200_000 }],
+    [
+      '/hooks/, with backslashes',
+      { ...hook, boundary: '\\', start: field('a', 'b', '\\\\'), bytes: 200_000 },
+    ],
+    ['/files', { path: `/files?ticket=${newTicket()}`, bytes: 500_000 }],
+    ['/api/v4/files', { path: '/api/v4/files', headers: BEARER, bytes: 500_000 }],
+    ["Slack's API, with backslashes", { path: '/api/chat.postMessage', boundary: '\\', bytes: 260_000 }],
+  ])('is refused after a few hundred parts on %s', async (_, flood) => {
+    const { path, headers = {}, boundary = 'b', start = '', bytes } = flood;
     const { post } = await startNode();
     const emit = vi.spyOn(Dicer.prototype, 'emit');
     const type = `multipart/form-data; boundary="${boundary.replace('\\', '\\\\')}"`;
