@@ -237,9 +237,10 @@ function parseGreeting(fields: Fields): Greeting | null {
   const reads = parseVersionRange(fields['reads']);
 
   if (versions === null || reads === null || !isPeerName(from) || !isPeerName(to)) return null;
-  if (!isHex32(folderId) || !(clusterId === null || isHex32(clusterId))) return null;
+  if (!isHex32(folderId)) return null;
+  if (clusterId !== null && !isHex32(clusterId)) return null;
   if (!Array.isArray(formerFolderIds) || !formerFolderIds.every(isHex32)) return null;
-  if (!(address === null || (typeof address === 'string' && ADDRESS.test(address)))) return null;
+  if (address !== null && !isAddress(address)) return null;
 
   // Fields that came with later releases are optional, and an invalid one counts as absent.
   return {
@@ -260,7 +261,9 @@ function parseGreeting(fields: Fields): Greeting | null {
 
 /** Reads an optional address, which early versions do not send. */
 const parseAddress = (value: unknown): string | undefined =>
-  typeof value === 'string' && (value === '' || ADDRESS.test(value)) ? value : undefined;
+  value === '' || isAddress(value) ? value : undefined;
+
+const isAddress = (value: unknown): value is string => typeof value === 'string' && ADDRESS.test(value);
 
 function parseVersionRange(value: unknown): VersionRange | null {
   const { lowest, highest } = fieldsOf(value);

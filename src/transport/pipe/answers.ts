@@ -367,9 +367,8 @@ export class Answers {
   /** Answers the query for the cluster's public Web Push key. */
   #pushKey(): Answer {
     const push = this.#context.views.integrations();
-    return push?.isPushEnabled !== true || push.key === null
-      ? { refused: 'push-off', subject: '' }
-      : { lines: [publicKeyOf(push.key)], words: 'end' };
+    if (push?.isPushEnabled !== true || push.key === null) return { refused: 'push-off', subject: '' };
+    return { lines: [publicKeyOf(push.key)], words: 'end' };
   }
 
   /**

@@ -190,8 +190,9 @@ export function describeClaim(name: string, claims: Claims): string {
 }
 
 /** Why the user's address was not accepted; null if it was, or if there is none. */
-export const addressWarning = (provider: Provider, claims: Claims): string | null =>
-  textIn(claims, 'email') === '' || isAddressAccepted(provider, claims)
-    ? null
-    : `ignored the unverified address of ${userLabel(claims)}: the provider sent ` +
-      `${describeClaim(verifiedClaim(claims) ?? 'email_verified', claims)}. If users cannot change their addresses, use --mail trusted`;
+export function addressWarning(provider: Provider, claims: Claims): string | null {
+  if (textIn(claims, 'email') === '' || isAddressAccepted(provider, claims)) return null;
+
+  const sent = describeClaim(verifiedClaim(claims) ?? 'email_verified', claims);
+  return `ignored the unverified address of ${userLabel(claims)}: the provider sent ${sent}. If users cannot change their addresses, use --mail trusted`;
+}

@@ -30,7 +30,10 @@ const MAX_BOTS = 1_000;
 /** The usage of about 5,000 creators, at 800 bytes each. The least recently active one is dropped. */
 const MAX_CACHE_BYTES = 4 * MIB;
 
-/** Each webhook posts as an account of its own, its `bot`. `creator` is null if an operator created it. */
+/**
+ * Each webhook posts as an account of its own, its `bot`. `creator` is null if an operator created it.
+ * `hasCreatorShares` is true from version 8 on, so its files count as 0 bytes here.
+ */
 type Webhook = Pick<HookView, 'bot' | 'creator' | 'hasCreatorShares'>;
 
 /** The size of a post, or of one part of a long post. Each part counts like a post. */

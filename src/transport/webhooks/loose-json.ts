@@ -20,13 +20,20 @@ export function withJsonSpelling(text: string): string {
   TOKEN.lastIndex = 0;
   for (let found = TOKEN.exec(text); found !== null; found = TOKEN.exec(text)) {
     const { index, 0: token } = found;
-    const replacement = REPLACEMENTS[token];
-    const end = replacement === undefined ? endOfString(text, index) : index + token.length;
-    if (end === undefined) return text;
+    result += text.slice(from, index);
 
-    result += text.slice(from, index) + (replacement ?? inDoubleQuotes(text.slice(index + 1, end - 1)));
-    from = end;
-    TOKEN.lastIndex = end;
+    if (token === '"' || token === "'") {
+      const end = endOfString(text, index);
+      if (end === undefined) return text;
+      result += inDoubleQuotes(text.slice(index + 1, end - 1));
+      from = end;
+    } else {
+      result += REPLACEMENTS[token] ?? token;
+      from = index + token.length;
+    }
+
+    // The search continues behind a string, so that nothing inside it counts as a token.
+    TOKEN.lastIndex = from;
   }
   return result + text.slice(from);
 }

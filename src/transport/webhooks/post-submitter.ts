@@ -166,8 +166,12 @@ const isNewlyStored = (fate: Fate | undefined): boolean =>
   fate?.kind === 'stored' && fate.result?.action !== REPEATED;
 
 /** Whether the command is in the log, but has stored nothing. */
-const isWasted = (fate: Fate | undefined): boolean =>
-  fate?.kind === 'failed' ? fate.isLogged : fate?.kind === 'stored' && !isNewlyStored(fate);
+function isWasted(fate: Fate | undefined): boolean {
+  if (fate?.kind === 'failed') return fate.isLogged;
+
+  // A repeated post counts as `stored`, although it adds nothing.
+  return fate?.kind === 'stored' && !isNewlyStored(fate);
+}
 
 /** The error for a post of `commandCount` commands, of which at least one was not stored for certain. */
 function errorFor(fates: readonly Fate[], commandCount: number): HookError {

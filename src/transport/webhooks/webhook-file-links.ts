@@ -120,7 +120,8 @@ function withoutLinksTo(files: readonly PostedFile[], text: string): string {
   const pathById = new Map(files.map((file) => [file.id, fileUrlPath(file)]));
   const lines = text.split('\n').flatMap((line) => {
     const rest = withoutLinksInLine(pathById, line);
-    return rest === line ? line : rest.trim() || [];
+    if (rest === line) return line;
+    return rest.trim() === '' ? [] : rest.trim();
   });
   return lines.join('\n');
 }
@@ -130,13 +131,19 @@ function withoutLinksInLine(pathById: ReadonlyMap<string, string>, line: string)
     const path = pathById.get(id);
     if (path === undefined || !pathAndRest.startsWith(path)) return link;
 
-    // The marks that end a style or a sentence stay.
+    // Of `see LINK.` or `*see LINK*`, the marks that end the sentence or the style stay.
     const rest = pathAndRest.slice(path.length);
-    if (at === 0 || link.startsWith(' ')) return CLOSING_MARKS.test(rest) ? rest : link;
+    const beginsWord = at === 0 || link.startsWith(' ');
+    if (beginsWord) return CLOSING_MARKS.test(rest) ? rest : link;
 
-    // Scripts also append a link directly to their text. It stays if it may begin a style or brackets.
+    // Scripts also append a link directly to their text, as in `report:LINK`.
+    if (rest !== '') return link;
     const end = at + link.length;
     const endsText = end === line.length || line.startsWith(' http', end);
-    return rest === '' && (endsText || !OPENING_MARKS.includes(line.charAt(at - 1))) ? '' : link;
+    if (endsText) return '';
+
+    // In `*LINK is ready*`, the style would break without the link.
+    const followsOpeningMark = OPENING_MARKS.includes(line.charAt(at - 1));
+    return followsOpeningMark ? link : '';
   });
 }

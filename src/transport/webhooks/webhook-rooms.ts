@@ -88,11 +88,12 @@ export class HookRooms {
     const room = find();
     if (room !== undefined) return room;
 
-    // The room is unknown. The post goes to the first room if it is lenient, or if there is no other room.
-    // The node must have caught up (`isCurrent`) for that, except if both are true. Many such senders name an
-    // arbitrary room and never retry, so their post must not fail during an election.
+    // The room is unknown. Many lenient senders name an arbitrary room and never retry. With only one room,
+    // their post must not fail just because this node cannot catch up during an election.
     const { firstRoom, hasSeveralRooms } = this.#senders.current(sender);
     if (isLenient && !hasSeveralRooms) return firstRoom;
+
+    // Otherwise only a node that has caught up may conclude that the webhook lacks the room.
     if (!isCurrent) throw unreachable();
     if (isLenient || !hasSeveralRooms) return firstRoom;
     throw new HookError(

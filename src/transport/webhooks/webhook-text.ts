@@ -72,6 +72,8 @@ export function* postedText(
   const flags = flagsOf(outer.settings ?? {});
   const messages = inner.messages ?? [];
   const flagged = Object.keys(flags).length === 0 ? messages : messages.map((it) => ({ ...flags, ...it }));
+
+  // `inner` has either messages in Slack's format, or a plain text.
   const text =
     inner.text === ''
       ? yield* convertSlackMessages(flagged, 'webhook', names, MAX_POST_CHARACTERS)

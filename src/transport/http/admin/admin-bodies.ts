@@ -51,11 +51,11 @@ export const EmptyBody = z.strictObject({});
 /** Formats a validation error as one line, such as `peer must be host:port; id: Invalid input`. */
 export function explainBody(error: z.ZodError): string {
   return error.issues
-    .map(({ path, message }) =>
-      path.length === 0
-        ? message
-        : `${path.map(String).join('.')}${message.startsWith('must ') ? '' : ':'} ${message}`,
-    )
+    .map(({ path, message }) => {
+      if (path.length === 0) return message;
+      const field = path.map(String).join('.');
+      return message.startsWith('must ') ? `${field} ${message}` : `${field}: ${message}`;
+    })
     .join('; ');
 }
 

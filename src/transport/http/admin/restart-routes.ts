@@ -41,6 +41,12 @@ export function addRestartRoutes(
     return { code: 'done', message: `${node} may restart if this node becomes the next leader.` };
   };
 
+  /** The node whose permit is valid in this term and at this time, if any. */
+  const holderAt = (term: number, nowMs: number): string | null => {
+    if (permit === null || permit.term !== term) return null;
+    return nowMs < permit.endsAtMs ? permit.node : null;
+  };
+
   const acquire = (node: string, body: unknown): AdminReply => {
     const { role, term, leader } = source.status();
     if (role === 'follower' && node === leader && ReservationBody.safeParse(body).success)
@@ -48,7 +54,7 @@ export function addRestartRoutes(
     if (role !== 'leader') return { code: 'refused', message: 'Only the leader permits restarts.' };
 
     const now = performance.now();
-    const holder = permit !== null && permit.term === term && now < permit.endsAtMs ? permit.node : null;
+    const holder = holderAt(term, now);
     if (holder !== null && holder !== node) return { code: 'refused', message: `${holder} is restarting.` };
 
     permit = { node, term, endsAtMs: now + PERMIT_MS };

@@ -172,7 +172,10 @@ function identify({ session, say, rest }: ServiceCall): void {
 /** Handles `REGISTER password [email]`. Other networks require the email address, which is ignored here. */
 function registerNick({ session, say, rest, words }: ServiceCall): void {
   const { nick, person } = session;
-  const password = words.length === 2 && isMailAddress(words[1] ?? '') ? (words[0] ?? '') : rest;
+  const [firstWord = '', secondWord = ''] = words;
+  const hasEmail = words.length === 2 && isMailAddress(secondWord);
+  const password = hasEmail ? firstWord : rest;
+
   if (person?.isGuest === false) say(`${nick} is your account already`);
   else if (password === '') say('The password is missing: REGISTER password');
   else if (!NEW_NICK.test(nick)) say(`${NEW_NICK_HINT}. Choose one with /nick first`);

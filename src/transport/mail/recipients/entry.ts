@@ -29,7 +29,8 @@ export function readEntry(text: string): Entry {
   if (candidates.length > 1) return { kind: 'several', text };
 
   // In `Ann <ann@example.com> Ben <ben.example.com>`, the second person would be left out.
-  const hasMistypedAddress = (text.match(/<[^<>@]{1,254}>/g) ?? []).some(resemblesAddress);
+  const bracketsWithoutAt = text.match(/<[^<>@]{1,254}>/g) ?? [];
+  const hasMistypedAddress = bracketsWithoutAt.some(resemblesAddress);
   return hasMistypedAddress || isBrokenUp(text) ? { kind: 'none', text } : { kind: 'address', address };
 }
 
@@ -39,10 +40,9 @@ export function readCell(text: string): Entry {
   if (entry.kind !== 'address') return entry;
 
   // `Ann ann@example.com` passes, but `Ask ben@example.com` may name somebody else.
-  // `at` is the position of the address among the `words`.
-  const { words, at } = fieldOfAddress(text);
-  const hasWordBefore = at > 0;
-  return !hasWordBefore || namesOwnerOf(entry.address, words[0] ?? '') ? entry : { kind: 'none', text };
+  const { words, addressIndex } = fieldOfAddress(text);
+  const mayNameAnother = addressIndex > 0 && !namesOwnerOf(entry.address, words[0] ?? '');
+  return mayNameAnother ? { kind: 'none', text } : entry;
 }
 
 /** The longest valid part before the `@`. */
@@ -71,9 +71,9 @@ const ABBREVIATION = /^(?:(?:\p{Lu}\.)+|(?:Jr|Sr|Inc|Ltd|Co|Corp|Ph\.?D)\.)$/u;
 const wordsOf = (text = ''): readonly string[] => text.match(/\S+/g) ?? [];
 
 /** The words of the field that holds the address, with the address's position among them. */
-function fieldOfAddress(text: string): { readonly words: readonly string[]; readonly at: number } {
+function fieldOfAddress(text: string): { readonly words: readonly string[]; readonly addressIndex: number } {
   const words = wordsOf(text.split(BOUNDARY).findLast((field) => field.includes('@')));
-  return { words, at: words.findIndex((word) => word.includes('@')) };
+  return { words, addressIndex: words.findIndex((word) => word.includes('@')) };
 }
 
 /** Matches a comma that was typed for the period in a domain, as in `ann@example,com`. */
@@ -86,9 +86,10 @@ const COMMA_FOR_PERIOD = /@[\w-]+,[a-z]{2,6}(?![\w@.+-])/;
 function isBrokenUp(text: string): boolean {
   if (COMMA_FOR_PERIOD.test(text)) return true;
 
-  const { words, at } = fieldOfAddress(text);
-  const address = words[at] ?? '';
-  return lostItsStart(address, words.slice(0, at)) || lostItsEnd(address, words[at + 1] ?? '');
+  const { words, addressIndex } = fieldOfAddress(text);
+  const address = words[addressIndex] ?? '';
+  const nextWord = words[addressIndex + 1] ?? '';
+  return lostItsStart(address, words.slice(0, addressIndex)) || lostItsEnd(address, nextWord);
 }
 
 /** Whether the words `before` the address end with a piece of it. */

@@ -35,18 +35,22 @@ export function readLines(text: string, delimiters: readonly string[]): readonly
   });
 }
 
+/** Matches the end of `Ann <ann@example.com>; ` or of `ann@example.com; `. */
+const SEMICOLON_AFTER_ADDRESS = /(?:>|@[\w.-]{1,254}) ?; /;
+const ADDRESS_OR_WEBSITE = /@|^www\.|^https?:/;
+
 /** Whether nothing suggests that the line names a second recipient. */
 function canBeRow({ text, cells }: Row): boolean {
   const [address = '', ...others] = candidatesIn(text);
 
   // Outlook puts `; ` after each recipient.
-  if (others.length > 0 || /(?:>|@[\w.-]{1,254}) ?; /.test(text)) return false;
+  if (others.length > 0 || SEMICOLON_AFTER_ADDRESS.test(text)) return false;
 
   // A row may have a website, or a user name such as `ann.lee`. But a cell that ends in the address's domain,
   // such as `ben.example.com`, is probably a second address that has lost its `@`.
   const [, domain = ''] = address.toLowerCase().split('@');
   const hasLostItsAt = (cell: string): boolean =>
-    !/@|^www\.|^https?:/.test(cell) && cell !== domain && cell.endsWith(domain);
+    !ADDRESS_OR_WEBSITE.test(cell) && cell !== domain && cell.endsWith(domain);
   return domain === '' || !cells.some((cell) => hasLostItsAt(cell.toLowerCase()));
 }
 

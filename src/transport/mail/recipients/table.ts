@@ -175,9 +175,10 @@ function readEmailCells(row: Row, { header, columns, hasSecondPerson }: Table): 
   // counts only if the columns before it are empty. If the table has "Name 2", it is another person's, and
   // counts.
   const filled = columns.filter((column) => (cells[column] ?? '') !== '');
-  const chosen = filled.filter(
-    (column, i) => i === 0 || hasSecondPerson || !/\d/.test(header.cells[column] ?? ''),
-  );
+  const isNumbered = (column: number): boolean => /\d/.test(header.cells[column] ?? '');
+  const isSpareAddress = (column: number): boolean =>
+    column !== filled[0] && !hasSecondPerson && isNumbered(column);
+  const chosen = filled.filter((column) => !isSpareAddress(column));
 
   // Two different addresses in the joined cells make the entry fail, as they would in one cell.
   const cell = chosen.map((column) => cells[column]).join(', ');
