@@ -121,7 +121,7 @@ export const openPageBugs: readonly Mutant[] = [
     breaks: 'A quote keeps its text after the message was edited.',
     file: `${MODEL}/chat-state.ts`,
     find: "(line.kind !== 'edit' && line.kind !== 'deletion')",
-    replace: "line.kind !== 'deletion'",
+    replace: "(line.kind !== 'deletion')",
   }),
   stale({
     name: 'page-keeps-old-text-in-pins',

@@ -215,8 +215,9 @@ function useChoices(
   });
 
   // For `@Ben Ok`, the cluster is searched for `Ben`. A single letter is not searched for.
-  const typedName = kind === 'person' ? wordBeforeSpace(typedWord) || (typedWord?.word ?? '') : '';
-  usePeopleSearch(session, typedName.length < 2 ? '' : typedName, DEBOUNCE_MS);
+  const firstWord = wordBeforeSpace(typedWord) || (typedWord?.word ?? '');
+  const isSearched = kind === 'person' && firstWord.length >= 2;
+  usePeopleSearch(session, isSearched ? firstWord : '', DEBOUNCE_MS);
 
   if (typedWord === null) return [];
   const { word } = typedWord;

@@ -85,7 +85,8 @@ export function useFirstMessage(session: ChatSession, drafts: Drafts, onClose: (
           const isSendKey =
             event.key === 'Enter' && !event.shiftKey && isHardwareKey(event) && !isImeKey(event);
           const isInFence = lineBreakInFence(typing.text, event.currentTarget.selectionStart) !== null;
-          if (!isSendKey || (isInFence && !event.ctrlKey && !event.metaKey)) return;
+          const breaksCodeLine = isInFence && !event.ctrlKey && !event.metaKey;
+          if (!isSendKey || breaksCodeLine) return;
           if (typing.text.trim() === '') return event.preventDefault();
 
           // If the last attempt has ended without a conversation, Enter starts another.

@@ -26,10 +26,10 @@ export function toggleMark(selected: Selected, mark: string): Replacement {
   const sign = mark.charAt(0);
 
   // At the end of marked words, as after typing them, the caret steps out of the mark.
-  const isAtClosingMark =
-    selected.start === selected.end &&
-    isMarkAmong(signsAt(text, selected.end, sign), mark) &&
-    ![sign, ''].includes(text.charAt(selected.end - 1).trim());
+  const isCaret = selected.start === selected.end;
+  const previous = text.charAt(selected.end - 1);
+  const followsWord = previous.trim() !== '' && previous !== sign;
+  const isAtClosingMark = isCaret && followsWord && isMarkAmong(signsAt(text, selected.end, sign), mark);
   if (isAtClosingMark) return { start: selected.end, end: selected.end + mark.length, parts: [mark, '', ''] };
 
   const { start, end } = withSigns(withWholeWords(selected), sign);
@@ -50,7 +50,8 @@ export function toggleMark(selected: Selected, mark: string): Replacement {
 
   const toggled = lines.map(({ lead, words, trail }) => {
     if (isMarked) return lead + withoutMark(words, mark) + trail;
-    return words === '' || hasMark(words, mark) ? lead + words + trail : lead + mark + words + mark + trail;
+    if (words === '' || hasMark(words, mark)) return lead + words + trail;
+    return lead + mark + words + mark + trail;
   });
   return { start, end, parts: ['', toggled.join('\n'), ''] };
 }
@@ -100,9 +101,11 @@ const isMarkAmong = (count: number, mark: string): boolean =>
 const hasMark = (words: string, mark: string): boolean =>
   isMarkAmong(signsAround(words, mark.charAt(0)), mark);
 
+const SINGLE_STAR = /(?<!\*)\*(?!\*)/g;
+
 /** Removes a mark from both ends, and from between several marked spans, as in `**a** and **b**`. */
 const withoutMark = (words: string, mark: string): string =>
-  words.slice(mark.length, -mark.length).replaceAll(mark === '*' ? /(?<!\*)\*(?!\*)/g : mark, '');
+  words.slice(mark.length, -mark.length).replaceAll(mark === '*' ? SINGLE_STAR : mark, '');
 
 /** Adds or removes a marker such as `> ` at the start of each selected line. */
 export function togglePrefix({ text, start: from, end: to }: Selected, prefix: string): Replacement {

@@ -55,9 +55,10 @@ export function useReadPosition(
   }, [conversation.unreadFrom]);
 
   const { pages } = conversation.excerpt ?? conversation;
-  const firstUnread = useMemo(
-    () => (readUpTo === null ? 0 : (othersMessagesAfter(conversation, readUpTo, me)[0]?.id ?? 0)),
-    [readUpTo, pages, me],
-  );
+  const firstUnread = useMemo(() => {
+    if (readUpTo === null) return 0;
+    const [first] = othersMessagesAfter(conversation, readUpTo, me);
+    return first?.id ?? 0;
+  }, [readUpTo, pages, me]);
   return { firstUnread, isKnown };
 }

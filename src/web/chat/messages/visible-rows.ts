@@ -70,7 +70,7 @@ export function useVisibleRows(
     tracker.range = {
       first,
       last,
-      from: Math.min(first, continues ? tracker.range.from : first),
+      from: continues ? Math.min(first, tracker.range.from) : first,
       isAtEnd: false,
     };
     tracker.scrollTop = scrollTop;
@@ -122,9 +122,8 @@ export function countRowsAbove(rows: ArrayLike<Element>, edge: 'top' | 'bottom',
 function rowsOnScreen(scroller: HTMLElement): Pick<VisibleRange, 'first' | 'last'> {
   const rows = scroller.querySelectorAll<HTMLElement>('.message[data-id]');
   const { top, bottom } = scroller.getBoundingClientRect();
-  return {
-    first: Number(rows[countRowsAbove(rows, 'bottom', top)]?.dataset['id'] ?? Infinity),
-    // The `+ 1` is a pixel of tolerance, and the `- 1` turns the count into the index of the last such row.
-    last: Number(rows[countRowsAbove(rows, 'bottom', bottom + 1) - 1]?.dataset['id'] ?? 0),
-  };
+  const tolerancePx = 1;
+  const firstRow = rows[countRowsAbove(rows, 'bottom', top)];
+  const lastRow = rows[countRowsAbove(rows, 'bottom', bottom + tolerancePx) - 1];
+  return { first: Number(firstRow?.dataset['id'] ?? Infinity), last: Number(lastRow?.dataset['id'] ?? 0) };
 }

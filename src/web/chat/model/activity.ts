@@ -209,7 +209,9 @@ export interface Group {
 export function groupsOf(newestFirst: readonly Entry[], me: string | null): readonly Group[] {
   const groups = new Map<number, Group & { readonly lines: Entry[] }>();
   for (const line of newestFirst) {
-    const kind = line.thread === 0 || (me !== null && mentions(line.text, me)) ? 'mention' : 'replies';
+    // An entry outside any thread can only be a mention.
+    const isMention = line.thread === 0 || (me !== null && mentions(line.text, me));
+    const kind = isMention ? 'mention' : 'replies';
     // A negative key keeps a mention apart from the thread that it starts.
     const key = kind === 'mention' ? -line.id : line.thread;
     const group = groups.get(key) ?? { kind, newest: line, lines: [] };

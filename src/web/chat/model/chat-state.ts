@@ -233,13 +233,17 @@ function unreadAfter(
 
   // Writing in a conversation usually marks all of it as read.
   if (isMine) return marksAllRead(conversation, line, line.from) ? 0 : unread;
-  if (isCountable(line)) return unread + (line.id > readUpTo && where === 'elsewhere' ? 1 : 0);
+  if (isCountable(line)) {
+    const isUnread = line.id > readUpTo && where === 'elsewhere';
+    return isUnread ? unread + 1 : unread;
+  }
 
   // Only a deletion of an unread message lowers the count. A reply that appears only in its thread
   // (`isComment`) and a message's further file (`isContinued`) were never counted.
   if (line.kind !== 'deletion' || line.about <= readUpTo) return unread;
   const deleted = linesOf(conversation).findLast(({ id }) => id === line.about);
-  return deleted?.isComment === true || deleted?.isContinued === true ? unread : Math.max(0, unread - 1);
+  const wasNeverCounted = deleted?.isComment === true || deleted?.isContinued === true;
+  return wasNeverCounted ? unread : Math.max(0, unread - 1);
 }
 
 /**
@@ -587,9 +591,12 @@ export function unknownQuotes(
 /** Applies an edit, a deletion or a purge (a line of the kind `clearing`) to the quoted messages. */
 function withQuotesChanged(quoted: ChatState['quoted'], line: ConversationLine): ChatState['quoted'] {
   if (line.kind === 'clearing' || isAccountDeletion(line)) return withoutPurged(quoted, line);
+  if (line.kind !== 'edit' && line.kind !== 'deletion') return quoted;
+
   const before = quoted.get(line.about);
-  if (before === undefined || before === null || (line.kind !== 'edit' && line.kind !== 'deletion'))
-    return quoted;
+  if (before === undefined || before === null) return quoted;
+
+  // `applyChange` works on pages, so the quote becomes a page of one line.
   const [page] = applyChange([{ key: 0, lines: [before] }], line);
   return new Map(quoted).set(line.about, page?.lines[0] ?? before);
 }

@@ -25,6 +25,7 @@ export function withShownMentions(
     return ambiguous === null && keyOf(text) === keyOf(wanted);
   };
 
+  // A candidate is an `@` with the words after it, such as `@carla.gomez is late`.
   const mentions = new Map<string, string>();
   const text = replaceCandidates(stored, (candidate) => {
     const mention = candidate.startsWith(HERE) ? HERE : `@${mentionAt(candidate, 0)?.name ?? ''}`;
@@ -58,11 +59,12 @@ export function withStaleMentionsRestored(text: string, mentions: ShownMentions,
   const longestFirst = mentions.toSorted(([a], [b]) => b.length - a.length);
 
   return replaceCandidates(text, (candidate) => {
-    const [shown, stored] =
-      longestFirst.find(([it]) => candidate.startsWith(it) && !isWordChar(charAt(candidate, it.length))) ??
-      [];
-    if (shown === undefined || stored === undefined) return candidate;
+    const startsWithWhole = (name: string): boolean =>
+      candidate.startsWith(name) && !isWordChar(charAt(candidate, name.length));
+    const mention = longestFirst.find(([name]) => startsWithWhole(name));
+    if (mention === undefined) return candidate;
 
+    const [shown, stored] = mention;
     const isStale = keyOf(resolveMentions(shown, people).text) !== keyOf(stored);
     return isStale ? stored + candidate.slice(shown.length) : candidate;
   });

@@ -62,8 +62,8 @@ export function forwardedTexts(
     : withDisplayNames;
 
   // The quote's first line looks like `**Ann** · #lobby · [time](link)`.
-  const room =
-    groupMembersOf(state, line.conversation) === null ? state.rooms.get(keyOf(line.conversation)) : undefined;
+  const isGroup = groupMembersOf(state, line.conversation) !== null;
+  const room = isGroup ? undefined : state.rooms.get(keyOf(line.conversation));
   const mayNameRoom = room?.entry === 'open' || keyOf(to) === keyOf(state.account?.name ?? '');
   const roomSuffix = room !== undefined && mayNameRoom ? ` · ${room.name}` : '';
   const source = `**${author}**${roomSuffix} · [${formatDateTime(line.time)}](${origin}${messageAddress(line.id)})`;

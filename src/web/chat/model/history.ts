@@ -193,8 +193,12 @@ const LINES_PER_PAGE = 40;
  * inside a message with several files. A file without a caption may share a row with the file before it, so a
  * page begins there only after twice the usual number of lines.
  */
-const maySplit = (length: number, line: ConversationLine | undefined): boolean =>
-  line?.isContinued !== true && length >= (line?.file?.caption === '' ? 2 : 1) * LINES_PER_PAGE;
+function maySplit(length: number, line: ConversationLine | undefined): boolean {
+  if (line?.isContinued === true) return false;
+
+  const mayShareRow = line?.file?.caption === '';
+  return length >= (mayShareRow ? 2 * LINES_PER_PAGE : LINES_PER_PAGE);
+}
 
 /** Whether a line is shown as a row. Edits, deletions and unknown kinds are not. */
 export const hasRow = ({ kind }: Pick<ConversationLine, 'kind'>): boolean => KINDS_WITH_ROW.has(kind);

@@ -1,6 +1,9 @@
 /*
  * Replaces a range of a conversation's loaded lines (messages and events) with what the cluster has now. The
  * pages stay where they are, so the user keeps their place on the screen.
+ *
+ * A conversation has up to two loaded stretches. `pages` has its newest lines, and `excerpt` has older ones
+ * that the user has jumped to. In both, `older` is `nothing` if the stretch begins with the very first line.
  */
 
 import type { ConversationLine } from '../../../client/server-line.ts';
@@ -14,6 +17,7 @@ export interface IdRange {
 }
 
 export const ALL_IDS: IdRange = { first: 0, last: Infinity };
+export const NO_IDS: IdRange = { first: Infinity, last: 0 };
 
 export const isWithin = (id: number, { first, last }: IdRange): boolean => id >= first && id <= last;
 
@@ -23,17 +27,23 @@ const overlap = (one: IdRange, other: IdRange): IdRange => ({
   last: Math.min(one.last, other.last),
 });
 
+/** The ID from which a stretch has every line; Infinity if nothing is loaded. */
+function loadedFrom({ pages, older }: Pick<Conversation, 'pages' | 'older'>): number {
+  if (older === 'nothing') return 0;
+  return firstId(pages) ?? Infinity;
+}
+
 /** The range in which `pages` has every line. */
-const newestRange = ({ pages, older }: Conversation): IdRange => ({
-  first: older === 'nothing' ? 0 : (firstId(pages) ?? Infinity),
+const newestRange = (conversation: Conversation): IdRange => ({
+  first: loadedFrom(conversation),
   last: Infinity,
 });
 
 /** The range in which the excerpt has every line. */
-const excerptRange = ({ excerpt }: Conversation): IdRange => ({
-  first: excerpt?.older === 'nothing' ? 0 : (firstId(excerpt?.pages ?? []) ?? Infinity),
-  last: lastId(excerpt?.pages ?? []) ?? 0,
-});
+function excerptRange({ excerpt }: Conversation): IdRange {
+  if (excerpt === null) return NO_IDS;
+  return { first: loadedFrom(excerpt), last: lastId(excerpt.pages) ?? 0 };
+}
 
 /** The lowest ID of the range at which the conversation has loaded its lines; null if there is none. */
 export function firstLoadedIn(conversation: Conversation, range: IdRange): number | null {
@@ -71,9 +81,8 @@ function replaceRange(
   range: IdRange,
   history: readonly ConversationLine[],
 ): readonly Page[] {
-  const current = new Map(
-    history.flatMap((line) => (hasRow(line) && isWithin(line.id, range) ? [[line.id, line] as const] : [])),
-  );
+  const shownLines = history.filter((line) => hasRow(line) && isWithin(line.id, range));
+  const current = new Map(shownLines.map((line) => [line.id, line]));
 
   // Take out the lines that are gone. An unchanged page keeps its identity, and so is not rendered again.
   const kept = pages.flatMap((page) => {

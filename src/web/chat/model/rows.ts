@@ -29,14 +29,18 @@ const REMOVAL_SHOWN_MS = DAY_MS;
  * Whether a line is shown. A deleted message disappears, unless it starts a thread, or an operator deleted it
  * recently. The `text` of a deleted line is that operator's name, or empty.
  */
-export const isLineShown = (
+export function isLineShown(
   { id, kind, text, time, isContinued }: ConversationLine,
   replies: ReplySummaries,
   nowMs = Date.now(),
-): boolean =>
-  kind !== 'deleted' ||
-  replies.has(id) ||
-  (text !== '' && isContinued !== true && nowMs - Date.parse(time) < REMOVAL_SHOWN_MS);
+): boolean {
+  if (kind !== 'deleted' || replies.has(id)) return true;
+
+  // A message with several files is shown as deleted only once, at its first line.
+  const isDeletedByOperator = text !== '';
+  if (!isDeletedByOperator || isContinued === true) return false;
+  return nowMs - Date.parse(time) < REMOVAL_SHOWN_MS;
+}
 
 /** Returns the last line that is shown above the page with this index. */
 export function lineBefore(
@@ -184,7 +188,8 @@ export function joinTexts(
       additionAt(lines, nextIndex)?.from !== addition?.from;
 
     texts.set(id, null);
-    texts.set(addition?.id ?? id, isLast ? joinSentence(names, addition && shown(addition.from)) : null);
+    const sentence = isLast ? joinSentence(names, addition && shown(addition.from)) : null;
+    texts.set(addition?.id ?? id, sentence);
     if (isLast) names = [];
   }
   return texts;

@@ -89,7 +89,9 @@ function parseDnd(rest: string): Effect | null {
   if (rest === 'off') return send('profile|quiet|');
   const [, count, unit] = /^(\d{1,4}) ?(m|min|h)?$/.exec(rest || '1h') ?? [];
   if (count === undefined) return null;
-  const end = new Date(Date.now() + Number(count) * (unit === 'h' ? 60 : 1) * MINUTE_MS);
+
+  const minutes = unit === 'h' ? Number(count) * 60 : Number(count);
+  const end = new Date(Date.now() + minutes * MINUTE_MS);
   return send(`profile|quiet|${end.toISOString()}`);
 }
 

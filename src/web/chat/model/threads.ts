@@ -18,13 +18,16 @@ export function currentThreadLines(
 ): readonly ConversationLine[] {
   const lines = new Map(fetched.map((line) => [line.id, line]));
 
-  // A line belongs to the thread in three cases (`about` is the ID of the message that it replies to).
-  // - It replies to one of the thread's lines.
-  // - It has the same parent as the first fetched line, which is a reply if the root is hidden from the user.
-  // - It holds a further file of the line before it (`isContinued`).
-  const isInThread = (line: ConversationLine): boolean =>
-    (isReply(line) && (lines.has(line.about) || line.about === fetched[0]?.about)) ||
-    (line.isContinued === true && lines.has(line.id - 1));
+  const isInThread = (line: ConversationLine): boolean => {
+    // A message with several files has one line for each, with consecutive IDs.
+    const isFurtherFile = line.isContinued === true && lines.has(line.id - 1);
+    if (isFurtherFile) return true;
+    if (!isReply(line)) return false;
+
+    // If the root is hidden from the user, it is known only as the parent of the first fetched line.
+    const { about: parentId } = line;
+    return lines.has(parentId) || parentId === fetched[0]?.about;
+  };
 
   for (const page of pages)
     for (const line of page.lines) {

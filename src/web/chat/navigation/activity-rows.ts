@@ -31,10 +31,12 @@ export function useActivityRows({ state, session }: ChatProps, view: 'activity' 
   const showsThreads = view === 'threads' && hasThreads;
   const groups = useGroups({ state, session }, threads, showsThreads);
 
-  // Only a reply's entry says whether it is new. Each page changes `downTo`, and so loads the next.
+  // Only Activity knows whether a reply is unread, so it must be loaded back to the oldest listed thread.
+  // Each loaded page changes `downTo`, which runs this effect again for the next page.
   useEffect(() => {
-    if (showsThreads)
-      session.activity.preloadFrom(Math.min(...groups.map(({ lines }) => lines[0]?.id ?? Infinity)));
+    if (!showsThreads) return;
+    const replyIds = groups.map(({ lines }) => lines[0]?.id ?? Infinity);
+    session.activity.preloadFrom(Math.min(...replyIds));
   }, [session, showsThreads, groups, state.activity?.downTo]);
 
   // The list of threads comes with their first messages.

@@ -110,13 +110,15 @@ function readFilterName(
   state: SearchState,
 ): ReturnType<typeof readLeadingName> {
   const resolve = filterNames(filter, state);
-  // For `"Ann Lee" tea`, `matched` is `"Ann Lee"` and `typed` is `Ann Lee`. Without quotation marks, both are
-  // the first word.
-  const [matched = '', typed = matched] = QUOTED.exec(text) ?? /^\S*/.exec(text) ?? [];
-  const isQuoted = matched !== typed;
+
+  // For `"Ann Lee" tea`, `matched` is `"Ann Lee"` and `typed` is `Ann Lee`.
+  const quoted = QUOTED.exec(text);
+  const [firstWord = ''] = text.split(/\s/, 1);
+  const matched = quoted?.[0] ?? firstWord;
+  const typed = quoted?.[1] ?? firstWord;
 
   // An unquoted name may go on for several words.
-  const leading = isQuoted ? null : readLeadingName(text, resolve);
+  const leading = quoted === null ? readLeadingName(text, resolve) : null;
   if (leading?.kind === 'ambiguous') return leading;
   if (leading !== null && resolve(leading.name).length > 0) return leading;
 
@@ -192,6 +194,11 @@ export function searchArguments(typed: string, state: SearchState): string {
   return within === '' ? terms.join(' ') : `${terms.join(' ')}|${within}`;
 }
 
+/** Captures `Ann` in `from:Ann`, `from:@Ann` and `from:"Ann Lee"`. */
+const FROM_WORD = /(?<!\S)from:["“„«@]*([^\s"“”»]+)/gi;
+/** Captures `lobby` in `in:lobby` and `in:#lobby`. */
+const IN_ROOM = /(?<!\S)in:#?(\S+)/gi;
+
 /** The text of the current search. */
 let currentSearch = '';
 
@@ -220,11 +227,8 @@ export async function search(
   }
 
   // The page may not have the profiles of the people in the filters.
-  for (const [, word = ''] of typed.matchAll(/(?<!\S)from:["“„«@]*([^\s"“”»]+)/gi))
-    await session.findPeople(word);
-  await session.lists.findRenamedRooms(
-    Array.from(typed.matchAll(/(?<!\S)in:#?(\S+)/gi), ([, it]) => `#${it}`),
-  );
+  for (const [, word = ''] of typed.matchAll(FROM_WORD)) await session.findPeople(word);
+  await session.lists.findRenamedRooms(Array.from(typed.matchAll(IN_ROOM), ([, it]) => `#${it}`));
   if (currentSearch !== typed) return null;
 
   const problem = searchProblem(typed, state.value);
@@ -254,5 +258,7 @@ function beginningOfDay(year: number, month: number, day: number): string {
   const minutes = -new Date(year, month - 1, day).getTimezoneOffset();
   const hours = Math.trunc(Math.abs(minutes) / 60);
   const rest = Math.abs(minutes) % 60;
-  return `${year}-${twoDigits(month)}-${twoDigits(day)}T00:00${minutes < 0 ? '-' : '+'}${twoDigits(hours)}:${twoDigits(rest)}`;
+  const sign = minutes < 0 ? '-' : '+';
+  const offset = `${sign}${twoDigits(hours)}:${twoDigits(rest)}`;
+  return `${year}-${twoDigits(month)}-${twoDigits(day)}T00:00${offset}`;
 }

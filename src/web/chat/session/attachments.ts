@@ -418,7 +418,10 @@ async function scaleDown(photo: Blob): Promise<Blob | null> {
   picture.close();
 
   const smaller = await new Promise<Blob | null>((resolve) => canvas.toBlob(resolve, 'image/jpeg', QUALITY));
-  return smaller !== null && (isHeic || smaller.size < 0.8 * photo.size) ? smaller : null;
+  if (smaller === null) return null;
+
+  const savesEnough = smaller.size < 0.8 * photo.size;
+  return isHeic || savesEnough ? smaller : null;
 }
 
 /**

@@ -12,7 +12,7 @@ import { clearingIn, type ConversationLine } from '../../../client/server-line.t
 import type { ChatState } from '../model/chat-state.ts';
 import { isRoom, isText, keyOf, lineInHistory, type Conversation } from '../model/conversation.ts';
 import { withGap } from '../model/history.ts';
-import { ALL_IDS, firstLoadedIn, isWithin, type IdRange } from '../model/reloading.ts';
+import { ALL_IDS, NO_IDS, firstLoadedIn, isWithin, type IdRange } from '../model/reloading.ts';
 import type { ChatSession } from './chat-session.ts';
 import { previewedConversations } from './loaders.ts';
 import { paced } from './scheduling.ts';
@@ -107,9 +107,9 @@ export class Refresher {
     const { kind, conversation: name, about } = line;
     const state = this.#parts.state.value;
 
-    // The line names only an author, and another account may have had the same name.
-    const clearing = clearingIn(line);
-    if (clearing !== null) this.#markLines(name, clearing, 'known');
+    // A purge removes one author's lines. It has only the name, and another account may have had that too.
+    const purgedRange = clearingIn(line);
+    if (purgedRange !== null) this.#markLines(name, purgedRange, 'known');
 
     // A deleted account leaves its rooms in steps, so a new account with its name may have written first.
     if (kind === 'left' && line.isAuthorGone === true)
@@ -150,9 +150,12 @@ export class Refresher {
     // A room that the user has left stays as an empty conversation while it has a refused message.
     const isOwn = (it: Conversation | undefined): boolean => it !== undefined && !it.isPreview && it.last > 0;
     for (const key of new Set([...before.conversations.keys(), ...now.conversations.keys()])) {
-      const [wasOwn, isOwnNow] = [before, now].map(({ conversations }) => isOwn(conversations.get(key)));
+      const wasOwn = isOwn(before.conversations.get(key));
+      if (wasOwn === isOwn(now.conversations.get(key))) continue;
+
       // A new direct conversation has no earlier lines.
-      if (wasOwn !== isOwnNow && (wasOwn === true || isRoom(key))) this.markConversation(key);
+      const isNewDirect = !wasOwn && !isRoom(key);
+      if (!isNewDirect) this.markConversation(key);
     }
   }
 
@@ -162,18 +165,22 @@ export class Refresher {
     const { first, last } = stale.lines.get(keyOf(name)) ?? range;
     stale.lines.set(keyOf(name), { first: Math.min(first, range.first), last: Math.max(last, range.last) });
 
+    // Activity (the user's mentions and replies) is stale from its oldest entry in the range. If a room may
+    // have new lines, any of them could add an entry.
     const entries = this.#parts.state.value.activity?.lines ?? [];
     const oldestEntry = entries.findLast(
       (it) => keyOf(it.conversation) === keyOf(name) && isWithin(it.id, range),
     );
-    const activityFrom = lines === 'may-be-new' && isRoom(name) ? range.first : (oldestEntry?.id ?? Infinity);
+    const mayAddEntries = lines === 'may-be-new' && isRoom(name);
+    const activityFrom = mayAddEntries ? range.first : (oldestEntry?.id ?? Infinity);
     stale.activityFrom = Math.min(stale.activityFrom, activityFrom);
     this.#scheduleRound();
 
     // The list of conversations depends on the unread lines, on the last line, and on whom those reply to.
     const { readUpTo = 0, last: lastLine = 0, mentions = 0 } = this.#conversation(name) ?? {};
-    if (range.last > readUpTo || range.last >= lastLine || (mentions > 0 && !isRoom(name)))
-      stale.hasCounts = true;
+    const reachesUnreadOrLast = range.last > readUpTo || range.last >= lastLine;
+    const hasDirectMentions = mentions > 0 && !isRoom(name);
+    if (reachesUnreadOrLast || hasDirectMentions) stale.hasCounts = true;
   }
 
   async #loadCounts(): Promise<void> {
@@ -200,7 +207,7 @@ export class Refresher {
 
     // Quotes are taken from the history where it has them, so they come after it.
     const isStale = ({ id, conversation }: ConversationLine): boolean =>
-      isWithin(id, rangeIn(conversation) ?? { first: Infinity, last: 0 });
+      isWithin(id, rangeIn(conversation) ?? NO_IDS);
     // The conversation of a message that the user could not see is not known.
     const mayBeStale = (id: number): boolean =>
       stale.isEverything || [...stale.lines.values()].some((range) => isWithin(id, range));

@@ -44,9 +44,9 @@ export async function loadMessage(
   { state, annotations }: ChatSession,
   line: ConversationLine,
 ): Promise<WholeLine> {
-  // Only an edit can remove the file from a line of such a message.
-  if (!supports(state.value, 'multiFileMessages') || (line.file === undefined && line.kind !== 'edited'))
-    return line;
+  // Each line of a message with several files has a file, unless an edit has removed it.
+  const mayHaveOtherLines = line.file !== undefined || line.kind === 'edited';
+  if (!supports(state.value, 'multiFileMessages') || !mayHaveOtherLines) return line;
 
   // `messageAround` looks up the neighbouring lines synchronously. So it runs repeatedly, and each round
   // loads the first line that it lacked. A line that does not exist is stored as undefined.

@@ -234,16 +234,19 @@ export interface DiagramNode {
   readonly timer: number | null;
 }
 
+/** How far a node's election timer has run, from 0 to 1. Null for a leader, or if it is unknown. */
+function elapsedShareOfTimer({ sample }: NodeView): number | null {
+  if (sample === null || sample.timer === null || sample.role === 'leader') return null;
+  return Math.min(1, sample.timer.elapsedMs / sample.timer.timeoutMs);
+}
+
 /** Returns the current state of each node for the diagram. */
 export function liveScene(view: ClusterView, nowMs: number): readonly DiagramNode[] {
   return view.nodes.map((node) => {
     const { id, sample } = node;
     const presence = presenceOf(view, node, nowMs);
     const isRunning = presence === 'up' || presence === 'cut-off';
-    const timer =
-      isRunning && sample !== null && sample.timer !== null && sample.role !== 'leader'
-        ? Math.min(1, sample.timer.elapsedMs / sample.timer.timeoutMs)
-        : null;
+    const timer = isRunning ? elapsedShareOfTimer(node) : null;
     return { id, presence, role: sample?.role ?? 'starting', term: sample?.term ?? 0, timer };
   });
 }

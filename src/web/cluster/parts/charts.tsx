@@ -143,13 +143,9 @@ function usePlot(seconds: readonly number[], lines: readonly Line[]): RefObject<
 
 /** Returns the indexes of values without a neighbour, which a line would not show. */
 function isolatedIndexes(values: ArrayLike<number | null | undefined>): number[] {
-  return Array.from(values).flatMap((value, index) =>
-    typeof value === 'number' &&
-    typeof values[index - 1] !== 'number' &&
-    typeof values[index + 1] !== 'number'
-      ? [index]
-      : [],
-  );
+  const hasValue = (index: number): boolean => typeof values[index] === 'number';
+  const indexes = Array.from(values, (_, index) => index);
+  return indexes.filter((index) => hasValue(index) && !hasValue(index - 1) && !hasValue(index + 1));
 }
 
 function newestValueText(values: readonly (number | null)[], unit: string): string {
