@@ -399,6 +399,8 @@ function addMachineCommands(program: Command, finish: Finish): void {
     );
 }
 
+type AllBackupOptions = BackupOptions & NightlyOptions & { nightly?: boolean };
+
 /** Adds `backup`, `restore` and `recover`. */
 function addBackupCommands(program: Command, finish: Finish): void {
   program
@@ -419,18 +421,12 @@ function addBackupCommands(program: Command, finish: Finish): void {
     .option(...CONFIG_OPTION)
     .option(...NODES_DATA_OPTION)
     .option(...ASK_OPTION)
-    .action(
-      async (
-        file: string,
-        options: BackupOptions & NightlyOptions & { nightly?: boolean },
-        command: Command,
-      ) => {
-        if (options.nightly === true)
-          return finish((await import('./admin/nightly-backup.ts')).nightlyBackupCommand(file, options));
-        if (options.copiedElsewhere === true) command.error('error: --copied-elsewhere needs --nightly');
-        return finish((await import('./admin/backup.ts')).backupCommand(file, options));
-      },
-    );
+    .action(async (file: string, options: AllBackupOptions, command: Command) => {
+      if (options.nightly === true)
+        return finish((await import('./admin/nightly-backup.ts')).nightlyBackupCommand(file, options));
+      if (options.copiedElsewhere === true) command.error('error: --copied-elsewhere needs --nightly');
+      return finish((await import('./admin/backup.ts')).backupCommand(file, options));
+    });
 
   program
     .command('restore')

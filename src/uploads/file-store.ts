@@ -472,8 +472,7 @@ export class FileStore {
   /** The files on this disk that messages refer to. */
   *#heldAndReferenced(): Generator<ReferencedFile> {
     // Files that arrive meanwhile are checked in the next round.
-    const ids = Array.from(this.#keeper.held);
-    for (const id of ids) {
+    for (const id of Array.from(this.#keeper.held)) {
       const file = this.#findReferenced(id);
       if (file !== null) yield file;
     }
