@@ -1,7 +1,6 @@
 /*
  * Tests `BareChat`, the minimal chat server that the benchmark uses as a baseline for Conclave. It runs on
- * the relay, a replicated line server without Raft. `keep` stores protocol lines; `3|NAME|TEXT` sends a
- * message to NAME.
+ * the relay, a replicated line server without Raft. `keep` stores protocol lines.
  */
 
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';

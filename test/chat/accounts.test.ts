@@ -1,10 +1,8 @@
 /*
- * Creating, logging in to and deleting accounts. An account's login ID is its name followed by "123".
+ * Creating, logging in to and deleting accounts.
  *
- * `Chat` drives the state machine without Raft: `chat.do(connection, command)` applies one command, and
- * `createUser` returns a logged-in connection. Its optional arguments are the node and a password hash. A
- * direct message is "in flight" from its push to a connection until `delivered(n)` confirms the first n. For
- * an offline account it waits in the mailbox (state `kept`), which `collect` fetches.
+ * A direct message is "in flight" from its push to a connection until `delivered(n)` confirms the first n.
+ * For an offline account it waits in the mailbox (state `kept`), which `collect` fetches.
  *
  * `checkedLogin(chat, id, passwordMatches)` is a login whose password a node has already checked. The result
  * `check-again` asks the node for such a check. `logout` closes a connection, and `chat.view(connection)` is

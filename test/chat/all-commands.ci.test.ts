@@ -3,9 +3,8 @@
  * snapshots, and compares their results and state hashes. Two further properties play such commands while
  * limits change, and while personal values are traced.
  *
- * The rules that decide commands have numbered versions, and `behaviourChanged(n)` upgrades to version n.
- * `NEXT` is the last version, which may be unreleased. Each run upgrades twice, at random steps. At the other
- * steps it passes 0, which changes nothing.
+ * `NEXT` is the last version of the rules, which may be unreleased. Each run upgrades twice, at random steps.
+ * At the other steps it passes 0 to `behaviourChanged`, which changes nothing.
  */
 
 import * as fc from 'fast-check';

@@ -1,6 +1,5 @@
 /*
- * `ChatMachine` is the chat's replicated state machine. `Chat` drives the state machine without Raft:
- * `chat.do(connection, command)` applies one command, and `createUser` returns a logged-in connection.
+ * `ChatMachine` is the chat's replicated state machine.
  *
  * An incarnation is one run of a node: nodes start at 1, and `chat.restart` begins the next. The genesis
  * bytes hold the limits that a cluster starts with. A client is a connection that sent

@@ -3,10 +3,8 @@
  * numbers its requests, and acknowledges messages by ID. Its floor is the lowest request number whose reply
  * it may still need.
  *
- * `Chat` drives the state machine without Raft: `chat.do(connection, command)` applies one command, and
- * `createUser` returns a logged-in connection. `doNumbered(connection, number, command)` adds a request
- * number, and `loggedInClient(chat, secret, name)` uses up number 1. An account's login ID is its name
- * followed by "123".
+ * `doNumbered(connection, number, command)` adds a request number, and `loggedInClient(chat, secret, name)`
+ * uses up number 1.
  *
  * A message waits in the mailbox (state `kept`) until it is pushed or fetched with `collect`. It is then in
  * flight, and its ordinal is its position among the messages sent to that connection. `delivered(n)` only

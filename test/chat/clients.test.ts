@@ -3,11 +3,9 @@
  * connections. It numbers its commands so that each runs once. Its floor is the lowest number whose reply it
  * may still need. An evicted client may leave a marker, so that it is not mistaken for a new one.
  *
- * `Chat` drives the state machine without Raft: `chat.do(connection, command)` applies one command, and
- * `createUser` returns a logged-in connection. `doNumbered(connection, number, command, fingerprint?)` adds a
- * request number; the fingerprint identifies a repeated command. `loggedInClient(chat, secret, name)` creates
- * an account with request number 1, and `logout` closes a connection. An account's login ID is its name
- * followed by "123". A message's ordinal is its position among those sent to one connection.
+ * `doNumbered(connection, number, command, fingerprint?)` adds a request number; the fingerprint identifies a
+ * repeated command. `loggedInClient(chat, secret, name)` creates an account with request number 1, and
+ * `logout` closes a connection. A message's ordinal is its position among those sent to one connection.
  *
  * `connectClient(secret, floor = 1, node = n1)` opens a connection and sends `hello`. A `hello` with floor 2
  * shows whether a client is still known: an unknown one gets `expired`.

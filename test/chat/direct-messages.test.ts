@@ -3,9 +3,7 @@
  * recipient's mailbox, which `collect` fetches, or in flight to a connection. Its ordinal is its position
  * among the messages sent to that connection, and `delivered(n)` confirms those up to ordinal n.
  *
- * `Chat` drives the state machine without Raft: `chat.do(connection, command)` applies one command, and
- * `createUser` returns a logged-in connection. Its optional arguments are the node and a password hash. An
- * account's login ID is its name followed by "123". `noted` is the result of a command that needs no reply.
+ * `noted` is the result of a command that needs no reply.
  */
 
 import { describe, expect, it } from 'vitest';

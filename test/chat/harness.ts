@@ -23,7 +23,10 @@ export const LIMITS: ChatLimits = {
   stateBytes: 1_000_000_000,
 };
 
-/** Identifies a connection by its node and number. Number 0 stands for the node itself. */
+/**
+ * Identifies a connection by its node and number. Number 0 stands for the node itself, which submits operator
+ * and maintenance commands.
+ */
 export interface TestConnection {
   readonly node: NodeId;
   readonly number: number;
@@ -92,7 +95,7 @@ export class Chat {
     return this.#apply(connection, body, { number, fingerprint });
   }
 
-  /** Opens a connection, and creates an account on it. */
+  /** Creates an account, and returns a connection that is logged in to it. The ID of `ann` is `ann123`. */
   createUser(name: string, node: NodeId = n1, passwordHash: string | null = null): TestConnection {
     const connection = this.connect(node);
     this.do(connection, create(name, passwordHash));

@@ -1,6 +1,6 @@
 /*
  * From version 6 of the chat's rules on, the text of stored messages can move to a file, so only their index
- * counts toward the memory limit (`stateBytes`). `behaviourChanged(n)` upgrades to version n.
+ * counts toward the memory limit (`stateBytes`).
  *
  * The command `found` creates a room, and `bring` imports a batch of lines from another chat.
  */

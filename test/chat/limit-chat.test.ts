@@ -1,8 +1,6 @@
 /*
  * `limit-chat` changes the limits of a running chat; null leaves a limit unchanged. The node submits it
- * itself, on connection number 0, and `noted` means success. `Chat` drives the state machine without Raft:
- * `chat.do(connection, command)` applies one command, and `createUser` returns a logged-in connection.
- * `copyOf` copies a machine through a snapshot.
+ * itself, on connection number 0, and `noted` means success.
  */
 
 import { describe, expect, it } from 'vitest';

@@ -3,9 +3,8 @@
  * `hello(secret, floor)` and number their requests. A client's results stay in memory until it raises its
  * floor, the lowest request number whose reply it may still need.
  *
- * `Chat` drives the state machine without Raft: `chat.do(connection, command)` applies one command, and
- * `createUser` returns a logged-in connection. `doNumbered` adds a request number. `delivered(n)` and
- * `acknowledge(id)` confirm messages, which frees them. An account's login ID is its name followed by "123".
+ * `doNumbered` adds a request number. `delivered(n)` and `acknowledge(id)` confirm messages, which frees
+ * them.
  */
 
 import * as fc from 'fast-check';

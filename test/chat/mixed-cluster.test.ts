@@ -18,11 +18,10 @@ import { Chat, loggedInClient, n1, type TestConnection } from './harness.ts';
 /*
  * The rules that decide commands have numbered versions. During a rolling upgrade, the cluster uses the
  * version that its oldest nodes know. Those nodes cannot decode newer commands and ignore them, so newer
- * nodes must ignore them too, with the result `unreadable`. `behaviourChanged(n)` upgrades to version n.
+ * nodes must ignore them too, with the result `unreadable`.
  *
  * The cases are generated from the declarations, so a new command, operator command or field is covered
- * automatically. Example commands are made by decoding bytes. `Chat` drives the state machine directly, and
- * `PipeHarness` runs a node that speaks the pipe protocol.
+ * automatically. Example commands are made by decoding bytes.
  */
 
 /** The oldest version of the rules from which a rolling upgrade is possible. */

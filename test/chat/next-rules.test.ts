@@ -1,7 +1,6 @@
 /*
  * The rules that decide chat commands have numbered versions. `RULES` lists the released ones, up to
  * `NEWEST`. Tests can use `NEXT_RULES`, which goes up to `NEXT` and so includes an unreleased version.
- * `behaviourChanged(n)` upgrades a machine to version n, and `copyOf` copies one through a snapshot.
  */
 
 import { describe, expect, it } from 'vitest';

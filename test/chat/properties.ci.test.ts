@@ -1,6 +1,6 @@
 /*
  * Property tests of `ChatMachine`, the chat's replicated state machine, on random logs of account and mailbox
- * commands. `Chat` drives it without Raft, and `applyStep` runs one step of a log.
+ * commands. `applyStep` runs one step of a log.
  *
  * A client is a connection that sent `hello`. It numbers its commands, and the machine stores their results
  * until the client raises its floor, the lowest number whose reply it may still need. A frozen state is the

@@ -1,8 +1,6 @@
 /*
  * A cluster that is restored from a backup skips message IDs, because the old cluster may have used them.
- * `Chat` drives the state machine without Raft: `chat.do(connection, command)` applies one command, and
- * `createUser` returns a logged-in connection. `behaviourChanged(3)` selects version 3 of the rules, which
- * keeps a history. `copyOf` copies a machine through a snapshot.
+ * `behaviourChanged(3)` selects version 3 of the rules, which keeps a history.
  */
 
 import { describe, expect, it } from 'vitest';

@@ -1,6 +1,6 @@
 /*
- * The table that maps each version of the chat's rules to its snapshot format and features.
- * `behaviourChanged(n)` upgrades a machine to version n. `NEXT` is the last version, which may be unreleased.
+ * The table that maps each version of the chat's rules to its snapshot format and features. `NEXT` is the
+ * last version, which may be unreleased.
  */
 
 import { readFileSync, readdirSync } from 'node:fs';

@@ -1,7 +1,6 @@
 /*
  * The rules that decide chat commands have numbered versions, which `RULES` lists. The cluster switches to
- * version n at an entry of its log, by calling `behaviourChanged(n)`. `Chat` drives the state machine without
- * Raft, and `copyOf` copies one through a snapshot.
+ * version n at an entry of its log, by calling `behaviourChanged(n)`.
  */
 
 import { describe, expect, it } from 'vitest';

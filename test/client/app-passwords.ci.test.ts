@@ -1,7 +1,4 @@
-/*
- * An app password lets a program log in to an account without the account's own password. An account's ID
- * is its name followed by "123".
- */
+/* An app password lets a program log in to an account without the account's own password. */
 
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { createClient } from '../../src/client/index.ts';

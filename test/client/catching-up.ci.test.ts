@@ -1,8 +1,8 @@
 /*
  * Tests clients that return after missing many lines (messages and events of a conversation), against a real
  * chat server. Both the bot and the terminal chat connect as a "device", a client that receives all
- * conversations of its account. An account's ID is its name followed by "123". In the terminal,
- * `type(line, expected)` enters a line and waits until the screen shows `expected`.
+ * conversations of its account. In the terminal, `type(line, expected)` enters a line and waits until the
+ * screen shows `expected`.
  */
 
 import { mkdtempSync, rmSync } from 'node:fs';

@@ -1,7 +1,6 @@
 /*
  * Tests the client library's high-level methods against a real chat server. Most clients connect as a
- * "device", which receives all conversations of its account as lines (messages and events). A line's `about`
- * is the ID of the message that it replies to or edits.
+ * "device", which receives all conversations of its account as lines (messages and events).
  *
  * In a room, `rank` is like `role`, but also distinguishes operators and bans. `entry` says who may join,
  * and `past` whether new members see the earlier history.

@@ -1,7 +1,6 @@
 /*
  * Tests the client library's methods for rooms, history and search against a real chat server. Most clients
- * connect as a "device", which receives all conversations of its account as lines (messages and events). A
- * line's `about` is the ID of the message that it refers to, or 0.
+ * connect as a "device", which receives all conversations of its account as lines (messages and events).
  *
  * A room's `entry` says who may join, `past` whether new members see the earlier history, and `writes` and
  * `topics` who may post and set the topic. `talk` is null except in a group conversation. `role` is a coarser

@@ -1,8 +1,7 @@
 /*
- * Tests the client library's accounts, sending and receiving against a real chat server. An account's ID is
- * its name followed by "123". A sent message is `pushed` to an online recipient, or `kept` in the mailbox of
- * an offline one. By default a client receives only direct messages. As a "device", it receives all
- * conversations of its account. In raw commands, 2 lists accounts and 3 sends a message.
+ * Tests the client library's accounts, sending and receiving against a real chat server. A sent message is
+ * `pushed` to an online recipient, or `kept` in the mailbox of an offline one. By default a client receives
+ * only direct messages. As a "device", it receives all conversations of its account.
  */
 
 import { mkdtempSync, rmSync } from 'node:fs';

@@ -1,8 +1,7 @@
 /*
- * Runs the client over real sockets against two fake nodes that share one fake cluster. Command 1 creates an
- * account (whose ID is its name plus "123"), 2 lists accounts and 3 sends a message. In the cluster, `give`
- * delivers a message to an account, `sends` lists the messages that took effect, and the outcome `mute`
- * leaves a command unanswered.
+ * Runs the client over real sockets against two fake nodes that share one fake cluster. In that cluster,
+ * `give` delivers a message to an account, `sends` lists the messages that took effect, and the outcome
+ * `mute` leaves a command unanswered.
  */
 
 import { mkdtempSync, rmSync } from 'node:fs';

@@ -2,9 +2,6 @@
  * A client sends two kinds of receipt, and each is a command in the cluster's log. It acknowledges pushed
  * lines with `6|id`, and confirms replies by raising the floor in `hello`. These tests check when it does so,
  * and that late receipts make it show nothing twice.
- *
- * In the protocol, `0|name123` logs in, `1|name` creates an account, `3|to|text` sends a message, and
- * `4|name123` reads the mailbox.
  */
 
 import * as fc from 'fast-check';

@@ -1,12 +1,4 @@
-/*
- * Protocol: `1|NAME` creates an account and logs in, `0|ID` logs in, `2|PATTERN` lists accounts, `3|TO|TEXT`
- * sends a message, `4|ID` reads the mailbox, `5|ID` deletes an account. An account's ID is its name plus 123.
- * A password may follow the name or ID.
- *
- * A client that sends `hello|CLIENT_ID|1` numbers its requests (`#1|…`), and can resume on another
- * connection. A `RawClient` writes arbitrary bytes, and counts the lines and bytes that it receives,
- * including the greeting.
- */
+/* Tests how real nodes withstand abuse, such as excessive input, password guessing and malformed text. */
 
 import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';

@@ -2,7 +2,7 @@
  * The operator's commands for administrators, room owners and required single sign-on, with the real program
  * and real nodes. The tests share one cluster.
  *
- * Protocol: `1|NAME|PASSWORD` creates an account and logs in. `admin|…` is an administrator's action.
+ * `admin|…` is an administrator's action.
  */
 
 import { mkdirSync } from 'node:fs';

@@ -5,8 +5,8 @@
  * Most tests replace the backup `mon`. It consists of the snapshot `mon`, the files in `mon.files`, and
  * `mon.missing.json` if some files were on no node.
  *
- * Protocol: `1|NAME` creates an account, and `0|NAME123` logs in. `upload|BYTES` returns an upload ticket,
- * `file|ROOM|ID|CAPTION` posts the uploaded file, and `delete|ID` deletes a message.
+ * `upload|BYTES` returns an upload ticket, `file|ROOM|ID|CAPTION` posts the uploaded file, and `delete|ID`
+ * deletes a message.
  */
 
 import { randomBytes } from 'node:crypto';

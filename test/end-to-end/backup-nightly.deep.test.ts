@@ -1,8 +1,7 @@
 /*
  * Tests `conclave backup --nightly` on a real node with an uploaded file. Each test has a folder of its own.
  *
- * Protocol: `1|NAME` creates an account, and `0|NAME123` logs in. `upload|BYTES` returns an upload ticket,
- * and `file|ROOM|ID|CAPTION` posts the uploaded file.
+ * `upload|BYTES` returns an upload ticket, and `file|ROOM|ID|CAPTION` posts the uploaded file.
  */
 
 import { randomBytes } from 'node:crypto';

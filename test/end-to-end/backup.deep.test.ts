@@ -1,9 +1,6 @@
 /*
  * Tests `conclave backup`, `recover` and `restore` on real nodes. The tests share one cluster and one backup
  * file, and run in order.
- *
- * Protocol: `1|NAME` creates an account and logs in, `0|ID` logs in, `2` lists accounts, `3|TO|TEXT` sends a
- * message, `4|ID` reads the mailbox. An account's ID is its name plus 123.
  */
 
 import {

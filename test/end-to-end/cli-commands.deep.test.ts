@@ -1,9 +1,4 @@
-/*
- * Runs `conclave chat`, `status` and `demo` against real nodes.
- *
- * Protocol: `1|NAME` creates an account and logs in, `0|ID` logs in, `2|PATTERN` lists accounts, `3|TO|TEXT`
- * sends a message. An account's ID is its name plus 123.
- */
+/* Runs `conclave chat`, `status` and `demo` against real nodes. */
 
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { Command, type CommandResult } from '../support/command.ts';

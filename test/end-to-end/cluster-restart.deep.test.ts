@@ -1,10 +1,4 @@
-/*
- * Stops or kills all three nodes, restarts them, and checks that the chat's data is still there.
- *
- * Protocol: `1|NAME` creates an account and logs in, `0|ID` logs in, `2|PATTERN` lists accounts, `3|TO|TEXT`
- * sends a message, `4|ID` reads the mailbox, `5|ID` deletes an account. An account's ID is its name plus 123.
- * A password may follow the name or ID.
- */
+/* Stops or kills all three nodes, restarts them, and checks that the chat's data is still there. */
 
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { RealCluster } from '../support/real-cluster.ts';

@@ -1,4 +1,4 @@
-/* Protocol: `1|NAME` creates an account and logs in. */
+/* Tests how real nodes and commands handle a typo in the configuration file. */
 
 import { readFileSync, writeFileSync } from 'node:fs';
 import { expect, it, onTestFinished } from 'vitest';

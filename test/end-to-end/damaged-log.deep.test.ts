@@ -2,9 +2,6 @@
  * Kills n2 (the victim), damages its Raft log on disk, and checks how it recovers after a restart. The log
  * consists of batches of records. A torn tail is a last batch that a crash left half written. The durable
  * mark records how far the log was synced. A node that finds other damage logs its kind as `doubt`.
- *
- * Protocol: `1|NAME` creates an account and logs in, `0|ID` logs in, `2` lists accounts, `3|TO|TEXT` sends a
- * message, `4|ID` reads the mailbox. An account's ID is its name plus 123.
  */
 
 import { readFileSync } from 'node:fs';

@@ -1,8 +1,4 @@
-/*
- * Tests `conclave messages delete` against real nodes. The command itself runs in this process.
- *
- * Protocol: `1|NAME` creates an account and logs in, and `3|to|text` sends a message.
- */
+/* Tests `conclave messages delete` against real nodes. The command itself runs in this process. */
 
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { buildProgram } from '../../src/cli/commands.ts';

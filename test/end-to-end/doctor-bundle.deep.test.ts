@@ -1,9 +1,6 @@
 /*
  * The support bundle must not leak private data. Every name, password and message here contains PLANTED, so
  * that a leak is easy to find.
- *
- * Protocol: `1|NAME` creates an account and logs in, `0|ID` logs in, `3|TO|TEXT` sends a message. An
- * account's ID is its name plus 123. A password may follow the name or ID.
  */
 
 import { chmodSync, mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';

@@ -1,8 +1,6 @@
 /*
  * Moves two nodes between release 0.7.1, whose newest rules are version 7, and the current program. Going
  * back works until `conclave upgrade`. The tests run in order.
- *
- * Protocol: `1|NAME` creates an account and logs in, `0|NAME123` logs in, `3|TO|TEXT` sends a message.
  */
 
 import { existsSync } from 'node:fs';

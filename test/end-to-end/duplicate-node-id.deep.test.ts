@@ -1,5 +1,3 @@
-/* Protocol: `2` lists accounts. */
-
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, describe, expect, it } from 'vitest';

@@ -2,9 +2,6 @@
  * Uploads files to a real cluster. Sending a file takes three steps: `upload|BYTES` returns an upload ticket,
  * an HTTP POST with that ticket stores the bytes, and `file|ROOM|ID|CAPTION` posts the message. `delete|ID`
  * deletes a message. The tests share one cluster, and run in order.
- *
- * Protocol: `1|NAME` creates an account and logs in, `0|ID` logs in. An account's ID is its name plus 123. A
- * password may follow the name or ID.
  */
 
 import { randomBytes } from 'node:crypto';

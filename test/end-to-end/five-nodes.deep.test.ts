@@ -1,5 +1,3 @@
-/* Protocol: `1|NAME` creates an account and logs in, `2` lists accounts, `3|TO|TEXT` sends a message. */
-
 import { afterEach, describe, expect, it } from 'vitest';
 import { RealCluster } from '../support/real-cluster.ts';
 

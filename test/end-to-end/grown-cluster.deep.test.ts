@@ -1,8 +1,6 @@
 /*
  * n1 bootstraps a one-node cluster, which n2 and n3 then join. n1's configuration still lists only n1, so
  * after losing data it must not bootstrap a second cluster.
- *
- * Protocol: `1|NAME` creates an account and logs in, `2` lists accounts.
  */
 
 import { readdirSync, rmSync } from 'node:fs';

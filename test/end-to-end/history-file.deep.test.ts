@@ -1,9 +1,6 @@
 /*
  * Nodes move old messages from memory to a history file. These tests share one cluster, run in order, and
  * inject disk faults with faulty-history.js.
- *
- * Protocol: `1|NAME` creates an account and logs in, `0|ID` logs in, `3|TO|TEXT` sends a message. An
- * account's ID is its name plus 123.
  */
 
 import { rmSync, writeFileSync } from 'node:fs';

@@ -1,9 +1,6 @@
 /*
  * Runs real IRC software (irssi, WeeChat, HexChat, Limnoria, ZNC) through a proxy in front of a cluster, and
  * kills the node that it is connected to.
- *
- * Protocol: `1|NAME` creates an account and logs in, `0|ID` logs in, `3|TO|TEXT` sends a message. An
- * account's ID is its name plus 123. A password may follow the name or ID.
  */
 
 import { spawn, spawnSync } from 'node:child_process';

@@ -1,9 +1,4 @@
-/*
- * Connects IRC clients (the irc-framework library) to different nodes of a real cluster.
- *
- * Protocol: `1|NAME` creates an account and logs in, `0|ID` logs in. An account's ID is its name plus 123. A
- * password may follow the name or ID.
- */
+/* Connects IRC clients (the irc-framework library) to different nodes of a real cluster. */
 
 import irc from 'irc-framework';
 import { afterEach, expect, it } from 'vitest';

@@ -1,8 +1,3 @@
-/*
- * Protocol: `1|NAME` creates an account and logs in, `3|TO|TEXT` sends a message, `4|ID` reads the mailbox.
- * An account's ID is its name plus 123.
- */
-
 import { afterEach, describe, expect, it } from 'vitest';
 import { RealCluster } from '../support/real-cluster.ts';
 

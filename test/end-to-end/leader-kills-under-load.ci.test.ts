@@ -2,8 +2,6 @@
  * Kills the leader again and again while six clients send messages, and then compares what was acknowledged
  * with what arrived. A `NumberedSender` uses the client library, which retries and fails over. A
  * `PlainSender` acts like a user with `nc`.
- *
- * Protocol: `1|NAME` creates an account and logs in, `0|ID` logs in. An account's ID is its name plus 123.
  */
 
 import { afterEach, describe, expect, it } from 'vitest';

@@ -1,8 +1,6 @@
 /*
  * Tests `conclave limits`, which shows and changes the cluster's storage limits. Lowering `historyDays` or
  * `historyLines` deletes messages, so the command asks first.
- *
- * Protocol: `1|NAME` creates an account and logs in, `3|TO|TEXT` sends a message.
  */
 
 import { join } from 'node:path';

@@ -1,8 +1,6 @@
 /*
  * Deletes or swaps the data folder of a stopped node. Membership is tied to the folder's ID, so a node with
  * another folder may vote only after the cluster has admitted it again.
- *
- * Protocol: `1|NAME` creates an account and logs in, `2` lists accounts.
  */
 
 import { cpSync, rmSync } from 'node:fs';

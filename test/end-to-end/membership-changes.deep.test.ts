@@ -1,8 +1,6 @@
 /*
  * Adds, removes and replaces nodes of a running cluster. An `ExtraNode` is a process that the cluster's
  * configuration file does not list.
- *
- * Protocol: `1|NAME` creates an account and logs in, `0|ID` logs in. An account's ID is its name plus 123.
  */
 
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';

@@ -2,8 +2,6 @@
  * The chat rules (the commands of the replicated state machine) have a version, which `/status` reports as
  * `versions.behaviour`. A cluster stays at its version until all nodes support a newer one and
  * `conclave upgrade` is run. `conclave people unsay` purges a user's messages.
- *
- * Protocol: `1|NAME` creates an account and logs in, `3|TO|TEXT` sends a message.
  */
 
 import { join } from 'node:path';

@@ -1,9 +1,6 @@
 /*
  * Tests the Prometheus metrics and `conclave doctor` on one shared cluster. It uses TLS, so that the
  * certificate metrics exist.
- *
- * Protocol: `1|NAME` creates an account and logs in, `0|ID` logs in, `3|TO|TEXT` sends a message. An
- * account's ID is its name plus 123. A password may follow the name or ID.
  */
 
 import { join } from 'node:path';

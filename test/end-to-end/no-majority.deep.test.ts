@@ -2,9 +2,6 @@
  * Kills two of three nodes, and checks the replies of the survivor. A plain command is a bare line, which
  * fails if there is no leader. The client library sends numbered commands, which it retries and the cluster
  * applies only once. The tests share one cluster.
- *
- * Protocol: `1|NAME` creates an account and logs in, `2` lists accounts, `3|TO|TEXT` sends a message, `4|ID`
- * reads the mailbox. An account's ID is its name plus 123.
  */
 
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';

@@ -1,8 +1,6 @@
 /*
  * Tests `HTTPS_PROXY` with the built program on real nodes. n1, n2 and the commands get a working proxy, and
  * n3 an invalid one. Both have a password.
- *
- * Protocol: `1|NAME` creates an account and logs in.
  */
 
 import { writeFileSync } from 'node:fs';

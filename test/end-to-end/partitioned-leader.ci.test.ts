@@ -1,5 +1,3 @@
-/* Protocol: `1|NAME` creates an account and logs in, `2` lists accounts. */
-
 import { once } from 'node:events';
 import { afterEach, describe, expect, it } from 'vitest';
 import { WebSocket } from 'ws';

@@ -14,7 +14,6 @@ describe('password hashing in a real cluster with a secret', () => {
     const names = Array.from({ length: 12 }, (_, at) => `user${at}x`);
     const sendForEachName = (id: string, line: (name: string) => string): Promise<string[]> =>
       Promise.all(names.map(async (name) => (await cluster.connect(id)).ask(line(name))));
-    // `1|name|password` creates an account, and `0|name123|password` logs in to it.
     await sendForEachName('n1', (name) => `1|${name}|the password of ${name}`);
     const replies = await sendForEachName('n2', (name) => `0|${name}123|the password of ${name}`);
     expect(replies).toEqual(names.map((name) => `user : ${name} is now logged in`));

@@ -2,9 +2,6 @@
  * Tests `conclave people`, the operator's command for accounts. A device is one logged-in client of an
  * account, and the journal is the audit log. A login with a one-time password has the new password as a
  * further field.
- *
- * Protocol: `1|NAME` creates an account and logs in, `0|ID` logs in, `3|TO|TEXT` sends a message, `4|ID`
- * reads the mailbox. An account's ID is its name plus 123. A password may follow the name or ID.
  */
 
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';

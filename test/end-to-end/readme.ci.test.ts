@@ -1,9 +1,6 @@
 /*
  * Checks the examples in our README and protocol page against a real cluster. Also replays the two sessions
  * in the README of the predecessor, the chat server whose protocol Conclave stays compatible with.
- *
- * Protocol: `1|NAME` creates an account and logs in, `2|PATTERN` lists accounts, `3|TO|TEXT` sends a message,
- * `4|ID` reads the mailbox, `5|ID` deletes an account. An account's ID is its name plus 123.
  */
 
 import { readFileSync } from 'node:fs';

@@ -3,8 +3,7 @@
  * starts the node in place of systemd. `ExtraNode` is a node with ports of its own, which is not a member at
  * first.
  *
- * Protocol: `1|NAME` creates an account, `upload|BYTES` returns an upload ticket, and `file|ROOM|ID|CAPTION`
- * posts the uploaded file.
+ * `upload|BYTES` returns an upload ticket, and `file|ROOM|ID|CAPTION` posts the uploaded file.
  */
 
 import { randomBytes } from 'node:crypto';

@@ -3,9 +3,6 @@
  * file. From version 6 on, the cluster stores the shared ones (those that are the same for all nodes).
  * `strangers` is the key of the abuse limits, and `openAccounts` says from where accounts without a password
  * may be used.
- *
- * Protocol: `1|NAME` creates an account and logs in, `0|ID` logs in, `2|PATTERN` lists accounts. An account's
- * ID is its name plus 123. A password may follow the name or ID.
  */
 
 import { readFileSync, writeFileSync } from 'node:fs';

@@ -2,9 +2,6 @@
  * Tests single sign-on and email on real nodes, with an identity provider and a mail server in this process.
  * After the provider's callback, a node gives the browser a short-lived login ticket, which
  * `vouch|TICKET|CODE` exchanges for a login.
- *
- * Protocol: `1|NAME` creates an account and logs in, `0|ID` logs in. An account's ID is its name plus 123. A
- * password may follow the name or ID.
  */
 
 import { writeFileSync } from 'node:fs';

@@ -1,9 +1,6 @@
 /*
  * Tests the TLS ports for chat, HTTPS and IRC on one shared cluster. The test certificates are named `first`
  * and `second`, and a test CA has signed both.
- *
- * Protocol: `1|NAME` creates an account and logs in, `2` lists accounts, `3|TO|TEXT` sends a message. A
- * password may follow the name.
  */
 
 import { copyFileSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';

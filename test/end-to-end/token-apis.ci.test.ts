@@ -3,8 +3,6 @@
  *
  * ann owns #ops, #dev and #board, and reads what arrives. The webhook `ci` serves #ops and #dev, and posts as
  * `ci-bot`. The clients talk to n2, unless a test names another node.
- *
- * Protocol: `1|NAME` creates an account, and `0|NAME123` logs in.
  */
 
 // oxlint-disable unicorn/require-post-message-target-origin -- Slack's method has the name of a window's.

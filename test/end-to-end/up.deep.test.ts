@@ -1,8 +1,4 @@
-/*
- * Tests `conclave up`, which runs all nodes of the configuration as its child processes.
- *
- * Protocol: `1|NAME` creates an account and logs in, `2` lists accounts.
- */
+/* Tests `conclave up`, which runs all nodes of the configuration as its child processes. */
 
 import { mkdirSync, rmSync } from 'node:fs';
 import { createServer, type Server } from 'node:net';

@@ -2,8 +2,6 @@
  * Starts a stored release (test/releases) on its own stored data, and upgrades it to the current version
  * under load.
  *
- * Protocol: `1|NAME` creates an account and logs in, `0|NAME123` logs in, `3|TO|TEXT` sends a message.
- *
  * The tests of a release run in order, on one cluster.
  */
 

@@ -2,9 +2,6 @@
  * Upgrades a cluster under load from the current version to a made-up next release (next-version/). The rules
  * are the versioned behavior of the chat's state machine, which `/status` calls `behaviour`. Only the next
  * rules redirect messages for `OLD_NAME` to `NEW_NAME`, so such a message shows which rules a node applies.
- *
- * Protocol: `1|NAME` creates an account and logs in, `3|TO|TEXT` sends a message, `4|ID` reads the mailbox.
- * An account's ID is its name plus 123.
  */
 
 import { rmSync } from 'node:fs';

@@ -4,8 +4,6 @@
  *
  * `conclave people` is the operator's command for accounts, webhooks (`hook`, `hooks`) and push settings. ann
  * owns #ops, and stays online at n1.
- *
- * Protocol: `1|NAME` creates an account and logs in, `3|TO|TEXT` sends a message.
  */
 
 import { spawn, spawnSync, type ChildProcess } from 'node:child_process';

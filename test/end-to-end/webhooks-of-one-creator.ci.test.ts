@@ -2,9 +2,9 @@
  * What the webhooks of one user can do together, on a real node with small limits. The node starts on
  * version 7 of the rules, and is upgraded after the first test.
  *
- * Protocol: `1|NAME` creates an account. `hook|ROOM|NAME|CODE` creates a webhook or replaces its code, and
- * `unhook|ROOM|NAME` deletes it. A request may start with a tag, `#t1|`. Its reply then has lines that start
- * with `#t1|+|`, and ends with `#t1|ok` on success.
+ * `hook|ROOM|NAME|CODE` creates a webhook or replaces its code, and `unhook|ROOM|NAME` deletes it. A request
+ * may start with a tag, `#t1|`. Its reply then has lines that start with `#t1|+|`, and ends with `#t1|ok` on
+ * success.
  */
 
 import { readdirSync } from 'node:fs';

@@ -3,8 +3,7 @@
  * returns the parsed messages. A person's `category` is `here` if active and `left` if deactivated. A
  * message's `by` is its author's ID, and `from` the name to show.
  *
- * `TypingUsers` drives an in-memory chat. `typeAll(user, …)` runs protocol commands as that user, and
- * `3|TO|TEXT` sends a message.
+ * `TypingUsers` drives an in-memory chat. `typeAll(user, …)` runs protocol commands as that user.
  */
 
 import { mkdirSync, readdirSync, writeFileSync } from 'node:fs';

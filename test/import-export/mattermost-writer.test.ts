@@ -1,7 +1,7 @@
 /*
  * Builds one chat full of edge cases, exports it in Mattermost's bulk format, and checks that Mattermost
- * could import the result. `driver.typeAll(user, …)` runs protocol commands as that user; `3|TO|TEXT` sends a
- * message. In Mattermost, town-square is the default channel, and the channel type P means private.
+ * could import the result. `driver.typeAll(user, …)` runs protocol commands as that user. In Mattermost,
+ * town-square is the default channel, and the channel type P means private.
  */
 
 import { join } from 'node:path';

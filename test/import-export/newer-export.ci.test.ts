@@ -1,8 +1,8 @@
 /*
  * Imports a workspace, then a later export of the same workspace. `driver.type` and `driver.typeAll` run
- * protocol commands as a local user in between; `3|TO|TEXT` sends a message. "Here" means in Conclave.
- * `driver.asNode` applies a raw log command: `bring` imports messages, and `unbring` undoes an import. A
- * room's `origin` identifies its channel in the export.
+ * protocol commands as a local user in between. "Here" means in Conclave. `driver.asNode` applies a raw log
+ * command: `bring` imports messages, and `unbring` undoes an import. A room's `origin` identifies its channel
+ * in the export.
  *
  * After each test, a copy of the chat must arrive at the same state hash.
  */

@@ -1,7 +1,6 @@
 /*
  * Builds a chat that uses every feature, exports it, and imports it into an empty chat.
- * `driver.typeAll(user, …)` runs protocol commands as that user. `3|TO|TEXT` sends a message, and
- * `talk|NAMES` opens a group conversation. A message's `about` is the ID of the one that it replies to, or 0.
+ * `driver.typeAll(user, …)` runs protocol commands as that user. `talk|NAMES` opens a group conversation.
  * `pairs` are direct conversations.
  */
 

@@ -1,6 +1,6 @@
 /*
- * Tests how an import preserves threads. A stored message's `about` is the ID of its parent, or 0. "Version
- * 5" is the last version of the chat rules without thread-only replies.
+ * Tests how an import preserves threads. "Version 5" is the last version of the chat rules without
+ * thread-only replies.
  */
 
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';

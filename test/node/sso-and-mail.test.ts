@@ -1,11 +1,6 @@
 /*
  * `SsoAndMail` connects a node's single sign-on and email features to the chat. `set-mail` is the command
  * that sets an account's email address.
- *
- * `PipeHarness` simulates a chat on two nodes, with fake sockets and time. Its first arguments are the nodes'
- * options, the chat's limits, and the list of rules versions (the chat runs the last).
- *
- * In the chat's line protocol (the "pipe protocol"), `3|to|text` sends a message.
  */
 
 import { pino } from 'pino';

@@ -1,7 +1,6 @@
 /*
  * The chat's only user, who posts, deletes and reads over the real ports. The replies go into the ledger.
  *
- * Protocol: `1|ann` creates the account, and `0|ann123` logs in. `3|ROOM|TEXT` posts a message.
  * `upload|BYTES` returns an upload ticket, and `file|ROOM|ID|` posts the uploaded file.
  */
 

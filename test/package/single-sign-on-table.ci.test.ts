@@ -1,12 +1,7 @@
 /*
  * Checks the table under "Single sign-on" in SECURITY.md. Each row is a login attempt, which runs here
- * against a fake identity provider and a simulated chat cluster (`PipeHarness`; `settle` runs its pending
- * work).
- * After the provider's callback, the browser gets a short-lived login ticket. `vouch|TICKET|CODE` exchanges
- * it for a login.
- *
- * Protocol: `1|NAME` creates an account and logs in, `0|ID` logs in. An account's ID is its name plus 123. A
- * password may follow the name or ID.
+ * against a fake identity provider and a simulated chat cluster. After the provider's callback, the browser
+ * gets a short-lived login ticket. `vouch|TICKET|CODE` exchanges it for a login.
  */
 
 import { readFileSync } from 'node:fs';

@@ -137,6 +137,7 @@ export class LocalLog implements OrderedLog {
     this.elect(leader);
   }
 
+  /** Sets the leader that this node knows of. */
   elect(leader: NodeId | null): void {
     this.#leader = leader;
     this.#listener?.leaderChanged(leader);
@@ -196,7 +197,10 @@ export class LocalLog implements OrderedLog {
     for (const { id } of this.#numbered.splice(0)) this.#listener?.voided(id);
   }
 
-  /** Begins a new incarnation, which ends the previous one and its connections. */
+  /**
+   * Begins a new incarnation, which ends the previous one and its connections. A restarted node then counts
+   * as caught up.
+   */
   begin(): void {
     this.#cluster.incarnation += 1;
     this.#cluster.index += 1;

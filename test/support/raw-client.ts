@@ -5,7 +5,10 @@ import { until } from './until.ts';
 /** How much of the latest output is kept. */
 const TAIL_BYTES = 4_096;
 
-/** A TCP client that writes arbitrary bytes, and counts the bytes and lines that it receives. */
+/**
+ * A TCP client that writes arbitrary bytes, and counts the bytes and lines that it receives, including the
+ * greeting.
+ */
 export class RawClient {
   readonly #socket: Socket;
   bytes = 0;

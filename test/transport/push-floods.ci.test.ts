@@ -6,9 +6,9 @@
  * Notifications wait in a queue, whose `meter` has its size and its bound in bytes. An offline user is
  * notified at once, and an online user only if the message is still unread after 30 seconds.
  *
- * In the chat's line protocol, `3|to|text` sends a message, and `push|url|keys` subscribes a browser.
+ * `push|url|keys` subscribes a browser.
  *
- * `chat.type(name, line)` runs such a line as that user.
+ * `chat.type(name, line)` runs a line of the pipe protocol as that user.
  */
 
 import { setImmediate as nextTurn } from 'node:timers/promises';

@@ -6,8 +6,6 @@
  * `chat.type(name, line)` runs a line of the chat's protocol as that user. Each user starts online, with one
  * push subscription.
  *
- * In the chat's line protocol (the "pipe protocol"), `3|to|text` sends a message.
- *
  * `chat.views.last` is the ID of the newest message. `notify|conversation|all` or `none` chooses a user's
  * notifications there. `profile|quiet|TIME` and `profile|hours|RANGE` set quiet time, which defers them.
  */

@@ -1,15 +1,6 @@
 /*
  * Sends texts that are easy to mangle (markup, links, invisible characters) through each transport, and
  * checks that they arrive exactly as typed.
- *
- * `PipeHarness` simulates a chat on two nodes, with fake sockets and time.
- *
- * `IrcChat` is a chat server on real sockets. A client's `until` waits for the next matching line, and fails
- * the test if none comes. It drops the colon before a one-word last parameter.
- *
- * In the chat's line protocol (the "pipe protocol"), `1|name` creates an account and `3|to|text` sends a
- * message. `hello|clientId|1` identifies a client, which then numbers its requests (`#1|…`). With `|device`,
- * it is pushed all of its account's conversations.
  */
 
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';

@@ -1,6 +1,6 @@
 /*
  * Browser tests of adding people to a room, under version 8 of the rules. Ben prepares accounts and rooms
- * over a raw connection, where `1|NAME` creates an account and logs in to it.
+ * over a raw connection.
  */
 
 import type { Browser } from 'playwright-core';

@@ -1,11 +1,6 @@
 /*
  * Browser tests of Administration, on one node. Mia is the administrator, and the tests share her page.
  * Each test creates the people whom it acts on.
- *
- * A `Person` is a user with the chat page open in a browser. Its `errors` are the page's uncaught exceptions
- * and console errors.
- *
- * Protocol: `1|NAME|PASSWORD` creates an account and logs in, `0|NAME123|PASSWORD` logs in.
  */
 
 import { fileURLToPath } from 'node:url';

@@ -1,8 +1,6 @@
 /*
  * Browser tests of a cluster that runs this release, but is still on version 7 of the rules. Mia is the
  * administrator. The tests share her page, and run in order. The last one upgrades the cluster.
- *
- * Protocol: `1|NAME` creates an account and logs in.
  */
 
 import { fileURLToPath } from 'node:url';

@@ -1,8 +1,7 @@
 /*
  * Browser tests of the boundary between a bot's posts, which is the header with the author and the time.
  *
- * Protocol: `1|NAME` creates an account and logs in, `3|TO|TEXT` sends a message, `hook|ROOM|NAME|CODE`
- * creates a webhook, and `profile|bot|yes` marks the account as a bot.
+ * `hook|ROOM|NAME|CODE` creates a webhook, and `profile|bot|yes` marks the account as a bot.
  */
 
 import type { Browser, Locator } from 'playwright-core';

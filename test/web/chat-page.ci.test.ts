@@ -1,11 +1,4 @@
-/*
- * Tests the chat page in a real browser, against a real three-node cluster.
- *
- * A `Person` is a user with the chat page open in a browser. Its `errors` are the page's uncaught exceptions
- * and console errors.
- *
- * Protocol: `1|NAME` creates an account and logs in. A password may follow the name.
- */
+/* Tests the chat page in a real browser, against a real three-node cluster. */
 
 import { connect } from 'node:net';
 import { isDeepStrictEqual } from 'node:util';

@@ -1,12 +1,6 @@
 /*
  * Browser tests of comments (replies that appear only in their thread) and of messages with several files.
  * Activity is the page's list of mentions and thread replies.
- *
- * A `Person` is a user with the chat page open in a browser. Its `errors` are the page's uncaught exceptions
- * and console errors.
- *
- * Protocol: `1|NAME` creates an account and logs in, `0|ID` logs in, `3|TO|TEXT` sends a message. An
- * account's ID is its name plus 123.
  */
 
 import type { Browser, BrowserContextOptions, Locator } from 'playwright-core';

@@ -1,11 +1,4 @@
-/*
- * Browser tests of the composer, the field in which a user writes messages.
- *
- * A `Person` is a user with the chat page open in a browser. Its `errors` are the page's uncaught exceptions
- * and console errors.
- *
- * Protocol: `1|NAME` creates an account and logs in.
- */
+/* Browser tests of the composer, the field in which a user writes messages. */
 
 import type { Browser } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';

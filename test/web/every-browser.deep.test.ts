@@ -2,8 +2,6 @@
  * Runs the same session of a user (Ann) in Chromium, Firefox and WebKit, through a common driver. Within a
  * browser, the tests run in order. All browsers share one cluster, so names and texts include the browser's
  * name. Other users connect over raw TCP, and `welcome` joins the rooms for new users.
- *
- * Protocol: `1|NAME` creates an account and logs in, `3|TO|TEXT` sends a message.
  */
 
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';

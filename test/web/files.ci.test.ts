@@ -1,9 +1,6 @@
 /*
  * Browser tests of sending and showing files. `withPhoneExif` adds a phone's Exif data to a JPEG: a rotation,
  * and a location that contains `LATITUDE`.
- *
- * A `Person` is a user with the chat page open in a browser. Its `errors` are the page's uncaught exceptions
- * and console errors.
  */
 
 import { truncateSync, writeFileSync } from 'node:fs';

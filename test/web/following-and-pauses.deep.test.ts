@@ -2,8 +2,7 @@
  * Browser tests of followed threads, of the mark for new replies, of other users' paused notifications, and
  * of deleted files in a saved message.
  *
- * Protocol: `1|NAME` creates an account and logs in, and `3|TO|TEXT` sends a message. The reply to a command
- * with a tag, such as `#t|`, has the message's ID.
+ * The reply to a command with a tag, such as `#t|`, has the message's ID.
  */
 
 import type { Browser } from 'playwright-core';

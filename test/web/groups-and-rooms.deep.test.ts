@@ -1,11 +1,6 @@
 /*
  * Browser tests of group conversations (private chats between several users, whose internal room names
  * contain a ~), and of changes to rooms.
- *
- * A `Person` is a user with the chat page open in a browser. Its `errors` are the page's uncaught exceptions
- * and console errors.
- *
- * Protocol: `1|NAME` creates an account and logs in, `3|TO|TEXT` sends a message.
  */
 
 import type { Browser } from 'playwright-core';

@@ -1,8 +1,4 @@
-/*
- * Tests a conversation's header, and the next steps that empty places offer, in a real browser.
- *
- * Protocol: `1|NAME` creates an account and logs in, and `3|TO|TEXT` sends a message.
- */
+/* Tests a conversation's header, and the next steps that empty places offer, in a real browser. */
 
 import type { Browser, Locator } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';

@@ -1,8 +1,6 @@
 /*
  * Browser tests of the chat page by keyboard, of its dialogs' backdrop, and of forced colors. Ben prepares
  * rooms and messages over a raw connection.
- *
- * Protocol: `1|NAME` creates an account and logs in, `3|TO|TEXT` sends a message.
  */
 
 import type { Browser, Locator, Page } from 'playwright-core';

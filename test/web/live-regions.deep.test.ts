@@ -1,8 +1,6 @@
 /*
  * A browser test of what a screen reader hears during a day. It records the text that is added to the page's
  * live regions, except those behind a modal dialog, which screen readers ignore.
- *
- * Protocol: `1|NAME` creates an account and logs in, `3|TO|TEXT` sends a message.
  */
 
 import type { Browser, WebSocketRoute } from 'playwright-core';

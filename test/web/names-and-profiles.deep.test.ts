@@ -2,11 +2,6 @@
  * Browser tests of the features that came with version 6 of the chat rules: display names of rooms, profile
  * pictures, expiring statuses, quiet hours and invitations by users. `PushService` is a fake push service,
  * and a `Phone` can decrypt its notifications.
- *
- * A `Person` is a user with the chat page open in a browser. Its `errors` are the page's uncaught exceptions
- * and console errors.
- *
- * Protocol: `1|NAME` creates an account and logs in, `3|TO|TEXT` sends a message.
  */
 
 import { fileURLToPath } from 'node:url';

@@ -2,11 +2,6 @@
  * Browser tests of finding, joining and creating conversations. Ben prepares rooms and messages over a raw
  * connection. His command `talk` starts a group conversation, and `outsiders` lists those who are invited to
  * a room or banned from it.
- *
- * A `Person` is a user with the chat page open in a browser. Its `errors` are the page's uncaught exceptions
- * and console errors.
- *
- * Protocol: `1|NAME` creates an account and logs in, `3|TO|TEXT` sends a message.
  */
 
 import type { Browser } from 'playwright-core';

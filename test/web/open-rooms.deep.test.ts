@@ -1,11 +1,7 @@
 /*
  * Browser tests of reading and searching open rooms without joining them.
  *
- * A `Person` is a user with the chat page open in a browser. Its `errors` are the page's uncaught exceptions
- * and console errors.
- *
- * Protocol: `1|NAME` creates an account and logs in, `3|TO|TEXT` sends a message, and `create|#ROOM|all`
- * creates an open room that shows its history to newcomers.
+ * `create|#ROOM|all` creates an open room that shows its history to newcomers.
  */
 
 import type { Browser, Page } from 'playwright-core';

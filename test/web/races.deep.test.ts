@@ -1,11 +1,4 @@
-/*
- * Browser tests of races between tabs, keys, links and timers in the chat page.
- *
- * A `Person` is a user with the chat page open in a browser. Its `errors` are the page's uncaught exceptions
- * and console errors.
- *
- * Protocol: `1|NAME` creates an account and logs in, `3|TO|TEXT` sends a message.
- */
+/* Browser tests of races between tabs, keys, links and timers in the chat page. */
 
 import type { Browser } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';

@@ -2,12 +2,6 @@
  * Browser tests of read marks: the page may mark a message as read only if it was on the screen. The title
  * shows "(1)" for a mention, and "•" for other unread messages. Activity is the list of mentions and thread
  * replies.
- *
- * A `Person` is a user with the chat page open in a browser. Its `errors` are the page's uncaught exceptions
- * and console errors.
- *
- * Protocol: `1|NAME` creates an account and logs in, `0|ID` logs in, `3|TO|TEXT` sends a message. An
- * account's ID is its name plus 123.
  */
 
 import type { Browser, BrowserContextOptions } from 'playwright-core';

@@ -2,8 +2,7 @@
  * Runs `conclave messages delete` while the chat page is open in Chromium. `test/web/chat/reload` checks all
  * other removals, without a browser.
  *
- * Protocol: `1|NAME` creates an account and logs in, and `3|TO|TEXT` sends a message. The reply to a command
- * with a tag, such as `#t|`, has the message's ID and time.
+ * The reply to a command with a tag, such as `#t|`, has the message's ID and time.
  */
 
 import { expect, it, onTestFinished } from 'vitest';

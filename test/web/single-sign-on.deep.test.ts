@@ -1,9 +1,6 @@
 /*
  * Tests single sign-on and emailed links in a browser. Three nodes run behind one proxy, with a real OpenID
  * provider and a mail server in this process.
- *
- * Protocol: `1|NAME` creates an account and logs in, `0|ID` logs in. An account's ID is its name plus 123. A
- * password may follow the name or ID.
  */
 
 import { spawnSync } from 'node:child_process';

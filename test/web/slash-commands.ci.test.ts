@@ -1,5 +1,3 @@
-/* Protocol: `1|NAME` creates an account and logs in. */
-
 import type { Browser } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { RealCluster } from '../support/real-cluster.ts';

@@ -1,11 +1,4 @@
-/*
- * Browser tests of the thread panel, the sidebar and the search form.
- *
- * A `Person` is a user with the chat page open in a browser. Its `errors` are the page's uncaught exceptions
- * and console errors.
- *
- * Protocol: `1|NAME` creates an account and logs in, `3|TO|TEXT` sends a message.
- */
+/* Browser tests of the thread panel, the sidebar and the search form. */
 
 import type { Browser } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';

@@ -1,11 +1,6 @@
 /*
  * Browser tests of webhooks and Web Push. `PushService` is a fake push service that collects the
  * notifications in `notices`, and a `Phone` holds the keys that decrypt them.
- *
- * A `Person` is a user with the chat page open in a browser. Its `errors` are the page's uncaught exceptions
- * and console errors.
- *
- * Protocol: `1|NAME` creates an account and logs in, `3|TO|TEXT` sends a message.
  */
 
 import { fileURLToPath } from 'node:url';

@@ -2,8 +2,7 @@
  * The bounds of the caches that the generated chats of cache-bounds.ci.test.ts do not reach. Each cache has a
  * meter, which reports its `bytes` and holds its `limitBytes`.
  *
- * `TypingUsers` is a chat whose users type protocol lines: `3|to|text` sends a message. The command `found`
- * creates a room. An account's ID is its name followed by `123`.
+ * The command `found` creates a room.
  */
 
 import { describe, expect, it } from 'vitest';

@@ -1,10 +1,8 @@
 /*
- * Moderation in rooms. `users.type(name, line)` runs a line of the pipe protocol as that user, and returns
- * the reply. `3|TO|TEXT` sends a message. `delete|ID` deletes one: its line becomes `deleted`, and a new
- * `deletion` line refers to it in `about`.
+ * Moderation in rooms. `delete|ID` deletes a message: its line becomes `deleted`, and a new `deletion` line
+ * refers to it in `about`.
  *
- * The last test uses commands directly: `found` creates a room, and `erase` deletes a message. The rules that
- * decide commands have numbered versions, and `behaviourChanged(n)` upgrades to version n.
+ * The last test uses commands directly: `found` creates a room, and `erase` deletes a message.
  */
 
 import { describe, expect, it } from 'vitest';

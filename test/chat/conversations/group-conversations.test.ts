@@ -2,10 +2,6 @@
  * Group conversations, which the pipe protocol calls `talk`. `talk|ann,ben` opens one with those users. It is
  * stored as a room without an owner, named after its users and a serial number, as in #ann-ben-zoe~1. The
  * quota of group conversations derives from the limit `rooms`.
- *
- * `users.type(name, line)` runs a line of the pipe protocol as that user, and returns the reply. `3|TO|TEXT`
- * sends a message. An account's login ID is its name followed by "123". `copyOf` copies a machine through a
- * snapshot.
  */
 
 import { describe, expect, it } from 'vitest';

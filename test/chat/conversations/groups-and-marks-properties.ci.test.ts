@@ -1,8 +1,6 @@
 /*
- * Property tests of the features that version 5 added: write permissions, group conversations, unread marks,
- * stars and purges. `ModelCheckedChat` plays a random log of commands on both the real state machine and a
- * simple reference model, and asserts that each result is equal. `upgradeTo(n)` switches both to version n of
- * the rules that decide commands. `copyOf` copies a machine through a snapshot.
+ * Property tests of the features that version 5 of the rules added: write permissions, group conversations,
+ * unread marks, stars and purges.
  */
 
 import * as fc from 'fast-check';

@@ -3,11 +3,8 @@
  * lines of all its account's conversations. A line is a message or an event, such as a join, whose text is
  * empty. Lines get IDs from 1, and creating a room adds the creator's join.
  *
- * `Chat` drives the state machine without Raft: `chat.do(connection, command)` applies one command, and
- * `createUser` returns a logged-in connection. An account's login ID is its name followed by "123". The rules
- * that decide commands have numbered versions, and `behaviourChanged(n)` upgrades to version n. Version 1 has
- * no conversations, only mailboxes for undelivered direct messages, which `collect` fetches. Connection
- * number 0 stands for the node itself.
+ * Version 1 of the rules has no conversations, only mailboxes for undelivered direct messages, which
+ * `collect` fetches.
  */
 
 import { describe, expect, it } from 'vitest';

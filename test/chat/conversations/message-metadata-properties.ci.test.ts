@@ -1,9 +1,4 @@
-/*
- * Property tests of replies, notices, reactions and pins. `ModelCheckedChat` plays a random log of commands
- * on both the real state machine and a simple reference model, and asserts that each result is equal.
- * `upgradeTo(n)` switches both to version n of the rules that decide commands. `copyOf` copies a machine
- * through a snapshot.
- */
+/* Property tests of replies, notices, reactions and pins. */
 
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';

@@ -1,10 +1,7 @@
 /*
  * The message features of version 4 of the rules: replies, notices, reactions, pins and files.
- * `behaviourChanged(n)` upgrades to version n.
  *
- * `users.do(name, command)` applies a command as that user, and `users.history(name)` returns the lines that
- * they see in #hall. A reply has its parent's ID in `about`. The command `found` creates a room, and `erase`
- * deletes a message. `copyOf` copies a machine through a snapshot.
+ * The command `found` creates a room, and `erase` deletes a message.
  *
  * `VERSION_WITH.messageMetadata` is version 4, and `VERSION_WITH.people` is version 3. History expires after
  * 365 days by default, and expired lines are removed as later messages are sent.
@@ -25,7 +22,6 @@ import { VERSION_WITH } from '../../../src/chat/version-table.ts';
 import { blocking } from '../views/blocking-views.ts';
 
 const DAY_MS = 86_400_000;
-/** Connection number 0 stands for the node itself, which submits operator and maintenance commands. */
 const NODE = { node: 'n1', number: 0 } as TestConnection;
 
 const reply = (id: number, text: string): CommandBody => ({ kind: 'reply', message: messageId(id), text });

@@ -42,6 +42,7 @@ export class NamedUsers {
     return this.#connections.get(name)!;
   }
 
+  /** Applies a command as this user. */
   do(name: string, body: CommandBody): ChatResult {
     return this.chat.do(this.connectionOf(name), body);
   }

@@ -1,8 +1,6 @@
 /*
- * Property tests of the room features that version 4 added, such as ranks (room operator, member, banned).
- * `ModelCheckedChat` plays a random log of commands on both the real state machine and a simple reference
- * model, and asserts that each result is equal. `upgradeTo(n)` switches both to version n of the rules that
- * decide commands. `copyOf` copies a machine through a snapshot.
+ * Property tests of the room features that version 4 of the rules added, such as ranks (room operator,
+ * member, banned).
  */
 
 import * as fc from 'fast-check';

@@ -1,14 +1,10 @@
 /*
- * Ranks, room settings, profiles and notification levels. `users.type(name, line)` runs a line of the pipe
- * protocol as that user, and returns the reply. `3|TO|TEXT` sends a message.
+ * Ranks, room settings, profiles and notification levels.
  *
  * `rank|ROOM|USER|RANK` makes a user a room operator, a member or banned, and `none` lifts a ban or an
  * invitation. `room|ROOM|SETTING|VALUE` changes a setting: `entry` is who may join, and `shows` is whether
  * new members see earlier history (`all`) or not (`joining`). `welcome` joins the rooms that are meant for
  * new users.
- *
- * The rules that decide commands have numbered versions, and `behaviourChanged(n)` upgrades to version n.
- * Connection number 0 stands for the node itself, which submits operator and maintenance commands.
  */
 
 import { describe, expect, it } from 'vitest';

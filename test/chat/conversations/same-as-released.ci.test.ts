@@ -2,9 +2,8 @@
  * The state counts memberships and hashes reactions incrementally. These tests prove that the outcome equals
  * that of release 0.5.1, which recomputed both.
  *
- * `users.type(name, line)` runs a line of the pipe protocol as that user, and returns the reply. `3|TO|TEXT`
- * sends a message. `talk|…` opens a group conversation, whose name looks like #a-b-c~1. A "fact" is one
- * record's share of the state hash (`low`, `high`) and of the memory use (`bytes`).
+ * `talk|…` opens a group conversation, whose name looks like #a-b-c~1. A "fact" is one record's share of the
+ * state hash (`low`, `high`) and of the memory use (`bytes`).
  */
 
 import { createHash } from 'node:crypto';

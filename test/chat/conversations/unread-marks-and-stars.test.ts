@@ -1,6 +1,5 @@
 /*
- * Unread marks and stars. `users.type(name, line)` runs a line of the pipe protocol as that user, and returns
- * the reply. `3|TO|TEXT` sends a message.
+ * Unread marks and stars.
  *
  * `unread|ID` marks a conversation as unread from that message on; `unreadFrom` is that ID, or 0 without a
  * mark. `read|CONVERSATION|ID` moves the read mark, and a trailing `|seen` means that the user opened the

@@ -5,9 +5,6 @@
  * A ticket is valid for a day (`SPENT_FOR_MS`). For that long, the chat remembers the IDs of sent uploads as
  * "spent", up to `MAX_SPENT` for each account, so that a deleted file cannot be sent again. The refusal
  * `file-sent` means that the upload is spent, and `no-upload` that its ticket is not valid.
- *
- * `users.do(name, command)` applies a command as that user. `behaviourChanged` upgrades the rules, and
- * `copyOf` copies a state machine through a snapshot.
  */
 
 import { describe, expect, it } from 'vitest';

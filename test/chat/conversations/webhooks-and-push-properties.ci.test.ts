@@ -1,10 +1,7 @@
 /*
- * Property tests of webhooks and push subscriptions. `ModelCheckedChat` plays a random log of commands on
- * both the real state machine and a simple reference model, and asserts that each result is equal.
- * `upgradeTo(n)` switches both to version n of the rules that decide commands. `copyOf` copies a machine
- * through a snapshot.
+ * Property tests of webhooks and push subscriptions.
  *
- * Connection number 0 stands for the node itself. The command `found` creates a room, and `hook` a webhook.
+ * The command `found` creates a room, and `hook` a webhook.
  */
 
 import * as fc from 'fast-check';

@@ -2,9 +2,8 @@
  * Webhooks and push subscriptions. `hook|ROOM|NAME|CODE` creates a webhook, which posts as the account
  * NAME-bot. Its code is the secret that authorizes its posts.
  *
- * `users.type(name, line)` runs a line of the pipe protocol as that user, and returns the reply. `3|TO|TEXT`
- * sends a message. `5|ID` deletes an account. `asNode` runs a command that a node submits itself.
- * `asOperator` runs one of a cluster operator, and returns "ordered" on success.
+ * `asNode` runs a command that a node submits itself. `asOperator` runs one of a cluster operator, and
+ * returns "ordered" on success.
  */
 
 import { describe, expect, it } from 'vitest';

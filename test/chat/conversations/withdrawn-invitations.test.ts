@@ -5,8 +5,8 @@
  * Each test starts under version 6, and most call `upgrade()` first. ann owns the private room #den. She has
  * invited cleo, and bob has invited eve. In the titles, "they" are bob.
  *
- * `users.type(name, line)` runs a protocol line, and returns the reply. `asOperator` runs an operator
- * command, and `asNode` a command that a node submits, such as an import (`bring`).
+ * `asOperator` runs an operator command, and `asNode` a command that a node submits, such as an import
+ * (`bring`).
  */
 
 import { beforeEach, describe, expect, it } from 'vitest';

@@ -3,9 +3,7 @@
  * and `writes|nobody` archives the room. A speaker is a member who may write where otherwise only room
  * operators do.
  *
- * `users.type(name, line)` runs a line of the pipe protocol as that user, and returns the reply. `3|TO|TEXT`
- * sends a message. `roomLine`, `chatLine` and `memberLine` format a row of a list for a `program` or a
- * `person`.
+ * `roomLine`, `chatLine` and `memberLine` format a row of a list for a `program` or a `person`.
  */
 
 import { describe, expect, it } from 'vitest';

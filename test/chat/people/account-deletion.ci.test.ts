@@ -2,12 +2,6 @@
  * From version 6 of the chat's rules on, a deleted account leaves its rooms in batches, one for each `depart`
  * command. `hasDepartures` is true until it has left them all. The chats here start on version 5, and
  * `upgraded()` switches to the newest.
- *
- * `users.type(name, line)` runs a line of the pipe protocol as that user, and returns the reply. `3|TO|TEXT`
- * sends a message. `5|ann123` deletes ann's account. `asNode`, like connection number 0, submits a command as
- * the node itself.
- *
- * `PipeHarness` runs a node that speaks the pipe protocol, and `advance(ms)` lets its timers run.
  */
 
 import { describe, expect, it } from 'vitest';

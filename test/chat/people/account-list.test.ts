@@ -1,7 +1,4 @@
-/*
- * The list `administration|people`. `Chat` is one state machine without Raft, and `do` applies a command from
- * a connection. Ann is an administrator.
- */
+/* The list `administration|people`. Ann is an administrator. */
 
 import { beforeEach, expect, it } from 'vitest';
 import { withoutYielding } from '../../../src/base/work.ts';

@@ -2,7 +2,6 @@
  * The limits on an administrator, a user whom an operator has given some of the operator's powers. The
  * command `administer` carries an administrator's action, which here is always a new invitation to sign up.
  *
- * `Chat` is one state machine without Raft. `do` applies a command from a connection, and returns its result.
  * A successful operator command has the result `ordered`. In each test, ann is an administrator.
  */
 

@@ -3,8 +3,6 @@
  * `app` creates one, and `unapp` revokes it. The refusal `only-logs-in` means that a command needs the main
  * password. `check-again` asks the node to check the key against the main password.
  *
- * `Chat` drives the state machine without Raft: `chat.do(connection, command)` applies one command, and
- * `createUser` returns a logged-in connection. An account's login ID is its name followed by "123".
  * `checkedLogin(chat, id, passwordMatches)` builds a login with the main password.
  */
 

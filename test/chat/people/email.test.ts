@@ -3,13 +3,11 @@
  * address, `mail` removes it, and `renew-password` uses a reset link. `mailed` records that an email about
  * missed messages was sent, or with `upTo: 0` that the user unsubscribed.
  *
- * `Chat` drives the state machine without Raft: `chat.do(connection, command)` applies one command, and
- * `createUser` returns a logged-in connection. An account's login ID is its name followed by "123". The
- * result `ordered` means success, and `noted` that nothing happened. `vouch` is a login by single sign-on,
- * and the refusal `rests` means that one is needed.
+ * The result `ordered` means success, and `noted` that nothing happened. `vouch` is a login by single
+ * sign-on, and the refusal `rests` means that one is needed.
  *
  * `checkedLogin(chat, id, true)` is a login with the right password. A user gets one email for each absence.
- * "Re-armed" means that the user may be sent another. `copyOf` copies a machine through a snapshot.
+ * "Re-armed" means that the user may be sent another.
  */
 
 import { beforeEach, describe, expect, it } from 'vitest';
@@ -32,7 +30,6 @@ const HOUR_MS = 3_600_000;
 
 let chat: Chat;
 let ann: TestConnection;
-/** Connection number 0 stands for the node itself, which submits operator and maintenance commands. */
 const node = { node: n1, number: 0 };
 
 const operate = (command: OperatorCommand): ChatResult =>

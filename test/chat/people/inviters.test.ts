@@ -1,8 +1,7 @@
 /*
  * A sign-up invitation remembers the user who asked for it, and is valid only while that user is active.
  *
- * `chatWithNewestRules()` is one state machine with the newest rules. `do` applies a command from a
- * connection, and returns its result. An account's ID is its name followed by `123`.
+ * `chatWithNewestRules()` is one state machine with the newest rules.
  */
 
 import { describe, expect, it } from 'vitest';

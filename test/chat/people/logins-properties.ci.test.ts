@@ -1,7 +1,7 @@
 /*
  * Plays random logs of login and email commands, mixed with conversation commands, and takes a snapshot in
  * the middle. `StepFitter` adapts each generated step to the current state, so that it is more likely to
- * succeed. Connection number 0 stands for the node itself.
+ * succeed.
  */
 
 import * as fc from 'fast-check';

@@ -2,12 +2,9 @@
  * Operator commands, and the account features that came with them: registration, passwords, login codes
  * (`pass` in the log) and quotas.
  *
- * `Chat` drives the state machine without Raft: `chat.do(connection, command)` applies one command, and
- * `createUser` returns a logged-in connection. Its optional arguments are the node and a password hash. An
- * account's login ID is its name followed by "123". `checkedLogin(chat, id, passwordMatches)` builds a login
- * whose password the node has checked, and the result `check-again` means that this check is stale. `collect`
- * fetches the messages kept in a mailbox, and `found` creates a room. Each command advances the clock by 1
- * ms. `copyOf` copies a machine through a snapshot.
+ * `checkedLogin(chat, id, passwordMatches)` builds a login whose password the node has checked, and the
+ * result `check-again` means that this check is stale. `collect` fetches the messages kept in a mailbox, and
+ * `found` creates a room. Each command advances the clock by 1 ms.
  */
 
 import { describe, expect, it } from 'vitest';

@@ -3,10 +3,8 @@
  * field identifies that identity, and `rest` expires old SSO logins. The refusal `rests` means that the
  * account needs a new SSO login, and `only-logs-in` that an app password lacks the right.
  *
- * `Chat` drives the state machine without Raft: `chat.do(connection, command)` applies one command, and
- * `createUser` returns a logged-in connection. Its optional arguments are the node and a password hash. An
- * account's login ID is its name followed by "123". `checkedLogin(chat, id, passwordMatches)` builds a login
- * with a password, and the result `check-again` means that the password must be checked anew.
+ * `checkedLogin(chat, id, passwordMatches)` builds a login with a password, and the result `check-again`
+ * means that the password must be checked anew.
  */
 
 import { beforeEach, describe, expect, it } from 'vitest';

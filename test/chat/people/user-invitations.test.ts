@@ -1,7 +1,6 @@
 /*
  * Invitations that users create, as far as the setting `invitationsPerUser` allows. An invitation's `key` is
- * the code that a new user registers with. `Chat` drives the state machine without Raft:
- * `chat.do(connection, command)` applies one command, and `createUser` returns a logged-in connection.
+ * the code that a new user registers with.
  */
 
 import { beforeEach, expect, it } from 'vitest';

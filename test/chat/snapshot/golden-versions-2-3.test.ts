@@ -11,14 +11,12 @@ import { piecesOf } from './snapshot-helpers.ts';
  * Golden snapshot items and state hashes for versions 2 and 3 of the rules. Never change these values,
  * because released nodes could not read another encoding, or would compute another hash.
  *
- * A snapshot is a sequence of items, each with a code for its kind. The test plays a fixed scenario on
- * `Chat`, which drives the state machine without Raft, and compares the outcome. `behaviourChanged(n)`
- * upgrades to version n. The command `found` creates a room, and `make-pass` a login code.
+ * A snapshot is a sequence of items, each with a code for its kind. The test plays a fixed scenario, and
+ * compares the outcome. The command `found` creates a room, and `make-pass` a login code.
  */
 
 const HOUR_MS = 3_600_000;
 const KEY = '0123456789abcdef0123456789abcdef';
-/** Connection number 0 stands for the node itself, which submits operator and maintenance commands. */
 const NODE = { node: n1, number: 0 };
 /** The items after `playVersion2`, in hexadecimal. `KINDS` below explains the keys. */
 const ITEMS_2 = {

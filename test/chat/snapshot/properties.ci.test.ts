@@ -1,6 +1,6 @@
 /*
  * Property tests of the chat's snapshots, taken after random logs of commands. A snapshot is a stream of byte
- * arrays ("pieces"), and `copyOf` copies a machine through one.
+ * arrays ("pieces").
  *
  * `chatAfter(log)` is a chat that has run a log. `fitted` adapts generated steps to a chat's state, such as
  * its accounts, and `applyStep` runs one. `damage` generates functions that corrupt bytes. `outcome` says

@@ -1,11 +1,9 @@
 /*
  * A snapshot of the chat is a sequence of items, each with its length and its kind, delivered as byte arrays
  * ("pieces"). It starts with a header, whose first field is the format, and ends with an item of kind 11.
- * `copyOf` copies a machine through a snapshot.
  *
- * `Chat` drives the state machine without Raft: `chat.do(connection, command)` applies one command, and
- * `createUser` returns a logged-in connection. A client is a connection that sent `hello(secret, floor)` and
- * numbers its requests. Raising its floor frees the stored results of lower numbers.
+ * A client is a connection that sent `hello(secret, floor)` and numbers its requests. Raising its floor frees
+ * the stored results of lower numbers.
  */
 
 import { describe, expect, it } from 'vitest';

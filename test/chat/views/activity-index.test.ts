@@ -4,10 +4,9 @@
  * date. The relevance `naming` means that a line probably mentions the user.
  *
  * `chat.type(name, line)` applies a line of the pipe protocol as that user and returns the newest message ID,
- * and `chat.repeat(name, count, line)` does so many times. `3|TO|TEXT` sends a message. `chat.query` runs a
- * query to its end, and counts its steps: the pieces of work between two yields to the event loop. `isLate`
- * simulates a passed deadline, at which a query ends with "more|CURSOR"; `activity|CURSOR` continues below
- * that ID.
+ * and `chat.repeat(name, count, line)` does so many times. `chat.query` runs a query to its end, and counts
+ * its steps: the pieces of work between two yields to the event loop. `isLate` simulates a passed deadline,
+ * at which a query ends with "more|CURSOR"; `activity|CURSOR` continues below that ID.
  */
 
 import { afterEach, describe, expect, it, vi } from 'vitest';

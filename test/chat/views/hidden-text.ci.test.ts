@@ -4,9 +4,9 @@
  * one of the same length that does not.
  *
  * `chat.type(name, line)` applies a line of the pipe protocol as that user and returns the newest message ID,
- * and `chat.repeat(name, count, line)` does so many times. `3|TO|TEXT` sends a message. `chat.query` runs a
- * query to its end, and counts its steps: the pieces of work between two yields to the event loop. `isLate`
- * simulates a passed deadline, and `restartWith` moves the messages to memory or to the history file.
+ * and `chat.repeat(name, count, line)` does so many times. `chat.query` runs a query to its end, and counts
+ * its steps: the pieces of work between two yields to the event loop. `isLate` simulates a passed deadline,
+ * and `restartWith` moves the messages to memory or to the history file.
  */
 
 import { describe, expect, it } from 'vitest';

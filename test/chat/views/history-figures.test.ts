@@ -1,7 +1,7 @@
 /*
  * `historyFigures` gives operators statistics about the stored history: its number of lines, how fast it
- * grows, and how many more lines fit. `Chat` drives the state machine without Raft, here under version 5 of
- * its rules. Connection number 0 is the node itself, and the command `found` creates a room.
+ * grows, and how many more lines fit. The chat runs version 5 of the rules. The command `found` creates a
+ * room.
  */
 
 import { describe, expect, it } from 'vitest';

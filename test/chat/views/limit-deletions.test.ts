@@ -9,7 +9,6 @@ import type { CommandBody } from '../../../src/chat/commands/index.ts';
 import { DEFAULT_CONVERSATION_LIMITS } from '../../../src/chat/state/conversation.ts';
 import { Chat, n1, send } from '../harness.ts';
 
-/** Connection number 0 stands for the node itself, which submits operator and maintenance commands. */
 const NODE = { node: n1, number: 0 };
 const MEGABYTE = 2 ** 20;
 /** Limits that are so high that nothing is deleted. */

@@ -3,9 +3,9 @@
  * generated chat is compared with a twin in which she sends `join`.
  *
  * `QueryChat` is one state machine. `type` applies protocol lines as a user, and returns the newest message
- * ID. `3|to|text` sends a message, and `create|#room|all` creates an open room that shows newcomers all of
- * its history. `restartWith` reloads the chat with its messages in memory or in a history file. A query is a
- * generator that pauses for the disk, and `disk.finish` runs it to its end.
+ * ID. `create|#room|all` creates an open room that shows newcomers all of its history. `restartWith` reloads
+ * the chat with its messages in memory or in a history file. A query is a generator that pauses for the disk,
+ * and `disk.finish` runs it to its end.
  */
 
 import * as fc from 'fast-check';

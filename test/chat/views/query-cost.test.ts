@@ -2,8 +2,7 @@
  * Queries run in steps, so that they do not block the event loop. These tests bound the work of one step:
  * they require a minimum number of steps, or count calls with a spy.
  *
- * `PipeHarness` runs a node whose users send lines of the pipe protocol. The line `3|#hall|TEXT` sends a
- * message. A device is a client that receives the lines of all its account's conversations.
+ * A device is a client that receives the lines of all its account's conversations.
  */
 
 import fc from 'fast-check';

@@ -4,8 +4,8 @@
  * file names, but not the rest of an address.
  *
  * `QueryChat` is one state machine. `type` applies protocol lines as a user, and returns the newest message
- * ID. `3|to|text` sends a message. `restartWith` reloads the chat with its messages in memory or in a history
- * file. Messages are stored in blocks called slabs, and only full ones move to the file.
+ * ID. `restartWith` reloads the chat with its messages in memory or in a history file. Messages are stored in
+ * blocks called slabs, and only full ones move to the file.
  */
 
 import fc from 'fast-check';

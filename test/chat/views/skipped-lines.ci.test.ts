@@ -4,9 +4,9 @@
  * and unread counts, which stop at 100. A comment is a reply that appears only in its thread.
  *
  * `chat.type(name, line)` applies a line of the pipe protocol as that user and returns the newest message ID,
- * and `chat.repeat(name, count, line)` does so many times. `3|TO|TEXT` sends a message. `chat.query` runs a
- * query to its end, and counts its steps: the pieces of work between two yields to the event loop.
- * `restartWith` moves the messages to memory or to the history file on `chat.disk`.
+ * and `chat.repeat(name, count, line)` does so many times. `chat.query` runs a query to its end, and counts
+ * its steps: the pieces of work between two yields to the event loop. `restartWith` moves the messages to
+ * memory or to the history file on `chat.disk`.
  */
 
 import { afterEach, describe, expect, it, vi } from 'vitest';

@@ -1,7 +1,7 @@
 /*
  * The queries for a thread and for a search. Both run in short steps, to spare the event loop. A thread is
- * read in pages: pass a page's `upTo` as `after` for the next, until it is 0. `users.do(name, command)`
- * applies a command as that user: `found` creates a room, and `erase` deletes a message.
+ * read in pages: pass a page's `upTo` as `after` for the next, until it is 0. The command `found` creates a
+ * room, and `erase` deletes a message.
  */
 
 import fc from 'fast-check';

@@ -4,7 +4,7 @@
  *
  * A comment is a reply that appears only in its thread. Activity is ann's list of mentions and of replies in
  * her threads. She can read a message in two places: `read|#hall|ID` reads the room up to it, and
- * `activity-read|ID` reads Activity up to it, or with `|only` just that entry. `3|to|text` sends a message.
+ * `activity-read|ID` reads Activity up to it, or with `|only` just that entry.
  *
  * `Hall` is the server's state machine, and `Page` is the state of ann's web page, fed from it.
  */

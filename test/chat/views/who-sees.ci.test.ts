@@ -4,8 +4,8 @@
  * kind `edit` or `deletion`, whose `about` is the ID of the message. A device is a client to which new lines
  * are pushed.
  *
- * `users.do(name, command)` applies a command as that user: `found` creates a room, and `erase` deletes a
- * message. `views` are the read-only queries, and `views.last` is the newest line's ID.
+ * The command `found` creates a room, and `erase` deletes a message. `views` are the read-only queries, and
+ * `views.last` is the newest line's ID.
  */
 
 import * as fc from 'fast-check';

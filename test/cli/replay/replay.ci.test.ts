@@ -6,8 +6,7 @@
  *
  * A verdict is `verified` if the core reproduces every step, and `mismatch` if it does not. It is `illegal`
  * if the nodes broke a rule of Raft, and `unverified` for a recording of another release that cannot be
- * checked. A new `MemoryCluster` has elected a leader in term 2. `runTicks(n, condition)` advances its clock
- * by up to n ticks, and returns whether the condition was met.
+ * checked. A new `MemoryCluster` has elected a leader in term 2.
  */
 
 import { readFileSync, readdirSync } from 'node:fs';

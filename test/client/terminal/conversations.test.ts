@@ -1,7 +1,7 @@
 /*
  * `Conversations` is the terminal client's record of the open conversation (`currentName`), the unread ones,
- * and the messages on the screen. A direct conversation is named after the other user. A line's `about` is
- * the ID of the message that it replies to, or 0. The last argument of most methods is the user's own name.
+ * and the messages on the screen. A direct conversation is named after the other user. The last argument of
+ * most methods is the user's own name.
  */
 
 import { describe, expect, it } from 'vitest';

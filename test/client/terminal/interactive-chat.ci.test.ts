@@ -1,7 +1,7 @@
 /*
  * Drives `conclave chat` on a fake terminal against a real chat server. `type(line, expected)` enters a line
  * and waits until the screen shows `expected`. The `tagged` painter renders styles as tags, such as
- * `<bold>…</>`. An account's ID is its name followed by "123".
+ * `<bold>…</>`.
  */
 
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';

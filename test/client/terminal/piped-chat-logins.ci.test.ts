@@ -2,9 +2,8 @@
  * Runs `pipedChat`, the terminal client for scripts, beside other logins of the same account. An account
  * keeps `clientsPerAccount` clients, and the cluster forgets the oldest when another one logs in.
  *
- * A "run" is one call of it, like `echo … | conclave chat`. Its input has slash commands or protocol lines:
- * `0|ID|password` logs in, `3|to|text` sends a message, and `4|ID` reads the mailbox. An account's ID is its
- * name followed by `123`. The user `reader` checks what arrives in #builds.
+ * A "run" is one call of it, like `echo … | conclave chat`. Its input has slash commands or protocol lines.
+ * The user `reader` checks what arrives in #builds.
  */
 
 import { mkdtempSync, rmSync } from 'node:fs';

@@ -1,7 +1,6 @@
 /*
- * `TypedChat` turns the lines that a user types into protocol commands, and prints the results. In `sent`,
- * command 0 logs in, 1 creates an account, 2 lists accounts, 3 sends a message and 5 deletes an account. An
- * account's ID is its name followed by "123". In `shown`, hints are in parentheses and errors start with "!".
+ * `TypedChat` turns the lines that a user types into protocol commands, and prints the results. In `shown`,
+ * hints are in parentheses and errors start with "!".
  */
 
 import { describe, expect, it } from 'vitest';

@@ -1,6 +1,6 @@
 /*
  * `readTypedLine` parses one line typed into the terminal client. In the mode `script`, a line may be a raw
- * protocol command, but in the mode `person` it never is. An account's ID is its name followed by "123".
+ * protocol command, but in the mode `person` it never is.
  */
 
 import { describe, expect, it } from 'vitest';

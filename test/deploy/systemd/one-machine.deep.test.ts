@@ -1,8 +1,6 @@
 /*
  * Types the commands of docs/guides/one-machine.md on test machines with a real systemd, and compares what
  * they print with the guide. The machines have the guide's addresses. The tests of each group run in order.
- *
- * Protocol: `1` creates an account.
  */
 
 import { cpSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';

@@ -1,9 +1,6 @@
 /*
  * Rehearses the manual's two procedures for lost data. The commands come from its text, so a wrong step fails
  * here. A `Site` is a set of simulated machines on this computer, each with its own folder and host name.
- *
- * Protocol: `1|NAME` creates an account and logs in, `0|ID` logs in, `3|TO|TEXT` sends a message. An
- * account's ID is its name plus 123. A password may follow the name or ID.
  */
 
 import { existsSync, rmSync } from 'node:fs';

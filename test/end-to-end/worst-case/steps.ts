@@ -2,9 +2,7 @@
  * The steps of the walk (walk.ts). Each step is the most expensive known way to use one command or route in
  * the chat that worst-chat.ts builds.
  *
- * A step's lines are requests of the pipe protocol: `0|NAME123` logs in, `1|NAME` creates an account, `2`
- * lists accounts, `3|TO|TEXT` sends a message, `4|NAME123` reads the mailbox, and `6|ID` acknowledges a
- * message. 99999999 is a message ID above all existing ones.
+ * A step's lines are requests of the pipe protocol. 99999999 is a message ID above all existing ones.
  */
 
 import { randomBytes } from 'node:crypto';

@@ -1,17 +1,6 @@
 /*
- * Tests tagged `script` list one server's inputs, expected effects (`>`) and expected state (`=`);
- * support/script.ts has the syntax. `2/6` is the entry of term 2 at index 6.
- *
- * `snapshot 2/6 dropUpTo=4` reports a snapshot up to entry 2/6, and discards the log up to index 4.
- * `not-sent n3` reports that sending a snapshot to n3 failed.
- * A script's first line is n1's role and stored state, in a cluster of three by default. `n2: …` is a message
- * from n2, or after `>` to n2. `disk` completes pending writes. `log=1,2` lists the terms of the entries.
- * A `Cluster` connects several cores in memory.
- * Builders: `logOf(...terms)`, `snapshotOf(index, term, members, timeMs)`, `accepted(leader, matchIndex)`.
- *
- * A script's `leader` or `candidate` is one term above the stored one, which defaults to the term of the last
- * entry. A `leader` has just appended its no-op entry. Fields that are 0 or empty are left out, and so is a
- * term that is n1's own. An input with no `>` line after it is not checked.
+ * Log compaction (§7). In a script, `snapshot 2/6 dropUpTo=4` reports a snapshot up to entry 2/6, and
+ * discards the log up to index 4. `not-sent n3` reports that sending a snapshot to n3 failed.
  */
 
 import { describe, expect, it } from 'vitest';

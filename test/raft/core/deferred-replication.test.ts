@@ -5,9 +5,6 @@
  *
  * `server.propose()` stands for a command that a follower's client waits for. The input `hurry` reports that
  * a client of the given follower is waiting.
- * A `Server` is one Raft core, n1 by default, and its methods return the resulting effects. `disk()`
- * completes its pending writes.
- * Builders: `accepted(leader, matchIndex)`.
  */
 
 import { describe, expect, it } from 'vitest';

@@ -1,21 +1,6 @@
 /*
- * Tests tagged `script` list one server's inputs, expected effects (`>`) and expected state (`=`);
- * support/script.ts has the syntax. `disk` completes all pending writes, and `disk 1` only those up to write
- * number 1.
- *
- * `ticket` is the number of a write, and `standing` is whether the server may vote. `durableIndex` is the
- * last index known to be on disk.
- * A script's first line is n1's role and stored state, in a cluster of three by default. `n2: …` is a message
- * from n2, or after `>` to n2. `tick 10` is one election timeout. `log=1,2` lists the terms of the entries.
- * An entry is written TERM/INDEX.
- * A `Cluster` connects several cores in memory.
- * Builders: `logOf(...terms)`, `entryOf(term, index)`, `accepted(leader, matchIndex)`,
- * `heartbeat(term, commitIndex, readSeq)`, `appendEntries(term, previous, entries, leaderCommit)`,
- * `requestVote(term, lastEntry)`.
- *
- * A script's `leader` or `candidate` is one term above the stored one, which defaults to the term of the last
- * entry. A `leader` has just appended its no-op entry. Fields that are 0 or empty are left out, and so is a
- * term that is n1's own. An input with no `>` line after it is not checked.
+ * What a server must have on disk before it acts. `ticket` is the number of a write, and `standing` is
+ * whether the server may vote. `durableIndex` is the last index known to be on disk.
  */
 
 import { describe, expect, it } from 'vitest';

@@ -1,17 +1,4 @@
-/*
- * Tests tagged `script` list the inputs of server n1, its expected effects (`>`) and its expected state
- * (`=`); support/script.ts has the syntax.
- *
- * A script's first line is n1's role and stored state, in a cluster of three by default. `n2: …` is a message
- * from n2, or after `>` to n2. `disk` completes pending writes. `tick 10` is one election timeout. `log=1,2`
- * lists the terms of the entries.
- * A `Cluster` connects several cores in memory.
- * Builders: `logOf(...terms)`.
- *
- * A script's `leader` or `candidate` is one term above the stored one, which defaults to the term of the last
- * entry. A `leader` has just appended its no-op entry. Fields that are 0 or empty are left out, and so is a
- * term that is n1's own. An input with no `>` line after it is not checked.
- */
+/* Leader election, with pre-vote, leader stickiness and check-quorum. */
 
 import { describe, expect, it } from 'vitest';
 import { Cluster } from './support/cluster.ts';

@@ -2,12 +2,6 @@
  * Figure 13 of the Raft paper. The driver transfers and stores the chunks of a snapshot (steps 2 to 5), and
  * then passes `snapshot-received` to the core. A number in a title is the step of the receiver
  * implementation.
- *
- * A `Server` is one Raft core, n1 by default, and its methods return the resulting effects. `disk()`
- * completes its pending writes.
- * Builders: `logOf(...terms)`, `entryOf(term, index)`, `membersEntry(term, index, members)`,
- * `snapshotOf(index, term, members, timeMs)`, `heartbeat(term, commitIndex, readSeq)`,
- * `appendEntries(term, previous, entries, leaderCommit)`, `requestVote(term, lastEntry)`.
  */
 
 import { describe, expect, it } from 'vitest';

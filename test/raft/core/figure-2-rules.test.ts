@@ -1,16 +1,6 @@
 /*
  * One test for each rule in Figure 2 of the Raft paper; a number in a title is the step of the receiver
- * implementation. Each `script` lists the inputs of server n1, its expected effects (`>`) and its expected
- * state (`=`); support/script.ts has the syntax. `log=1,1,5` lists the terms of the entries, and `2/3` is the
- * entry of term 2 at index 3.
- *
- * A script's first line is n1's role and stored state, in a cluster of three by default. `n2: …` is a message
- * from n2, or after `>` to n2. `disk` completes pending writes. `tick 10` is one election timeout.
- * `propose 10,50` proposes commands of those sizes in bytes. An entry is written TERM/INDEX.
- *
- * A script's `leader` or `candidate` is one term above the stored one, which defaults to the term of the last
- * entry. A `leader` has just appended its no-op entry. Fields that are 0 or empty are left out, and so is a
- * term that is n1's own. An input with no `>` line after it is not checked.
+ * implementation.
  */
 
 import { describe, expect, it } from 'vitest';

@@ -1,9 +1,8 @@
 /*
  * A new leader repairs the logs of its followers. A log is written as the terms of its entries.
  *
- * A `Cluster` connects several cores in memory. `delivers` decides which messages arrive, `heal` lets all of
- * them through again, and `advance` passes that many ticks.
- * Builders: `logOf(...terms)`.
+ * A cluster's `delivers` decides which messages arrive, `heal` lets all of them through again, and `advance`
+ * passes that many ticks.
  */
 
 import { describe, expect, it } from 'vitest';

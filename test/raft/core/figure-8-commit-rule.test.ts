@@ -1,10 +1,6 @@
 /*
  * Figure 8 of the Raft paper shows that an entry from an earlier term can be overwritten although a majority
  * has stored it. Its servers S1 to S5 are n1 to n5 here.
- *
- * A `Server` is one Raft core, n1 by default, and its methods return the resulting effects. `disk()`
- * completes its pending writes. A `Cluster` connects several cores in memory.
- * Builders: `logOf(...terms)`, `accepted(leader, matchIndex)`.
  */
 
 import { describe, expect, it } from 'vitest';

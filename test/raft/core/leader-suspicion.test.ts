@@ -1,13 +1,6 @@
 /*
  * `leader-suspected` is the driver's hint that the leader's process has died. It lets followers start an
- * election without waiting for the timeout. Tests tagged `script` list the inputs of server n1, its expected
- * effects (`>`) and its expected state (`=`); support/script.ts has the syntax.
- *
- * A script's first line is n1's role and stored state, in a cluster of three by default. `n2: …` is a message
- * from n2, or after `>` to n2. `disk` completes pending writes. `tick 10` is one election timeout. An entry
- * is written TERM/INDEX.
- * A `Cluster` connects several cores in memory.
- * Builders: `heartbeat(term, commitIndex, readSeq)`, `appendEntries(term, previous, entries, leaderCommit)`.
+ * election without waiting for the timeout.
  *
  * `preVote(nextTerm)`, `preVoteGrant(nextTerm)` and `voteGrant(term)` build those messages, and
  * `sent(effects, kind, to)` picks the messages of one kind. Leader stickiness is the rule that a server

@@ -1,12 +1,6 @@
 /*
- * A learner is a non-voting member. The leader in these tests starts with its no-op entry at index 1, and
- * `server.disk()` completes its pending writes.
+ * A learner is a non-voting member. The leader in these tests starts with its no-op entry at index 1.
  *
- * A `Server` is one Raft core, n1 by default, and its methods return the resulting effects.
- * Builders: `logOf(...terms)`, `entryOf(term, index)`, `snapshotOf(index, term, members, timeMs)`,
- * `accepted(leader, matchIndex)`, `heartbeat(term, commitIndex, readSeq)`,
- * `appendEntries(term, previous, entries, leaderCommit)`, `requestVote(term, lastEntry)`,
- * `heartbeatResponse(leader, readSeq)`.
  * In `leader({ members, snapshot })`, `members` lists only the voters that elect it. The empty snapshot
  * supplies the whole membership, with the learner.
  */

@@ -3,8 +3,6 @@
  * exist only on disk (`isOnlyOnDisk`). `dropUpTo` discards entries entirely, and the last one discarded is
  * the log's base.
  *
- * Builders: `logOf(...terms)`, `entryOf(term, index)`.
- *
  * `truncateFrom(index, commitIndex)` removes the entries from `index` on. `bytesBetween(after, upTo)` counts
  * the entries above `after`, each of which has `BYTES_PER_COMMAND` bytes here.
  */

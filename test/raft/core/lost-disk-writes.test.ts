@@ -1,11 +1,6 @@
 /*
  * A disk can lose writes that it had confirmed, as when it is restored from an old copy. The core throws
  * `DiskForgotError` when a message proves that this has happened.
- *
- * A `Server` is one Raft core, n1 by default, and its methods return the resulting effects.
- * Builders: `logOf(...terms)`, `entryOf(term, index)`, `accepted(leader, matchIndex)`,
- * `heartbeat(term, commitIndex, readSeq)`, `appendEntries(term, previous, entries, leaderCommit)`,
- * `heartbeatResponse(leader, readSeq)`.
  */
 
 import { describe, expect, it } from 'vitest';

@@ -1,12 +1,6 @@
 /*
- * `settledLeader()` is n1 as the leader of n1 to n3, with entry 1 committed, so a membership change becomes
- * entry 2. `server.disk()` completes its pending writes.
- *
- * A `Server` is one Raft core, n1 by default, and its methods return the resulting effects. A `Cluster`
- * connects several cores in memory.
- * Builders: `entryOf(term, index)`, `membersEntry(term, index, members)`,
- * `snapshotOf(index, term, members, timeMs)`, `accepted(leader, matchIndex)`, `requestVote(term, lastEntry)`,
- * `preVoteGrant(nextTerm, voterTerm)`.
+ * Removing a member. `settledLeader()` is n1 as the leader of n1 to n3, with entry 1 committed, so a
+ * membership change becomes entry 2.
  *
  * `change(server, members)` proposes a membership. Check-quorum is the rule that a leader steps down when no
  * majority has responded for an election timeout.

@@ -1,18 +1,12 @@
 /*
- * Tests tagged `script` list the inputs of server n1, its expected effects (`>`) and its expected state
- * (`=`); support/script.ts has the syntax. `change n1,n2,~n3` proposes a membership, in which `~` marks a
- * learner.
+ * Membership changes of one server at a time. In a script, `change n1,n2,~n3` proposes a membership, in which
+ * `~` marks a learner.
  *
  * A `settled-leader` has committed its no-op entry on all servers. "The 2015 bug" is the flaw in the
  * dissertation's algorithm by which changes from two leaders could both commit.
- * A script's first line is n1's role and stored state, in a cluster of three by default. `n2: …` is a message
- * from n2, or after `>` to n2. `disk` completes pending writes. An entry is written TERM/INDEX.
- * A `Cluster` connects several cores in memory.
- * Builders: `entryOf(term, index)`, `membersEntry(term, index, members)`,
- * `snapshotOf(index, term, members, timeMs)`, `accepted(leader, matchIndex)`.
  *
- * `settledLeader()` returns such a leader, with entry 1 as its no-op, and `change(server, members)` proposes
- * a membership to it. A peer is `leaving` while the leader still tries to tell it of its removal.
+ * `settledLeader()` returns a `settled-leader`, with entry 1 as its no-op, and `change(server, members)`
+ * proposes a membership to it. A peer is `leaving` while the leader still tries to tell it of its removal.
  */
 
 import { describe, expect, it } from 'vitest';

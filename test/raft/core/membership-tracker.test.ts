@@ -2,11 +2,6 @@
  * `MembershipTracker` finds the membership that applies to a server, from its snapshot and its log. `others`
  * are the members other than n1, and `fallback` is the membership that would apply after a truncation.
  *
- * A `Server` is one Raft core, n1 by default, and its methods return the resulting effects.
- * Builders: `logOf(...terms)`, `entryOf(term, index)`, `membersEntry(term, index, members)`,
- * `snapshotOf(index, term, members, timeMs)`, `heartbeat(term, commitIndex, readSeq)`,
- * `appendEntries(term, previous, entries, leaderCommit)`.
- *
  * The constructor takes the server's ID, a decoder, the snapshot and the log. `truncated(index)` reports that
  * the entries from `index` on were removed, and `forgetBefore(index)` that `index` is committed.
  */

@@ -1,10 +1,4 @@
-/*
- * Elections and reads on one Raft core whose disk writes are slow, or whose peers lag behind in term.
- *
- * A `Server` is one Raft core, n1 by default, and its methods return the resulting effects. `disk()`
- * completes its pending writes.
- * Builders: `logOf(...terms)`, `heartbeat(term, commitIndex, readSeq)`, `preVoteGrant(nextTerm, voterTerm)`.
- */
+/* Elections and reads on one Raft core whose disk writes are slow, or whose peers lag behind in term. */
 
 import { describe, expect, it } from 'vitest';
 import { logOf } from './support/entries.ts';

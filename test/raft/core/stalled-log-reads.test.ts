@@ -1,10 +1,6 @@
 /*
  * `reads-stalled` is the driver's report that reading old entries from the disk hangs, so the leader cannot
- * catch up a follower. Each `script` lists the inputs of server n1, its expected effects (`>`) and its
- * expected state (`=`); support/script.ts has the syntax.
- *
- * A script's first line is n1's role and stored state, in a cluster of three by default. `n2: …` is a message
- * from n2, or after `>` to n2. `disk` completes pending writes.
+ * catch up a follower.
  */
 
 import { describe, it } from 'vitest';

@@ -1,9 +1,6 @@
 /*
  * The core's read-only view of its timer: the election timer on a follower, and the heartbeat timer on a
  * leader.
- *
- * A `Server` is one Raft core, n1 by default, and its methods return the resulting effects.
- * Builders: `heartbeat(term, commitIndex, readSeq)`.
  */
 
 import { expect, it } from 'vitest';

@@ -2,9 +2,6 @@
  * A node may have one peer address in the log and another in the configuration. `places` lists the addresses
  * to try.
  *
- * The test cluster runs in memory. `runTicks(n, condition)` runs at most n ticks, and returns whether the
- * condition was met.
- *
  * The address in the log is `n2:1` for n2, and a moved node has `n2.new:1`. A test node's `nodes` is its
  * configuration, which it reads at each start, and `dials` are the peers that it wants to connect to.
  */

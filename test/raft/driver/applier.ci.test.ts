@@ -3,13 +3,8 @@
  * `splitsEntries`, a node may apply an entry over several turns of the event loop. `derive` is the step of a
  * snapshot restore that rebuilds derived data.
  *
- * The test cluster runs in memory. `runTicks(n, condition)` runs at most n ticks, and returns whether the
- * condition was met. `machine.bodies` are the commands that a node has applied. A turn is one uninterrupted
- * piece of a node's work on the event loop. `safeReads` are the confirmed reads.
- *
  * A turn lasts about 8 ms. `cluster.turn(node)` runs one turn if the node wants one, and `cluster.step()`
- * runs one round of turns, disk writes and deliveries. Both return whether anything happened. `isInSync` is
- * whether all running nodes have the same applied index and state hash.
+ * runs one round of turns, disk writes and deliveries. Both return whether anything happened.
  */
 
 import { describe, expect, it, vi } from 'vitest';

@@ -4,12 +4,9 @@
  *
  * `waitingLogBytes` limits the unapplied entries in memory. A read of the log that returns null has failed,
  * with 'for-now' only temporarily.
- * The test cluster runs in memory. `runTicks(n, condition)` runs at most n ticks, and returns whether the
- * condition was met.
  *
  * `keptLogBytes` limits the applied entries in memory. With `reusesMemory`, entries share buffers of
- * `slabBytes` that are recycled. `isInSync` is whether all running nodes have the same applied index and
- * state hash, and `machine.results` holds the results of a node's own commands.
+ * `slabBytes` that are recycled.
  */
 
 import { expect, it } from 'vitest';

@@ -2,9 +2,6 @@
  * Cluster time is the monotonic clock with which the leader stamps log entries. `observe(stampMs, localMs)`
  * shows a node's `ClusterClock` an entry's timestamp, and `stamp(localMs)` returns the timestamp for a new
  * entry.
- *
- * The test cluster runs in memory. `runTicks(n, condition)` runs at most n ticks, and returns whether the
- * condition was met.
  */
 
 import { describe, expect, it } from 'vitest';

@@ -3,11 +3,6 @@
  * `room` frame reports whether a peer has free disk space; here it only serves as an input whose handling is
  * easy to observe.
  *
- * The test cluster runs in memory. `runTicks(n, condition)` runs at most n ticks, and returns whether the
- * condition was met. In a node's status, `incarnation` numbers its current run, and is null until it accepts
- * commands. `machine.bodies` are the commands that a node has applied. A turn is one uninterrupted piece of a
- * node's work on the event loop. `safeReads` are the confirmed reads.
- *
  * `cluster.turn(node)` runs one turn if the node wants one, and `settle()` runs all nodes until they are
  * idle, without a tick. `batchOf(node, incarnation, firstSeq, commands)` encodes a batch of commands.
  */

@@ -2,8 +2,8 @@
  * No tick passes between a submission and the check of its result, so these tests fail if a result has to
  * wait for a heartbeat.
  *
- * The test cluster runs in memory. `machine.results` holds the results of a node's own commands, and
- * `pendingIo` its unfinished disk operations.
+ * `machine.results` holds the results of a node's own commands, and `pendingIo` its unfinished disk
+ * operations.
  */
 
 import { describe, expect, it } from 'vitest';

@@ -1,10 +1,4 @@
-/*
- * Operations that involve a member which no longer responds.
- *
- * The test cluster runs in memory. `runTicks(n, condition)` runs at most n ticks, and returns whether the
- * condition was met. In a node's status, `shortOfRoom` lists the nodes with full disks. `safeReads` are the
- * confirmed reads.
- */
+/* Operations that involve a member which no longer responds. */
 
 import { describe, expect, it } from 'vitest';
 import { nodeId } from '../../../src/base/ordered-log.ts';

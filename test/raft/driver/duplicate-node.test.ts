@@ -2,8 +2,8 @@
  * Two processes that claim the same node name, which status and events call "twins". A greeting is the first
  * message on a connection, and names the sender, its data folder and its process.
  *
- * The test cluster runs in memory. A peer counts as silent after `silenceTicks` without a message.
- * `admit(greeting)` decides whether a node accepts a connection, and `accepted` reports that it is open.
+ * A peer counts as silent after `silenceTicks` without a message. `admit(greeting)` decides whether a node
+ * accepts a connection, and `accepted` reports that it is open.
  */
 
 import { describe, expect, it } from 'vitest';

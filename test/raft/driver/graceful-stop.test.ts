@@ -1,9 +1,6 @@
 /*
  * A node that is asked to stop first hands over its work and its leadership. A stop has three phases of at
  * most 40 ticks each (`stopPhaseTicks`), hence the limit of 3 * 40 + 1 ticks.
- *
- * The test cluster runs in memory. `runTicks(n, condition)` runs at most n ticks, and returns whether the
- * condition was met.
  */
 
 import { describe, expect, it } from 'vitest';

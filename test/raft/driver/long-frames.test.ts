@@ -1,8 +1,6 @@
 /*
  * A frame is one message between nodes. A very large one can take longer to arrive than an election timeout,
  * so the network calls `arriving(from)` while its bytes come in.
- *
- * The test cluster runs in memory. `safeReads` are the confirmed reads.
  */
 
 import { describe, expect, it } from 'vitest';

@@ -1,10 +1,6 @@
 /*
  * After a start on a long log, all commands are only on disk, including the uncommitted ones.
  *
- * The test cluster runs in memory. `runTicks(n, condition)` runs at most n ticks, and returns whether the
- * condition was met. In a node's status, `incarnation` numbers its current run, and is null until it accepts
- * commands.
- *
  * The tail is the uncommitted end of a log. A node reads its commands back from disk to apply them, so it
  * applies nothing while a test holds back its reads. `log.entries[index - 1]` is the entry at `index` on
  * disk.

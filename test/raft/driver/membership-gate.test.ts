@@ -1,9 +1,4 @@
-/*
- * An application can refuse or postpone membership changes through a `MembershipGate`.
- *
- * The test cluster runs in memory. `runTicks(n, condition)` runs at most n ticks, and returns whether the
- * condition was met.
- */
+/* An application can refuse or postpone membership changes through a `MembershipGate`. */
 
 import { describe, expect, it } from 'vitest';
 import { nodeId } from '../../../src/base/ordered-log.ts';

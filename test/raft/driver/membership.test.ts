@@ -2,13 +2,9 @@
  * Adding, removing and replacing nodes through admin requests. A new node starts as a learner, which does not
  * vote.
  *
- * The test cluster runs in memory. `runTicks(n, condition)` runs at most n ticks, and returns whether the
- * condition was met. In a node's status, `standing` is whether it may vote; `incarnation` numbers its current
- * run, and is null until it accepts commands. `machine.bodies` are the commands that a node has applied. A
- * voided command will never be applied.
+ * A voided command will never be applied.
  *
- * `cluster.join(name)` starts a node with an empty folder that waits to be added. `isInSync` is whether all
- * running nodes have the same applied index and state hash.
+ * `cluster.join(name)` starts a node with an empty folder that waits to be added.
  */
 
 import { describe, expect, it } from 'vitest';

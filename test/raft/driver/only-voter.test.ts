@@ -1,9 +1,3 @@
-/*
- * The test cluster runs in memory. `runTicks(n, condition)` runs at most n ticks, and returns whether the
- * condition was met. In a node's status, `standing` is whether it may vote. A start with 'suspect' removes
- * the last `lost` entries, and the node knows that some may be missing.
- */
-
 import { describe, expect, it } from 'vitest';
 import { addressesOf, MemoryCluster, type TestNode } from './support/memory-cluster.ts';
 import { nodeId } from '../../../src/base/ordered-log.ts';

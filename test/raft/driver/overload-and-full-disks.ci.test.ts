@@ -2,14 +2,11 @@
  * How a cluster limits memory and log growth when it cannot commit, and how it reacts to full disks and
  * unresponsive nodes. In this API, "room" means free disk space.
  *
- * A full disk still has a reserve (`reserveBytes`) for the entries of a new leader.
- * The test cluster runs in memory. `runTicks(n, condition)` runs at most n ticks, and returns whether the
- * condition was met. In a node's status, `shortOfRoom` lists the nodes with full disks. `safeReads` are the
- * confirmed reads. A voided command will never be applied.
+ * A full disk still has a reserve (`reserveBytes`) for the entries of a new leader. A voided command will
+ * never be applied.
  *
- * `log.fill()` makes a node's disk full, and `log.makeRoom()` frees it. Nodes report this to each other in
- * `room` frames. A leader reports a follower as silent after `silenceTicks` without progress. `shouldDeliver`
- * decides which frames arrive.
+ * Nodes report a full disk to each other in `room` frames. A leader reports a follower as silent after
+ * `silenceTicks` without progress. `shouldDeliver` decides which frames arrive.
  */
 
 import { describe, expect, it } from 'vitest';

@@ -4,8 +4,6 @@
  * `takeBeforeMessage(nowMs)` and `takeDue(nowMs)` return the ticks to process when a message arrives and when
  * the timer fires. The clock starts at 1,000 ms.
  * `cluster.sleep(ms, until, awakeNodes)` advances the clock, and returns how often each node was woken.
- *
- * The test cluster runs in memory. `machine.bodies` are the commands that a node has applied.
  */
 
 import { describe, expect, it } from 'vitest';

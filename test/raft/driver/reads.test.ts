@@ -1,8 +1,3 @@
-/*
- * The test cluster runs in memory. `runTicks(n, condition)` runs at most n ticks, and returns whether the
- * condition was met. `safeReads` are the confirmed reads.
- */
-
 import { describe, expect, it } from 'vitest';
 import { startMemoryCluster, TEST_SETTINGS } from './support/memory-cluster.ts';
 

@@ -2,13 +2,7 @@
  * How a cluster recovers when a node's data folder has lost data. Such a folder gets a new ID, and the node
  * may not vote until the leader has readmitted it and it has caught up.
  *
- * The test cluster runs in memory. `runTicks(n, condition)` runs at most n ticks, and returns whether the
- * condition was met. In a node's status, `standing` is whether it may vote; `doubt` is why it may not.
- * `machine.bodies` are the commands that a node has applied. A start with 'emptied' wipes the data folder. A
- * start with 'suspect' removes the last `lost` entries, and the node knows that some may be missing.
- *
- * `waitingFor` in the status says what keeps a node from serving. `isInSync` is whether all running nodes
- * have the same applied index and state hash.
+ * `waitingFor` in the status says what keeps a node from serving.
  */
 
 import { describe, expect, it } from 'vitest';

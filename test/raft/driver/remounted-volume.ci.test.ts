@@ -4,10 +4,6 @@
  * acknowledged in between.
  *
  * The command 'promised' is the acknowledged write that must survive.
- * The test cluster runs in memory. `runTicks(n, condition)` runs at most n ticks, and returns whether the
- * condition was met. In a node's status, `standing` is whether it may vote. `machine.bodies` are the commands
- * that a node has applied. A start with 'suspect' removes the last `lost` entries, and the node knows that
- * some may be missing.
  *
  * `dataFolderOf(node)` returns the folder that a node uses now. A start with 'remounted' uses the one in
  * `unmountedFolder`, which is the folder from before the last 'emptied' start unless a test sets another.

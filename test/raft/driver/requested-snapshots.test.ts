@@ -1,8 +1,4 @@
-/*
- * A requested snapshot covers everything that the node had applied at the request.
- *
- * The test cluster runs in memory.
- */
+/* A requested snapshot covers everything that the node had applied at the request. */
 
 import { describe, expect, it } from 'vitest';
 import {

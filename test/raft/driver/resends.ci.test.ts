@@ -2,9 +2,6 @@
  * A follower forwards batches of commands to the leader. If it gets no result, it sends an empty batch as a
  * probe, and resends only what the leader reports missing.
  *
- * The test cluster runs in memory. `runTicks(n, condition)` runs at most n ticks, and returns whether the
- * condition was met.
- *
  * `submitAndWait(count, bytes, ticks)` submits `count` commands of that size on the follower, and returns
  * whether all were applied within `ticks`.
  */

@@ -2,10 +2,6 @@
  * `NEXT_PROGRAM` simulates a future release, and a `program` of undefined is the current one. The test state
  * machine returns the number of commands applied so far. Once the cluster's version is raised to 2, nodes
  * write batches in format 200 instead of 1 (`writes`), and the results are ten times as large (`behaviour`).
- *
- * The test cluster runs in memory. `runTicks(n, condition)` runs at most n ticks, and returns whether the
- * condition was met. In a node's status, `incarnation` numbers its current run, and is null until it accepts
- * commands. A start with 'emptied' wipes the data folder.
  */
 
 import { describe, expect, it } from 'vitest';

@@ -1,10 +1,4 @@
-/*
- * A disk loses acknowledged entries and leaves no trace of it, so only the leader can notice.
- *
- * The test cluster runs in memory. `runTicks(n, condition)` runs at most n ticks, and returns whether the
- * condition was met. In a node's status, `standing` is whether it may vote; `doubt` is why it may not.
- * `machine.bodies` are the commands that a node has applied.
- */
+/* A disk loses acknowledged entries and leaves no trace of it, so only the leader can notice. */
 
 import { describe, expect, it } from 'vitest';
 import { DiskForgotError } from '../../../src/raft/core/errors.ts';

@@ -1,8 +1,6 @@
 /*
  * Jitter lengthens each node's snapshot interval by a random share, so that the nodes do not all take their
  * snapshots at the same time.
- *
- * The test cluster runs in memory.
  */
 
 import { beforeAll, describe, expect, it } from 'vitest';

@@ -1,10 +1,6 @@
 /*
  * A node that is loading its snapshot takes part in Raft and can be elected, but cannot accept commands yet.
  *
- * The test cluster runs in memory. `runTicks(n, condition)` runs at most n ticks, and returns whether the
- * condition was met. In a node's status, `incarnation` numbers its current run, and is null until it accepts
- * commands.
- *
  * `node.transfer(id)` asks a leader to pass its role to that node. "ready" in a title is the position of the
  * one node that is not loading, so each order of the members is tried.
  */

@@ -1,10 +1,6 @@
 /*
  * The loop varies the step of the snapshot transfer at which the leader loses its data. The receiver's disk
  * writes are held back until after that.
- *
- * The test cluster runs in memory. `runTicks(n, condition)` runs at most n ticks, and returns whether the
- * condition was met. In a node's status, `standing` is whether it may vote. A start with 'emptied' wipes the
- * data folder.
  */
 
 import { expect, it } from 'vitest';

@@ -1,14 +1,11 @@
 /*
  * Taking, sending and installing snapshots. In a node's status, `snapshot` describes its newest one.
  *
- * The test cluster runs in memory. `runTicks(n, condition)` runs at most n ticks, and returns whether the
- * condition was met. `machine.bodies` are the commands that a node has applied. A turn is one uninterrupted
- * piece of a node's work on the event loop. A voided command will never be applied.
+ * A voided command will never be applied.
  *
  * A snapshot is due after `everyLogBytes` of log, and `trailingBytes` of the covered log are kept. A transfer
  * or a failed attempt times out after `stallTicks`. `snapshots.hasRoom = false` makes writes of snapshots
- * fail, and `snapshots.receptions` counts the transfers that a node has begun to receive. `isInSync` is
- * whether all running nodes have the same applied index and state hash.
+ * fail, and `snapshots.receptions` counts the transfers that a node has begun to receive.
  */
 
 import { describe, expect, it } from 'vitest';

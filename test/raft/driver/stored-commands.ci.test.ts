@@ -4,11 +4,8 @@
  *
  * A read of the log that returns null has failed. With `reusesMemory`, entries share buffers of `slabBytes`
  * that are recycled.
- * The test cluster runs in memory. `runTicks(n, condition)` runs at most n ticks, and returns whether the
- * condition was met. A start with 'emptied' wipes the data folder.
  *
- * `log.readEntries` is a node's read from disk, which tests replace to make it fail or wait. `isInSync` is
- * whether all running nodes have the same applied index and state hash.
+ * `log.readEntries` is a node's read from disk, which tests replace to make it fail or wait.
  */
 
 import { expect, it, vi } from 'vitest';

@@ -1,10 +1,6 @@
 /*
  * Raft assumes that a disk never loses a vote. If one does, two nodes can lead the same term, and the cluster
  * must still end up with a single log.
- *
- * The test cluster runs in memory. `runTicks(n, condition)` runs at most n ticks, and returns whether the
- * condition was met. In a node's status, `standing` is whether it may vote. `machine.bodies` are the commands
- * that a node has applied. A turn is one uninterrupted piece of a node's work on the event loop.
  */
 
 import { describe, expect, it } from 'vitest';

@@ -2,9 +2,6 @@
  * A node whose volume is not mounted starts with a new, empty data folder ('emptied'). The old folder may
  * come back later ('remounted').
  *
- * The test cluster runs in memory. `runTicks(n, condition)` runs at most n ticks, and returns whether the
- * condition was met. In a node's status, `standing` is whether it may vote.
- *
  * The old folder stays a voter until the new one has caught up, unless the number of voters is even. Then the
  * majority shrinks without it, so it is dropped at once.
  */

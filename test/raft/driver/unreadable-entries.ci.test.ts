@@ -2,10 +2,6 @@
  * A leader keeps only `keptLogBytes` of its log in memory, and reads older entries from disk for followers
  * that lag. These tests make those reads fail or hang.
  *
- * The test cluster runs in memory. `runTicks(n, condition)` runs at most n ticks, and returns whether the
- * condition was met. In a node's status, `incarnation` numbers its current run, and is null until it accepts
- * commands. A turn is one uninterrupted piece of a node's work on the event loop.
- *
  * With `log.leavesCommandsOnDisk`, a node starts without its commands in memory. Its tail is the uncommitted
  * end of its log. `machine.results` holds the results of a node's own commands.
  */

@@ -1,7 +1,5 @@
 /*
  * `openRaftFolder` opens a node's data folder on the real disk. `recovered` is the log that it found there.
- *
- * Builders: `entryOf(index, term, payload)`, `hardStateOf(term, votedFor)`.
  */
 
 import { describe, expect, it } from 'vitest';

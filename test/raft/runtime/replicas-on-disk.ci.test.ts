@@ -1,6 +1,4 @@
-/*
- * Three replicas with real data folders and real timers. `machine.bodies` are the applied commands.
- */
+/* Three replicas with real data folders and real timers. */
 
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -2,14 +2,9 @@
  * A data folder that may have lost acknowledged data reports this in `doubt` when it is opened. It gets a new
  * folder ID, so that Raft treats it as a new server. Unusable files are set aside (renamed), never deleted.
  *
- * `noteForgotten` records in identity.json that peers have proved a loss.
- * `memberFolder(n = 8)` is the data folder of n1 on a simulated disk, with n log entries, two in each segment
- * file. Its entries all have term 1. `cutLastBatch` zeroes the end of entry 8, and `flipBitMidLog` corrupts
- * the second segment, which has entries 3 and 4.
- *
- * `fixture.open()` simulates a process start. `disk.crash(keep)` is a power failure, and
- * `disk.kill(keep)` ends only the process; `keep` selects the unsynced sectors that survive.
- * Builders: `entryOf(index, term, payload)`, `hardStateOf(term, votedFor)`.
+ * `noteForgotten` records in identity.json that peers have proved a loss. `memberFolder()` has 8 entries of
+ * term 1. `cutLastBatch` zeroes the end of entry 8, and `flipBitMidLog` corrupts the second segment, which
+ * has entries 3 and 4.
  */
 
 import { describe, expect, it } from 'vitest';

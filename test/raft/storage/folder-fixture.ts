@@ -101,7 +101,7 @@ export class FolderFixture {
   }
 }
 
-/** The folder of a cluster member, with `count` entries of term 1, two in each segment. */
+/** The folder of the cluster member n1, with `count` entries of term 1, two in each segment. */
 export const memberFolder = (count = 8): FolderFixture => {
   const fixture = new FolderFixture();
   fixture.open();

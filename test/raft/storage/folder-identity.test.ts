@@ -1,8 +1,6 @@
 /*
  * identity.json records which node and cluster a data folder belongs to. `doubt` in it is a pending report
  * that the folder may have lost data, and `forgotCluster` means that it once held a cluster's data.
- *
- * `disk.crash(keep)` is a power failure; `keep` selects the unsynced sectors that survive.
  */
 
 import { crc32 } from 'node:zlib';

@@ -1,10 +1,4 @@
-/*
- * A node writes a lock file into its data folder at startup, which needs disk space.
- *
- * `memberFolder(n = 8)` is the data folder of n1 on a simulated disk, with n log entries, two in each segment
- * file.
- * Builders: `metaOf(index, term)`, `takeSnapshot(index, term, pieces)`.
- */
+/* A node writes a lock file into its data folder at startup, which needs disk space. */
 
 import { existsSync, readdirSync, writeFileSync } from 'node:fs';
 import type * as fs from 'node:fs';

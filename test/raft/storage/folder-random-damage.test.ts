@@ -12,12 +12,6 @@ import { assertCovering } from '../../support/assert-covering.ts';
  * Damages a closed data folder at random. Opening it must either recover everything that was acknowledged, or
  * report the loss in `doubt`. It must never invent entries or delete data, and the folder must accept new
  * writes afterwards.
- *
- * `memberFolder(n = 8)` is the data folder of n1 on a simulated disk, with n log entries, two in each segment
- * file. `fixture.open()` simulates a process start. `disk.crash(keep)` is a power failure; `keep` selects the
- * unsynced sectors that survive.
- * Builders: `entryOf(index, term, payload)`, `hardStateOf(term, votedFor)`, `positionOf(index, term)`,
- * `takeSnapshot(index, term, pieces)`.
  */
 
 /**

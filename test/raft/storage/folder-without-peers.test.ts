@@ -2,11 +2,8 @@
  * A damaged data folder normally gets a new ID, and its peers refill it. These tests cover the cases in which
  * there are too few peers for that. `doubt` is the folder's report that it may have lost acknowledged data.
  *
- * `memberFolder(n = 8)` is the data folder of n1 on a simulated disk, with n log entries, two in each segment
- * file. `fixture.open()` simulates a process start. `disk.crash(keep)` is a power failure; `keep` selects the
- * unsynced sectors that survive. `othersConfigured = false` configures n1 alone, instead of n1 to n3.
- * `cutLastBatch` zeroes the end of the last segment, and `flipBitMidLog` corrupts the second one.
- * Builders: `entryOf(index, term, payload)`, `hardStateOf(term, votedFor)`.
+ * `othersConfigured = false` configures n1 alone, instead of n1 to n3. `cutLastBatch` zeroes the end of the
+ * last segment, and `flipBitMidLog` corrupts the second one.
  */
 
 import { describe, expect, it } from 'vitest';

@@ -1,12 +1,7 @@
 /*
  * Deleting segment files of the log once a snapshot covers them, on a simulated disk.
- * `fixture.open(position)` restarts the process with a snapshot that ends at that index and term.
  *
- * `fixture.acknowledged` counts the batches confirmed as durable since then. `fixture.states` holds the
- * expected log at the start and after each batch. `disk.crash(keep)` is a power failure, and
- * `disk.kill(keep)` ends only the process; `keep` selects the unsynced sectors that survive.
  * A recovered log's `base` is the position before its first entry.
- * Builders: `entryOf(index, term, payload)`, `hardStateOf(term, votedFor)`, `positionOf(index, term)`.
  */
 
 import { describe, expect, it } from 'vitest';

@@ -11,9 +11,6 @@ import { batchOf, contentsOf, entryOf, FOLDER_ID, LogFixture, hardStateOf } from
  *
  * A segment file has its header at byte 0, its marks (which record how far it is durable) at 512 and 1024,
  * and its records from 4096.
- * `fixture.open()` simulates a process start. `disk.crash(keep)` is a power failure; `keep` selects the
- * unsynced sectors that survive.
- * Builders: `entryOf(index, term, payload)`, `hardStateOf(term, votedFor)`.
  */
 const FILES = ['log-0000000001.seg', 'log-0000000002.seg'] as const;
 

@@ -97,7 +97,7 @@ export class LogFixture {
   readonly failures: string[] = [];
   /** The expected contents: first those recovered by `open`, then one state for each appended batch. */
   states: LogContents[] = [EMPTY_LOG];
-  /** The number of batches acknowledged since `open`. */
+  /** The number of batches confirmed as durable since `open`. */
   acknowledged = 0;
   recovered: RecoveredLog | null = null;
   readonly #segmentBytes: number;

@@ -1,10 +1,4 @@
-/*
- * Pins the bytes of a log segment file, so that the format cannot change by accident.
- *
- * `fixture.open()` simulates a process start. `fixture.states` holds the expected log at the start and after
- * each batch.
- * Builders: `entryOf(index, term, payload)`, `hardStateOf(term, votedFor)`, `positionOf(index, term)`.
- */
+/* Pins the bytes of a log segment file, so that the format cannot change by accident. */
 
 import { describe, expect, it } from 'vitest';
 import type { LogPosition } from '../../../src/raft/core/snapshot-meta.ts';

@@ -4,10 +4,6 @@
  * votes, so that elections work on a full disk.
  *
  * The alarm 'room-again' ends the alarm 'no-space'.
- * `fixture.open()` simulates a process start. `fixture.acknowledged` counts the batches confirmed as durable
- * since then. `fixture.states` holds the expected log at the start and after each batch. `disk.crash(keep)`
- * is a power failure; `keep` selects the unsynced sectors that survive.
- * Builders: `entryOf(index, term, payload)`, `hardStateOf(term, votedFor)`.
  */
 
 import { describe, expect, it } from 'vitest';

@@ -1,9 +1,4 @@
-/*
- * Tests `readEntries`, which reads entries back from the log's segment files, here on a simulated disk.
- *
- * `fixture.open()` simulates a process start.
- * Builders: `entryOf(index, term, payload)`, `positionOf(index, term)`.
- */
+/* Tests `readEntries`, which reads entries back from the log's segment files, here on a simulated disk. */
 
 import fc from 'fast-check';
 import { describe, expect, it, vi } from 'vitest';

@@ -4,10 +4,6 @@
  * its mark is suspect, and one that is broken in the middle is damaged.
  *
  * A segment file has its header at byte 0, its marks at 512 and 1024, and its records from 4096.
- * `fixture.open()` simulates a process start. `fixture.states` holds the expected log at the start and after
- * each batch. `disk.crash(keep)` is a power failure, and `disk.kill(keep)` ends only the process; `keep`
- * selects the unsynced sectors that survive.
- * Builders: `entryOf(index, term, payload)`, `hardStateOf(term, votedFor)`.
  */
 
 import { describe, expect, it } from 'vitest';

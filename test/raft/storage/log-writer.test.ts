@@ -4,11 +4,6 @@
  *
  * `roomBytes` is how many bytes of commands the log can accept, and the alarm 'room-again' ends the alarm
  * 'no-space'.
- * `fixture.open()` simulates a process start. `fixture.acknowledged` counts the batches confirmed as durable
- * since then. `fixture.states` holds the expected log at the start and after each batch. `disk.crash(keep)`
- * is a power failure, and `disk.kill(keep)` ends only the process; `keep` selects the unsynced sectors that
- * survive.
- * Builders: `entryOf(index, term, payload)`, `hardStateOf(term, votedFor)`.
  */
 
 import { describe, expect, it } from 'vitest';

@@ -1,11 +1,6 @@
 /*
  * The log and snapshots on a simulated disk that fails with "too many open files". `roomBytes` is how many
  * bytes of commands the log can accept.
- *
- * `memberFolder(n = 8)` is the data folder of n1 on a simulated disk, with n log entries, two in each segment
- * file. `fixture.open()` simulates a process start. `fixture.acknowledged` counts the batches confirmed as
- * durable since then.
- * Builders: `hardStateOf(term, votedFor)`, `metaOf(index, term)`, `takeSnapshot(index, term, pieces)`.
  */
 
 import { describe, expect, it } from 'vitest';

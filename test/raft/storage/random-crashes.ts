@@ -1,9 +1,6 @@
 /*
  * Generates scenarios that write to a log on a simulated disk, and interrupt it at random. A `kill` ends only
  * the process. A `crash` is a power failure, which also loses unsynced data.
- *
- * `fixture.open()` simulates a process start. `fixture.states` holds the expected log at the start and after
- * each batch, and `fixture.acknowledged` counts the batches that were confirmed as durable.
  */
 
 import fc from 'fast-check';

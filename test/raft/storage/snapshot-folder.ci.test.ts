@@ -2,12 +2,6 @@
  * Snapshot files in a data folder, on a simulated disk. A snapshot consists of metadata and the pieces (byte
  * arrays) that the state machine produced. `doubt` is the folder's report that it may have lost acknowledged
  * data.
- *
- * `memberFolder(n = 8)` is the data folder of n1 on a simulated disk, with n log entries, two in each segment
- * file. `fixture.open()` simulates a process start. `disk.crash(keep)` is a power failure, and
- * `disk.kill(keep)` ends only the process; `keep` selects the unsynced sectors that survive.
- * Builders: `entryOf(index, term, payload)`, `positionOf(index, term)`, `metaOf(index, term)`,
- * `takeSnapshot(index, term, pieces = ['a', 'b'])`.
  */
 
 import { describe, expect, it } from 'vitest';

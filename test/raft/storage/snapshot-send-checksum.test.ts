@@ -1,10 +1,4 @@
-/*
- * A leader verifies a snapshot file's checksum while it reads the file for a follower.
- *
- * `memberFolder(n = 8)` is the data folder of n1 on a simulated disk, with n log entries, two in each segment
- * file.
- * Builders: `takeSnapshot(index, term, pieces)`.
- */
+/* A leader verifies a snapshot file's checksum while it reads the file for a follower. */
 
 import { describe, expect, it } from 'vitest';
 import type { StoredSnapshot } from '../../../src/raft/storage/stores.ts';

@@ -3,10 +3,6 @@
  * may have lost acknowledged data.
  *
  * The records of a segment file start at byte 4096.
- * `memberFolder(n = 8)` is the data folder of n1 on a simulated disk, with n log entries, two in each segment
- * file. `fixture.open()` simulates a process start. `disk.crash(keep)` is a power failure; `keep` selects the
- * unsynced sectors that survive.
- * Builders: `entryOf(index, term, payload)`, `hardStateOf(term, votedFor)`.
  */
 
 import { describe, expect, it } from 'vitest';

@@ -5,7 +5,6 @@
  *
  * Each round follows that of `Version7Scenario`, whose administrator `abe` it needs.
  *
- * Protocol: `1|NAME` creates an account and logs in, `0|NAME123` logs in, `3|TO|TEXT` sends a message.
  * `hook|ROOM|NAME|CODE` adds a webhook to a room, and `unhook|ROOM|NAME` takes it out.
  */
 

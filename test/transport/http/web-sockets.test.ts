@@ -1,9 +1,6 @@
 /*
  * Tests the two WebSocket endpoints: `/pipe` (the chat's line protocol) and `/events` (the stream for the
  * cluster page).
- *
- * In the chat's line protocol (the "pipe protocol"), `1|name` creates an account, `2|pattern` searches
- * accounts, and `3|to|text` sends a message. An account's ID is its name followed by `123`.
  */
 
 import { EventEmitter, once } from 'node:events';

@@ -1,11 +1,6 @@
 /*
  * Tests the error that an IRC client gets when an operator has banned its account.
  *
- * `PipeHarness` simulates a chat on two nodes, with fake sockets and time. `SimulatedIrcClient` runs an IRC
- * session on it: `turn()` does its pending work, and `received` is all its output.
- *
- * In the chat's line protocol (the "pipe protocol"), `1|name|password` creates an account.
- *
  * IRC reply numbers: 464 wrong password.
  */
 

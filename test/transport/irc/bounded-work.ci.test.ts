@@ -2,12 +2,7 @@
  * One IRC client must not be able to stall a node or fill its memory. Work is measured in reads of the chat
  * state and in characters sent, not in time.
  *
- * `PipeHarness` simulates a chat on two nodes, with fake sockets and time. Its arguments are the nodes'
- * options and the chat's limits. `SimulatedIrcClient` runs an IRC session on it: `turn()` does its pending
- * work, and `received` is all its output. `session.work(1)` does a single step.
- *
- * In the chat's line protocol (the "pipe protocol"), `0|id` logs in, `1|name|password` creates an account,
- * and `3|to|text` sends a message. An account's ID is its name followed by `123`.
+ * `session.work(1)` does a single step.
  *
  * `session.isBusyWith(side)` is true while the session has buffered so much input from that side, the
  * `client` or the `chat`, that a real server would stop reading from it.

@@ -5,14 +5,6 @@
  * A guest is a user without a password. `CS` and `NS` are short for ChanServ and NickServ. `IrcChat.start(5)`
  * starts a separate chat on version 5 of the chat rules, and `NEWEST` is the newest version.
  *
- * `IrcChat` is a chat server on real sockets. A client's `until` waits for the next matching line, and fails
- * the test if none comes. It drops the colon before a one-word last parameter.
- *
- * In the chat's line protocol (the "pipe protocol"), `0|id|password` logs in, `1|name` creates an account,
- * and `3|to|text` sends a message. An account's ID is its name followed by `123`. `hello|clientId|1`
- * identifies a client, which then numbers its requests (`#1|…`). With `|device`, it is pushed all of its
- * account's conversations.
- *
  * IRC reply numbers: 301 user is away, 306 marked as away, 324 room modes, 366 end of member list (JOIN is
  * done), 404 cannot send, 422 no MOTD (registration is done), 473 invite-only room, 482 not a room operator.
  * Numbers from 400 to 599 are errors.

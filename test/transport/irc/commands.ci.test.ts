@@ -2,9 +2,6 @@
  * Checks the reply to each IRC command. Ann sends the commands. She and bob, a bot, are in #tea and #milk. A
  * guest is a user without a password.
  *
- * `IrcChat` is a chat server on real sockets. A client's `until` waits for the next matching line, and fails
- * the test if none comes. It drops the colon before a one-word last parameter.
- *
  * IRC reply numbers: 366 end of member list (JOIN is done), 422 no MOTD (registration is done).
  */
 

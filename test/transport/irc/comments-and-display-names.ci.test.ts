@@ -2,9 +2,6 @@
  * How IRC shows two features that it lacks. A comment is a reply that appears only in its thread. A display
  * name is a room's free-form name, such as "Büro" for #buro. Ann uses the client library, and ben uses IRC.
  *
- * `IrcChat` is a chat server on real sockets. A client's `until` waits for the next matching line, and fails
- * the test if none comes. It drops the colon before a one-word last parameter.
- *
  * IRC reply numbers: 366 end of member list (JOIN is done). Numbers from 400 to 599 are errors.
  */
 

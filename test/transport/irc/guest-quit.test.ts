@@ -1,8 +1,7 @@
 /*
  * A guest's nick is free once its connection has closed after a QUIT.
  *
- * `IrcChat` is a chat server on real sockets, and `SimulatedIrcClient` runs an IRC session on a simulated
- * node. An account's ID is its name followed by `123`. IRC reply numbers: 001 welcome, 433 nick in use.
+ * IRC reply numbers: 001 welcome, 433 nick in use.
  */
 
 import { afterEach, describe, expect, it } from 'vitest';

@@ -4,17 +4,6 @@
  * The IRC server reaches the chat through pipe protocol connections (`ChatLinks`). A session has two while a
  * guest switches accounts. Loops over `turns` interrupt an operation after each possible number of steps.
  *
- * `PipeHarness` simulates a chat on two nodes, with fake sockets and time. Its first arguments are the nodes'
- * options, the chat's limits, and the list of rules versions (the chat runs the last). `SimulatedIrcClient`
- * runs an IRC session on it: `turn()` does its pending work, and `received` is all its output.
- *
- * `IrcChat` is a chat server on real sockets.
- *
- * In the chat's line protocol (the "pipe protocol"), `0|id|password` logs in, `1|name|password` creates an
- * account, and `3|to|text` sends a message. An account's ID is its name followed by `123`. `hello|clientId|1`
- * identifies a client, which then numbers its requests (`#1|…`). With `|device`, it is pushed all of its
- * account's conversations.
- *
  * IRC reply numbers: 004 server info, 366 end of member list (JOIN is done).
  */
 

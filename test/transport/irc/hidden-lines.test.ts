@@ -2,12 +2,7 @@
  * Messages from a blocked user are hidden, so a session has to skip them to find a visible one. It must do so
  * in short steps. Reads of the message store stand for work.
  *
- * `PipeHarness` simulates a chat on two nodes, with fake sockets and time. `SimulatedIrcClient` runs an IRC
- * session on it: `turn()` does its pending work, and `received` is all its output. `session.work(1)` does a
- * single step.
- *
- * In the chat's line protocol (the "pipe protocol"), `1|name|password` creates an account and `3|to|text`
- * sends a message.
+ * `session.work(1)` does a single step.
  */
 
 import { afterEach, beforeAll, describe, expect, it, vi } from 'vitest';

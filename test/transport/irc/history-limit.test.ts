@@ -1,11 +1,4 @@
-/*
- * The last parameter of CHATHISTORY limits the number of messages, or of conversations for TARGETS.
- *
- * `PipeHarness` simulates a chat on two nodes, with fake sockets and time. `SimulatedIrcClient` runs an IRC
- * session on it: `turn()` does its pending work, and `received` is all its output.
- *
- * In the chat's line protocol (the "pipe protocol"), `1|name|password` creates an account.
- */
+/* The last parameter of CHATHISTORY limits the number of messages, or of conversations for TARGETS. */
 
 import { expect, it } from 'vitest';
 import { PipeHarness } from '../pipe/pipe-harness.ts';

@@ -172,7 +172,7 @@ export class IrcClient {
     this.#socket.write(lines.map((line) => `${line}\r\n`).join(''));
   }
 
-  /** Waits for the next matching line, and skips all lines before it. */
+  /** Waits for the next matching line, and skips all lines before it. Fails the test if none comes. */
   until(pattern: RegExp): Promise<string> {
     return within(`a line matches ${pattern}`, this.#next(pattern)).catch((cause: unknown) => {
       // The last lines received explain a failure better than the timeout does.

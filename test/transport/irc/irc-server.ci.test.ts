@@ -1,12 +1,6 @@
 /*
- * A guest is a user without a password. The server sends a PING after messages, and the client's PONG is a
- * receipt that confirms them.
- *
- * `IrcChat` is a chat server on real sockets. A client's `until` waits for the next matching line, and fails
- * the test if none comes. It drops the colon before a one-word last parameter.
- *
- * In the chat's line protocol (the "pipe protocol"), `0|id|password` logs in and `1|name` creates an account.
- * An account's ID is its name followed by `123`.
+ * Tests the IRC server on real sockets. A guest is a user without a password. The server sends a PING after
+ * messages, and the client's PONG is a receipt that confirms them.
  *
  * IRC reply numbers: 366 end of member list (JOIN is done), 422 no MOTD (registration is done), 464 wrong
  * password.

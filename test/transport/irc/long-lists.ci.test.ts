@@ -2,9 +2,6 @@
  * IRC builds long lists in short steps, and charges them to the client's rate limit. Work is measured in the
  * units of `workDone`, not in time. `budgets.turn` is the work after which a step should yield.
  *
- * `PipeHarness` simulates the chat. In its line protocol, `1|name|password` creates an account, `0|name123`
- * logs in, and `3|to|text` sends a message.
- *
  * IRC reply numbers: 315 end of WHO, 366 end of NAMES, 367 ban, 368 end of bans, 472 unknown mode.
  */
 

@@ -2,11 +2,7 @@
  * A command that visits all of a user's conversations must not block the node. Lookups in the state's tables
  * stand for work, and are counted for each step of the session.
  *
- * `PipeHarness` simulates a chat on two nodes, with fake sockets and time. `SimulatedIrcClient` runs an IRC
- * session on it: `turn()` does its pending work, and `received` is all its output. `session.work(1)` does a
- * single step.
- *
- * In the chat's line protocol (the "pipe protocol"), `1|name|password` creates an account.
+ * `session.work(1)` does a single step.
  *
  * IRC reply numbers: 318 end of WHOIS, 323 end of LIST, 337 end of invitations.
  */

@@ -2,9 +2,6 @@
  * The IRCv3 extension draft/multiline sends a message of several lines as a batch. Ann and bob support it,
  * and `oldClient` does not.
  *
- * `IrcChat` is a chat server on real sockets. A client's `until` waits for the next matching line, and fails
- * the test if none comes. It drops the colon before a one-word last parameter.
- *
  * IRC reply numbers: 366 end of member list (JOIN is done).
  */
 

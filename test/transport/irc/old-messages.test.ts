@@ -1,12 +1,6 @@
 /*
  * Old messages move from memory to the history file. The tiny sizes below move nearly all of them there.
  *
- * `IrcChat` is a chat server on real sockets. A client's `until` waits for the next matching line, and fails
- * the test if none comes. It drops the colon before a one-word last parameter.
- *
- * In the chat's line protocol (the "pipe protocol"), `1|name` creates an account and `3|to|text` sends a
- * message.
- *
  * IRC reply numbers: 366 end of member list (JOIN is done).
  */
 

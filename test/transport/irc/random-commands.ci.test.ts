@@ -1,12 +1,4 @@
-/*
- * A fuzz test: random IRC commands, each followed by a PING that must still be answered.
- *
- * `PipeHarness` simulates a chat on two nodes, with fake sockets and time. `SimulatedIrcClient` runs an IRC
- * session on it: `turn()` does its pending work, and `received` is all its output.
- *
- * In the chat's line protocol (the "pipe protocol"), `1|name|password` creates an account. An account's ID is
- * its name followed by `123`.
- */
+/* A fuzz test: random IRC commands, each followed by a PING that must still be answered. */
 
 import fc from 'fast-check';
 import { expect, test } from 'vitest';

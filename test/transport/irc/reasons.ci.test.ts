@@ -8,8 +8,7 @@
  *
  * `nodes.logIn` opens an IRC connection, and `nodes.ask` sends lines on one and returns the reply. A client
  * in `nodes.paused` does no work until it is taken out. `zoe`, `bob` and `kim` are connections on the pipe
- * protocol, whose commands have no reason. There, `3|to|text` sends a message, `4|id` reads the mailbox, and
- * `5|id` deletes an account.
+ * protocol, whose commands have no reason.
  */
 
 import { describe, expect, it } from 'vitest';

@@ -4,13 +4,6 @@
  *
  * A PING's token contains `upto-ID`, the last message that it covers. The mailbox holds the direct messages
  * that an account has not received yet.
- *
- * `PipeHarness` simulates a chat on two nodes, with fake sockets and time. Its arguments are the nodes'
- * options and the chat's limits. `SimulatedIrcClient` runs an IRC session on it: `turn()` does its pending
- * work, and `received` is all its output.
- *
- * In the chat's line protocol (the "pipe protocol"), `0|id` logs in, `1|name|password` creates an account,
- * and `3|to|text` sends a message. An account's ID is its name followed by `123`.
  */
 
 import { expect, test, vi } from 'vitest';

@@ -3,11 +3,6 @@
  * them over IRC, loses her connection and reconnects to a random node. The server sends a PING after
  * messages, and the client's PONG is a receipt for them. A new connection may repeat only unconfirmed
  * messages.
- *
- * `PipeHarness` simulates a chat on two nodes, with fake sockets and time.
- *
- * In the chat's line protocol (the "pipe protocol"), `0|id|password` logs in, `1|name|password` creates an
- * account, and `3|to|text` sends a message. An account's ID is its name followed by `123`.
  */
 
 import fc from 'fast-check';

@@ -1,12 +1,6 @@
 /*
  * Registration is IRC's handshake: NICK, USER, and a login with PASS or SASL.
  *
- * `PipeHarness` simulates a chat on two nodes, with fake sockets and time. `SimulatedIrcClient` runs an IRC
- * session on it: `turn()` does its pending work, and `received` is all its output.
- *
- * In the chat's line protocol (the "pipe protocol"), `0|id|password` logs in and `1|name|password` creates an
- * account. An account's ID is its name followed by `123`.
- *
  * IRC reply numbers: 001 welcome. Numbers from 400 to 599 are errors. The 900s are SASL results.
  */
 

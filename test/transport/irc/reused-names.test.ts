@@ -3,9 +3,8 @@
  * not show in the later one.
  *
  * `nodes.logIn(name, node)` opens an IRC connection on node 0 or 1, and `nodes.ask` sends lines on one and
- * returns the reply. `nodes.signUp` creates an account, and returns its connection on the pipe protocol.
- * There, `3|to|text` sends a message, and `5|id` deletes an account. A room is deleted when its last member
- * leaves.
+ * returns the reply. `nodes.signUp` creates an account, and returns its connection on the pipe protocol. A
+ * room is deleted when its last member leaves.
  *
  * IRC reply numbers: 311 user, 312 time of the last quit, 333 topic setter, 341 invitation sent.
  *

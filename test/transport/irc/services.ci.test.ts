@@ -2,15 +2,6 @@
  * NickServ and ChanServ. A guest has a temporary account. A visitor has connected without a password where
  * guests are refused, and can only log in or register.
  *
- * `PipeHarness` simulates a chat on two nodes, with fake sockets and time. `SimulatedIrcClient` runs an IRC
- * session on it: `turn()` does its pending work, and `received` is all its output.
- *
- * `IrcChat` is a chat server on real sockets. A client's `until` waits for the next matching line, and fails
- * the test if none comes. It drops the colon before a one-word last parameter.
- *
- * In the chat's line protocol (the "pipe protocol"), `0|id|password` logs in and `1|name|password` creates an
- * account. An account's ID is its name followed by `123`.
- *
  * IRC reply numbers: 001 welcome, 221 user modes, 311 WHOIS user, 366 end of member list (JOIN is done).
  */
 

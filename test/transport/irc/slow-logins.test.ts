@@ -1,13 +1,6 @@
 /*
  * IRC logins must survive slow password checks, concurrent logins and a missing leader.
  *
- * `PipeHarness` simulates a chat on two nodes, with fake sockets and time. Its arguments are the nodes'
- * options and the chat's limits. With `passwords = 'by-hand'`, password checks wait until the test completes
- * them. `SimulatedIrcClient` runs an IRC session on it: `turn()` does its pending work, and `received` is all
- * its output.
- *
- * In the chat's line protocol (the "pipe protocol"), `1|name|password` creates an account.
- *
  * IRC reply numbers: 001 welcome, 903 SASL succeeded, 904 SASL failed. The 900s are SASL results.
  */
 

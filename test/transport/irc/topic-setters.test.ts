@@ -2,12 +2,6 @@
  * The chat stores no author with a topic. The IRC server finds it by searching the room's last 500 lines, and
  * caches the result.
  *
- * `PipeHarness` simulates a chat on two nodes, with fake sockets and time. `SimulatedIrcClient` runs an IRC
- * session on it: `turn()` does its pending work, and `received` is all its output.
- *
- * In the chat's line protocol (the "pipe protocol"), `1|name|password` creates an account and `3|to|text`
- * sends a message.
- *
  * IRC reply numbers: 332 topic, 333 topic setter and time.
  */
 

@@ -1,4 +1,4 @@
-/* Browser IRC clients connect over a WebSocket at `/irc`. `IrcChat` is a chat server on real sockets. */
+/* Browser IRC clients connect over a WebSocket at `/irc`. */
 
 import { once } from 'node:events';
 import { createServer, type Server } from 'node:http';

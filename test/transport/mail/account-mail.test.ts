@@ -7,12 +7,6 @@
  * (retry later) or `refused`. Before it is delivered, a node calls `claim` to record it in the log, so that
  * only one node sends it.
  *
- * `PipeHarness` simulates a chat on two nodes, with fake sockets and time. Its first arguments are the nodes'
- * options, the chat's limits, and the list of rules versions (the chat runs the last).
- *
- * In the chat's line protocol (the "pipe protocol"), `0|id|password` logs in, `1|name|password` creates an
- * account, and `3|to|text` sends a message. An account's ID is its name followed by `123`.
- *
  * In `requestPasswordReset(address, 'here')`, `here` stands for the client's IP address. A reminder is due
  * after an hour of absence. `read|conversation|id` marks a conversation as read, and `comment|id|text` is a
  * reply that appears only in its thread.

@@ -4,12 +4,6 @@
  * `profile|hours|…` sets a user's quiet hours, which delay reminders. The fake `send` returns `taken`
  * (accepted) or `not-now` (retry later). Its `claim` argument records the reminder in the log, and resolves
  * to whether this node may deliver it.
- *
- * `PipeHarness` simulates a chat on two nodes, with fake sockets and time. Its first arguments are the nodes'
- * options, the chat's limits, and the list of rules versions (the chat runs the last).
- *
- * In the chat's line protocol (the "pipe protocol"), `0|id|password` logs in, `1|name|password` creates an
- * account, and `3|to|text` sends a message. An account's ID is its name followed by `123`.
  */
 
 import { setImmediate } from 'node:timers/promises';

@@ -1,8 +1,5 @@
 /*
  * A node shares each pending password reset with its peers, so that another node sends the email if it fails.
- *
- * `PipeHarness` simulates a chat on two nodes, with fake sockets and time. Its first arguments are the nodes'
- * options, the chat's limits, and the list of rules versions (the chat runs the last).
  */
 
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';

@@ -1,12 +1,7 @@
 /*
- * Tests `PeerLinks` over loopback TCP while peers join, move, restart and exit. In a line such as
- * `connected n2 ab`, `ab` is the start of the peer's data folder ID.
- *
- * An `Endpoint` is one node's `PeerLinks`. `open(peers)` returns its address. It records its listener's
- * `calls`, its link `events`, and the `texts` that it has received.
+ * Tests `PeerLinks` over loopback TCP while peers join, move, restart and exit.
  *
  * The call `connected` is about a connection that the node has dialled, and `accepted` about an incoming one.
- * A `RawClient` is a bare TCP connection, whose `ended` resolves with all that it has received.
  */
 
 import { createServer, type Server, type Socket } from 'node:net';

@@ -4,10 +4,6 @@
  *
  * The answer to the main connection's greeting carries a token, with which the second connection identifies
  * itself.
- *
- * An `Endpoint` is one node's `PeerLinks`. `open(peers)` returns its address. It records its listener's
- * `calls`, its link `events`, and the `texts` that it has received. In the call `connected n2 ab`, `ab` is
- * the start of the peer's data folder ID.
  */
 
 import { connect, createServer, type AddressInfo, type Socket } from 'node:net';

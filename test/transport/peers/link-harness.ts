@@ -44,6 +44,7 @@ export class Endpoint implements PeerNetworkListener {
     return frame[0] === '!'.codePointAt(0);
   }
 
+  /** Opens the links to these peers, and returns the address on which this node listens. */
   async open(
     peers: Readonly<Record<string, Address>>,
     { listenHosts, ...changes }: Partial<PeerLinksOptions> & { listenHosts?: readonly string[] } = {},

@@ -2,10 +2,6 @@
  * With a cluster secret, `PeerLinks` uses TLS with a pre-shared key. Such credentials have the kind `proved`.
  *
  * `node` returns a test endpoint (`end`) and its address (`at`).
- *
- * An `Endpoint` is one node's `PeerLinks`. `open(peers)` returns its address. It records its listener's
- * `calls`, its link `events`, and the `texts` that it has received. In the call `connected n2 ab`, `ab` is
- * the start of the peer's data folder ID.
  */
 
 import { createServer, connect, type Server, type Socket } from 'node:net';

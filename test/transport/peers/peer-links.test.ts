@@ -1,14 +1,8 @@
 /*
- * Tests `PeerLinks`, the connections between nodes, over loopback TCP. In a line such as `connected n2 ab`,
- * `ab` is the start of the peer's data folder ID.
+ * Tests `PeerLinks`, the connections between nodes, over loopback TCP.
  *
  * A connection opens with a greeting, and the receiver sends receipts for what it reads. The event `refused`
  * means that this node rejected a peer, and `refused-by` the reverse.
- *
- * An `Endpoint` is one node's `PeerLinks`. `open(peers)` returns its address. It records its listener's
- * `calls`, its link `events`, and the `texts` that it has received.
- *
- * A `RawClient` is a bare TCP connection, whose `ended` resolves with all that it has received.
  */
 
 import { createServer, type Server, type Socket } from 'node:net';

@@ -1,15 +1,4 @@
-/*
- * Limits that protect a node from one address.
- *
- * `PipeHarness` simulates a chat on two nodes, with fake sockets and time. Its first arguments are the nodes'
- * options, the chat's limits, and the list of rules versions (the chat runs the last). A connection's `send`
- * runs the nodes until they are idle, and returns the lines received. `sendRaw` only passes bytes to the
- * node.
- *
- * In the chat's line protocol (the "pipe protocol"), `0|id|password` logs in, `1|name|password` creates an
- * account, `2` lists accounts, and `4|id` reads the mailbox (undelivered messages). An account's ID is its
- * name followed by `123`. `hello|clientId|1` identifies a client, which then numbers its requests (`#1|…`).
- */
+/* Limits that protect a node from one address. */
 
 import { describe, expect, it } from 'vitest';
 import { AbuseLimitsSchema } from '../../../src/config/limits-schema.ts';

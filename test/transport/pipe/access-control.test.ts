@@ -1,16 +1,6 @@
 /*
  * Checks who may see and do what in the chat's line protocol. A connection comes from a loopback listener,
  * which is trusted more, unless it uses `NETWORK`.
- *
- * `PipeHarness` simulates a chat on two nodes, with fake sockets and time. Its arguments are the nodes'
- * options and the chat's limits. A connection's `send` runs the nodes until they are idle, and returns the
- * lines received. `sendRaw` only passes bytes to the node. `log.run()` applies the submitted commands.
- *
- * In the chat's line protocol (the "pipe protocol"), `0|id|password` logs in, `1|name|password` creates an
- * account, `2` lists accounts, `3|to|text` sends a message, `4|id` reads the mailbox (undelivered messages),
- * and `5|id` deletes an account. An account's ID is its name followed by `123`. `hello|clientId|1` identifies
- * a client, which then numbers its requests (`#1|…`). With `|device`, it is pushed all of its account's
- * conversations.
  */
 
 import { describe, expect, it } from 'vitest';

@@ -1,13 +1,4 @@
-/*
- * Tests the search for accounts by a regular expression, which must not be able to stall a node.
- *
- * `PipeHarness` simulates a chat on two nodes, with fake sockets and time. A connection's `send` runs the
- * nodes until they are idle, and returns the lines received. `sendRaw` only passes bytes to the node.
- * `log.run()` applies the submitted commands.
- *
- * In the chat's line protocol (the "pipe protocol"), `1|name` creates an account and `2|pattern` searches
- * accounts.
- */
+/* Tests the search for accounts by a regular expression, which must not be able to stall a node. */
 
 import { describe, expect, it } from 'vitest';
 import { PipeHarness } from './pipe-harness.ts';

@@ -2,14 +2,6 @@
  * Activity is a user's list of mentions and thread replies. It has its own marks, pushed as
  * `!activity-marks|readUpTo|openedIds|mutedThreads`. `activity-read|ID` moves its read mark, and with `|only`
  * marks a single entry as opened. A comment is a reply that appears only in its thread.
- *
- * `Team(version)` is a simulated chat in which ann (the owner), ben and cleo are in #hall. `request` returns
- * the lines of a reply, and `outcome` only the last, as `code|text`. `restored()` is the state after a round
- * trip through a snapshot. `summary` is a room's line in a user's list of conversations. `device` logs in a
- * client that is pushed all of its account's conversations.
- *
- * In `withPost()`, ann has sent the message with the ID `post`, and everyone has read it. `3|to|text` sends a
- * message, and later messages have the IDs `post + 1`, `post + 2`, and so on.
  */
 
 import { describe, expect, it } from 'vitest';

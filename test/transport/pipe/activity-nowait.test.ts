@@ -1,8 +1,7 @@
 /*
  * A query holds up its connection's later commands. With `nowait`, those that need the index of Activity
- * reply at once while it is not built. `PipeHarness` simulates a chat with fake sockets and time. Reads of
- * its history file complete only in `history.raw.settle()`, so a request that waited for the index would
- * hang.
+ * reply at once while it is not built. Reads of its history file complete only in `history.raw.settle()`, so
+ * a request that waited for the index would hang.
  */
 
 import { describe, expect, it } from 'vitest';

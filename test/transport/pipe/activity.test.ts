@@ -4,15 +4,6 @@
  * After `activity|watch`, a device gets an `!activity|…` push for each new entry. Entries come from an index
  * that is built in the background. Old messages are in the history file, whose reads complete only in
  * `history.raw.settle()`.
- *
- * `PipeHarness` simulates a chat on two nodes, with fake sockets and time. Its first arguments are the nodes'
- * options, the chat's limits, and the list of rules versions (the chat runs the last). A connection's `send`
- * runs the nodes until they are idle, and returns the lines received.
- *
- * In the chat's line protocol (the "pipe protocol"), `0|id` logs in, `1|name` creates an account, and
- * `3|to|text` sends a message. An account's ID is its name followed by `123`. `hello|clientId|1` identifies a
- * client, which then numbers its requests (`#1|…`). With `|device`, it is pushed all of its account's
- * conversations.
  */
 
 import { describe, expect, it } from 'vitest';

@@ -6,8 +6,8 @@
  * the last line of the reply, and `list` all lines. `open(name, line)` reconnects, by default with a login.
  * `operate` runs an operator command, and returns `ordered` or the reason for its refusal.
  *
- * `1|name|password` creates an account, `0|name123|password` logs in, and `vouch` is a single sign-on.
- * `app|label|password` creates an app password, and `hook|room|name|code` a webhook.
+ * `vouch` is a single sign-on. `app|label|password` creates an app password, and `hook|room|name|code` a
+ * webhook.
  */
 
 import { beforeEach, describe, expect, it } from 'vitest';

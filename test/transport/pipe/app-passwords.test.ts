@@ -4,18 +4,6 @@
  * `app|NAME|CODE` creates one, `apps` lists them, and `unapp|NAME` revokes one. `pass|…` would create a login
  * code.
  *
- * `PipeHarness` simulates a chat on two nodes, with fake sockets and time. Its first arguments are the nodes'
- * options, the chat's limits, and the list of rules versions (the chat runs the last). A connection's `send`
- * runs the nodes until they are idle, and returns the lines received. `sendRaw` only passes bytes to the
- * node. With `passwords = 'by-hand'`, password checks wait until the test completes them.
- * `SimulatedIrcClient` runs an IRC session on it: `turn()` does its pending work, and `received` is all its
- * output.
- *
- * In the chat's line protocol (the "pipe protocol"), `0|id|password` logs in, `1|name|password` creates an
- * account, and `5|id` deletes an account. An account's ID is its name followed by `123`. `hello|clientId|1`
- * identifies a client, which then numbers its requests (`#1|…`). With `|device`, it is pushed all of its
- * account's conversations.
- *
  * IRC reply numbers: 001 welcome.
  */
 

@@ -1,18 +1,8 @@
 /*
- * A turn is one uninterrupted piece of work on the event loop. These tests count reads of the state to check
- * that turns stay short.
+ * These tests count reads of the state to check that a node's turns of the event loop stay short.
  *
  * `lineHead` reads a message's metadata, while `line` and `get` also decode its text. `talk|a,b` starts a
  * group conversation.
- *
- * `PipeHarness` simulates a chat on two nodes, with fake sockets and time. A connection's `send` runs the
- * nodes until they are idle, and returns the lines received. `sendRaw` only passes bytes to the node.
- * `endInput` half-closes a connection.
- *
- * In the chat's line protocol (the "pipe protocol"), `0|id` logs in, `3|to|text` sends a message, and `4|id`
- * reads the mailbox (undelivered messages). An account's ID is its name followed by `123`. `hello|clientId|1`
- * identifies a client, which then numbers its requests (`#1|…`). With `|device`, it is pushed all of its
- * account's conversations.
  */
 
 import { setImmediate as nextTurn } from 'node:timers/promises';

@@ -1,15 +1,4 @@
-/*
- * A node that cannot serve refuses `hello`, so that the client tries another node. `log.begin()` marks a
- * restarted node as caught up.
- *
- * `log.elect` sets the leader that the node knows of.
- *
- * `PipeHarness` simulates a chat on two nodes, with fake sockets and time. A connection's `send` runs the
- * nodes until they are idle, and returns the lines received. `sendRaw` only passes bytes to the node.
- *
- * In the chat's line protocol (the "pipe protocol"), `1|name` creates an account. An account's ID is its name
- * followed by `123`. `hello|clientId|1` identifies a client, which then numbers its requests (`#1|…`).
- */
+/* A node that cannot serve refuses `hello`, so that the client tries another node. */
 
 import { describe, expect, it } from 'vitest';
 import { nodeId } from '../../../src/base/ordered-log.ts';

@@ -1,14 +1,4 @@
-/*
- * Options can change while a node runs.
- *
- * `PipeHarness` simulates a chat on two nodes, with fake sockets and time. A connection's `send` runs the
- * nodes until they are idle, and returns the lines received. `sendRaw` only passes bytes to the node.
- * `log.open` counts the commands that are submitted but not yet applied.
- *
- * In the chat's line protocol (the "pipe protocol"), `0|id|password` logs in, `1|name|password` creates an
- * account, `2` lists accounts, `3|to|text` sends a message, and `4|id` reads the mailbox (undelivered
- * messages). An account's ID is its name followed by `123`.
- */
+/* Options can change while a node runs. */
 
 import { describe, expect, it } from 'vitest';
 import { AbuseLimitsSchema } from '../../../src/config/limits-schema.ts';

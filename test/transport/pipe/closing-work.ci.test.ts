@@ -1,10 +1,6 @@
 /*
  * A closing connection first gets the lines that it has not been sent. That must not stall the node, however
  * far behind it is. Work is counted (`src/base/work.ts`).
- *
- * `PipeHarness` simulates a chat on two nodes, with fake sockets and time. `sendRaw` only passes bytes to the
- * node. In the chat's line protocol (the "pipe protocol"), `0|id` logs in and `3|to|text` sends a message.
- * `hello|clientId|1|device` identifies a client that is pushed all of its account's conversations.
  */
 
 import { describe, expect, it, vi } from 'vitest';

@@ -4,10 +4,6 @@
  *
  * The rules are the versioned code that executes commands. `RULES` lists all versions, and a chat runs the
  * last one that it is given.
- *
- * `PipeHarness` simulates a chat on two nodes, with fake sockets and time. Its first arguments are the nodes'
- * options, the chat's limits, and the list of rules versions. A connection's `send` runs the nodes until they
- * are idle, and returns the lines received.
  */
 
 import { describe, expect, it } from 'vitest';

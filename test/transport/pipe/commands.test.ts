@@ -1,10 +1,6 @@
 /*
  * The commands of the original protocol: 0 log in, 1 create account, 2 list accounts, 3 send, 4 read mailbox,
  * 5 delete account.
- *
- * `PipeHarness` simulates a chat on two nodes, with fake sockets and time. Its first arguments are the nodes'
- * options, the chat's limits, and the list of rules versions (the chat runs the last). A connection's `send`
- * runs the nodes until they are idle, and returns the lines received.
  */
 
 import { describe, expect, it } from 'vitest';

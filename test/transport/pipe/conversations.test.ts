@@ -1,13 +1,6 @@
 /*
- * A plain connection, such as `nc`, gets readable text. A device has sent `hello|…|device`, and gets `@id|…`
- * lines that it acknowledges with `6|id`. `3|to|text` sends a message.
- *
- * `PipeHarness` simulates a chat on two nodes, with fake sockets and time. A connection's `send` runs the
- * nodes until they are idle, and returns the lines received.
- *
- * In the chat's line protocol (the "pipe protocol"), `0|id` logs in, `1|name` creates an account, and
- * `6|messageId` acknowledges messages. An account's ID is its name followed by `123`. `hello|clientId|1`
- * identifies a client, which then numbers its requests (`#1|…`).
+ * Rooms, search and threads in the pipe protocol. A plain connection, such as `nc`, gets readable text. A
+ * device has sent `hello|…|device`, and gets `@id|…` lines that it acknowledges with `6|id`.
  */
 
 import { describe, expect, it } from 'vitest';

@@ -1,8 +1,6 @@
 /*
  * A forwarded or saved message repeats the addresses of the original's files, and so is their "copy". The
  * node marks a deleted file with `&gone=yes`, and sends `!reload` to the devices that can read a copy.
- *
- * `Team(version)` is a simulated chat in which ann, ben and cleo are in #hall. `3|to|text` sends a message.
  */
 
 import { describe, expect, it } from 'vitest';

@@ -5,15 +5,6 @@
  * A node confirms arrived messages with a command in the log, here after 20 ms. A socket in
  * `chat.unreachable` accepts bytes, but they never arrive. An incarnation is one run of a node, as recorded
  * in the log.
- *
- * `PipeHarness` simulates a chat on two nodes, with fake sockets and time. A connection's `send` runs the
- * nodes until they are idle, and returns the lines received. `sendRaw` only passes bytes to the node.
- * `log.run()` applies the submitted commands. `log.runUnseen()` applies commands so that the node sees them
- * only in a snapshot. `endInput` half-closes a connection.
- *
- * In the chat's line protocol (the "pipe protocol"), `0|id` logs in, `1|name` creates an account, `3|to|text`
- * sends a message, `4|id` reads the mailbox (undelivered messages), and `5|id` deletes an account. An
- * account's ID is its name followed by `123`.
  */
 
 import { describe, expect, it } from 'vitest';

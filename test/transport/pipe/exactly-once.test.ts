@@ -4,15 +4,6 @@
  *
  * `@id|sender|time|text` is a message pushed to such a client, which stays in flight until it is
  * acknowledged. `#2|+|…` is a reply line that is not the last.
- *
- * `PipeHarness` simulates a chat on two nodes, with fake sockets and time. Its arguments are the nodes'
- * options and the chat's limits. A connection's `send` runs the nodes until they are idle, and returns the
- * lines received. `sendRaw` only passes bytes to the node. After `log.number()`, submitted commands can no
- * longer be withdrawn.
- *
- * In the chat's line protocol (the "pipe protocol"), `0|id|password` logs in, `1|name|password` creates an
- * account, `2` lists accounts, `3|to|text` sends a message, `5|id` deletes an account, and `6|messageId`
- * acknowledges messages. An account's ID is its name followed by `123`.
  */
 
 import { describe, expect, it } from 'vitest';

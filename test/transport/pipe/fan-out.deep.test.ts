@@ -1,15 +1,6 @@
 /*
  * Work for many connections or many commands is split over turns of the event loop, so that other clients are
  * not delayed.
- *
- * `PipeHarness` simulates a chat on two nodes, with fake sockets and time. A connection's `send` runs the
- * nodes until they are idle, and returns the lines received. `sendRaw` only passes bytes to the node.
- * `log.run()` applies the submitted commands. `log.open` counts the commands that are submitted but not yet
- * applied.
- *
- * In the chat's line protocol (the "pipe protocol"), `1|name` creates an account and `3|to|text` sends a
- * message. `hello|clientId|1` identifies a client, which then numbers its requests (`#1|…`). With `|device`,
- * it is pushed all of its account's conversations.
  */
 
 import { describe, expect, it } from 'vitest';

@@ -1,9 +1,6 @@
 /*
  * `follow|ID|yes` gives a user a thread's later replies in Activity, their list of mentions and replies. A
- * comment is a reply that appears only in its thread, and `3|to|text` sends a message.
- *
- * `Team(version)` is a simulated chat in which ann (the owner), ben and cleo are in #hall. `request` returns
- * the lines of a reply, and `outcome` only the last, as `code|text`.
+ * comment is a reply that appears only in its thread.
  */
 
 import { describe, expect, it } from 'vitest';

@@ -1,15 +1,6 @@
 /*
  * Tests how the node splits its input into commands, and orders the replies to pipelined ones, which are sent
  * without waiting. A push is a line that the node sends on its own, such as a new message.
- *
- * `PipeHarness` simulates a chat on two nodes, with fake sockets and time. A connection's `send` runs the
- * nodes until they are idle, and returns the lines received. `sendRaw` only passes bytes to the node.
- * `log.open` counts the commands that are submitted but not yet applied. `endInput` half-closes a connection.
- *
- * In the chat's line protocol (the "pipe protocol"), `0|id` logs in, `1|name|password` creates an account,
- * `2` lists accounts, `3|to|text` sends a message, `4|id` reads the mailbox (undelivered messages), and
- * `5|id` deletes an account. An account's ID is its name followed by `123`. A request may start with a tag
- * (`#x|`), which its reply repeats.
  */
 
 import { describe, expect, it } from 'vitest';

@@ -1,8 +1,6 @@
 /*
  * A node also submits commands of its own: `trim` deletes expired data, and `clock` reports its wall clock to
  * the cluster.
- *
- * `PipeHarness` simulates a chat on two nodes, with fake sockets and time.
  */
 
 import { describe, expect, it, vi } from 'vitest';

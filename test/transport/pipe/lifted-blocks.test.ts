@@ -1,10 +1,6 @@
 /*
  * Messages that a user sent while blocked stay hidden after `unblock`, so the state remembers lifted blocks.
  * Some tests compare version 6 of the rules with version 5.
- *
- * `Team(version)` is a simulated chat in which ann (the owner), ben and cleo are in #hall. `request` returns
- * the lines of a reply, and `outcome` only the last, as `code|text`. `restored()` is the state after a round
- * trip through a snapshot. `3|to|text` sends a message.
  */
 
 import { describe, expect, it } from 'vitest';

@@ -1,15 +1,6 @@
 /*
  * Tests the limits that keep one client from exhausting a node. `isPaused` means that the node has stopped
  * reading from the socket. `maxHeldBytes` limits the memory that all connections hold together.
- *
- * `PipeHarness` simulates a chat on two nodes, with fake sockets and time. Its arguments are the nodes'
- * options and the chat's limits. A connection's `send` runs the nodes until they are idle, and returns the
- * lines received. `sendRaw` only passes bytes to the node. `log.open` counts the commands that are submitted
- * but not yet applied.
- *
- * In the chat's line protocol (the "pipe protocol"), `1|name` creates an account, `2` lists accounts,
- * `3|to|text` sends a message, and `4|id` reads the mailbox (undelivered messages). An account's ID is its
- * name followed by `123`. A request may start with a tag (`#x|`), which its reply repeats.
  */
 
 import { describe, expect, it } from 'vitest';

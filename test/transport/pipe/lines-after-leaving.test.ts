@@ -2,9 +2,6 @@
  * What a device is pushed of a private room while its user leaves. A node pushes from its own replica. Until
  * it has applied the departure, it may push older lines. Afterwards it pushes none, so a line that was
  * written after the departure never arrives.
- *
- * `PipeHarness` simulates a chat with fake sockets and time. In its protocol, `0|name123` logs in,
- * `3|to|text` sends a message, and `hello|clientId|floor|device` connects a device.
  */
 
 import { describe, expect, it } from 'vitest';

@@ -1,13 +1,6 @@
 /*
  * Tests logins and logouts in the chat's line protocol. An account can be logged in on only one plain
  * connection.
- *
- * `PipeHarness` simulates a chat on two nodes, with fake sockets and time. A connection's `send` runs the
- * nodes until they are idle, and returns the lines received. `sendRaw` only passes bytes to the node.
- *
- * In the chat's line protocol (the "pipe protocol"), `0|id|password` logs in, `1|name|password` creates an
- * account, `3|to|text` sends a message, `4|id` reads the mailbox (undelivered messages), and `5|id` deletes
- * an account. An account's ID is its name followed by `123`.
  */
 
 import { describe, expect, it } from 'vitest';

@@ -1,14 +1,4 @@
-/*
- * A reply larger than a connection's output limit is written in pieces, as the client reads it.
- *
- * `PipeHarness` simulates a chat on two nodes, with fake sockets and time. A connection's `send` runs the
- * nodes until they are idle, and returns the lines received. `sendRaw` only passes bytes to the node.
- * `log.run()` applies the submitted commands.
- *
- * In the chat's line protocol (the "pipe protocol"), `0|id` logs in, `3|to|text` sends a message, and `4|id`
- * reads the mailbox (undelivered messages). An account's ID is its name followed by `123`. `hello|clientId|1`
- * identifies a client, which then numbers its requests (`#1|…`).
- */
+/* A reply larger than a connection's output limit is written in pieces, as the client reads it. */
 
 import { describe, expect, it } from 'vitest';
 import { nodeId } from '../../../src/base/ordered-log.ts';

@@ -1,9 +1,4 @@
-/*
- * Names that differ only in letters such as i, I, l and L. Some of them look alike, and others do not.
- *
- * `Team` is a simulated chat in which ann, ben and cleo are in #hall. `outcome` returns the last line of a
- * reply, as `code|text`. `3|to|text` sends a message, and `1|name|password` creates an account.
- */
+/* Names that differ only in letters such as i, I, l and L. Some of them look alike, and others do not. */
 
 import { describe, expect, it } from 'vitest';
 import { messageId } from '../../../src/chat/ids.ts';

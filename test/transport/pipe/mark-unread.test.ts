@@ -1,14 +1,6 @@
 /*
  * `unread|ID` marks a conversation as unread from that message on, and `read|ROOM|ID` moves the read mark.
  * `!changed|` asks a device to reload its list of conversations (`chats`).
- *
- * `PipeHarness` simulates a chat on two nodes, with fake sockets and time. Its first arguments are the nodes'
- * options, the chat's limits, and the list of rules versions (the chat runs the last). A connection's `send`
- * runs the nodes until they are idle, and returns the lines received.
- *
- * In the chat's line protocol (the "pipe protocol"), `0|id` logs in and `3|to|text` sends a message. An
- * account's ID is its name followed by `123`. `hello|clientId|1` identifies a client, which then numbers its
- * requests (`#1|…`). With `|device`, it is pushed all of its account's conversations.
  */
 
 import { describe, expect, it } from 'vitest';

@@ -1,14 +1,4 @@
-/*
- * An account's ID is its name followed by `123`.
- *
- * `PipeHarness` simulates a chat on two nodes, with fake sockets and time. Its first arguments are the nodes'
- * options, the chat's limits, and the list of rules versions (the chat runs the last). A connection's `send`
- * runs the nodes until they are idle, and returns the lines received. `sendRaw` only passes bytes to the
- * node. `log.run()` applies the submitted commands.
- *
- * In the chat's line protocol (the "pipe protocol"), `0|id` logs in, `1|name|password` creates an account,
- * `2` lists accounts, `3|to|text` sends a message, and `5|id` deletes an account.
- */
+/* Which account names and display names a node accepts. */
 
 import { describe, expect, it } from 'vitest';
 import { RULES } from '../../../src/chat/versions.ts';

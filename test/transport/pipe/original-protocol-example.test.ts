@@ -1,13 +1,4 @@
-/*
- * Checks compatibility with the chat whose protocol Conclave extends.
- *
- * `PipeHarness` simulates a chat on two nodes, with fake sockets and time. `endInput` half-closes a
- * connection.
- *
- * In the chat's line protocol (the "pipe protocol"), `1|name` creates an account, `2|pattern` searches
- * accounts, `3|to|text` sends a message, `4|id` reads the mailbox (undelivered messages), and `5|id` deletes
- * an account. An account's ID is its name followed by `123`.
- */
+/* Checks compatibility with the chat whose protocol Conclave extends. */
 
 import { describe, expect, it } from 'vitest';
 import { PipeHarness, type SimulatedConnection } from './pipe-harness.ts';

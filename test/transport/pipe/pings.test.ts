@@ -1,9 +1,6 @@
 /*
  * A client checks its node by repeating its `hello`. A "ping" is one that changes nothing, and it must not
  * reach the log. In `hello|id|floor`, the floor confirms the replies to all commands with lower numbers.
- *
- * `PipeHarness` simulates a chat on two nodes, with fake sockets and time. `1|name` creates an account, and
- * `0|name123` logs in to it.
  */
 
 import { describe, expect, it } from 'vitest';

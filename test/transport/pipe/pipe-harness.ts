@@ -284,7 +284,10 @@ export class SimulatedConnection {
   }
 }
 
-/** Two nodes that share an in-memory log, with simulated sockets, password hashing and time. */
+/**
+ * A chat on two nodes that share an in-memory log, with simulated sockets, password hashing and time. Its
+ * connections speak the pipe protocol, whose common lines are in docs/testing.md, "Reading a test".
+ */
 export class PipeHarness {
   readonly cluster: LocalCluster;
   readonly nodes: HarnessNode[];
@@ -300,6 +303,11 @@ export class PipeHarness {
   nowMs = 0;
   #sockets = 0;
 
+  /**
+   * @param options of both nodes.
+   * @param limits of the chat.
+   * @param rules the versions of the rules. The chat runs the last one.
+   */
   constructor(
     options: Partial<PipeOptions> = {},
     limits: Partial<ChatLimits> = {},

@@ -1,10 +1,6 @@
 /*
  * Tests the chat's line protocol on real sockets. `serveChat(1, 8)` starts a server on version 1 of the chat
  * rules, with at most 8 connections. The first line of every transcript is the greeting.
- *
- * In the chat's line protocol (the "pipe protocol"), `0|id|password` logs in, `1|name|password` creates an
- * account, `2|pattern` searches accounts, `3|to|text` sends a message, and `4|id` reads the mailbox
- * (undelivered messages). An account's ID is its name followed by `123`.
  */
 
 import { once } from 'node:events';

@@ -1,12 +1,4 @@
-/*
- * `picture|ID` sets an upload as the profile picture, and `picture|` removes it.
- *
- * `Team(version)` is a simulated chat in which ann (the owner), ben and cleo are in #hall. `request` returns
- * the lines of a reply, and `outcome` only the last, as `code|text`. `restored()` is the state after a round
- * trip through a snapshot. `device` logs in a client that is pushed all of its account's conversations.
- *
- * `3|to|text` sends a message and `5|id` deletes an account. An account's ID is its name followed by `123`.
- */
+/* `picture|ID` sets an upload as the profile picture, and `picture|` removes it. */
 
 import { describe, expect, it } from 'vitest';
 import { runView } from '../../../src/base/run-view.ts';

@@ -1,13 +1,6 @@
 /*
- * A plain connection, such as `nc`, gets readable text. A device also gets `!…` notices, such as `!changed`,
- * which asks it to reload its conversations.
- *
- * `PipeHarness` simulates a chat on two nodes, with fake sockets and time. Its first arguments are the nodes'
- * options, the chat's limits, and the list of rules versions (the chat runs the last). A connection's `send`
- * runs the nodes until they are idle, and returns the lines received.
- *
- * In the chat's line protocol (the "pipe protocol"), `1|name|password` creates an account and `3|to|text`
- * sends a message. `hello|clientId|1` identifies a client, which then numbers its requests (`#1|…`).
+ * Profiles and room settings in the pipe protocol. A plain connection, such as `nc`, gets readable text. A
+ * device also gets `!…` notices, such as `!changed`, which asks it to reload its conversations.
  */
 
 import { describe, expect, it } from 'vitest';

@@ -1,13 +1,6 @@
 /*
  * A query is a request that only reads the state. Long replies are built over several turns of the event
  * loop.
- *
- * `PipeHarness` simulates a chat on two nodes, with fake sockets and time. A connection's `send` runs the
- * nodes until they are idle, and returns the lines received. `sendRaw` only passes bytes to the node.
- * `log.run()` applies the submitted commands.
- *
- * In the chat's line protocol (the "pipe protocol"), `3|to|text` sends a message. A request may start with a
- * tag (`#x|`), which its reply repeats.
  */
 
 import { describe, expect, it, vi } from 'vitest';

@@ -1,9 +1,5 @@
 /*
  * Fuzz tests of the chat's line protocol, whose fields are separated by `|`. The digits 0 to 6 are commands.
- *
- * `PipeHarness` simulates a chat on two nodes, with fake sockets and time. A connection's `send` runs the
- * nodes until they are idle, and returns the lines received. `sendRaw` only passes bytes to the node.
- * `endInput` half-closes a connection.
  */
 
 import fc from 'fast-check';

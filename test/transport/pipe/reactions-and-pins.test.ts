@@ -1,16 +1,9 @@
 /*
- * A plain connection, such as `nc`, gets readable text. A device has sent `hello|…|device`, and also gets
- * `!…` notices. `3|to|text` sends a message.
+ * Replies, reactions and pins in the pipe protocol. A plain connection, such as `nc`, gets readable text. A
+ * device has sent `hello|…|device`, and also gets `!…` notices.
  *
  * Numbers in commands are message IDs. Joins have IDs too, so the first message in a room of two is 3.
  * `!reactions|room|id|emoji count names` lists a message's reactions.
- *
- * `PipeHarness` simulates a chat on two nodes, with fake sockets and time. Its first arguments are the nodes'
- * options, the chat's limits, and the list of rules versions (the chat runs the last). A connection's `send`
- * runs the nodes until they are idle, and returns the lines received.
- *
- * In the chat's line protocol (the "pipe protocol"), `1|name` creates an account. `hello|clientId|1`
- * identifies a client, which then numbers ("tags") its requests (`#1|…`).
  */
 
 import { describe, expect, it } from 'vitest';

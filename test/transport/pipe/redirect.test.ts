@@ -4,10 +4,6 @@
  *
  * `change` returns `news` if the list differs from the last one. The second argument of `noticeFor` is the
  * result code of the reply that the notice would accompany.
- *
- * `PipeHarness` simulates a chat on two nodes, with fake sockets and time.
- *
- * `hello|clientId|1` identifies a client, which then numbers its requests (`#1|…`).
  */
 
 import { describe, expect, it } from 'vitest';

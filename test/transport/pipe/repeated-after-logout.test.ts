@@ -1,10 +1,6 @@
 /*
  * A client keeps the results of its numbered commands after its login has ended. The messages of `4|id`,
  * which reads a mailbox, are read anew for each repeat, so they would show later edits.
- *
- * In the chat's line protocol, `0|id|password` logs in, `1|name|password` creates an account, `2` lists the
- * accounts, and `3|to|text` sends a message. An account's ID is its name followed by `123`. After `hello`, a
- * client numbers its commands, as in `#2|…`, and repeats one by sending its number again.
  */
 
 import { describe, expect, it } from 'vitest';

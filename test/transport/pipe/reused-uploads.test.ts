@@ -1,13 +1,6 @@
 /*
  * An upload can be attached only once. `file|`, `files|`, `answer|` (a file as a reply) and `picture|` all
  * take the ID of an upload.
- *
- * `Team(version)` is a simulated chat in which ann (the owner), ben and cleo are in #hall. `request` returns
- * the lines of a reply, and `outcome` only the last, as `code|text`. `device` logs in a client that is pushed
- * all of its account's conversations.
- *
- * In the chat's line protocol (the "pipe protocol"), `3|to|text` sends a message. A request may start with a
- * tag (`#x|`), which its reply repeats.
  */
 
 import { describe, expect, it } from 'vitest';

@@ -1,11 +1,4 @@
-/*
- * A room has an ASCII name, such as #buro, and may have a free-form display name, such as Büro.
- *
- * `Team(version)` is a simulated chat in which ann (the owner), ben and cleo are in #hall. `request` returns
- * the lines of a reply, and `outcome` only the last, as `code|text`. `restored()` is the state after a round
- * trip through a snapshot. `summary` is a room's line in a user's list of conversations. `device` logs in a
- * client that is pushed all of its account's conversations.
- */
+/* A room has an ASCII name, such as #buro, and may have a free-form display name, such as Büro. */
 
 import { describe, expect, it } from 'vitest';
 import { readChat, readRoom } from '../../../src/client/rooms.ts';

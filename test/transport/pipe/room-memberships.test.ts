@@ -1,12 +1,6 @@
 /*
  * What an account's memberships record, and how they are limited: invitations to rooms, group conversations,
  * and the rooms of a deleted account. Some tests compare version 6 of the rules with version 5.
- *
- * `Team(version)` is a simulated chat in which ann (the owner), ben and cleo are in #hall. `request` returns
- * the lines of a reply, and `outcome` only the last, as `code|text`. `restored()` is the state after a round
- * trip through a snapshot.
- *
- * `5|id` deletes an account. An account's ID is its name followed by `123`.
  */
 
 import { describe, expect, it } from 'vitest';

@@ -1,9 +1,6 @@
 /*
  * How a node resolves typed room names, and refuses new ones that look like another room's. A room has an
  * ASCII address, and may have a display name: `create|#Büro|name=#x` creates #x, which is shown as Büro.
- *
- * `Team` is a simulated chat in which ann, ben and cleo are in #hall. `request` returns the lines of a reply,
- * and `outcome` only the last, as `code|text`. `3|to|text` sends a message.
  */
 
 import fc from 'fast-check';

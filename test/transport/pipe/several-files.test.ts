@@ -1,15 +1,6 @@
 /*
  * `files|target|IDs|caption` sends several uploads as one message, and `file|target|ID|caption` sends one.
  * Activity is a user's list of mentions and thread replies.
- *
- * `Team(version)` is a simulated chat in which ann (the owner), ben and cleo are in #hall. `request` returns
- * the lines of a reply, and `outcome` only the last, as `code|text`. `restored()` is the state after a round
- * trip through a snapshot. `summary` is a room's line in a user's list of conversations. `device` logs in a
- * client that is pushed all of its account's conversations.
- *
- * In `withPost()`, ann has sent the message with the ID `post`, and everyone has read it. `3|to|text` sends a
- * message, and later messages have the IDs `post + 1`, `post + 2`, and so on. `kindsIn` returns the kind of
- * each line with its flags, as in `text+thread`.
  */
 
 import { describe, expect, it } from 'vitest';

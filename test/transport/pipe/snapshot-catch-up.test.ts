@@ -4,17 +4,6 @@
  *
  * After `hello|clientId|floor`, a client numbers its requests, and the state stores their results from the
  * floor upward. `state=kept` means that a message went to the mailbox.
- *
- * `PipeHarness` simulates a chat on two nodes, with fake sockets and time. A connection's `send` runs the
- * nodes until they are idle, and returns the lines received. `sendRaw` only passes bytes to the node.
- * `log.run()` applies the submitted commands. After `log.number()`, submitted commands can no longer be
- * withdrawn.
- *
- * In the chat's line protocol (the "pipe protocol"), `0|id` logs in, `1|name` creates an account, `2` lists
- * accounts, `3|to|text` sends a message, `4|id` reads the mailbox (undelivered messages), and `5|id` deletes
- * an account. An account's ID is its name followed by `123`.
- *
- * `log.lag()` makes a node fall behind, so that it sees no further commands until it installs a snapshot.
  */
 
 import { describe, expect, it } from 'vitest';

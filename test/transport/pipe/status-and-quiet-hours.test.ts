@@ -1,10 +1,6 @@
 /*
  * The parts of a profile that depend on the time: a status that expires, and daily quiet hours without
  * notifications. The simulated time is 2026-01-31 12:00 UTC.
- *
- * `Team(version)` is a simulated chat in which ann (the owner), ben and cleo are in #hall. `request` returns
- * the lines of a reply, and `outcome` only the last, as `code|text`. `restored()` is the state after a round
- * trip through a snapshot.
  */
 
 import { describe, expect, it } from 'vitest';

@@ -1,14 +1,6 @@
 /*
  * A request may start with `#tag|`. Its reply lines then start with `#tag|+|`, and the last one with
  * `#tag|code|`.
- *
- * `PipeHarness` simulates a chat on two nodes, with fake sockets and time. A connection's `send` runs the
- * nodes until they are idle, and returns the lines received. `sendRaw` only passes bytes to the node.
- *
- * In the chat's line protocol (the "pipe protocol"), `0|id` logs in, `1|name|password` creates an account,
- * `2|pattern` searches accounts, `3|to|text` sends a message, `4|id` reads the mailbox (undelivered
- * messages), `5|id` deletes an account, and `6|messageId` acknowledges messages. An account's ID is its name
- * followed by `123`.
  */
 
 import { describe, expect, it } from 'vitest';

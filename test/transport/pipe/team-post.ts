@@ -5,7 +5,10 @@
 import { messageId } from '../../../src/chat/ids.ts';
 import { Team } from './team.ts';
 
-/** ann has posted in #hall, and everyone has read it. */
+/**
+ * A team in which ann has posted the message with the ID `post` in #hall, and everyone has read it. Later
+ * messages have the IDs `post + 1`, `post + 2`, and so on.
+ */
 export function withPost(): { readonly team: Team; readonly post: number } {
   const team = new Team();
   team.ann.send('3|#hall|lunch?');

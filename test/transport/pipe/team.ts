@@ -5,7 +5,10 @@ import { copyOf } from '../../chat/snapshot/snapshot-helpers.ts';
 import { NEXT_RULES } from '../../support/next-rules.ts';
 import { PipeHarness, type SimulatedConnection } from './pipe-harness.ts';
 
-/** A test chat under a given version of the rules, with ann, ben and cleo in #hall on plain connections. */
+/**
+ * A simulated chat under a given version of the rules. ann, ben and cleo are in #hall, which ann owns. Each
+ * has a plain connection.
+ */
 export class Team {
   readonly chat: PipeHarness;
   readonly ann: SimulatedConnection;
@@ -49,7 +52,10 @@ export class Team {
     return this.machine.credentialById(`${name}123`)!.account;
   }
 
-  /** Logs in a new device, and returns it with the lines received at login. `beforeHello` is sent first. */
+  /**
+   * Logs in a new device, a client that is pushed all of its account's conversations. Returns it with the
+   * lines received at login. `beforeHello` is sent first.
+   */
   device(
     name: string,
     ...beforeHello: readonly string[]
@@ -79,12 +85,12 @@ export class Team {
       .map((it) => it.slice(tag.length + 2).replace(/^\+\|/, ''));
   }
 
-  /** Sends a tagged request, and returns the last line of its reply. */
+  /** Sends a tagged request, and returns the last line of its reply, as `code|text`. */
   outcome(person: SimulatedConnection, line: string, tag = 't'): string {
     return this.request(person, line, tag).at(-1) ?? '';
   }
 
-  /** Returns a conversation's line in the reply to `chats`. */
+  /** Returns a conversation's line in the user's list of conversations, the reply to `chats`. */
   summary(person: SimulatedConnection, conversation = '#hall'): string {
     return this.request(person, 'chats').find((it) => it.startsWith(`${conversation}|`)) ?? '';
   }

@@ -1,12 +1,6 @@
 /*
  * `PipeService.tick` returns how soon it needs the next tick: `usual` for the normal rate, or `quiet` for a
  * slower one.
- *
- * `PipeHarness` simulates a chat on two nodes, with fake sockets and time. With `passwords = 'by-hand'`,
- * password checks wait until the test completes them.
- *
- * In the chat's line protocol (the "pipe protocol"), `1|name|password` creates an account and `2` lists
- * accounts.
  */
 
 import { expect, it } from 'vitest';

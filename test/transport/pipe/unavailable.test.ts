@@ -1,17 +1,7 @@
 /*
  * A failed command is either `unavailable` (certainly not executed) or `unknown` (it may still be).
- * `log.number()` moves submitted commands past the point where they can be withdrawn.
  *
  * Commands time out after five seconds.
- *
- * `PipeHarness` simulates a chat on two nodes, with fake sockets and time. A connection's `send` runs the
- * nodes until they are idle, and returns the lines received. `sendRaw` only passes bytes to the node.
- * `endInput` half-closes a connection.
- *
- * In the chat's line protocol (the "pipe protocol"), `0|id` logs in, `1|name|password` creates an account,
- * `2` lists accounts, `3|to|text` sends a message, and `4|id` reads the mailbox (undelivered messages). An
- * account's ID is its name followed by `123`. `hello|clientId|1` identifies a client, which then numbers its
- * requests (`#1|…`).
  */
 
 import { describe, expect, it } from 'vitest';

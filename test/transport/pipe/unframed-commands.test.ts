@@ -3,13 +3,6 @@
  * "unframed", and a short pause ends each command.
  *
  * The pause is 40 ms.
- *
- * `PipeHarness` simulates a chat on two nodes, with fake sockets and time. A connection's `send` runs the
- * nodes until they are idle, and returns the lines received. `sendRaw` only passes bytes to the node.
- * `endInput` half-closes a connection.
- *
- * In the chat's line protocol (the "pipe protocol"), `1|name` creates an account, `2` lists accounts, and
- * `3|to|text` sends a message. An account's ID is its name followed by `123`.
  */
 
 import { describe, expect, it } from 'vitest';

@@ -2,9 +2,7 @@
  * How a node passes the cluster times of upload tickets to the rules, from version 7 on. A ticket is valid
  * for `SPENT_FOR_MS`, and one from before version 7 has no time. Each upload here is named after its ticket.
  *
- * `PipeHarness` simulates a chat, with a stub for the files. `file`, `answer` (a file as a reply), `files`
- * and `picture` all take the ID of an upload. `3|to|text` sends a message. A request may start with a tag
- * (`#t|`), which its reply repeats before `code|text`.
+ * `file`, `answer` (a file as a reply), `files` and `picture` all take the ID of an upload.
  */
 
 import { describe, expect, it } from 'vitest';

@@ -2,7 +2,7 @@
  * Others see that a user's notifications are paused now, and nothing else of the pause. `people|@ann` returns
  * ann's profile, and `who|on` subscribes to notices about people.
  *
- * `Team(version)` is a simulated chat in which ann, ben and cleo are in #hall. Its devices connect to n2.
+ * A `Team`'s devices connect to n2.
  */
 
 import fc from 'fast-check';

@@ -1,4 +1,4 @@
-/* The field `hooks` in the list of rooms. `Team(version)` has ann (the owner), ben and cleo in #hall. */
+/* The field `hooks` in the list of rooms. */
 
 import { expect, it } from 'vitest';
 import { readRoom } from '../../../src/client/rooms.ts';

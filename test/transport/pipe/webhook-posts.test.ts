@@ -3,10 +3,6 @@
  *
  * `hook|room|name|code` creates a webhook, which posts as the bot `NAME-bot`. The code is its secret, and the
  * chat stores only a hash of it, the key. A post that names no room goes to the webhook's first room.
- *
- * `Team(version)` is a simulated chat in which ann (the owner), ben and cleo are in #hall. `request` returns
- * the lines of a reply, and `outcome` only the last, as `code|text`. `restored()` is the state after a round
- * trip through a snapshot. `3|to|text` sends a message.
  */
 
 import { describe, expect, it } from 'vitest';

@@ -1,12 +1,6 @@
 /*
  * The protocol commands that manage incoming webhooks (`hook|room|name|code`) and Web Push subscriptions
  * (`push|endpoint|publicKey|authSecret`).
- *
- * `PipeHarness` simulates a chat on two nodes, with fake sockets and time. Its first arguments are the nodes'
- * options, the chat's limits, and the list of rules versions (the chat runs the last). A connection's `send`
- * runs the nodes until they are idle, and returns the lines received.
- *
- * In the chat's line protocol (the "pipe protocol"), `1|name|password` creates an account.
  */
 
 import { describe, expect, it } from 'vitest';

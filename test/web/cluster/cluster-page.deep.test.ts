@@ -1,8 +1,6 @@
 /*
  * Drives the page that shows a cluster's nodes, in a real browser. The tests share one cluster, which
  * `conclave up` runs.
- *
- * Protocol: `2` lists accounts.
  */
 
 import type { Browser, Page } from 'playwright-core';

@@ -1,7 +1,6 @@
 /*
  * The commands that import another chat's export. In the log, `bring` imports a batch of lines,
- * `bring-people` imports users, and `unbring` undoes an import. `Chat` drives the state machine without Raft:
- * `chat.do(connection, command)` applies one command, and `createUser` returns a logged-in connection.
+ * `bring-people` imports users, and `unbring` undoes an import.
  *
  * A batch's `origin` is the conversation's ID in the export, and `after` is the time of the last line
  * imported so far. Its `beginning` describes the conversation: a `room`, a `talk` (group conversation) or a
@@ -10,12 +9,10 @@
  *
  * In a line, `by` is an index into the batch's `authors`, where account 0 means an author without an account.
  * `laterMs` is the time since the previous line, and `answersBeforeMs` is the time back to the line that it
- * replies to. A stored reply has its parent's ID in `about`. The command `found` creates a room, and `unsay`
- * purges messages.
+ * replies to. The command `found` creates a room, and `unsay` purges messages.
  *
  * A batch's result has the time of the last imported line in `wallTimeMs`. Accounts are numbered in order of
- * creation: ann is 1, ben is 2, and the first user that a test creates is 3. A login ID is the name followed
- * by "123". `copyOf` copies a machine through a snapshot.
+ * creation: ann is 1, ben is 2, and the first user that a test creates is 3.
  */
 
 import { describe, expect, it } from 'vitest';
@@ -31,7 +28,6 @@ import { blocking } from '../../views/blocking-views.ts';
 type ImportBatch = Extract<CommandBody, { readonly kind: 'bring' }>;
 type Line = ImportBatch['lines'][number];
 
-/** Connection number 0 stands for the node itself, which submits operator and maintenance commands. */
 const NODE: TestConnection = { node: n1, number: 0 };
 const [ANN, BEN] = [accountIndex(1), accountIndex(2)];
 const NOW = 1_700_000_000_000;

@@ -4,9 +4,7 @@
  * `raw`, completes I/O on `settle()`. `idle` runs the file's background work, optionally for a number of
  * simulated hours.
  *
- * `Chat` drives the state machine without Raft. The rules that decide commands have numbered versions, and
- * `behaviourChanged(n)` upgrades to version n. The command `found` creates a room, and `erase` deletes a
- * message.
+ * The command `found` creates a room, and `erase` deletes a message.
  */
 
 import * as fc from 'fast-check';

@@ -21,11 +21,18 @@ import {
 import { change, settledLeader } from './settled-leader.ts';
 
 /**
- * Runs a test of one server, n1, written as a script. The first line gives the server's role and its stored
- * state. The other lines are:
+ * Runs a test of one server, n1, written as a script.
+ *
+ * The first line gives the server's role and its stored state, as in `follower term=2 log=1,2`. By default,
+ * the cluster has three members, and the stored term is that of the last entry. A `candidate` or `leader` is
+ * one term above the stored one. A `leader` has just appended its no-op entry.
+ *
+ * The other lines are:
  *
  *     n2: heartbeat term=1      a message from n2
- *     tick 10, disk, propose    other inputs, see `step`
+ *     tick 10                   ten ticks, which are one election timeout
+ *     disk                      completes the pending writes
+ *     propose, read 1           other inputs, see `step`
  *     > n2: heartbeat-response  an expected effect of the preceding input, here a message to n2.
  *                               List all effects, or none to skip the check
  *     > nothing                 expects no effects

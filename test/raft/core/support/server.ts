@@ -97,7 +97,10 @@ export function sent<K extends Message['kind']>(
     .filter((message): message is MessageOf<K> => message.kind === kind);
 }
 
-/** One Raft core whose writes complete only when the test calls `disk`. */
+/**
+ * One Raft core, n1 by default. Each method passes it an input, and returns the resulting effects. Its writes
+ * complete only when the test calls `disk`.
+ */
 export class Server {
   readonly core: Raft;
   #lastWrite: WriteSeq = writeSeq(0);

@@ -265,6 +265,10 @@ export class MemoryCluster {
     return moved;
   }
 
+  /**
+   * Runs a turn if the node wants one, and returns whether it did. A turn is one uninterrupted piece of a
+   * node's work on the event loop.
+   */
   turn(member: TestNode): boolean {
     if (!member.turnWanted) return false;
     member.turnWanted = false;

@@ -14,6 +14,7 @@ export interface MemoryFolder {
 /** The state of the data folder when a node restarts. */
 export type FolderState =
   | { readonly kind: 'as-left' }
+  /** The node starts with a new, empty folder. */
   | { readonly kind: 'emptied' }
   /** The folder from before the last 'emptied' start is back, like a volume that is mounted again. */
   | { readonly kind: 'remounted' }

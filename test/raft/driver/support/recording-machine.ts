@@ -17,12 +17,15 @@ const PIECE_BYTES = 16 * 1024;
  * callbacks.
  */
 export class RecordingMachine implements LogListener<number>, StateMachine<number> {
+  /** The commands that the node has applied. */
   bodies: Uint8Array[] = [];
   behaviour = 1;
+  /** The results of the node's own commands. */
   readonly results = new Map<SubmissionId, number>();
   readonly caughtUpTo: number[] = [];
   readonly voidedIds: SubmissionId[] = [];
   readonly lostIds: SubmissionId[] = [];
+  /** The reads that were confirmed. */
   readonly safeReads: ReadId[] = [];
   readonly failedReads: ReadId[] = [];
   readonly leaders: (NodeId | null)[] = [];

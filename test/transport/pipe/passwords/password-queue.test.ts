@@ -4,14 +4,6 @@
  * A client that has sent `queue|on` waits instead of timing out, and gets its position as
  * `!place|position|seconds`. The command timeout is five seconds. In `cachedPasswords`, an entry is a
  * password followed by its fake hash (`hash of secret`).
- *
- * `PipeHarness` simulates a chat on two nodes, with fake sockets and time. A connection's `send` runs the
- * nodes until they are idle, and returns the lines received. `sendRaw` only passes bytes to the node. With
- * `passwords = 'by-hand'`, password checks wait until the test completes them.
- *
- * In the chat's line protocol (the "pipe protocol"), `0|id|password` logs in, `1|name|password` creates an
- * account, and `3|to|text` sends a message. An account's ID is its name followed by `123`. `hello|clientId|1`
- * identifies a client, which then numbers its requests (`#1|…`).
  */
 
 import { describe, expect, it } from 'vitest';

@@ -2,14 +2,6 @@
  * Generated secrets are often pasted with a stray space, so the node trims them. An operator gives a new user
  * a one-time password, which `0|id|ONE-TIME|NEW` replaces. `app|NAME|CODE` creates an app password, which
  * lets one program log in.
- *
- * `PipeHarness` simulates a chat on two nodes, with fake sockets and time. Its first arguments are the nodes'
- * options, the chat's limits, and the list of rules versions (the chat runs the last). A connection's `send`
- * runs the nodes until they are idle, and returns the lines received. With `passwords = 'by-hand'`, password
- * checks wait until the test completes them.
- *
- * In the chat's line protocol (the "pipe protocol"), `0|id|password` logs in and `1|name|password` creates an
- * account. An account's ID is its name followed by `123`.
  */
 
 import { describe, expect, it } from 'vitest';

@@ -5,8 +5,6 @@
  * as a reply with `answer|MESSAGE_ID|FILE_ID|CAPTION`. From version 6 of the chat rules on, `files|…` posts
  * several at once. In an outgoing message, `about` is the ID of the message that it replies to (0 for none),
  * and `changes` the ID of the one that it edits.
- *
- * Protocol: `3|TO|TEXT` sends a message.
  */
 
 import { describe, expect, it } from 'vitest';

@@ -2,8 +2,7 @@
  * Tests how the page's state follows changes to rooms. `withCommandApplied` applies the effect of one of the
  * user's own successful commands. The user is Ann.
  *
- * A line is one entry of a conversation's history, such as a message, an edit or a join. A new line is 'seen'
- * if the user has its conversation open, and otherwise arrives 'elsewhere'.
+ * A new line is 'seen' if the user has its conversation open, and otherwise arrives 'elsewhere'.
  */
 
 import { expect, it } from 'vitest';

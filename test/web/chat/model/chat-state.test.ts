@@ -2,8 +2,7 @@
  * Tests unread counts and room settings in the page's state, for the user Ann. `withChats` applies the node's
  * list of conversations, and `withCommandApplied` the effect of one of her own successful commands.
  *
- * A line is one entry of a conversation's history, such as a message, an edit or a join. A new line is 'seen'
- * if the user has its conversation open.
+ * A new line is 'seen' if the user has its conversation open.
  */
 
 import { expect, it } from 'vitest';

@@ -2,8 +2,7 @@
  * Tests comments (replies that appear only in their thread) and messages with several files (one line for
  * each file).
  *
- * A line is one entry of a conversation's history, such as a message, an edit or a join. 'elsewhere' means
- * that the user is not looking at the conversation when it arrives.
+ * 'elsewhere' means that the user is not looking at the conversation when a line arrives.
  */
 
 import { describe, expect, it } from 'vitest';

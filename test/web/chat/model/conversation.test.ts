@@ -2,9 +2,7 @@
  * Tests the page's model of a conversation, mostly Ann's direct messages with ben. Loaded lines are kept in
  * pages. With a range of history, 'more' or 'nothing' says whether further lines exist beyond it.
  *
- * A line is one entry of a conversation's history, such as a message, an edit or a join. Its `about` is the
- * ID of the message that it replies to, edits or deletes (0 for none). A new line is 'seen' if the user has
- * its conversation open, and otherwise arrives 'elsewhere'.
+ * A new line is 'seen' if the user has its conversation open, and otherwise arrives 'elsewhere'.
  */
 
 import { describe, expect, it } from 'vitest';

@@ -1,9 +1,4 @@
-/*
- * Tests which lines of a conversation share a row on the screen.
- *
- * A line is one entry of a conversation's history, such as a message, an edit or a join. Its `about` is the
- * ID of the message that it replies to, edits or deletes (0 for none).
- */
+/* Tests which lines of a conversation share a row on the screen. */
 
 import { describe, expect, it } from 'vitest';
 import { splitText } from '../../../../src/chat/text/split-text.ts';

@@ -1,8 +1,6 @@
 /*
  * `summarizeReplies` computes the "3 replies" link below a message. `currentThreadLines` brings a loaded
  * thread up to date with the conversation's lines.
- *
- * A line is one entry of a conversation's history, such as a message, an edit or a join.
  */
 
 import fc from 'fast-check';

@@ -2,9 +2,7 @@
  * Annotations are what the page loads in addition to a room's history: reactions, pins and quoted messages.
  * The user is Ann.
  *
- * A line is one entry of a conversation's history, such as a message, an edit or a join. Its `about` is the
- * ID of the message that it replies to, edits or deletes (0 for none). A new line is 'seen' if the user has
- * its conversation open, and otherwise arrives 'elsewhere'.
+ * A new line is 'seen' if the user has its conversation open, and otherwise arrives 'elsewhere'.
  */
 
 import { expect, it } from 'vitest';

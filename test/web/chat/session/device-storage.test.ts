@@ -1,9 +1,6 @@
 /*
  * A device is a client identity that the browser stores with its unsent messages. One tab at a time holds it.
  * The last argument of `save` maps the IDs of replied-to messages to their conversations.
- *
- * Protocol: `0|ID` logs in, `3|TO|TEXT` sends a message. An account's ID is its name plus 123. A password may
- * follow the ID.
  */
 
 import { describe, expect, it } from 'vitest';

@@ -1,9 +1,7 @@
 /*
  * Tests the Notifier, which shows and closes the browser's notifications for new messages.
  *
- * A line is one entry of a conversation's history, such as a message, an edit or a join. Its `about` is the
- * ID of the message that it replies to, edits or deletes (0 for none). 'elsewhere' means that the user is not
- * looking at the conversation when it arrives.
+ * 'elsewhere' means that the user is not looking at the conversation when a line arrives.
  */
 
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';

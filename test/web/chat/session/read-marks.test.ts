@@ -3,9 +3,6 @@
  * `read|ROOM|ID`, but never past lines that were not on the screen. `unreadFrom` is the line from which the
  * user marked the room as unread.
  * `see(from, last)` reports these lines as visible, and `sent` collects the resulting commands.
- *
- * A line is one entry of a conversation's history, such as a message, an edit or a join. Its `about` is the
- * ID of the message that it replies to, edits or deletes (0 for none).
  */
 
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
