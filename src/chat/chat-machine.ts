@@ -398,7 +398,7 @@ export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
 
     return {
       next: Math.max(client.floor, ...[...client.results.keys()].map((number) => number + 1)),
-      isForgotten: client.floor === EXPIRED_FLOOR,
+      isEvicted: client.floor === EXPIRED_FLOOR,
       isConnected: client.connection !== null,
       lastUse: client.lastUse,
       receivedUpTo: client.receivedUpTo,

@@ -1,3 +1,8 @@
+/*
+ * A team can import a newer export of a chat that it has imported before. This file finds the people who have
+ * joined a private channel in between. Open rooms are skipped, because users can join them by themselves.
+ */
+
 import type { ImportFacts, KnownPerson, KnownRoom } from '../chat/views/export-views.ts';
 import { isLeaking, type AccessReview } from './access.ts';
 import type { Archive } from './archive.ts';
@@ -14,17 +19,19 @@ export interface NewMembers {
   readonly room: KnownRoom;
   readonly people: readonly KnownPerson[];
   /**
-   * Whether the import adds them. The cluster does not record who has left a room, so they are added only if
-   * no user has posted there since the import. A room that outsiders can read gets no members until that is
-   * fixed.
+   * Whether the import adds them. It does not in two cases:
+   * - Users have posted in the room since the import. It is in use, so these people may have left on purpose.
+   * - People without access in the export can read the room. The operator must fix that first.
    */
   readonly isAdded: boolean;
 }
 
 /**
- * Finds the members that private rooms of an earlier import lack. Open rooms are skipped, because users can
- * join them by themselves. `archive` is the export, and `facts` the cluster's current state. They are matched
- * by "origin", a key made from the ID in the export. An export that is older than an earlier one is ignored.
+ * Finds the members that private rooms of an earlier import lack. The export's people and rooms are matched
+ * with the cluster's by "origin", a key made from their ID in the export.
+ * @param archive the export.
+ * @param plan the rooms and members that a first import of it would create.
+ * @param facts the cluster's current state.
  */
 export function findNewMembers(
   archive: Archive,
@@ -33,22 +40,29 @@ export function findNewMembers(
   facts: ImportFacts,
   { exposures }: AccessReview,
 ): readonly NewMembers[] {
+  // An export that is older than the imported one has outdated lists of members.
   if (endsBeforeEarlierImport(archive, survey, facts)) return [];
 
   const accounts = new Map(facts.people.map((person) => [person.origin, person]));
   const rooms = new Map(facts.rooms.map((room) => [room.origin, room]));
-  const exposed = new Set(exposures.filter(isLeaking).map(({ room }) => room.origin));
+  const readableByOutsiders = new Set(exposures.filter(isLeaking).map(({ room }) => room.origin));
 
   return plan.rooms.flatMap(({ source, members, entry }) => {
     const room = rooms.get(originOf(archive, source));
-    // `entry` says who may join, and `isComing` marks an unfinished import.
-    if (entry === 'open' || room?.access?.entry !== 'invited' || room.isComing) return [];
+    if (room?.access === undefined) return [];
+
+    const isPrivateInBoth = entry !== 'open' && room.access.entry === 'invited';
+    // A room whose import was interrupted gets all its members when that import is completed.
+    const isImportUnfinished = room.isComing;
+    if (!isPrivateInBoth || isImportUnfinished) return [];
 
     const present = new Set([...room.access.members, ...room.access.invited]);
     const people = members
       .flatMap((id) => accounts.get(originOf(archive, { id })) ?? [])
       .filter(({ account, isBanned }) => isBanned !== true && !present.has(account));
-    const isAdded = hasNoLocalPosts(room) && !exposed.has(room.origin);
-    return people.length === 0 ? [] : [{ room, people, isAdded }];
+    if (people.length === 0) return [];
+
+    const isAdded = hasNoLocalPosts(room) && !readableByOutsiders.has(room.origin);
+    return [{ room, people, isAdded }];
   });
 }

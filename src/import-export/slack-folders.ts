@@ -58,16 +58,13 @@ export function daysOfRooms(
 
   const daysByRoom = new Map<string, readonly string[]>();
   for (const folder of folders) {
-    const claimants = claims.on(folder);
+    const claimants = claims.claimantsOf(folder);
     if (claimants.length === 0 && CANVAS_COMMENTS.test(folder.name)) {
       notes.addUnsupported('folders with comments on canvases');
       continue;
     }
 
-    // If rooms share a folder, its messages go to the private one, so that they cannot leak. If several are
-    // private, none gets them.
-    const restricted = claimants.filter(({ kind }) => kind !== 'open');
-    const room = restricted.length > 1 ? undefined : (restricted[0] ?? claimants[0]);
+    const room = chooseRoom(claimants);
     const path = `${folder.workspace}${folder.name}`.slice(root.length);
     if (room === undefined) {
       const owner = claimants.length > 0 ? 'several private rooms' : 'no room';
@@ -88,6 +85,18 @@ export function daysOfRooms(
   return new Map(Array.from(daysByRoom, ([id, days]) => [id, days.toSorted(byDate)]));
 }
 
+/**
+ * If rooms share a folder, its messages go to the private one, so that they cannot leak. If several are
+ * private, none gets them.
+ */
+function chooseRoom(claimants: readonly RoomWithFolders[]): RoomWithFolders | undefined {
+  const privateRooms = claimants.filter(isPrivate);
+  if (privateRooms.length > 1) return undefined;
+  return privateRooms[0] ?? claimants[0];
+}
+
+const isPrivate = ({ kind }: ArchiveRoom): boolean => kind !== 'open';
+
 /** The folders below `root` that have day files. */
 function foldersIn(files: ArchiveFiles, root: string): readonly Folder[] {
   const folders = new Map<string, Folder>();
@@ -105,7 +114,9 @@ function foldersIn(files: ArchiveFiles, root: string): readonly Folder[] {
 
 /** Finds the rooms that a folder can belong to. */
 class FolderClaims {
+  /** Finds rooms by their exact name or ID. */
   readonly #exact: RoomIndex;
+  /** Finds rooms by their name in any case or Unicode form. */
   readonly #similar: RoomIndex;
   /** The rooms that have a folder with exactly their name or ID. They claim no merely similar one. */
   readonly #withExactFolder: ReadonlySet<RoomWithFolders>;
@@ -121,19 +132,22 @@ class FolderClaims {
   }
 
   /** The rooms that claim a folder, with the exact matches first. */
-  on(folder: Folder): readonly RoomWithFolders[] {
+  claimantsOf(folder: Folder): readonly RoomWithFolders[] {
     const exact = this.#exact.find(folder);
     const similar = this.#similar.find(folder);
-    const claimants = new Set([...exact, ...similar.filter((room) => !this.#withExactFolder.has(room))]);
+    const similarWithoutFolder = similar.filter((room) => !this.#withExactFolder.has(room));
+    if (exact.length > 0) return [...new Set([...exact, ...similarWithoutFolder])];
 
-    // A private `dev` has the folder `dev`, and a public `DEV` has none. A folder `Dev` may then be a second
-    // one of the private room, so nobody gets it.
-    const mayBeOfOther = similar.some((room) => room.kind !== 'open' && !claimants.has(room));
-    return exact.length === 0 && mayBeOfOther ? [] : [...claimants];
+    // Suppose that this folder is `Dev`. A private room `dev` has the folder `dev`, and a public room `DEV`
+    // has none. `Dev` may still be a second folder of the private room, so the public one must not get it.
+    const mayBeSecondPrivateFolder = similar.some(
+      (room) => isPrivate(room) && this.#withExactFolder.has(room),
+    );
+    return mayBeSecondPrivateFolder ? [] : similarWithoutFolder;
   }
 }
 
-/** The names of an export's files are composed too, although macOS stores them decomposed. */
+/** Gives a name the Unicode form in which `ArchiveFiles` lists all paths, even those from macOS. */
 const composed = (name: string): string => name.normalize('NFC');
 
 /** Looks up rooms by one kind of name. */

@@ -205,7 +205,7 @@ export class AllCommands {
     // Devices take the secrets at odd positions, and other clients those at even ones.
     const client = SECRETS[2 * this.#random.below(3) + (isDevice ? 1 : 0)]!;
     const known = this.#chat.machine.client(client);
-    return { client, floor: known === undefined || known.isForgotten ? 1 : known.next };
+    return { client, floor: known === undefined || known.isEvicted ? 1 : known.next };
   };
 
   #login = () => {

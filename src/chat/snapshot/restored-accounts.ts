@@ -1,11 +1,24 @@
 /*
  * Three builders that restore accounts, clients and connections from a snapshot. A snapshot is a stream of
- * items (`snapshot-format.ts`), and a method that is named after a kind of item reads one such item. Some
- * items belong to the one before them, so each builder remembers what it read last. Every record is also
- * added to the state's hash, as a "fact".
+ * items, and each `read…` method reads one. An indented item below belongs to the one above it, so each
+ * builder remembers what it read last.
  *
- * A "client" has identified itself with `hello`, and has stored results for its recent requests. A "device"
- * is a client that receives all its account's conversations.
+ *     account
+ *     mailbox         an account's undelivered messages
+ *       messages
+ *     client          a program that has identified itself with `hello`
+ *       device        marks a client that receives all its account's conversations
+ *       result        the stored result of a recent request
+ *         messages    those that the request took out of a mailbox
+ *     node
+ *       connection
+ *         in flight   a message that was sent, and is not yet acknowledged
+ *
+ * The builders also collect what is checked at the end of the restore:
+ * - Each record's "fact" is added to the state's hash, which must match the hash in the snapshot.
+ * - `addReference` notes where an undelivered message waits. Each must wait in exactly one place.
+ *
+ * An account's `outstanding` counts its unacknowledged messages outside its mailbox. It is counted anew here.
  */
 
 import { message } from '../schema/field.ts';
@@ -30,10 +43,7 @@ import { chatResult, type ChatResult } from '../state/result.ts';
 import { NO_MESSAGE, type ClientKey, type ConnectionNumber, type MessageId, type NodeId } from '../ids.ts';
 import { inFlightEntry } from '../state/containers/message-lists.ts';
 
-/**
- * Restores accounts and their mailboxes from a snapshot. Each method reads one kind of item
- * (`snapshot-format.ts`).
- */
+/** Restores accounts and their mailboxes. */
 export class AccountBuilder {
   readonly #state: ChatState;
   readonly #messages: MessageBuilder;
@@ -45,12 +55,15 @@ export class AccountBuilder {
     this.#messages = messages;
   }
 
-  account(reader: ByteReader): void {
+  readAccount(reader: ByteReader): void {
     const { accounts, accountByNameKey, nameList, hash } = this.#state;
     const account = Account.read(reader);
     const { index, name } = account;
+
+    // `nameList` already has a slot for each account that was ever created. Indexes begin at 1.
     const isNew = accounts.get(index) === undefined && !accountByNameKey.has(nameKey(name));
-    if (!isNew || index < 1 || index > nameList.length) {
+    const hasSlot = index >= 1 && index <= nameList.length;
+    if (!isNew || !hasSlot) {
       throw new SnapshotError(`account ${index} cannot be, or is in it twice`);
     }
 
@@ -60,21 +73,25 @@ export class AccountBuilder {
     hash.add(Account.fact(account));
   }
 
-  mailbox(reader: ByteReader): void {
+  readMailbox(reader: ByteReader): void {
     this.#owner = this.#messages.writableAccount(reader.whole());
     if (this.#owner.mailbox.size > 0) throw new SnapshotError('a mailbox is in it twice');
   }
 
   /** Reads message IDs into the mailbox that was read last. */
-  mailboxMessages(reader: ByteReader): void {
+  readMailboxMessages(reader: ByteReader): void {
     if (this.#owner === null) throw new SnapshotError('a message is kept in no mailbox');
     const { index, mailbox } = this.#owner;
 
     let last = mailbox.last ?? NO_MESSAGE;
     do {
       const id = message.read(reader);
-      // Up to 0.4.1, a snapshot's mailbox could list messages that arrived after the state was frozen.
-      if (id > this.#state.messages.length) continue;
+
+      // Up to 0.4.1, a mailbox could list messages that arrived while the snapshot was being written. They
+      // are skipped, because the log entries after the snapshot add them again.
+      const isAfterSnapshot = id > this.#state.messages.length;
+      if (isAfterSnapshot) continue;
+
       this.#messages.addReference(id);
       if (id <= last) throw new SnapshotError(`a mailbox is out of order at message ${id}`);
       mailbox.add(id);
@@ -95,10 +112,7 @@ interface PendingHeld {
   readonly messages: MessageId[];
 }
 
-/**
- * Restores clients and their stored results from a snapshot. Each public method but `finishClient` reads one
- * kind of item.
- */
+/** Restores clients and their stored results. */
 export class ClientBuilder {
   readonly #state: ChatState;
   readonly #messages: MessageBuilder;
@@ -117,7 +131,7 @@ export class ClientBuilder {
     this.#messages = messages;
   }
 
-  client(reader: ByteReader): void {
+  readClient(reader: ByteReader): void {
     this.finishClient();
 
     const { clients, unboundClients, clientUses, hash } = this.#state;
@@ -125,6 +139,7 @@ export class ClientBuilder {
     const { boundTo } = client;
     const isLoggedIn = client.account !== null;
 
+    // `clientUses` counts the uses of all clients, and `lastUse` is its value at the last use of this one.
     if (clients.get(client.key) !== undefined || client.lastUse > clientUses) {
       throw new SnapshotError('a client cannot be, or is in it twice');
     }
@@ -150,19 +165,19 @@ export class ClientBuilder {
   }
 
   /** Reads the item that marks the last client as a device. */
-  device(reader: ByteReader, conversations: ConversationBuilder): void {
+  readDevice(reader: ByteReader, conversations: ConversationBuilder): void {
     const client = this.#client;
     if (client === null || client.receivedUpTo !== null) throw new SnapshotError('a device is no client');
-    conversations.device(reader, client);
+    conversations.readDevice(reader, client);
 
-    // So its login, if it has one, is that of a device, and not the account's session.
+    // The client's login, if it has one, is now known to be that of a device.
     if (this.#pendingLogin === null) return;
     this.#pendingLogin.devices = [...this.#pendingLogin.devices, client.key];
     this.#state.deviceLogins += 1;
     this.#pendingLogin = null;
   }
 
-  result(reader: ByteReader): void {
+  readResult(reader: ByteReader): void {
     this.finishClient();
     const client = this.#client;
     if (client === null) throw new SnapshotError('a result is of no client');
@@ -183,7 +198,7 @@ export class ClientBuilder {
   }
 
   /** Reads IDs of the mailbox messages that the last result holds. */
-  heldMessages(reader: ByteReader): void {
+  readHeldMessages(reader: ByteReader): void {
     if (this.#pendingHeld === null) throw new SnapshotError('a message is held by no result');
     const { messages, owner } = this.#pendingHeld;
     do {
@@ -194,10 +209,7 @@ export class ClientBuilder {
     } while (reader.leftBytes > 0);
   }
 
-  /**
-   * Applies `#pendingHeld` and `#pendingLogin`. Call it when an item shows that nothing more can follow for
-   * them.
-   */
+  /** Completes the last result and the last login. Call it once no further item can belong to them. */
   finishClient(): void {
     this.#finishResult();
     if (this.#pendingLogin === null || this.#client === null) return;
@@ -241,12 +253,12 @@ export class ConnectionBuilder {
   }
 
   /** Sets the node to which the following connections belong. */
-  node(node: NodeId): void {
+  beginNode(node: NodeId): void {
     this.#node = node;
     this.#connection = null;
   }
 
-  connection(reader: ByteReader): void {
+  readConnection(reader: ByteReader): void {
     // The item has only the connection's number. Its node is the one that was read last.
     const connection: Connection = Connection.read(reader);
     const ref = this.#newRef(connection.ref.number);
@@ -264,8 +276,7 @@ export class ConnectionBuilder {
     hash.add(Connection.fact(connection));
     hash.add(ordinalFact(connection));
 
-    // Mark the connection as dirty, because messages may have arrived for it while its node did not apply
-    // entries.
+    // The snapshot may have new messages for the connection. Marking it makes its node look for them.
     this.#state.markConnectionDirty(ref);
     this.#connection = connection;
     this.#lastOrdinal = 0;
@@ -275,7 +286,7 @@ export class ConnectionBuilder {
    * Reads one message that was sent to the last connection but not acknowledged. `ordinal` is its sequence
    * number there.
    */
-  inFlight(reader: ByteReader): void {
+  readInFlight(reader: ByteReader): void {
     const connection = this.#connection;
     if (connection === null) throw new SnapshotError('a message is in flight to no connection');
 

@@ -1,7 +1,7 @@
 /*
  * Two builders that restore conversations and messages from a snapshot, which is a stream of items
- * (`snapshot-format.ts`). A method that is named after a kind of item reads one such item, and adds its
- * record to the state's hash as a "fact".
+ * (`snapshot-format.ts`). Each `read…` method reads one item, and adds its record's "fact" to the state's
+ * hash, which must match the snapshot's at the end.
  *
  * A "line" is a message or event in a conversation's history, and a "pair" is the direct conversation of two
  * users. `firstLine` is the ID from which messages belong to conversations; it is 0 in a state whose rules
@@ -35,10 +35,7 @@ import { countAsUnread } from '../state/changes/lines.ts';
 import { avalanche } from '../schema/state-hash.ts';
 import { nameKey } from '../state/people.ts';
 
-/**
- * Restores conversations, and the lists of their lines, from a snapshot. Most methods read one kind of item
- * (`snapshot-format.ts`).
- */
+/** Restores conversations, and the lists of their lines. */
 export class ConversationBuilder {
   /** The metadata of the restored messages. */
   readonly metadata: RestoredMetadata;
@@ -54,7 +51,7 @@ export class ConversationBuilder {
     this.metadata = new RestoredMetadata(state);
   }
 
-  conversations(reader: ByteReader): void {
+  readConversations(reader: ByteReader): void {
     const { conversations, messages } = this.#state;
     if (conversations.firstLine !== NO_MESSAGE) throw new SnapshotError('its conversations begin twice');
     Object.assign(conversations, ConversationScalars.read(reader));
@@ -65,7 +62,7 @@ export class ConversationBuilder {
       throw new SnapshotError('its conversations begin at a message that cannot be');
   }
 
-  clock(reader: ByteReader): void {
+  readClock(reader: ByteReader): void {
     const { conversations, hash } = this.#state;
     const node = nodeId(reader.text());
     const offsetMs = signed.read(reader);
@@ -74,7 +71,7 @@ export class ConversationBuilder {
   }
 
   /** Reads the first message ID of one hour. Retention uses these to tell a message's age. */
-  hour(reader: ByteReader): void {
+  readHour(reader: ByteReader): void {
     const { conversations, hash } = this.#state;
     const hour = Hour.read(reader);
     if (hour.hour <= (conversations.hours.at(-1)?.hour ?? -1))
@@ -83,21 +80,21 @@ export class ConversationBuilder {
     hash.add(Hour.fact(hour));
   }
 
-  blocks(reader: ByteReader): void {
+  readBlocks(reader: ByteReader): void {
     const account = accountIndex(reader.whole());
     const blocks: Block[] = [];
     while (reader.leftBytes > 0) blocks.push(block.read(reader));
     setBlocks(this.#state, { account, blocks });
   }
 
-  pair(reader: ByteReader): void {
+  readPair(reader: ByteReader): void {
     const pair = Pair.read(reader);
     this.#add(pair);
     this.#index(pair);
     this.#room = null;
   }
 
-  room(reader: ByteReader): void {
+  readRoom(reader: ByteReader): void {
     const room: Room = Room.read(reader);
     this.#add(room);
     this.#rooms.push(room);
@@ -105,12 +102,13 @@ export class ConversationBuilder {
   }
 
   /** Reads one account's membership, invitation or ban in the room that was read last. */
-  membership(reader: ByteReader): void {
+  readMembership(reader: ByteReader): void {
     const room = this.#room;
     if (room === null) throw new SnapshotError('somebody has a place in no room');
     const account = accountIndex(reader.whole());
     const membership = membershipField.read(reader);
     if (room.memberships.has(account)) throw new SnapshotError(`account ${account} is in ${room.name} twice`);
+
     room.memberships.set(account, membership);
     if (membership.kind === 'member') this.#state.conversations.countMember(room, account, 1);
     this.#state.conversations.added.count(account, membership, 1);
@@ -121,13 +119,13 @@ export class ConversationBuilder {
   /**
    * Reads up to which message a device (a client that receives all its account's conversations) has received.
    */
-  device(reader: ByteReader, client: Client): void {
+  readDevice(reader: ByteReader, client: Client): void {
     client.receivedUpTo = messageId(reader.whole());
     this.#state.hash.add(deviceFact(client.key, client.receivedUpTo));
   }
 
   /** Adds a restored message to the conversation that it names, if any. */
-  message(id: MessageId, line: CheckedLine | null): void {
+  addMessage(id: MessageId, line: CheckedLine | null): void {
     const { firstLine, lines } = this.#state.conversations;
     // Every message from `firstLine` on belongs to a conversation, and no earlier one does.
     const isBeforeConversations = firstLine === NO_MESSAGE || id < firstLine;
@@ -253,7 +251,7 @@ export class MessageBuilder {
   }
 
   /** Reads message records up to the end of the item, and stores them unchanged. */
-  records(reader: ByteReader): void {
+  readRecords(reader: ByteReader): void {
     const { messages, hash } = this.#state;
     messages.restoreRun(reader.part(reader.leftBytes), (record, fact) => {
       // The file's checksums guarantee that the texts are unchanged, and so valid UTF-8. Validating them
@@ -290,7 +288,7 @@ export class MessageBuilder {
 
   /**
    * Moves the undelivered lines from the history's count to their senders' counts of unread messages.
-   * `records` counted every line as history, because the references come later in a snapshot. Iterates by ID,
+   * `readRecords` counted every line as history, because the references are read later. Iterates by ID,
    * because mailbox order would read each page of the history file many times.
    */
   *countUnread(): Pausing<void> {
@@ -349,7 +347,7 @@ export class MessageBuilder {
     if (!Number.isInteger(id) || id < 1 || id > messages.length || messages.has(id))
       throw new SnapshotError(`message ${id} cannot be, or is in it twice`);
 
-    this.#conversations.message(id, line);
+    this.#conversations.addMessage(id, line);
     if (line !== null) return;
     this.#stored += 1;
     this.#storedChecksum = (this.#storedChecksum + avalanche(id)) | 0;

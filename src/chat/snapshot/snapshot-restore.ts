@@ -155,61 +155,61 @@ class StateBuilder {
         this.#readHead(reader);
         break;
       case ITEM.account:
-        this.#accounts.account(reader);
+        this.#accounts.readAccount(reader);
         break;
       case ITEM.conversations:
-        this.#conversations.conversations(reader);
+        this.#conversations.readConversations(reader);
         break;
       case ITEM.clock:
-        this.#conversations.clock(reader);
+        this.#conversations.readClock(reader);
         break;
       case ITEM.hour:
-        this.#conversations.hour(reader);
+        this.#conversations.readHour(reader);
         break;
       case ITEM.blocks:
-        this.#conversations.blocks(reader);
+        this.#conversations.readBlocks(reader);
         break;
       case ITEM.pair:
-        this.#conversations.pair(reader);
+        this.#conversations.readPair(reader);
         break;
       case ITEM.room:
-        this.#conversations.room(reader);
+        this.#conversations.readRoom(reader);
         break;
       case ITEM.membership:
-        this.#conversations.membership(reader);
+        this.#conversations.readMembership(reader);
         break;
       case ITEM.device:
-        this.#clients.device(reader, this.#conversations);
+        this.#clients.readDevice(reader, this.#conversations);
         break;
       case ITEM.people:
         readPeople(this.#state, reader);
         break;
       case ITEM.records:
-        this.#messages.records(reader);
+        this.#messages.readRecords(reader);
         break;
       case ITEM.mailbox:
-        this.#accounts.mailbox(reader);
+        this.#accounts.readMailbox(reader);
         break;
       case ITEM.kept:
-        this.#accounts.mailboxMessages(reader);
+        this.#accounts.readMailboxMessages(reader);
         break;
       case ITEM.client:
-        this.#clients.client(reader);
+        this.#clients.readClient(reader);
         break;
       case ITEM.result:
-        this.#clients.result(reader);
+        this.#clients.readResult(reader);
         break;
       case ITEM.held:
-        this.#clients.heldMessages(reader);
+        this.#clients.readHeldMessages(reader);
         break;
       case ITEM.node:
         this.#readNode(reader);
         break;
       case ITEM.connection:
-        this.#connections.connection(reader);
+        this.#connections.readConnection(reader);
         break;
       case ITEM.inFlight:
-        this.#connections.inFlight(reader);
+        this.#connections.readInFlight(reader);
         break;
       case ITEM.end:
         // This item has no fields.
@@ -291,7 +291,7 @@ class StateBuilder {
 
     nodes.set(node, newNodeRecord(incarnation));
     hash.add(nodeFact(node, incarnation));
-    this.#connections.node(node);
+    this.#connections.beginNode(node);
   }
 }
 

@@ -3,7 +3,7 @@
  *
  * A connection is one socket. A "client" is a program that has sent `hello`: it numbers its commands, and
  * keeps its identity and login across connections. A "device" is a client that receives all its account's
- * conversations. The "rules" are the versioned code that decides commands.
+ * conversations. The number of clients is limited, so the cluster "evicts" old ones.
  */
 
 import type { ClientRequest } from '../rules/command.ts';
@@ -75,8 +75,8 @@ export interface ChatViews {
 export interface ClientView {
   /** The lowest command number that the client has not used. */
   readonly next: number;
-  /** Whether the client has expired. A `hello` with its key gets the reply `expired`. */
-  readonly isForgotten: boolean;
+  /** Whether the client was evicted, and only a record remains that keeps its key from being used again. */
+  readonly isEvicted: boolean;
   readonly isConnected: boolean;
   /** Its position in the least-recently-used order of clients. */
   readonly lastUse: number;
@@ -109,11 +109,14 @@ export class ConnectionView {
   /** The name of the app password (a separate password for one program) that it logged in with, or empty. */
   readonly app: string;
   /**
-   * `current`: the connection belongs to a client. `replaced`: that client has moved to another connection.
+   * Whether the connection belongs to a client.
+   * - `none`: it has sent no successful `hello`.
+   * - `current`: it does.
+   * - `replaced`: it has lost its client, which has moved to another connection or was evicted.
    */
   readonly client: 'none' | 'current' | 'replaced';
-  /** Whether `client` is `replaced` because the cluster has forgotten the client. */
-  readonly isForgotten: boolean;
+  /** Whether it has lost its client by an eviction. */
+  readonly isClientEvicted: boolean;
   /** For a device, the ID up to which it has received all messages and events. Null for other connections. */
   readonly receivedUpTo: MessageId | null;
   readonly #state: ChatState;
@@ -128,7 +131,7 @@ export class ConnectionView {
     this.receivedUpTo = client?.receivedUpTo ?? null;
     this.app = (client ?? connection).app;
     this.client = clientStatusOf(connection.clientStatus);
-    this.isForgotten = connection.clientStatus.kind === 'forgotten';
+    this.isClientEvicted = connection.clientStatus.kind === 'forgotten';
   }
 
   /** The account that it is logged in as. */
@@ -157,6 +160,10 @@ export class ConnectionView {
   }
 }
 
+/**
+ * Simplifies the stored status. There, `expired` means that the connection's `hello` was refused, and
+ * `forgotten` that its client was evicted after a successful `hello`.
+ */
 function clientStatusOf(status: ConnectionStatus): ConnectionView['client'] {
   switch (status.kind) {
     case 'none':

@@ -1,4 +1,11 @@
-/* Tells an account which of its conversation's lines are stale (`state/stale-lines.ts`). */
+/*
+ * Devices keep copies of a conversation's lines, which are its messages and events. A copy becomes "stale"
+ * when a line is removed, loses its file, or is imported, because no pushed line reports these changes. The
+ * node then sends each device a range of IDs to reload.
+ *
+ * This file computes that range for one account. It leaves out the lines that were hidden from the account:
+ * those from before the history that it may read, and those of an author whom it was blocking.
+ */
 
 import { countEntries } from '../../base/work.ts';
 import { nameFor } from '../state/conversation-tables.ts';
@@ -21,22 +28,27 @@ export function staleRangeFor(reader: MessageReader, stale: StaleLines): StaleRa
   const { state, account } = reader;
   const { index, pair, first, last, lines } = stale;
 
-  // Both sides of a direct conversation read all of it.
-  if (pair !== null)
-    return sideOf(pair, account) === null
-      ? null
-      : { conversation: nameFor(state, account, pair), first, last };
+  // `pair` is set for a direct conversation. Its two users see all of it, and others nothing.
+  if (pair !== null) {
+    if (sideOf(pair, account) === null) return null;
+    return { conversation: nameFor(state, account, pair), first, last };
+  }
 
+  // In a room, a member may read the lines from the ID `readsFrom` on.
   const access = reader.accessTo(index);
   if (access === null || last < access.readsFrom) return null;
   const conversation = nameFor(state, account, access.conversation);
 
-  // Without the list, the range may begin or end at a hidden line. The IDs of lines are not secret.
+  // There were too many stale lines to list, so blocks cannot be checked. The range may then begin or end at
+  // a hidden line, which is harmless, because IDs are not secret.
   if (lines === null) return { conversation, first: Math.max(first, access.readsFrom), last };
 
   countEntries(lines.length);
   const seen = lines.filter((line) => couldSee(reader, access, line));
   if (seen.length === 0) return null;
+
+  // The `subject` of an edit or a deletion is the earlier message that it changed, which must be reloaded
+  // too. Any other line is its own subject.
   return {
     conversation,
     first: Math.min(...seen.map(({ subject }) => subject)),
@@ -44,9 +56,12 @@ export function staleRangeFor(reader: MessageReader, stale: StaleLines): StaleRa
   };
 }
 
+/** Whether the account could see what has changed about a line of a room. */
 function couldSee(reader: MessageReader, access: Access, { id, subject, sender }: StaleLine): boolean {
-  // A line that is still stored may have lost its file. That it had one is part of its text, which an edit
-  // during a block hides too.
+  // A stored line may be stale because its file is gone. The file's address is part of the text, so only an
+  // account that may read the current text learns of that.
   if (reader.isStored(id)) return reader.mayRead(id, { conversation: access.conversation.index, sender });
+
+  // The line was removed. It was visible if its subject was in the readable history, and not blocked.
   return subject >= access.readsFrom && !isHidden(access.blocks, sender, subject);
 }

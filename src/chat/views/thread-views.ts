@@ -29,37 +29,41 @@ export interface Thread {
 
 /**
  * Finds a thread by scanning the lines after its first message, because threads are not stored. Returns null
- * if the account does not see that message. The state may change at each `yield`, so access is checked again.
+ * if the account does not see that message. A page ends when it has enough lines, or has scanned too many.
  */
 export function* threadOf(
   reader: MessageReader,
   { message, after, isLate }: ThreadQuery,
 ): Pausing<Thread | null> {
   const [first] = yield* reader.lines([message]);
-  const index = reader.head(message)?.conversation;
-  if (index === undefined || first === undefined) return null;
+  const conversation = reader.head(message)?.conversation;
+  if (conversation === undefined || first === undefined) return null;
 
   const lines: Line[] = after < message ? [first] : [];
-  const page = (upTo: number): Thread | null => (reader.accessTo(index) === null ? null : { lines, upTo });
+  // The account may leave the conversation during a yield, and then gets nothing.
+  const pageUpTo = (upTo: number): Thread | null =>
+    reader.accessTo(conversation) === null ? null : { lines, upTo };
   const membership = new ThreadMembership(reader, message);
-  const { batchLines } = budgets;
+  const { batchLines, scannedLines: maxScanned, threadLines: maxLines } = budgets;
 
   let cursor = Math.max(after, message);
-  for (let scanned = 0; scanned < budgets.scannedLines; scanned += batchLines) {
-    const ids = reader.state.conversations.lines.of(index).after(cursor, batchLines);
+  for (let scanned = 0; scanned < maxScanned; scanned += batchLines) {
+    // Load the next batch from the disk first, so that reading its lines does not block.
+    const ids = reader.state.conversations.lines.of(conversation).after(cursor, batchLines);
     yield* reader.load(ids);
+
     for (const id of ids) {
       const line = (yield* membership.has(id)) ? reader.line(id) : null;
       if (line !== null) lines.push(line);
       cursor = id;
-      if (lines.length >= budgets.threadLines) return page(cursor);
+      if (lines.length >= maxLines) return pageUpTo(cursor);
     }
 
-    if (ids.length < batchLines) return page(SCAN_COMPLETE);
+    if (ids.length < batchLines) return pageUpTo(SCAN_COMPLETE);
     if (isLate?.() === true) break;
   }
 
-  return page(cursor);
+  return pageUpTo(cursor);
 }
 
 /** Determines which messages belong to a thread, by following their reply chains. Caches the results. */
@@ -74,37 +78,47 @@ class ThreadMembership {
     this.#isMember.set(first, true);
   }
 
-  /** Follows a message's reply chain. A long one may take several turns. */
+  /** Whether a line's chain of replies leads to the thread's first message. A long chain makes it yield. */
   *has(id: MessageId): Pausing<boolean> {
     const { turn } = this.#reader;
-    const path = [id];
+
+    // Go from parent to parent, until the result for one of them is known.
+    const chain = [id];
+    let isInThread: boolean | undefined;
     for (;;) {
       while (turn.isOver()) yield;
-      const parent = parentOf(this.#reader.link(path.at(-1) ?? id)) as MessageId;
+      const parent = this.#parentOf(chain.at(-1) ?? id) as MessageId;
+      isInThread = this.#knownResultFor(parent);
+      if (isInThread !== undefined) break;
 
-      // A chain that passes below the thread's first message, or ends in `NO_MESSAGE`, cannot reach it. A
-      // parent that is not cached yet is followed further.
-      const isInThread = parent < this.#first ? false : this.#isMember.get(parent);
-
-      if (isInThread === undefined) {
-        path.push(parent);
-        yield* this.#reader.load([parent]);
-        continue;
-      }
-
-      // Cache the result for the whole chain. A single line outside the thread is not cached, because nearly
-      // all scanned lines are of that kind.
-      if (!isInThread && path.length === 1) return false;
-      for (const message of path) {
-        while (turn.isOver()) yield;
-        countEntries(1);
-        this.#isMember.set(message, isInThread);
-      }
-      return isInThread;
+      chain.push(parent);
+      yield* this.#reader.load([parent]);
     }
+
+    // A single line outside the thread is not cached, because nearly all scanned lines are of that kind.
+    if (!isInThread && chain.length === 1) return false;
+
+    for (const message of chain) {
+      while (turn.isOver()) yield;
+      countEntries(1);
+      this.#isMember.set(message, isInThread);
+    }
+    return isInThread;
+  }
+
+  #knownResultFor(id: MessageId): boolean | undefined {
+    // A parent has a lower ID than its reply, so a chain below the first message can no longer reach it. That
+    // includes a chain that has ended, because `NO_MESSAGE` is 0.
+    return id < this.#first ? false : this.#isMember.get(id);
+  }
+
+  /** The message that a line replies to, if any. */
+  #parentOf(id: MessageId): MessageIdOrNone {
+    // A visible reply may have a hidden or deleted parent. Unlike `head`, `link` also finds hidden lines.
+    const line = this.#reader.link(id);
+    if (line === undefined) return NO_MESSAGE;
+
+    // An event, such as an edit, has an `about` too, but is not a reply.
+    return isText(line.kind) || line.kind === 'deleted' ? line.about : NO_MESSAGE;
   }
 }
-
-/** The message that a line replies to, if any. A deleted reply counts, as others may have replied to it. */
-const parentOf = (head: ReturnType<MessageReader['link']>): MessageIdOrNone =>
-  head !== undefined && (isText(head.kind) || head.kind === 'deleted') ? head.about : NO_MESSAGE;

@@ -123,7 +123,7 @@ export class Connection {
   /** Why the cluster has ended its login, as of the last check for pushes; null if it has not. */
   loggedOutBecause: LoggedOutBecause = null;
   /** Whether the cluster has forgotten its client. It closes once its requests are answered. */
-  isForgotten = false;
+  isClientEvicted = false;
   /**
    * The name of the app password (a separate password for one program) of the current login, as of the last
    * check for pushes. Empty for other logins.

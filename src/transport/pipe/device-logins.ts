@@ -169,7 +169,7 @@ export class DeviceLogins {
       const clientId = `irc:${account}:${name}${generation === 0 ? '' : `:${generation}`}`;
       const key = clientKeyOf(clientId);
       const client = views.client(key);
-      if (client?.isForgotten === true && generation < MAX_GENERATIONS) continue;
+      if (client?.isEvicted === true && generation < MAX_GENERATIONS) continue;
       return {
         clientId,
         key,

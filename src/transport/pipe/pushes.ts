@@ -209,9 +209,9 @@ export class Pushes {
     const view = this.#service.context.views.connection(this.#service.context.node, connection.number);
     if (view === undefined) return 'current';
 
-    connection.isForgotten = view.isForgotten;
+    connection.isClientEvicted = view.isClientEvicted;
     // Answer its requests first, because the client cannot learn their outcome on another connection.
-    if (view.isForgotten) return connection.queue.front === undefined ? 'forgotten' : 'current';
+    if (view.isClientEvicted) return connection.queue.front === undefined ? 'forgotten' : 'current';
     if (view.client === 'replaced') return 'replaced';
 
     this.#sendLogoutNotice(connection, view);

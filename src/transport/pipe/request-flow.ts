@@ -255,7 +255,7 @@ export class RequestFlow {
       if (connection.blockingRequest === pending) connection.blockingRequest = null;
       this.#writeReply(connection, pending);
       // If the cluster has forgotten the client, a check of its pushes closes it after the last reply.
-      if (connection.isForgotten) this.#service.pushes.markStale(connection);
+      if (connection.isClientEvicted) this.#service.pushes.markStale(connection);
     }
     return outcome;
   }

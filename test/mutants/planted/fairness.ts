@@ -31,7 +31,7 @@ export const fairnessBugs: readonly Mutant[] = [
     breaks: 'A thread that is read from a cursor follows a whole chain of replies in one turn.',
     file: 'src/chat/views/thread-views.ts',
     find: 'while (turn.isOver()) yield;\n      const parent',
-    replace: 'while (path.length === 1 && turn.isOver()) yield;\n      const parent',
+    replace: 'while (chain.length === 1 && turn.isOver()) yield;\n      const parent',
     heldBy,
   },
   {

@@ -25,7 +25,7 @@ export const repeatedImportBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks: "A private channel's messages are imported into a public one with a similar name.",
     file: 'src/import-export/slack-folders.ts',
-    find: '(restricted[0] ?? claimants[0])',
+    find: 'privateRooms[0] ?? claimants[0]',
     replace: 'claimants[0]',
     heldBy: 'test/import-export/slack-folders.test.ts',
   },
