@@ -1,3 +1,14 @@
+/*
+ * Generates random logs of the basic commands: accounts, logins, direct messages and their delivery.
+ *
+ * fast-check draws a whole log before it runs, so most of its commands would be refused. A test therefore
+ * passes each `RawStep` to a `StepFitter`, which adapts it to the chat's current state, and then runs the
+ * resulting `Step` with `applyStep`.
+ *
+ * A client identifies itself with `hello` and a secret, and numbers its requests. Its "floor" is the lowest
+ * number whose reply it still lacks.
+ */
+
 import * as fc from 'fast-check';
 import type { CommandBody } from '../../src/chat/commands/index.ts';
 import { accountIndex, type NodeId } from '../../src/chat/ids.ts';
@@ -26,6 +37,7 @@ export type Step =
 
 export interface Submission {
   readonly connection: TestConnection;
+  /** The client's number for the request. Null for a command without one. */
   readonly number: number | null;
   readonly body: CommandBody;
 }
@@ -49,14 +61,16 @@ export const TIGHT_LIMITS = {
   stateBytes: 1_000_000,
 };
 
+/** These include two that differ only in case, one that is another's ID, and a special key of objects. */
 const names = ['ann', 'Bob', 'bob', 'ann123', '__proto__'];
 const name = fc.constantFrom(...names);
 const id = fc.constantFrom(...names).map((it) => `${it}123`);
 const connection = fc.record({ node: fc.constantFrom(n1, n2), number: fc.integer({ min: 1, max: 2 }) });
 const secret = fc.constantFrom('k1', 'k2', 'k3');
-/** Relative to the client's current floor, which 1 leaves unchanged. */
+/** `StepFitter` raises the client's floor by this number minus 1, so half of the draws leave it unchanged. */
 const floor = fc.constantFrom(1, 1, 1, 2, 2, 3);
 
+/** The result of a node's password check, which a login carries instead of the password. */
 const proof = fc.oneof(
   fc.constant({ kind: 'none' as const }),
   fc.record({
@@ -78,18 +92,19 @@ const userCommand: fc.Arbitrary<CommandBody> = fc.oneof(
   { weight: 2, arbitrary: id.map(deleteAccount) },
 );
 
-const numbered: fc.Arbitrary<CommandBody> = fc.oneof(
+const numberedCommand: fc.Arbitrary<CommandBody> = fc.oneof(
   { weight: 4, arbitrary: userCommand },
   { weight: 1, arbitrary: fc.integer({ min: 1, max: 20 }).map(acknowledge) },
 );
 
-const bookkeeping: fc.Arbitrary<CommandBody> = fc.oneof(
+const unnumberedCommand: fc.Arbitrary<CommandBody> = fc.oneof(
   { weight: 2, arbitrary: fc.constant(logout) },
   { weight: 3, arbitrary: fc.integer({ min: 1, max: 8 }).map(delivered) },
   { weight: 4, arbitrary: fc.tuple(secret, floor).map((it) => hello(...it)) },
 );
 
-const command = (
+/** Six of seven commands are adapted to the state. The others run as drawn, which tests the refusals. */
+const commandStep = (
   number: fc.Arbitrary<number | null>,
   body: fc.Arbitrary<CommandBody>,
 ): fc.Arbitrary<RawStep> =>
@@ -101,8 +116,8 @@ const command = (
   });
 
 const rawStep: fc.Arbitrary<RawStep> = fc.oneof(
-  { weight: 12, arbitrary: command(fc.constant(null), bookkeeping) },
-  { weight: 40, arbitrary: command(fc.integer({ min: 1, max: 6 }), numbered) },
+  { weight: 12, arbitrary: commandStep(fc.constant(null), unnumberedCommand) },
+  { weight: 40, arbitrary: commandStep(fc.integer({ min: 1, max: 6 }), numberedCommand) },
   { weight: 5, arbitrary: fc.record({ kind: fc.constant('again' as const), pick: fc.nat() }) },
   {
     weight: 1,

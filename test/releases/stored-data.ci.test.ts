@@ -46,8 +46,12 @@ const version7ItemsAfter = (rounds: number, hasVersion8: boolean): ReturnType<ty
   floodTrimmedTo: expect.any(Number),
 });
 
-/** The same for version 8. Some of its items come from the scenarios of earlier versions. */
+/**
+ * Version 8's items after one round or after both. `recording/version-8.ts` creates most of them, and the
+ * scenarios of earlier versions the rest. What does not depend on `rounds` is created only once.
+ */
 function version8ItemsAfter(rounds: number): ReturnType<typeof countVersion8Items> {
+  // A round appends its number to the names that it creates: `lou1`, `lou2`.
   const ofEachRound = (...names: readonly string[]): string[] =>
     names.flatMap((name) => Array.from({ length: rounds }, (_, at) => `${name}${at + 1}`));
 
@@ -69,7 +73,14 @@ function version8ItemsAfter(rounds: number): ReturnType<typeof countVersion8Item
     botOfNewestPendingPost: `cd${rounds}-bot`,
     newWebhooks: 1 + 3 * rounds,
     filesOfWebhookShares: 3 * rounds,
-    linesCausedByOthers: 3 + 7 * rounds,
+    // The joins and leaves of users whom another user has added or removed.
+    linesCausedByOthers: [
+      'joined guest',
+      'joined wayne',
+      'left pest',
+      ...ofEachRound('joined lou', 'joined ned', 'joined nia', 'joined rex'),
+      ...ofEachRound('left rex', 'left vic', 'left wes'),
+    ].sort(),
     webhookFloodMarks: rounds,
   };
 }

@@ -47,7 +47,10 @@ export function countVersion8Items(snapshot: readonly Uint8Array[]) {
     botOfNewestPendingPost: botOfNewestPendingPost(state),
     newWebhooks: [...state.newWebhooks.values()].reduce((sum, it) => sum + it.count, 0),
     filesOfWebhookShares: count(linesOfShares, (it) => it.file),
-    linesCausedByOthers: count(linesOfShares, (it) => !state.hooks.get(it.sender)),
+    linesCausedByOthers: linesOfShares
+      .filter((it) => !state.hooks.get(it.sender))
+      .map(({ kind, from }) => `${kind} ${from}`)
+      .sort(),
     webhookFloodMarks: count(state.conversations.webhookFloodMarks ?? [], (it) => it.trimmedTo > 0),
   };
 }
