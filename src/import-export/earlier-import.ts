@@ -173,6 +173,7 @@ export async function findGaps(
   const gaps: Gap[] = [];
   for (const [index, { room, missing, newTimes, uncertainEndMs }] of comparisons) {
     if (missing.length > 0) {
+      // Only a message about a lost file can have had no line at all in an earlier release.
       const lostFiles = missing.filter(({ minLines }) => minLines === 0).length;
       gaps.push({ ...describeGap(room, 'older', missing.flatMap(lineTimesOf)), lostFiles });
     }

@@ -6,8 +6,10 @@ import iamcal from 'emojibase-data/en/shortcodes/iamcal.json' with { type: 'json
  * `iamcal` emoji data, and Mattermost also accepts GitHub's. The tables are built when the module loads.
  */
 
-/** Mattermost's skin tones, in the order of their code points. Slack numbers them from 2. */
+/** Mattermost's skin tones, in the order of their code points. */
 const TONE_NAMES = ['light', 'medium_light', 'medium', 'medium_dark', 'dark'];
+/** Slack numbers the same tones from 2 to 6. */
+const FIRST_SLACK_TONE = 2;
 /**
  * Matches up to two skin tones at the end of a name, in Slack's form (`::skin-tone-2-5`) or Mattermost's
  * (`_dark_skin_tone`).
@@ -18,6 +20,8 @@ const TONE_SUFFIX =
 const MAX_NAME_LENGTH = 64;
 /** The code point of the lightest of the five skin tone modifiers. */
 const FIRST_TONE = 0x1f3fb;
+/** What `indexOf` gives for a name that is not in `TONE_NAMES`, such as `medium_medium`. */
+const UNKNOWN_TONE = -1;
 const TONES = /[\u{1f3fb}-\u{1f3ff}]/gu;
 /** Selects the emoji form of a character that is text by default, such as ☀. */
 const EMOJI_FORM = '\ufe0f';
@@ -48,18 +52,8 @@ export function emojiByName(name: string): string | undefined {
   const suffix = TONE_SUFFIX.exec(name);
   if (suffix === null) return emojisByName.get(name);
 
-  // Convert the tones to indexes in `TONE_NAMES`. An emoji with two people can have two tones. Slack's
-  // `::skin-tone-2-6` and Mattermost's `_light_skin_tone_dark_skin_tone` both give 0 and 4. Only Slack's form
-  // fills the groups `first` and `second`.
-  const [text, first, second = first] = suffix;
-  const tones =
-    first === undefined
-      ? text
-          .split('_skin_tone', 2)
-          .filter((tone) => tone !== '')
-          .map((tone) => TONE_NAMES.indexOf(tone.slice(1)))
-      : [Number(first) - 2, Number(second) - 2];
-  if (tones.includes(-1)) return undefined;
+  const tones = tonesIn(suffix);
+  if (tones.includes(UNKNOWN_TONE)) return undefined;
 
   // Put a tone after each person in the emoji. With more people than tones, the last tone is repeated.
   let nextPerson = 0;
@@ -69,10 +63,24 @@ export function emojiByName(name: string): string | undefined {
   });
 }
 
+/**
+ * The tones in a match of `TONE_SUFFIX`, as indexes in `TONE_NAMES`. An emoji with two people can have two.
+ * Slack's `::skin-tone-2-6` and Mattermost's `_light_skin_tone_dark_skin_tone` both give 0 and 4.
+ */
+function tonesIn([suffix, slackFirst, slackSecond = slackFirst]: RegExpExecArray): readonly number[] {
+  if (slackFirst !== undefined)
+    return [slackFirst, slackSecond].map((tone) => Number(tone) - FIRST_SLACK_TONE);
+
+  const names = suffix.split('_skin_tone', 2).filter((name) => name !== '');
+  return names.map((name) => TONE_NAMES.indexOf(name.slice('_'.length)));
+}
+
 /** Mattermost's name of an emoji, with its first skin tone. Undefined if it has no name. */
 export function nameOfEmoji(emoji: string): string | undefined {
   const name = namesByEmoji.get(withoutModifiers(emoji));
-  const tone = TONE_NAMES[(emoji.match(TONES)?.[0].codePointAt(0) ?? 0) - FIRST_TONE];
-  const toned = `${name}_${tone}_skin_tone`;
-  return name === undefined || tone === undefined || toned.length > MAX_NAME_LENGTH ? name : toned;
+  const toneCodePoint = emoji.match(TONES)?.[0].codePointAt(0);
+  if (name === undefined || toneCodePoint === undefined) return name;
+
+  const withTone = `${name}_${TONE_NAMES[toneCodePoint - FIRST_TONE]}_skin_tone`;
+  return withTone.length > MAX_NAME_LENGTH ? name : withTone;
 }

@@ -214,11 +214,9 @@ export async function revokeLostRights(
 
   for (const { room, members, closes, archives } of rooms) {
     // The owner goes last, so that the room passes to a member who stays.
-    const remaining = members
-      .map(({ account, rank }) => ({ account, rank }))
-      .toSorted(
-        (a, b) => Number(a.account === room.access?.owner) - Number(b.account === room.access?.owner),
-      );
+    const owner = members.filter(({ account }) => account === room.access?.owner);
+    const others = members.filter(({ account }) => account !== room.access?.owner);
+    const remaining = [...others, ...owner].map(({ account, rank }) => ({ account, rank }));
 
     // A request takes `MAX_REVOKED` members at most. One is sent even without any, to close or archive.
     do {
@@ -290,12 +288,9 @@ export function lostRightsReport(
       ? []
       : [`Archive rooms that are archived in ${format}: ${truncatedList(archived)}`]),
     ...rooms.flatMap(({ room, members }) => {
-      const memberNames = (isRemoved: boolean): readonly string[] =>
-        members.filter(({ rank }) => (rank === 'none') === isRemoved).map(({ name }) => name);
-      return [
-        ...list(`Remove from ${room.name}`, memberNames(true)),
-        ...list(`Demote in ${room.name}`, memberNames(false)),
-      ];
+      const removed = members.filter(({ rank }) => rank === 'none').map(({ name }) => name);
+      const demoted = members.filter(({ rank }) => rank !== 'none').map(({ name }) => name);
+      return [...list(`Remove from ${room.name}`, removed), ...list(`Demote in ${room.name}`, demoted)];
     }),
   ];
 }

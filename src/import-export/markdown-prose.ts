@@ -63,8 +63,13 @@ function blankCodeBlocks(text: string): string {
     if (!isIndented && content.trim() !== '') isInList = isItem;
 
     // Outside a list, an indented line is code by itself, so a fence in it opens no block.
-    openFence = isIndented && !isInList ? null : OPENING_FENCE.exec(line);
-    return openFence !== null || (isIndented && !(isInList && isItem));
+    if (isIndented && !isInList) return true;
+
+    openFence = OPENING_FENCE.exec(line);
+    if (openFence !== null) return true;
+
+    // Within a list, an indented item is a nested list.
+    return isIndented && !isItem;
   };
 
   return text.replaceAll(/[^\n]+/g, (line) => (isCode(line) ? '\n'.repeat(line.length) : line));

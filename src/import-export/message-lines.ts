@@ -1,6 +1,10 @@
 /*
  * Turns a message of an export into lines of history. A line has one text and at most one file, so a long
  * message, or one with several files, becomes several.
+ *
+ * Releases convert markup differently, so an earlier one may have split the same message into more or fewer
+ * lines. A repeated import must still recognize it. For that, `isOptional` marks a line that may have been
+ * left out then, and `mayHaveMoreParts` a message that may have had more.
  */
 
 import { withoutControlCharacters } from '../chat/text/control-characters.ts';

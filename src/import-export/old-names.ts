@@ -8,11 +8,15 @@ import type { ImportFacts, KnownRoom } from '../chat/views/export-views.ts';
 import type { Archive } from './archive.ts';
 import { originOf } from './plan.ts';
 
-/** The imported rooms, of this run or an earlier one, whose old name is missing or has changed. */
+/**
+ * The imported rooms, of this run or an earlier one, whose old name is missing or has changed. `archive` is
+ * the export, and `facts` the cluster's state. Their rooms are matched by "origin", a key made from the ID.
+ */
 export function missingOldNames(
   archive: Pick<Archive, 'origin' | 'replacementIds' | 'rooms'>,
   facts: Pick<ImportFacts, 'takesOldNames' | 'rooms'>,
 ): readonly { readonly room: KnownRoom; readonly oldName: string }[] {
+  // Older clusters cannot store these names.
   if (facts.takesOldNames !== true) return [];
 
   const roomsByOrigin = new Map(facts.rooms.map((room) => [room.origin, room]));

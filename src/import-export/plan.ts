@@ -230,10 +230,13 @@ const MAX_GROUP_SIZE = 20;
  */
 function formOf({ kind, members }: ArchiveRoom, accounts: ReadonlySet<string>): RoomForm {
   if (kind === 'open' || kind === 'invited' || members.length > MAX_GROUP_SIZE) return 'room';
-  return kind === 'direct' && members.length <= 2 && members.every((id) => accounts.has(id))
-    ? 'pair'
-    : 'talk';
+
+  const isPair = kind === 'direct' && members.length <= 2 && members.every((id) => accounts.has(id));
+  return isPair ? 'pair' : 'talk';
 }
+
+/** The name that these candidates give if it is not taken. */
+const preferredName = (candidates: readonly string[]): string => accountName(candidates, () => false);
 
 /** Allocates free names, and finds existing accounts or rooms by case-insensitive name or by origin. */
 class NamesInUse<Known extends { readonly name: string; readonly origin: string }> {
@@ -273,13 +276,13 @@ class NamesInUse<Known extends { readonly name: string; readonly origin: string 
    * The existing account or room that has the wanted name, unless it was imported from the same workspace.
    */
   findByName(candidates: readonly string[]): Known | undefined {
-    const known = this.#byName.get(`${this.#prefix}${accountName(candidates, () => false)}`.toLowerCase());
+    const known = this.#byName.get(`${this.#prefix}${preferredName(candidates)}`.toLowerCase());
     return known?.origin.startsWith(this.#originPrefix) === true ? undefined : known;
   }
 
   /** Reserves and returns a free name, derived from the candidates. */
   reserve(candidates: readonly string[]): string {
-    const key = accountName(candidates, () => false).toLowerCase();
+    const key = preferredName(candidates).toLowerCase();
     const firstSuffix = this.#nextSuffixes.get(key) ?? 2;
 
     // `accountName` returns only a name, so the next suffix is found by counting its calls of `isTaken`. The
@@ -462,7 +465,7 @@ const MAX_AUTHOR = 31;
  * The name under which an author without an account appears. It ends in `~`, which no registered name can.
  */
 export const authorName = (...candidates: readonly string[]): string =>
-  `${accountName([...candidates, 'somebody'], () => false).slice(0, MAX_AUTHOR)}~`;
+  `${preferredName([...candidates, 'somebody']).slice(0, MAX_AUTHOR)}~`;
 
 type NamedPerson = Pick<ArchivePerson, 'id' | 'name'> & Partial<ArchivePerson>;
 

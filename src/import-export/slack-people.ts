@@ -55,8 +55,13 @@ export class UserClassifier {
    */
   #isInWorkspace(user: Fields): boolean {
     const { enterprise_id: organization, teams } = enterpriseOf(user);
-    if (this.#organization !== '' && [organization, teamOf(user)].includes(this.#organization)) return true;
-    return teamOf(user) === '' || [teamOf(user), ...textsOf(teams)].some((team) => this.#teams.has(team));
+    const ownTeam = teamOf(user);
+    if (ownTeam === '') return true;
+
+    // A record may have the organization's ID in place of a team's.
+    const isInOrganization =
+      this.#organization !== '' && [organization, ownTeam].includes(this.#organization);
+    return isInOrganization || [ownTeam, ...textsOf(teams)].some((team) => this.#teams.has(team));
   }
 }
 

@@ -56,7 +56,8 @@ export function compareLines(
   const messages = store.messagesIn(ranges);
   const endMs = importedUpToMs(room);
 
-  // Lines that were appended late have lost their times. Where times are unknown, nothing counts as missing.
+  // Lines that were appended late have lost their times. Where the cluster's times are unknown, the
+  // export's are filled in, so that nothing there counts as missing.
   const knownUpToMs = clusterTimes === null ? 0 : importedInOrderUpToMs(room);
   const times = new Set(clusterTimes);
   for (const message of messages)
@@ -101,12 +102,15 @@ function matchMessages(
   let lastRun: readonly Match[] = [];
   let firstFreeMs = 1;
 
+  // Each message gets one match, so the next unmatched message is at `matches.length`.
   for (let message = messages[0]; message !== undefined; message = messages[matches.length]) {
     const earliestMs = Math.max(firstFreeMs, message.writtenMs);
     if (earliestMs > endMs) break;
 
-    // If the lines before it in its run have been removed since, the message is found by its raised time.
-    const startMs = [earliestMs, Math.max(firstFreeMs, message.atMs)].find((ms) => times.has(ms));
+    // A run normally begins at the time of its first message. If the run's first lines have been removed
+    // since, it begins at this message's raised time instead.
+    const raisedMs = Math.max(firstFreeMs, message.atMs);
+    const startMs = [earliestMs, raisedMs].find((ms) => times.has(ms));
     if (startMs === undefined) {
       matches.push({ message, storedMs: 0, storedLines: 0 });
       continue;
@@ -159,8 +163,10 @@ function lineCounts(messages: readonly SortedMessage[], runLines: number): reado
 
   // Each gets its minimum, and then more while lines are left. Those that a release may have dropped
   // altogether come last.
+  const alwaysKept = messages.filter(({ minLines }) => minLines > 0);
+  const maybeDropped = messages.filter(({ minLines }) => minLines === 0);
   const extraLines = new Map<SortedMessage, number>();
-  for (const message of messages.toSorted((a, b) => Math.sign(b.minLines) - Math.sign(a.minLines))) {
+  for (const message of [...alwaysKept, ...maybeDropped]) {
     const extra = Math.min(spare, message.lines - message.minLines);
     extraLines.set(message, extra);
     spare -= extra;
