@@ -47,14 +47,16 @@ const MAX_INDENT = 12;
 /** Matches a line that has a fence and at most one word. */
 const FENCE_LINE = /^```([^\s`]*)$(\n?)/gm;
 
-/** Whether the rest of a fence's line is no part of the code. */
-const isHidden = (afterFence: string): boolean => afterFence === '' || isLanguage(afterFence);
+/** After an opening fence, a language such as `js` is not part of the code. Any other word is. */
+const isEmptyOrLanguage = (afterFence: string): boolean => afterFence === '' || isLanguage(afterFence);
 
 /** Removes the fences of blocks and their languages, unless nothing else would remain. */
 export function withoutFences(text: string): string {
   if (!text.includes('```')) return text;
 
-  const rest = text.replace(FENCE_LINE, (_, word: string, end: string) => (isHidden(word) ? '' : word + end));
+  const rest = text.replace(FENCE_LINE, (_, word: string, end: string) =>
+    isEmptyOrLanguage(word) ? '' : word + end,
+  );
   return /\S/.test(rest) ? rest : text;
 }
 
@@ -124,6 +126,7 @@ function linkToClosers(runs: readonly BacktickRun[]): void {
    * A stack of the indexes of later runs, with the nearest on top. No run is longer than the one below it.
    */
   const longer: number[] = [];
+  const lengthOnTop = (): number => runs[longer.at(-1) ?? NO_RUN]?.length ?? Infinity;
 
   for (let at = runs.length - 1; at >= 0; at -= 1) {
     const run = runs[at];
@@ -133,7 +136,7 @@ function linkToClosers(runs: readonly BacktickRun[]): void {
     nearestByLength.set(run.length, at);
 
     // Shorter runs leave the stack for good: for any earlier run that they could close, this one is nearer.
-    while ((runs[longer.at(-1) ?? NO_RUN]?.length ?? Infinity) < run.length) longer.pop();
+    while (lengthOnTop() < run.length) longer.pop();
     run.nextAtLeastAsLong = longer.at(-1) ?? NO_RUN;
     longer.push(at);
   }
@@ -157,20 +160,24 @@ function inlineCodeBetween(text: string, opener: BacktickRun, closer: BacktickRu
  */
 function blockBetween(text: string, opener: BacktickRun, closer: BacktickRun): Code | null {
   const crossesQuoteEnd = opener.quote !== 0 && closer.quote !== opener.quote;
-  const content = crossesQuoteEnd ? '' : text.slice(opener.start + opener.length, closer.start);
+  if (crossesQuoteEnd) return null;
+
+  const content = text.slice(opener.start + opener.length, closer.start);
   if (content.trim() === '') return null;
 
   const whole = { start: opener.start, end: closer.start + opener.length };
-  // Each pattern accepts a line break, or the edge of the text, where `charAt` returns ''.
-  const fillsLine = /^\n?$/.test(text.charAt(whole.start - 1)) && /^\n?$/.test(text.charAt(whole.end));
+  const fillsLine = isLineEdge(text.charAt(whole.start - 1)) && isLineEdge(text.charAt(whole.end));
   if (!fillsLine && !content.includes('\n')) return { ...whole, text: content, kind: 'code' };
 
   const [firstLine = ''] = content.split('\n', 1);
-  const hidesFirstLine = firstLine !== content && isHidden(firstLine);
+  const hidesFirstLine = firstLine !== content && isEmptyOrLanguage(firstLine);
   const language = hidesFirstLine ? firstLine : '';
   const code = withoutPrefixes(text, opener, hidesFirstLine ? content.slice(firstLine.length + 1) : content);
   return { ...whole, text: code.replace(/\n$/, ''), kind: 'block', ...(language !== '' && { language }) };
 }
+
+/** `charAt` returns '' beyond either end of the text. */
+const isLineEdge = (char: string): boolean => char === '\n' || char === '';
 
 /** Strips the quote marker or list indentation from each line of a code block. */
 function withoutPrefixes(text: string, opener: BacktickRun, code: string): string {

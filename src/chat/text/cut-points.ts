@@ -44,12 +44,8 @@ export class CutPoints {
 
     const inlineCode = this.#codes.filter(({ kind }) => kind === 'code');
     const edges = this.#codes.flatMap((code) => edgesOf(text, code));
-    for (const { start, end } of [
-      ...inlineCode,
-      ...edges,
-      ...linksIn(text),
-      ...mentionRanges(text, mentions),
-    ])
+    const unbreakable = [...inlineCode, ...edges, ...linksIn(text), ...mentionRanges(text, mentions)];
+    for (const { start, end } of unbreakable)
       if (end - start <= maxWhole) this.#isInside.fill(1, start + 1, end);
   }
 
@@ -58,7 +54,8 @@ export class CutPoints {
    * or else at a space near it, or else as late as possible.
    */
   best(from: number, limit: number): Cut {
-    const earliest = Math.max(limit - MAX_SEARCH, limit - Math.floor((limit - from) / 4));
+    const quarterOfPart = Math.floor((limit - from) / 4);
+    const earliest = limit - Math.min(MAX_SEARCH, quarterOfPart);
     for (const separator of ['\n', ' '])
       for (let at = limit; at > earliest; at -= 1)
         if (this.#text[at] === separator && this.#isHarmless(at)) return cutAt(this.#text, this.#codes, at);
@@ -75,7 +72,10 @@ export class CutPoints {
 
     // A backtick at the cut would merge with a fence that is added there.
     const touchesBacktick = text[at - 1] === '`' || text[at] === '`';
-    return !touchesBacktick && text[at - 1] !== '\u200d' && !CONTINUES_CHARACTER.test(text.slice(at, at + 2));
+    if (touchesBacktick) return false;
+
+    const followsJoiner = text[at - 1] === '\u200d';
+    return !followsJoiner && !CONTINUES_CHARACTER.test(text.slice(at, at + 2));
   }
 }
 
@@ -88,10 +88,17 @@ export function cutAt(text: string, codes: readonly Code[], at: number): Cut {
 
   // A line that is cut continues in its quote.
   const quote = !isLineEnd && text.startsWith('> ', lineStart(text, at)) ? '> ' : '';
-  if (code === undefined || fence.length + language.length > MAX_OPENING)
-    return { end: at, next: isLineEnd || text[at] === ' ' ? at + 1 : at, closing: '', opening: quote };
+
+  // In prose, a line break or a space at the cut is dropped.
+  if (code === undefined || fence.length + language.length > MAX_OPENING) {
+    const isAtSeparator = isLineEnd || text[at] === ' ';
+    return { end: at, next: isAtSeparator ? at + 1 : at, closing: '', opening: quote };
+  }
+
+  // Inline code is closed and reopened with its backticks.
   if (code.kind === 'code') return { end: at, next: at, closing: fence, opening: quote + fence };
 
+  // A block is reopened on a line of its own, with its language.
   const margin = marginOf(text, code);
   const opening = `${margin}${fence}${language}\n`;
   return isLineEnd
@@ -142,6 +149,7 @@ function linksIn(text: string): readonly Span[] {
     offset += part.length;
   }
 
+  // Pair the square brackets within each line. A pair is a link if `(URL)` follows.
   let openBrackets: number[] = [];
   for (const { index, 0: sign } of text.matchAll(/[[\]\n]/g)) {
     if (sign === '\n') openBrackets = [];

@@ -109,22 +109,24 @@ export function parseAllFiles(text: string): {
 
 /** Marks those of a text's files as gone for which `exists` is false. */
 export function withFilesGone(text: string, exists: (id: string) => boolean): string {
-  // The addresses are read from the end. `start` is the text before them, and `end` is finished.
-  let start = text;
-  let end = '';
+  // The addresses are taken off the end of the text, one at a time.
+  let unchecked = text;
+  let checked = '';
   for (let count = 0; count < MAX_FILES; count += 1) {
-    const found = parseFileText(start);
+    const found = parseFileText(unchecked);
     if (found === null) break;
 
     // `address` includes the space and the origin before the path.
     const { caption, file } = found;
-    const address = start.slice(caption.length);
+    const address = unchecked.slice(caption.length);
     const beforePath = address.slice(0, address.lastIndexOf(`/files/${file.id}/`));
-    const isCurrent = file.isGone || exists(file.id);
-    end = (isCurrent ? address : beforePath + formatFileAddress({ ...file, isGone: true })) + end;
-    start = caption;
+    const isUpToDate = file.isGone || exists(file.id);
+    const newAddress = isUpToDate ? address : beforePath + formatFileAddress({ ...file, isGone: true });
+
+    checked = newAddress + checked;
+    unchecked = caption;
   }
-  return start + end;
+  return unchecked + checked;
 }
 
 /** Makes the file address in a text absolute, with the origin `site`. */

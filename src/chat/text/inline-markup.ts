@@ -67,6 +67,8 @@ const EMOJI = /\p{Extended_Pictographic}/u;
  * other punctuation outside ASCII.
  */
 const BEFORE_OPENING_MARK = /[\p{Ps}\p{Pi}\p{Pf}–—]/u;
+/** Matches two characters that may precede one too: a mark and a slash, or an opening ASCII quote. */
+const SLASH_OR_OPENING_QUOTE = /^(?:[*_~]\/|[\s([{]?["'])$/;
 /** Punctuation that may follow a closing mark. It ends a sentence or clause, in any script. */
 const AFTER_CLOSING_MARK = /[\p{Pe}\p{Pi}\p{Pf},;!?–—]|(?![\0-\u{a0}])\p{Po}/u;
 /** Punctuation that may come directly before a closing mark. */
@@ -105,9 +107,9 @@ export function mayOpen(text: string, start: number, end: number): boolean {
   const edge = skipMarks(text, start, -1);
   const before = visibleBefore(text, edge);
   const twoBefore = text.slice(Math.max(0, edge - 2), edge);
-  // The last pattern accepts the slash in `*a*/*b*`, and an opening quotation mark.
+
   const isWordStart =
-    isBoundary(before) || BEFORE_OPENING_MARK.test(before) || /^(?:[*_~]\/|[\s([{]?["'])$/.test(twoBefore);
+    isBoundary(before) || BEFORE_OPENING_MARK.test(before) || SLASH_OR_OPENING_QUOTE.test(twoBefore);
   return isWordStart && startsContent(text, end);
 }
 
@@ -141,6 +143,12 @@ export function mayClose(text: string, start: number, end: number): boolean {
   const next = charAt(text, text.indexOf(after, edge) + 1);
   if (after === '/') return MARK.test(next);
   return after === "'" || (/[".:-]/.test(after) && !isContent(next));
+}
+
+/** The marks are `*`, `**`, `***`, `_` and `~~`. */
+function isSupportedRun(sign: string, count: number): boolean {
+  if (sign === '*') return count <= 3;
+  return sign === '~' ? count === 2 : count === 1;
 }
 
 /** A delimiter that may open a span: a mark, `[` for a link, or `(`. It is plain text until it is closed. */
@@ -261,7 +269,7 @@ class InlineParser {
     let end = this.#at + 1;
     while (text.charAt(end) === sign) end += 1;
     const count = end - this.#at;
-    const isMark = sign === '*' ? count <= 3 : count === (sign === '~' ? 2 : 1);
+    const isMark = isSupportedRun(sign, count);
 
     // Closing comes first. Only marks that closed nothing may open a span.
     const unused = isMark && mayClose(text, this.#at, end) ? this.#close(sign, count) : count;

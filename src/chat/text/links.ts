@@ -56,7 +56,8 @@ export function webAddressAt(text: string, start: number, marks: readonly string
   const scheme = SCHEME.exec(text)?.[0] ?? '';
   // `SCHEME` also matches `www.`.
   const hasNoScheme = scheme.endsWith('.');
-  if (scheme === '' || (hasNoScheme && /[.-]/.test(text.charAt(start - 1)))) return null;
+  const isInsideHost = hasNoScheme && /[.-]/.test(text.charAt(start - 1));
+  if (scheme === '' || isInsideHost) return null;
 
   // The authority is `user:password@host:port`, of which only the host is required.
   const authorityStart = start + (hasNoScheme ? 0 : scheme.length);
@@ -180,12 +181,14 @@ export function mailAddressAround(text: string, atSignIndex: number, from: numbe
   const end = hostEnd(text, atSignIndex + 1);
   const domain = text.slice(atSignIndex + 1, end);
 
-  // Not `icon@2x.png`, `git@example.com:team/tool` or `@ann@example.com`.
-  const isLookalike =
-    /^\dx\./.test(domain) || /^(?::\S|\/)/.test(text.slice(end, end + 2)) || text.charAt(start - 1) === '@';
-  return isCut || start === atSignIndex || isLookalike || !/\.\p{L}{2,}$/u.test(domain)
-    ? null
-    : { start, end };
+  const hasTopLevelDomain = /\.\p{L}{2,}$/u.test(domain);
+  if (isCut || start === atSignIndex || !hasTopLevelDomain) return null;
+
+  // These only look like addresses: `icon@2x.png`, `git@example.com:team/tool` and `@ann@example.com`.
+  const isImageName = /^\dx\./.test(domain);
+  const hasPath = /^(?::\S|\/)/.test(text.slice(end, end + 2));
+  const isHandle = text.charAt(start - 1) === '@';
+  return isImageName || hasPath || isHandle ? null : { start, end };
 }
 
 /**
@@ -195,6 +198,7 @@ export function mailAddressAround(text: string, atSignIndex: number, from: numbe
  */
 const PHONE_DIGITS =
   /^(?:\(\+?\d{1,4}\)\d*|\+?\d+)(?:(?:[ \u00a0\u202f][/.\u2010-\u2013-]?[ \u00a0\u202f]?|[/.\u2010-\u2013-][ \u00a0\u202f]?)(?:\(\d{1,4}\)\d*|\d+)|\(\d{1,4}\)\d*)*/;
+const MIN_INTERNATIONAL_DIGITS = 8;
 const MAX_DIGITS = 15;
 /** The longest phone number in characters, including separators. */
 const MAX_PHONE_LENGTH = 40;
@@ -208,7 +212,8 @@ export function phoneAt(
 ): { readonly end: number; readonly number: string } | null {
   const [all = ''] = PHONE_DIGITS.exec(text.slice(start, start + MAX_PHONE_LENGTH)) ?? [];
   // `030 / 123456` is one number, and `0171 1234567 / 0172 1234567` are two.
-  const typed = all.replaceAll(/\D/g, '').length > MAX_DIGITS ? (all.split(/ [/–-] /)[0] ?? '') : all;
+  const isSeveral = all.replaceAll(/\D/g, '').length > MAX_DIGITS;
+  const typed = isSeveral ? (all.split(/ [/–-] /)[0] ?? '') : all;
 
   const end = start + typed.length;
   // The digits are part of something longer, such as a word, a time or an amount.
@@ -219,9 +224,12 @@ export function phoneAt(
   const digits = groups.join('');
   if (isPartOfLongerToken || digits.length > MAX_DIGITS || DATE.test(typed)) return null;
 
-  // In `+49 (0)30 123456`, the zero is for callers within the country.
-  if (/^\(?\+/.test(typed))
-    return digits.length < 8 ? null : { end, number: `+${typed.replace('(0)', '').replaceAll(/\D/g, '')}` };
+  const isInternational = /^\(?\+/.test(typed);
+  if (isInternational) {
+    if (digits.length < MIN_INTERNATIONAL_DIGITS) return null;
+    // In `+49 (0)30 123456`, the zero is for callers within the country.
+    return { end, number: `+${typed.replace('(0)', '').replaceAll(/\D/g, '')}` };
+  }
 
   // A national number begins with 0 and an area code, and then has a separator, or else 10 or 11 digits in
   // all. A North American one looks like `(212) 555-0100`, perhaps after a 1.

@@ -93,6 +93,10 @@ export interface Look {
   readonly glyphs: readonly [written: readonly string[], folded: readonly string[]];
 }
 
+/** The positions in both pairs of a `Look`. */
+const WRITTEN = 0;
+const FOLDED = 1;
+
 /** A room's `#` is ignored. */
 export function lookOf(name: string): Look {
   const bare = name.replace(/^#/, '');
@@ -109,12 +113,12 @@ export const lookKeys = (name: string): readonly string[] => lookOf(name).keys;
 export function areAlike(a: Look, b: Look): boolean {
   // As written, each glyph must resemble its counterpart, as in `generaI` and `general`.
   const isDistinct = (glyph: string, at: number): boolean =>
-    DISTINCT_GLYPHS.has(`${glyph} ${b.glyphs[0][at]}`);
-  if (a.keys[0] === b.keys[0] && !a.glyphs[0].some(isDistinct)) return true;
+    DISTINCT_GLYPHS.has(`${glyph} ${b.glyphs[WRITTEN][at]}`);
+  if (a.keys[WRITTEN] === b.keys[WRITTEN] && !a.glyphs[WRITTEN].some(isDistinct)) return true;
 
   // Letters of other scripts may have a homoglyph in only one case, as in `ОТДЕЛ` and `отдел`. Lower case
   // changes the shapes of the merged glyphs, so here they must be equal.
-  return a.keys[1] === b.keys[1] && a.glyphs[1].join() === b.glyphs[1].join();
+  return a.keys[FOLDED] === b.keys[FOLDED] && a.glyphs[FOLDED].join() === b.glyphs[FOLDED].join();
 }
 
 export const looksAlike = (a: string, b: string): boolean => areAlike(lookOf(a), lookOf(b));

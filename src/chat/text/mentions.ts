@@ -89,7 +89,7 @@ export const MENTION_END = `(?![./-]*${CONTINUES_WORD})`;
  * does not fit, each shorter name then fails in one step, which keeps the search linear.
  */
 const MENTIONS = new RegExp(String.raw`${MENTION_START}([\w.-]+)(?![\w.-])${MENTION_END}`, 'gu');
-const MENTION_HERE = new RegExp(MENTIONS, 'uy');
+const MENTION_AT_OFFSET = new RegExp(MENTIONS, 'uy');
 
 export interface Mention {
   /** The offset of the `@`. */
@@ -110,8 +110,8 @@ function toMention({ index: start, 1: typed = '' }: RegExpExecArray): Mention {
 
 /** Returns the mention that begins at this offset of a prose text, or null. */
 export function mentionAt(text: string, offset: number): Mention | null {
-  MENTION_HERE.lastIndex = offset;
-  const found = MENTION_HERE.exec(text);
+  MENTION_AT_OFFSET.lastIndex = offset;
+  const found = MENTION_AT_OFFSET.exec(text);
   return found === null ? null : toMention(found);
 }
 
@@ -133,8 +133,13 @@ export function replaceMentions(text: string, replace: (mention: Mention) => str
   return text.replaceAll(MENTIONS, (whole, _, start: number) => {
     isProse ??= proseCursor(text);
     const mention = isProse(start) ? mentionAt(text, start) : null;
-    const replacement = mention?.name ? replace(mention) : undefined;
-    return replacement === undefined ? whole : replacement + whole.slice(`@${mention?.name}`.length);
+    if (mention === null || mention.name === '') return whole;
+
+    const replacement = replace(mention);
+    if (replacement === undefined) return whole;
+
+    const trailingPunctuation = whole.slice(`@${mention.name}`.length);
+    return replacement + trailingPunctuation;
   });
 }
 

@@ -32,8 +32,10 @@ const isRoom = (address: string): boolean => address.startsWith('#');
 
 /** The display name as it is typed, alone and with the address that the page adds: `Ann Lee (ann)`. */
 function titlesOf({ name, displayName }: Named): readonly string[] {
+  if (!displayName) return [];
+
   const title = isRoom(name) ? `#${displayName}` : displayName;
-  return displayName && title ? [title, `${title} (${name})`] : [];
+  return [title, `${title} (${name})`];
 }
 
 /** One way to compare a typed name with a room or person. They match if their keys are equal. */

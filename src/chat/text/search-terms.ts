@@ -131,7 +131,7 @@ export interface SearchTerms {
   readonly hasFile: boolean;
 }
 
-/** A phrase in quotation marks. */
+/** A phrase in quotation marks. It is captured, so `split` returns the phrases at the odd indexes. */
 const PHRASE = /(?<!\S)["“„«]([^"“„«”»]+)["“”»](?!\S)/;
 const FROM = /^from:@?([\w.-]{1,32})$/i;
 const DAY = /^(\d{4})-(\d{1,2})-(\d{1,2})$/;

@@ -71,13 +71,15 @@ function closedPrefix(text: string, length: number): string {
   while (text[end] === '`') end += 1;
   const prefix = text.slice(0, end);
 
-  // The rest may be long, and matters only for the fences that it has.
+  // A fence opens code only if a later one closes it. The rest of the text may be long, so an outline is
+  // parsed instead, which has the prefix and each distinct run of backticks that follows.
   const fences = new Set(text.slice(end).match(/`+/g));
   const outline = [prefix, ...fences].join(' ');
   const { closing } = cutAt(text, codeIn(outline), end);
 
   // A fence would merge with a backtick before it.
-  return prefix + (prefix.endsWith('`') && closing.startsWith('`') ? ' ' : '') + closing;
+  const needsSpace = prefix.endsWith('`') && closing.startsWith('`');
+  return needsSpace ? `${prefix} ${closing}` : prefix + closing;
 }
 
 class Splitter {
@@ -133,10 +135,13 @@ class Splitter {
     const from = previous.next;
     const words = this.#text.slice(from, cut.end);
 
+    // A part that begins in the middle of a line must not turn into a heading or a quote. `LITERAL_MARK` is
+    // an invisible character that prevents this.
     const continuesProse = from > 0 && this.#text[from - 1] !== '\n' && !previous.opening.includes('`');
     const opening = previous.opening + (continuesProse && MARKUP_AT_START.test(words) ? LITERAL_MARK : '');
 
-    // A cut within `name@all` or `@allison`, for example, would mention everyone.
+    // A cut within `name@all` or `@allison`, for example, would mention everyone. So only the mentions that
+    // the whole text has at the same place stay in effect.
     return withoutStrayMentions(
       opening + words + cut.closing,
       ({ start, name }) => this.#mentions.get(from + start - opening.length) === name,

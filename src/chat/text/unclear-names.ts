@@ -1,6 +1,9 @@
 /*
  * Decides when a display name is "unclear", so that its address must follow it: `Anna Müller (anna2)`. The
- * page, emails and push notifications all decide it here.
+ * page, emails and push notifications all decide it here. The "address" is the unique name of an account or room.
+ *
+ * A `Look` is a name in the form in which it is compared. Names that look alike share one of its `keys`, so
+ * only those with the same key are compared in pairs.
  */
 
 import { MAX_PER_KEY, areAlike, imitatesLatin, lookOf, type Look } from './look-alikes.ts';
@@ -37,10 +40,14 @@ export function lookAlikes(known: Iterable<Named>): ReadonlySet<string> {
   const hasLookAlike = (name: string, shown: Look): boolean =>
     shown.keys.some((key) => {
       const withKey = byKey.get(key) ?? [];
+      // There are too many to compare, so all count as look-alikes.
       if (withKey.length > MAX_PER_KEY) return true;
       return withKey.some((it) => it.name !== name && it.looks.some((look) => areAlike(shown, look)));
     });
 
-  const marked = all.filter(({ name, looks: [, shown] }) => shown !== undefined && hasLookAlike(name, shown));
+  const marked = all.filter(({ name, looks }) => {
+    const [, displayNameLook] = looks;
+    return displayNameLook !== undefined && hasLookAlike(name, displayNameLook);
+  });
   return new Set(marked.map(({ name }) => name));
 }

@@ -38,6 +38,8 @@ const PAGE_URL_FIELDS = ['html_url', 'web_url', 'permalink', 'generatorURL'];
  */
 export function headlineOf(item: Fields): string {
   const page = firstText(item, PAGE_URL_FIELDS);
+
+  // Many objects have a `name`, so it serves as a title only for one that has a page.
   const title =
     firstText(item, TITLE_FIELDS) ||
     firstText(item['annotations'], [...TITLE_FIELDS, 'description']) ||
@@ -46,7 +48,9 @@ export function headlineOf(item: Fields): string {
   const names = [firstText(item['labels'], ['alertname']), title].filter((value) => value !== '');
   if (names.length === 0) return '';
   const state = firstText(item, ['conclusion', 'status']);
-  return `${state === '' ? '' : `${state}: `}${names.join(': ')} ${page || firstText(item, ['url'])}`;
+  const link = page || firstText(item, ['url']);
+  const headline = `${names.join(': ')} ${link}`;
+  return state === '' ? headline : `${state}: ${headline}`;
 }
 
 function firstText(item: unknown, names: readonly string[]): string {
@@ -67,16 +71,15 @@ export function colorMark(color: string): string {
   // A color is a name, or 3 or 6 hex digits. The short form doubles each digit, so `f00` is `ff0000`. Any
   // other text counts as black, which is gray.
   const [, hex = ''] = /^#?([\da-f]{3}|[\da-f]{6})$/i.exec(NAMED_COLORS.get(color) ?? color) ?? [];
-  const [red = 0, green = 0, blue = 0] = Buffer.from(
-    hex.length === 3 ? hex.replace(/./g, '$&$&') : hex,
-    'hex',
-  );
+  const sixDigits = hex.length === 3 ? hex.replace(/./g, '$&$&') : hex;
+  const [red = 0, green = 0, blue = 0] = Buffer.from(sixDigits, 'hex');
 
   const isGray = Math.max(red, green, blue) - Math.min(red, green, blue) < 48;
   // The angle on the color wheel in degrees: 0 is red, 60 yellow and 120 green.
   const hue = (Math.atan2(Math.sqrt(3) * (green - blue), 2 * red - green - blue) * 180) / Math.PI;
 
-  if (isGray || hue < -30 || hue > 170) return '';
+  const isBlueOrPurple = hue < -30 || hue > 170;
+  if (isGray || isBlueOrPurple) return '';
   if (hue < 15) return '🔴';
   return hue < 70 ? '🟡' : '🟢';
 }

@@ -9,7 +9,7 @@ export const lookAlikeBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks: 'All names with one key count as look-alikes, so #LT is refused beside #IT.',
     file: 'src/chat/text/look-alikes.ts',
-    find: ' && !a.glyphs[0].some(isDistinct)',
+    find: ' && !a.glyphs[WRITTEN].some(isDistinct)',
     replace: '',
     heldBy,
   },

@@ -1,4 +1,7 @@
-/* Reads Slack's blocks, which are the layout of a message, as lines. */
+/*
+ * Reads Slack's blocks, which are the layout of a message, as lines. The JSON is untrusted, so its texts and
+ * arrays are read through a `Budget`, which returns no more once it is used up.
+ */
 
 import { asText, isObject, type Fields } from '../webhook-fields.ts';
 import { MAX_LEVELS, type Budget } from './budget.ts';
@@ -50,7 +53,9 @@ export class BlockReader {
   text(value: unknown, changes: Partial<Reading> = {}): readonly Line[] {
     const text = this.#budget.text(value).trim();
     const reading = { ...this.#reading, ...changes };
-    const end = this.#budget.markup(text, codeRangesIn(text, reading), reading.hasMarks);
+
+    // Markup is converted as far as the budget allows. The rest of the text is kept without it.
+    const end = this.#budget.convertibleLength(text, codeRangesIn(text, reading), reading.hasMarks);
 
     const lines = parseMrkdwn(text.slice(0, end), reading);
     const rest = text.slice(end);
@@ -74,7 +79,7 @@ export class BlockReader {
   *controls(parts: unknown, level = 0): Lines {
     if (level > MAX_LEVELS) return;
     for (const part of this.#budget.objects(parts)) {
-      yield* filled(this.#label(part['text']));
+      yield* unlessEmpty(this.#label(part['text']));
       yield* this.text(part['alt_text']);
       yield* this.controls(part['elements'], level + 1);
       yield* this.controls([part['accessory']], level + 1);
@@ -105,7 +110,7 @@ export class BlockReader {
 
       case 'context': {
         const shown = [...this.#budget.objects(block['elements'])].filter(({ type }) => type !== 'image');
-        yield* filled(joinLines(this.blocks(shown, level + 1)));
+        yield* unlessEmpty(joinLines(this.blocks(shown, level + 1)));
         return;
       }
 
@@ -155,4 +160,4 @@ export class BlockReader {
   }
 }
 
-const filled = (line: Line): readonly Line[] => (line.spans.length === 0 ? [] : [line]);
+const unlessEmpty = (line: Line): readonly Line[] => (line.spans.length === 0 ? [] : [line]);

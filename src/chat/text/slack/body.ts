@@ -41,6 +41,9 @@ export function exportedBody(
   // `_row_id`.
   const lacksNothing = isSubsequence(textWords.join(''), blockWords.join('')) && !blocks.some(hasStyleInWord);
   if (isRichText && lacksNothing) return blocks;
+
+  // The rich text lacks something. A person's `text` is the same message, so it can stand in. A bot's may be
+  // only a summary, and must have all the words.
   if (isRichText && (isByPerson || containsAll(textWords, blockWords))) return text;
 
   const areAlike = containsAll(textWords, blockWords) && containsAll(blockWords, textWords);

@@ -19,7 +19,7 @@ export const MAX_LEVELS = 12;
 const INPUT_FACTOR = 2;
 /** The markup that is converted in one request: 10,000 lines, or 2,500 marks, or 1,250 references. */
 const MAX_MARKUP_COST = 10_000;
-/** How many names of one request are repeated, because they are beyond that markup. */
+/** Text beyond that limit stays unconverted, and its mentions are listed after it, up to this many. */
 const MAX_NAMES = 100;
 
 export class Budget {
@@ -53,8 +53,8 @@ export class Budget {
     return text;
   }
 
-  /** Returns the length up to which a text's markup may be converted. See `affordablePrefix`. */
-  markup(text: string, codes: readonly Range[], hasMarks: boolean): number {
+  /** Returns the length up to which a text's markup may be converted, and charges the budget for it. */
+  convertibleLength(text: string, codes: readonly Range[], hasMarks: boolean): number {
     if (!this.#isLive) return text.length;
     const { end, cost } = affordablePrefix(text, codes, hasMarks, this.#markupLeft);
     this.#markupLeft -= cost;
@@ -62,7 +62,7 @@ export class Budget {
   }
 
   /** Returns those of the names that no earlier call has returned. */
-  names(names: Iterable<string>): readonly string[] {
+  newNames(names: Iterable<string>): readonly string[] {
     const known = this.#names.size;
     for (const name of names) {
       if (this.#names.size >= MAX_NAMES) break;

@@ -1,4 +1,10 @@
-/* Finds the code in a text with Slack's markup, and reads it. */
+/*
+ * Finds the code in a text with Slack's markup, and converts it into spans, the converter's units of meaning.
+ * A "reference" is Slack's form of a link or a name, such as `<https://example.com|label>` or `<@U1>`.
+ *
+ * `reading.syntax` says whose rules apply: `slack`, `markdown`, `mattermost` (Markdown with references), or
+ * `mixed`, for programs that may write either Slack's markup or Markdown.
+ */
 
 import { codeIn } from '../code-spans.ts';
 import { isLanguage } from '../languages.ts';
@@ -22,18 +28,22 @@ export function codeRangesIn(text: string, { syntax }: Reading): readonly CodeRa
 
   // A pair of backticks in a reference belongs to its label, so it is hidden from the search for code.
   const masked = text.replaceAll(REFERENCE, (all) =>
-    all.split('`').length % 2 === 1 ? all.replaceAll('`', 'x') : all,
+    hasPairedBackticks(all) ? all.replaceAll('`', 'x') : all,
   );
 
   const ranges: CodeRange[] = [];
   let from = 0;
   for (const code of codeIn(masked)) {
-    if (masked.indexOf('`', from) < code.start) ranges.push(...longSpansIn(masked, from, code.start));
+    const hasBacktickBefore = masked.indexOf('`', from) < code.start;
+    if (hasBacktickBefore) ranges.push(...longSpansIn(masked, from, code.start));
     ranges.push(code);
     from = code.end;
   }
   return [...ranges, ...longSpansIn(masked, from, masked.length)];
 }
+
+/** An even number of backticks splits a text into an odd number of parts. */
+const hasPairedBackticks = (text: string): boolean => text.split('`').length % 2 === 1;
 
 /** Finds single backticks around several lines. One that touches a word outside is a quotation mark. */
 function* longSpansIn(text: string, from: number, to: number): Generator<CodeRange, void> {
@@ -45,7 +55,10 @@ function* longSpansIn(text: string, from: number, to: number): Generator<CodeRan
     if (start !== undefined && mayClose && text.slice(start + 1, at).trim() !== '') {
       yield { start, end: at + 1, isLongSpan: true };
       start = undefined;
-    } else start = run === '`' && !isWordChar(visibleBefore(text, at)) ? at : undefined;
+    } else {
+      const mayOpen = run === '`' && !isWordChar(visibleBefore(text, at));
+      start = mayOpen ? at : undefined;
+    }
   }
 }
 
@@ -86,7 +99,9 @@ export function codeSpan(text: string, range: CodeRange, reading: Reading): Span
     return { kind: 'markdown-code', text: fence + lineBreak + code + fence };
   }
 
-  if (fence.length < 3 && range.isLongSpan !== true) return { kind: 'code', text: code };
+  const isInline = fence.length < 3 && range.isLongSpan !== true;
+  if (isInline) return { kind: 'code', text: code };
+
   const lines = isQuoted ? withoutQuoteMarkers(code) : code;
   return { kind: 'block', text: lines.replace(/^\n/, '').replace(/\n$/, '') };
 }

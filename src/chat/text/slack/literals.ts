@@ -2,7 +2,9 @@
  * Joins the pieces of a message, and puts a `LITERAL_MARK` where the chat would read text as code, as markup
  * or as a mention. Each step looks at the whole text, because a sign's meaning depends on its surroundings.
  *
- * The step functions yield the offsets before which one is needed. The examples show it as `¤`.
+ * A `LITERAL_MARK` is an invisible character that the chat's parser takes for a letter. The examples show it
+ * as `¤`, and the step functions yield the offsets before which one is needed. A piece's role says what it is
+ * meant to be: `literal` text, `code`, or `syntax` that the converter has added.
  */
 
 import { codeIn } from '../code-spans.ts';
@@ -114,7 +116,9 @@ function* styleMarks(draft: Draft): Generator<number, void> {
 
     // An opener does harm only if something could close it.
     const pending = openers.get(sign) ?? [];
-    if (!isAfterSpace && !isBeforeWord) yield* pending.splice(0);
+    const couldClose = !isAfterSpace && !isBeforeWord;
+    if (couldClose) yield* pending.splice(0);
+
     if (!draft.is('literal', start) || !IS_MARK.test(run) || !isProse(start)) continue;
 
     // A mark between spaces does nothing. Nor does the one in `rm *.log`, because no style begins with a dot.
@@ -164,10 +168,12 @@ function* lineStarts(draft: Draft): Generator<number, void> {
 
   let start = 0;
   for (const line of lines) {
+    // Skip the markers that are meant as such, and check the text behind them.
     let at = start;
     while (!isMisread(at) && matchesAt(MARKER, at)) at = MARKER.lastIndex;
     if (isMisread(at)) yield at;
 
+    // A row such as `|---|` would make the line above it a table's header.
     const dash = line.includes('|') && DELIMITER_ROW.test(line) ? line.lastIndexOf('-') : -1;
     if (dash !== -1 && draft.is('literal', start + dash)) yield start + dash;
     start += line.length + 1;

@@ -17,6 +17,7 @@ export const CONTEXT = 16;
 /** Whether the chat's parser lets a style begin at this offset. */
 export function canOpenAt(text: string, at: number): boolean {
   const before = text.slice(Math.max(0, at - CONTEXT), at);
+  // The parser is asked about a trial text, in which a mark and a letter follow.
   return mayOpen(`${before}*x`, before.length, before.length + 1);
 }
 
@@ -45,6 +46,8 @@ export function* markPairsIn(text: string): Generator<MarkPair, void> {
 
   for (const { index: at, 0: run } of text.matchAll(MARK_RUN)) {
     const style = SLACK_MARKS[run.charAt(0)];
+
+    // A line break ends all open styles.
     if (style === undefined) {
       openers.clear();
       continue;

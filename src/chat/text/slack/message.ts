@@ -107,7 +107,8 @@ export class SlackMessageReader {
 
     // Senders put their name and version in the footer. Skip it, because the bot already has a name.
     const username = asText(this.#message['username']);
-    if (username === '' || !asText(footer).startsWith(username)) yield* this.#text(footer);
+    const isSignature = username !== '' && asText(footer).startsWith(username);
+    if (!isSignature) yield* this.#text(footer);
   }
 
   /** Formats a field of an attachment as `title: value`. */
@@ -115,7 +116,7 @@ export class SlackMessageReader {
     const name = joinLines(this.#text(title));
     const [first, ...others] = this.#text(typeof value === 'boolean' ? `${value}` : value);
 
-    // A quote must begin its line.
+    // The title and the value's first line are joined, unless that is a quote, which must begin its line.
     const separator = wordsOf(name.spans).endsWith(':') ? ' ' : ': ';
     if (name.spans.length > 0 && first?.isQuoted === false) yield joinLines([name, first], separator);
     else yield* [name, first ?? lineOf()].filter(({ spans }) => spans.length > 0);
@@ -156,7 +157,9 @@ export class SlackMessageReader {
 
   /** Yields a text for each object in these fields that has a title, or else for the objects inside it. */
   *#headlines(parent: Fields, names: readonly string[], level: number): Generator<string, void> {
-    for (const item of level > MAX_LEVELS ? [] : names.map((name) => parent[name]).filter(isObject)) {
+    if (level > MAX_LEVELS) return;
+
+    for (const item of names.map((name) => parent[name]).filter(isObject)) {
       const headline = headlineOf(item);
       if (headline !== '') yield headline;
       else yield* this.#headlines(item, this.#budget.keys(item).filter(mayPost), level + 1);

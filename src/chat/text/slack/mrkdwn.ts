@@ -3,6 +3,10 @@
  *
  * It first finds the atoms, inside which no mark counts: code, references and emoji names. Then it finds the
  * marks in what is left, and last the quotes.
+ *
+ * A "mark" is the `*`, `_` or `~` around styled text. A "reference" is a link or a name in angle brackets,
+ * such as `<@U1>`. `reading.syntax` says whose marks count: Slack's (`slack`), Markdown's (`markdown` and
+ * `mattermost`), or both (`mixed`).
  */
 
 import { codeRangesIn, codeSpan } from './code.ts';
@@ -138,14 +142,15 @@ function assemble(
     addTextUpTo(step.start);
     from = step.end;
     if ('span' in step) spans.push({ ...step.span, styles });
-    else
-      styles = styles.includes(step.style)
-        ? styles.filter((it) => it !== step.style)
-        : [...styles, step.style];
+    else styles = toggled(styles, step.style);
   }
   addTextUpTo(text.length);
   return spans;
 }
+
+/** A mark ends its style if that is active, and otherwise begins it. */
+const toggled = (styles: readonly Style[], style: Style): readonly Style[] =>
+  styles.includes(style) ? styles.filter((it) => it !== style) : [...styles, style];
 
 /**
  * Finds the quoted lines. Slack needs no space after the `>`, and `>>>` quotes the rest of the text. From a
@@ -159,10 +164,12 @@ function withQuotes(lines: readonly Line[], { syntax }: Reading): readonly Line[
     const [first, ...others] = spans;
     if (first?.kind !== 'text' || isRestQuoted) return { spans, isQuoted: isRestQuoted };
 
-    // Markdown's code has the marker on each of its lines already.
     const [found = ''] = marker.exec(first.text) ?? [];
-    if (found === '' || others.some((span) => span.kind === 'markdown-code' && span.text.includes('\n')))
-      return { spans, isQuoted: false };
+    if (found === '') return { spans, isQuoted: false };
+
+    // Markdown's code has the marker on each of its lines already.
+    const hasCodeBlock = others.some((span) => span.kind === 'markdown-code' && span.text.includes('\n'));
+    if (hasCodeBlock) return { spans, isQuoted: false };
 
     isRestQuoted = found.startsWith('>>>');
     const text = first.text.slice(found.length);

@@ -4,6 +4,9 @@
  *
  * A span holds the meaning, and a piece is the text for it. A link with a label, for example, is one span
  * and three pieces: `[`, the label, and `](URL)`.
+ *
+ * A later step may escape a `*`, `~` or backtick with a `LITERAL_MARK`, an invisible character that the chat
+ * takes for a letter.
  */
 
 import { isUnspaced, isWordChar, visibleBefore, CONTINUES_WORD } from '../letters.ts';
@@ -27,6 +30,9 @@ export const URL_START = /https?:\/\/|www\./i;
 export const AFTER_URL = /^[.,;:!?)\]"]{0,3}(?:\s|$)/;
 const CONTINUES_NAME = new RegExp(`^[./-]*${CONTINUES_WORD}`, 'u');
 
+/** How many of the following spans are checked for text that would continue a name or a URL. */
+const LOOKAHEAD_SPANS = 3;
+
 export function piecesOf(spans: readonly Span[]): readonly Piece[] {
   const line = new PieceWriter();
   line.add(spans.flatMap(writable), []);
@@ -40,7 +46,7 @@ class PieceWriter {
   add(spans: readonly Span[], outer: readonly Style[]): void {
     for (const [index, span] of spans.entries()) {
       const styles = [...outer, ...(span.styles ?? [])];
-      const following = spans.slice(index + 1, index + 4);
+      const following = spans.slice(index + 1, index + 1 + LOOKAHEAD_SPANS);
 
       if (span.kind === 'text') this.#addText(span.text, span.isMarkdown, span.hasMentions, styles);
       else if (span.kind === 'name') this.#addName(span.text, styles, following);
@@ -103,7 +109,8 @@ class PieceWriter {
   #addCode(code: string, styles: readonly Style[]): void {
     if (this.#last?.role === 'code') this.#addSpace(styles);
     const before = this.#lastCharacter;
-    const fence = fenceFor(code, isWordChar(before) || /[`*~]/.test(before) ? 3 : 1);
+    const mayFollowLetter = isWordChar(before) || /[`*~]/.test(before);
+    const fence = fenceFor(code, mayFollowLetter ? 3 : 1);
     this.#push(fence + code + fence, 'code', styles);
   }
 
@@ -172,6 +179,7 @@ function writable(span: Span): readonly Span[] {
     url === undefined ? literal(span.url.replaceAll('\n', ' ')) : { kind: 'link', url, label: [] };
   if (label.length === 0) return span.url === '' ? [] : [styled(target)];
 
+  // `[label](URL)` needs a web address, and a label whose brackets are balanced.
   const prose = label.map((part) => (part.kind === 'text' ? part.text : 'x')).join('');
   if (url !== undefined && unmatchedBrackets(prose) === '') return [{ ...span, url, label }];
   return [...label, literal(' ('), target, literal(')')].map(styled);
@@ -200,7 +208,8 @@ const percentEncoded = (text: string): string =>
 export function unmatchedBrackets(text: string): string {
   const unmatched: string[] = [];
   for (const [sign] of text.matchAll(/[\\!]\[|[()[\]]/g)) {
-    if (['()', '[]'].includes(`${unmatched.at(-1)}${sign}`)) unmatched.pop();
+    const closesLast = ['()', '[]'].includes(`${unmatched.at(-1)}${sign}`);
+    if (closesLast) unmatched.pop();
     else if (sign.length === 1) unmatched.push(sign);
   }
   return unmatched.join('');

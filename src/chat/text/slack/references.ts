@@ -2,6 +2,10 @@
  * Reads Slack's references, which stand in angle brackets: `<@U012>`, `<#C012|dev>`, `<!here>`,
  * `<!subteam^S012|@team>`, `<!date^…|today>` and `<https://…|words>`. The part after the bar is the label.
  * Anybody can choose a label, so an `@name` in it counts only where a typed one does.
+ *
+ * The result is a span. One of the kind `name` is a mention or a room, and a `literal` one is plain text that
+ * mentions nobody. `typed(text, true)` is text in which each `@name` counts. `reading.hasTypedMentions` says
+ * whether this sender can mention people by just typing `@name`.
  */
 
 import { ALL_ALIASES } from '../all-mentions.ts';
@@ -111,7 +115,6 @@ export function linkSpan(url: string, words: string, label: readonly Span[]): Sp
 
   // The chat links an email address by itself.
   const address = url.replace(/^mailto:/i, '');
-  return ['', url, address].includes(words.trim())
-    ? bareLink(address)
-    : { kind: 'link', url: address, label };
+  const isLabelRedundant = ['', url, address].includes(words.trim());
+  return isLabelRedundant ? bareLink(address) : { kind: 'link', url: address, label };
 }

@@ -67,10 +67,8 @@ export class RichTextParser {
     for (const item of this.#budget.objects(list['elements'])) {
       number += 1;
       const [first = lineOf(), ...others] = this.#part(item, level + 1);
-      yield lineOf(
-        ownMarkup(`${indent}${list['style'] === 'ordered' ? `${number}.` : '-'} `),
-        ...first.spans,
-      );
+      const marker = list['style'] === 'ordered' ? `${number}.` : '-';
+      yield lineOf(ownMarkup(`${indent}${marker} `), ...first.spans);
       for (const { spans } of others) yield lineOf(ownMarkup(`${indent}  `), ...spans);
     }
   }
@@ -80,10 +78,11 @@ export class RichTextParser {
     const words = spans.map(shownText).join('');
 
     if (type === 'rich_text_preformatted') return [lineOf({ kind: 'block', text: words })];
-    if (this.#budget.markup(words, [], false) < words.length)
-      return unconvertedLines(words, spans, this.#budget);
 
-    // A paragraph ends with a line break if a list or code follows it.
+    const isOverBudget = this.#budget.convertibleLength(words, [], false) < words.length;
+    if (isOverBudget) return unconvertedLines(words, spans, this.#budget);
+
+    // A paragraph ends with a line break if a list or code follows it, so empty lines at its ends are dropped.
     const lines = linesOf(withCodeJoined(spans).flatMap(withoutMentionsInBackticks));
     const isFilled = (line: Line): boolean => wordsOf(line.spans).trim() !== '';
     return lines.slice(lines.findIndex(isFilled), lines.findLastIndex(isFilled) + 1);

@@ -14,7 +14,10 @@ import type { Style } from './spans.ts';
 
 /** The order in which styles of the same extent are nested, outermost first. */
 const STYLES: readonly Style[] = ['bold', 'struck', 'italic'];
-/** Matches a character that `literals.ts` may put a `LITERAL_MARK` beside. */
+/**
+ * Matches a character that a later step may escape with a `LITERAL_MARK`. That is an invisible character,
+ * shown here as `¤`, which the chat's parser takes for a letter.
+ */
 const SIGN = /[*_~`]/;
 /** A name continues after dots, dashes and slashes, if a letter follows them. */
 const ENDS_IN_NAME = /[@#]\w[\w./-]*$/;
@@ -83,7 +86,9 @@ class StyleWriter {
     const piece = this.#pieces[at];
     if (piece === undefined) return;
     this.#append(piece);
-    this.#blocksOpener = piece.endsInUrl || /[*_~`]\/?$/.test(this.#literalBefore);
+
+    const endsInSign = /[*_~`]\/?$/.test(this.#literalBefore);
+    this.#blocksOpener = piece.endsInUrl || endsInSign;
     this.#hasBracket ||= piece.role !== 'code' && /[([]/.test(piece.text);
   }
 
@@ -95,7 +100,7 @@ class StyleWriter {
     // An `_` would be read as a part of a name or a URL, so italic `hi @ann` is written as `*hi @ann*`.
     const needsStar = run.style === 'italic' && (/[@#_]/.test(content) || URL_START.test(content));
     const mark = needsStar ? '*' : CHAT_MARKS[run.style];
-    if (!this.#fitsAround(run, mark, content) || !this.#padEnds(run, mark, content, inner))
+    if (!this.#fitsAround(run, mark, content) || !this.#tryPadEnds(run, mark, content, inner))
       return this.#writeRange(run.start, run.end, inner);
 
     const marks: Piece = { text: mark, role: 'syntax', hasMentions: false, styles: [], endsInUrl: false };
@@ -133,7 +138,7 @@ class StyleWriter {
    * The text of a style must begin and end like a word. Where it does not, a `LITERAL_MARK` stands in for a
    * letter, so bold `<b>` becomes `**¤<b>¤**`. Returns false if that would change a name, a URL or code.
    */
-  #padEnds({ start, end }: Run, mark: string, content: string, inner: readonly Style[]): boolean {
+  #tryPadEnds({ start, end }: Run, mark: string, content: string, inner: readonly Style[]): boolean {
     const isLiteralSign = (piece: Piece | undefined, character: string): boolean =>
       piece?.role === 'literal' && SIGN.test(character);
 

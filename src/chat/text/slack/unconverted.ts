@@ -12,7 +12,7 @@ import { joinLines, lineOf, typed, type Line, type Span } from './spans.ts';
 
 /** @param spans the parts of the text that may mention somebody. */
 export function unconvertedLines(text: string, spans: Iterable<Span>, budget: Budget): readonly Line[] {
-  const names = budget.names(namesIn(spans)).map((name) => lineOf({ kind: 'name', text: name }));
+  const names = budget.newNames(namesIn(spans)).map((name) => lineOf({ kind: 'name', text: name }));
   const block = lineOf({ kind: 'block', text });
   return names.length === 0 ? [block] : [joinLines(names), block];
 }

@@ -1,4 +1,7 @@
-/* Writes lines of spans in the chat's markup, so that the chat's parser reads back what they say. */
+/*
+ * Writes lines of spans in the chat's markup, so that the chat's parser reads back what they say. A span
+ * holds a meaning, such as a link or code, and a piece is a part of the text that is written for it.
+ */
 
 import { joinPieces } from './literals.ts';
 import { fenceFor, piecesOf, type Piece } from './pieces.ts';
@@ -48,14 +51,19 @@ const needsBlock = (span: Span): boolean =>
 function withBlocksApart(line: Line): readonly Line[] {
   if (!line.spans.some(needsBlock)) return [line];
 
+  // The parts alternate between prose and blocks. `prose` is always the last one.
   let prose: Span[] = [];
   const parts = [prose];
   for (const span of line.spans) {
-    if (needsBlock(span)) parts.push([{ kind: 'block', text: wordsOf([span]) }], (prose = []));
+    if (needsBlock(span)) {
+      prose = [];
+      parts.push([{ kind: 'block', text: wordsOf([span]) }], prose);
+      continue;
+    }
+
     // The space after a block would indent the next line.
-    else if (span.kind === 'text' && prose.length === 0 && parts.length > 1)
-      prose.push({ ...span, text: span.text.trimStart() });
-    else prose.push(span);
+    const followsBlock = prose.length === 0 && parts.length > 1;
+    prose.push(followsBlock && span.kind === 'text' ? { ...span, text: span.text.trimStart() } : span);
   }
   return parts.filter((spans) => wordsOf(spans).trim() !== '').map((spans) => ({ ...line, spans }));
 }
