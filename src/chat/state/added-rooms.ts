@@ -1,6 +1,9 @@
 /*
- * Counts the memberships that began with `add`, for the limits on rooms. Such a room is "unopened" until the
- * member reads it or writes there. The counts are derived from the memberships, and are not in snapshots.
+ * A user can add another to a room without asking. This file counts such memberships, so that the limits on
+ * rooms can keep that from being abused. The room is "unopened" until the added member reads it or writes
+ * there. That member can even become its owner without knowing, when the previous owner leaves.
+ *
+ * The counts are derived from the memberships, and are not in snapshots.
  */
 
 import { countEntries } from '../../base/work.ts';
@@ -36,7 +39,7 @@ export class AddedRooms {
     return this.#addersOfOwners.has(room);
   }
 
-  /** How many rooms have such an owner, whom this account added. */
+  /** How many rooms are owned by a member whom this account added, and who has not opened them. */
   countPassedOnBy(adder: AccountIndex): number {
     countEntries(this.#addersOfOwners.size);
     let count = 0;

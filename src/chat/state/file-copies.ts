@@ -11,8 +11,8 @@ import type { MessageId } from '../ids.ts';
 import type { LineHead } from './messages/message-codec.ts';
 
 /**
- * The copies that were read longest ago are forgotten beyond this number. Each has at most ten files. There
- * is no meter, because its sum in `/status` would depend on what hidden messages say.
+ * The copies that were read longest ago are forgotten beyond this number. Each has at most ten files. The
+ * memory is not reported in `/status`, because the figure would depend on what hidden messages say.
  */
 export const MAX_COPIES = 2_000;
 

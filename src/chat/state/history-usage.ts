@@ -8,7 +8,7 @@ const INITIAL_CAPACITY = 4_096;
 /**
  * Counts the messages and bytes of history, in total, per conversation and per share, so that retention can
  * enforce its limits. History is every stored line (message or event) that is not waiting for its recipient.
- * Derived from the messages.
+ * A share is an account, or all webhooks of one user. The counts are derived from the messages.
  */
 export class HistoryUsage {
   readonly linesByShare = new ShareUsage();

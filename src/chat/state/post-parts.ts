@@ -1,8 +1,8 @@
 /*
- * The parts of a webhook's post. A text that is too long for one line is stored as several ordinary notices,
- * so everything that shows, searches or announces messages treats each part like any other. From version 8
- * of the rules on, the parts' metadata links them, so that an edit can replace them all. A post's files
- * belong to its first part.
+ * The parts of a webhook's post. A text that is too long for one line is stored as several "notices", the
+ * kind of line that bots write. So everything that shows, searches or announces messages treats each part
+ * like any other. From version 8 of the rules on, the parts' metadata links them, so that an edit can replace
+ * them all. A post's files belong to its first part.
  */
 
 import { NO_MESSAGE, type MessageId } from '../ids.ts';
@@ -29,7 +29,8 @@ export function laterPartsOf(
 
 /**
  * Finds the first part of a post that was made with the webhook's present code, in a room that the webhook
- * has served ever since. Returns undefined for any other line, and for a deleted post.
+ * has served ever since. Returns undefined for any other line, and for a deleted post. The code is the secret
+ * that authorizes posts, and `hook.firstPost` is the first post that was made with the present one.
  */
 export function findOwnPost(state: ChatState, hook: Hook, id: MessageId): LineHead | undefined {
   // IDs order a post and a change of the code exactly, whereas their times can be equal.

@@ -135,6 +135,8 @@ export class Presence {
   inRoom({ conversations }: ChatState, room: ConversationIndex): Iterable<AccountIndex> {
     const record = conversations.table.get(room);
     if (record?.kind !== 'room' || record.groupAccounts === null) return this.#inRoom.get(room) ?? [];
+
+    // It has `groupAccounts`, so it is a group conversation, whose few members are checked one by one.
     return [...record.memberships.keys()].filter(
       (it) => this.#online.has(it) && memberOf(record, it) !== null,
     );

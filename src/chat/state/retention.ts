@@ -8,8 +8,9 @@
  * received. Pinned messages stay until they are unpinned. A message's age is derived from the recorded first
  * message of each hour.
  *
- * A "flooder" is an account, or all webhooks of one user, with more than a quarter of history (`shares.ts`).
- * It has a `trimmedTo` of its own, so finding its oldest lines needs no index.
+ * Each line counts against a `Share`, which is an account, or all webhooks of one user. A "flooder" is a
+ * share with more than a quarter of history. It has a `trimmedTo` of its own, so finding its oldest lines
+ * needs no index.
  */
 
 import { HOUR_MS } from '../../base/units.ts';
@@ -65,9 +66,11 @@ export const needsTrimming = (state: ChatState): boolean => {
   const { ended, nextToShorten, trimmedTo, firstLine } = state.conversations;
   // Before version 2 of the rules, there is no history.
   if (firstLine === NO_MESSAGE) return false;
+
+  const isApplyingLowerLineLimit = nextToShorten !== 0;
   return (
     ended.length > 0 ||
-    nextToShorten !== 0 ||
+    isApplyingLowerLineLimit ||
     hasTooManyFiles(state) ||
     state.spentUploads.hasExpired(state.atMs) ||
     trimmedTo < lastExpiredId(state) ||
@@ -178,7 +181,7 @@ function trimFlooder(state: ChatState, share: Share, usage: ShareUsage, maxDrops
 }
 
 /**
- * If the conversation with the newest line takes more than its share, its own oldest lines are removed first,
+ * If the conversation with the newest line is larger than average, its own oldest lines are removed first,
  * so a flood only displaces itself. Returns how many lines were removed. The last line stays.
  */
 function trimFloodedConversation(state: ChatState, exceeded: LimitKind, maxDrops: number): number {
@@ -259,9 +262,10 @@ function dropOldHours({ conversations, hash }: ChatState): void {
 /** Removes lines of conversations that nobody can read any more. */
 function drainEndedConversation(state: ChatState): void {
   const [index] = state.conversations.ended;
+  if (index === undefined) return;
+
   // The conversation is removed with its last line.
-  const lines = index === undefined ? [] : state.conversations.lines.of(index).after(0, MAX_DROPS);
-  for (const id of lines) dropLine(state, id);
+  for (const id of state.conversations.lines.of(index).after(0, MAX_DROPS)) dropLine(state, id);
 }
 
 /**

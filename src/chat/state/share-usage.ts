@@ -3,14 +3,14 @@ import { countCopy } from '../../base/work.ts';
 import { accountIndex } from '../ids.ts';
 import { isWebhookShare, type Share, type WebhookShare } from './shares.ts';
 
-/** A share that has more than this part of history is a flooder. There are at most three. */
+/** A share with more than this part of history is a "flooder". Its lines go first when space runs out. */
 const FLOOD_PART = 1 / 4;
 const MAX_CANDIDATES = 64;
 const INITIAL_CAPACITY = 1_024;
 
 /**
- * One measure of history, lines or bytes, by the share that it counts against (`shares.ts`). The share's
- * account may be deleted. Derived from the messages.
+ * One measure of history, lines or bytes, by "share". A share is an account, which may be deleted, or all
+ * webhooks of one user. Derived from the messages.
  *
  * To find the flooders without a scan of all shares, it keeps a short list of candidates. Suppose history has
  * 800 lines, so that a flooder has more than 200. One scan finds the shares with more than half of that, the

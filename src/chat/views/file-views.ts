@@ -48,7 +48,9 @@ export class FileViews {
   /** What the limits on uploads need to know of an account. */
   uploader(account: number): {
     readonly isDeleted: boolean;
+    /** For a webhook's bot, the user who created the webhook, if a user did. */
     readonly creator: AccountIndex | null;
+    /** Set if its files count against a quota that all webhooks of its creator share. */
     readonly share?: Share;
     readonly webhook: { readonly uploadKey: string; readonly codeDigest: string } | null;
   } {

@@ -59,7 +59,7 @@ export function historyStats(state: ChatState): HistoryStats {
   const addedByDay = Array.from({ length: GROWTH_DAYS }, (_, day) =>
     messages.countBetween(firstMessageWithin(day + 1), firstMessageWithin(day)),
   );
-  const medianAdded = addedByDay.toSorted((a, b) => a - b)[GROWTH_DAYS >> 1] ?? 0;
+  const medianAdded = addedByDay.toSorted((a, b) => a - b)[Math.floor(GROWTH_DAYS / 2)] ?? 0;
   const isOldEnough = (conversations.hours[0]?.hour ?? nowHour) <= nowHour - GROWTH_DAYS * HOURS_A_DAY;
 
   // In a full conversation, each line added in the last day displaced an old one.
@@ -112,12 +112,10 @@ function spaceLeft(state: ChatState): Pick<HistoryStats, 'linesLeft' | 'limitedB
   const lineBytes = isMeasurable ? (bytes - exemptBytes) / lines : assumed.line;
   const indexBytes = isMeasurable ? messages.chunkBytes / messages.live : assumed.index;
 
-  // Each term is the space that is left, divided by what one line takes of it. The first is for history's
-  // share of the limit, and the second for the whole state, which includes the index.
-  const fitInMemory = Math.min(
-    (limits.stateBytes * HISTORY_SHARE - (bytes - exemptBytes)) / lineBytes,
-    (limits.stateBytes * NEARLY_FULL - state.limitedBytes) / (lineBytes + indexBytes),
-  );
+  // History must fit into its share of the limit. The whole state, which includes the index, must fit too.
+  const freeForHistory = limits.stateBytes * HISTORY_SHARE - (bytes - exemptBytes);
+  const freeForState = limits.stateBytes * NEARLY_FULL - state.limitedBytes;
+  const fitInMemory = Math.min(freeForHistory / lineBytes, freeForState / (lineBytes + indexBytes));
 
   const fitInCount = Math.min(
     limits.storedMessages * HISTORY_SHARE - lines,

@@ -84,12 +84,13 @@ export function* summaryOf(
   if (stored === null || access === null) return null;
 
   // For `unseen`, a message that was marked as unread again counts as read. A count from such adjusted marks
-  // is cached under the key `~index`, apart from the one for the stored marks.
+  // must not replace the usual one in the cache, so it gets a negative key.
   const isAdjusted = counts === 'unseen' && stored.unreadFrom !== NO_MESSAGE;
   const marks: Marks = isAdjusted
     ? { readUpTo: messageId(Math.max(stored.readUpTo, stored.unreadFrom)), unreadFrom: NO_MESSAGE }
     : stored;
-  const counted = yield* unread.count(reader, access, marks, isAdjusted ? ~index : index);
+  const cacheKey = isAdjusted ? ~index : index;
+  const counted = yield* unread.count(reader, access, marks, cacheKey);
 
   const { conversation } = access;
   // A room's lines wait for nobody, so all count as received, up to the last visible one.
@@ -165,7 +166,7 @@ function* receivedUpTo(reader: MessageReader, pair: Readonly<Pair>): Pausing<Mes
   const { conversations } = reader.state;
 
   // Received messages stay received, so the result is cached in `receipts`, and the next call continues from
-  // there. The key is the conversation's index for its first account, and `~index` for its second.
+  // there. Each side has an entry, and `~` makes the second one's key negative.
   const key = account === pair.first.account ? pair.index : ~pair.index;
   let upTo = conversations.receipts.get(key) ?? NO_MESSAGE;
 

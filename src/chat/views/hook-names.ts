@@ -1,6 +1,8 @@
 /*
  * Resolves Slack's references in a webhook's post: `<@U…>` to an imported user, and `<#C…>` to a room. The
- * names are for the post's readers. A response to the holder of the code must not contain them.
+ * names are for the post's readers. The response to its sender must not contain them.
+ *
+ * An imported user or room has an `origin`, which holds its workspace and its ID in Slack.
  */
 
 import type { ChatState } from '../state/chat-state.ts';
@@ -38,9 +40,11 @@ export function hookNames(state: ChatState, hook: Hook): SlackNames {
       // The private rooms of others are dropped before the choice, so that they cannot make an ID ambiguous.
       const imported = conversations.bySlackId.of(id).flatMap(roomAt);
       const nameable = imported.filter((it) => isOwn(it) || it.entry === 'open');
+      const withSlackId = theOnly(nameable.filter(isOwn)) ?? choose(nameable);
 
-      // An ID from a response names only the webhook's own rooms, because only those have ever been in one.
-      const room = theOnly(nameable.filter(isOwn)) ?? choose(nameable) ?? roomAt(roomIndexIn(id)).find(isOwn);
+      // Otherwise it may be an ID from one of this chat's responses, which contains the room's index. Only
+      // the webhook's own rooms count, because it has never been given the ID of another.
+      const room = withSlackId ?? roomAt(roomIndexIn(id)).find(isOwn);
       return room?.name.slice(1);
     },
   };

@@ -1,4 +1,10 @@
-/* What a node looks up for a webhook's post or edit. It has no texts, because a code cannot read. */
+/*
+ * What a node looks up for a webhook's post or edit. It has no texts, because a webhook's secret code gives
+ * no right to read.
+ *
+ * A long post is stored as several messages, its "parts". A "pending ID" is one that the sender chooses, and
+ * repeats with each retry, so that the post is stored only once.
+ */
 
 import { messageId, type ConversationIndex, type MessageId, type MessageIdOrNone } from '../ids.ts';
 import type { ChatState } from '../state/chat-state.ts';
@@ -37,6 +43,7 @@ export const hookPostsView = (state: ChatState, hook: Hook): HookPostsView => ({
   areEditable: state.rules >= VERSION_WITH.postEdits,
 
   admits(partCount, wallTimeMs) {
+    // The rate limit runs on the cluster's clock, which is `offsetMs` behind the wall clock.
     const clusterMs = Math.max(state.atMs, wallTimeMs - state.conversations.offsetMs);
     return busyAfterPost(hook, clusterMs, partCount) !== null;
   },

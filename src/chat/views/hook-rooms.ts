@@ -1,8 +1,9 @@
 /*
  * A webhook's own rooms, and the names and IDs by which its senders find them. No result depends on any other
- * room, so the holder of a code cannot tell whether such a room exists.
+ * room, so the holder of its secret code cannot tell whether such a room exists.
  *
- * An "old" name or ID is one that the room had in the chat from which it was imported.
+ * An "old" name or ID is one that the room had in the chat from which it was imported. Senders
+ * use Conclave's imitations of the APIs of Slack and Mattermost, and may still be set up with these.
  */
 
 import { parseWhole } from '../../base/whole-number.ts';
@@ -74,7 +75,8 @@ export function findOwnRoom(
   const inTeam = team === '' ? undefined : findInTeam(roomsOfHook(state, hook), team, channel);
   if (inTeam !== undefined) return inTeam;
 
-  // An old ID precedes the index, because Slack's `C0123456789` has the form of an ID from a response.
+  // Then try the current name, an old ID, the index, and an old name. An old ID precedes the index, because
+  // Slack's `C0123456789` has the form of an ID from a response.
   const withOldId = theOnly(state.conversations.bySlackId.of(channel).filter(isOwn));
   const found = [state.conversations.findRoom(name), withOldId, index].find(isOwn);
   return found ?? findByOldName(roomsOfHook(state, hook), channel);

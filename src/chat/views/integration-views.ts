@@ -188,10 +188,12 @@ function isWanted(
   if (level !== 'mentions') return level === 'all';
 
   // At this level, entries of Activity notify, and so do mentions. `@here` alone puts a line in Activity, but
-  // is no reason for a push notification. So an entry with `@here` must be a reply in one of the account's
-  // threads (`isAnswer`), or pass `isMention`, whose last argument makes it ignore `@here`.
-  const isEntry = activityMatch.isEntry && (activityMatch.isAnswer === true || !line.text.includes(HERE));
-  return isEntry || isMention(reader, line, true);
+  // is no reason for a push notification. So an entry with `@here` needs another reason.
+  const isReplyInOwnThread = activityMatch.isAnswer === true;
+  if (activityMatch.isEntry && (isReplyInOwnThread || !line.text.includes(HERE))) return true;
+
+  const ignoresHere = true;
+  return isMention(reader, line, ignoresHere);
 }
 
 /** Whether the account has neither read the line nor responded to it. */

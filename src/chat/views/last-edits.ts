@@ -1,3 +1,9 @@
+/*
+ * A message that was edited while a reader was blocking its author is hidden from that reader. So views must
+ * know when a message was last edited. Each edit adds an `edit` line to the conversation's history, whose
+ * `about` is the message.
+ */
+
 import { BoundedCache } from '../../base/caches.ts';
 import { MIB } from '../../base/units.ts';
 import { NO_MESSAGE, type ConversationIndex, type MessageId, type MessageIdOrNone } from '../ids.ts';
@@ -8,11 +14,15 @@ const LINES_PER_BATCH = 256;
 /** The size of the cache. It fits the edits of the longest conversation, which has a million lines. */
 const MAX_BYTES = 32 * MIB;
 
-/**
- * The memory of a cache entry. A map has slots of 28 bytes, and doubles their number when it is full, so its
- * size is rounded up to a power of two.
- */
-const bytesOf = ({ edits }: CachedEdits): number => 500 + 28 * 2 ** Math.ceil(Math.log2(edits.size));
+const ENTRY_BYTES = 500;
+const MAP_SLOT_BYTES = 28;
+
+/** Estimates the memory of a cache entry. */
+function bytesOf({ edits }: CachedEdits): number {
+  // A map doubles its slots when it is full, so their number is a power of two.
+  const slots = 2 ** Math.ceil(Math.log2(edits.size));
+  return ENTRY_BYTES + MAP_SLOT_BYTES * slots;
+}
 
 /** The edited messages that have been found in a conversation so far. */
 interface CachedEdits {
@@ -49,7 +59,8 @@ export class LastEdits {
     const last = Math.min(lines.last ?? NO_MESSAGE, lastWithoutMetadata);
     if (cached.upTo >= last) return cached;
 
-    // A read from the disk can abort the scan, so the entry is cached first. The next attempt continues it.
+    // Reading a line that is on disk can throw, and the view is then run again once the line is loaded. The
+    // entry is cached first, so that the next attempt continues this scan.
     this.#cache.set(conversation, cached);
     while (cached.upTo < last) {
       for (const id of lines.after(cached.upTo, LINES_PER_BATCH)) {

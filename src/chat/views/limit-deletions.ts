@@ -45,8 +45,10 @@ export function* deletionsByLimit(state: ChatState, name: string, limit: number)
 /** Counts the stored lines from before the first hour that this many days would keep. */
 function linesOlderThan({ conversations, messages, atMs }: ChatState, days: number): number {
   const oldestHour = Math.floor(atMs / HOUR_MS) - days * 24;
+  // `hours` has the first message ID of each hour.
   const firstKept = conversations.hours.find(({ hour }) => hour >= oldestHour)?.first ?? messages.length + 1;
 
+  // Lines up to `trimmedTo` have expired already, and those below `firstLine` belong to no conversation.
   const firstOfHistory = Math.max(conversations.trimmedTo + 1, conversations.firstLine);
   return messages.countBetween(firstOfHistory, firstKept);
 }
@@ -66,7 +68,9 @@ function* linesOverLength(state: ChatState, maxLines: number): Generator<number>
  */
 function linesOverCount({ conversations, messages }: ChatState, maxMessages: number): number {
   const lines = conversations.history.messages;
-  const excess = Math.max(0, lines - maxMessages * HISTORY_SHARE, messages.live - maxMessages * NEARLY_FULL);
+  const overHistoryShare = lines - maxMessages * HISTORY_SHARE;
+  const overNearlyFull = messages.live - maxMessages * NEARLY_FULL;
+  const excess = Math.max(0, overHistoryShare, overNearlyFull);
   return Math.min(lines, Math.ceil(excess));
 }
 
@@ -88,8 +92,10 @@ function* filesOverTotal({ files, messageMetadata }: ChatState, limitBytes: numb
  * finding a file's share may need the disk.
  */
 function* sendersOverQuota({ accounts, files }: ChatState, limitBytes: number): Generator<number> {
-  for (const { index } of accounts.values())
-    yield Number(Math.max(files.bytesOf(index), files.bytesOf(webhookShareOf(index))) > limitBytes);
+  for (const { index } of accounts.values()) {
+    const isOver = files.bytesOf(index) > limitBytes || files.bytesOf(webhookShareOf(index)) > limitBytes;
+    yield isOver ? 1 : 0;
+  }
 }
 
 /**
@@ -99,6 +105,7 @@ function shareThatFits(state: ChatState, limitBytes: number): number {
   const { bytes, lineBytes } = state.conversations.history;
   // Text that is stored on disk is exempt from the limit, up to `MAX_EXEMPT_FACTOR` times the limit.
   const exemptBytes = state.rules >= VERSION_WITH.historyOnDisk ? lineBytes : 0;
+
   // The share of `total` bytes that fits into `space`. Two bounds apply: the part that is not exempt must fit
   // into the space, and the whole must fit into the space plus the largest possible exemption.
   const fittingShare = (total: number, space: number): number =>
@@ -107,9 +114,10 @@ function shareThatFits(state: ChatState, limitBytes: number): number {
   // History must fit into its own share of the limit. With its index, it must also fit into what the rest of
   // the state leaves free.
   const bytesWithIndex = bytes + state.messages.chunkBytes;
+  const otherBytes = state.bytes - bytesWithIndex;
   const share = Math.min(
     fittingShare(bytes, limitBytes * HISTORY_SHARE),
-    fittingShare(bytesWithIndex, limitBytes * NEARLY_FULL - (state.bytes - bytesWithIndex)),
+    fittingShare(bytesWithIndex, limitBytes * NEARLY_FULL - otherBytes),
   );
   return Math.max(0, Math.min(1, share));
 }

@@ -29,7 +29,7 @@ interface Head extends TimePosition {
 /** The lines that one call of `take` returns. */
 export interface Round {
   readonly spans: ReadonlyMap<ConversationIndex, Span>;
-  /** A line that the reader sees, and down to which all lines are taken now. Null if no head was visible. */
+  /** The last head that the reader can see, if any. It and all newer lines have now been taken. */
   readonly reached: TimePosition | null;
 }
 
@@ -80,6 +80,7 @@ export class NewestLines {
       if (head.isVisible) reached = head;
 
       // The chunk extends the span that its conversation already has in this round.
+      // Its IDs descend from the head, and may pass below the part that the walk covers.
       const chunk = reader.state.conversations.lines.of(conversation).before(id + 1, chunkLines);
       const lowest = Math.max(first, chunk.at(-1) ?? first);
       spans.set(conversation, { first: lowest, below: spans.get(conversation)?.below ?? id + 1 });

@@ -72,9 +72,10 @@ export function* isBehind(reader: MessageReader, after: number, max: number): Pa
   const { state, account, turn } = reader;
   if (state.lastMessage - after <= max) return false;
 
-  const ids = takeIds(yield* idsAfter(reader, after, 'all'), SCANS_PER_VISIBLE_LINE * max + 1);
-  // Too few lines to be behind, or too many to check.
-  if (ids.length <= max || ids.length > SCANS_PER_VISIBLE_LINE * max) return ids.length > max;
+  const maxChecked = SCANS_PER_VISIBLE_LINE * max;
+  const ids = takeIds(yield* idsAfter(reader, after, 'all'), maxChecked + 1);
+  if (ids.length <= max) return false;
+  if (ids.length > maxChecked) return true;
 
   // The messages in the mailbox are visible, and need no read.
   const inMailbox = new Set(state.accounts.get(account)?.mailbox.after(after, max + 1));

@@ -18,8 +18,9 @@ export interface Greeting {
 }
 
 /**
- * An account is crowded once less than this share of its limit of clients is left for further connected ones.
- * With the default of 8, that is from 7 on. So two clients can log in before the order has been refreshed.
+ * An account is "crowded" once its connected clients leave less than this share of its limit free. With the
+ * default limit of 8, that is from 7 clients on. The margin gives them time to record a ping before a login
+ * has to evict one.
  */
 const SPARE_SHARE = 1 / 4;
 
@@ -29,6 +30,8 @@ const SPARE_SHARE = 1 / 4;
  */
 export function isPing(state: ChatState, at: ConnectionRef, { client: key, floor, as }: Greeting): boolean {
   const client = currentClient(state, state.connection(at));
+
+  // A `hello` has an effect if it names another client, or acknowledges more replies.
   if (client?.key !== key || floor > client.floor) return false;
 
   // Only a device has `receivedUpTo`. A `hello` of the other kind is refused.

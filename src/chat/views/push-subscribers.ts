@@ -69,6 +69,7 @@ export class Subscribers {
   readonly #cache = new BoundedCache<ConversationIndex, CachedSubscribers>(
     'push subscribers',
     4 * MIB,
+    // An entry's estimated size in bytes.
     ({ accounts }) => 400 + 12 * accounts.length,
   );
 

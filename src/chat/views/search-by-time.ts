@@ -58,7 +58,7 @@ export function* searchByTime(
   for (const index of indexes.slice()) {
     while (reader.turn.isOver()) yield;
     countEntries(1);
-    const below = yield* readWithoutBlocking(reader.state, () => firstFrom(reader, index, query.before));
+    const below = yield* readWithoutBlocking(reader.state, () => dividingId(reader, index, query.before));
     const span = yield* readWithoutBlocking(reader.state, () =>
       spanToSearch(reader, index, query.terms, below),
     );
@@ -69,7 +69,7 @@ export function* searchByTime(
 }
 
 /** The ID that divides a conversation at a position. The lines below it are those before the position. */
-function firstFrom(reader: MessageReader, index: ConversationIndex, position: TimePosition | null): number {
+function dividingId(reader: MessageReader, index: ConversationIndex, position: TimePosition | null): number {
   if (position === null || reader.state.conversations.lines.latestMs(index) < position.wallTimeMs)
     return Infinity;
 
@@ -115,7 +115,8 @@ class TimeScan {
       const cutShort = yield* this.#check(spans);
       if (cutShort !== null) return cutShort;
 
-      // The page is complete if it is full, or if no lines are left.
+      // The "frontier" is the newest line that is not checked yet, so the matches above it are settled. The
+      // page is complete if they overfill it, or if no lines are left.
       const { frontier } = lines;
       const settled = this.#matches.filter((it) => frontier === null || isOlder(frontier, it));
       const found = settled.slice(0, budgets.foundLines);
@@ -123,7 +124,8 @@ class TimeScan {
       if (frontier === null) return { found, next: null };
 
       // The frontier may be a hidden line, so the cursor is the oldest visible line that is known above it.
-      const next = older(found.at(-1) ?? null, reached ?? this.#partialPage?.next ?? null);
+      const oldestVisible = reached ?? this.#partialPage?.next ?? null;
+      const next = older(found.at(-1) ?? null, oldestVisible);
       if (next !== null) this.#partialPage = { found, next };
 
       const page = this.#pageIfSpent(budgets.scannedLines);
@@ -147,6 +149,8 @@ class TimeScan {
       const batch = roundIds.slice(at, at + batchLines);
       const { ids, downTo } = yield* nextCandidates(reader, batch.values(), matcher.keyWord);
       at += downTo === SCAN_COMPLETE ? batch.length : batch.indexOf(messageId(downTo)) + 1;
+
+      // The budget and the deadline are checked once in each step of `searchStep` lines.
       let stepEnd = matcher.scannedLines + budgets.searchStep;
 
       for (const id of ids) {
@@ -191,6 +195,7 @@ class TimeScan {
     return isTooOld;
   }
 
+  /** Inserts a match in order, and keeps only one more than a page. */
   #add(line: Line): void {
     const place = this.#matches.findLastIndex((it) => isOlder(line, it)) + 1;
     countEntries(this.#matches.length - place);
@@ -208,5 +213,8 @@ class TimeScan {
   }
 }
 
-const older = (a: TimePosition | null, b: TimePosition | null): TimePosition | null =>
-  a === null || (b !== null && isOlder(b, a)) ? b : a;
+/** The older of two positions, of which either may be missing. */
+function older(a: TimePosition | null, b: TimePosition | null): TimePosition | null {
+  if (a === null || b === null) return a ?? b;
+  return isOlder(b, a) ? b : a;
+}

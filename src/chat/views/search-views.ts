@@ -234,7 +234,10 @@ export class Matcher {
     // Check the filter `from:`.
     const names = line.isAuthorGone ? this.#unknownNames : this.#from;
     const isFromSender = this.#from.length === 0 || names.includes(line.from.toLowerCase());
-    return isFromSender || this.#unknownNames.some((name) => has(`from:${name}`)) ? line : null;
+    if (isFromSender) return line;
+
+    const hasFilterAsText = this.#unknownNames.some((name) => has(`from:${name}`));
+    return hasFilterAsText ? line : null;
   }
 
   /** Whether one of these lines has a link that the reader may read. */

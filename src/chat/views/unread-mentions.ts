@@ -168,7 +168,8 @@ class MentionCounter {
     // time plus `offsetMs` is the current wall-clock time.
     const sinceMs = state.atMs + state.conversations.offsetMs - COMMENT_REMINDER_MS;
     const firstRecent = yield* readWithoutBlocking(state, () => reader.firstSince(room, sinceMs));
-    const commentsAfter = Math.max(entries.upTo, Math.min(summary.readUpTo, firstRecent - 1));
+    const unreadOrRecentAfter = Math.min(summary.readUpTo, firstRecent - 1);
+    const commentsAfter = Math.max(entries.upTo, unreadOrRecentAfter);
     return Math.min(commentsAfter, this.#lastRead);
   }
 
@@ -198,6 +199,9 @@ class MentionCounter {
 
     const received = asReceived(line, isSettled(reader, this.#index, line.id));
     if (!isUnread(received, summary, entries)) return false;
-    return !isForEmail || isMention(reader, line, true);
+    if (!isForEmail) return true;
+
+    const ignoresHere = true;
+    return isMention(reader, line, ignoresHere);
   }
 }

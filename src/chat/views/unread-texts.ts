@@ -145,7 +145,8 @@ export class UnreadTexts {
 
   /** Runs a count to its end, and caches the result. Several queries may drive the same count. */
   *#finish(reader: MessageReader, key: number, entry: CacheEntry, count: RunningCount): Pausing<Unread> {
-    this.#cache.set(key, Object.assign(entry, { running: count }), reader.account);
+    entry.running = count;
+    this.#cache.set(key, entry, reader.account);
 
     for (;;) {
       const { step } = count;
@@ -274,11 +275,9 @@ class TextCollector {
   /** Whether the account has marked a message as unread again. That overrides its read mark. */
   readonly #isMarkedUnread: boolean;
   readonly #readUpTo: number;
-  /**
-   * `#texts` has all unread texts that were found, and `#unread` those whose text the account can see now.
-   */
+  /** All unread texts that were found, and those of them that the account can see now. */
   readonly #texts: MessageId[] = [];
-  readonly #unread: MessageId[] = [];
+  readonly #visibleTexts: MessageId[] = [];
 
   constructor(reader: MessageReader, conversation: ConversationIndex, { readUpTo, unreadFrom }: CountInputs) {
     this.#reader = reader;
@@ -288,7 +287,7 @@ class TextCollector {
   }
 
   get isFull(): boolean {
-    return this.#unread.length >= budgets.unreadTexts;
+    return this.#visibleTexts.length >= budgets.unreadTexts;
   }
 
   /** Collects the unread texts between two IDs, both exclusive. Returns whether older ones may exist. */
@@ -333,13 +332,13 @@ class TextCollector {
 
   result(below: CachedCount['below']): ScannedTexts {
     const { ownLastText, ownLastReply } = this;
-    return { texts: this.#texts, below, ownLastText, ownLastReply, unread: this.#unread };
+    return { texts: this.#texts, below, ownLastText, ownLastReply, unread: this.#visibleTexts };
   }
 
   /** A text that an edit hides from the account is cached too, because a later edit may show it again. */
   #add(id: MessageId): void {
     this.#texts.push(id);
-    if (this.#reader.seesText(id)) this.#unread.push(id);
+    if (this.#reader.seesText(id)) this.#visibleTexts.push(id);
   }
 }
 

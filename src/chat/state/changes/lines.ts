@@ -155,6 +155,8 @@ export function rewrite(
   else countAsUnread(state, message);
 
   if (newKind === 'deleted') dropMetadata(state, message);
+
+  // Views compare this count, to notice that what they have cached about the conversation is outdated.
   const { rewrites } = state.conversations;
   rewrites.set(line.conversation, (rewrites.get(line.conversation) ?? 0) + 1);
 }
@@ -244,6 +246,8 @@ function latestTimeOf({ conversations, messages }: ChatState, index: Conversatio
  */
 function removeConversation(state: ChatState, conversation: Readonly<Conversation>): void {
   const { conversations, hash } = state;
+
+  // An ended conversation has left the indexes already, and is in the list `ended` instead.
   const position = conversations.ended.indexOf(conversation.index);
   if (position === -1) conversations.unindex(conversation);
   else conversations.ended = conversations.ended.toSpliced(position, 1);

@@ -5,7 +5,8 @@
  * is done.
  *
  * A "view" is a read-only function of the state. A slab's "search texts" are its texts, normalized and
- * concatenated for fast scanning. A "shortlist" is the messages of a range that may match a search.
+ * concatenated for fast scanning. A "shortlist" is the messages of a range that may match a search. The index
+ * gives each message's "location", one number that holds its slab and its offset there.
  */
 
 import { PendingReads, type ColdStore, type Pausing } from '../../../base/cold-store.ts';
