@@ -1,6 +1,6 @@
 /*
  * Decides when a display name is "unclear", so that its address must follow it: `Anna Müller (anna2)`. The
- * page, emails and push notifications all decide it here. The "address" is the unique name of an account or room.
+ * page, emails and push notifications all decide it here. An address is an account's or room's unique name.
  *
  * A `Look` is a name in the form in which it is compared. Names that look alike share one of its `keys`, so
  * only those with the same key are compared in pairs.

@@ -224,9 +224,9 @@ export const privacyBugs: readonly Mutant[] = [
     name: 'leak-notification-for-hidden-parent',
     breaks: 'A reply causes a push notification if its parent mentions the user, even if that is hidden.',
     file: `${VIEWS}/integration-views.ts`,
-    find: 'isEntry || isMention(reader, line, true)',
+    find: 'isMention(reader, line, ignoresHere)',
     replace:
-      'isEntry || isMention(reader, { ...line, text: `${line.text} ${reader.state.messages.line(line.about as MessageId)?.text}` }, true)',
+      'isMention(reader, { ...line, text: `${line.text} ${reader.state.messages.line(line.about as MessageId)?.text}` }, true)',
   }),
   leak({
     name: 'leak-notification-of-other-subscriber',

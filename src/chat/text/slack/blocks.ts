@@ -54,7 +54,7 @@ export class BlockReader {
     const text = this.#budget.text(value).trim();
     const reading = { ...this.#reading, ...changes };
 
-    // Markup is converted as far as the budget allows. The rest of the text is kept without it.
+    // Markup is converted as far as the budget allows. The rest of the text is shown as code.
     const end = this.#budget.convertibleLength(text, codeRangesIn(text, reading), reading.hasMarks);
 
     const lines = parseMrkdwn(text.slice(0, end), reading);

@@ -19,7 +19,7 @@ export const MAX_LEVELS = 12;
 const INPUT_FACTOR = 2;
 /** The markup that is converted in one request: 10,000 lines, or 2,500 marks, or 1,250 references. */
 const MAX_MARKUP_COST = 10_000;
-/** Text beyond that limit stays unconverted, and its mentions are listed after it, up to this many. */
+/** Text beyond that limit is shown as code, so its mentions are repeated before it, up to this many. */
 const MAX_NAMES = 100;
 
 export class Budget {

@@ -82,7 +82,7 @@ export class RichTextParser {
     const isOverBudget = this.#budget.convertibleLength(words, [], false) < words.length;
     if (isOverBudget) return unconvertedLines(words, spans, this.#budget);
 
-    // A paragraph ends with a line break if a list or code follows it, so empty lines at its ends are dropped.
+    // A paragraph ends with a line break if a list or code follows it. Empty lines at its ends are dropped.
     const lines = linesOf(withCodeJoined(spans).flatMap(withoutMentionsInBackticks));
     const isFilled = (line: Line): boolean => wordsOf(line.spans).trim() !== '';
     return lines.slice(lines.findIndex(isFilled), lines.findLastIndex(isFilled) + 1);
