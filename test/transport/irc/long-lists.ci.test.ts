@@ -92,12 +92,23 @@ test.each(['MARKREAD bob', 'MARKREAD bob timestamp=2020-01-01T00:00:00Z', 'CHATH
     for (let turns = 0; turns < 3; turns += 1) client.turn();
 
     // `marks` finds how far others have received ann's messages, and may scan the whole conversation.
-    const searches = vi.spyOn(client.session.views, 'marks');
-    onTestFinished(() => searches.mockRestore());
+    // The node's pushes call it on the same object, so only the session's own access is recorded.
+    const usedViews = new Set<string | symbol>();
+    const recordingViews = new Proxy(client.session.views, {
+      get(views, name) {
+        usedViews.add(name);
+        const value: unknown = Reflect.get(views, name);
+        return typeof value === 'function' ? value.bind(views) : value;
+      },
+    });
+    const getter = vi.spyOn(client.session, 'views', 'get').mockReturnValue(recordingViews);
+    onTestFinished(() => getter.mockRestore());
+
     const from = client.received.length;
     client.send(command);
     for (let turns = 0; turns < 3; turns += 1) client.turn();
     expect(client.received.slice(from)).toMatch(/ (MARKREAD bob|PRIVMSG ann) /);
-    expect(searches).not.toHaveBeenCalled();
+    expect(usedViews.size).toBeGreaterThan(0);
+    expect([...usedViews]).not.toContain('marks');
   },
 );
