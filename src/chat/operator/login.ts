@@ -44,6 +44,10 @@ const issuerParameter: Parameter<string> = {
 const providerName = ({ issuer, name }: { readonly issuer: string; readonly name: string }): string =>
   name.trim() || (/^https:\/\/([^/:]+)/.exec(issuer)?.[1] ?? '');
 
+/** The URL in a first argument, without slashes at its end. Empty for `on` and `off`. */
+const urlIn = (argument: string): string =>
+  argument === 'off' || argument === 'on' ? '' : argument.replace(END_SLASHES, '');
+
 /** What the audit log shows for a service that is switched: its new URL, or else `on` or `off`. */
 const auditSubject = (switchTo: 'on' | 'off', url: string): string =>
   switchTo === 'on' && url !== '' ? url : switchTo;
@@ -110,7 +114,7 @@ export const login = defineOperatorCommand('login', {
     ...options,
     name: providerName({ issuer, ...options }),
     login: issuer === 'off' ? ('off' as const) : ('on' as const),
-    issuer: issuer === 'off' || issuer === 'on' ? '' : issuer.replace(END_SLASHES, ''),
+    issuer: urlIn(issuer),
   }),
   formatReply: ({ pages, provider }, { issuer }) =>
     issuer === 'off'
@@ -124,13 +128,14 @@ export const login = defineOperatorCommand('login', {
 export const requireSso = defineOperatorCommand('require-sso', {
   sinceVersion: VERSION_WITH.requiredSso,
   fields: { required: word(...STATES) },
-  decide: (state, { required }) =>
-    required === 'on' && !isOn(state, 'login')
-      ? refuse('no-such-provider', '')
-      : {
-          subject: required,
-          changes: [{ kind: 'setSetting', setting: { name: SSO_REQUIRED, value: required } }],
-        },
+  decide(state, { required }) {
+    if (required === 'on' && !isOn(state, 'login')) return refuse('no-such-provider', '');
+
+    return {
+      subject: required,
+      changes: [{ kind: 'setSetting', setting: { name: SSO_REQUIRED, value: required } }],
+    };
+  },
 
   method: 'POST',
   path: '/login/required',
@@ -188,7 +193,7 @@ export const mail = defineOperatorCommand('mail', {
     ...options,
     from: asciiAddress(options.from),
     mail: server === 'off' ? ('off' as const) : ('on' as const),
-    server: server === 'off' || server === 'on' ? '' : server.replace(END_SLASHES, ''),
+    server: urlIn(server),
   }),
   formatReply: (_done, { server }) =>
     server === 'off'

@@ -66,7 +66,8 @@ function collectUnreadSent(
 
   const { account: to } = otherSide(pair, sender);
   let remaining = people.unreadBySender.messagesTo(sender, to, conversation);
-  const recipient = remaining === 0 ? undefined : accounts.get(to);
+  if (remaining === 0) return 0;
+  const recipient = accounts.get(to);
   if (recipient === undefined) return 0;
 
   let scanned = 0;
@@ -83,9 +84,9 @@ function collectUnreadSent(
       if (id < people.countedFrom) return scanned;
 
       if (!messages.isWaiting(id)) continue;
-      // The waiting message may be from either side. If it is in the recipient's mailbox, it is from
-      // `sender`. Otherwise, it is from `sender` only if it is in flight to the recipient. So its header is
-      // read only if the recipient has messages in flight (`outstanding`).
+
+      // A message in the recipient's mailbox is from `sender`. Another one can be only if the recipient has
+      // messages in flight (`outstanding`), which is cheaper to check than its header.
       const isInMailbox = recipient.mailbox.has(id);
       const isFromSender =
         isInMailbox || (recipient.outstanding !== 0 && messages.lineHead(id)?.sender === sender);

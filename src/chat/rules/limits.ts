@@ -144,9 +144,8 @@ export function checkRoomQuota(
   const { conversations } = state;
   const owned = pendingRooms + conversations.countOwnedBy(account);
   const { rooms: limit } = conversations.limits;
-  return isUsedUp(owned, quota(limit - conversations.rooms - pendingRooms, limit, ROOMS_FACTOR))
-    ? refuse('rooms-owned', name, owned)
-    : null;
+  const left = limit - conversations.rooms - pendingRooms;
+  return isUsedUp(owned, quota(left, limit, ROOMS_FACTOR)) ? refuse('rooms-owned', name, owned) : null;
 }
 
 /**
@@ -173,10 +172,9 @@ export function checkGroupQuota(
   const isAtLimit =
     rules >= VERSION_WITH.groupLimitByCreator &&
     createdCount >= GROUPS_PER_ROOM * conversations.limits.roomsOfAccount;
+  const isQuotaUsedUp = isUsedUp(createdCount, quota(limit - conversations.groupCount, limit, ROOMS_FACTOR));
 
-  return isAtLimit || isUsedUp(createdCount, quota(limit - conversations.groupCount, limit, ROOMS_FACTOR))
-    ? refuse('too-many-talks-begun', '', createdCount)
-    : null;
+  return isAtLimit || isQuotaUsedUp ? refuse('too-many-talks-begun', '', createdCount) : null;
 }
 
 /**

@@ -56,6 +56,7 @@ export function latestDirectLineMs(
   return pair === undefined ? NO_LINE_MS : conversations.lines.latestMs(pair);
 }
 
+type SetMembership = Extract<Change, { readonly kind: 'setMembership' }>;
 type NewText = Extract<Change, { readonly kind: 'addRoomLine' }>['line']['text'];
 
 /** The change that adds a line to a room. */
@@ -79,7 +80,7 @@ export const addMember = (
   room: Room['index'],
   account: AccountIndex,
   linesBefore = 0,
-): Extract<Change, { readonly kind: 'setMembership' }> & { readonly membership: Member } => {
+): SetMembership & { readonly membership: Member } => {
   const since = messageId(state.nextMessage + linesBefore);
   const conversation = state.conversations.table.get(room);
   const previous = conversation?.kind === 'room' ? membershipIn(state, conversation, account) : undefined;
@@ -113,7 +114,7 @@ export function leaveChanges(
   state: ChatState,
   room: Readonly<Room>,
   member: Pick<Account, 'index' | 'name'>,
-  membership: Extract<Change, { readonly kind: 'setMembership' }>['membership'] = null,
+  membership: SetMembership['membership'] = null,
   removedBy: string | null = null,
 ): readonly Change[] {
   const changes: Change[] = [
@@ -124,29 +125,31 @@ export function leaveChanges(
   const nextOwner = room.owner === member.index ? nextOwnerOf(state, room) : null;
   if (nextOwner !== null) changes.push({ kind: 'setOwner', room: room.index, owner: nextOwner });
 
-  // The member still counts in `room.members`, so this tests whether all the others are bots.
+  const remainingMembers = room.members - 1;
   const bots = hooksOfRoom(state, room.index).filter(({ account }) => account !== member.index);
-  if (bots.length === room.members - 1) changes.push(...bots.map(removalOf));
+  if (bots.length === remainingMembers) changes.push(...bots.map(removalOf));
   return changes;
 }
 
 /** The changes that record that a user has left a room, was removed, or has declined an invitation to it. */
-export const rememberLeaving = (
+export function rememberLeaving(
   { rules }: ChatState,
   room: Readonly<Room>,
   account: AccountIndex,
-): readonly Change[] =>
-  // Nobody can be added to a group conversation.
-  rules >= VERSION_WITH.addedMembers && room.groupAccounts === null
-    ? [{ kind: 'addLeftRoom', account, room: room.index }]
-    : [];
+): readonly Change[] {
+  // The record stops others from adding the user again. Nobody can be added to a group conversation.
+  const canBeAdded = rules >= VERSION_WITH.addedMembers && room.groupAccounts === null;
+  return canBeAdded ? [{ kind: 'addLeftRoom', account, room: room.index }] : [];
+}
 
 /**
- * The invitee's record after the invitation is declined or withdrawn by hand; null for none. Before version
- * 8, that also lifts an earlier removal.
+ * The invitee's record after the invitation is declined or withdrawn by hand. A user who had been removed
+ * before it is `barred` again. Others get null, for no record.
  */
-export const afterInvitation = ({ rules }: ChatState, invitation: RoomInvitation): RoomMembership | null =>
-  rules >= VERSION_WITH.lastingRemovals ? (withoutInvitation(invitation) ?? null) : null;
+export function afterInvitation({ rules }: ChatState, invitation: RoomInvitation): RoomMembership | null {
+  if (rules < VERSION_WITH.lastingRemovals) return null;
+  return withoutInvitation(invitation) ?? null;
+}
 
 /** The change that removes a webhook from a room. */
 export const removalOf = ({ account, room }: Pick<Hook, 'account' | 'room'>): Change => ({
@@ -198,40 +201,37 @@ export function makeSpaceForOutsider(
   const outsiders = room.memberships.size - room.members;
   if (outsiders < roomMembers || membershipIn(state, room, outsider) !== undefined) return [];
 
-  // There is no space. An invitation whose sender was banned or deleted is void, so its record can go.
-  const accounts = state.rules < VERSION_WITH.withdrawals ? [] : Array.from(room.memberships.keys());
-  const voided = accounts.filter((it) => membershipIn(state, room, it) === undefined);
+  if (state.rules < VERSION_WITH.withdrawals) return refuse('room-full', room.name, roomMembers);
+
+  // Make space by dropping the void invitations, which are the records that `membershipIn` ignores.
+  const voided = [...room.memberships.keys()].filter((it) => membershipIn(state, room, it) === undefined);
   if (outsiders - voided.length >= roomMembers) return refuse('room-full', room.name, roomMembers);
   return voided.map((account) => ({ kind: 'setMembership', room: room.index, account, membership: null }));
 }
 
 /** The changes that remove a member from a room. Removing a webhook's bot deletes the webhook. */
-export const removeMember = (
+export function removeMember(
   state: ChatState,
   room: Readonly<Room>,
   caller: ReadonlyAccount,
   person: ReadonlyAccount,
   membership: { readonly kind: 'barred' | 'banned' },
-): readonly Change[] =>
-  state.hooks.has(person.index)
-    ? deleteHookChanges(room, person, caller.name)
-    : [
-        ...withdrawInvitations(state, room, new Set([person.index])),
-        ...causedBy(state, caller.index, leaveChanges(state, room, person, membership, caller.name)),
-        ...rememberLeaving(state, room, person.index),
-        // The user no longer receives the room's lines, so their devices are notified directly.
-        {
-          kind: 'sendToDevices',
-          to: person.index,
-          line: {
-            kind: 'removal',
-            sender: caller.index,
-            from: caller.name,
-            about: NO_MESSAGE,
-            text: room.name,
-          },
-        },
-      ];
+): readonly Change[] {
+  if (state.hooks.has(person.index)) return deleteHookChanges(room, person, caller.name);
+
+  // The user no longer receives the room's lines, so their devices are notified directly.
+  const notification: Change = {
+    kind: 'sendToDevices',
+    to: person.index,
+    line: { kind: 'removal', sender: caller.index, from: caller.name, about: NO_MESSAGE, text: room.name },
+  };
+  return [
+    ...withdrawInvitations(state, room, new Set([person.index])),
+    ...causedBy(state, caller.index, leaveChanges(state, room, person, membership, caller.name)),
+    ...rememberLeaving(state, room, person.index),
+    notification,
+  ];
+}
 
 /**
  * Returns a refusal for a webhook's bot, which cannot receive messages, invitations or ownership. Returns
@@ -241,13 +241,13 @@ export const refuseHookBot = (state: ChatState, { index, name }: ReadonlyAccount
   state.hooks.has(index) ? refuse('only-posts', name) : null;
 
 /**
- * Whether the rules must neither choose nor accept this account where an active one is meant, because it is
- * banned ("deactivated"). Before version 8, they treat it like any other.
+ * Whether the account is banned ("deactivated"), and so is skipped, for example as a room's next owner.
+ * Before version 8, the rules treat it like any other.
  */
 export const isPassedOver = ({ rules, people }: ChatState, account: AccountIndex): boolean =>
   rules >= VERSION_WITH.activeAccountsOnly && people.personOf(account).ban !== null;
 
-/** The refusal for such an account; null for all others. */
+/** The refusal for an account that `isPassedOver`; null for all others. */
 export const refuseDeactivated = (state: ChatState, account: ReadonlyAccount): Decision<never> | null =>
   isPassedOver(state, account.index) ? refuse('is-deactivated', account.name) : null;
 
@@ -368,7 +368,8 @@ export function roomToWriteIn(
   name: string,
 ): Readonly<Room> | Decision<never> {
   const room = roomOfMember(state, caller, name);
-  return isRefusal(room) ? room : (refusePosting(room, caller) ?? room);
+  if (isRefusal(room)) return room;
+  return refusePosting(room, caller) ?? room;
 }
 
 /**
@@ -381,9 +382,9 @@ export function refusePosting(
 ): Decision<never> | null {
   if (room.writes === 'all') return null;
   if (room.writes === 'nobody') return refuse('nobody-writes', room.name);
-  return isOperatorOf(room, index) || memberOf(room, index)?.speaks === true
-    ? null
-    : refuse('operators-write', room.name);
+
+  const mayWrite = isOperatorOf(room, index) || memberOf(room, index)?.speaks === true;
+  return mayWrite ? null : refuse('operators-write', room.name);
 }
 
 /** Looks up a room that the caller owns, and one of its members. Returns a refusal if either lookup fails. */
@@ -409,20 +410,20 @@ export function refuseIfTooManyRooms(
   room: string,
   kind: 'rooms' | 'groups' = 'rooms',
 ): Decision<never> | null {
-  // From version 6 on, only the group conversations that the account created count. Otherwise others could
-  // use up its limit.
-  if (kind === 'groups' && state.rules >= VERSION_WITH.groupLimitByCreator) return null;
-
-  // Group conversations are counted apart from rooms, and have a higher limit.
   const { conversations } = state;
   const { roomsOfAccount } = conversations.limits;
-  const limit = kind === 'rooms' ? roomsOfAccount : GROUPS_PER_ROOM * roomsOfAccount;
-  const count =
-    kind === 'rooms'
-      ? conversations.countChosenRooms(caller.index)
-      : conversations.countGroupsOf(caller.index);
-  if (count < limit) return null;
-  return refuse(kind === 'rooms' ? 'too-many-rooms-of-yours' : 'too-many-talks-of-yours', room, limit);
+  if (kind === 'rooms') {
+    if (conversations.countChosenRooms(caller.index) < roomsOfAccount) return null;
+    return refuse('too-many-rooms-of-yours', room, roomsOfAccount);
+  }
+
+  // From version 6 on, only the group conversations that the account created count. Otherwise others could
+  // use up its limit.
+  if (state.rules >= VERSION_WITH.groupLimitByCreator) return null;
+
+  const groupLimit = GROUPS_PER_ROOM * roomsOfAccount;
+  if (conversations.countGroupsOf(caller.index) < groupLimit) return null;
+  return refuse('too-many-talks-of-yours', room, groupLimit);
 }
 
 /**
@@ -456,9 +457,8 @@ export function roomOfOperator(
   name: string,
 ): Readonly<Room> | Decision<never> {
   const room = roomOfMember(state, caller, name);
-  return isRefusal(room) || isOperatorOf(room, caller.index)
-    ? room
-    : refuseUnprivileged(room, 'not-an-operator');
+  if (isRefusal(room)) return room;
+  return isOperatorOf(room, caller.index) ? room : refuseUnprivileged(room, 'not-an-operator');
 }
 
 /**
@@ -478,9 +478,10 @@ export function refuseRemoval(
 ): Decision<never> | null {
   if (!isOperatorOf(room, caller.index)) return refuseUnprivileged(room, 'not-an-operator');
   if (room.owner === person.index) return refuse('owns-the-room', person.name);
-  return isOperatorOf(room, person.index) && room.owner !== caller.index
-    ? refuse('not-the-owner', room.name)
-    : null;
+
+  const needsOwner = isOperatorOf(room, person.index);
+  if (needsOwner && room.owner !== caller.index) return refuse('not-the-owner', room.name);
+  return null;
 }
 
 /** Looks up a member whom the caller may remove from the room, or returns a refusal. */

@@ -56,8 +56,8 @@ export const addedMemberBugs: readonly Mutant[] = [
       name: 'withdrawal-by-hand-lifts-a-removal',
       breaks: 'Any member can lift a removal, by inviting the user and withdrawing that.',
       file: 'src/chat/rules/rooms.ts',
-      find: 'rules >= VERSION_WITH.lastingRemovals',
-      replace: 'rules > VERSION_WITH.lastingRemovals',
+      find: 'rules < VERSION_WITH.lastingRemovals',
+      replace: 'rules <= VERSION_WITH.lastingRemovals',
     },
     {
       name: 'third-author-edits-elsewhere',

@@ -109,7 +109,7 @@ export const administratorBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks: "A removed member's invitations still admit people.",
     file: 'src/chat/rules/rooms.ts',
-    find: '        ...withdrawInvitations(state, room, new Set([person.index])),\n',
+    find: '    ...withdrawInvitations(state, room, new Set([person.index])),\n',
     replace: '',
   },
   {

@@ -17,7 +17,7 @@ export const integrationBugs: readonly Mutant[] = [
     breaks:
       'A batch of late lines is not checked against earlier ones, so a retry after a lost response duplicates them.',
     file: 'src/chat/commands/imports/import-batch.ts',
-    find: 'if (lastMs !== after || lines.length === 0) return',
+    find: 'if (lastOriginalMs !== after || lines.length === 0) return',
     replace: 'if (lines.length === 0) return',
     heldBy: 'test/import-export/newer-export.ci.test.ts',
   },
@@ -69,7 +69,7 @@ export const integrationBugs: readonly Mutant[] = [
     breaks:
       'A reminder email is recorded although the user has come online, so they get none for messages missed later.',
     file: 'src/chat/commands/notifications/mail.ts',
-    find: 'state.presence.online.has(account) || ',
+    find: 'isOnline || ',
     replace: '',
   },
   {
@@ -78,7 +78,7 @@ export const integrationBugs: readonly Mutant[] = [
     breaks:
       'Unsubscribing is ignored if the user is online or was just reminded, so reminder emails keep coming.',
     file: 'src/chat/commands/notifications/mail.ts',
-    find: 'if (hasNoAddress || (!isUnsubscribing && isOnlineOrMailed))',
-    replace: 'if (hasNoAddress || isOnlineOrMailed)',
+    find: 'if (!isUnsubscribing && (isOnline || isAlreadyRecorded))',
+    replace: 'if (isOnline || isAlreadyRecorded)',
   },
 ];

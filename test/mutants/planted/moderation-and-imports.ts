@@ -86,7 +86,7 @@ export const moderationAndImportBugs: readonly Mutant[] = [
     breaks:
       'An import batch is not checked against earlier ones, so resuming an interrupted import duplicates lines.',
     file: 'src/chat/commands/imports/import-batch.ts',
-    find: '    if (lastMs !== after || (lines.length > 0 && hasNativeLines))\n      return batchDecision(state, origin, lastMs, []);\n',
+    find: '    if (!continuesLastLine || followsNativeLines) return skipBatch(state, origin, lastLineMs);\n',
     replace: '',
     heldBy: 'test/chat/commands/imports/import-batch.test.ts',
   },

@@ -9,8 +9,8 @@ export const rankBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks: 'Any room operator can remove other room operators, which only the owner may do.',
     file: 'src/chat/rules/rooms.ts',
-    find: 'return isOperatorOf(room, person.index) && room.owner !== caller.index',
-    replace: 'return isOperatorOf(room, person.index) && !isOperatorOf(room, caller.index)',
+    find: 'needsOwner && room.owner !== caller.index',
+    replace: 'needsOwner && !isOperatorOf(room, caller.index)',
     heldBy: ROOMS_AND_PROFILES_TEST,
   },
   {

@@ -97,8 +97,8 @@ export const threadRoomAndProfileBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks: "Group conversations created by others count against a user's limit, so others can use it up.",
     file: 'src/chat/rules/rooms.ts',
-    find: "kind === 'groups' && state.rules >= VERSION_WITH.groupLimitByCreator",
-    replace: "kind === 'groups' && state.rules > VERSION_WITH.groupLimitByCreator",
+    find: 'state.rules >= VERSION_WITH.groupLimitByCreator',
+    replace: 'state.rules > VERSION_WITH.groupLimitByCreator',
     heldBy: 'test/transport/pipe/room-memberships.test.ts',
   },
   {
@@ -144,8 +144,8 @@ export const threadRoomAndProfileBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks: 'Setting a status keeps the expiry time of the previous one, so the new status expires with it.',
     file: 'src/chat/commands/people/profile.ts',
-    find: '{ statusUntilMs: 0 }',
-    replace: '{}',
+    find: '{ status: words, statusUntilMs: NO_TIME }',
+    replace: '{ status: words }',
     heldBy: 'test/transport/pipe/status-and-quiet-hours.test.ts',
   },
 ];

@@ -28,7 +28,7 @@ export const webhookAndPushBugs: readonly Mutant[] = [
     breaks:
       "A webhook's bot counts as a remaining member, so a room that all users have left is never deleted.",
     file: 'src/chat/rules/rooms.ts',
-    find: 'if (bots.length === room.members - 1)',
+    find: 'if (bots.length === remainingMembers)',
     replace: 'if (bots.length === room.members)',
     heldBy: WEBHOOKS_AND_PUSH_TEST,
   },

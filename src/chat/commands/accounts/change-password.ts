@@ -20,6 +20,7 @@ export const changePassword = defineCommand('change-password', {
     // The account has no password, so the checked one belonged to an earlier account of this name.
     const isProofOfEarlierAccount = account.passwordHash === null && proof.kind !== 'none';
     const verdict = isProofOfEarlierAccount ? 'not-checked' : checkProof(account, proof);
+    // The node then checks the typed password again, against the current account.
     if (verdict === 'not-checked') return changeNothing({ kind: 'check-again' });
     if (verdict === 'refused') return refuse('wrong-password', account.name);
 
@@ -31,10 +32,12 @@ export const changePassword = defineCommand('change-password', {
 
   syntax: 'password|old|new',
   /** `typed` is the current password and the new one, separated by `|`. */
-  parse: (rest) =>
-    rest === null || !/\|./su.test(rest)
-      ? fault('password takes your present password and the new one, as in password|old|new')
-      : { typed: rest },
+  parse(rest) {
+    const hasNewPassword = rest !== null && /\|./su.test(rest);
+    if (!hasNewPassword)
+      return fault('password takes your present password and the new one, as in password|old|new');
+    return { typed: rest };
+  },
   help: 'change your password',
   slashCommand: null,
   replies: { 'password-changed': 'your password is changed, and you are logged out everywhere else' },

@@ -1,7 +1,7 @@
 /*
  * Two paged queries, newest first: `activity` (a user's mentions and thread replies) and `threads`. `below`
  * is the paging cursor: only messages with a lower ID are listed. A returned cursor of 0 marks the last page.
- * Both take the option `nowait` (`no-wait.ts`).
+ * With the option `nowait`, both reply `INDEXING` instead of waiting for their index.
  */
 
 import { parseBound } from '../../../base/whole-number.ts';
@@ -26,6 +26,9 @@ interface PageArgs {
   readonly noWait: boolean;
 }
 
+/** Whether the index that both queries read is not ready yet. The call also requests that it be built. */
+const isIndexing = ({ views }: QueryContext): boolean => !views.demandActivityIndex();
+
 /** Parses the paging cursor. Empty means no upper bound. Returns null if it is not a message ID. */
 function parseCursor(typed: string): number | null {
   if (typed === '') return Number.MAX_SAFE_INTEGER;
@@ -42,12 +45,11 @@ function* listPage(
   { noWait, ...query }: ActivityQuery & PageArgs,
   withThreads: boolean,
 ): Pausing<Answer> {
-  const { lines, below } = yield* ctx.views.activity(ctx.account, {
-    ...query,
-    // Ends the page early if the request is about to time out, or must not wait for a rebuild of the index
-    // that has become necessary meanwhile.
-    isLate: () => ctx.isLate() || (noWait && !ctx.views.demandActivityIndex()),
-  });
+  // The page ends early if the request is about to time out, or must not wait for a rebuild of the index that
+  // has become necessary meanwhile.
+  const isLate = (): boolean => ctx.isLate() || (noWait && isIndexing(ctx));
+  const { lines, below } = yield* ctx.views.activity(ctx.account, { ...query, isLate });
+
   const isLastPage = below === SCAN_COMPLETE;
   const olderHint = `; older ones: ${query.of === 'threads' ? 'threads' : 'activity'}|${below}`;
 
@@ -79,7 +81,7 @@ export const activity = defineQuery<'activity', PageArgs & { readonly watch: boo
   help: null,
   slashCommand: null,
   answer(ctx, { below, watch, noWait }) {
-    if (noWait && !ctx.views.demandActivityIndex()) return INDEXING;
+    if (noWait && isIndexing(ctx)) return INDEXING;
 
     // Start watching first, so that no entry is lost between the list and the pushes.
     if (watch) ctx.watchActivity();
@@ -101,7 +103,7 @@ export const threads = defineQuery<'threads', PageArgs>('threads', {
   help: null,
   slashCommand: null,
   answer(ctx, { below, noWait }) {
-    if (noWait && !ctx.views.demandActivityIndex()) return INDEXING;
+    if (noWait && isIndexing(ctx)) return INDEXING;
     return listPage(ctx, { of: 'threads', below, noWait }, true);
   },
 });

@@ -10,11 +10,12 @@ export const acknowledge = defineCommand('acknowledge', {
   fields: { message },
   sender: 'anyone',
   sinceVersion: VERSION_WITH.clients,
-  decide: (state, source, { message: id }) =>
-    // Only a device has a `receivedUpTo`.
-    source.client === undefined || source.client.receivedUpTo === null
-      ? acknowledgeForClient(source, id)
-      : acknowledgeForDevice(state, source, source.client.key, id),
+  decide(state, source, { message: id }) {
+    // A device is a client that receives all of its account's conversations.
+    const { client } = source;
+    const isDevice = client !== undefined && client.receivedUpTo !== null;
+    return isDevice ? acknowledgeForDevice(state, source, client.key, id) : acknowledgeForClient(source, id);
+  },
 
   syntax: '6|17',
   help: null,

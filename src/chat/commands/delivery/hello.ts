@@ -50,9 +50,10 @@ export const hello = defineCommand('hello', {
     const floor = parsePositive(number);
     // `EXPIRED_FLOOR` is reserved for expired clients. If a client chose it, snapshots of the state could not
     // be loaded.
-    return floor !== null && floor < EXPIRED_FLOOR
-      ? { clientId, floor, as: device === undefined ? 'program' : 'device' }
-      : fault('the number of hello is a whole number from 1, as in hello|clientId|1');
+    if (floor === null || floor >= EXPIRED_FLOOR)
+      return fault('the number of hello is a whole number from 1, as in hello|clientId|1');
+
+    return { clientId, floor, as: device === undefined ? 'program' : 'device' };
   },
   help: null,
   slashCommand: null,

@@ -37,14 +37,16 @@ export const history = defineQuery('history', {
 
     const { lines, more } = page;
     const isBefore = query.direction === 'before';
-    const next = isBefore ? lines[0]?.id : lines.at(-1)?.id;
-    const request = nextRequest(context, `history|${conversation}|${query.direction}|${next}`);
+    const nextPageFrom = isBefore ? lines[0]?.id : lines.at(-1)?.id;
+    const request = nextRequest(context, `history|${conversation}|${query.direction}|${nextPageFrom}`);
     const moreHint = `; ${isBefore ? 'older' : 'newer'} ones: ${request}`;
+    const summary = counted(lines.length, 'line');
 
     return {
       lines: linesFor(context, lines, false),
+      // The reply's last line is `end` for a program, and `words` for a person.
       end: more ? 'more' : 'end',
-      words: `${counted(lines.length, 'line')}${more && next !== undefined ? moreHint : ''}`,
+      words: more && nextPageFrom !== undefined ? summary + moreHint : summary,
     };
   },
 });

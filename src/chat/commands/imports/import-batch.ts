@@ -16,7 +16,7 @@ import {
   type Decision,
 } from '../../rules/command.ts';
 import { GROUPS_PER_ROOM, refuseIfNoSpaceForLine, withTrim } from '../../rules/limits.ts';
-import { findRoom, isPassedOver, roomLine } from '../../rules/rooms.ts';
+import { NO_LINE_MS, findRoom, isPassedOver, roomLine } from '../../rules/rooms.ts';
 import { roomEventText } from '../../text/room-events.ts';
 import {
   account,
@@ -152,17 +152,16 @@ export const importBatch = defineInternalCommand('bring', {
     } = batch;
     if (isLate === true) return appendLate(state, origin, batch);
 
-    // `importedMs` is the time of the last imported line, and `lastMs` that of the last line, imported or
-    // native. Events since the import, such as joins, are ignored for `lastMs`, and listed in `eventLines`.
     const existingIndex = state.conversations.findByOrigin(origin);
     const isNew = existingIndex === undefined;
-    const { importedMs, lastMs, eventLines } = isNew ? NOT_IMPORTED : importedEnd(state, existingIndex);
+    const end = isNew ? NOT_IMPORTED : importedEnd(state, existingIndex);
+    // Events since the last import, such as joins, do not count as the last line.
+    const { importedMs: lastImportedLineMs, lastMs: lastLineMs, eventLines } = end;
 
-    // Skips a repeated batch. Also skips lines once the conversation has native ones, because undoing an
-    // import removes everything before its last line.
-    const hasNativeLines = lastMs !== importedMs;
-    if (lastMs !== after || (lines.length > 0 && hasNativeLines))
-      return batchDecision(state, origin, lastMs, []);
+    const continuesLastLine = after === lastLineMs;
+    // Undoing an import removes everything before its last line, which must not include native lines.
+    const followsNativeLines = lines.length > 0 && lastLineMs !== lastImportedLineMs;
+    if (!continuesLastLine || followsNativeLines) return skipBatch(state, origin, lastLineMs);
 
     const full = lines.length === 0 ? null : refuseIfNoSpaceToImport(state, lines.length);
     if (full !== null) return full;
@@ -203,13 +202,13 @@ function appendLate(state: ChatState, origin: string, batch: BatchLines): Decisi
   const { conversations } = state;
   const index = conversations.findByOrigin(origin);
   const conversation = index === undefined ? undefined : conversations.table.get(index);
-  if (conversation === undefined || (conversation.kind === 'room' && isBeingImported(conversation)))
-    return batchDecision(state, origin, 0, []);
+  const isIncomplete = conversation?.kind === 'room' && isBeingImported(conversation);
+  if (conversation === undefined || isIncomplete) return skipBatch(state, origin, NO_LINE_MS);
 
   // Find the original time of the last imported line. If that line was late, only the conversation's `lateMs`
   // has that time.
-  const lastMs = Math.max(conversation.lateMs, importedEnd(state, conversation.index).importedMs);
-  if (lastMs !== after || lines.length === 0) return batchDecision(state, origin, lastMs, []);
+  const lastOriginalMs = Math.max(conversation.lateMs, importedEnd(state, conversation.index).importedMs);
+  if (lastOriginalMs !== after || lines.length === 0) return skipBatch(state, origin, lastOriginalMs);
 
   const { historyLines } = conversations.limits;
   // Beyond the conversation's limit, its oldest lines are removed, and those might be native ones.
@@ -217,12 +216,13 @@ function appendLate(state: ChatState, origin: string, batch: BatchLines): Decisi
     return changeNothing({ kind: 'full', what: 'messages', limit: historyLines });
 
   const stored = toStoredLines(state, batch);
-  return (
-    refuseIfNoSpaceToImport(state, lines.length) ??
-    batchDecision(state, origin, stored.at(-1)?.wallTimeMs ?? after, [
-      { kind: 'appendLateLines', conversation: conversation.index, lines: stored },
-    ])
-  );
+  const full = refuseIfNoSpaceToImport(state, lines.length);
+  if (full !== null) return full;
+
+  const newLastMs = stored.at(-1)?.wallTimeMs ?? after;
+  return batchDecision(state, origin, newLastMs, [
+    { kind: 'appendLateLines', conversation: conversation.index, lines: stored },
+  ]);
 }
 
 const NOT_IMPORTED: ImportedEnd = { importedMs: 0, lastMs: 0, eventLines: [] };
@@ -239,6 +239,10 @@ const batchDecision = (
 ): Decision<never> =>
   withTrim(state, done('brought', { subject, wallTimeMs }, changes)) as Decision as Decision<never>;
 
+/** Stores nothing of a batch, and tells the importer the time from which to continue. */
+const skipBatch = (state: ChatState, origin: string, continueFromMs: number): Decision<never> =>
+  batchDecision(state, origin, continueFromMs, []);
+
 /**
  * Refuses an import before history exceeds its share of the limits, so that imported lines never displace
  * native ones.
@@ -249,11 +253,12 @@ function refuseIfNoSpaceToImport(state: ChatState, count: number): Decision<neve
   if (messages + count > limits.storedMessages * HISTORY_SHARE)
     return changeNothing({ kind: 'full', what: 'messages', limit: limits.storedMessages });
 
-  // From version 6 on, the text of history is on disk, and does not count against the byte limit
-  // (`exemptBytes`). The rest of history must then fit in `HISTORY_SHARE` of the limit. Everything that
-  // counts (`limitedBytes`), which includes the index of history, must also fit in `IMPORT_SHARE`.
-  const isIndexFull = state.exemptBytes > 0 && state.limitedBytes > limits.stateBytes * IMPORT_SHARE;
-  if (bytes - state.exemptBytes > limits.stateBytes * HISTORY_SHARE || isIndexFull)
+  // From version 6 on, the text of history is on disk, and is exempt from the byte limit.
+  const isHistoryFull = bytes - state.exemptBytes > limits.stateBytes * HISTORY_SHARE;
+  // Its index still takes memory, so the state as a whole must stay within a share too.
+  const hasTextOnDisk = state.exemptBytes > 0;
+  const isStateFull = hasTextOnDisk && state.limitedBytes > limits.stateBytes * IMPORT_SHARE;
+  if (isHistoryFull || isStateFull)
     return changeNothing({ kind: 'full', what: 'bytes', limit: limits.stateBytes });
 
   return refuseIfNoSpaceForLine(state);
@@ -342,19 +347,27 @@ function createGroup(
   return [{ kind: 'addRoom', room: { name, topic, origin, ...WHILE_IMPORTING, groupAccounts } }];
 }
 
+/** The kind of the conversation at `index`, or of the one that this command is about to create there. */
+function kindOf(
+  state: ChatState,
+  index: ConversationIndex,
+  conversationSpec: ConversationSpec,
+): ConversationSpec['kind'] {
+  const existing = state.conversations.table.get(index);
+  if (existing === undefined) return conversationSpec.kind;
+  if (existing.kind === 'pair') return 'pair';
+  return existing.groupAccounts === null ? 'room' : 'talk';
+}
+
 /** Stores a room's name in the export, in place of an earlier one. Other conversations have no names. */
 function storeOldName(
-  { conversations }: ChatState,
+  state: ChatState,
   index: ConversationIndex,
   conversationSpec: ConversationSpec,
   oldName: string | undefined,
 ): readonly Change[] {
   if (oldName === undefined || oldName.length > MAX_OLD_NAME_LENGTH) return [];
-
-  // Undefined if this command creates the conversation.
-  const existing = conversations.table.get(index);
-  const isGroup = existing?.kind === 'room' && existing.groupAccounts !== null;
-  if ((existing ?? conversationSpec).kind !== 'room' || isGroup) return [];
+  if (kindOf(state, index, conversationSpec) !== 'room') return [];
 
   return [{ kind: 'setRoom', room: index, to: { oldName } }];
 }
@@ -386,7 +399,7 @@ function toStoredLines(
   let spaceForFiles = fileLimits(state).inAll - state.files.bytes;
   let wallTimeMs = after;
 
-  for (const { by: authorIndex, laterMs, answersBeforeMs, file, ...it } of lines) {
+  for (const { by: authorIndex, laterMs, answersBeforeMs, file, ...content } of lines) {
     wallTimeMs += Math.max(1, laterMs);
     if (wallTimeMs > wallTimeNow(state)) break;
 
@@ -402,7 +415,7 @@ function toStoredLines(
     }
 
     stored.push({
-      ...it,
+      ...content,
       file: keepsFile ? file : null,
       isComment: inThread.has(stored.length),
       sender: senderAccount?.index ?? NO_ACCOUNT,
@@ -425,11 +438,13 @@ function completeRoom(
   lineCount: number,
   { members, ...settings }: ValueOf<typeof roomSetupField>,
 ): readonly Change[] {
+  const kind = kindOf(state, index, conversationSpec);
+  if (kind === 'pair') return [];
+  const isGroup = kind === 'talk';
+
   // Undefined if this command creates the conversation.
   const existing = state.conversations.table.get(index);
-  if ((existing?.kind ?? conversationSpec.kind) === 'pair') return [];
   const room = existing?.kind === 'room' ? existing : undefined;
-  const isGroup = room === undefined ? conversationSpec.kind === 'talk' : room.groupAccounts !== null;
   const wasCompleted = room !== undefined && !isBeingImported(room);
   // The participants of a group conversation are fixed, so a later import adds none.
   if (wasCompleted && isGroup) return [];
@@ -438,28 +453,34 @@ function completeRoom(
   const hasStatus = (account: AccountIndex): boolean =>
     room !== undefined && membershipIn(state, room, account) !== undefined;
   const ranks = new Map(members.map((it) => [it.account, it.rank]));
-  const newMembers = [...ranks].filter(([it]) => state.accounts.get(it) !== undefined && !hasStatus(it));
-  const firstMember = newMembers[0]?.[0];
+  const newMembers = Array.from(ranks, ([account, rank]) => ({ account, rank })).filter(
+    ({ account }) => state.accounts.get(account) !== undefined && !hasStatus(account),
+  );
+  const [firstMember] = newMembers;
   if (firstMember === undefined) return [];
 
   // The members join as of the last imported line. This command gives its `lineCount` lines the IDs from
-  // `nextMessage` on, and no ID is below 1. If the room hides earlier history from new members, the first
-  // members need an exception (`readsFrom`) to read what was imported.
+  // `nextMessage` on, and no ID is below 1.
   const lastMessage = messageId(Math.max(1, state.nextMessage + lineCount - 1));
-  const readsFrom = wasCompleted || settings.shows === 'all' ? NO_EXCEPTION : FIRST_MESSAGE;
+  // If the room hides earlier history from new members, its first members need an exception to read the
+  // imported lines.
+  const needsException = !wasCompleted && settings.shows !== 'all';
+  const readsFrom = needsException ? FIRST_MESSAGE : NO_EXCEPTION;
+
   const freePlaces = Math.max(0, state.conversations.limits.roomMembers - (room?.members ?? 0));
   const admitted = newMembers.slice(0, freePlaces);
-  const changes = admitted.map(([account, rank]): Change => ({
+  const changes = admitted.map(({ account, rank }): Change => ({
     kind: 'setMembership',
     room: index,
     account,
     membership: importedMembership(rank, lastMessage, readsFrom),
   }));
-  // No line reports the new members.
+
+  // No line reports the new members, so the room's members are notified directly.
   if (wasCompleted) return changes.length === 0 ? [] : [...changes, { kind: 'notifyMembers', room: index }];
 
-  const owner = admitted.find(([it]) => !isPassedOver(state, it))?.[0] ?? firstMember;
-  if (!isGroup) changes.push({ kind: 'setOwner', room: index, owner });
+  const owner = admitted.find(({ account }) => !isPassedOver(state, account)) ?? firstMember;
+  if (!isGroup) changes.push({ kind: 'setOwner', room: index, owner: owner.account });
   changes.push({ kind: 'setRoom', room: index, to: settings });
   return changes;
 }

@@ -83,7 +83,7 @@ export const revokeImported = defineInternalCommand('revoke-imported', {
       );
     if (changes.length === 0) return UNCHANGED;
 
-    // No line reports a new owner.
+    // No line reports a new owner, so the members are notified directly.
     changes.push({ kind: 'notifyMembers', room: room.index });
 
     const note = `by an import${changedNames.length === 0 ? '' : `: ${changedNames.join(', ')}`}`;
@@ -158,7 +158,7 @@ function revocationChanges(
   if (membership.kind === 'invited') {
     if (maxRank !== 'none') return [];
 
-    // An earlier removal is stored again.
+    // A user who had been removed before the invitation counts as removed again.
     const remaining = afterInvitation(state, membership);
     if (remaining === null) return [removal];
     return [

@@ -185,8 +185,10 @@ const MAX_NAME_LENGTH = 32;
 /** Returns the first free name among `ann`, `ann2`, `ann3` and so on. */
 function freeName(state: ChatState, preferred: string): string {
   let name = preferred;
-  for (let number = 2; isTaken(state, name) || isMentionAllName(name); number += 1)
-    name = `${preferred.slice(0, MAX_NAME_LENGTH - `${number}`.length)}${number}`;
+  for (let number = 2; isTaken(state, name) || isMentionAllName(name); number += 1) {
+    const suffix = String(number);
+    name = preferred.slice(0, MAX_NAME_LENGTH - suffix.length) + suffix;
+  }
   return name;
 }
 
@@ -206,8 +208,11 @@ export const expireSsoLogins = defineInternalCommand('rest', {
     const changes: Change[] = [];
     let loggedOutCount = 0;
     for (const person of state.people.withSsoIdentity()) {
-      const account = isSsoExpired(state, person) ? state.accounts.get(person.account) : undefined;
-      const logouts = account === undefined ? [] : logOut(state, account, 'lapsed');
+      if (!isSsoExpired(state, person)) continue;
+      const account = state.accounts.get(person.account);
+      if (account === undefined) continue;
+
+      const logouts = logOut(state, account, 'lapsed');
       if (logouts.length === 0) continue;
       changes.push(...logouts);
       loggedOutCount += 1;

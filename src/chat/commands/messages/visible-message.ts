@@ -27,12 +27,12 @@ export function findVisibleMessage(
   message: MessageId,
 ): VisibleMessage | Decision<never> {
   const head = state.messages.lineHead(message);
-  const viewer = head === undefined ? null : viewerIn(state, null, caller.index, head.conversation);
-  const isVisible =
-    head !== undefined &&
-    viewer !== null &&
-    (isText(head.kind) || head.kind === 'deleted') &&
-    sees(viewer, message, head);
+  if (head === undefined) return refuse('no-message', `${message}`);
+
+  const viewer = viewerIn(state, null, caller.index, head.conversation);
+  // Events, such as joins, have IDs too.
+  const isMessage = isText(head.kind) || head.kind === 'deleted';
+  const isVisible = viewer !== null && isMessage && sees(viewer, message, head);
   if (!isVisible) return refuse('no-message', `${message}`);
 
   return { head, conversation: viewer.conversation, isDeleted: !seesText(viewer, message, head) };
@@ -52,10 +52,11 @@ export function findReactableMessage(
   const { conversation, isDeleted } = visible;
   if (isDeleted) return refuse('deleted-message', `${message}`);
 
-  const other = conversation.kind === 'pair' ? otherSide(conversation, caller.index) : null;
-  return other !== null && isBlocked(state, other.account, caller.index)
-    ? refuse('blocked-by', other.name)
-    : visible;
+  if (conversation.kind === 'pair') {
+    const other = otherSide(conversation, caller.index);
+    if (isBlocked(state, other.account, caller.index)) return refuse('blocked-by', other.name);
+  }
+  return visible;
 }
 
 /** Whether `findVisibleMessage` finds the message for this account. */

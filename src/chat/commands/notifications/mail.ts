@@ -51,10 +51,11 @@ export const mail = defineCommand('mail', {
 
   syntax: 'mail|address',
   parse(rest) {
-    const typed = rest === null ? null : asciiAddress(rest.trim());
-    return typed !== null && (typed === '' || isMailAddress(typed))
-      ? { typed }
-      : fault(refusalText('bad-mail-address'));
+    if (rest === null) return fault(refusalText('bad-mail-address'));
+
+    const typed = asciiAddress(rest.trim());
+    if (typed !== '' && !isMailAddress(typed)) return fault(refusalText('bad-mail-address'));
+    return { typed };
   },
   help: 'get mail about what you missed, and a link if you forget your password; mail| ends it',
   slashCommand: {
@@ -112,11 +113,13 @@ export const mailed = defineInternalCommand('mailed', {
   decide(state, _node, { account, upTo }) {
     const person = state.people.personOf(account);
     const hasNoAddress = state.accounts.get(account) === undefined || person.mail === '';
-    // Records nothing if an email is recorded already, or if the user has come online meanwhile and so must
-    // get another email for messages missed later.
-    const isOnlineOrMailed = state.presence.online.has(account) || person.mailedUpTo !== NO_MESSAGE;
+    if (hasNoAddress) return changeNothing({ kind: 'noted' });
+
+    // A user who has come online meanwhile must get another email for messages that they miss later.
+    const isOnline = state.presence.online.has(account);
+    const isAlreadyRecorded = person.mailedUpTo !== NO_MESSAGE;
     const isUnsubscribing = upTo === NO_MESSAGE;
-    if (hasNoAddress || (!isUnsubscribing && isOnlineOrMailed)) return changeNothing({ kind: 'noted' });
+    if (!isUnsubscribing && (isOnline || isAlreadyRecorded)) return changeNothing({ kind: 'noted' });
 
     const update = isUnsubscribing ? { isUnsubscribed: true } : { mailedUpTo: upTo };
     return {

@@ -16,29 +16,29 @@ interface ProfileUpdate {
   readonly words: string;
 }
 
-/** Notification pauses: the version that added them, and the usage error of the versions before it. */
+/** The error for an unknown part. It is a released text, so it omits the later `until` and `hours`. */
+const UNKNOWN_PART_ERROR =
+  'profile takes name, status, away, bot or quiet, as in profile|name|Anna Müller; profile|name| clears it';
+
+/**
+ * The part `quiet`. An extension is a later addition to a command. A cluster with older rules rejects it with
+ * `ifUnsupported`, which here is the error that those rules have for an unknown part.
+ */
 const PAUSE_EXTENSION = {
   sinceVersion: VERSION_WITH.doNotDisturb,
   ifUnsupported:
     'profile takes name, status, away or bot, as in profile|name|Anna Müller; profile|name| clears it',
 };
 
-/**
- * The usage error of every version from `doNotDisturb` on, including the current one. It is a released text,
- * so it omits `until` and `hours`, which came later.
- */
-const UNKNOWN_PART_ERROR =
-  'profile takes name, status, away, bot or quiet, as in profile|name|Anna Müller; profile|name| clears it';
-
-/** Status expiry (`until`) and quiet hours. Versions before `quietHours` reject them as unknown parts. */
+/** The parts `until` and `hours`. */
 const SCHEDULE_EXTENSION = { sinceVersion: VERSION_WITH.quietHours, ifUnsupported: UNKNOWN_PART_ERROR };
 
-/**
- * Parses a time in milliseconds since 1970, as `parseValue` put it into the command. Returns 0 if there is
- * none.
- */
+/** The stored time of a status that does not expire, or of a pause that is not set. */
+const NO_TIME = 0;
+
+/** Parses a time in milliseconds since 1970, as `parseValue` put it into the command. */
 const parseEpochMs = (words: string): number =>
-  /^[0-9]{1,16}$/.test(words) ? Math.min(Number(words), MAX_DATE_MS) : 0;
+  /^[0-9]{1,16}$/.test(words) ? Math.min(Number(words), MAX_DATE_MS) : NO_TIME;
 
 /**
  * Sets one part of the profile: the display name, the status or its expiry (`until`), the away message, the
@@ -52,50 +52,46 @@ export const profile = defineCommand('profile', {
   sinceVersion: VERSION_WITH.profiles,
   decide(state, caller, { part, words }) {
     const action = words === '' ? (`${part}-cleared` as const) : (`${part}-set` as const);
-    const setProfile = (update: Profile, subject = words) =>
-      done(action, { subject: subject === '' ? caller.name : subject }, [
-        { kind: 'setProfile', account: caller.index, to: update },
-      ]);
+    const person = state.people.personOf(caller.index);
+
+    // Other users see the public parts. `subject` fills the reply.
+    const setPublic = (update: Profile, subject: string) =>
+      done(action, { subject }, [{ kind: 'setProfile', account: caller.index, to: update }]);
+    const setPrivate = (update: Partial<typeof person>, subject: string) =>
+      done(action, { subject }, [{ kind: 'setPerson', person: { ...person, ...update } }]);
+    const wordsOrName = words === '' ? caller.name : words;
+    const timeOrName = (ms: number): string => (ms === NO_TIME ? caller.name : isoTime(ms));
 
     switch (part) {
       case 'name': {
-        const accountWithName = findAccount(state, words);
-        return accountWithName === undefined || accountWithName.index === caller.index
-          ? setProfile({ displayName: words })
-          : refuse('name-of-another', words);
+        const namesake = findAccount(state, words);
+        if (namesake !== undefined && namesake.index !== caller.index)
+          return refuse('name-of-another', words);
+        return setPublic({ displayName: words }, wordsOrName);
       }
 
-      // A new status must not inherit the expiry of the previous one.
       case 'status':
-        return setProfile({
-          status: words,
-          ...(state.people.personOf(caller.index).statusUntilMs !== 0 && { statusUntilMs: 0 }),
-        });
+        if (person.statusUntilMs === NO_TIME) return setPublic({ status: words }, wordsOrName);
+        // A new status must not inherit the expiry of the previous one.
+        return setPublic({ status: words, statusUntilMs: NO_TIME }, wordsOrName);
 
       case 'until': {
         const statusUntilMs = parseEpochMs(words);
-        return setProfile({ statusUntilMs }, statusUntilMs === 0 ? caller.name : isoTime(statusUntilMs));
+        return setPublic({ statusUntilMs }, timeOrName(statusUntilMs));
       }
 
-      case 'hours':
-        // Quiet hours are private, so they are not stored with `setProfile`.
-        return done(action, { subject: words }, [
-          { kind: 'setPerson', person: { ...state.people.personOf(caller.index), quietHours: words } },
-        ]);
-
       case 'away':
-        return setProfile({ away: words });
+        return setPublic({ away: words }, wordsOrName);
 
       case 'bot':
-        return setProfile({ isBot: words !== '' }, caller.name);
+        return setPublic({ isBot: words !== '' }, caller.name);
+
+      case 'hours':
+        return setPrivate({ quietHours: words }, words);
 
       case 'quiet': {
         const quietUntilMs = parseEpochMs(words);
-        const subject = quietUntilMs === 0 ? caller.name : isoTime(quietUntilMs);
-        // The pause is private, so it is not stored with `setProfile`.
-        return done(action, { subject }, [
-          { kind: 'setPerson', person: { ...state.people.personOf(caller.index), quietUntilMs } },
-        ]);
+        return setPrivate({ quietUntilMs }, timeOrName(quietUntilMs));
       }
 
       default:
@@ -202,7 +198,7 @@ function parseValue(part: ProfileUpdate['part'], words: string): ProfileUpdate |
 
   if (part === 'quiet' || part === 'until') {
     if (words === '') return { part, words };
-    // The stored time is at least 1, because 0 means none.
+    // The stored time is at least 1, because 0 is `NO_TIME`.
     const untilMs = parseUtcTime(words);
     if (untilMs !== null) return { part, words: `${Math.max(1, untilMs)}` };
     return fault(

@@ -6,7 +6,10 @@ import { VERSION_WITH } from '../../version-table.ts';
 /** Lists the rooms that the account is in or may join. `rooms|#name` lists the one with that name. */
 export const rooms = defineQuery<'rooms', { readonly room?: string }>('rooms', {
   syntax: 'rooms',
-  parse: (rest) => lineReader(rest?.startsWith('#') === true ? 'rooms|#room' : 'rooms')(rest),
+  parse(rest) {
+    const syntax = rest?.startsWith('#') === true ? 'rooms|#room' : 'rooms';
+    return lineReader(syntax)(rest);
+  },
   sinceVersion: VERSION_WITH.rooms,
   help: { coveredBy: 'create|#room' },
   slashCommand: {
