@@ -246,7 +246,7 @@ export class ClientMachine {
 
   #resetReplyTimeout(): void {
     if (this.#link.kind !== 'ready') return;
-    this.#link.answeredAtMs = this.#nowMs;
+    this.#link.silentSinceMs = this.#nowMs;
     this.#link.lastReplyMs = this.#nowMs;
   }
 
@@ -271,7 +271,7 @@ export class ClientMachine {
     if (code !== 'ok') return this.#failOver(text === '' ? `it answered hello with ${code}` : text, 'close');
 
     const { attempt, node, splitter } = link;
-    const times = { sinceMs: this.#nowMs, lastReplyMs: this.#nowMs, answeredAtMs: this.#nowMs };
+    const times = { sinceMs: this.#nowMs, lastReplyMs: this.#nowMs, silentSinceMs: this.#nowMs };
     this.#link = { kind: 'ready', attempt, node, splitter, helloPending: 'no', ...times };
     const resent = this.#session.outbox.numbered.filter(({ purpose }) => purpose.kind === 'user').length;
     this.#failedNodes.clear();
@@ -435,7 +435,7 @@ export class ClientMachine {
 
     // While nothing is outstanding, keep moving the start of the reply timeout forward.
     const isIdle = !this.#awaitsReply(link);
-    if (isIdle) link.answeredAtMs = this.#nowMs;
+    if (isIdle) link.silentSinceMs = this.#nowMs;
 
     if (link.helloPending === 'yes') return;
     if (this.#session.helloIsDue(this.#nowMs))

@@ -334,9 +334,8 @@ export class ClientSession {
     if (waitingSinceMs === null || this.#outbox.isAcknowledging) return false;
 
     const { ackAfterMessages, ackAfterRoomLines = defaultLimits.ackAfterRoomLines } = this.#options;
-    return (
-      unacknowledged >= (isUrgent ? ackAfterMessages : ackAfterRoomLines) || nowMs >= this.#acknowledgeAtMs
-    );
+    const maxUnacknowledged = isUrgent ? ackAfterMessages : ackAfterRoomLines;
+    return unacknowledged >= maxUnacknowledged || nowMs >= this.#acknowledgeAtMs;
   }
 
   /** When an acknowledgement is due without further messages. Lines of rooms wait for any length of time. */

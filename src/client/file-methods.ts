@@ -95,7 +95,10 @@ export function fileMethods({ runCommand, escapeField }: CommandSender): FileCli
       const escapedCaption = caption === '' ? '' : escapeField(caption);
       const ids: string[] = [];
       for (const file of files as readonly (string | FileContent)[]) ids.push(await upload(file, options));
-      const target = replyTo === undefined ? to : `${inThread ? 'comment' : 'reply'}=${messageIdOf(replyTo)}`;
+
+      // `comment` is the protocol's word for a reply that stays in its thread.
+      const replyKind = inThread ? 'comment' : 'reply';
+      const target = replyTo === undefined ? to : `${replyKind}=${messageIdOf(replyTo)}`;
       return readSent(await runCommand(`files|${target}|${ids.join()}|${escapedCaption}`, options));
     },
     async setPicture(file, options = {}) {
@@ -105,7 +108,8 @@ export function fileMethods({ runCommand, escapeField }: CommandSender): FileCli
       withRetries(options, async () => {
         // An upload URL for zero bytes is requested only to learn the HTTP address of the connected node.
         const url = new URL(fileUrlPath(file), await requestUploadUrl(0, options));
-        return new Uint8Array(await (await httpRequest(url, options, {})).arrayBuffer());
+        const response = await httpRequest(url, options, {});
+        return new Uint8Array(await response.arrayBuffer());
       }),
   };
 }
@@ -146,14 +150,12 @@ async function httpRequest(url: URL, { signal }: CommandOptions, init: object): 
     throw new ClientError('NOT_DONE', message, { cause });
   };
 
-  const response = await fetch(url, { ...init, ...(signal && { signal: signal as AbortSignal }) }).catch(
-    failIfTlsError,
-  );
+  const request = signal ? { ...init, signal: signal as AbortSignal } : init;
+  const response = await fetch(url, request).catch(failIfTlsError);
   if (response.ok) return response;
 
-  const { message = `The node answered with status ${response.status}.` } = (await response
-    .json()
-    .catch(() => ({}))) as { readonly message?: string };
+  const body = (await response.json().catch(() => ({}))) as { readonly message?: string };
+  const { message = `The node answered with status ${response.status}.` } = body;
   const code = ERROR_CODE_BY_STATUS[response.status];
   if (code !== undefined) throw new ClientError(code, message);
   throw new Error(message);

@@ -42,7 +42,7 @@ export interface ReadyLink {
   /** When the node last replied. Pushed lines do not count, because they test only one direction. */
   lastReplyMs: number;
   /** When the reply timeout started. That is the time of the last reply, or of the first request after it. */
-  answeredAtMs: number;
+  silentSinceMs: number;
 }
 
 /** The attempt number of the open or opening connection; null if there is none. */
@@ -64,7 +64,7 @@ export function dueAtMs(
     case 'greeting':
       return link.untilMs;
     case 'ready':
-      return awaitsReply ? link.answeredAtMs + silenceMs : link.lastReplyMs + pingMs;
+      return awaitsReply ? link.silentSinceMs + silenceMs : link.lastReplyMs + pingMs;
     case 'resting':
     case 'stopped':
       return Infinity;

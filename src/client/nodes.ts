@@ -48,23 +48,28 @@ export function parseNodesNotice(text: string): readonly ClientNode[] {
   return text.split(',', MAX_ANNOUNCED_NODES).flatMap((item) => {
     const [id, address, ...extraFields] = item.trim().split(' ');
     if (id === undefined || id === '' || address === undefined || extraFields.length > 0) return [];
-    const [, bracketed, plain, digits = ''] = ADDRESS.exec(address) ?? [];
-    const host = bracketed ?? plain;
-    const port = Number(digits);
-    return host === undefined || port < 1 || port > 65_535 ? [] : [{ id, host, port }];
+    const hostAndPort = parseHostAndPort(address);
+    return hostAndPort === null ? [] : [{ id, ...hostAndPort }];
   });
 }
 
 function parseNode(text: string): ClientNode {
   const isSecure = text.startsWith(TLS);
-  const [, bracketed, plain, digits = ''] = ADDRESS.exec(isSecure ? text.slice(TLS.length) : text) ?? [];
-  const host = bracketed ?? plain;
-  const port = Number(digits);
-  if (host === undefined || port < 1 || port > 65_535) {
-    const rule = addressRule(isSecure ? text.slice(TLS.length) : text, 'as in 127.0.0.1:6666');
+  const address = isSecure ? text.slice(TLS.length) : text;
+  const hostAndPort = parseHostAndPort(address);
+  if (hostAndPort === null) {
+    const rule = addressRule(address, 'as in 127.0.0.1:6666');
     throw new RangeError(`Invalid node address ${text}: it ${rule}.`);
   }
-  return { id: text, host, port, ...(isSecure ? { secure: 'tls' } : {}) };
+  return { id: text, ...hostAndPort, ...(isSecure ? { secure: 'tls' } : {}) };
+}
+
+function parseHostAndPort(address: string): Pick<ClientNode, 'host' | 'port'> | null {
+  const [, bracketed, plain, digits = ''] = ADDRESS.exec(address) ?? [];
+  const host = bracketed ?? plain;
+  const port = Number(digits);
+  if (host === undefined || port < 1 || port > 65_535) return null;
+  return { host, port };
 }
 
 /**

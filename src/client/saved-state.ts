@@ -36,10 +36,16 @@ export function parseSavedState(text: string): SavedState | undefined {
     return undefined;
   }
 
-  if (!isSavedState(json)) return undefined;
-  const { unanswered, nextNumber } = json;
-  const ascending = unanswered.every((item, at) => item.number > (unanswered[at - 1]?.number ?? 0));
-  return ascending && (unanswered.at(-1)?.number ?? 0) < nextNumber ? json : undefined;
+  return isSavedState(json) && hasAscendingNumbers(json) ? json : undefined;
+}
+
+function hasAscendingNumbers({ unanswered, nextNumber }: SavedState): boolean {
+  let previous = 0;
+  for (const { number } of unanswered) {
+    if (number <= previous) return false;
+    previous = number;
+  }
+  return nextNumber > previous;
 }
 
 export function formatSavedState(state: SavedState): string {
@@ -47,8 +53,9 @@ export function formatSavedState(state: SavedState): string {
 }
 
 function isSavedState(value: unknown): value is SavedState {
-  if (!hasExactKeys(KEYS, value) && !(hasExactKeys([...KEYS, 'device'], value) && value['device'] === true))
-    return false;
+  const isDevice = hasExactKeys([...KEYS, 'device'], value) && value['device'] === true;
+  if (!isDevice && !hasExactKeys(KEYS, value)) return false;
+
   const { version, clientId, nextNumber, unanswered, waiting, shown, login } = value;
   return (
     version === 1 &&

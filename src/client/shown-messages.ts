@@ -127,8 +127,10 @@ export class ShownMessages {
 
     // Lines of rooms may have waited for hours. The delay of an urgent acknowledgement begins only now.
     const canWait = from === 'room' && !this.#isAfterGap;
-    if (!canWait && !this.isUrgent && this.#waitingSinceMs !== null) this.#waitingSinceMs = nowMs;
-    // Direct messages are pushed from within a gap too, but a line of a room lies behind it.
+    const becomesUrgent = !canWait && !this.isUrgent;
+    if (becomesUrgent && this.#waitingSinceMs !== null) this.#waitingSinceMs = nowMs;
+
+    // The node skips only lines of rooms, so only such a line shows that the gap has ended.
     if (from === 'room') this.#isAfterGap = false;
 
     const novelty = this.recordPush(id, nowMs);

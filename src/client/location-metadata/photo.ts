@@ -25,6 +25,11 @@ const IPTC = [0x38, 0x42, 0x49, 0x4d, 4, 4];
  * The IPTC fields for city, sublocation, state, country code and name, and content location code and name.
  */
 const IPTC_LOCATION_FIELDS = new Set([90, 92, 95, 100, 101, 26, 27]);
+const IPTC_FIELD_MARKER = 0x1c;
+const IPTC_FIELD_HEADER_BYTES = 5;
+/** The IPTC record that holds descriptions, which include the location. */
+const IPTC_DESCRIPTIONS = 2;
+const SPACE = 0x20;
 const PNG = [0x89, 0x50, 0x4e, 0x47, 0x0d, 0x0a, 0x1a, 0x0a];
 /**
  * The keywords that start a PNG text chunk. Programs store encoded Exif, IPTC or XMP data as a "raw profile".
@@ -88,7 +93,9 @@ function cleanExif(tiff: Uint8Array, isLittle: boolean, budget: { left: number }
   const count = Math.min(uint16(gpsTable), MAX_ENTRIES);
   for (let index = 0; index < count; index++) {
     const gpsEntry = gpsTable + 2 + index * ENTRY_BYTES;
-    const size = uint32(gpsEntry + 4) * (BYTES_OF_TYPE[uint16(gpsEntry + 2)] ?? 0);
+    const valueType = uint16(gpsEntry + 2);
+    const valueCount = uint32(gpsEntry + 4);
+    const size = valueCount * (BYTES_OF_TYPE[valueType] ?? 0);
     const valueOffset = uint32(gpsEntry + 8);
     if (size > 4 && size < 1_000) tiff.fill(0, valueOffset, valueOffset + size);
   }
@@ -100,23 +107,29 @@ function cleanExif(tiff: Uint8Array, isLittle: boolean, budget: { left: number }
 
 /**
  * Overwrites the IPTC location fields with spaces. The resource has a name (a length byte and text, padded to
- * an even length), a data length (4 bytes), and then fields. A field has the marker 0x1c, a record number (2
- * for descriptions), a field number, a length (2 bytes) and the value.
+ * an even length), a data length (4 bytes), and then fields. A field has a marker, a record number, a field
+ * number, a length (2 bytes) and the value.
  */
 function cleanIptc(bytes: Uint8Array, nameOffset: number): boolean {
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
-  // Skip the length byte and the name, rounded up to an even size. Names of 0 and 1 bytes both take 2.
-  const start = nameOffset + 2 * Math.floor(((bytes[nameOffset] ?? 0) + 2) / 2);
-  if (start + 4 > bytes.length) return false;
-  const end = Math.min(bytes.length, start + 4 + view.getUint32(start));
+  const nameBytes = 1 + (bytes[nameOffset] ?? 0);
+  const padding = nameBytes % 2;
+  const lengthOffset = nameOffset + nameBytes + padding;
+  const start = lengthOffset + 4;
+  if (start > bytes.length) return false;
+  const end = Math.min(bytes.length, start + view.getUint32(lengthOffset));
 
   let found = false;
-  for (let at = start + 4; at + 5 <= end && bytes[at] === 0x1c;) {
-    const valueStart = at + 5;
+  let at = start;
+  while (at + IPTC_FIELD_HEADER_BYTES <= end && bytes[at] === IPTC_FIELD_MARKER) {
+    const record = view.getUint8(at + 1);
+    const field = view.getUint8(at + 2);
+    const valueStart = at + IPTC_FIELD_HEADER_BYTES;
     const valueEnd = valueStart + view.getUint16(at + 3);
-    if (bytes[at + 1] === 2 && IPTC_LOCATION_FIELDS.has(bytes[at + 2] ?? 0) && valueEnd <= end) {
-      found = bytes.subarray(valueStart, valueEnd).some((byte) => byte !== 0x20) || found;
-      bytes.fill(0x20, valueStart, valueEnd);
+
+    if (record === IPTC_DESCRIPTIONS && IPTC_LOCATION_FIELDS.has(field) && valueEnd <= end) {
+      found ||= bytes.subarray(valueStart, valueEnd).some((byte) => byte !== SPACE);
+      bytes.fill(SPACE, valueStart, valueEnd);
     }
     at = valueEnd;
   }
@@ -155,7 +168,7 @@ function blankEncodedTexts(png: Uint8Array): boolean {
     if (!keyword.startsWith(RAW_PROFILE) && !isCompressedXmp) continue;
 
     // Fill the content with spaces. Then write the new type, in the four bytes before it, and the keyword.
-    png.fill(0x20, start, end);
+    png.fill(SPACE, start, end);
     png.set(new TextEncoder().encode(`tEXt${COMMENT}`), start - 4);
     found = true;
   }

@@ -48,10 +48,13 @@ export async function dropTracks(
 
   for (const track of boxes.children({ start: 0, content: BOX_HEADER_BYTES, end: moov.length }, 'trak')) {
     const [media] = boxes.children(track, 'mdia');
-    const [handler] = media === undefined ? [] : boxes.children(media, 'hdlr');
-    // `hdlr` has the track's type after 8 other bytes. A track without one is treated as video, and kept.
-    const trackType = handler === undefined ? 'vide' : boxes.fourCc(handler.content + 8);
-    if (media === undefined || KEPT_TRACKS.has(trackType)) continue;
+    if (media === undefined) continue;
+    const [handler] = boxes.children(media, 'hdlr');
+    if (handler === undefined) continue;
+
+    // `hdlr` has the track's type after 8 other bytes.
+    const trackType = boxes.fourCc(handler.content + 8);
+    if (KEPT_TRACKS.has(trackType)) continue;
 
     const ranges = boxes.chunks(media);
     const [first] = ranges;

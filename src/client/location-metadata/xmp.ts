@@ -6,6 +6,7 @@
 
 const START = '<x:xmpmeta';
 const END = '</x:xmpmeta>';
+const SPACE = 0x20;
 /** A tag, and the text after it. */
 const TAG = /<([^<>]*)>([^<]*)/g;
 /** An attribute's name, and its value in double or single quotes. */
@@ -39,13 +40,17 @@ function cleanDocument(xmp: Uint8Array): boolean {
   let found = false;
   const blank = (at: number, value: string): void => {
     if (value.trim() === '') return;
-    xmp.fill(0x20, at, at + value.length);
+    xmp.fill(SPACE, at, at + value.length);
     found = true;
   };
 
   /** The nesting depth inside a location element, counting that element. */
   let depth = 0;
-  for (const { index, 0: tagAndContent, 1: tag = '', 2: content = '' } of text.matchAll(TAG)) {
+  for (const tagMatch of text.matchAll(TAG)) {
+    const [, tag = '', content = ''] = tagMatch;
+    const tagStart = tagMatch.index + '<'.length;
+    const contentStart = tagStart + tag.length + '>'.length;
+
     const [name = ''] = tag.split(/[\s/]/, 1);
     const isClosing = tag.startsWith('/');
     const isSelfClosing = tag.endsWith('/');
@@ -56,14 +61,15 @@ function cleanDocument(xmp: Uint8Array): boolean {
     for (const match of tag.matchAll(ATTRIBUTE)) {
       const [assignment, attribute = '', double, single] = match;
       const value = double ?? single ?? '';
-      // The offset of the closing quote. `match.index` counts from the character after `<`.
-      const end = index + 1 + match.index + assignment.length - 1;
+      const closingQuoteAt = tagStart + match.index + assignment.length - 1;
+
       // The `xml` and `rdf` attributes are kept, because they define the structure.
       const isStructural = /^(?:xml|rdf)/.test(attribute);
-      if (!isStructural && (isInLocation || isLocationField(attribute))) blank(end - value.length, value);
+      if (isStructural) continue;
+      if (isInLocation || isLocationField(attribute)) blank(closingQuoteAt - value.length, value);
     }
 
-    if (depth > 0) blank(index + tagAndContent.length - content.length, content);
+    if (depth > 0) blank(contentStart, content);
   }
   return found;
 }

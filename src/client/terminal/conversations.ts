@@ -267,7 +267,8 @@ export class Conversations {
 
   /** Builds the input prompt, such as `anna → #lobby (unread: bert, #den)> `. */
   prompt(me: string | null, columns: number): string {
-    const who = me === null ? '' : `${me}${this.currentName === null ? '' : ' → '}`;
+    const arrow = this.currentName === null ? '' : ' → ';
+    const who = me === null ? '' : me + arrow;
     const names = this.unread.map(([name]) => name);
     const withSuffix = (suffix: string): string => `${who}${this.currentName ?? ''}${suffix}> `;
     const candidates = [

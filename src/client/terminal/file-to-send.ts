@@ -22,12 +22,12 @@ const VIDEO = /\.(?:mp4|m4v|mov|3gp)$/i;
  */
 export async function resolveTypedPaths(typed: string): Promise<readonly string[]> {
   const words = shellWords(typed);
-  const [quoted] = /^(?:'.*'|".*")$/s.exec(typed) ?? [];
-  const interpretations = [
-    typed,
-    ...(words.length === 1 ? words : []),
-    ...(quoted === undefined ? [] : [quoted.slice(1, -1)]),
-  ];
+  const onlyWord = words.length === 1 ? words[0] : undefined;
+  const isQuoted = /^(?:'.*'|".*")$/s.test(typed);
+
+  const interpretations = [typed];
+  if (onlyWord !== undefined) interpretations.push(onlyWord);
+  if (isQuoted) interpretations.push(typed.slice(1, -1));
 
   for (const interpretation of interpretations) {
     const found = await fileAt(interpretation);
@@ -38,7 +38,7 @@ export async function resolveTypedPaths(typed: string): Promise<readonly string[
   const pathsOfWords = await Promise.all(words.map(fileAt));
   const found = pathsOfWords.filter((path) => path !== null);
   if (found.length > 0 && found.length === words.length) return found;
-  return [expandHome(words.length === 1 ? (words[0] ?? typed) : typed)];
+  return [expandHome(onlyWord ?? typed)];
 }
 
 const expandHome = (path: string): string => (path.startsWith('~/') ? join(homedir(), path.slice(2)) : path);
@@ -68,9 +68,11 @@ function shellWords(typed: string): readonly string[] {
   const piece = /'([^']*)'|"((?:[^"\\]|\\[^])*)"|\\([^])|(\s+)|([^])/gy;
   let word = '';
   for (const [, single, double, escaped, space, other] of typed.matchAll(piece)) {
-    if (space === undefined)
-      word += single ?? double?.replaceAll(/\\(["\\$`])/g, '$1') ?? escaped ?? other ?? '';
-    else if (word !== '') {
+    if (space === undefined) {
+      // Within double quotes, a backslash escapes only these four characters.
+      const unescapedDouble = double?.replaceAll(/\\(["\\$`])/g, '$1');
+      word += single ?? unescapedDouble ?? escaped ?? other ?? '';
+    } else if (word !== '') {
       words.push(word);
       word = '';
     }

@@ -57,11 +57,13 @@ export const wentToMailbox = (reply: ClientReply): boolean =>
   reply.lines.some((line) => DELIVERY_STATUS.exec(line)?.[2] === 'kept');
 
 /** Returns the ID of the line that a command added to a conversation, or `NO_MESSAGE` if it added none. */
-export const sentId = (reply: ClientReply): number =>
-  Number(
-    reply.lines.map((line) => DELIVERY_STATUS.exec(line)?.[1]).find((found) => found !== undefined) ??
-      NO_MESSAGE,
-  );
+export function sentId(reply: ClientReply): number {
+  for (const line of reply.lines) {
+    const [, id] = DELIVERY_STATUS.exec(line) ?? [];
+    if (id !== undefined) return Number(id);
+  }
+  return NO_MESSAGE;
+}
 
 /** Formats a message as `name: text`. */
 export function formatMessage({ from, text }: PushedMessage): string {
@@ -82,7 +84,8 @@ export function formatLocalTime(time: string, now = new Date()): string {
   const clock = [at.getHours(), at.getMinutes()].map((part) => String(part).padStart(2, '0')).join(':');
   if (at.toDateString() === now.toDateString()) return clock;
   const [weekday = '', month = '', day = '', year = ''] = at.toDateString().split(' ');
-  return `${weekday} ${Number(day)} ${month}${at.getFullYear() === now.getFullYear() ? '' : ` ${year}`} ${clock}`;
+  const yearPart = at.getFullYear() === now.getFullYear() ? '' : ` ${year}`;
+  return `${weekday} ${Number(day)} ${month}${yearPart} ${clock}`;
 }
 
 /**
@@ -196,7 +199,9 @@ const FORMATTERS: Readonly<Record<string, (fields: string, context: LineContext)
   reactions: (fields, { textOf }) => {
     const [id = ''] = fields.split('|', 1);
     const text = textOf(Number(id));
-    return `${id}  ${text === undefined ? '' : `${quoted(text)} `}${formatReactions(readReactions(fields.slice(id.length + 1)))}`;
+    const quote = text === undefined ? '' : `${quoted(text)} `;
+    const reactions = readReactions(fields.slice(id.length + 1));
+    return `${id}  ${quote}${formatReactions(reactions)}`;
   },
 };
 
@@ -243,7 +248,8 @@ function formatLine(
   const line = parseConversationLine(fields);
   if (line === undefined) return safeLine(fields);
   const { id, about: targetId } = line;
-  return `${numbers === 'shown' ? `${id}  ` : ''}${formatConversationLine(line, where, textOf(targetId), style)}${reactionsTo(id)}`;
+  const idPrefix = numbers === 'shown' ? `${id}  ` : '';
+  return idPrefix + formatConversationLine(line, where, textOf(targetId), style) + reactionsTo(id);
 }
 
 /**
@@ -297,7 +303,8 @@ function shownText(text: string, { paint }: LineStyle): string {
 export function quoted(message: string): string {
   const found = parseFileText(message);
   const text = withoutLiteralMarks(found === null ? message : found.caption || found.file.name);
-  const beginning = firstGraphemes(withoutFences(text).trimStart().split('\n', 1)[0] ?? '', MAX_QUOTED);
+  const [firstLine = ''] = withoutFences(text).trimStart().split('\n', 1);
+  const beginning = firstGraphemes(firstLine, MAX_QUOTED);
   return `"${safeLine(beginning)}${beginning === text ? '' : '…'}"`;
 }
 

@@ -81,8 +81,9 @@ export const SLASH_WORDS: readonly string[] = [...new Set(FORMS.map(verbOf))].to
  */
 export function findForm(verb: string, rest: string): KnownForm | undefined {
   const forms = FORMS.filter((form) => verbOf(form) === (ALIASES[verb] ?? verb));
-  // Choose the form for a room exactly if the arguments start with `#`.
-  return forms.find(({ usage }) => usage.includes(' #') === rest.startsWith('#')) ?? forms[0];
+  const takesRoom = ({ usage }: KnownForm): boolean => usage.includes(' #');
+  const isRoomTyped = rest.startsWith('#');
+  return forms.find((form) => takesRoom(form) === isRoomTyped) ?? forms[0];
 }
 
 const CONVERSATION_COMMANDS: ReadonlySet<string> = new Set(
@@ -110,9 +111,10 @@ const TEXT_FIELD_INDEX: ReadonlyMap<string, number> = new Map(
 export function escapeTextField(line: string): string {
   const parts = line.split('|');
   const textIndex = TEXT_FIELD_INDEX.get(parts[0] ?? '');
-  return textIndex === undefined || parts.length <= textIndex
-    ? line
-    : [...parts.slice(0, textIndex), escapeText(parts.slice(textIndex).join('|'))].join('|');
+  if (textIndex === undefined || parts.length <= textIndex) return line;
+
+  const text = parts.slice(textIndex).join('|');
+  return [...parts.slice(0, textIndex), escapeText(text)].join('|');
 }
 
 export const WELCOME = '/to NAME or /to #ROOM opens a conversation. /help lists all commands.';
@@ -150,7 +152,11 @@ function pageSummary(page: HelpPage): readonly string[] {
     if (COMMAND_COLUMN_WIDTH + last.length + verb.length >= MAX_COLUMNS) lines.push(last, verb);
     else lines.push(last === '' ? verb : `${last} ${verb}`);
   }
-  return lines.map((line, at) => `${(at === 0 ? `/help ${page}` : '').padEnd(COMMAND_COLUMN_WIDTH)}${line}`);
+
+  return lines.map((line, at) => {
+    const label = at === 0 ? `/help ${page}` : '';
+    return label.padEnd(COMMAND_COLUMN_WIDTH) + line;
+  });
 }
 
 const MAX_NAMES = 50;

@@ -27,11 +27,13 @@ const STYLES = { bold: 'bold', italic: 'italic', struck: 'strikethrough' } as co
  */
 export function styledText(text: string, paint: Paint): string {
   // If the message has a file, only its caption is markup. The file's name and address follow unstyled.
-  const { caption = text } = parseFileText(text) ?? {};
+  const caption = parseFileText(text)?.caption ?? text;
+  const fileSuffix = plainFileText(text).slice(caption.length);
+
   const parts = markup(safeLines(caption));
   const [first] = parts;
   const leadingBreak = first !== undefined && isBlock(first) ? '\n' : '';
-  return leadingBreak + render(parts, [], paint) + safeLines(plainFileText(text).slice(caption.length));
+  return leadingBreak + render(parts, [], paint) + safeLines(fileSuffix);
 }
 
 const isBlock = ({ type }: Markup): boolean => ['block', 'quote', 'list', 'heading', 'table'].includes(type);
@@ -73,10 +75,10 @@ function render(parts: readonly Markup[], styles: readonly TextStyle[], paint: P
         // Show the URL after the label, unless they are the same, so that a label cannot hide where a link
         // leads.
         const label = unstyled(part.content);
-        const isBare = [label, `http://${label}`].includes(part.url) || !part.url.startsWith('http');
-        return isBare
-          ? renderNested(part.content, 'underline')
-          : `${renderNested(part.content)} (${paintText(safeLine(part.url), 'underline')})`;
+        const labelIsUrl = part.url === label || part.url === `http://${label}`;
+        const isWebLink = part.url.startsWith('http');
+        if (labelIsUrl || !isWebLink) return renderNested(part.content, 'underline');
+        return `${renderNested(part.content)} (${paintText(safeLine(part.url), 'underline')})`;
       }
       default:
         return part satisfies never;

@@ -206,7 +206,8 @@ export class TypedChat {
   async #describeUser(name: string): Promise<string> {
     if (name.startsWith('#') || this.#client.as !== 'device') return name;
     const reply = await this.#request(`people|@${name}`);
-    return reply?.code === 'ok' && reply.lines.length === 1 ? (formatReplyFields(reply) ?? name) : name;
+    if (reply?.code !== 'ok' || reply.lines.length !== 1) return name;
+    return formatReplyFields(reply) ?? name;
   }
 
   async #sendFiles(typed: string): Promise<LineOutcome> {
@@ -309,7 +310,8 @@ export class TypedChat {
     if (chat === undefined || chat.unread === 0) return NO_MESSAGE;
     if (chat.unreadFrom !== NO_MESSAGE) return chat.unreadFrom;
     const reply = await this.#request(`history|${name}|after|${chat.readUpTo}|1`);
-    return (reply?.code === 'ok' ? parseLines(reply)[0]?.id : undefined) ?? NO_MESSAGE;
+    if (reply?.code !== 'ok') return NO_MESSAGE;
+    return parseLines(reply)[0]?.id ?? NO_MESSAGE;
   }
 
   /**

@@ -271,9 +271,13 @@ const IMPLICIT_PLACEHOLDERS: Readonly<Record<string, ReadPlaceholder>> = {
       : `${last.id}`;
   },
   /** The named conversation, or else the current one. */
-  WHERE: (args, { currentConversation }) =>
-    (isCount(args.first) ? undefined : args.take()) ??
-    currentConversation ?? { missing: 'No conversation is open. Type /to NAME first, or name one:' },
+  WHERE(args, { currentConversation }) {
+    const named = isCount(args.first) ? undefined : args.take();
+    return (
+      named ??
+      currentConversation ?? { missing: 'No conversation is open. Type /to NAME first, or name one:' }
+    );
+  },
   /** The typed number of lines, or else the default. */
   COUNT: (args) => (isCount(args.first) ? args.take() : `${DEFAULT_COUNT}`),
   /** A script's password, if it gives one. A person must not type it here, where it would be visible. */
@@ -445,7 +449,9 @@ function readMessage(
 export function bareName(word = ''): string | undefined {
   let end = word.length;
   while (/[,:;]/.test(word.charAt(end - 1))) end -= 1;
-  return word.slice(word.startsWith('@') ? 1 : 0, end) || undefined;
+  const start = word.startsWith('@') ? 1 : 0;
+  const name = word.slice(start, end);
+  return name === '' ? undefined : name;
 }
 
 const roomName = (word = ''): string => `#${word.replace(/^#/, '')}`;

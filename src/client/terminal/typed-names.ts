@@ -39,8 +39,10 @@ export async function withAddresses(
     const resolve = await resolverFor(rest, request);
 
     // If no text or other name can follow, a name that fills the line is the only valid reading.
-    const whole = isFollowedByText || takesSeveralNames ? [] : resolve(rest);
-    if (whole.length === 1) return `${verb} ${whole[0]}`;
+    if (!isFollowedByText && !takesSeveralNames) {
+      const matches = resolve(rest);
+      if (matches.length === 1) return `${verb} ${matches[0]}`;
+    }
 
     // Otherwise replace the name at the start, and keep what follows it.
     const found = readLeadingName(rest, resolve, isFollowedByText ? 'text' : 'names');
