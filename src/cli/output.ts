@@ -87,11 +87,8 @@ export function shellPath(path: string, folder: string): string {
   if (folder === sep) return shellQuote(path);
 
   const relativePath = relative(folder, path);
-  return shellQuote(
-    relativePath !== '' && relativePath !== '..' && !relativePath.startsWith(`..${sep}`)
-      ? `.${sep}${relativePath}`
-      : path,
-  );
+  const isInside = relativePath !== '' && relativePath !== '..' && !relativePath.startsWith(`..${sep}`);
+  return shellQuote(isInside ? `.${sep}${relativePath}` : path);
 }
 
 /**
@@ -149,9 +146,8 @@ export function ownCommand(
 
   // npx finds the program anywhere inside the clone, or inside the project that installed it. That project is
   // the part of the path before `node_modules`.
-  const projects = [program, ...(isBinLink ? [script] : [])].map(
-    (location) => location.split(`${sep}node_modules${sep}`)[0] ?? location,
-  );
+  const locations = isBinLink ? [program, script] : [program];
+  const projects = locations.map((location) => location.split(`${sep}node_modules${sep}`)[0] ?? location);
   if (projects.some((project) => isWithin(folder, project))) return NPX_COMMAND;
 
   // Elsewhere only a full path works. A link that npx has run may be temporary, so it is not used.
@@ -190,12 +186,16 @@ export function commandToRestart(node: string, up?: readonly Pick<NodeStatus, 'n
  * command finds the same file by itself.
  */
 export function configVariable(argv: readonly string[], folder: string): string {
-  // Split `--config=FILE` after its nine-character prefix, so that both spellings are two words.
-  const words = argv.flatMap((word) => (word.startsWith('--config=') ? ['--config', word.slice(9)] : word));
+  // Split `--config=FILE`, so that both spellings are two words.
+  const words = argv.flatMap((word) =>
+    word.startsWith('--config=') ? ['--config', word.slice('--config='.length)] : word,
+  );
   const given = words.includes('--config') ? words[words.lastIndexOf('--config') + 1] : undefined;
   const file = configFilePath(given, folder);
+  if (file === configFilePath(undefined, folder)) return '';
+
   const variable = `CONCLAVE_CONFIG=${shellPath(file, folder)} `;
-  return file !== configFilePath(undefined, folder) && JSON_SAFE_TEXT.test(variable) ? variable : '';
+  return JSON_SAFE_TEXT.test(variable) ? variable : '';
 }
 
 /**
@@ -240,13 +240,10 @@ const INVISIBLE = /[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/gu;
  */
 export const visibleJson = (json: string): string =>
   json.replace(INVISIBLE, (character) =>
-    character === '\n'
-      ? character
-      : Array.from(
-          { length: character.length },
-          (_, index) => `\\u${character.charCodeAt(index).toString(16).padStart(4, '0')}`,
-        ).join(''),
+    character === '\n' ? character : character.split('').map(escapeCodeUnit).join(''),
   );
+
+const escapeCodeUnit = (unit: string): string => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`;
 
 /** Serializes a value as one line of JSON that is safe to print. */
 export const jsonLine = (value: unknown): string => visibleJson(JSON.stringify(value));

@@ -174,5 +174,7 @@ const distinctAddresses = (addresses: readonly string[]): readonly string[] =>
  * Among equals, a follower comes before the leader, which is already busy.
  */
 function sourcePenalty({ diskFull, folderGone, role }: NodeStatus): number {
-  return (diskFull || folderGone ? 2 : 0) + (role === 'leader' ? 1 : 0);
+  const diskPenalty = diskFull || folderGone ? 2 : 0;
+  const leaderPenalty = role === 'leader' ? 1 : 0;
+  return diskPenalty + leaderPenalty;
 }

@@ -108,12 +108,13 @@ function matchIndexText(id: string, answers: readonly NodeAnswer[]): string {
 
 function notesOf(member: MemberStatus, answers: readonly NodeAnswer[]): readonly string[] {
   const answer = answers.find(({ node }) => node === member.id);
-  return [
-    ...(leaderOf(answers)?.node === member.id ? ['leads'] : []),
-    ...(member.role === 'learner' && member.promote ? ['becomes a voter once it has caught up'] : []),
-    ...(member.replaces === null ? [] : [`replaces ${member.replaces}`]),
-    ...(answer?.kind === 'down' ? [answer.why] : []),
-  ];
+
+  const notes: string[] = [];
+  if (leaderOf(answers)?.node === member.id) notes.push('leads');
+  if (member.role === 'learner' && member.promote) notes.push('becomes a voter once it has caught up');
+  if (member.replaces !== null) notes.push(`replaces ${member.replaces}`);
+  if (answer?.kind === 'down') notes.push(answer.why);
+  return notes;
 }
 
 function leaderOf(answers: readonly NodeAnswer[]) {

@@ -54,9 +54,10 @@ export async function limitsCommand(changes: readonly string[], options: LimitsO
   if (typeof before === 'string' && keepsHistory) throw new CliError(before);
   if (typeof before === 'string') return fail(before);
 
-  // A change that deletes nothing needs no confirmation.
   const body = { ...(keepsHistory && keepChanges(before)), ...given };
   const request = { method: 'POST', path: '/limits', body } as const;
+
+  // A change that deletes nothing needs no confirmation.
   const lowered = Object.entries(DELETION_TEXTS).filter(
     ([name]) => Number(body[name]) < Number(before[name]),
   );
@@ -65,14 +66,15 @@ export async function limitsCommand(changes: readonly string[], options: LimitsO
   // A dry run counts what the lower limits would delete, so that the operator can confirm it.
   const dryRun = { ...request, body: { ...body, dryRun: true } };
   const reply = await sendAdminRequest(http, dryRun, cluster.credentials);
-  // Nodes before 0.6.1 reject the unknown key `dryRun` by name, and change nothing. Continue without counts
-  // then. Otherwise, `deletes` has the estimated count for each limit.
-  if (reply.code !== 'done' && !reply.message.includes('"dryRun"')) return fail(reply.message);
-  const { deletes = {} } = reply as { readonly deletes?: Limits };
-  for (const [name, describe] of lowered)
-    printLines(
-      `Lowering ${name} from ${before[name]} to ${body[name]} deletes ${describe((noun) => countText(deletes[name], noun))}.`,
-    );
+  // Nodes before 0.6.1 reject the unknown key `dryRun` by name, and change nothing.
+  const lacksDryRun = (): boolean => reply.message.includes('"dryRun"');
+  if (reply.code !== 'done' && !lacksDryRun()) return fail(reply.message);
+
+  const { deletes: estimates = {} } = reply as { readonly deletes?: Limits };
+  for (const [name, describe] of lowered) {
+    const deleted = describe((noun) => countText(estimates[name], noun));
+    printLines(`Lowering ${name} from ${before[name]} to ${body[name]} deletes ${deleted}.`);
+  }
 
   if (options.yes !== true && !(await isConfirmed())) return fail('nothing was changed.');
 
@@ -85,7 +87,8 @@ export async function limitsCommand(changes: readonly string[], options: LimitsO
 
 function countText(count: number | undefined, noun: string): string {
   if (count === undefined) return `an unknown number of ${noun}s`;
-  return count === 0 ? `no ${noun}s` : `about ${count.toLocaleString('en')} ${noun}${count === 1 ? '' : 's'}`;
+  if (count === 0) return `no ${noun}s`;
+  return `about ${count.toLocaleString('en')} ${noun}${count === 1 ? '' : 's'}`;
 }
 
 /**

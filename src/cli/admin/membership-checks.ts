@@ -15,57 +15,65 @@ import { CliError } from '../output.ts';
 /** @throws {CliError} if the new node would make the cluster too large. */
 export function requireRoomFor(members: readonly MemberStatus[], id: string, replaces?: string): void {
   const isMember = (node: string): boolean => members.some((member) => member.id === node);
-  // A member takes no further place, and an unknown node to replace has an error of its own.
-  if (isMember(id) || (replaces !== undefined && !isMember(replaces))) return;
+  if (isMember(id)) return;
+  // An unknown node to replace has an error of its own.
+  if (replaces !== undefined && !isMember(replaces)) return;
 
   if (growsTooLarge(members, [...members, { id, role: 'learner', replaces: replaces ?? null }]))
     throw new CliError(TOO_MANY_NODES);
 }
 
-/** Whether this node, as the leader, would remove a member without waiting for its files. */
+/** The number of the chat's files that the node has. */
+const storedFileCount = ({ files }: NodeStatus): number => (files?.count ?? 0) - (files?.missing ?? 0);
+
+/**
+ * Whether this node, as the leader, would remove a member without waiting for its files. Only the releases
+ * that wait report `postponedRemovals`.
+ */
 const ignoresFiles = ({ postponedRemovals }: NodeStatus): boolean => postponedRemovals === undefined;
 
 /**
- * Protects the uploaded files of `old`, the node that is to leave. Any voter may be the leader by then, and
- * an "older" one, of a release before 0.7.1, removes a member without waiting until its files are copied.
+ * Protects the uploaded files of the node that is `leaving`. Any voter may be the leader by then, and
+ * one that runs a release before 0.7.1, removes a member without waiting until its files are copied.
  * @param change `replace` if a new voter takes the node's place. That voter has no files at first.
  * @throws {CliError} if an older node may remove a running node whose files are still needed.
  */
-export function requireSafeRemoval(cluster: ClusterAnswers, old: string, change: 'remove' | 'replace'): void {
+export function requireSafeRemoval(
+  cluster: ClusterAnswers,
+  leaving: string,
+  change: 'remove' | 'replace',
+): void {
   const voters = cluster.members.filter(({ role }) => role === 'voter').map(({ id }) => id);
   const running = runningNodes(cluster).filter(({ node }) => voters.includes(node));
   const older = running.filter(ignoresFiles).map(({ node }) => node);
-  // `count` is the number of files in the chat, and `missing` how many of those the node lacks.
-  const hasFiles = running.some(
-    ({ node, files }) => node === old && (files?.count ?? 0) > (files?.missing ?? 0),
-  );
+  const hasFiles = running.some((status) => status.node === leaving && storedFileCount(status) > 0);
   // After a replacement, the new voter keeps the number the same.
   const remaining = change === 'remove' ? voters.length - 1 : voters.length;
   if (older.length === 0 || !hasFiles || remaining === 0) return;
 
-  // As the leader, an older node would remove `old` at once. That is safe only if a majority of the voters
+  // As the leader, an older node would remove it at once. That is safe only if a majority of the voters
   // that remain already has all files.
   const { lacking } = judgeCluster(cluster.answers).copies;
-  const complete = running.filter(({ node }) => node !== old && !lacking.some((it) => it.node === node));
+  const complete = running.filter(({ node }) => node !== leaving && !lacking.some((it) => it.node === node));
   const majorityHasFiles = 2 * complete.length > remaining;
   if (majorityHasFiles) return;
 
   const firstStep = change === 'replace' ? 'add the new node without replacing one, ' : '';
   throw new CliError(
-    `nothing was done, because the release on ${joinWithAnd(older)} would remove ${old} before its files are copied. Update all nodes first. Or ${firstStep}wait until conclave status shows that no node lacks files, and then run: npx --no conclave members remove ${old}`,
+    `nothing was done, because the release on ${joinWithAnd(older)} would remove ${leaving} before its files are copied. Update all nodes first. Or ${firstStep}wait until conclave status shows that no node lacks files, and then run: npx --no conclave members remove ${leaving}`,
   );
 }
 
 /** Warns if a node that is down may have files that every running member lacks; otherwise null. */
-export function warningAboutLastCopy(cluster: ClusterAnswers, old: string): string | null {
+export function warningAboutLastCopy(cluster: ClusterAnswers, leaving: string): string | null {
   const running = runningNodes(cluster);
-  const hasNeverConnected = cluster.members.some(({ id, folderId }) => id === old && folderId === '');
-  if (hasNeverConnected || running.some(({ node }) => node === old)) return null;
+  const hasNeverConnected = cluster.members.some(({ id, folderId }) => id === leaving && folderId === '');
+  if (hasNeverConnected || running.some(({ node }) => node === leaving)) return null;
 
   // Nodes report how many files they lack, not which. No more than the smallest number can be missing on all.
   const missing = running.flatMap(({ files }) =>
     files === undefined || files.isCatchingUp === true || files.count === 0 ? [] : [files.missing],
   );
   const missingOnAll = missing.length === 0 ? 0 : Math.min(...missing);
-  return missingOnAll === 0 ? null : lastCopyWarning(old, missingOnAll);
+  return missingOnAll === 0 ? null : lastCopyWarning(leaving, missingOnAll);
 }

@@ -60,7 +60,8 @@ export class Progress {
 
     const { kind, text, cause = text } = stage;
     const limitMs = kind === 'chat' ? CHAT_STALL_MS : STALL_MS;
-    return this.#countStall(stage, nowMs) > limitMs ? `no progress for ${limitMs / 1_000} s: ${cause}` : null;
+    const stalledMs = this.#countStall(stage, nowMs);
+    return stalledMs > limitMs ? `no progress for ${limitMs / 1_000} s: ${cause}` : null;
   }
 
   #print(stage: Stage, nowMs: number): void {

@@ -75,7 +75,8 @@ async function sendToLeader(
     try {
       reply = await send(reply.http, request, credentials);
     } catch (error) {
-      if (isLastAttempt || !(error instanceof CliError && isUnsent(error.cause))) throw error;
+      const isSafeToRetry = error instanceof CliError && isUnsent(error.cause);
+      if (isLastAttempt || !isSafeToRetry) throw error;
       // The leader has just died, and the other nodes have not noticed yet.
       return { code: 'no-leader', message: error.message };
     }
@@ -100,7 +101,8 @@ async function send(
   }
 
   try {
-    // Only the printed message is sanitized. Exported data must keep users' text exactly.
+    // `json` sanitizes texts for printing. The other fields come from `exactJson`, because exported data must
+    // keep users' text exactly.
     const { code, message } = reply.json() as AdminReply;
     if (typeof code === 'string' && typeof message === 'string')
       return { ...(reply.exactJson() as AdminReply), message };

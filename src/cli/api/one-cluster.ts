@@ -61,9 +61,10 @@ export async function statusAt(
   http: Address,
   credentials: readonly Credentials[],
 ): Promise<NodeStatus | null> {
-  // `isUnproved` means that the node rejected the key. It is then asked again without one.
-  const withKey = await queryAddress(http, credentials);
-  const answer =
-    withKey.kind === 'down' && withKey.isUnproved === true ? await queryAddress(http, PLAIN) : withKey;
+  let answer = await queryAddress(http, credentials);
+  const hasRejectedKey = answer.kind === 'down' && answer.isUnproved === true;
+  // `PLAIN` sends no key.
+  if (hasRejectedKey) answer = await queryAddress(http, PLAIN);
+
   return answer.kind === 'answered' ? answer.status : null;
 }

@@ -125,12 +125,11 @@ export function failureReason(error: unknown): string {
  * ahead. Empty if no node lists any. Pure.
  */
 export function membersOf(answers: readonly NodeAnswer[]): readonly MemberStatus[] {
-  const best = answers
-    .flatMap((answer) => (answer.kind === 'up' && answer.status.members.length > 0 ? [answer.status] : []))
-    .reduce<NodeStatus | null>(
-      (best, status) => (best === null || isMoreUpToDate(status, best) ? status : best),
-      null,
-    );
+  let best: NodeStatus | null = null;
+  for (const answer of answers) {
+    if (answer.kind !== 'up' || answer.status.members.length === 0) continue;
+    if (best === null || isMoreUpToDate(answer.status, best)) best = answer.status;
+  }
   return best?.members ?? [];
 }
 

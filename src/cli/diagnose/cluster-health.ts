@@ -61,18 +61,23 @@ export function judgeCluster(answers: readonly NodeAnswer[]): Verdict {
   const healthy = splitAdvice === null && leader !== null && spareVotes >= 0;
   const copies = copiesAmong(answers);
 
-  const line =
-    leader === null
-      ? lineWithoutLeader(voters, up)
-      : (unwritableReason(voters.size, leader, followers) ??
-        `leader ${leader.node}, term ${leader.term}, ${toleranceText(spareVotes, copies)}`);
+  const summaryLine = (): string => {
+    // A split or a rejected key explains a failure better than the count of votes does.
+    if (splitAdvice !== null) return splitAdvice;
+    const rejectedKey = rejectedKeyLine(answers);
+    if (!healthy && rejectedKey !== null) return rejectedKey;
+
+    if (leader === null) return lineWithoutLeader(voters, up);
+    const unwritable = unwritableReason(voters.size, leader, followers);
+    return unwritable ?? `leader ${leader.node}, term ${leader.term}, ${toleranceText(spareVotes, copies)}`;
+  };
+
   // If missing copies limit the spare nodes, the summary line already names them.
   const needsCopiesHint = copies.lacking.length > 0 && !isLimitedByFileCopies(spareVotes, copies);
 
   return {
     healthy,
-    // A split or a rejected key explains a failure better than the count of votes does.
-    line: healthy ? line : (splitAdvice ?? rejectedKeyLine(answers) ?? line),
+    line: summaryLine(),
     spare: healthy ? countSpareNodes(spareVotes, copies) : 0,
     copies,
     leader: leader?.node ?? null,
@@ -133,7 +138,8 @@ export function splitClusterAdvice(up: readonly NodeStatus[]): string | null {
   // Each of the other clusters is backed up through the HTTP address of its leader.
   const backupCommands = otherClusters.map((id) => {
     const { node, members = [] } = up.find((candidate) => candidate.node === leaders.get(id)) ?? {};
-    return `npx --no conclave backup ${node}.backup --ask ${members.find((candidate) => candidate.id === node)?.http ?? 'ADDRESS'}`;
+    const address = members.find((member) => member.id === node)?.http ?? 'ADDRESS';
+    return `npx --no conclave backup ${node}.backup --ask ${address}`;
   });
   const nodesToEmpty = otherClusters.flatMap(nodesOf);
   return `there are ${leaders.size} clusters, led by ${joinWithAnd([...leaders.values()])}. Keep that of ${joinWithAnd(nodesOf(clusterToKeep))}, and change nothing there. Back up the other (${backupCommands.join('; ')}). Then, on the ${nodesToEmpty.length === 1 ? 'machine' : 'machines'} of ${joinWithAnd(nodesToEmpty)}, stop the node, move its data folder away, and start it`;
@@ -174,11 +180,13 @@ const lossText = (spare: number): string =>
 
 /**
  * Whether missing file copies limit how many nodes can be lost, in which case the summary line mentions them.
- * `lacking` lists the nodes that lack files, and `spare` is how many nodes the copies allow to be lost. The
- * copies are the limit if they allow fewer losses than the votes do, or if neither allows any.
  */
-const isLimitedByFileCopies = (spareVotes: number, { spare, lacking }: Copies): boolean =>
-  lacking.length > 0 && spare !== null && (spare < spareVotes || (spare === 0 && spareVotes === 0));
+function isLimitedByFileCopies(spareVotes: number, { spare: spareCopies, lacking }: Copies): boolean {
+  if (lacking.length === 0 || spareCopies === null) return false;
+
+  const neitherAllowsLoss = spareCopies === 0 && spareVotes === 0;
+  return spareCopies < spareVotes || neitherAllowsLoss;
+}
 
 const partialCopiesHint = (copies: Copies): string =>
   `${lackingText(copies)}. Do not replace another disk or machine until the files are copied`;
@@ -229,9 +237,11 @@ function unwritableReason(
     .filter(({ diskFull, folderGone }) => diskFull && !folderGone)
     .map((status) => status.node);
   const spare = countSpareVotes(followers.length - full.length - gone.length, voterCount);
-  if (spare < 0 && gone.length > 0)
+  if (spare >= 0) return null;
+
+  if (gone.length > 0)
     return `leader ${node}, term ${term}, but the data folder of ${joinWithAnd(gone)} is missing, so new messages can be lost`;
-  return spare < 0 ? `leader ${node}, term ${term}, read-only: disk full on ${joinWithAnd(full)}` : null;
+  return `leader ${node}, term ${term}, read-only: disk full on ${joinWithAnd(full)}`;
 }
 
 function lineWithoutLeader(voters: ReadonlySet<string>, running: readonly NodeStatus[]): string {

@@ -38,13 +38,16 @@ export function historySize(up: readonly NodeStatus[]): readonly string[] {
   if (status === undefined || status.history.lines === 0) return [];
   const { history, room: memory } = status;
   const fileBytes = Math.max(...up.map((node) => node.history?.fileBytes ?? 0));
-  return [
-    [
-      `History: ${formatCount(history.lines)} ${history.lines === 1 ? 'line' : 'lines'}, space for ${history.linesLeft === 0 ? 'no' : `about ${approximate(history.linesLeft)}`} more`,
-      `memory limit ${Math.floor((100 * memory.usedBytes) / memory.limitBytes)} % used`,
-      ...(fileBytes === 0 ? [] : [`history file ${formatSize(fileBytes)} (not shown by du)`]),
-    ].join('; '),
+  const linesText = `${formatCount(history.lines)} ${history.lines === 1 ? 'line' : 'lines'}`;
+  const spaceText = history.linesLeft === 0 ? 'no' : `about ${approximate(history.linesLeft)}`;
+  const usedPercent = Math.floor((100 * memory.usedBytes) / memory.limitBytes);
+
+  const clauses = [
+    `History: ${linesText}, space for ${spaceText} more`,
+    `memory limit ${usedPercent} % used`,
   ];
+  if (fileBytes !== 0) clauses.push(`history file ${formatSize(fileBytes)} (not shown by du)`);
+  return [clauses.join('; ')];
 }
 
 /**
@@ -83,7 +86,8 @@ function adviceForSpace({ lines, linesLeft, limitedBy }: HistoryStatus, memoryLi
     return `Give the nodes more heap, and raise the limit: npx --no conclave limits memoryMB=${twiceMB}`;
   }
 
-  // The status lacks the value of `storedMessages`, and `linesLeft` is an estimate, hence the margin.
+  // History may fill `HISTORY_SHARE` of `storedMessages`. The status lacks that limit, so it is inferred from
+  // the lines that fit. `linesLeft` is an estimate, hence the margin of 1%.
   const isAtMaximum = lines + linesLeft >= 0.99 * HISTORY_SHARE * KEEP_HISTORY.storedMessages;
   return isAtMaximum
     ? 'This limit is at its maximum. To keep the oldest messages, keep a backup.'

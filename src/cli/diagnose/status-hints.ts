@@ -51,8 +51,8 @@ export function compareSecrets(up: readonly NodeStatus[]): KeysVerdict {
   if (nodesByFingerprint.size > 1) return { hints: [], warnings: [secretMismatchText(nodesByFingerprint)] };
 
   // All nodes have the same file, or none has one, so it is enough to look at the first.
-  const [keys] = up.map((status) => status.keys ?? null);
-  if (keys === null || keys === undefined)
+  const keys = up[0]?.keys ?? null;
+  if (keys === null)
     return up.some(lacksSecretWarning) ? { hints: [NO_SECRET_HINT], warnings: [] } : NO_FINDINGS;
 
   if (!isChanging(keys)) return NO_FINDINGS;
@@ -78,7 +78,7 @@ function secretMismatchText(nodesByFingerprint: ReadonlyMap<string, readonly str
 
   if (withoutSecret.length > 0 && groupsWithSecret.length === 1) {
     const withSecret = groupsWithSecret.join();
-    const lacking = `${joinWithAnd(withoutSecret)} ${withoutSecret.length === 1 ? 'has' : 'have'} no secret yet`;
+    const lacking = `${withVerb(withoutSecret, 'has', 'have')} no secret yet`;
     const having = `${withSecret} ${withSecret.includes(' and ') ? 'have' : 'has'} one`;
     return `${lacking}, but ${having}. Copy cluster.config.json and cluster.secret.json there, and restart the node`;
   }
@@ -176,14 +176,17 @@ export function upgradeHints(answers: readonly NodeAnswer[]): readonly string[] 
       `all nodes support data format ${newestFormat}, but still use format ${formatInUse}. To switch, run npx --no conclave upgrade`,
     ];
 
-  const progress = [
-    `${joinWithAnd(upgraded)} ${upgraded.length === 1 ? 'supports' : 'support'} data format ${newestFormat}`,
-    ...(behind.length === 0 ? [] : [`${joinWithAnd(behind)} ${behind.length === 1 ? 'does' : 'do'} not`]),
-    ...(down.length === 0 ? [] : [`${joinWithAnd(down)} ${down.length === 1 ? 'is' : 'are'} down`]),
-  ];
+  const progress = [`${withVerb(upgraded, 'supports', 'support')} data format ${newestFormat}`];
+  if (behind.length > 0) progress.push(`${withVerb(behind, 'does', 'do')} not`);
+  if (down.length > 0) progress.push(`${withVerb(down, 'is', 'are')} down`);
   return [
     `an upgrade is in progress: ${progress.join(', ')}. Once all nodes support it, run npx --no conclave upgrade`,
   ];
+}
+
+/** Lists nodes as the subject of a verb, as in `n1 is` or `n1 and n2 are`. */
+function withVerb(nodes: readonly string[], singular: string, plural: string): string {
+  return `${joinWithAnd(nodes)} ${nodes.length === 1 ? singular : plural}`;
 }
 
 function nodeIds(statuses: readonly NodeStatus[]): readonly string[] {

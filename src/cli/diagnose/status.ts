@@ -34,13 +34,13 @@ export async function statusCommand(options: StatusOptions): Promise<number> {
 }
 
 /** The errors in the local configuration that no node reports itself. */
-export const unreportedFaults = (
+export function unreportedFaults(
   faults: readonly string[],
   answers: readonly NodeAnswer[],
-): readonly string[] =>
-  faults.filter((fault) =>
-    answers.every((it) => it.kind === 'down' || !it.status.alarms.some((alarm) => alarm.includes(fault))),
-  );
+): readonly string[] {
+  const alarms = answers.flatMap((answer) => (answer.kind === 'up' ? answer.status.alarms : []));
+  return faults.filter((fault) => !alarms.some((alarm) => alarm.includes(fault)));
+}
 
 /**
  * COMMIT, APPLIED and LAST are log indexes. LAG is how far APPLIED is behind the cluster's highest COMMIT.
@@ -101,6 +101,7 @@ function overallState(
   answers: readonly NodeAnswer[],
   { healthy, spare, followers, leader }: Verdict,
 ): keyof typeof STYLES {
+  // Nodes that reject this command's key report nothing, so the cluster may still work.
   if (!healthy) return rejectedKeyLine(answers) === null ? 'down' : 'unknown';
 
   const voters = votersAmong(answers).size;
@@ -108,7 +109,9 @@ function overallState(
   // Learners count too. After `recover` or `restore`, all nodes but one are learners.
   const lacksCopy = membersOf(answers).some(({ id }) => !storing.some(({ node }) => node === id));
   // At full strength, a cluster can lose all voters beyond its quorum, such as 2 of 5.
-  return lacksCopy || followers < voters || spare < voters - quorumOf(voters) ? 'degraded' : 'ok';
+  const fullSpare = voters - quorumOf(voters);
+  const isDegraded = lacksCopy || followers < voters || spare < fullSpare;
+  return isDegraded ? 'degraded' : 'ok';
 }
 
 /** Whether a node has intact data, and stores the new entries of this leader. */

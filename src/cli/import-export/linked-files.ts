@@ -174,12 +174,9 @@ function bodyStream(download: Download, maxBytes: number): Readable | null {
   const { response } = download;
   const contentLength = response.headers['content-length'] ?? null;
   const createDecoder = DECODERS.get(response.headers['content-encoding']?.toLowerCase() ?? '');
-  if (
-    response.status !== 200 ||
-    (isEncoded(response) && createDecoder === undefined) ||
-    isSignInPage(response) ||
-    Number(contentLength) > maxBytes
-  ) {
+  const isFile = response.status === 200 && !isSignInPage(response);
+  const canDecode = !isEncoded(response) || createDecoder !== undefined;
+  if (!isFile || !canDecode || Number(contentLength) > maxBytes) {
     download.abort();
     return null;
   }

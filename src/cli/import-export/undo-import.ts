@@ -129,9 +129,8 @@ function importedRooms(chatOrigin: string, { rooms }: ImportFacts): ImportedRoom
 function notImportedError(file: string, { rooms }: ImportFacts): CliError {
   const chatOrigins = new Set(rooms.flatMap(({ origin }) => (origin === '' ? [] : [workspaceOf(origin)])));
   const quoted = Array.from(chatOrigins, (origin) => `"${origin}"`).join(' and ');
-  return new CliError(
-    `nothing was imported from ${file}.${chatOrigins.size === 0 ? '' : ` Earlier imports: ${quoted}. If the export is gone, pass one of these instead of the file.`}`,
-  );
+  const hint = ` Earlier imports: ${quoted}. If the export is gone, pass one of these instead of the file.`;
+  return new CliError(`nothing was imported from ${file}.${chatOrigins.size === 0 ? '' : hint}`);
 }
 
 function describeRooms(rooms: readonly KnownRoom[]): string {

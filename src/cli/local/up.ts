@@ -219,9 +219,9 @@ class TerminalCluster implements LaunchedCluster {
     const { config, folder, paint } = this.#options;
     const nodes = this.#cluster.processes.flatMap((process) => {
       const addresses = this.#cluster.addresses(process.node);
-      return addresses === undefined || process.hasExited || nonMembers.some(({ id }) => id === process.node)
-        ? []
-        : [{ id: process.node, pid: process.pid, addresses }];
+      const isMember = !nonMembers.some(({ id }) => id === process.node);
+      if (addresses === undefined || process.hasExited || !isMember) return [];
+      return [{ id: process.node, pid: process.pid, addresses }];
     });
     return renderBanner({ config, nodes, nonMembers, verdict: healthSummary, folder, clusterPage }, paint);
   }
@@ -395,9 +395,13 @@ class NodeOutput {
 
   /** Prints or buffers a line of a node's output, which need not be JSON. */
   nodeLine(node: NodeId, line: string): void {
-    if (this.#buffered === null || (this.#printsWarningsAtOnce && !isRoutine(line)))
+    if (this.#buffered === null || (this.#printsWarningsAtOnce && !isRoutine(line))) {
       this.#write(`${this.#prefix(node)} ${formatLogLine(line, this.#paint)}\n`);
-    else if (this.#buffered.push([node, line]) >= MAX_BUFFERED_LINES) this.flush();
+      return;
+    }
+
+    this.#buffered.push([node, line]);
+    if (this.#buffered.length >= MAX_BUFFERED_LINES) this.flush();
   }
 
   /**

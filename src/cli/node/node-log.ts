@@ -1,6 +1,6 @@
 /*
  * A node's log output. `openNodeLog` creates the pino logger, and `formatLogLine` turns its JSON lines into
- * readable ones. pino's levels are numbers: 30 is info, 40 is warn.
+ * readable ones.
  */
 
 import type { Writable } from 'node:stream';
@@ -13,6 +13,9 @@ import type { RecentLog } from '../../node/monitoring/recent-log.ts';
 import { rewriteCommands, coloursFor, visibleJson, type Colours, type Style } from '../output.ts';
 import { journalPrefix } from './systemd.ts';
 
+/** pino writes levels as numbers. */
+const LEVEL = { debug: 20, info: 30, warn: 40, error: 50, fatal: 60 } as const;
+const STDOUT_FD = 1;
 /** How much log output is buffered for a slow reader. Further lines are dropped. */
 const MAX_BUFFERED_BYTES = MIB;
 
@@ -42,11 +45,13 @@ export function openNodeLog(
 }
 
 /**
- * Formats a JSON log line for standard output (file descriptor 1), with its priority as a prefix if that goes
- * to the systemd journal. Control characters are escaped, because `journalctl` omits lines that contain them.
+ * Formats a JSON log line for standard output, with its priority as a prefix if that goes to the systemd
+ * journal. Control characters are escaped, because `journalctl` omits lines that contain them.
  */
-const jsonLogLine = (line: string): string =>
-  journalPrefix(Number(/^\{"level":(\d+)/.exec(line)?.[1]), 1) + visibleJson(rewriteCommands(line));
+function jsonLogLine(line: string): string {
+  const level = Number(/^\{"level":(\d+)/.exec(line)?.[1]);
+  return journalPrefix(level, STDOUT_FD) + visibleJson(rewriteCommands(line));
+}
 
 /** Writes the text, unless the stream is closed or its own buffer would exceed the limit. */
 export function writeIfRoom(stream: Writable, text: string): void {
@@ -77,7 +82,7 @@ export function formatLogLine(line: string, paint: Colours): string {
 }
 
 /** Whether a log line's level is below `warn`. */
-export const isRoutine = (line: string): boolean => Number(parseRecord(line)?.['level']) < 40;
+export const isRoutine = (line: string): boolean => Number(parseRecord(line)?.['level']) < LEVEL.warn;
 
 function parseRecord(line: string): Readonly<Record<string, unknown>> | null {
   if (!line.startsWith('{')) return null;
@@ -90,12 +95,12 @@ function parseRecord(line: string): Readonly<Record<string, unknown>> | null {
 
 /** Returns the name and colour of one of pino's numeric levels. */
 function levelOf(level: unknown): { readonly word: string; readonly style: Style } {
-  const number = typeof level === 'number' ? level : 30;
-  if (number >= 60) return { word: 'fatal', style: 'red' };
-  if (number >= 50) return { word: 'error', style: 'red' };
-  if (number >= 40) return { word: 'warn', style: 'yellow' };
-  if (number >= 30) return { word: 'info', style: 'green' };
-  return number >= 20 ? { word: 'debug', style: 'gray' } : { word: 'trace', style: 'gray' };
+  const number = typeof level === 'number' ? level : LEVEL.info;
+  if (number >= LEVEL.fatal) return { word: 'fatal', style: 'red' };
+  if (number >= LEVEL.error) return { word: 'error', style: 'red' };
+  if (number >= LEVEL.warn) return { word: 'warn', style: 'yellow' };
+  if (number >= LEVEL.info) return { word: 'info', style: 'green' };
+  return number >= LEVEL.debug ? { word: 'debug', style: 'gray' } : { word: 'trace', style: 'gray' };
 }
 
 /** Local time of day to the millisecond. */

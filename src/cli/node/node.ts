@@ -142,12 +142,14 @@ async function configFor(id: string, options: NodeOptions, release: Release): Pr
 function withUsableKeyFiles(config: ClusterConfig, node: string): ClusterConfig {
   // The copy of its last valid settings that the node keeps in its data folder.
   const saved = savedConfig(config, node);
-  // Only a copy that came from the file, and not from `--join`, is compared with it. A configuration with a
-  // `fault` runs as usual, and the node reports the fault as a warning.
-  const fault = saved?.origin === 'file' ? movedKeyFileError(saved, config) : null;
-  return saved === null || fault === null
-    ? config
-    : { ...saved, dataDirSource: config.dataDirSource, fault: fault.message };
+  // A copy that came from `--join` says nothing about changes to the file.
+  if (saved?.origin !== 'file') return config;
+
+  const fault = movedKeyFileError(saved, config);
+  if (fault === null) return config;
+
+  // A configuration with a `fault` runs as usual, and the node reports the fault as a warning.
+  return { ...saved, dataDirSource: config.dataDirSource, fault: fault.message };
 }
 
 /**

@@ -60,10 +60,11 @@ export function configToStart(
 
   const isExplicit = options.config !== undefined || Boolean(process.env['CONCLAVE_CONFIG']);
   const isBuiltIn = !isExplicit && file === programFile('cluster.config.json');
-  // A user's own file decides the data folder. So does the built-in one, if the command runs inside the
-  // program's folder (a clone), or if the file was edited to point outside that folder.
-  if (!isBuiltIn || isWithin(folder, PROGRAM_FOLDER) || !isWithin(config.dataDir, PROGRAM_FOLDER))
-    return config;
+  if (!isBuiltIn) return config;
+
+  // The built-in file decides the data folder only in a clone, or if it was edited to point elsewhere.
+  const runsInClone = isWithin(folder, PROGRAM_FOLDER);
+  if (runsInClone || !isWithin(config.dataDir, PROGRAM_FOLDER)) return config;
 
   // Otherwise the data would end up inside the program, so use the same relative path in the current folder.
   const localFolder = resolve(folder, relative(PROGRAM_FOLDER, config.dataDir));
@@ -203,8 +204,7 @@ export const canListenOn = (host: string): Promise<boolean> =>
 /** The first of these nodes whose peer address belongs to this machine. */
 export async function nodeOfThisMachine(nodes: readonly NodeConfig[]): Promise<NodeConfig | undefined> {
   const areLocal = await Promise.all(nodes.map(({ peer }) => canListenOn(peer.host)));
-  // If none is local, the index is -1 and the result is undefined.
-  return nodes[areLocal.indexOf(true)];
+  return nodes.find((_node, index) => areLocal[index]);
 }
 
 /**

@@ -189,8 +189,8 @@ function explainCommit({ node, before, after }: Step, noopIndex: number): StepEx
 
   // The entries of earlier terms that lie between the previous commit index and the empty entry.
   const older = noopIndex - before.commit - 1;
-  const suffix =
-    older === 0 ? '' : ` This also commits the ${older === 1 ? 'entry' : `${older} entries`} before it.`;
+  const olderText = older === 1 ? 'entry' : `${older} entries`;
+  const suffix = older === 0 ? '' : ` This also commits the ${olderText} before it.`;
   return explanation(
     'leading',
     '§5.4.2',
@@ -275,7 +275,8 @@ export function describeDivergence(node: string, { why, step }: Divergence): Ste
   const [what, details] = describeInput(node, step.input);
   const correct =
     step.effects === null ? '' : ` A correct core does this: ${describeEffects(step.effects) || 'nothing'}.`;
-  return explanation('divergence', '', what, `${details && `Input: ${details}. `}Here ${why}.${correct}`);
+  const input = details === '' ? '' : `Input: ${details}. `;
+  return explanation('divergence', '', what, `${input}Here ${why}.${correct}`);
 }
 
 const describeInput = (node: string, input: Input): readonly [what: string, details: string] =>

@@ -67,6 +67,13 @@ ${recordingsElement(recordings)}</html>
 `;
 }
 
+/** A section that starts with `D` is in Ongaro's dissertation, and any other is in the Raft paper. */
+function renderCitation(section: string): string {
+  if (section === '') return '';
+  if (section.startsWith('D ')) return `<a href="${DISSERTATION}">dissertation ${section.slice(2)}</a>`;
+  return `<a href="${PAPER}">paper ${section}</a>`;
+}
+
 function renderRow(
   { phase, section, facts, atMs, what: title, why, verdict, repeats }: Row,
   node: string,
@@ -74,10 +81,7 @@ function renderRow(
 ): string {
   const [name, remark] = PHASES[phase];
   const heading = phase === previousRow?.phase ? '' : `<h2>${name}<small>${remark}</small></h2>`;
-  // A section that starts with `D` is in Ongaro's dissertation, and any other is in the Raft paper.
-  const citation = section.startsWith('D ')
-    ? `<a href="${DISSERTATION}">dissertation ${section.slice(2)}</a>`
-    : section && `<a href="${PAPER}">paper ${section}</a>`;
+  const citation = renderCitation(section);
 
   const state = facts.map(([text, isNew]) => `<span${isNew ? ' class="new"' : ''}>${escaped(text)}</span>`);
   const folded =

@@ -131,7 +131,9 @@ export function parseRecordings(text: string, file: string): readonly Recording[
   try {
     const unpack = (base64: string): string =>
       gunzipSync(Buffer.from(base64, 'base64'), { maxOutputLength: MAX_BYTES }).toString();
-    candidates = [JSON.parse(embedded === undefined ? text : unpack(embedded)) as unknown].flat();
+    const json: unknown = JSON.parse(embedded === undefined ? text : unpack(embedded));
+    // A page has a list of recordings, and a node's file a single one.
+    candidates = Array.isArray(json) ? json : [json];
   } catch {
     // `parseRecording` reports this as an invalid recording.
     candidates = [null];

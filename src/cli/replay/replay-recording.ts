@@ -89,7 +89,8 @@ export function replayRecording(recording: Recording): ReplayedRecording {
   for (const [index, segment] of segments.entries()) {
     try {
       // A segment that starts in the previous one's end state runs on the same core, and extends its stretch.
-      if (player === null || segments[index - 1]?.end !== segment.start) {
+      const followsGap = segments[index - 1]?.end !== segment.start;
+      if (player === null || followsGap) {
         player = new Player(recording, segment);
         stretches.push(player.stretch);
       }
@@ -101,7 +102,8 @@ export function replayRecording(recording: Recording): ReplayedRecording {
       divergences.push(divergence);
     } catch (thrown) {
       const why = `segment ${segment.number} of its recording is damaged (${(thrown as Error).message})`;
-      divergences.push({ atMs: stretches.at(-1)?.steps.at(-1)?.atMs ?? NaN, why, step: null });
+      const lastStep = stretches.at(-1)?.steps.at(-1);
+      divergences.push({ atMs: lastStep?.atMs ?? NaN, why, step: null });
     }
 
     // The segment has diverged, so this core is of no further use. A node that had to match is faulty, and
@@ -110,8 +112,10 @@ export function replayRecording(recording: Recording): ReplayedRecording {
     if (mustMatch) break;
   }
 
-  const otherVerdict = mustMatch ? 'mismatch' : 'unverified';
-  const verdict = hasChecksums && divergences.length === 0 ? 'verified' : otherVerdict;
+  let verdict: ReplayedRecording['verdict'] = 'unverified';
+  if (hasChecksums && divergences.length === 0) verdict = 'verified';
+  else if (mustMatch) verdict = 'mismatch';
+
   const failure = error === null ? null : { error, step: player?.fatalStep ?? null };
   const reproduced = stretches.filter(({ steps }) => steps.length > 0);
   return { node, server, release, verdict, stretches: reproduced, divergences, failure };
@@ -189,7 +193,8 @@ class Player {
 
     const steps: Step[] = [];
     while (!tape.isAtEnd) {
-      const { step, error } = this.#step(tape, steps.at(-1)?.after ?? observedStateOf(this.#core));
+      const before = steps.at(-1)?.after ?? observedStateOf(this.#core);
+      const { step, error } = this.#step(tape, before);
       const { atMs, input, effects } = step;
 
       // Both cores must throw the same error, or none. If neither throws, they must have done the same.
@@ -253,9 +258,9 @@ function errorDifference(recorded: string | null, replayed: string | null): stri
 /** Compares two results of `Raft.copy`, and names the parts that differ. Null if they are equal. */
 function stateDifference(recorded: string, replayed: string): string | null {
   if (recorded === replayed) return null;
-  const [node = {}, core = {}] = [recorded, replayed].map(
-    (copy) => JSON.parse(copy) as Record<string, unknown>,
-  );
+
+  const node = JSON.parse(recorded) as Record<string, unknown>;
+  const core = JSON.parse(replayed) as Record<string, unknown>;
   const parts = Object.keys({ ...node, ...core }).filter(
     (key) => JSON.stringify(node[key]) !== JSON.stringify(core[key]),
   );

@@ -74,5 +74,6 @@ async function clusterIdsOn(
   const own = runningNodes(cluster).find(({ node }) => node === ownId);
   const isOwnNode = ({ node, startedAt }: NodeStatus): boolean =>
     node === ownId && startedAt === own?.startedAt;
-  return statuses.flatMap((status) => (status === null || isOwnNode(status) ? [] : (status.clusterId ?? [])));
+  const others = statuses.filter((status) => status !== null).filter((status) => !isOwnNode(status));
+  return others.flatMap(({ clusterId }) => clusterId ?? []);
 }

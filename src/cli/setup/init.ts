@@ -157,8 +157,9 @@ function folderFor({ data }: InitOptions): string {
  * the current folder, but in a configuration they are relative to the file.
  */
 function withFullPaths({ data, cert, key }: InitOptions): InitOptions {
+  const fullPath = (path: string): string => (/^[~$]/.test(path) ? path : resolve(path));
   const given = Object.entries({ data, cert, key }).flatMap(([name, path]) =>
-    path === undefined ? [] : [[name, /^[~$]/.test(path) ? path : resolve(path)] as const],
+    path === undefined ? [] : [[name, fullPath(path)] as const],
   );
   return Object.fromEntries(given);
 }
@@ -276,6 +277,8 @@ async function askForHosts(): Promise<readonly string[]> {
 const PORTS = { peer: 7001, client: 6666, http: 8001, clientTls: 6696, https: 8443, ircTls: 6697 } as const;
 /** The default port of IRC clients without TLS. */
 const IRC_PORT = 6667;
+/** Matches `127.x.y.z` and `[::1]`. */
+const LOOPBACK_HOST = /^127(\.\d+){3}$|^\[::1\]$/;
 
 /**
  * Returns the configuration of a new cluster with one node on each of these machines.
@@ -310,7 +313,7 @@ export function configFor(
       ...Object.fromEntries(endpoints.map((endpoint) => [endpoint, `${host}:${PORTS[endpoint]}`])),
       // The IRC port without TLS is for local clients only. Nodes on loopback addresses share one machine, so
       // each keeps its own address.
-      irc: /^127(\.\d+){3}$|^\[::1\]$/.test(host) ? `${host}:${IRC_PORT}` : `127.0.0.1:${IRC_PORT}`,
+      irc: LOOPBACK_HOST.test(host) ? `${host}:${IRC_PORT}` : `127.0.0.1:${IRC_PORT}`,
     })),
     secretFile: './cluster.secret.json',
     ...(cert === undefined ? {} : { tls: { certFile: cert, keyFile: key } }),

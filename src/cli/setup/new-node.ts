@@ -34,17 +34,20 @@ export const isLocal = (host: string): boolean => isLoopback(host) || host === '
  * and above the count of IDs.
  */
 export function nextId(used: readonly string[]): string {
-  return `n${Math.max(new Set(used).size, ...used.map((id) => Number(/^n(\d{1,9})$/.exec(id)?.[1] ?? 0))) + 1}`;
+  const numbers = used.map((id) => Number(/^n(\d{1,9})$/.exec(id)?.[1] ?? 0));
+  const highest = Math.max(new Set(used).size, ...numbers);
+  return `n${highest + 1}`;
 }
+
+/** Whether this is a loopback host that the node uses beside its own address, for example behind a proxy. */
+const isExtraLoopback = (node: NodeConfig, host: string): boolean => isLocal(host) && host !== node.peer.host;
 
 /**
  * Copies a node's entry to another machine's address, with the same ports. The URL of a proxy is kept. So are
  * loopback addresses, unless the whole node runs on one.
  */
 export function copyNodeTo(template: NodeConfig, id: string, address: string): NodeConfig {
-  const moved = withHosts(template, (_endpoint, host) =>
-    isLocal(host) && host !== template.peer.host ? host : address,
-  );
+  const moved = withHosts(template, (_endpoint, host) => (isExtraLoopback(template, host) ? host : address));
   return { ...moved, id: nodeId(id) };
 }
 
@@ -54,9 +57,7 @@ export function copyNodeTo(template: NodeConfig, id: string, address: string): N
  */
 export const withTlsName = (node: NodeConfig, name: string): NodeConfig =>
   withHosts(node, (endpoint, host) =>
-    TLS_ENDPOINTS.has(endpoint) && !isWildcardHost(host) && (!isLocal(host) || host === node.peer.host)
-      ? name
-      : host,
+    TLS_ENDPOINTS.has(endpoint) && !isWildcardHost(host) && !isExtraLoopback(node, host) ? name : host,
   );
 
 /** Replaces the host of each endpoint. `publicUrl` changes too if it pointed directly at the node. */
@@ -71,8 +72,10 @@ function withHosts(node: NodeConfig, hostFor: (endpoint: string, host: string) =
   const endpoint = url.protocol === 'https:' ? 'https' : 'http';
   const oldAddress = node[endpoint];
   const newAddress = changed[endpoint];
-  if (oldAddress === undefined || newAddress === undefined || formatHost(oldAddress.host) !== url.hostname)
-    return changed;
+  if (oldAddress === undefined || newAddress === undefined) return changed;
+  const pointsAtNode = formatHost(oldAddress.host) === url.hostname;
+  if (!pointsAtNode) return changed;
+
   url.hostname = formatHost(newAddress.host);
   return { ...changed, publicUrl: url.origin };
 }
@@ -103,10 +106,12 @@ export class OwnCertificate {
 
   /** Returns a name in the certificate that resolves to this machine. @throws {CliError} if there is none. */
   async findOwnHostName(address: string): Promise<string> {
-    // A loopback name is of use only if the node itself is on a loopback address.
-    for (const name of new Set([...this.#names(), address, hostname()]))
-      if ((!isLocal(name) || isLocal(address)) && this.#covers(name) && (await canListenOn(name)))
-        return name;
+    for (const name of new Set([...this.#names(), address, hostname()])) {
+      // A loopback name is of use only if the node itself is on a loopback address.
+      if (isLocal(name) && !isLocal(address)) continue;
+      if (this.#covers(name) && (await canListenOn(name))) return name;
+    }
+
     throw this.#mismatchError(
       `this machine (${address})`,
       "Install this machine's own certificate. If it has a wildcard, pass the machine's name with --tls-name.",
@@ -124,9 +129,8 @@ export class OwnCertificate {
   }
 
   #covers(host: string): boolean {
-    return (
-      (isIP(host) === 0 ? this.#certificate.checkHost(host) : this.#certificate.checkIP(host)) !== undefined
-    );
+    const match = isIP(host) === 0 ? this.#certificate.checkHost(host) : this.#certificate.checkIP(host);
+    return match !== undefined;
   }
 
   /** Returns the certificate's subject alternative names, or else its common name. */
@@ -136,7 +140,10 @@ export class OwnCertificate {
       subjectAltName.matchAll(/(?:DNS|IP Address):([\w*.:-]+)/g),
       ([, name = '']) => name,
     );
-    return names.length > 0 ? names : [/^CN=([\w*.-]+)$/m.exec(subject)?.[1] ?? 'no host'];
+    if (names.length > 0) return names;
+
+    const commonName = /^CN=([\w*.-]+)$/m.exec(subject)?.[1];
+    return [commonName ?? 'no host'];
   }
 
   #mismatchError(expectedHost: string, fix: string): CliError {
@@ -194,9 +201,9 @@ export function withNode(text: string, node: NodeConfig, replaced: string | unde
   const entry = entryOf(node);
   // Overwrite the node's own entry, or else the replaced node's. If neither exists, the index is -1, which
   // appends.
-  const added = isDeepStrictEqual(nodesIn(text)[ownIndex], entry)
-    ? text
-    : setNodeAt(text, ownIndex === -1 ? indexIn(text, replaced) : ownIndex, entry);
+  const targetIndex = ownIndex === -1 ? indexIn(text, replaced) : ownIndex;
+  const isUpToDate = isDeepStrictEqual(nodesIn(text)[ownIndex], entry);
+  const added = isUpToDate ? text : setNodeAt(text, targetIndex, entry);
 
   // If the replaced node is still listed, delete it by setting it to undefined.
   const replacedIndex = replaced === node.id ? -1 : indexIn(added, replaced);

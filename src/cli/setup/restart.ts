@@ -68,7 +68,8 @@ export async function restartCommand(
   }
 
   const answers = await cluster.queryNodes();
-  if (judgeCluster(answers).healthy && neededReason(id, answers) !== null && isPointlessToWait(answers))
+  const interruptsChat = judgeCluster(answers).healthy && neededReason(id, answers) !== null;
+  if (interruptsChat && canNeverSpareVoter(answers))
     printLines(`The chat pauses until ${id} is back, because fewer than three nodes vote.`);
 
   const hasStarted = await systemctl('restart', unit);
@@ -165,7 +166,7 @@ export async function tryGetRestartPermit(
   const alarm = own.kind === 'up' ? own.status.alarms.find((it) => it.startsWith(DO_NOT_RESTART)) : undefined;
   if (alarm !== undefined) throw new CliError(`${id}: ${alarm}`);
 
-  if (isPointlessToWait(before)) return null;
+  if (canNeverSpareVoter(before)) return null;
   const obstacle = neededReason(id, before) ?? indexWait.reason(id, before);
   if (obstacle !== null) return obstacle;
 
@@ -181,9 +182,11 @@ export async function tryGetRestartPermit(
   const after = await cluster.queryNodes();
   const { leader, term } = judgeCluster(after);
   const obstacleNow = neededReason(id, after) ?? indexWait.reason(id, after);
-  // The node that builds its index need not wait for it, and may use the permit meanwhile.
-  if (obstacleNow !== null && indexWait.isReason(obstacleNow)) await returnPermit(id, cluster);
-  if (obstacleNow !== null) return obstacleNow;
+  if (obstacleNow !== null) {
+    // The node that builds its index need not wait for it, and may use the permit meanwhile.
+    if (indexWait.isReason(obstacleNow)) await returnPermit(id, cluster);
+    return obstacleNow;
+  }
   if (term !== judgeCluster(before).term) return 'The leader has changed.';
   if (leader !== id) return null;
 
@@ -199,7 +202,7 @@ export async function tryGetRestartPermit(
 }
 
 /** Whether the cluster has too few voters ever to spare one. A cluster that has not started has none. */
-function isPointlessToWait(answers: readonly NodeAnswer[]): boolean {
+function canNeverSpareVoter(answers: readonly NodeAnswer[]): boolean {
   // If no node responds, only the configuration tells the size, and there is an answer for each of its nodes.
   // That happens to a single node that has stopped, or whose address has been changed in the file.
   if (answers.every(({ kind }) => kind === 'down')) return answers.length < MIN_VOTERS_TO_SPARE_ONE;
