@@ -78,15 +78,16 @@ interface SearchOptions {
 export function lastValidConfig(fault: ConfigError, search: SearchOptions = {}): ClusterConfig | null {
   const text = readOrEmpty(fault.file);
   const dataDirs = search.dataDir === undefined ? possibleDataDirs(text, fault.file) : [search.dataDir];
-  const config =
-    newestSaved(fault.file, dataDirs, search.node) ??
-    (fault instanceof RepeatedKeyError ? resolveWithRepeatedKeys(text, fault.file, search) : null);
+
+  let config = newestSaved(fault.file, dataDirs, search.node);
+  if (config === null && fault instanceof RepeatedKeyError)
+    config = resolveWithRepeatedKeys(text, fault.file, search);
   if (config === null) return null;
 
   const dataDirSource = search.dataDir === undefined ? 'file' : 'option';
-  // `fault` is set only if the settings came from the broken file. A node whose settings are in `joined.json`
-  // needs the broken file only to find its folder.
-  return { ...config, dataDirSource, ...(config.file === fault.file && { fault: fault.message }) };
+  // A node whose settings are in `joined.json` needs the broken file only to find its folder.
+  if (config.file !== fault.file) return { ...config, dataDirSource };
+  return { ...config, dataDirSource, fault: fault.message };
 }
 
 /** The settings that a node saved in the data folder of this valid configuration. */
@@ -106,9 +107,11 @@ export function abandonedFolder({ file, dataDir }: ClusterConfig, node: string):
 
 /** The most recently used settings that were saved for this file in any of these data folders. */
 function newestSaved(file: string, dataDirs: readonly string[], node?: string): ClusterConfig | null {
-  const found = [...new Set(dataDirs)].flatMap((dataDir) =>
-    (node === undefined ? listFolder(dataDir) : [node]).flatMap((id) => readSaved(file, dataDir, id) ?? []),
-  );
+  const found = [...new Set(dataDirs)].flatMap((dataDir) => {
+    const ids = node === undefined ? listFolder(dataDir) : [node];
+    return ids.flatMap((id) => readSaved(file, dataDir, id) ?? []);
+  });
+
   // Without a node ID, the caller needs the list of nodes that `conclave up` starts. Only a configuration
   // file has that list, not `joined.json`.
   const usable = found.filter(({ config }) => node !== undefined || config.origin === 'file');
@@ -127,7 +130,9 @@ export function readSaved(
     const saved = SavedSchema.parse(JSON.parse(readFileSync(path, 'utf8')));
 
     const isJoined = saved.file === joinedFilePath(dataDir, nodeId(node));
-    if (saved.folder !== folder || (saved.file !== file && !isJoined)) return null;
+    const isCopiedFolder = saved.folder !== folder;
+    const isFromOtherFile = saved.file !== file && !isJoined;
+    if (isCopiedFolder || isFromOtherFile) return null;
 
     const config = isJoined
       ? resolveJoined(saved.text, saved.file, dataDir)
@@ -172,7 +177,8 @@ function possibleDataDirs(text: string, file: string): readonly string[] {
   const code = stripComments(text);
   const words = code
     .split(/["'`“”‘’,;:={}[\]\r\n]/)
-    .flatMap((word) => word.trim() || [])
+    .map((word) => word.trim())
+    .filter((word) => word !== '')
     .slice(0, MAX_WORDS);
   const quoted = code.split('"', MAX_WORDS).filter((word) => word !== '');
 
@@ -181,9 +187,9 @@ function possibleDataDirs(text: string, file: string): readonly string[] {
     return found.kind === 'folder' ? [found.path] : [];
   });
 
-  const hasDataDirKey = words.some(
-    (word, at) => nearestKey(word.slice(0, 20), ['dataDir']) !== undefined && isPath(words[at + 1] ?? ''),
-  );
+  const resemblesDataDir = (word: string): boolean =>
+    nearestKey(word.slice(0, 20), ['dataDir']) !== undefined;
+  const hasDataDirKey = words.some((word, at) => resemblesDataDir(word) && isPath(words[at + 1] ?? ''));
   return hasDataDirKey ? candidates : [...candidates, ...defaultDataDirs(file)];
 }
 
@@ -237,8 +243,11 @@ function salvageConfig(file: string): ClusterConfig | null {
 /** Returns the values of these keys, even if the keys are misspelled in the object. */
 function pickFuzzy(from: unknown, keys: readonly string[]): Readonly<Record<string, unknown>> {
   const entries = Object.entries(from ?? {});
-  const valueOf = (key: string): unknown =>
-    (entries.find(([name]) => name === key) ?? entries.find(([name]) => nearestKey(name, [key])))?.[1];
+  const valueOf = (key: string): unknown => {
+    const exact = entries.find(([name]) => name === key);
+    const entry = exact ?? entries.find(([name]) => nearestKey(name, [key]) !== undefined);
+    return entry?.[1];
+  };
   return Object.fromEntries(keys.map((key) => [key, valueOf(key)]));
 }
 

@@ -310,11 +310,14 @@ const proxyError = 'must be an IP address or a network, such as "10.0.0.5" or "1
 function addNetwork(list: BlockList, text: string): boolean {
   const [address = '', bits, ...rest] = text.split('/');
   const family = isIP(address);
-  if (family === 0 || rest.length > 0 || (bits !== undefined && !/^\d{1,3}$/.test(bits))) return false;
+  if (family === 0 || rest.length > 0) return false;
+  if (bits !== undefined && !/^\d{1,3}$/.test(bits)) return false;
 
   const maxBits = family === 4 ? 32 : 128;
-  if (Number(bits ?? maxBits) > maxBits) return false;
-  list.addSubnet(address, Number(bits ?? maxBits), family === 4 ? 'ipv4' : 'ipv6');
+  const prefixBits = Number(bits ?? maxBits);
+  if (prefixBits > maxBits) return false;
+
+  list.addSubnet(address, prefixBits, family === 4 ? 'ipv4' : 'ipv6');
   return true;
 }
 

@@ -114,18 +114,21 @@ function keyFiles(
 
 /** Parses a node's addresses. `key` is the node's path in the file. */
 function resolveNode(node: ClusterFile['nodes'][number], key: string, file: string): NodeConfig {
+  const ifPresent = (endpoint: 'clientTls' | 'https' | 'irc' | 'ircTls'): Partial<NodeConfig> => {
+    const text = node[endpoint];
+    return text === undefined ? {} : { [endpoint]: addressAt(text, `${key}.${endpoint}`, file) };
+  };
+
   return {
     id: nodeId(node.id),
     peer: addressAt(node.peer, `${key}.peer`, file),
     client: addressAt(node.client, `${key}.client`, file),
     http: addressAt(node.http, `${key}.http`, file),
     ...(node.publicUrl === undefined ? {} : { publicUrl: node.publicUrl }),
-    ...(node.clientTls === undefined
-      ? {}
-      : { clientTls: addressAt(node.clientTls, `${key}.clientTls`, file) }),
-    ...(node.https === undefined ? {} : { https: addressAt(node.https, `${key}.https`, file) }),
-    ...(node.irc === undefined ? {} : { irc: addressAt(node.irc, `${key}.irc`, file) }),
-    ...(node.ircTls === undefined ? {} : { ircTls: addressAt(node.ircTls, `${key}.ircTls`, file) }),
+    ...ifPresent('clientTls'),
+    ...ifPresent('https'),
+    ...ifPresent('irc'),
+    ...ifPresent('ircTls'),
   };
 }
 
@@ -296,13 +299,10 @@ export const ADVERTISED = ['publicUrl', 'https', 'clientTls'] as const;
 export function comparedSettings(
   config: ClusterConfig,
 ): NodeSettings & Readonly<Record<(typeof ADVERTISED)[number], object>> {
+  const asText = (address: Address | string | null): string | null =>
+    address === null || typeof address === 'string' ? address : formatAddress(address);
   const valuesByNode = (key: (typeof ADVERTISED)[number]): object =>
-    Object.fromEntries(
-      config.nodes.map(({ id, [key]: address = null }) => [
-        id,
-        address === null || typeof address === 'string' ? address : formatAddress(address),
-      ]),
-    );
+    Object.fromEntries(config.nodes.map((node) => [node.id, asText(node[key] ?? null)]));
 
   return {
     ...settingsOf(config),

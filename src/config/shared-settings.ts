@@ -55,9 +55,11 @@ export const SHARED_SCHEMAS: ReadonlyMap<string, z.ZodType> = new Map<string, z.
 
 /** Returns the node ID in a setting name such as `n1.publicUrl`; null for any other name. */
 export function nodeInSettingName(name: string): string | null {
-  // Cut off as many characters as the suffix has, and then check that they were the suffix.
-  const node = name.slice(0, -`.${PUBLIC_URL}`.length);
-  return name === `${node}.${PUBLIC_URL}` && NODE_ID_PATTERN.test(node) ? node : null;
+  const suffix = `.${PUBLIC_URL}`;
+  if (!name.endsWith(suffix)) return null;
+
+  const node = name.slice(0, -suffix.length);
+  return NODE_ID_PATTERN.test(node) ? node : null;
 }
 
 function schemaOf(name: string): z.ZodType | undefined {
@@ -158,9 +160,8 @@ export function overridesOf(config: ClusterConfig, stored: SharedValues): Shared
   const isUrl = (name: string): boolean => name === PUBLIC_URL || nodeInSettingName(name) !== null;
   const replacedUrls = Object.keys(inFile).some(isUrl) ? Object.keys(stored).filter(isUrl) : [];
 
-  // `inFile` lacks the settings for which the file spells out the default, but those must win too.
-  // `ignoredSettings` lists them along with the others. So reset all that it lists, and let `inFile` then set
-  // those that have another value than the default.
+  // A default that the file spells out must win too, but `inFile` lacks it. So reset the settings that the
+  // file names, and then apply its non-default values.
   const namedInFile = ignoredSettings(config, stored).map(({ name }) => name);
   const resets = Object.fromEntries([...replacedUrls, ...namedInFile].map((name) => [name, null]));
   return { ...resets, ...inFile };
@@ -172,7 +173,8 @@ export const changedByOverrides = (
   stored: SharedValues,
 ): readonly Readonly<Record<'name' | 'before' | 'after', string>>[] =>
   Object.entries(overrides).flatMap(([name, value]) => {
-    const [before = '', after = ''] = [stored[name], value].map((it) => valueText(it ?? defaultOf(name)));
+    const before = valueText(stored[name] ?? defaultOf(name));
+    const after = valueText(value ?? defaultOf(name));
     return before === after ? [] : { name, before, after };
   });
 
@@ -206,10 +208,11 @@ export function ignoredSettings(config: ClusterConfig, shared: SharedValues): re
   return allSharedValues(config).flatMap(([name, value]) => {
     const inFile = valueText(value);
     const inForce = valueText(valueInForce(name));
+    const setting = { name, inFile, inForce };
+    if (!isDefault(name, value)) return [setting];
+
     // A default value counts only if the file spells it out and the cluster uses a different one.
-    return !isDefault(name, value) || (isWritten(name) && inFile !== inForce)
-      ? { name, inFile, inForce }
-      : [];
+    return isWritten(name) && inFile !== inForce ? [setting] : [];
   });
 }
 
@@ -241,7 +244,7 @@ export function settingError(name: string, value: unknown): string | null {
   const schema = schemaOf(name);
   if (schema === undefined) return unknownSetting(name);
 
-  const [issue] = value === null ? [] : (schema.safeParse(value).error?.issues ?? []);
+  const issue = value === null ? undefined : schema.safeParse(value).error?.issues[0];
   if (issue !== undefined) {
     const [index] = issue.path;
     const item = Array.isArray(value) && typeof index === 'number' ? `: ${JSON.stringify(value[index])}` : '';

@@ -117,7 +117,8 @@ export class CommonClock {
 
     // An even number of clocks has two medians. Use the earlier one, unless it is evidently behind: it shows
     // an implausible date, or precedes the last message.
-    const isBehind = nowMs + lower < Math.max(MIN_PLAUSIBLE_MS, this.#lastSentMs() - MAX_OFFSET_MS);
+    const earliestPossibleMs = Math.max(MIN_PLAUSIBLE_MS, this.#lastSentMs() - MAX_OFFSET_MS);
+    const isBehind = nowMs + lower < earliestPossibleMs;
     return isBehind ? upper : lower;
   }
 
@@ -132,9 +133,12 @@ export class CommonClock {
 export function clockWarnings(errors: readonly ClockError[], knownClocks: number): readonly string[] {
   return errors.map(({ node, aheadMs }) => {
     const offsetText = `${durationText(Math.abs(aheadMs))} ${aheadMs > 0 ? 'ahead' : 'behind'}`;
-    return knownClocks > 2
-      ? `the clock of ${node} is ${offsetText}. Correct it. Messages are timestamped by the other nodes' clocks`
-      : `the clock of ${node} is ${offsetText}${aheadMs > 0 ? ' of' : ''} the other node's clock, which timestamps messages. Correct whichever is wrong`;
+    if (knownClocks > 2)
+      return `the clock of ${node} is ${offsetText}. Correct it. Messages are timestamped by the other nodes' clocks`;
+
+    // Of only two clocks, either may be the wrong one.
+    const comparison = aheadMs > 0 ? `${offsetText} of` : offsetText;
+    return `the clock of ${node} is ${comparison} the other node's clock, which timestamps messages. Correct whichever is wrong`;
   });
 }
 

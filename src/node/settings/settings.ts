@@ -70,12 +70,17 @@ export function raftSettings({ timings, limits, storage }: ClusterConfig): RaftS
   };
 }
 
-/**
- * How many passwords are hashed concurrently: all threads of Node's pool except two for disk I/O, but at
- * least two. The pool has four threads unless the operator sets `poolSize`, and never more than 1,024.
- */
-export const passwordsAtOnce = (poolSize = ''): number =>
-  Math.max(2, Math.min(1_024, Number.parseInt(poolSize, 10) || 4) - 2);
+/** The default and the maximum size of Node's thread pool. */
+const DEFAULT_POOL_THREADS = 4;
+const MAX_POOL_THREADS = 1_024;
+const THREADS_FOR_DISK = 2;
+const MIN_PASSWORDS_AT_ONCE = 2;
+
+/** How many passwords are hashed concurrently. `poolSize` is the value of `UV_THREADPOOL_SIZE`. */
+export function passwordsAtOnce(poolSize = ''): number {
+  const threads = Math.min(MAX_POOL_THREADS, Number.parseInt(poolSize, 10) || DEFAULT_POOL_THREADS);
+  return Math.max(MIN_PASSWORDS_AT_ONCE, threads - THREADS_FOR_DISK);
+}
 
 /** The share of this process's heap for output buffered for clients. */
 const OUTPUT_HEAP_SHARE = 1 / 8;

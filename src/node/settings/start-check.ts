@@ -44,10 +44,11 @@ export function movedKeyFileError(current: ClusterConfig, next: ClusterConfig): 
   const { secretFile, tls } = next;
   const hasSecretMoved = secretFile && current.secretFile && secretFile !== current.secretFile;
   const secretError = hasSecretMoved ? errorOf('secretFile', () => readSecretFile(secretFile)) : null;
+  if (secretError !== null) return secretError;
 
-  const hasTlsMoved =
-    tls && current.tls && (tls.certFile !== current.tls.certFile || tls.keyFile !== current.tls.keyFile);
-  return secretError ?? (hasTlsMoved ? errorOf('tls', () => checkCertificate(tls)) : null);
+  if (!tls || !current.tls) return null;
+  const hasTlsMoved = tls.certFile !== current.tls.certFile || tls.keyFile !== current.tls.keyFile;
+  return hasTlsMoved ? errorOf('tls', () => checkCertificate(tls)) : null;
 }
 
 /**
@@ -80,8 +81,8 @@ export async function restartAlarm(
       await tryToListen({ host, port: ownPorts.has(port) ? 0 : port });
     return null;
   } catch (error) {
-    // If the message begins with an address with that port 0, remove the port: `example.com:0 …` becomes
-    // `example.com …`.
-    return `${DO_NOT_RESTART}, because it would fail to start: ${(error as Error).message.replace(/^(\S+):0 /, '$1 ')}`;
+    // The operator did not configure that port 0, so `example.com:0 …` becomes `example.com …`.
+    const reason = (error as Error).message.replace(/^(\S+):0 /, '$1 ');
+    return `${DO_NOT_RESTART}, because it would fail to start: ${reason}`;
   }
 }
