@@ -113,6 +113,10 @@ function onAccepted(message: unknown): void {
 
   // A socket that the node has refused at once no longer has a port.
   if (socket.destroyed || Object.values(ports).includes(socket.localPort ?? 0)) accepted.push(socket);
+
+  // The peer port closes an idle HTTP connection within seconds. On a busy machine, a flood would then lose
+  // connections as fast as it opens them, and never reach the limit.
+  if (socket.localPort === ports.peer) socket.setTimeout = () => socket;
 }
 
 beforeAll(async () => {
