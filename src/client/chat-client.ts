@@ -203,8 +203,7 @@ export interface ChatShellOptions extends Omit<ShellOptions, 'acknowledge'> {
 /**
  * Implements the methods for accounts and plain messages. Each builds a protocol line and parses the reply.
  * The protocol's numbered commands are `0` (log in), `1` (create an account), `2` (list accounts), `3` (send
- * a message), `4` (read the mailbox) and `5` (delete an account). An account's ID is its name followed by
- * `123`.
+ * a message), `4` (read the mailbox) and `5` (delete an account).
  */
 export class ChatShell implements AccountClient {
   readonly #shell: ClientShell;

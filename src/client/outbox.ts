@@ -36,8 +36,7 @@ export type LoginEffect =
 
 /**
  * Classifies a command. In the protocol, `1` and `register` create an account, and `5` deletes one. `0`,
- * `enter` (with a login code) and `vouch` (by single sign-on) log in. An account's ID is its name followed by
- * `123`.
+ * `enter` (with a login code) and `vouch` (by single sign-on) log in.
  */
 export function loginEffect(line: string): LoginEffect {
   // The second field names the account. Only `register` has the new account's name in the third.

@@ -2,9 +2,6 @@
  * The current code must read the data folders of every stored release. `contents` holds the hashes and
  * replies that the release gave when it was recorded. `OpenedChat` serves the chat protocol from a loaded
  * state. A folder's `doubt` is null if it shows no sign of damage.
- *
- * Protocol: `0|ID` logs in, `4|ID` reads the mailbox. An account's ID is its name plus 123. A password may
- * follow the ID.
  */
 
 import { mkdtempSync, rmSync } from 'node:fs';

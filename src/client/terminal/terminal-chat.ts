@@ -3,7 +3,7 @@
  * Both connect a client to the input and output, and leave running each typed line to `TypedChat`. The
  * printing of connection status, which they share, is at the end.
  *
- * A `ConversationLine` is a received message or event. An account's ID is its name followed by `123`.
+ * A `ConversationLine` is a received message or event.
  */
 
 import type { ReadStream, WriteStream } from 'node:tty';

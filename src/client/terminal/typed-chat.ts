@@ -71,7 +71,7 @@ const SHOWS_LINES = /^(?:search|pins|reactions)\|/;
 
 /**
  * Runs typed lines. The protocol's numbered commands are `0` (log in), `1` (create an account), `2` (list
- * accounts), `3` (send a message) and `5` (delete an account). An account's ID is its name followed by `123`.
+ * accounts), `3` (send a message) and `5` (delete an account).
  */
 export class TypedChat {
   readonly conversations: Conversations;

@@ -11,8 +11,6 @@ import { newSecretCode } from '../saved-state.ts';
  * each slash command has for its protocol line, such as `invite|ROOM|NAME`. The words in capitals are
  * placeholders, which are filled from the typed arguments or from the context. `readAction` then turns the
  * fields into a `TypedLine`, which says what to do.
- *
- * An account's ID is its name followed by `123`.
  */
 
 /** The parsed form of a line that a person or a script typed. */

@@ -1,11 +1,4 @@
-/*
- * Whatever faults occur, every command whose result a node has reported must end up on all members, once.
- *
- * The test cluster runs in memory. `runTicks(n, condition)` runs at most n ticks, and returns whether the
- * condition was met. In a node's status, `standing` is whether it may vote. `machine.bodies` are the commands
- * that a node has applied. A start with 'emptied' wipes the data folder. A start with 'suspect' removes the
- * last `lost` entries, and the node knows that some may be missing.
- */
+/* Whatever faults occur, every command whose result a node has reported must end up on all members, once. */
 
 import { expect } from 'vitest';
 import { seededRandom } from '../../../../src/raft/core/random.ts';
