@@ -116,6 +116,13 @@ async function make() {
   writeAtomically(relativePath(currentFile(root)), JSON.stringify(current));
 }
 
+if (process.argv.includes('--after-install')) {
+  process.on('exit', (code) => {
+    if (code === 0) return;
+    process.stderr.write('conclave: installed without a build. Fix the error, and run: npm run build\n');
+  });
+}
+
 restoreDependencies(root);
 if (!existsSync(join(root, 'node_modules/esbuild'))) {
   process.stderr.write(`conclave: the build needs its dependencies. Run: cd ${root} && npm ci\n`);
