@@ -43,19 +43,18 @@ export interface Explanation {
  * gets a message too. Any other error is a bug, and is shown with its stack.
  */
 export function explainError(error: unknown): Explanation {
-  if (
-    error instanceof Error &&
-    typeof (error as { code?: unknown }).code === 'string' &&
-    !isSystemError(error)
-  ) {
-    // A `RequestError`'s message continues a sentence that begins with the address.
+  const isExpected =
+    error instanceof Error && typeof (error as { code?: unknown }).code === 'string' && !isSystemError(error);
+  if (isExpected) {
+    // Only a failed request to a node has an address. Its message continues a sentence that begins with that.
     const { at: address = '' } = error as { readonly at?: string };
     return address === ''
       ? { sentence: error.message, exitCode: EXIT.unusable }
       : { sentence: `${address} ${error.message}.`, exitCode: EXIT.failed };
   }
 
-  if ((error as NodeJS.ErrnoException | null)?.syscall === 'uv_cwd')
+  const isFromProcessCwd = (error as NodeJS.ErrnoException | null)?.syscall === 'uv_cwd';
+  if (isFromProcessCwd)
     return {
       sentence: 'the current folder has been deleted. Change to another one.',
       exitCode: EXIT.unusable,

@@ -154,7 +154,9 @@ function isStdinFromNohup(): boolean {
 }
 
 const PARENT_POLL_MS = 500;
+/** Matches a program such as `sh` or `/bin/bash`. */
 const SHELL = /(^|\/)(ba|da|a|z|k)?sh$/;
+/** Matches a process title such as `npm exec conclave`, or a script such as `/usr/lib/npm-cli.js`. */
 const PACKAGE_MANAGER = /(^|\/)(npm|npx|pnpm|yarn)([ .-]|$)/;
 /** A single `&` that sends a command to the background; not that of `&&`, `2>&1` or `&>`. */
 const BACKGROUND = /(^|[^&>])&([^&>]|$)/;
@@ -178,9 +180,13 @@ function onNpmGone(callback: () => void): () => void {
 }
 
 /** Whether this command line is that of npm, or of a shell that waits for its command. Pure. */
-export function isNpmCommandLine([program = '', first = '', script = '']: readonly string[]): boolean {
-  if (SHELL.test(program)) return first === '-c' && !BACKGROUND.test(script);
-  return PACKAGE_MANAGER.test(program) || PACKAGE_MANAGER.test(first);
+export function isNpmCommandLine([
+  program = '',
+  firstArgument = '',
+  script = '',
+]: readonly string[]): boolean {
+  if (SHELL.test(program)) return firstArgument === '-c' && !BACKGROUND.test(script);
+  return PACKAGE_MANAGER.test(program) || PACKAGE_MANAGER.test(firstArgument);
 }
 
 function commandLineOf(pid: number): readonly string[] {

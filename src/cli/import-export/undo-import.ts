@@ -88,6 +88,7 @@ const describeKept = (rooms: readonly KnownRoom[]): readonly string[] =>
 /**
  * Removes the conversations, repeating because long ones are removed in parts. One that gets a new message
  * meanwhile is kept.
+ * @returns how many were removed.
  */
 async function removeAll(
   cluster: ImportCluster,
@@ -121,9 +122,14 @@ interface ImportedRooms {
 
 function importedRooms(chatOrigin: string, { rooms }: ImportFacts): ImportedRooms {
   const imported = rooms.filter(({ origin }) => origin.startsWith(`${chatOrigin} `));
-  const isUnchanged = ({ lastMs: lastMessageMs, broughtMs: lastImportedMs }: KnownRoom): boolean =>
-    lastMessageMs === lastImportedMs;
-  return { toRemove: imported.filter(isUnchanged), toKeep: imported.filter((room) => !isUnchanged(room)) };
+  const endsWithImportedMessage = ({
+    lastMs: lastMessageMs,
+    broughtMs: lastImportedMs,
+  }: KnownRoom): boolean => lastMessageMs === lastImportedMs;
+  return {
+    toRemove: imported.filter(endsWithImportedMessage),
+    toKeep: imported.filter((room) => !endsWithImportedMessage(room)),
+  };
 }
 
 function notImportedError(file: string, { rooms }: ImportFacts): CliError {

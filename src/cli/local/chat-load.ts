@@ -199,13 +199,12 @@ export class LoadSender {
   #running = true;
   #isClosed = false;
 
-  /** `outstanding` is the maximum number of messages in flight. */
-  constructor(connection: SenderConnection, outstanding: number, events: SenderEvents) {
+  constructor(connection: SenderConnection, maxInFlight: number, events: SenderEvents) {
     this.#connection = connection;
     this.#events = events;
     // Oversized, so that the recipient can lag without the buffer having to grow. The size is a power of two,
     // so that `&` wraps an index.
-    this.#sentAtMs = new Float64Array(2 ** Math.ceil(Math.log2(Math.max(4_096, outstanding * 64))));
+    this.#sentAtMs = new Float64Array(2 ** Math.ceil(Math.log2(Math.max(4_096, maxInFlight * 64))));
 
     const replies = new ReplyLines(connection.classify);
     connection.socket.on('data', (chunk: Buffer) => this.#readReplies(replies, chunk));
@@ -365,11 +364,14 @@ export class LineConnection {
   async createAccount(name: string): Promise<'open' | 'with-password'> {
     let answer = await this.request(`1|${name}`);
     const needsPassword = answer.includes('no accounts without a password');
+
+    // The loop runs only if that attempt was refused for lack of a password.
     for (let attemptsLeft = needsPassword ? PASSWORD_ATTEMPTS : 0; attemptsLeft > 0; attemptsLeft -= 1) {
       answer = await this.request(`1|${name}|${randomBytes(16).toString('hex')}`);
       // Retry only if the node was too busy to hash the password.
       if (!answer.includes('nothing was done')) break;
     }
+
     if (!answer.startsWith('Success ')) throw new CliError(`cannot create a test account: ${answer}`);
     return needsPassword ? 'with-password' : 'open';
   }

@@ -140,6 +140,7 @@ async function runDemo({ config, cluster, say: print, signal }: DemoContext): Pr
   await leader.exited;
   await sleep(SEND_AFTER_KILL_MS, undefined, { signal });
   await Promise.all(senders.map((sender) => sender.stopSending()));
+
   const pauseMs = longestGap(
     senders.flatMap((sender) => sender.acknowledgedAt),
     killedAt,
@@ -336,7 +337,11 @@ export function isClean(report: DeliveryReport): boolean {
 export function longestGap(acknowledgedAt: readonly number[], startMs: number): number {
   const later = acknowledgedAt.filter((time) => time >= startMs).sort((a, b) => a - b);
   if (later.length === 0) return Infinity;
-  return later.reduce((pauseMs, time, index) => Math.max(pauseMs, time - (later[index - 1] ?? startMs)), 0);
+
+  return later.reduce(
+    (longestMs, atMs, index) => Math.max(longestMs, atMs - (later[index - 1] ?? startMs)),
+    0,
+  );
 }
 
 const MAX_MESSAGES = 20_000;

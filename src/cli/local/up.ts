@@ -51,10 +51,11 @@ export async function upCommand(options: StartOptions): Promise<number> {
 
   // In a terminal, the routine lines of a start would push the summary off the screen.
   const startupLog = process.stdout.isTTY && config.log.level === 'info' ? 'warnings' : 'all';
-  // `notices` are remarks about the data folder. If the configuration file sets that folder, the nodes log
-  // them as routine lines. Print them here if the nodes will not, or if routine lines are hidden.
-  if (config.dataDirSource !== 'file' || startupLog === 'warnings')
-    for (const notice of config.notices ?? []) process.stdout.write(`${notice}\n`);
+
+  // `notices` are remarks about the data folder. The nodes log them as routine lines, and only if the
+  // configuration file sets that folder.
+  const logLacksNotices = config.dataDirSource !== 'file' || startupLog === 'warnings';
+  if (logLacksNotices) for (const notice of config.notices ?? []) process.stdout.write(`${notice}\n`);
 
   const launched = launchCluster({
     config,

@@ -3,8 +3,8 @@
  * 1. `buildDraft` builds the new folder as `PATH.restoring-N`. No node starts from there.
  * 2. `publishDraft` renames the old folder to `PATH.old-N`, with the same N, and then the draft to `PATH`.
  *
- * An interruption between those two renames leaves no folder at `PATH`. Only then does a draft exist next to
- * an old folder of its own number, by which `refuseHalfPublished` recognizes that state.
+ * An interruption between those two renames leaves `PATH.old-N` and `PATH.restoring-N`, but no `PATH`. The
+ * two have the same N at no other time, so `refuseHalfPublished` can recognize that state.
  *
  * A draft, even an empty one, also shows that a chat belongs at `PATH`. `refuseUnfinished` then keeps the
  * node from starting an empty chat, in which anybody could take any name.

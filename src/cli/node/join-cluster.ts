@@ -98,6 +98,8 @@ export async function joinCluster(
 
   // Check before joining. A member that cannot start still counts, and would have to be removed.
   await local.checkCanStart(ownConfig);
+
+  // A leader of an older release would remove the replaced node before its files have been copied.
   const hasUploadedFiles = (status.files?.count ?? 0) > 0;
   if (member === undefined && options.replace !== undefined && hasUploadedFiles) {
     const seed = { id: nodeId(status.node), http: memberAddress };
@@ -192,6 +194,8 @@ async function fetchMemberStatus(
 ): Promise<NodeStatus> {
   const address = formatAddress(memberAddress);
   const answer = await queryAddress(memberAddress, credentials);
+
+  // `isUnproved` means that the node there has failed authentication, which a retry cannot change.
   if (answer.kind === 'down' && answer.isUnproved === true)
     throw new CliError(`--join ${address}: ${answer.why}. Copy the file from a machine of the cluster.`);
   if (answer.kind === 'down')
@@ -250,6 +254,7 @@ async function requestMembership(
   );
 
   switch (reply.code) {
+    // With an unknown outcome, the node may have been added, so it starts too.
     case 'done':
     case 'unknown':
       return [reply.message];
@@ -258,9 +263,10 @@ async function requestMembership(
       const leader = status.members.find(({ id }) => id === status.leader);
       const leaderNote = leader === undefined ? '' : ` (${leader.id})`;
       // The HTTP address of a node that listens on any free port is not known.
-      const ask = leader === undefined || leader.http === '' ? formatAddress(memberAddress) : leader.http;
+      const leaderHttp =
+        leader === undefined || leader.http === '' ? formatAddress(memberAddress) : leader.http;
       return [
-        `Nodes can be added only from the leader's machine${leaderNote}. Run this there, in the node's folder: npx --no conclave members ${subcommand} --peer ${body.peer} --client ${body.client} --http ${body.http} --ask ${ask}`,
+        `Nodes can be added only from the leader's machine${leaderNote}. Run this there, in the node's folder: npx --no conclave members ${subcommand} --peer ${body.peer} --client ${body.client} --http ${body.http} --ask ${leaderHttp}`,
         `${ownConfig.id} is waiting, and will join as soon as it has been added.`,
       ];
     }

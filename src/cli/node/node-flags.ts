@@ -103,7 +103,9 @@ export function applyNodeFlags(proc: ExecProcess = process, setV8Flag = setFlags
  * During the start, the flag would make V8 compile hundreds of functions that hardly matter.
  */
 export function optimizeEarly(proc: ExecProcess = process, setV8Flag = setFlagsFromString): void {
-  if (hasNodeFlags(proc) || proc.send === undefined) setV8Flag(OPTIMIZE_EARLY);
+  const usesOurFlags = hasNodeFlags(proc) || proc.send === undefined;
+  if (usesOurFlags) setV8Flag(OPTIMIZE_EARLY);
 }
 
+/** The flags are only passed together, so the first stands for all. */
 const hasNodeFlags = ({ execArgv }: ExecProcess): boolean => execArgv.includes(NODE_FLAGS[0] ?? '');

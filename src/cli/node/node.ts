@@ -108,7 +108,7 @@ async function configFor(id: string, options: NodeOptions, release: Release): Pr
 
   if (options.join !== undefined) {
     const joinOptions = { ...options, join: options.join };
-    const checkCanStart = (saved: NodeConfig): Promise<void> => preflight(config, [saved]);
+    const checkCanStart = (joining: NodeConfig): Promise<void> => preflight(config, [joining]);
     const { dataDir, secretFile = null, tls = null } = config;
     const keys = { secretFile, tls };
     const credentials = operatorCredentials(options);
@@ -212,8 +212,11 @@ async function runNode(context: RunContext, parent: ParentChannel | null): Promi
   const cable = parent === null ? null : new NetworkCable();
   const startAndRun = async (): Promise<number> => {
     running = await startConfiguredNode(context);
-    // In a clone, Node would write the compile cache only at the exit, which a killed process never reaches.
+
+    // When Conclave runs from a Git clone, Node.js caches the compiled code. It would write that cache only
+    // at the exit, which a killed process never reaches.
     (module as { flushCompileCache?(): void }).flushCompileCache?.();
+
     const { http } = running.addresses;
     writeAddressFile(http, logger);
     parent?.onParentMessage(({ state }) => (state === 'off' ? cable?.unplug(http.port) : cable?.plugIn()));

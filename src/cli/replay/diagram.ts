@@ -1,9 +1,11 @@
 /*
  * Selects the replayed steps that the replay page shows, and lays them out as a sequence diagram. The diagram
  * has a lane for each node, a row for each step, and an arrow for each message.
+ *
  * A node's recording holds the recent inputs of its Raft core. A step is one such input, with its effects and
  * the core's state `before` and `after`. A stretch is a run of one node's consecutive steps. The core
  * identifies peers by server ID, which `nodeOf` turns into a node ID.
+ *
  * A replay runs a fresh core on the recorded inputs. A divergence is a point at which that core does
  * something else than the node did. It is a `mismatch` if both are of the same release, so that the node must
  * be faulty. Otherwise the recording is only `unverified`. `checkResult` lists the steps that keep Raft's
@@ -138,6 +140,8 @@ function untilDivergence(
   const lanes: readonly Lane[] = diagram.lanes.some(({ id }) => id === node)
     ? diagram.lanes
     : [...diagram.lanes, { id: node, role: 'unrecorded' }];
+
+  // Times are measured from the divergence, so its own row is at 0.
   const row: Row = {
     ...describeDivergence(node, divergence),
     lane: lanes.findIndex(({ id }) => id === node),

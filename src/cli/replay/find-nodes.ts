@@ -70,7 +70,10 @@ export async function findNodes(
   }
 }
 
-/** Returns a node's HTTP address in the configuration, unless the cluster is found in another way. */
+/**
+ * Returns a node's HTTP address in the configuration. Undefined if `--ask` or an operator key locates the
+ * cluster, because the file may then describe another one.
+ */
 function configuredAddress(id: string, { config, ask }: ClusterOptions): string | undefined {
   if (ask !== undefined) return undefined;
   const usesKeyAddresses = config === undefined && (keyFromEnvironment()?.nodes.length ?? 0) > 0;

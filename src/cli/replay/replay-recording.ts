@@ -167,7 +167,8 @@ class Player {
       return divergence;
     }
 
-    // A different end may have its cause in any step of the segment, so none is kept then.
+    // No single step has differed, so compare the states at the segment's end. A difference there may have
+    // its cause in any step, so none is kept then.
     const why =
       (checksums?.length ?? 0) > steps.length
         ? 'it has checksums for more steps than its tape holds'
@@ -221,6 +222,7 @@ class Player {
   #step(tape: TapeReader, before: ObservedState): { readonly step: Step; readonly error: string | null } {
     const input = tape.input();
     const hasLiveLeader = this.#hasLiveLeader(input);
+
     let effects: readonly Effect[] = [];
     let error: string | null = null;
     this.#tape = tape;
@@ -230,6 +232,7 @@ class Player {
       error = (thrown as Error).message;
     }
     this.#tape = null;
+
     const after = error === null ? observedStateOf(this.#core) : before;
     const { node } = this.stretch;
     const { lastTerm } = this.#core.log;

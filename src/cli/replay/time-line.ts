@@ -53,6 +53,7 @@ interface EqualMessages {
 function groupEqualMessages(stretches: readonly Stretch[]): readonly EqualMessages[] {
   const groups = new Map<string, EqualMessages>();
   const groupOf = (from: NodeId, to: NodeId, message: Message): EqualMessages => {
+    // Log entries are compared only by their count.
     const serialized = JSON.stringify(message, (key, value: unknown) =>
       key === 'entries' ? (value as readonly unknown[]).length : value,
     );
@@ -86,12 +87,14 @@ function pairDeliveries(
   const receiverOffset = offsets.get(to);
   const errorMs = (senderOffset?.errorMs ?? 0) + (receiverOffset?.errorMs ?? 0);
   const aheadMs = (receiverOffset?.ms ?? 0) - (senderOffset?.ms ?? 0);
+
   let nextSendIndex = 0;
   return arrived.map(({ step, message }) => {
     const nextSend = sent[nextSendIndex];
-    const isMatch = nextSend !== undefined && nextSend.atMs + aheadMs <= step.atMs + errorMs;
-    if (isMatch) nextSendIndex += 1;
-    return { from, to, message, sent: isMatch ? nextSend : null, arrived: step };
+    // Adding `aheadMs` converts the time of the send to the receiver's clock.
+    const wasSentBefore = nextSend !== undefined && nextSend.atMs + aheadMs <= step.atMs + errorMs;
+    if (wasSentBefore) nextSendIndex += 1;
+    return { from, to, message, sent: wasSentBefore ? nextSend : null, arrived: step };
   });
 }
 
@@ -181,7 +184,8 @@ function causalOrder(
       ];
     });
 
-    // If equal messages were paired wrongly, all queues may be waiting. The earliest step then goes first.
+    // Heads that wait are sorted last instead of being left out. If equal messages were paired wrongly, all
+    // may be waiting, and the earliest then goes first.
     const earliest = heads.toSorted((a, b) => Number(a.waits) - Number(b.waits) || a.atMs - b.atMs)[0];
     if (earliest === undefined) return ordered;
     earliest.queue.next += 1;

@@ -38,15 +38,16 @@ export async function requireClusterOf(
   ownId: string,
 ): Promise<string | null> {
   const clusterId = clusterIdOf(cluster);
-  const onHost = await clusterIdsOn(host, config, cluster, ownId);
-  if (clusterId !== null && onHost.includes(clusterId)) return clusterId;
+  const hostClusterIds = await clusterIdsOn(host, config, cluster, ownId);
+  if (clusterId !== null && hostClusterIds.includes(clusterId)) return clusterId;
 
-  // HOST may be a name that only ssh knows, or its node may be down. Other machines then vouch for the file.
+  // HOST gives no ID if its node is down, or if only ssh knows that name. The file is then accepted
+  // if its cluster has a running node other than this machine's.
   const hasOtherNodes = runningNodes(cluster).some((it) => it.node !== ownId && it.clusterId === clusterId);
-  if (onHost.length === 0 && hasOtherNodes) return clusterId;
+  if (hostClusterIds.length === 0 && hasOtherNodes) return clusterId;
 
   const problem =
-    onHost.length === 0
+    hostClusterIds.length === 0
       ? `${ownId} on this machine has a cluster of its own, and no node responds on ${host}`
       : `${config.file} leads to another cluster than the one on ${host}`;
   throw new CliError(
@@ -61,7 +62,7 @@ async function clusterIdsOn(
   cluster: ClusterAnswers,
   ownId: string,
 ): Promise<readonly string[]> {
-  // A node refuses requests under a host name that it does not know.
+  // Ask by IP address, because a node refuses requests under a host name that it does not know.
   const addresses = await lookup(host, { all: true }).catch(() => []);
   const ports = [...new Set(nodes.map(({ http }) => http.port))].filter((port) => port !== 0);
   const statuses = await Promise.all(

@@ -1,7 +1,8 @@
 /*
- * A node that has just restarted builds its index of Activity, and has no Activity for its pages until then.
- * The next restart would move more pages to it, so `conclave restart` waits for that index. The wait is only
- * a courtesy. It is bounded, and never makes a restart fail.
+ * Activity is a user's list of mentions and thread replies. A node that has just restarted cannot show it
+ * until it has rebuilt an index. Restarting the next node would move more browsers to this one, so
+ * `conclave restart` waits for that index. The wait is only a courtesy. It is bounded, and never makes a
+ * restart fail.
  */
 
 import type { NodeAnswer } from '../api/query-node.ts';
@@ -23,7 +24,7 @@ export class IndexWait {
 
   /** Returns a sentence about the index that the restart of `id` waits for, or null if there is none. */
   reason(id: string, answers: readonly NodeAnswer[]): string | null {
-    // A node that is down has no pages to move.
+    // A node that is down has no browsers to move.
     if (!answers.some(({ kind, node }) => kind === 'up' && node === id)) return null;
 
     const nowMs = performance.now();

@@ -207,6 +207,7 @@ async function startAll(nodes: readonly NodeConfig[], files: readonly [string, s
   const deadlineMs = performance.now() + STARTUP_TIMEOUT_MS;
   for (;;) {
     const { healthy, followers, line } = judgeCluster((await queryCluster({ config: files[0] })).answers);
+    // `followers` counts the leader too.
     if (healthy && followers === nodes.length) {
       startNightlyBackupsOn(nodes.map(({ peer }) => peer.host));
       const page = nodes.slice(0, 1).map(chatPageUrl).join('');

@@ -92,8 +92,8 @@ export async function waitForPermit(
   const indexWait = new IndexWait(maxMs);
   let deadlineMs = performance.now() + maxMs;
 
-  // `spareSinceMs` is the time since which the node has waited for nothing but its turn. Under an old leader,
-  // the delay of a staggered restart counts from then.
+  // Since when the cluster could spare this node. That matters only under a leader without permits, where the
+  // node's delay (see `STAGGER_MS`) counts from then. Any obstacle other than that delay resets it.
   let spareSinceMs = performance.now();
   let lastPrinted = '';
   for (;;) {
@@ -183,16 +183,17 @@ export async function tryGetRestartPermit(
   const { leader, term } = judgeCluster(after);
   const obstacleNow = neededReason(id, after) ?? indexWait.reason(id, after);
   if (obstacleNow !== null) {
-    // The node that builds its index need not wait for it, and may use the permit meanwhile.
+    // No node waits for its own index. So free the permit, in case the indexing node is due to restart too.
     if (indexWait.isReason(obstacleNow)) await returnPermit(id, cluster);
     return obstacleNow;
   }
   if (term !== judgeCluster(before).term) return 'The leader has changed.';
   if (leader !== id) return null;
 
-  // This node leads, so it hands over first, and a later attempt asks the new leader for the permit. Whoever
-  // that will be reserves it now. Otherwise the new leader's own command could take it and hand the
-  // leadership back, and neither node would ever restart.
+  // This node leads, so it hands over first, and a later attempt asks the new leader for the permit. But the
+  // new leader's own `conclave restart` could take that permit and hand the leadership back, so that neither
+  // node ever restarts. So every follower is told to reserve the next term's permit for this node.
+  // `sendToLeader` reaches a follower if the list has no other node.
   const reservation = { method: 'POST', path: `/members/${id}/restart`, body: { nextTerm: true } } as const;
   const followers = after.filter(({ kind, node }) => kind === 'up' && node !== id);
   await Promise.all(followers.map((follower) => cluster.sendToLeader([follower], reservation)));
