@@ -176,6 +176,7 @@ export class ClientMachine {
     };
 
     if (this.#usesCredit) {
+      // A returning device asks for every line that it missed. A new one lets the node skip old lines.
       const isNew = this.#options.saved === null && !this.#session.shown.hasLoggedIn;
       this.#networkEffects.push({
         kind: 'write',
@@ -404,6 +405,7 @@ export class ClientMachine {
     this.#session.connectionLost();
   }
 
+  /** Acts on the link's deadline. On an idle connection that is the time for a ping, which `#send` sends. */
   #checkTimeouts(): void {
     if (this.#nowMs < this.#linkDueAtMs()) return;
     const link = this.#link;

@@ -35,8 +35,9 @@ export type LinkAction =
   | { readonly kind: 'disconnect'; readonly why: string };
 
 /**
- * A client's first reply is confirmed by the next ping. The cluster takes an unknown client with a floor of 1
- * for a new one, and must be able to tell that it has evicted this one.
+ * A `hello` carries a "floor", which confirms the replies to all commands with lower numbers. If the cluster
+ * does not know a client, a floor of 1 means that it is new, and a higher one that it was evicted. So after
+ * the first reply, the next ping raises the floor to 2.
  */
 const FLOOR_OF_USED_CLIENT = 2;
 
@@ -212,6 +213,7 @@ export class ClientSession {
       this.#deferredLines.push(message);
       return;
     }
+
     const novelty = isConversationLine(message)
       ? this.#shown.recordDevicePush(id, nowMs, message.conversation.startsWith('#') ? 'room' : 'direct')
       : this.#shown.recordPush(id, nowMs);
@@ -385,10 +387,10 @@ export class ClientSession {
     if (code === 'ok' && effect.kind === 'login')
       outcome = { kind: 'changed', login: effect.id || idInReply(text) };
     if (code === 'ok' && deletesOwnAccount) outcome = { kind: 'changed', login: null };
-    const messageOwner = this.#settleLogin(outcome, nowMs);
+    const ownership = this.#settleLogin(outcome, nowMs);
 
     if (effect.kind === 'bye' && code === 'ok') return { kind: 'said-bye' };
-    return messageOwner === 'unclear' ? { kind: 'reconnect' } : NO_ACTION;
+    return ownership === 'unclear' ? { kind: 'reconnect' } : NO_ACTION;
   }
 
   /**
@@ -401,14 +403,14 @@ export class ClientSession {
     const lines = this.#deferredLines;
     this.#deferredLines = [];
 
-    const messageOwner = this.#shown.loginSettled(outcome, nowMs);
-    if (lines.length === 0) return messageOwner;
+    const ownership = this.#shown.loginSettled(outcome, nowMs);
+    if (lines.length === 0) return ownership;
     // If an account's login has ended, the lines are dropped. After a logout, nobody is left to show them to.
     // After a switch to another account, they could belong to either.
     if (outcome.kind === 'changed' && previousLogin !== null)
       return outcome.login === null ? 'clear' : 'unclear';
     for (const line of lines) this.onPush(line, nowMs);
-    return messageOwner;
+    return ownership;
   }
 
   /** Gives up the user's commands that match. Reconnects if that leaves the login in doubt. */

@@ -165,6 +165,8 @@ export function peopleMethods({ runCommand }: CommandSender, account: () => stri
 
       const query = words.replaceAll(/[|\r\n]/g, ' ').trim();
       const found: Person[] = [];
+
+      // Each page but the last ends with `more|CURSOR`. The next request passes that cursor as a third field.
       for (let cursorField = ''; ;) {
         const { lines, text } = await runCommand(`people|${query}${cursorField}`, options);
         found.push(...lines.map(readPerson));

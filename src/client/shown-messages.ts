@@ -110,7 +110,8 @@ export class ShownMessages {
 
   /** The IDs to save, so that a later run does not show these messages again. */
   get remembered(): readonly number[] {
-    // `#shown` keeps acknowledged lines that this connection may still push. A later run is not pushed them.
+    // `#shown` may hold acknowledged lines, because they can still arrive on this connection. A later run
+    // resumes after them, and so does not need their IDs.
     return [...this.#shown].filter((id) => id > this.#acknowledgedUpTo && !this.#unread.has(id));
   }
 
@@ -139,8 +140,8 @@ export class ShownMessages {
   }
 
   /**
-   * Called when the node skips lines, because the device is far behind. The next acknowledgement is urgent,
-   * or each reconnect would skip again, and also lines that are new by then.
+   * Called when the node skips lines, because the device is far behind. The next acknowledgement is then
+   * urgent. Until it is sent, the device still counts as far behind, so a reconnect would skip new lines too.
    */
   linesSkipped(): void {
     this.#isAfterGap = true;
@@ -250,9 +251,11 @@ export class ShownMessages {
   /** Called when the cluster accepts the acknowledgement. It will not push these messages again. */
   acknowledged({ id: upTo, covers }: Acknowledgement, nowMs: number): void {
     for (const id of covers) this.#shown.delete(id);
-    // A device resumes after this ID. That also covers the lines that an earlier connection has shown, and
-    // that were not pushed again because they were deleted or skipped. But after a restart, this reply can
-    // overtake lines that are still to be pushed again, which lie beyond the cursor.
+
+    // A device resumes after `upTo`, so it can forget all IDs up to there, even those that `covers` lacks.
+    // Those are lines that an earlier connection has shown, and that were deleted or skipped since.
+    // IDs beyond the cursor are kept. After a restart of the client, this reply can overtake lines that are
+    // being pushed again, and only their IDs keep them from being shown twice.
     if (this.#isDevice) this.#forgetReadUpTo(Math.min(upTo, this.#cursor.last));
     if (this.#isDevice) this.#acknowledgedUpTo = Math.max(this.#acknowledgedUpTo, upTo);
     this.#removeAcknowledgeable(covers, nowMs);

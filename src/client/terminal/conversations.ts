@@ -140,11 +140,12 @@ export class Conversations {
   takeShownMention(me: string | null): number | undefined {
     for (const [id, line] of this.#shownReplies) {
       this.#shownReplies.delete(id);
-      // Only the marks of Activity matter here. So the line is checked as a comment, which the conversation's
-      // read mark does not cover, and `NOTHING_READ` stands in for that mark.
-      const isNew =
+
+      // `isUnread` weighs two marks: the conversation's and Activity's. Only the second matters here, so
+      // `isComment` and `NOTHING_READ` are passed to make it ignore the first.
+      const isUnreadInActivity =
         this.readEntries !== null && isUnread({ id, isComment: true }, NOTHING_READ, this.readEntries);
-      if (isNew && this.addressesUser(line, me)) return id;
+      if (isUnreadInActivity && this.addressesUser(line, me)) return id;
     }
     return undefined;
   }
@@ -311,12 +312,13 @@ export function formatReply(reply: ClientReply, conversations: Conversations): s
   if (reply.code !== 'ok') return text;
 
   // For a new webhook or app password, the response lacks the secret, which this client generated. Take it
-  // from the command.
+  // from the command, which is `hook|ROOM|NAME|SECRET` or `app|NAME|SECRET`.
   if (verb === 'hook')
     return safeLine(
       `To post to ${first} as ${second}, send a request to /hooks/${third} at a node's http address`,
     );
   if (verb === 'app') return safeLine(`App password for ${first}: ${second}`);
+
   return text.replace(/\bmessage (\d+)/, (whole, id: string) => {
     const messageText = conversations.textOf(Number(id));
     return messageText === undefined ? whole : quoted(messageText);

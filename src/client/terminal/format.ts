@@ -334,6 +334,8 @@ function describeLine(line: ConversationLine, referencedText: string | undefined
       const message = referencedText === undefined ? 'a message' : quoted(referencedText);
       return text === '' ? `${from} deleted ${message}` : `${shown} deleted ${message} of ${from}`;
     }
+    // These two appear in a direct conversation, which is named after the other person. If that is the
+    // author, the user is the one who was invited or removed.
     case 'invitation':
       return conversation === line.from
         ? `${from} invited you to ${shown}: /join ${shown}`

@@ -32,6 +32,7 @@ export function styledText(text: string, paint: Paint): string {
 
   const parts = markup(safeLines(caption));
   const [first] = parts;
+  // The message follows its author's name, so a block at its start needs a line break first.
   const leadingBreak = first !== undefined && isBlock(first) ? '\n' : '';
   return leadingBreak + render(parts, [], paint) + safeLines(fileSuffix);
 }

@@ -212,7 +212,8 @@ class InteractiveChat {
     // Before a login, a line without a slash is the user's name.
     const { login } = this.#client;
     const expectsName = login === null && this.#pendingTypedLines === 0;
-    if (expectsName && /^\s*[^\s/]/.test(typed)) return this.#onName(typed.trim());
+    const isName = expectsName && /^\s*[^\s/]/.test(typed);
+    if (isName) return this.#onName(typed.trim());
 
     const passwordPrompt = passwordPromptFor(typed, { login, isRepeated });
     if (passwordPrompt === null) return this.#enqueue(() => this.#chat.enter(typed));
@@ -237,7 +238,7 @@ class InteractiveChat {
     }
 
     // Input is hidden at once, and the prompt follows when the lookup has shown whether the account exists.
-    // It yields the account's ID, null if there is no such account, or undefined if it fails.
+    // The lookup yields its ID, null if there is no such account, or undefined if it fails.
     const idLookup = this.#chat.accountId(name);
     const prompt = idLookup.then((id) =>
       id === null
@@ -553,12 +554,13 @@ export class StatusReporter {
   #connected(node: string): string | null {
     const lostNode = this.#lostNode;
     const previousNode = this.#previousNode;
-    const waited = this.#hasReportedOutage;
+    const followsOutage = this.#hasReportedOutage;
     this.#lostNode = null;
     this.#previousNode = node;
     this.#hasReportedOutage = false;
+
     if (previousNode === null) return `connected to ${node}`;
-    if (lostNode === null) return waited ? `connected to ${node}, nothing was lost` : null;
+    if (lostNode === null) return followsOutage ? `connected to ${node}, nothing was lost` : null;
     if (lostNode === node) return `${node} is back, nothing was lost`;
     return `${lostNode} ${this.#lossPhrase}; connected to ${node}, nothing was lost`;
   }

@@ -106,8 +106,8 @@ export class TypedChat {
 
     // A person may type display names, which `withAddresses` turns into the names of accounts and rooms. A
     // script may not, because its lines must not change their meaning when a user picks a display name.
-    const hasNames = mode === 'person' && this.#client.as === 'device' && typed.startsWith('/');
-    const line = hasNames ? await withAddresses(typed, (it) => this.#request(it)) : typed;
+    const mayHaveDisplayNames = mode === 'person' && this.#client.as === 'device' && typed.startsWith('/');
+    const line = mayHaveDisplayNames ? await withAddresses(typed, (it) => this.#request(it)) : typed;
     if (typeof line !== 'string') return this.#execute({ kind: 'explain', text: line.explain }, null);
 
     const parsed = readTypedLine(line, {
@@ -248,6 +248,8 @@ export class TypedChat {
   async accountId(name: string): Promise<string | null | undefined> {
     const reply = await this.#lookUpName(name);
     if (reply?.code !== 'ok') return reply?.code === 'not-found' ? null : undefined;
+
+    // `ann123` can be one account's name and another's ID. The name wins.
     const ids = namesInList(reply.text).map(idOfName);
     return ids.find((id) => isSameName(id, idOfName(name))) ?? ids.find((id) => isSameName(id, name)) ?? null;
   }
@@ -272,6 +274,7 @@ export class TypedChat {
     if (reply?.code !== 'ok') return null;
 
     // Start at the first unread line, or earlier if that would show fewer than `CONTEXT_LINES`.
+    // Of 100 lines with 30 unread, the last 30 are shown. With 3 unread, the last 10 are.
     const unreadAt = parseLines(reply).findIndex(({ id }) => id >= firstUnread);
     const from = Math.min(Math.max(0, unreadAt), Math.max(0, reply.lines.length - CONTEXT_LINES));
     const page = { ...reply, lines: reply.lines.slice(from) };
@@ -339,7 +342,8 @@ export class TypedChat {
     const shown = context === undefined || reply === null ? reply : withoutChanges(reply);
     const outcome = this.#printReply(shown, 'reply', context);
 
-    // `seenUpTo` is `NO_MESSAGE` while an unread line has not been shown.
+    // `seenUpTo` is `NO_MESSAGE` while an unread line has not been shown. If this page shows it, the read
+    // mark can move at last.
     const hadUnread = oldest !== NO_MESSAGE && this.conversations.seenUpTo(name) === NO_MESSAGE;
     if (reply !== null) this.#recordPage(name, reply);
     if (hadUnread) this.markRead(name, 'opened');

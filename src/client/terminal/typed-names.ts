@@ -15,8 +15,8 @@ type Request = (line: string) => Promise<ClientReply | null>;
 const STARTS_WITH_NAME = /^(?:3|join|history|talk|invite|remove|rank|owner|block|unblock)\|/;
 
 /**
- * Replaces the names in a slash command with addresses, so that `/invite Anna Müller` becomes
- * `/invite anna.muller`. Unknown names stay as typed.
+ * Replaces the display names in a slash command with addresses, the unique names of accounts and rooms. So
+ * `/invite Anna Müller` becomes `/invite anna.muller`. Unknown names stay as typed.
  * @returns the new line, or an explanation if a name is ambiguous.
  */
 export async function withAddresses(
@@ -35,6 +35,7 @@ export async function withAddresses(
   // `/join` takes only rooms, so the `#` is optional there.
   let rest = template.startsWith('join') ? args.replace(/^#?/, '#') : args;
 
+  // Each round moves one name from `rest` to `words`. Only a group conversation needs several rounds.
   for (;;) {
     const resolve = await resolverFor(rest, request);
 
