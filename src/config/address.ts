@@ -47,13 +47,18 @@ export function dialAddress(address: Address): Address {
  * and a function that applies the correction.
  */
 const CORRECTIONS: readonly (readonly [description: string, correct: (text: string) => string])[] = [
+  // `host : 6666`
   ['without the space', (text) => text.trim().replace(/\s*:\s*(\d+)$/, ':$1')],
+  // `tcp://host:6666`
   ['without the text before the host', (text) => text.replace(/^[a-z][a-z0-9+.-]*:\/\/(?=.)/i, '')],
+  // `host:6666/chat`
   ['without the text after the port', (text) => text.replace(/(:\d+)[/?#].*$/, '$1')],
+  // `2001:db8::1:6666`
   [
     'with brackets around the IPv6 address',
     (text) => text.replace(/^([0-9a-f]*:[0-9a-f]*:[0-9a-f:.]*):(\d+)$/i, '[$1]:$2'),
   ],
+  // `chat.example.:6666`
   ['without the dot after the host', (text) => text.replace(/\.(:\d+)$/, '$1')],
   ['with the host in ASCII', toPunycode],
 ];
@@ -90,6 +95,7 @@ export function correctedAddress(input: string): {
 
 /** Converts the host to Punycode, as DNS requires. `bücher.example:80` becomes `xn--bcher-kva.example:80`. */
 function toPunycode(text: string): string {
+  // Matches only a host with a character outside ASCII. The URL parser does the conversion.
   const [, host = '', port = ''] = /^(.*[^\0-\x7f].*)(:\d+)$/.exec(text) ?? [];
   const url = `http://${host}/`;
   return host !== '' && URL.canParse(url) ? new URL(url).hostname + port : text;

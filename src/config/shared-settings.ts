@@ -156,15 +156,17 @@ export const nonDefaultSharedValues = (config: ClusterConfig): SharedValues =>
  * `stored` ones. A value of null resets a setting. A file with any public URL replaces all stored URLs.
  */
 export function overridesOf(config: ClusterConfig, stored: SharedValues): SharedValues {
-  const inFile = nonDefaultSharedValues(config);
-  const isUrl = (name: string): boolean => name === PUBLIC_URL || nodeInSettingName(name) !== null;
-  const replacedUrls = Object.keys(inFile).some(isUrl) ? Object.keys(stored).filter(isUrl) : [];
+  const nonDefaults = nonDefaultSharedValues(config);
 
-  // A default that the file spells out must win too, but `inFile` lacks it. So reset the settings that the
-  // file names, and then apply its non-default values.
+  const isUrl = (name: string): boolean => name === PUBLIC_URL || nodeInSettingName(name) !== null;
+  const replacedUrls = Object.keys(nonDefaults).some(isUrl) ? Object.keys(stored).filter(isUrl) : [];
+
+  // The file may spell out a default, such as `"openAccounts": "loopback"` where the backup has `nowhere`.
+  // That must win too. `ignoredSettings` lists such defaults, along with all of `nonDefaults`. So reset all
+  // that it lists, and let `nonDefaults` overwrite their own resets.
   const namedInFile = ignoredSettings(config, stored).map(({ name }) => name);
   const resets = Object.fromEntries([...replacedUrls, ...namedInFile].map((name) => [name, null]));
-  return { ...resets, ...inFile };
+  return { ...resets, ...nonDefaults };
 }
 
 /** Returns the settings whose value `overrides` changes, with both values formatted by `valueText`. */
@@ -230,6 +232,7 @@ export const settingsArguments = (values: readonly (readonly [name: string, text
  * own `settings`, so that a joining node does not copy them into its file.
  */
 export function reportWithShared(settings: object, fileConfig: ClusterConfig, shared: SharedValues): object {
+  // The first filter drops single settings such as `openAccounts`, and the second the keys within a group.
   const own = Object.entries(settings)
     .filter(([group]) => !isShared(group))
     .map(([group, values]: [string, object]) => [
@@ -246,6 +249,7 @@ export function settingError(name: string, value: unknown): string | null {
 
   const issue = value === null ? undefined : schema.safeParse(value).error?.issues[0];
   if (issue !== undefined) {
+    // For a list, the issue's path is the index of the invalid item, which the message quotes.
     const [index] = issue.path;
     const item = Array.isArray(value) && typeof index === 'number' ? `: ${JSON.stringify(value[index])}` : '';
     return `${name}${item} ${issue.message}.`;
