@@ -61,7 +61,12 @@ export interface HistoryFileStatus {
   readonly blockingReads: number;
 }
 
-/** Consecutive pages of the file, which hold the bytes of one `put`. */
+/**
+ * Consecutive pages of the file, which hold the bytes of one `put`. An extent has three stages:
+ * 1. Queued for writing. Reads are served from `bytes`.
+ * 2. Written. `bytes` is null, and reads go to the cache or the file.
+ * 3. Released. If it has pages, it is queued again, to overwrite them with zeros.
+ */
 class Extent {
   readonly length: number;
   /** The content, while it is still in memory. Null once it has been written or released. */

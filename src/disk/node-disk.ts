@@ -57,6 +57,7 @@ export class NodeDisk implements Disk {
     return this.#runSync('read', path, () => {
       const file = fs.openSync(path, 'r');
       try {
+        // V8 counts ordinary buffers towards its next full collection, which large files would trigger.
         return readFullySync(file, 0, allocateUncounted(fs.fstatSync(file).size));
       } finally {
         fs.closeSync(file);
