@@ -275,6 +275,7 @@ const ENCODINGS = [
  * bytes, assuming code page 437 or Latin-1, and decodes them in each likely encoding.
  */
 export function otherSpellings(name: string): readonly string[] {
+  // A character that the assumed encoding lacks gives -1 or a code above 255, which rules that guess out.
   const guesses = [Array.from(name, (it) => CP437.indexOf(it)), Array.from(name, (it) => it.charCodeAt(0))];
   return guesses
     .filter((bytes) => bytes.every((byte) => byte >= 0 && byte < 256))

@@ -109,8 +109,8 @@ export interface ArchiveLine {
   /** Set for all lines of a message but the first. */
   readonly isContinued?: true;
   /**
-   * Set for the last lines of a message, as many as an earlier release may have done without. That release
-   * converted the text differently, or dropped the message.
+   * Set for a line that an import by an earlier release may lack, because that release converted the text
+   * differently or dropped the message. If it made two lines where this one makes three, the third is marked.
    */
   readonly isOptional?: true;
   /** Set for the first line of a message whose text an earlier release may have split into more parts. */

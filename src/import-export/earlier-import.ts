@@ -173,14 +173,15 @@ export async function findGaps(
   const gaps: Gap[] = [];
   for (const [index, { room, missing, newTimes, uncertainEndMs }] of comparisons) {
     if (missing.length > 0) {
-      // Only a message about a lost file can have had no line at all in an earlier release.
+      // `minLines` is 0 if an earlier release may have dropped the message. That happened only to those that
+      // had nothing but a lost file.
       const lostFiles = missing.filter(({ minLines }) => minLines === 0).length;
       gaps.push({ ...describeGap(room, 'older', missing.flatMap(lineTimesOf)), lostFiles });
     }
     if (uncertainEndMs !== null) gaps.push(describeGap(room, 'uncertain', [uncertainEndMs]));
     if (newTimes.length === 0) continue;
 
-    // There is a start time for appending late only if that is both needed and possible.
+    // `lateAppendStartMs` is null if appending late is not needed, or not possible.
     const exportLines = survey.linesPerRoom[index] ?? 0;
     const isAppendedLate = lateAppendStartMs(room, exportLines, facts.limits.historyLines) !== null;
     const reason = reasonForNewer(room, isAppendedLate, exposedOrigins.has(room.origin));

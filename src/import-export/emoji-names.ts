@@ -36,12 +36,14 @@ const withoutModifiers = (emoji: string): string => emoji.replaceAll(EMOJI_FORM,
 const emojisByName = new Map<string, string>();
 const namesByEmoji = new Map<string, string>();
 
-// Each set maps hexadecimal code points to names. `iamcal` comes last, so that its names win.
+// Each set maps hexadecimal code points, such as `1F389` or `1F1F3-1F1F4`, to one name or a list of names.
+// `iamcal` comes last, so that its names win.
 for (const shortcodes of [github, iamcal])
   for (const [codes, aliases] of Object.entries(shortcodes)) {
     const characters = String.fromCodePoint(...codes.split('-').map((code) => Number.parseInt(code, 16)));
     const isTextByDefault = !/\p{Emoji_Presentation}/u.test(characters) && !codes.includes('-');
     const emoji = isTextByDefault ? `${characters}${EMOJI_FORM}` : characters;
+
     const [first = '', ...others] = [aliases].flat();
     if (shortcodes === iamcal) namesByEmoji.set(withoutModifiers(emoji), first);
     for (const name of [first, ...others]) emojisByName.set(name, emoji);

@@ -164,7 +164,7 @@ export class ImportRun {
   #alreadyImported = 0;
   #skippedForSpace = 0;
   #missingFiles = 0;
-  /** What is left of `filesMB`. The cluster drops a file that does not fit, without reporting it. */
+  /** The cluster's remaining space for files. It drops a file that does not fit, without reporting it. */
   #freeFileBytes = 0;
 
   constructor(
@@ -224,6 +224,7 @@ export class ImportRun {
     await this.#importAll(excessLines(this.#survey.lines.size, this.#archive.origin, facts));
     for (const progress of this.#rooms) if (progress.needsSetup) await this.#setUp(progress);
 
+    // The cluster also stores the name that each room had in the export.
     const finalFacts = await this.#target.readFacts();
     for (const { room, oldName } of missingOldNames(this.#archive, finalFacts))
       await updateRoom(this.#target, room, { opening: null, oldName });
@@ -288,8 +289,8 @@ export class ImportRun {
     // What an earlier import has left. `isComing` marks a room whose import was interrupted.
     const existing = roomsByOrigin.get(origin);
     const finishedRoom = existing?.isComing === false ? existing : null;
-    // "Late" lines are appended after posts that users made in the cluster. There is a start time for that
-    // only if it is both needed and possible.
+    // "Late" lines are appended after posts that users made in the cluster. `lateAppendStartMs` is null if
+    // that is not needed, or not possible.
     const isLate = lateAppendStartMs(existing, lines, facts.limits.historyLines) !== null;
 
     // `RoomProgress` describes the states. `exposed` and `skipped-for-posts` are only set later.
@@ -415,7 +416,12 @@ export class ImportRun {
     if (failure !== null) throw failure;
   }
 
-  /** Sends one room's lines of one period in batches, and counts those that it skips. */
+  /**
+   * Sends one room's lines of one period in batches, and counts those that it skips.
+   *
+   * A long message, or one with several files, has several lines. Times must be unique within a room, so the
+   * times of its further lines were "raised". So `isRaisedAt` shows that a line may continue a message.
+   */
   async #importRange({ room, start, end }: LineRange, firstFitting: number): Promise<void> {
     const progress = this.#rooms[room];
     if (progress === undefined || progress.state === 'deserted') return;
@@ -446,7 +452,7 @@ export class ImportRun {
       });
       batch.add(line, author, file, this.#reactionsTo(line));
 
-      // A line with a raised time stays with the one before it if it can. An interruption then leaves whole
+      // End a batch within a message only if it is completely full. An interruption then leaves whole
       // messages, which a later import recognizes however it converts them.
       if (lines.isRaisedAt(at + 1) ? batch.isFull : batch.isNearlyFull) await send();
     }
@@ -484,6 +490,7 @@ export class ImportRun {
    */
   async #linkToEarlierThread(line: SortedLine, progress: RoomProgress): Promise<SortedLine> {
     const { missingRootMs: rootMs = Infinity } = line;
+    // Skip lines without a missing root, and those whose root is newer than all that was imported.
     if (rootMs > progress.lastMs) return line;
 
     progress.earlierTimes ??= new Set((await this.#target.linesOf(progress.origin))?.times);
