@@ -1,7 +1,20 @@
 /*
- * A `record` declares each stored thing once. Its type, copies, snapshot item and hash derive from its fields
- * (`schema/record.ts`). Accounts, clients and connections are here, rooms in `conversation.ts`, people in
- * `people.ts`; single values in `ConversationScalars` and `PeopleScalars`.
+ * Declares the stored accounts, connections, clients and limits, and then the remaining parts of the state's
+ * hash. A "client" is a program that has identified itself with `hello`, and a "device" is a client that
+ * receives all its account's conversations. Rooms are in `conversation.ts`, people in `people.ts`, and single
+ * values in `ConversationScalars` and `PeopleScalars`.
+ *
+ * A `record` declares a stored thing once. Its type and its copies follow from its fields, and so do two
+ * encodings: its "item" in a snapshot, and its "fact" in the hash by which replicas compare their states.
+ * The options `item` and `fact` are the type's codes in these two, and `bytes` estimates its memory use.
+ *
+ *     a plain field               is in both the item and the fact
+ *     initially(value, field)     the same, and has this value in a new record
+ *     notInHash(value, field)     is only in the item
+ *     notInItem(value, hash)      is only in the fact
+ *     derived(create, copy)       is in neither, because it is computed, or has items and facts of its own
+ *
+ * Records refer to each other by key, never by reference, because a record may be copied when it is changed.
  *
  * Only the rules of a new version may store something new (`chat/version-table.ts`).
  *
@@ -70,16 +83,7 @@ import { chatResult, type ChatResult } from './result.ts';
 import { FactDigest, type Fact } from '../schema/state-hash.ts';
 import type { BytesInPlace } from '../bytes/byte-writer.ts';
 
-/*
- * This file declares accounts, connections, clients and the chat's limits, and then the remaining parts of
- * the state's hash. A "client" is a program that has identified itself with `hello`, and a "device" is a
- * client that receives all its account's conversations. In `record`, `item` and `fact` are the type's codes
- * in snapshots and in the hash, and `bytes` estimates its memory use.
- *
- * Records refer to each other by key, never by reference, because a record may be copied when it is changed.
- */
-
-/** The copy-on-write version field that every record in a `RecordTable` has. */
+/** Tells a `RecordTable` whether a snapshot may still read the record, so that a change needs a copy. */
 export const version = derived(() => 0);
 
 /** Why a login was ended. `lapsed` means that the single sign-on expired. */
@@ -114,11 +118,7 @@ const hashSession = (digest: FactDigest, it: Session | null): void => {
 /** Shared by all accounts without clients, which are most. */
 const NO_CLIENTS: readonly ClientKey[] = [];
 
-/**
- * An account. `initially` gives a field its value in a new record. A `derived` field is neither written nor
- * hashed with the record, and its two functions create and copy its value. A `notInItem` field is only hashed
- * with the record, and a `notInHash` field only written with it.
- */
+/** An account. The fields that `MutableRecord` names cannot be reassigned. */
 export type Account = MutableRecord<typeof Account, 'index' | 'name' | 'mailbox'>;
 export const Account = record(
   'account',
@@ -394,6 +394,7 @@ export const heldFact = factOf('held', { fact: 10, bytes: 130 }, client, whole, 
 /** The fact of a device's position, the ID up to which it has received its lines. */
 export const deviceFact = factOf('device', { fact: 26, bytes: 0 }, client, message);
 
+/** The fact of a node's incarnation. */
 export const nodeFact = factOf('node', { fact: 11, bytes: 20_000 }, node, whole);
 
 export const limitsFact = factOf('limits', { fact: 12, bytes: 0 }, limits);
@@ -404,4 +405,5 @@ export const limitsFact = factOf('limits', { fact: 12, bytes: 0 }, limits);
  */
 export const countersFact = factOf('counters', { fact: 13, bytes: 0 }, whole, whole, whole);
 
+/** The fact of the version of the rules that the cluster uses. */
 export const rulesFact = factOf('rules', { fact: 14, bytes: 0 }, whole);

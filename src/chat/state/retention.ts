@@ -172,17 +172,17 @@ function trimFlooder(state: ChatState, share: Share, usage: ShareUsage, maxDrops
     drops += 1;
   }
 
-  // Record where the next command continues.
-  const marks = isWebhookShare(share) ? 'webhookFloodMarks' : 'floodMarks';
+  // Record where the next command continues. The share's mark moves to the end, and the oldest may drop out.
+  const marksField = isWebhookShare(share) ? 'webhookFloodMarks' : 'floodMarks';
   const account = accountOfShare(share);
-  const others = conversations[marks]?.filter((it) => it.account !== account) ?? [];
-  conversations[marks] = [...others, { account, trimmedTo }].slice(-MAX_FLOOD_MARKS);
+  const others = conversations[marksField]?.filter((it) => it.account !== account) ?? [];
+  conversations[marksField] = [...others, { account, trimmedTo }].slice(-MAX_FLOOD_MARKS);
   return drops > 0 || trimmedTo < upTo;
 }
 
 /**
  * If the conversation with the newest line is larger than average, its own oldest lines are removed first,
- * so a flood only displaces itself. Returns how many lines were removed. The last line stays.
+ * so a flood only displaces itself. Returns how many lines were removed. The newest line stays.
  */
 function trimFloodedConversation(state: ChatState, exceeded: LimitKind, maxDrops: number): number {
   const { people, conversations, messages } = state;
@@ -237,6 +237,8 @@ export function unpin(
   dropPin(state, conversation, message);
   const parts = linesPinnedWith(state, message);
   dropExpired(state, parts);
+
+  // Pinned lines do not count against the line limit, so the conversation may be too long now.
   if (state.rules >= VERSION_WITH.wholePins)
     trimToLineLimit(state, conversation, state.conversations.limits.historyLines, parts.length);
 }

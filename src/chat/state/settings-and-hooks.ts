@@ -206,7 +206,10 @@ export const hooksOfRoom = (state: ChatState, room: Hook['room']): readonly Hook
 export const servesRoom = ({ hookRooms }: ChatState, hook: Hook, room: Hook['room']): boolean =>
   hook.room === room || hookRooms.has(hookRoomKey({ account: hook.account, room }));
 
-/** What a new line of this sender counts against. The bot of an operator's webhook has its own share. */
+/**
+ * The share of history that a new line of this sender counts against. All webhooks that one user made have
+ * one together. Any other sender has its own, including the bot of an operator's webhook.
+ */
 export function shareOfNewLine({ rules, hooks }: ChatState, sender: AccountIndex): Share {
   if (rules < VERSION_WITH.sharesByCreator) return sender;
   const maker = hooks.get(sender)?.maker ?? 0;

@@ -59,6 +59,7 @@ export class ShareUsage {
 
     const flooders = [...this.#candidates]
       .filter((it) => this.isFlooder(it))
+      // A tie goes to the lower number, so that all replicas get the same order.
       .sort((a, b) => this.#of(b) - this.#of(a) || a - b);
     return [...flooders.filter(isWebhookShare), ...flooders.filter((it) => !isWebhookShare(it))];
   }

@@ -38,6 +38,7 @@ export interface StaleLines {
 
 /** Records that devices' copies of this line are stale. Call it while the line's conversation exists. */
 export function markStale(state: ChatState, id: MessageId, head: LineHead | undefined): void {
+  // While no device is logged in, there is nobody to tell.
   if (head === undefined || state.deviceLogins === 0) return;
 
   // A room without members has no readers. It has ended, or is still being imported.
