@@ -67,7 +67,7 @@ const EMOJI = /\p{Extended_Pictographic}/u;
  * other punctuation outside ASCII.
  */
 const BEFORE_OPENING_MARK = /[\p{Ps}\p{Pi}\p{Pf}–—]/u;
-/** Matches two characters that may precede one too: a mark and a slash, or an opening ASCII quote. */
+/** The two characters before an opening mark may also be those in `_a_/_b_`, or in `say "_b_"`. */
 const SLASH_OR_OPENING_QUOTE = /^(?:[*_~]\/|[\s([{]?["'])$/;
 /** Punctuation that may follow a closing mark. It ends a sentence or clause, in any script. */
 const AFTER_CLOSING_MARK = /[\p{Pe}\p{Pi}\p{Pf},;!?–—]|(?![\0-\u{a0}])\p{Po}/u;
@@ -119,6 +119,8 @@ function startsContent(text: string, start: number): boolean {
   for (let skipped = 0; skipped <= MAX_DISTANCE; skipped += 1) {
     const char = visibleAfter(text, at);
     if (isContent(char)) return true;
+
+    // Step over the character, and over any invisible ones before it.
     at = text.indexOf(char, at) + char.length;
     if (BEFORE_SPACE.test(char)) at += text.charAt(at) === ' ' ? 1 : 0;
     else if (char === '' || !AFTER_OPENING_MARK.test(char)) return false;
@@ -169,6 +171,7 @@ interface Opener {
 }
 
 const ALPHANUMERIC = /[a-z\d]+/iy;
+/** Matches `#lobby`, but not the `#` in `page#top`, `/#top` or `&#39;`. */
 const ROOM = /(?<![\w&/#])#\w(?:[\w.-]*\w)?/y;
 const ESCAPABLE = /[*_~`[]/;
 
@@ -381,6 +384,7 @@ class InlineParser {
   /** Parses the end of a link such as `[words](https://example.com)`. */
   #takeNamedLink(opener: Opener): boolean {
     const text = this.#text;
+    // The current position is at the `]`, and the URL follows `](`.
     const start = this.#at + 2;
     const words = text.slice(opener.end, this.#at);
     const address = text.startsWith('(http', this.#at + 1) ? webAddressAt(text, start) : null;
@@ -392,6 +396,8 @@ class InlineParser {
 
     this.#flushText();
     const content = withoutLinks(mergeText(this.#parts.splice(opener.partIndex + 1)));
+
+    // Remove the `[`, which stood there as plain text.
     this.#pop(opener);
     this.#parts.pop();
 

@@ -30,11 +30,12 @@ export function withoutStrayMentions(text: string, isMeant: (mention: Mention) =
   for (const mention of mentionsIn(text)) {
     if (mention.start < markedTo || isMeant(mention)) continue;
 
-    // In `@www.example.com/?@ann`, the mark also undoes the URL that hid the second `@`.
+    // Usually only this `@` needs a mark. But in `@www.example.com/?@ann`, that mark makes the URL plain
+    // text, which turns `@ann` into a mention. So each `@` up to the end of such a URL gets one.
     URL_REST.lastIndex = mention.start;
-    const marked = URL_AS_NAME.test(mention.name) ? (URL_REST.exec(text)?.[0] ?? '') : '@';
-    for (const { index } of marked.matchAll(/@/g)) offsets.push(mention.start + index + 1);
-    markedTo = mention.start + marked.length;
+    const textToMark = URL_AS_NAME.test(mention.name) ? (URL_REST.exec(text)?.[0] ?? '') : '@';
+    for (const { index } of textToMark.matchAll(/@/g)) offsets.push(mention.start + index + 1);
+    markedTo = mention.start + textToMark.length;
   }
   return withLiteralMarks(text, offsets);
 }

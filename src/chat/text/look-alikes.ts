@@ -77,7 +77,7 @@ export const skeleton = (name: string): string =>
 
 /** The glyphs that `skeleton` merges although not all of them look alike. */
 const MERGED_GLYPHS = /[il1m]|rn/gi;
-/** The pairs of them that a reader can tell apart. */
+/** The pairs of them that a reader can tell apart, in both orders. */
 const DISTINCT_GLYPHS: ReadonlySet<string> = new Set(
   ['i l', 'i L', 'i 1', 'I L', 'RN m', 'RN M', 'Rn m', 'Rn M', 'rN m', 'rN M'].flatMap((pair) => [
     pair,

@@ -110,6 +110,7 @@ class BlockParser {
         return { type, content: parseNested(lines.map((line) => line.slice(2)).join('\n')) };
       case 'heading':
         return { type, content: this.#parseInline((lines[0] ?? '').replace(HEADING, '')) };
+      // Inside an item, a single item is enough for a nested list.
       case 'list':
         return {
           type,
@@ -129,7 +130,7 @@ class BlockParser {
     }
   }
 
-  /** In a table's cell, `\|` is a bar even within code. */
+  /** Puts the code back at its placeholders. In a table's cell, `\|` is a bar even within code. */
   #parseInline(text: string, isCell = false): readonly Markup[] {
     return parseInlineMarkup(text, () => {
       const { value } = this.#codes.next() as IteratorResult<Code, undefined>;
@@ -211,10 +212,10 @@ interface Item {
 /** Splits a list into items. Lines that are indented more than the first belong to the item above them. */
 function itemsOf(lines: readonly string[]): readonly Item[] {
   const items: { readonly number: number | null; readonly lines: string[] }[] = [];
-  const outermost = LIST_ITEM.exec(lines[0] ?? '')?.[1]?.length ?? 0;
+  const outermostIndent = LIST_ITEM.exec(lines[0] ?? '')?.[1]?.length ?? 0;
   for (const line of lines) {
     const [marker = '', indent = '', digits] = LIST_ITEM.exec(line) ?? [];
-    if (marker !== '' && indent.length <= outermost)
+    if (marker !== '' && indent.length <= outermostIndent)
       items.push({
         number: digits === undefined ? null : Number(digits),
         lines: [line.slice(marker.length)],

@@ -70,6 +70,7 @@ export function proseCursor(text: string): (offset: number) => boolean {
   };
 }
 
+/** A character of a word, of a host name, or of the part of an email address before its `@`. */
 const WORD_PART = String.raw`[\w.\p{M}${ALPHABETS}-]`;
 /** One or two letters before a slash, as in `w/` and `cc/`. */
 const ABBREVIATION = String.raw`(?<!\/|${WORD_PART})[a-zA-Z]{1,2}`;
@@ -149,7 +150,7 @@ const VARIANT_UNITS = 2;
 
 /**
  * Yields every name that a text may mention, in lower case, including those in code and URLs. Trailing dots
- * and dashes may be part of a name, so each variant is yielded.
+ * and dashes may be part of a name, so `@Ann..` yields `ann..`, `ann.` and `ann`.
  */
 export function* mentionedNames(text: string): Iterable<string> {
   if (!text.includes('@')) return;

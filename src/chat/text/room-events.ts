@@ -37,6 +37,7 @@ export type RoomEvent = {
 }[keyof Sentences];
 
 export const roomEventText = (event: RoomEvent): string =>
+  // Each placeholder is a field of the event. The cast only names a field that all events have.
   SENTENCES[event.kind].replaceAll(/\{(\w+)\}/g, (_, placeholder: string) => event[placeholder as 'kind']);
 
 /** A pattern for each sentence, with a named group for each placeholder. */

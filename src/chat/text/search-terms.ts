@@ -177,7 +177,7 @@ const LINK_FILTER = /(?<!\S)has:link(?!\S)/gi;
 
 /**
  * Takes the filter `has:link` out of a query, unless it is quoted. It is not part of `searchTerms`, because
- * the query `search` looks for it as a word.
+ * only the request `find` has this filter. The older `search` takes it for a word.
  */
 export function takeLinkFilter(typed: string): { readonly hasLink: boolean; readonly otherTerms: string } {
   const parts = typed.split(PHRASE);

@@ -55,14 +55,12 @@ export const safeLines = (text: string): string =>
         .map((line) => escapeLine(line, '\t'))
         .join('\n');
 
-/**
- * Escapes unprintable characters, except for regional flags (the only matches longer than 2), the character
- * `allowed`, and harmless ones.
- */
+/** Escapes unprintable characters, except for regional flags, the character `allowed`, and harmless ones. */
 function escapeLine(line: string, allowed: string): string {
   if (PLAIN.test(line)) return line;
   const safeBidi = harmlessBidiControls(line);
   return line.replace(FLAG_OR_UNPRINTABLE, (match, at: number) => {
+    // A single character has at most two UTF-16 units.
     const isFlag = match.length > 2;
     const isKept = isFlag || match === allowed || HARMLESS.test(match) || safeBidi.has(at);
     return isKept ? match : escaped(match);

@@ -39,7 +39,7 @@ export function wholeMessages<Line extends MessageLine>(lines: readonly Line[]):
 
     const first = openAt === null ? undefined : messages[openAt];
     if (openAt !== null && first !== undefined && hasText(line)) {
-      // The first line may have been folded before, and then has this one already.
+      // The input may be the result of an earlier call, so `first.further` may have this line already.
       const earlier = first.further?.filter(({ id }) => id < line.id) ?? [];
       messages[openAt] = { ...first, further: [...earlier, line] };
       continue;

@@ -1,6 +1,9 @@
 /*
  * Reads Slack's blocks, which are the layout of a message, as lines. The JSON is untrusted, so its texts and
  * arrays are read through a `Budget`, which returns no more once it is used up.
+ *
+ * A `Reading` holds the options for parsing a text: its `syntax`, such as Slack's or Markdown, and whether
+ * `*bold*`, code and quotes count as markup (`hasMarks`).
  */
 
 import { asText, isObject, type Fields } from '../webhook-fields.ts';
@@ -42,17 +45,17 @@ const SKIPPED_FIELDS = new Set(['confirm', 'placeholder', 'options', 'option_gro
 
 export class BlockReader {
   readonly #budget: Budget;
-  readonly #reading: Reading;
+  readonly #defaultReading: Reading;
 
-  constructor(budget: Budget, reading: Reading) {
+  constructor(budget: Budget, defaultReading: Reading) {
     this.#budget = budget;
-    this.#reading = reading;
+    this.#defaultReading = defaultReading;
   }
 
-  /** The lines of a text. @param changes how it differs from the message's other texts. */
-  text(value: unknown, changes: Partial<Reading> = {}): readonly Line[] {
+  /** The lines of a text. @param overrides the options in which it differs from the message's other texts. */
+  text(value: unknown, overrides: Partial<Reading> = {}): readonly Line[] {
     const text = this.#budget.text(value).trim();
-    const reading = { ...this.#reading, ...changes };
+    const reading = { ...this.#defaultReading, ...overrides };
 
     // Markup is converted as far as the budget allows. The rest of the text is shown as code.
     const end = this.#budget.convertibleLength(text, codeRangesIn(text, reading), reading.hasMarks);
@@ -100,7 +103,7 @@ export class BlockReader {
         return;
 
       case 'rich_text':
-        yield* new RichTextParser(this.#budget, this.#reading).lines(block);
+        yield* new RichTextParser(this.#budget, this.#defaultReading).lines(block);
         return;
 
       case 'table':
@@ -108,6 +111,7 @@ export class BlockReader {
         for (const row of this.#budget.objects(block['rows'])) yield this.#row(row, level);
         return;
 
+      // A context is one line of small print. Its images are only icons.
       case 'context': {
         const shown = [...this.#budget.objects(block['elements'])].filter(({ type }) => type !== 'image');
         yield* unlessEmpty(joinLines(this.blocks(shown, level + 1)));

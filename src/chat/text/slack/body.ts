@@ -46,6 +46,7 @@ export function exportedBody(
   // only a summary, and must have all the words.
   if (isRichText && (isByPerson || containsAll(textWords, blockWords))) return text;
 
+  // If both have the same words, the text adds nothing.
   const areAlike = containsAll(textWords, blockWords) && containsAll(blockWords, textWords);
   return areAlike ? blocks : postedBody(text, blocks);
 }

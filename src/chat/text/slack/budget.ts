@@ -32,7 +32,8 @@ export class Budget {
 
   /**
    * @param maxCharacters the greatest length of one text.
-   * @param isLive whether a node reads a request. It escapes control characters later, and has little time.
+   * @param isLive true for a request to a node, and false for an import. A node has little time, so a
+   *   request's markup is limited. Its control characters stay, because the node escapes them later.
    */
   constructor(maxCharacters: number, isLive: boolean) {
     this.#maxCharacters = maxCharacters;
@@ -53,7 +54,11 @@ export class Budget {
     return text;
   }
 
-  /** Returns the length up to which a text's markup may be converted, and charges the budget for it. */
+  /**
+   * Returns the length up to which a text's markup may be converted, and charges the budget for it.
+   * @param codes the ranges of the text that are code.
+   * @param hasMarks whether backticks count as markup, so that the text between them needs no conversion.
+   */
   convertibleLength(text: string, codes: readonly Range[], hasMarks: boolean): number {
     if (!this.#isLive) return text.length;
     const { end, cost } = affordablePrefix(text, codes, hasMarks, this.#markupLeft);
@@ -61,14 +66,14 @@ export class Budget {
     return end;
   }
 
-  /** Returns those of the names that no earlier call has returned. */
+  /** Returns those of the mentioned names that no earlier call has returned, up to `MAX_NAMES` in all. */
   newNames(names: Iterable<string>): readonly string[] {
-    const known = this.#names.size;
+    const knownCount = this.#names.size;
     for (const name of names) {
       if (this.#names.size >= MAX_NAMES) break;
       this.#names.add(name);
     }
-    return [...this.#names].slice(known);
+    return [...this.#names].slice(knownCount);
   }
 
   /** Returns an object's keys, each of which is a part. */

@@ -31,6 +31,8 @@ export function codeRangesIn(text: string, { syntax }: Reading): readonly CodeRa
     hasPairedBackticks(all) ? all.replaceAll('`', 'x') : all,
   );
 
+  // `codeIn` finds what the chat reads as code. The gaps between may have single backticks around several
+  // lines, which only Slack reads as code.
   const ranges: CodeRange[] = [];
   let from = 0;
   for (const code of codeIn(masked)) {
@@ -72,6 +74,7 @@ export function codeSpan(text: string, range: CodeRange, reading: Reading): Span
   const inside = source.slice(fence.length, -fence.length);
   if (reading.syntax === 'markdown') return { kind: 'markdown-code', text: source };
 
+  // Where markup is turned off, the backticks are text too.
   const code = decoded(inside, reading);
   if (!reading.hasMarks) return literal(fence + code + fence);
 
@@ -87,13 +90,14 @@ export function codeSpan(text: string, range: CodeRange, reading: Reading): Span
   // Only code of several lines needs to know whether it is in a quote. Each search back for the start of the
   // line then stops within the previous such code at the latest, which keeps the work linear.
   const lineStart = inside.includes('\n') ? text.lastIndexOf('\n', range.start) + 1 : undefined;
-  const startsWith = (marker: string): boolean =>
+  const lineStartsWith = (marker: string): boolean =>
     lineStart !== undefined && text.startsWith(marker, lineStart);
-  const isQuoted = startsWith('&gt;') || startsWith('>');
+  const isQuoted = lineStartsWith('&gt;') || lineStartsWith('>');
 
   // Code in the chat's own markup stays as it is, with its language and its place in a list or a quote.
+  // Of the markers of a quote, the chat knows only `> `.
   const isMarkdown =
-    reading.syntax !== 'slack' && range.isLongSpan !== true && (startsWith('> ') || !isQuoted);
+    reading.syntax !== 'slack' && range.isLongSpan !== true && (lineStartsWith('> ') || !isQuoted);
   if (isMarkdown) {
     const lineBreak = beginsAtFence(code, reading) ? `\n${isQuoted ? '> ' : ''}` : '';
     return { kind: 'markdown-code', text: fence + lineBreak + code + fence };

@@ -44,7 +44,7 @@ export function* convertSlackMessages(
       yield* new SlackMessageReader(message, dialect, names, budget).lines();
   }
 
-  // Reading stops once the text is too long.
+  // Reading stops once the text, with a line break between its lines, is too long.
   const maxResult = withRoomForMarkup(maxCharacters);
   const lines: Line[] = [];
   let characters = 0;

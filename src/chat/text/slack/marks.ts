@@ -21,7 +21,7 @@ export function canOpenAt(text: string, at: number): boolean {
   return mayOpen(`${before}*x`, before.length, before.length + 1);
 }
 
-/** Whether the chat's parser lets this mark end a style before this text. */
+/** Whether the chat's parser lets this mark end a style before this text. `x` stands for the styled text. */
 export const canCloseBefore = (mark: string, after: string): boolean =>
   mayClose(`x${mark}${after.slice(0, CONTEXT)}`, 1, 1 + mark.length);
 
@@ -59,6 +59,7 @@ export function* markPairsIn(text: string): Generator<MarkPair, void> {
       continue;
     }
 
+    // A single mark closes its open style if it can, and otherwise may open one.
     const opener = openers.get(style);
     const followsContent = /[^\s\\]/.test(text.charAt(at - 1));
     if (opener !== undefined && followsContent && canCloseBefore(CHAT_MARKS[style], text.slice(at + 1))) {

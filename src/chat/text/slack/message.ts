@@ -1,4 +1,7 @@
-/* Reads one message as lines: its `text` or its `blocks`, and then its `attachments`. */
+/*
+ * Reads one message in Slack's format as lines: its `text` or its `blocks`, and then its `attachments`. The
+ * message is either posted by a program now (`dialect.isLive`), or comes from an export.
+ */
 
 import { asText, colorMark, headlineOf, isObject, isOff, mayPost, type Fields } from '../webhook-fields.ts';
 import { BlockReader, type Lines } from './blocks.ts';
@@ -55,6 +58,7 @@ export class SlackMessageReader {
         if (linesToSkip.has(wordsOf(line.spans))) continue;
         linesToSkip.clear();
 
+        // A block of code needs its lines to itself, so the circle then goes above it.
         if (circle === '') yield line;
         else if (line.spans.some(isBlock)) yield* [lineOf(literal(circle)), line];
         else yield { ...line, spans: [...line.spans, literal(` ${circle}`)] };
@@ -123,7 +127,10 @@ export class SlackMessageReader {
     yield* others;
   }
 
-  /** The lines of a text in an attachment. An import rewrites none that may hold code in another form. */
+  /**
+   * The lines of a text in an attachment. If a text from Mattermost's export may hold `OTHER_CODE`, it is
+   * read as plain Markdown, so that nothing in that code is rewritten as one of Slack's references.
+   */
   #text(value: unknown): readonly Line[] {
     const { syntax, isLive } = this.#dialect;
     const mayHaveCode = syntax === 'mattermost' && !isLive && OTHER_CODE.test(asText(value));

@@ -30,6 +30,7 @@ const EMOJI_MASK = '☀';
 
 /** A URL without angle brackets. Slack adds those, but programs often do not. */
 const BARE_URL = /https?:\/\/[^\s<>\0]*/gi;
+/** Matches `:tada:` or `:wave::skin-tone-3:`, and captures what is between the outer colons. */
 const EMOJI_NAME = /:([a-z0-9_+'-]{1,100}(?:::skin-tone-[2-6](?:-[2-6])?)?):/g;
 
 export function parseMrkdwn(text: string, reading: Reading): readonly Line[] {
@@ -54,9 +55,11 @@ function spansIn(text: string, reading: Reading): readonly Span[] {
   const emoji = emojiIn(prose, reading);
 
   // The marker of a quote is like a space to the mark that follows it.
-  const marks = masked(prose, emoji).replaceAll(/^(?:&gt;|>){1,3}/gm, (marker) => ' '.repeat(marker.length));
+  const allMasked = masked(prose, emoji).replaceAll(/^(?:&gt;|>){1,3}/gm, (marker) =>
+    ' '.repeat(marker.length),
+  );
   const pairs = reading.hasMarks
-    ? [...markPairsIn(marks)].filter((pair) => becomesStyle(pair, text, reading))
+    ? [...markPairsIn(allMasked)].filter((pair) => becomesStyle(pair, text, reading))
     : [];
 
   const atoms = [...codes, ...references, ...emoji];
@@ -108,7 +111,10 @@ function emojiIn(text: string, { names }: Reading): readonly Atom[] {
 function becomesStyle({ style, opener, closer }: MarkPair, text: string, { syntax }: Reading): boolean {
   if (syntax === 'slack') return true;
   if (syntax === 'markdown') return false;
-  return style === 'italic' ? text.slice(opener, closer).includes('<') : syntax === 'mixed';
+  if (style === 'italic') return text.slice(opener, closer).includes('<');
+
+  // `*a*` and `~a~` have Slack's meaning, except in Mattermost.
+  return syntax === 'mixed';
 }
 
 /** Walks through the text, and makes a span of each atom, and of the text between atoms and marks. */

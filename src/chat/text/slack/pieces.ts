@@ -92,6 +92,7 @@ class PieceWriter {
   /** Without spaces, `to<@U1>` would be no mention, and `<@U1>e` a mention of somebody else. */
   #addName(name: string, styles: readonly Style[], following: readonly Span[]): void {
     const before = this.#lastCharacter;
+    // The slash in `@ann/@bob` needs no space.
     const separatesNames = this.#last?.text === '/' && this.pieces.at(-2)?.role === 'name';
     const isInWord = !isUnspaced(before) && /[\p{L}\p{M}\p{N}_./&#@-]/u.test(before) && !separatesNames;
     if (isInWord || this.#last?.endsInUrl === true) this.#addSpace(styles);
@@ -128,6 +129,8 @@ class PieceWriter {
     if (!isWhole || (styles.length > 0 && !/[a-z\d]$/i.test(url)))
       return this.#addLink(url, [literal(url)], styles);
 
+    // Without a space, the URL would continue a word, a URL or a mention. After `'` or `|`, it would end at
+    // the next such character.
     const before = this.#lastCharacter;
     if (isWordChar(before) || this.#last?.endsInUrl === true || /['’|@]/.test(before)) this.#addSpace(styles);
     this.#push(url, 'url', styles);
@@ -169,7 +172,8 @@ function writable(span: Span): readonly Span[] {
 
   const url = webUrl(span.url);
 
-  // Slack takes the Japanese words after a URL for a part of it. Encoded, nobody could read or find them.
+  // Slack takes the Japanese words after a URL for a part of it. Encoded, nobody could read or find them, so
+  // the original URL becomes the label.
   const isEncoded = url !== undefined && url.length !== span.url.length;
   const label =
     span.label.length === 0 && isEncoded
@@ -194,6 +198,8 @@ function webUrl(url: string): string | undefined {
   // The URL is changed as little as possible. Encoding leaves its meaning as it is.
   const typed = url.replace(/^https?/i, (scheme) => scheme.toLowerCase());
   if (isWhole(typed)) return typed;
+
+  // Encode all but the plain characters, and a `,` or `;` that would seem to start a second URL.
   const encoded = typed.replaceAll(/[^\w%./?&=+#:!$@~*,;-]+|[,;](?=http)/gi, percentEncoded);
   return isWhole(encoded) ? encoded : undefined;
 }

@@ -62,6 +62,7 @@ export class RichTextParser {
 
   *#list(list: Fields, level: number): Generator<Line, void> {
     const indent = '  '.repeat(Math.min(MAX_LEVELS, toCount(list['indent'])));
+    // `offset` counts the earlier items of a numbered list that this one continues.
     let number = toCount(list['offset']);
 
     for (const item of this.#budget.objects(list['elements'])) {
@@ -79,6 +80,7 @@ export class RichTextParser {
 
     if (type === 'rich_text_preformatted') return [lineOf({ kind: 'block', text: words })];
 
+    // Backticks are plain text here, so no ranges of code are exempt from the budget.
     const isOverBudget = this.#budget.convertibleLength(words, [], false) < words.length;
     if (isOverBudget) return unconvertedLines(words, spans, this.#budget);
 

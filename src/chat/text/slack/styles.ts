@@ -87,6 +87,7 @@ class StyleWriter {
     if (piece === undefined) return;
     this.#append(piece);
 
+    // A mark would become a part of a URL before it, or merge with a literal sign, as in `*` or `*/`.
     const endsInSign = /[*_~`]\/?$/.test(this.#literalBefore);
     this.#blocksOpener = piece.endsInUrl || endsInSign;
     this.#hasBracket ||= piece.role !== 'code' && /[([]/.test(piece.text);
@@ -120,6 +121,7 @@ class StyleWriter {
   #fitsAround({ end }: Run, mark: string, content: string): boolean {
     if (this.#blocksOpener || !canOpenAt(this.#before, this.#before.length)) return false;
 
+    // A sign just after the run may get a `¤` before it, and no style ends before a letter.
     const following = this.#pieces.slice(end, end + 3);
     const after = following.map((piece) => shapeOf(piece).slice(0, CONTEXT)).join('');
     const isBeforeSign =
@@ -142,6 +144,7 @@ class StyleWriter {
     const isLiteralSign = (piece: Piece | undefined, character: string): boolean =>
       piece?.role === 'literal' && SIGN.test(character);
 
+    // Pad the end.
     const tail = content.slice(-CONTEXT);
     const last = this.#pieces[end - 1];
     const canEnd = mayClose(tail + mark, tail.length, tail.length + mark.length);
@@ -150,12 +153,12 @@ class StyleWriter {
       this.#pieces[end - 1] = { ...last, text: last.text + LITERAL_MARK };
     }
 
-    // The parser takes a single letter in `(_o_)` for a smiley.
+    // The parser takes a single letter in `(_o_)` for a smiley. Padding prevents that, but breaks code.
     const first = this.#pieces[start];
     const isSmiley = content.length === 1 && this.#before.endsWith('(') && this.#pieces[end]?.text[0] === ')';
     if (isSmiley && first?.role === 'code') return false;
 
-    // The first letter must be near the mark, even if the marks of other styles come between.
+    // Pad the start. The first letter must be near the mark, even if the marks of other styles come between.
     const pieces = this.#pieces.slice(start, end);
     const between = inner.filter((style) => pieces.some(({ styles }) => styles.includes(style)));
     const head = between.map((style) => CHAT_MARKS[style]).join('') + content.slice(0, CONTEXT);

@@ -19,8 +19,10 @@ export function unconvertedLines(text: string, spans: Iterable<Span>, budget: Bu
 
 /** Reads only the references and the prose of a text with Slack's markup. */
 export function* roughSpansIn(text: string, reading: Reading): Generator<Span, void> {
+  // Every mention has an `@`, or is a keyword such as `<!here>`.
   if (!/@|<!/.test(text)) return;
 
+  // The prose is what lies between the pieces of code.
   const codes = codeIn(text);
   const starts = [0, ...codes.map(({ end }) => end)];
   const prose = starts.map((from, index) => text.slice(from, codes[index]?.start)).join(' ');
@@ -28,8 +30,8 @@ export function* roughSpansIn(text: string, reading: Reading): Generator<Span, v
 
   // The pattern has one group, so the parts at odd indexes are the insides of references.
   const parts = reading.syntax === 'markdown' ? [prose] : prose.split(REFERENCE);
-  const references = new Set(parts.filter((part, index) => index % 2 === 1 && /^!|@/.test(part)));
-  for (const inside of references) yield referenceSpan(inside, reading, parseWords);
+  const mentioningReferences = new Set(parts.filter((part, index) => index % 2 === 1 && /^!|@/.test(part)));
+  for (const inside of mentioningReferences) yield referenceSpan(inside, reading, parseWords);
   yield* parseWords(parts.filter((_, index) => index % 2 === 0).join(' '));
 }
 
