@@ -343,7 +343,7 @@ export class ActivityIndex {
 
   /**
    * Visits the rows from `from` down to `above` (exclusive), and yields the wanted ones in batches. `links`
-   * gives the next row to visit after each row. With null, all rows are visited.
+   * gives the next row to visit after each row. With 0 and null, it visits every row down to the first.
    */
   *#scan(
     from: number,
@@ -459,6 +459,7 @@ export class ActivityIndex {
     const thread = this.#threadOfRow.get(this.#rowOf(parent)) || this.#threads.add(parent);
     const previous = this.#lastReplies.get(thread);
 
+    // At the first reply, the thread's author becomes a writer too. Row 0 puts that before all replies.
     if (previous === 0 && parentAuthor !== undefined) this.#addWriter(thread, parentAuthor, 0);
     this.#addWriter(thread, sender, row);
     this.#writersUntil.set(this.#writers.find(thread, sender), row);

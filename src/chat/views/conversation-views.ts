@@ -488,10 +488,12 @@ export class ConversationViews {
     scope?: ReadScope,
   ): Pausing<ReactionPage | Refusal> {
     const reader = this.#reader(account, scope);
-    const before = accessByName(reader, conversation);
-    if (typeof before === 'string') return before;
+    const access = accessByName(reader, conversation);
+    if (typeof access === 'string') return access;
+
+    // The account may lose its access while the page is read, so the page is checked again at the end.
     const page = yield* reactionsIn(reader, conversation, between);
-    return typeof page === 'string' ? page : reader.refreshedReactions(before.conversation.index, page);
+    return typeof page === 'string' ? page : reader.refreshedReactions(access.conversation.index, page);
   }
 
   pins(account: AccountIndex, conversation: string, scope?: ReadScope): Pausing<readonly Line[] | Refusal> {

@@ -84,7 +84,7 @@ export function* summaryOf(
   if (stored === null || access === null) return null;
 
   // For `unseen`, a message that was marked as unread again counts as read. A count from such adjusted marks
-  // must not replace the usual one in the cache, so it gets a negative key.
+  // must not replace the usual one in the cache, so `~` gives it a negative key.
   const isAdjusted = counts === 'unseen' && stored.unreadFrom !== NO_MESSAGE;
   const marks: Marks = isAdjusted
     ? { readUpTo: messageId(Math.max(stored.readUpTo, stored.unreadFrom)), unreadFrom: NO_MESSAGE }

@@ -15,7 +15,7 @@ import { VERSION_WITH } from '../version-table.ts';
  * Estimates what the limit `name` would delete at the value `limit`: lines of history, or files for
  * `filesMB`. The caller sums the yielded numbers, and can pause between them. Reads no messages, so the count
  * can include pinned and undelivered ones, which stay. Yields nothing for a memory or message limit below
- * what is in use.
+ * what is in use, because the cluster refuses such a limit.
  */
 export function* deletionsByLimit(state: ChatState, name: string, limit: number): Generator<number> {
   switch (name) {

@@ -79,10 +79,11 @@ export class NewestLines {
       const { conversation, id, first, chunkLines } = head;
       if (head.isVisible) reached = head;
 
-      // The chunk extends the span that its conversation already has in this round.
-      // Its IDs descend from the head, and may pass below the part that the walk covers.
+      // The chunk's IDs descend from the head, and may pass below the part that the walk covers.
       const chunk = reader.state.conversations.lines.of(conversation).before(id + 1, chunkLines);
       const lowest = Math.max(first, chunk.at(-1) ?? first);
+
+      // If the conversation already has a span in this round, the chunk extends it downwards.
       spans.set(conversation, { first: lowest, below: spans.get(conversation)?.below ?? id + 1 });
       taken += chunk.length;
 
@@ -131,6 +132,8 @@ function headOf(
 
     const wallTimeMs = reader.timeOf(id);
     if (wallTimeMs === undefined) return null;
+
+    // `reader.head` is unrelated to the walk's heads. It returns a line's header, unless the line is hidden.
     return { wallTimeMs, id, conversation, isVisible: reader.head(id) !== undefined, first, chunkLines };
   });
 }

@@ -41,6 +41,7 @@ export function isPing(state: ChatState, at: ConnectionRef, { client: key, floor
   if (client.account !== null && state.people.personOf(client.account).mailedUpTo !== NO_MESSAGE)
     return false;
 
+  // The client counts against the limit of `boundTo`, the account that it last logged in to.
   return client.boundTo === null || !isCrowded(state, client.boundTo);
 }
 

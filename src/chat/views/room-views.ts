@@ -118,6 +118,9 @@ export function lookAlikeRoom(
   const candidates = roomsLike(state, name);
   const others = candidates.filter(({ index }) => index !== ownIndex);
   const isAlike = (room: Readonly<Room>): boolean => namesOf(room).some((it) => areAlike(look, lookOf(it)));
+
+  // The index returns a bounded number of candidates. If it is at that bound, the look-alike may be among the
+  // rest, so any candidate counts as one.
   const isCrowded = candidates.length >= MAX_PER_KEY;
   const other = others.find(isAlike) ?? (isCrowded ? others[0] : undefined);
   if (other === undefined) return null;
@@ -233,6 +236,7 @@ const inviterOf = ({ accounts }: ChatState, membership: RoomMembership | undefin
     ? accounts.get(membership.by)?.name
     : undefined;
 
+/** Who added the member directly. Without `addition`, the member joined by themselves. */
 const adderOf = ({ accounts }: ChatState, member: Member | null): string | undefined =>
   member?.addition !== undefined && member.invitedBy !== undefined
     ? accounts.get(member.invitedBy)?.name
@@ -506,6 +510,8 @@ function mergeEncodings(reactions: readonly Reaction[]): readonly Reaction[] {
   for (const { emoji: encoding, by } of reactions) {
     const emoji = normalizeEmoji(encoding) ?? encoding;
     const all = [...(accountsByEmoji.get(emoji) ?? []), ...by];
+
+    // An account counts once, but each placeholder stands for another person.
     const withoutAccount = all.filter((who) => who === WITHOUT_ACCOUNT);
     accountsByEmoji.set(emoji, [...new Set(all.filter((who) => who !== WITHOUT_ACCOUNT)), ...withoutAccount]);
   }

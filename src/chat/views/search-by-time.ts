@@ -74,6 +74,7 @@ function dividingId(reader: MessageReader, index: ConversationIndex, position: T
     return Infinity;
 
   // Times strictly increase within a conversation, so only this line can have the position's time.
+  // If it has, the lower ID comes first.
   const id = reader.firstSince(index, position.wallTimeMs);
   const isBefore = id < position.id && reader.timeOf(messageId(id)) === position.wallTimeMs;
   return isBefore ? id + 1 : id;
@@ -156,6 +157,7 @@ class TimeScan {
       for (const id of ids) {
         while (reader.turn.isOver()) yield;
         if (this.#isTooOld(id, passed)) {
+          // Once all of the round's conversations are too old, it has nothing more to add.
           if (passed.size === spans.size) return null;
           continue;
         }

@@ -132,7 +132,10 @@ export class UnreadTexts {
     return yield* this.#finish(reader, key, entry, { scan, bytes, step: scan.next() });
   }
 
-  /** The account's newest reply among the lines of its last count, or 0. Infinity if that is not cached. */
+  /**
+   * The account's newest reply among the lines of its last count, or 0. Without a cached count, any line may
+   * be one, so the result is Infinity.
+   */
   lastReplyIn({ account }: MessageReader, conversation: ConversationIndex): number {
     return this.#cache.get(conversation, account)?.count?.ownLastReply ?? Infinity;
   }

@@ -172,6 +172,7 @@ export function visibleLine(viewer: Viewer, id: MessageId): Line | null {
   if (line === undefined || !sees(viewer, id, line)) return null;
 
   const { from, wallTimeMs, sender, about, flags } = line;
+  // A `clearing` line reports an operator's purge, and never had an account as its sender.
   const isAuthorGone = line.kind !== 'clearing' && state.accounts.get(sender) === undefined;
   const lineAs = (kind: Line['kind'], text: string): Line => {
     const result = {
@@ -217,8 +218,8 @@ function withEditMark(state: ChatState, { id, kind }: StoredLine, shown: Line): 
 }
 
 /**
- * Marks the files in a message's text as gone if they were deleted. If it has the files of other messages,
- * this notes it as their copy, so that its readers learn of a later deletion.
+ * Marks the files in a message's text as gone if they were deleted. A forwarded message has the files of
+ * other messages. It is noted in this node's `files.copies`, so that its readers learn of a later deletion.
  */
 export function withFileStatus({ files }: ChatState, id: MessageId, line: LineHead, text: string): string {
   // Few texts have a file.
