@@ -31,6 +31,7 @@ export async function chatCommand(options: ChatOptions): Promise<number> {
       output: stdout,
       dim: (text) => paint('dim', text),
       bold: (text) => paint('bold', text),
+      // Without colours, markup such as `**bold**` stays as it was typed.
       paint: paint === withoutColours ? undefined : paint,
     });
     return allAnswered ? EXIT.ok : EXIT.failed;
@@ -51,6 +52,7 @@ function nodesToConnectTo(options: ChatOptions): readonly ClientNode[] {
       ? tlsNodes
       : nodes.map(({ id, client }) => ({ id, ...dialAddress(client) }));
   }
+
   try {
     return parseNodeList(options.nodes);
   } catch (error) {

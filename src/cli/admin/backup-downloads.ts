@@ -74,7 +74,7 @@ export class BackupDownloads {
   readonly #nodes: BackupNodes;
   readonly #warn: (sentence: string) => void;
   readonly #requireSpace: SpaceCheck;
-  /** All addresses, beginning with the one that delivered last. A dead node so costs only one timeout. */
+  /** All addresses, beginning with the one that delivered last. So a dead node costs only one timeout. */
   #addresses: readonly string[];
 
   constructor(
@@ -209,6 +209,9 @@ export class BackupDownloads {
 
     // A reply of 200 whose content fails the checksum means that the node's copy is damaged.
     if (reply.status === 200) return { kind: 'lacking', node };
+
+    // `unavailable` means that the chat has the file, but this node has no copy. `not-found` means that the
+    // chat no longer has it.
     const { code } = (reply.json() ?? {}) as { code?: unknown };
     if (code === 'unavailable') return { kind: 'lacking', node };
     if (code === 'unreadable') return { kind: 'unknown', why: 'cannot read its copy' };

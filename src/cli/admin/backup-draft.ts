@@ -75,6 +75,7 @@ export class BackupDraft {
       .filter((name) => name.endsWith('.files') && name !== basename(this.#folder))
       .map((name) => join(parent, name));
 
+    // The size is not known yet, but the disk may be too full for any backup.
     this.#requireSpace(0);
     // Only the owner may read the file, because it holds everything that people wrote.
     writeFileSync(this.snapshotPath, '', { mode: 0o600 });
@@ -90,7 +91,8 @@ export class BackupDraft {
       return;
     }
 
-    // After a run as root, the timer's user must still be able to read and delete the backup.
+    // `adoptPath` gives a path the owner of its parent folder. After a run as root, the user of the nightly
+    // backup must still be able to read and delete the files.
     const isNewFolder = mkdirSync(this.#folder, { recursive: true, mode: 0o700 }) !== undefined;
     if (isNewFolder) adoptPath(this.#folder);
 

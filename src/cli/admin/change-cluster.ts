@@ -160,6 +160,7 @@ const SHARE_TIMEOUT_MS = 5_000;
  * the next command.
  */
 async function untilSettingsShared(cluster: ClusterAnswers): Promise<void> {
+  // A node's report has the key `shared` once the node has applied that entry.
   const hasShared = ({ settings }: SettingsReport): boolean => Object.hasOwn(Object(settings), 'shared');
   const endMs = performance.now() + SHARE_TIMEOUT_MS;
   while (performance.now() < endMs && !(await settingsOfNodes(cluster, null)).every(hasShared))

@@ -57,7 +57,7 @@ export async function limitsCommand(changes: readonly string[], options: LimitsO
   const body = { ...(keepsHistory && keepChanges(before)), ...given };
   const request = { method: 'POST', path: '/limits', body } as const;
 
-  // A change that deletes nothing needs no confirmation.
+  // A change that deletes nothing needs no confirmation. A limit that `body` lacks is NaN, and so not lower.
   const lowered = Object.entries(DELETION_TEXTS).filter(
     ([name]) => Number(body[name]) < Number(before[name]),
   );

@@ -34,7 +34,7 @@ const ignoresFiles = ({ postponedRemovals }: NodeStatus): boolean => postponedRe
 
 /**
  * Protects the uploaded files of the node that is `leaving`. Any voter may be the leader by then, and
- * one that runs a release before 0.7.1, removes a member without waiting until its files are copied.
+ * one that runs a release before 0.7.1 removes a member without waiting until its files are copied.
  * @param change `replace` if a new voter takes the node's place. That voter has no files at first.
  * @throws {CliError} if an older node may remove a running node whose files are still needed.
  */
@@ -45,28 +45,29 @@ export function requireSafeRemoval(
 ): void {
   const voters = cluster.members.filter(({ role }) => role === 'voter').map(({ id }) => id);
   const running = runningNodes(cluster).filter(({ node }) => voters.includes(node));
-  const older = running.filter(ignoresFiles).map(({ node }) => node);
-  const hasFiles = running.some((status) => status.node === leaving && storedFileCount(status) > 0);
+  const olderNodes = running.filter(ignoresFiles).map(({ node }) => node);
+  const leavingHasFiles = running.some((status) => status.node === leaving && storedFileCount(status) > 0);
   // After a replacement, the new voter keeps the number the same.
-  const remaining = change === 'remove' ? voters.length - 1 : voters.length;
-  if (older.length === 0 || !hasFiles || remaining === 0) return;
+  const remainingVoters = change === 'remove' ? voters.length - 1 : voters.length;
+  if (olderNodes.length === 0 || !leavingHasFiles || remainingVoters === 0) return;
 
   // As the leader, an older node would remove it at once. That is safe only if a majority of the voters
   // that remain already has all files.
   const { lacking } = judgeCluster(cluster.answers).copies;
   const complete = running.filter(({ node }) => node !== leaving && !lacking.some((it) => it.node === node));
-  const majorityHasFiles = 2 * complete.length > remaining;
+  const majorityHasFiles = 2 * complete.length > remainingVoters;
   if (majorityHasFiles) return;
 
   const firstStep = change === 'replace' ? 'add the new node without replacing one, ' : '';
   throw new CliError(
-    `nothing was done, because the release on ${joinWithAnd(older)} would remove ${leaving} before its files are copied. Update all nodes first. Or ${firstStep}wait until conclave status shows that no node lacks files, and then run: npx --no conclave members remove ${leaving}`,
+    `nothing was done, because the release on ${joinWithAnd(olderNodes)} would remove ${leaving} before its files are copied. Update all nodes first. Or ${firstStep}wait until conclave status shows that no node lacks files, and then run: npx --no conclave members remove ${leaving}`,
   );
 }
 
 /** Warns if a node that is down may have files that every running member lacks; otherwise null. */
 export function warningAboutLastCopy(cluster: ClusterAnswers, leaving: string): string | null {
   const running = runningNodes(cluster);
+  // A member gets its folder ID when it first connects. Until then, it can have no files.
   const hasNeverConnected = cluster.members.some(({ id, folderId }) => id === leaving && folderId === '');
   if (hasNeverConnected || running.some(({ node }) => node === leaving)) return null;
 

@@ -112,11 +112,11 @@ async function waitForLock(folder: string): Promise<number> {
   const lock = openSync(folder, 'r');
 
   // Each call takes the lock if it is free. Where locking is impossible, the run continues without it.
-  const isTaken = (): boolean => takeKernelLock(lock) === 'held-by-another';
-  if (!isTaken()) return lock;
+  const failsToLock = (): boolean => takeKernelLock(lock) === 'held-by-another';
+  if (!failsToLock()) return lock;
 
   printLines(`Waiting for another backup in ${folder} to finish.`);
-  while (isTaken()) await sleep(RETRY_LOCK_EVERY_MS);
+  while (failsToLock()) await sleep(RETRY_LOCK_EVERY_MS);
   return lock;
 }
 

@@ -51,6 +51,7 @@ export function addPeople(
     Object.entries(NOUNS).map(([noun, help]) => [noun, program.command(noun).description(help)]),
   );
   const nouns = [...groups.values()];
+
   const peopleHelp = `the older spelling of ${Object.keys(NOUNS).join(', ')}`;
   groups.set('people', program.command('people', { hidden: true }).description(peopleHelp));
 
@@ -58,7 +59,7 @@ export function addPeople(
     const [noun = '', verb = ''] = spelling.split(' ');
     const group = groups.get(noun);
     if (group === undefined) throw new Error(`${noun} is not among the nouns of the command line`);
-    // `audit` has only one verb.
+    // `audit` has only one verb, which may therefore be left out.
     return withCluster(group.command(verb, { isDefault: noun === 'audit' })).description(description);
   };
 

@@ -313,7 +313,7 @@ async function bodyValue(
   // Commander stores `--to` as `to`, and `--to-file` as `toFile`.
   const { [name]: value, [`${name}File`]: file } = values;
   if (value === undefined && file === undefined) return undefined;
-  // The node refuses null, and its message names the allowed range.
+  // An invalid number becomes null. The node refuses that, and its message names the allowed range.
   if (type === 'number') return parseWhole(String(value), { notation: 'any' });
   if (type !== 'secret' && type !== 'addresses') return value;
 

@@ -86,6 +86,7 @@ export async function restoreCommand(file: string, options: RestoreOptions): Pro
   }
 
   const path = nodeDataDir(config, bootstrapNode);
+  // Verifying can take minutes. An empty draft keeps the node from starting without data meanwhile.
   const { chat, checked } = await reserveDraft(path, async () => {
     const saved = await readBackup(file);
     return { chat: saved, checked: await checkBackupFiles(saved, resolve(file)) };
@@ -414,8 +415,9 @@ export function possibleSurvivors(
       const answer = answers.find(({ node }) => node === id);
       if (answer?.kind === 'up') {
         const { standing, lastIndex } = answer.status;
-        const isEmpty = standing !== 'voting' || lastIndex === 0;
-        return isEmpty
+        // A node that may have lost data stops voting, and so cannot continue the old cluster.
+        const lacksData = standing !== 'voting' || lastIndex === 0;
+        return lacksData
           ? []
           : [{ node: id, what: `is still running, and its log ends at entry ${lastIndex}` }];
       }

@@ -8,7 +8,7 @@ import type { DeclaredOperatorCommand } from '../../chat/operator/operator-comma
 import { auditActionOf } from '../../chat/text/audit-actions.ts';
 import { rewriteCommands } from '../output.ts';
 
-/** The noun and verb of a command, such as `users create`. Empty if it declares no usage. */
+/** A command's noun and verb: `users ban` for the usage `users ban <name> [reason]`. Empty without one. */
 const spellingOf = ({ usage }: DeclaredOperatorCommand): string => usage.replace(/ [<[].*/, '');
 
 /** The commands behind the audit log's actions that no usage declares. */
@@ -41,6 +41,7 @@ export function auditedCommand(
   const [noun, verb] = spellingOf(declaration).split(' ');
   if (action === noun || action === verb) return action;
 
+  // An entry for `sso on` or `sso off` has the kind of `sso setup`, and its verb as the subject.
   const isSwitch = declaration.switches !== undefined && (subject === 'on' || subject === 'off');
   return `${noun} ${isSwitch ? subject : verb}`;
 }

@@ -187,8 +187,8 @@ export class ConnectionPool {
 export interface HttpReply {
   readonly status: number;
   /**
-   * Parses the body, and makes terminal control characters in its strings harmless. @throws {RequestError} if
-   * it is not JSON.
+   * Parses the body, and makes terminal control characters in its strings harmless.
+   * @throws {RequestError} if it is not JSON.
    */
   json(): unknown;
   /** Parses the body with its strings unchanged, for data that is stored and not printed. */
@@ -356,6 +356,7 @@ class Exchange {
   }
 
   #bufferBody(reply: IncomingMessage): void {
+    const wasSent = true;
     const { maxBytes = MAX_BYTES } = this.#options;
     const parts: Buffer[] = [];
     let bytes = 0;
@@ -363,7 +364,7 @@ class Exchange {
     reply.on('data', (part: Buffer) => {
       parts.push(part);
       bytes += part.byteLength;
-      if (bytes > maxBytes) reply.destroy(new RequestError('sent a response that is too large', true));
+      if (bytes > maxBytes) reply.destroy(new RequestError('sent a response that is too large', wasSent));
     });
     reply.on('error', (error) => this.#fail(error));
     reply.on('end', () => {
@@ -387,6 +388,8 @@ class Exchange {
 function connectWithKey(key: SharedKey, timeoutMs: number): NonNullable<RequestOptions['createConnection']> {
   // The factory returns no socket. It passes one to `done` once the handshake has succeeded.
   return ({ host, port }, done) => {
+    // Every failure here comes before the request is written.
+    const wasSent = false;
     const socket = connect({ host: host ?? '', port: Number(port) });
 
     // One timer covers both the TCP connection and the TLS handshake.
@@ -396,14 +399,14 @@ function connectWithKey(key: SharedKey, timeoutMs: number): NonNullable<RequestO
       done(error, socket);
       socket.destroy();
     };
-    timer = setTimeout(() => fail(new RequestError(TIMEOUT_REASON, false)), timeoutMs);
+    timer = setTimeout(() => fail(new RequestError(TIMEOUT_REASON, wasSent)), timeoutMs);
 
     // Once TCP is connected, an error or a close before the handshake ends counts as a rejected key.
     const failAuthentication = (cause?: Error): void =>
       fail(
         new NodeAuthError(
           "rejected this command's key. The key was revoked, or the node has a different cluster.secret.json, or none",
-          false,
+          wasSent,
           { cause },
         ),
       );
@@ -424,11 +427,12 @@ function connectWithKey(key: SharedKey, timeoutMs: number): NonNullable<RequestO
 }
 
 function createReply(status: number, text: string): HttpReply {
+  const wasSent = true;
   const exactJson = (): unknown => {
     try {
       return JSON.parse(text);
     } catch (error) {
-      throw new RequestError('does not answer with JSON', true, { cause: error });
+      throw new RequestError('does not answer with JSON', wasSent, { cause: error });
     }
   };
   const json = (): unknown => {
@@ -437,7 +441,7 @@ function createReply(status: number, text: string): HttpReply {
       return sanitized(value);
     } catch (error) {
       // Only malicious JSON is nested deeply enough to overflow the stack.
-      throw new RequestError('sent JSON that is not a Conclave response', true, { cause: error });
+      throw new RequestError('sent JSON that is not a Conclave response', wasSent, { cause: error });
     }
   };
   return { status, exactJson, json };

@@ -130,9 +130,11 @@ function localLog(
   { node }: NodeAnswer,
   { config, cluster }: Diagnosis,
 ): { readonly from: string; readonly lines: readonly string[] } {
-  const unit = systemdTemplate(cluster.answers.flatMap((it) => (it.kind === 'up' ? it.status : [])));
-  const journal = unit === null ? [] : orEmpty(() => readJournal(`${unit}${node}`));
+  const unitPrefix = systemdTemplate(cluster.answers.flatMap((it) => (it.kind === 'up' ? it.status : [])));
+  const journal = unitPrefix === null ? [] : orEmpty(() => readJournal(`${unitPrefix}${node}`));
   if (journal.length > 0) return { from: 'the journal', lines: journal };
+
+  // A node saves its last lines in its data folder when it exits, unless it is killed.
   const saved = config === null ? [] : orEmpty(() => savedLog(nodeDataDir(config, node)));
   return saved.length > 0
     ? { from: 'its last exit that was not a kill', lines: saved }
@@ -227,15 +229,18 @@ function replayText(recordings: Recordings): string {
 
 /** Patterns of text that must not leave the machine, each with its replacement. */
 const REDACTIONS: readonly (readonly [RegExp, string])[] = [
-  // Configuration values that error messages quote.
+  // The string, list or object that a configuration error quotes, as in `must be a number, not "VALUE"`. It
+  // extends to the end of the line, or to the next sentence. Inside JSON, a backslash precedes the quote.
   [/(?<=, not )\\?["[{].*?(?=\. The last valid|$)/gm, '[removed]'],
+  // The text at a syntax error: `line 3, column 7: VALUE is not valid here`.
   [/(?<=, column \d{1,9}: ).{1,200}?(?= is not valid here)/g, '[removed]'],
-  // A user and password in a URL, and its query.
+  // The login in a URL: `smtp://USER:PASSWORD@mail.example.com`.
   [/(?<=:\/\/)[^\s/"]{1,500}@/g, '[removed]@'],
+  // A URL's query: `/login/done?NAME=VALUE`.
   [/(?<=[\w/]\?)\w{1,50}=[^\s"]+/g, '[removed]'],
-  // A cluster's secret or an operator's key, such as one that was pasted in place of a path.
+  // A secret or a key, perhaps pasted in place of a path. 32 bytes are 43 characters in base64url.
   [/[\w-]{43,}/g, '[removed]'],
-  // Accounts, rooms and webhook codes in the paths of requests.
+  // Accounts, rooms and webhook codes in the paths of requests: `/people/NAME/ban`, `/hooks/CODE`.
   [/(?<=\/(?:people|rooms|hooks|webhooks)\/)[^\s"]+/g, '[removed]'],
   // Email addresses, but not systemd units such as `conclave@n1.service`.
   [/(?<![\w.+-])[\w.+-]{1,64}@(?![\w-]+\.service\b)[\w-]{1,63}\.[\w.-]+/g, '[email]'],

@@ -165,6 +165,7 @@ async function fetchUnlinked(
   { answers }: ClusterAnswers,
   options: ClusterOptions,
 ): Promise<UnlinkedAccounts | null> {
+  // `versions.behaviour` is the version of the rules that the cluster uses.
   const isSupported = answers.some(
     (answer) => answer.kind === 'up' && answer.status.versions.behaviour >= VERSION_WITH.administrators,
   );
@@ -230,7 +231,7 @@ export function examine(examination: Examination): Findings {
   const { answers, settings } = examination;
   const up = runningNodes(examination);
   const verdict = judgeCluster(answers);
-  const outage =
+  const outageText =
     splitClusterAdvice(up) === null
       ? 'The cluster does not accept messages'
       : 'Users are split across clusters';
@@ -256,7 +257,8 @@ export function examine(examination: Examination): Findings {
   return {
     toDo: [
       ...unreachableNodes(examination),
-      ...(verdict.healthy || answers.some(failedAuthentication) ? [] : [`${outage}: ${verdict.line}`]),
+      // A node that rejects the key reports nothing, so the cluster may work although it seems down.
+      ...(verdict.healthy || answers.some(failedAuthentication) ? [] : [`${outageText}: ${verdict.line}`]),
       ...secretHints(answers),
       ...verdict.warnings,
       ...compareSecrets(up).hints,

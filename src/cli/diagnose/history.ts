@@ -103,6 +103,7 @@ export function historyFull(up: readonly NodeStatus[], withinDays = WARN_DAYS): 
   if (status === undefined || status.history.lines === 0) return [];
   // `linesLeft` more lines fit until the limit that `limitedBy` names is reached.
   const { linesLeft, limitedBy, addedPerDay, deletedPerDay } = status.history;
+  // The status calls the chat's memory `room`.
   const fix = adviceForSpace(status.history, status.room.limitBytes);
 
   if (linesLeft === 0)

@@ -97,7 +97,10 @@ export function secretHints(answers: readonly NodeAnswer[]): readonly string[] {
     .map(({ node }) => node);
   if (rejecting.length === 0) return [];
   const accepting = answers.filter(({ kind }) => kind === 'up').map(({ node }) => node);
-  return rejecting.length > accepting.length
+
+  // In a tie, this command's own key decides for the nodes that accept it.
+  const isOwnKeyOutvoted = rejecting.length > accepting.length;
+  return isOwnKeyOutvoted
     ? [
         `this command's key is probably the wrong one. On a machine of the cluster, copy cluster.secret.json here from the machine of ${rejecting[0]}. Elsewhere, ask for a new operator key`,
       ]

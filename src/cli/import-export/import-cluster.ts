@@ -129,6 +129,7 @@ export class ImportCluster implements ImportTarget, RightsTarget {
     chatOrigin: string,
     onProgress: (people: number) => void,
   ): Promise<void> {
+    const noPasswordHash = '';
     const facts = await this.readFacts();
     const accounts = new Map(facts.people.map(({ name, account }) => [name, account]));
 
@@ -138,7 +139,7 @@ export class ImportCluster implements ImportTarget, RightsTarget {
       for (const person of people.slice(start, start + BATCH_SIZE)) {
         const { source, name, status } = person;
         if (status === 'same') {
-          batch.push(this.#recordOf(person, accounts.get(name) ?? NEW_ACCOUNT, ''));
+          batch.push(this.#recordOf(person, accounts.get(name) ?? NEW_ACCOUNT, noPasswordHash));
           continue;
         }
 
@@ -313,7 +314,7 @@ export class ImportCluster implements ImportTarget, RightsTarget {
       const isNetworkError = typeof outcome === 'string';
 
       // The caller gets a success, or a refusal that has a reason code. Statuses 403 and 5xx are retried like
-      // a network error.
+      // a network error, because another node may trust this machine, or be healthy.
       if (!isNetworkError) {
         if (outcome.status === 200 || hasReasonCode(outcome)) return outcome.exactJson();
         const isRetried = outcome.status >= 500 || outcome.status === 403;

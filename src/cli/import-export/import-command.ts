@@ -84,16 +84,17 @@ export async function importCommand(file: string, options: ImportOptions): Promi
   if (options.undo === true)
     return undoImport(file, options, options.readMb * MIB, followUpCommands(file, options));
 
-  // If no cluster responds, `fetched` is a string that says why. A dry run works without a cluster. `reason`
-  // is shown only if an import is impossible, so with a cluster it can only be that the cluster is too old.
+  // If no cluster responds, `fetched` is a string that says why. A dry run works without a cluster.
   const fetched = await fetchImportFacts(options);
   const facts = typeof fetched === 'string' ? null : fetched;
-  const reason =
+
+  // If a cluster responds, only an old version can make an import impossible.
+  const whyImpossible =
     typeof fetched === 'string' ? fetched.replace(/^nothing was done: /, '') : IMPORTS_UNSUPPORTED;
 
   // `takes` says whether the cluster's version supports imports.
   const changesCluster = options.yes === true || options.restrict !== undefined;
-  if (changesCluster && facts?.takes !== true) throw new CliError(`nothing was imported: ${reason}`);
+  if (changesCluster && facts?.takes !== true) throw new CliError(`nothing was imported: ${whyImpossible}`);
 
   // Match an earlier import: reuse its origin, and detect usernames that now belong to someone else.
   const opened = withEarlierOrigin(await openArchive(file, options.readMb * MIB), facts ?? NO_FACTS);
@@ -107,7 +108,7 @@ export async function importCommand(file: string, options: ImportOptions): Promi
       await withSurvey(job, async (surveyed) =>
         printLines(...reportLines(job, surveyed, null, null), '', 'This was a dry run.'),
       );
-      printError(`warning: names, limits and access were not compared with a cluster: ${reason}`);
+      printError(`warning: names, limits and access were not compared with a cluster: ${whyImpossible}`);
       return EXIT.ok;
     }
 
@@ -320,9 +321,11 @@ function summaryLines(
   // `late` messages were imported after all, only out of order. `uncertain` ones are present.
   const gaps = allGaps.filter(({ reason }) => reason !== 'late' && reason !== 'uncertain');
   const sum = (group: readonly Gap[]): number => group.reduce((total, { count }) => total + count, 0);
+
   // The run counts every message up to a room's last imported one as already imported. Those in `older` gaps
   // are among them, but the cluster lacks them, so they are subtracted.
   const present = result.alreadyImported - sum(gaps.filter(({ reason }) => reason === 'older'));
+
   // The rooms whose skipped messages are counted as gaps, so that they are not reported again below. Only
   // rooms are named. Direct messages have no `#`, and the name of a group conversation contains `~`.
   const gapRooms = new Set(gaps.map(({ room }) => (/^#[^~]+$/.test(room) ? room : 'a private conversation')));

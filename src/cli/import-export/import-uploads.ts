@@ -115,7 +115,10 @@ export async function uploadFile(
 
 /** Whether reading failed because of the file's content, and not because of a disk or the network. */
 function isPermanent({ from }: ArchiveFile, error: Error): boolean {
-  return from === 'web' ? error instanceof OversizedDownloadError : !('syscall' in error);
+  if (from === 'web') return error instanceof OversizedDownloadError;
+
+  // A disk's error names a system call. Any other comes from a damaged file in the export.
+  return !('syscall' in error);
 }
 
 function unreadableError(file: ArchiveFile, { message }: Error): CliError {

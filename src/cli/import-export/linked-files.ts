@@ -157,6 +157,7 @@ async function startDownload(
   };
 
   const response = await https.request(url, {
+    // A private address is refused through a proxy, which may reach networks that this machine cannot.
     reach: 'private-if-direct',
     method: 'GET',
     headers: REQUEST_HEADERS,
