@@ -159,7 +159,7 @@ export class FairQueue<Item> {
   /** Deletes items until both bounds hold, after `grown` was resized. Returns them. */
   #makeRoom(grown: Entry<Item>): readonly Item[] {
     const { limitBytes, ownerLimitBytes = limitBytes } = this.#options;
-    const own = this.#shares.get(ownerKey(grown.flow.source))?.value;
+    const ownerShare = this.#shares.get(ownerKey(grown.flow.source))?.value;
 
     // An item that could never fit displaces nothing.
     if (grown.bytes + SOURCE_BYTES > Math.min(limitBytes, ownerLimitBytes)) {
@@ -170,10 +170,10 @@ export class FairQueue<Item> {
     // The bounds held before, so they hold again at the latest when `grown` itself is gone.
     const dropped: Item[] = [];
     while (this.has(grown.item)) {
-      const isOwnerOver = (own?.bytes ?? 0) > ownerLimitBytes;
+      const isOwnerOver = (ownerShare?.bytes ?? 0) > ownerLimitBytes;
       if (!isOwnerOver && this.#bytes <= limitBytes) break;
 
-      const { item } = this.#victimIn(isOwnerOver ? own : this.#ranking.largest);
+      const { item } = this.#victimIn(isOwnerOver ? ownerShare : this.#ranking.largest);
       this.delete(item);
       dropped.push(item);
     }
@@ -184,6 +184,8 @@ export class FairQueue<Item> {
   #victimIn(share: Share<Item> | undefined): Entry<Item> {
     const { drops } = this.#options;
     let victim: Entry<Item> | undefined;
+
+    // The entries come oldest first, so for `newest`, each replaces the one before.
     for (const entry of share?.flows.largest?.entries ?? []) {
       if (entry.isPinned) continue;
       if (drops === 'oldest') return entry;

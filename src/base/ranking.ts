@@ -60,7 +60,7 @@ export class Ranking<Value> {
   #settle(rank: Rank<Value>): void {
     for (;;) {
       const parent = rank.position === 0 ? undefined : this.#heap[(rank.position - 1) >> 1];
-      const child = this.#firstChildOf(rank);
+      const child = this.#leadingChildOf(rank);
 
       if (parent !== undefined && isAhead(rank, parent)) this.#swap(rank, parent);
       else if (child !== undefined && isAhead(child, rank)) this.#swap(rank, child);
@@ -68,7 +68,7 @@ export class Ranking<Value> {
     }
   }
 
-  #firstChildOf({ position }: Rank<Value>): Rank<Value> | undefined {
+  #leadingChildOf({ position }: Rank<Value>): Rank<Value> | undefined {
     const left = this.#heap[2 * position + 1];
     const right = this.#heap[2 * position + 2];
     return left !== undefined && right !== undefined && isAhead(right, left) ? right : left;

@@ -16,6 +16,7 @@ interface WorkLimitOptions {
 
 export class WorkLimit {
   readonly #bytesEach: number;
+  /** Nothing waits in this queue. It only counts the memory of running work, in all and by owner. */
   readonly #running: FairQueue<object>;
 
   constructor({ bytesEach, max, maxPerOwner }: WorkLimitOptions) {
@@ -39,6 +40,8 @@ export class WorkLimit {
     if (!this.#running.add(slot, { owner }, this.#bytesEach)) return null;
 
     this.#running.setPinned(slot, true);
+
+    // The wrapper turns an exception from `work` into a rejection, so the slot is freed then too.
     return new Promise<Result>((resolve) => resolve(work())).finally(() => this.#running.delete(slot));
   }
 }

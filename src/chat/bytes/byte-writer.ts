@@ -33,26 +33,26 @@ export class ByteWriter {
   /** The cached views, indexed by length. */
   #views: (Uint8Array | undefined)[] = [];
   /**
-   * The bytes that are being written run from the offset `#start` to the offset `#length` of the slab. The
+   * The bytes that are being written run from the offset `#start` to the offset `#end` of the slab. The
    * bytes before them were handed out by `take`.
    */
   #start = 0;
-  #length = 0;
+  #end = 0;
 
   /** The number of bytes written since the last `clear` or `take`. */
   get writtenBytes(): number {
-    return this.#length - this.#start;
+    return this.#end - this.#start;
   }
 
   /** Discards what was written and not taken. */
   clear(): void {
-    this.#length = this.#start;
+    this.#end = this.#start;
   }
 
   /** Returns the bytes written since the last `clear` or `take`, as a view that is never overwritten. */
   take(): Uint8Array {
-    const taken = this.#bytes.subarray(this.#start, this.#length);
-    this.#start = this.#length;
+    const taken = this.#bytes.subarray(this.#start, this.#end);
+    this.#start = this.#end;
     return taken;
   }
 
@@ -61,17 +61,18 @@ export class ByteWriter {
    * write.
    */
   view(): Uint8Array {
-    if (this.#start > 0 || this.#length >= CACHED_VIEW_LENGTHS)
-      return this.#bytes.subarray(this.#start, this.#length);
+    // The cached views all begin at offset 0 of the slab, so their end is also their length.
+    if (this.#start > 0 || this.#end >= CACHED_VIEW_LENGTHS)
+      return this.#bytes.subarray(this.#start, this.#end);
 
-    const view = this.#views[this.#length] ?? this.#bytes.subarray(0, this.#length);
-    this.#views[this.#length] = view;
+    const view = this.#views[this.#end] ?? this.#bytes.subarray(0, this.#end);
+    this.#views[this.#end] = view;
     return view;
   }
 
   byte(value: number): void {
     this.#reserve(1);
-    this.#bytes[this.#length++] = value;
+    this.#bytes[this.#end++] = value;
   }
 
   /** Writes an integer from 0 to 2^53 - 1 as a varint. Throws a RangeError for any other number. */
@@ -80,7 +81,7 @@ export class ByteWriter {
       throw new RangeError(`A command can carry whole numbers from 0 to 2^53 - 1, not ${value}.`);
     }
     this.#reserve(8);
-    this.#length = putVarint(this.#bytes, this.#length, value);
+    this.#end = putVarint(this.#bytes, this.#end, value);
   }
 
   /** Writes a text as UTF-8, prefixed with its length in bytes. A lone surrogate is written as U+FFFD. */
@@ -92,13 +93,13 @@ export class ByteWriter {
 
     // The length in bytes comes first, but is known only after encoding. So leave space for the prefix that
     // an ASCII text would have, and move the bytes if the real prefix is longer.
-    const at = this.#length + varintBytes(value.length);
+    const at = this.#end + varintBytes(value.length);
     const written = this.#buffer.write(value, at);
-    const textStart = this.#length + varintBytes(written);
+    const textStart = this.#end + varintBytes(written);
     if (textStart !== at) this.#bytes.copyWithin(textStart, at, at + written);
 
-    this.#length = putVarint(this.#bytes, this.#length, written);
-    this.#length += written;
+    this.#end = putVarint(this.#bytes, this.#end, written);
+    this.#end += written;
   }
 
   /** Writes a presence byte, followed by the text unless it is null. */
@@ -121,7 +122,7 @@ export class ByteWriter {
     this.byte(1);
     this.#reserve(16);
     for (let at = 0; at < 32; at += 2)
-      this.#bytes[this.#length++] = Number.parseInt(value.slice(at, at + 2), 16);
+      this.#bytes[this.#end++] = Number.parseInt(value.slice(at, at + 2), 16);
   }
 
   /**
@@ -131,9 +132,9 @@ export class ByteWriter {
   copyUncounted(bytes: BytesInPlace): void {
     const length = bytes.end - bytes.start;
     this.#reserve(length);
-    if (length > SHORT_BYTES) copyFromUncounted(asBytes(bytes), this.#bytes, this.#length);
-    else putInPlace(this.#dataView, this.#length, bytes);
-    this.#length += length;
+    if (length > SHORT_BYTES) copyFromUncounted(asBytes(bytes), this.#bytes, this.#end);
+    else putInPlace(this.#dataView, this.#end, bytes);
+    this.#end += length;
   }
 
   /**
@@ -142,30 +143,30 @@ export class ByteWriter {
    */
   #tryWriteShortAscii(value: string): boolean {
     this.#reserve(value.length + 1);
-    let at = this.#length;
+    let at = this.#end;
     this.#bytes[at++] = value.length;
     for (let i = 0; i < value.length; i++) {
       const code = value.charCodeAt(i);
       if (code >= 0x80) return false;
       this.#bytes[at++] = code;
     }
-    this.#length = at;
+    this.#end = at;
     return true;
   }
 
   #reserve(extraBytes: number): void {
-    const needed = this.#length + extraBytes;
+    const needed = this.#end + extraBytes;
     if (needed <= this.#bytes.length) return;
 
     // Bytes that were taken stay in the old slab; the command that is being written moves to a new one.
     const slab = Buffer.allocUnsafeSlow(Math.max(SLAB_BYTES, (needed - this.#start) * 2));
-    slab.set(this.#bytes.subarray(this.#start, this.#length));
+    slab.set(this.#bytes.subarray(this.#start, this.#end));
 
     this.#buffer = slab;
     this.#bytes = plainBytes(slab);
     this.#dataView = new DataView(slab.buffer);
     this.#views = [];
-    this.#length -= this.#start;
+    this.#end -= this.#start;
     this.#start = 0;
   }
 }
