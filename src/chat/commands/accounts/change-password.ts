@@ -17,7 +17,8 @@ export const changePassword = defineCommand('change-password', {
     const refusal = refuseIfAppPassword(source);
     if (refusal !== null) return refusal;
 
-    // The account has no password, so the checked one belonged to an earlier account of this name.
+    // If a password was checked although this account has none, it belonged to an earlier account of this
+    // name.
     const isProofOfEarlierAccount = account.passwordHash === null && proof.kind !== 'none';
     const verdict = isProofOfEarlierAccount ? 'not-checked' : checkProof(account, proof);
     // The node then checks the typed password again, against the current account.
@@ -33,6 +34,7 @@ export const changePassword = defineCommand('change-password', {
   syntax: 'password|old|new',
   /** `typed` is the current password and the new one, separated by `|`. */
   parse(rest) {
+    // At least one character must follow a `|`.
     const hasNewPassword = rest !== null && /\|./su.test(rest);
     if (!hasNewPassword)
       return fault('password takes your present password and the new one, as in password|old|new');

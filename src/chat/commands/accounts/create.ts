@@ -48,7 +48,9 @@ function decideCreate(
     result: { kind: 'created', name },
     changes: [
       { kind: 'createAccount', name, passwordHash },
+      // The account does not exist yet, but `nextAccount` is the index that it will get.
       ...loginChanges(state, source, state.nextAccount),
+      // Its `Person` record holds the profile, and the times of its creation and last login.
       { kind: 'setPerson', person: newPerson(state) },
     ],
   };
@@ -78,8 +80,12 @@ export const create = defineCommand('create', {
     help: 'create an account; asks for a password',
     helpPage: 'talk',
   },
+
+  // Signing up does not subscribe the connection to the messages of rooms.
   scope: 'account',
+  // The new login replaces any earlier one, so the commands sent under that one must finish first.
   runsAlone: 'if-logged-in',
+  // The cluster must learn when this connection closes, because the new account is logged in on it.
   bindsConnectionTo: 'login',
 });
 

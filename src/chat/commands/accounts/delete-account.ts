@@ -36,7 +36,7 @@ function decideDeleteAccount(
   return {
     result: { kind: 'deleted' },
     changes: [
-      // If it is in too many rooms for one command, the leader removes it from the rest with `depart`.
+      // If it is in too many rooms for one command, the leader removes it from the rest later.
       ...leaveSomeRooms(state, account),
       { kind: 'deleteAccount', account: account.index, by: source.at },
     ],
@@ -51,9 +51,10 @@ const hasUnreadMessages = (source: CommandSource, account: Readonly<Account>): b
   account.mailbox.size > 0 || account.outstanding > countReadInFlight(source, account);
 
 /**
- * Messages in flight to the caller's own connection count as read, so that one can read the mailbox and then
- * delete the account at once. The exception is a message that was pushed to a client (a program that sent
- * `hello`), because the client must acknowledge it.
+ * How many messages in flight to the caller's own connection are treated as read. That lets one read the
+ * mailbox and then delete the account at once. There are two kinds:
+ * - Those that the caller fetched from the mailbox (`collect`).
+ * - Those pushed to a plain connection. Unlike a client, which has sent `hello`, it never acknowledges any.
  */
 function countReadInFlight(source: CommandSource, account: Readonly<Account>): number {
   if (source.connection === undefined || account.outstanding === 0) return 0;
@@ -66,6 +67,7 @@ function countReadInFlight(source: CommandSource, account: Readonly<Account>): n
 }
 
 export const deleteAccount = defineCommand('delete', {
+  // This is the command's number in the log. Users type the `5` of `syntax`.
   code: 7,
   fields: { id: text },
   sender: 'anyone',
@@ -83,6 +85,8 @@ export const deleteAccount = defineCommand('delete', {
     help: 'delete your account; repeat to confirm',
     helpPage: 'people',
   },
+
+  // Deleting an account does not subscribe the connection to the messages of rooms.
   scope: 'account',
 });
 

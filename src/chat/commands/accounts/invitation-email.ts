@@ -14,7 +14,7 @@ import { text, whole, word } from '../../schema/field.ts';
 import { operatorResult } from '../../state/result.ts';
 import { VERSION_WITH } from '../../version-table.ts';
 
-/** The result is `noted` if the step is not this sending's to take. */
+/** Takes one step. The result is `noted` if this sending may not take it, and otherwise a count of 1. */
 export const invitationEmail = defineInternalCommand('invitation-email', {
   code: 101,
   /** `invitation` is the invitation's number. */

@@ -1,6 +1,6 @@
 /*
  * Two paged queries, newest first: `activity` (a user's mentions and thread replies) and `threads`. `below`
- * is the paging cursor: only messages with a lower ID are listed. A returned cursor of 0 marks the last page.
+ * is the paging cursor: only messages with a lower ID are listed. The reply has the next cursor, or `end`.
  * With the option `nowait`, both reply `INDEXING` instead of waiting for their index.
  */
 
@@ -53,11 +53,12 @@ function* listPage(
   const isLastPage = below === SCAN_COMPLETE;
   const olderHint = `; older ones: ${query.of === 'threads' ? 'threads' : 'activity'}|${below}`;
 
+  const withConversationNames = true;
   return {
     lines:
       withThreads && ctx.reader === 'program'
         ? formatLazily(lines, (it) => `${it.thread}|${fieldsOf(ctx.readable(it), ctx.wantsFlags)}`)
-        : linesFor(ctx, lines, true),
+        : linesFor(ctx, lines, withConversationNames),
     end: isLastPage ? 'end' : `more|${below}`,
     words: `${counted(lines.length, 'message')}${isLastPage ? '' : olderHint}`,
   };
@@ -85,6 +86,8 @@ export const activity = defineQuery<'activity', PageArgs & { readonly watch: boo
 
     // Start watching first, so that no entry is lost between the list and the pushes.
     if (watch) ctx.watchActivity();
+
+    // A device that watches also gets the thread of each entry.
     return listPage(ctx, { of: 'entries', below, noWait }, watch);
   },
 });
@@ -104,6 +107,8 @@ export const threads = defineQuery<'threads', PageArgs>('threads', {
   slashCommand: null,
   answer(ctx, { below, noWait }) {
     if (noWait && isIndexing(ctx)) return INDEXING;
-    return listPage(ctx, { of: 'threads', below, noWait }, true);
+
+    const withThreads = true;
+    return listPage(ctx, { of: 'threads', below, noWait }, withThreads);
   },
 });

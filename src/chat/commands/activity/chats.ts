@@ -30,13 +30,14 @@ export const chats = defineQuery<'chats', { readonly noWait: boolean }>('chats',
     helpPage: 'talk',
   },
   *answer({ views, account, reader }, { noWait }) {
-    // This is called only for a conversation whose count needs the index.
+    // `fullChat` asks `stopsWaiting` when a count needs the index. `demandActivityIndex` requests that index,
+    // and tells whether it is ready. Once one count has gone without it, the whole reply is rough.
     let isRough = false;
-    const isLate = (): boolean => (isRough ||= noWait && !views.demandActivityIndex());
+    const stopsWaiting = (): boolean => (isRough ||= noWait && !views.demandActivityIndex());
 
     const summaries: ChatSummary[] = [];
     for (const conversation of views.conversationsOf(account)) {
-      const summary = yield* views.fullChat(account, conversation, 'unread', isLate);
+      const summary = yield* views.fullChat(account, conversation, 'unread', stopsWaiting);
       if (summary !== null) summaries.push(summary);
       // Lets other work run, because an account may have thousands of conversations.
       yield;

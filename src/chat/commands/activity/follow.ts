@@ -45,9 +45,12 @@ export const follow = defineCommand('follow', {
     const visible = findVisibleMessage(state, caller, id);
     if (isRefusal(visible)) return visible;
     const { head, conversation } = visible;
+
+    // A thread begins with a message in a room that is not itself a reply (`about`).
     if (conversation.kind !== 'room' || head.about !== NO_MESSAGE) return refuse('not-a-thread', subject);
 
-    // Following again must not move `after`, which would take replies out of Activity.
+    // Activity has only the replies since `after`. Following again must keep that value, or some would
+    // vanish.
     if (findFollow(marks, id) !== undefined) return done('thread-followed', { subject }, []);
     const refusal = refuseIfFull(state);
     if (refusal !== null) return refusal;

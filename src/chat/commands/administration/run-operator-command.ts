@@ -10,6 +10,10 @@ import {
 } from '../../operator/index.ts';
 import { VERSIONS, VERSION_WITH } from '../../version-table.ts';
 
+/**
+ * Builds the rule of one version. To that rule, an operator command of a later version is unreadable, as it
+ * is to the nodes of that time.
+ */
 function ruleOfVersion(version: number): Rule<'node', OperatorRequest, never> {
   return (state, _node, body, source) => {
     const { command } = body;

@@ -19,6 +19,7 @@ export const find = defineQuery('find', {
     if (matchesEverything(terms) && !hasLink && conversation === '')
       return fault('the words to look for are missing, as in find|tea or find|tea|#room');
 
+    // A cursor is the time and the ID of the message at which the previous page stopped.
     const before = parsePosition(cursor);
     if (others.length > 0 || (cursor !== '' && before === null))
       return fault('find takes words, a conversation and a cursor, as in find|tea|#room|1769860800000-17');
@@ -33,6 +34,7 @@ export const find = defineQuery('find', {
     const page = yield* ctx.views.searchByTime(ctx.account, query, ctx.scope);
     if (typeof page === 'string') return { refused: page, subject: conversation ?? '' };
 
+    // The results may be from several conversations, so each line names its own (`true`).
     const lines = linesFor(ctx, page.found, true);
     const count = `${page.found.length} found`;
     if (page.next === null) return { lines, end: 'end', words: count };

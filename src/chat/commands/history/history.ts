@@ -42,8 +42,9 @@ export const history = defineQuery('history', {
     const moreHint = `; ${isBefore ? 'older' : 'newer'} ones: ${request}`;
     const summary = counted(lines.length, 'line');
 
+    const withConversationNames = false;
     return {
-      lines: linesFor(context, lines, false),
+      lines: linesFor(context, lines, withConversationNames),
       // The reply's last line is `end` for a program, and `words` for a person.
       end: more ? 'more' : 'end',
       words: more && nextPageFrom !== undefined ? summary + moreHint : summary,

@@ -38,6 +38,8 @@ export const search = defineQuery('search', {
     helpPage: 'talk',
   },
   *answer(ctx, { terms, conversation, below }) {
+    // A search that is about to time out (`isLate`) ends its page early. It covers the account's own
+    // conversations, and with the `scope` of a preview also open rooms.
     const query = { terms, conversation, below, isLate: ctx.isLate };
     const page = yield* ctx.views.search(ctx.account, query, ctx.scope);
     if (typeof page === 'string') return { refused: page, subject: conversation ?? '' };
@@ -45,8 +47,11 @@ export const search = defineQuery('search', {
     const { found, below: cursor } = page;
     const isLastPage = cursor === SCAN_COMPLETE;
     const moreHint = isLastPage ? '' : ` down to message ${cursor}, and there may be more`;
+
+    const withConversationNames = true;
     return {
-      lines: linesFor(ctx, found, true),
+      lines: linesFor(ctx, found, withConversationNames),
+      // Programs get the cursor in `end`, and people in `words`.
       end: isLastPage ? 'end' : `more|${cursor}`,
       words: `${found.length} found${moreHint}`,
     };

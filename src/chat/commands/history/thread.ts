@@ -7,8 +7,9 @@ import { counted, linesFor, defineQuery, nextRequest } from '../../views/query.t
 import { VERSION_WITH } from '../../version-table.ts';
 
 /**
- * Lists a message and all its direct and indirect replies, one page at a time. `after` is the paging cursor.
- * `upTo` is the cursor for the next page, or 0 after the last.
+ * Lists a message and all its direct and indirect replies, one page at a time. For a program, a page ends
+ * with a cursor such as `more|102`, and `thread|17|102` continues after that message. The last page ends with
+ * `end`. People get `words` instead.
  */
 export const thread = defineQuery<'thread', ThreadQuery>('thread', {
   syntax: 'thread|17',
@@ -32,6 +33,8 @@ export const thread = defineQuery<'thread', ThreadQuery>('thread', {
     helpPage: 'talk',
   },
   *answer(context, query) {
+    // The page ends early if the request is about to time out (`isLate`). With the `scope` of a preview, the
+    // thread may be in an open room that the account has not joined.
     const page = yield* context.views.thread(
       context.account,
       { ...query, isLate: context.isLate },
@@ -39,12 +42,14 @@ export const thread = defineQuery<'thread', ThreadQuery>('thread', {
     );
     if (page === null) return { refused: 'no-message', subject: `${query.message}` };
 
-    const { lines, upTo } = page;
-    const request = nextRequest(context, `thread|${query.message}|${upTo}`);
-    const moreHint = upTo === SCAN_COMPLETE ? '' : `; more of them: ${request}`;
+    const { lines, upTo: nextCursor } = page;
+    const request = nextRequest(context, `thread|${query.message}|${nextCursor}`);
+    const moreHint = nextCursor === SCAN_COMPLETE ? '' : `; more of them: ${request}`;
+
+    const withConversationNames = false;
     return {
-      lines: linesFor(context, lines, false),
-      end: upTo === SCAN_COMPLETE ? 'end' : `more|${upTo}`,
+      lines: linesFor(context, lines, withConversationNames),
+      end: nextCursor === SCAN_COMPLETE ? 'end' : `more|${nextCursor}`,
       words: `${counted(lines.length, 'message')}${moreHint}`,
     };
   },

@@ -198,12 +198,12 @@ function chooseOwner(
     return [{ index, priority: membership.rank === 'operator' ? 0 : 1, since: membership.since }];
   });
 
-  // The account index breaks ties, because imported members share `since`, and the order of `memberships`
-  // differs after a snapshot.
+  // Imported members share `since`, so the account index breaks ties.
   const sorted = candidates.toSorted(
     (a, b) => a.priority - b.priority || a.since - b.since || a.index - b.index,
   );
-  const best = sorted.find(({ index }) => !isPassedOver(state, index)) ?? sorted[0];
+  const firstActive = sorted.find(({ index }) => !isPassedOver(state, index));
+  const best = firstActive ?? sorted[0];
   return best?.index ?? room.owner;
 }
 

@@ -69,6 +69,7 @@ function refuseIfSsoRequired(state: ChatState, person: Person): Decision<never> 
 }
 
 export const login = defineCommand('login', {
+  // The log numbers commands independently of the protocol, in which a login is `0`.
   code: 2,
   fields: { id: text, proof: loginProof },
   sender: 'anyone',
@@ -90,8 +91,12 @@ export const login = defineCommand('login', {
     help: 'log in',
     helpPage: 'talk',
   },
+
+  // Logging in does not subscribe the connection to the messages of rooms.
   scope: 'account',
+  // Earlier commands must finish first, because they may create the account or change its password.
   runsAlone: 'always',
+  // This replaces the connection's earlier login, and the cluster must learn when the connection closes.
   bindsConnectionTo: 'login',
 });
 

@@ -48,7 +48,8 @@ export function findOwnMessage(
   const isRoomGone = conversation?.kind === 'room' && conversation.members === 0;
   if (conversation === undefined || isRoomGone) return noMessage;
 
-  // A direct conversation ends in the same way, when both sides are deleted.
+  // An import can put the caller's message into the direct conversation of two others. That conversation ends
+  // in the same way, once both of them are deleted.
   const isThird = isThirdAuthor(state, conversation, caller.index);
   if (isThird && state.conversations.ended.includes(conversation.index)) return noMessage;
 
@@ -92,7 +93,7 @@ export function doneWithMessage<const Action extends string>(
 
 /**
  * Whether this is a direct conversation of two other accounts. An import can put a third account's lines
- * there. Before version 8, that author is mistaken for the second side.
+ * there. Always false before version 8, because older rules mistake that author for the second side.
  */
 export const isThirdAuthor = (
   { rules }: ChatState,

@@ -33,12 +33,13 @@ export const pins = defineQuery<'pins', { readonly conversation: string }>('pins
   },
   *answer(context, { conversation }) {
     const pinned = yield* context.views.pins(context.account, conversation, context.scope);
-    return typeof pinned === 'string'
-      ? { refused: pinned, subject: conversation }
-      : {
-          lines: linesFor(context, pinned, false),
-          end: 'end',
-          words: counted(pinned.length, 'pinned message'),
-        };
+    if (typeof pinned === 'string') return { refused: pinned, subject: conversation };
+
+    const withConversationNames = false;
+    return {
+      lines: linesFor(context, pinned, withConversationNames),
+      end: 'end',
+      words: counted(pinned.length, 'pinned message'),
+    };
   },
 });

@@ -7,7 +7,7 @@ import { VERSION_WITH } from '../../version-table.ts';
 
 /**
  * Lists the reactions to a range of messages in a conversation. Without a range, it lists those to the newest
- * messages. `next` is the message at which the scan continues; it is 0 when the scan is complete.
+ * messages. If the range is too long for one reply, that reply names the message at which to continue.
  */
 export const reactions = defineQuery('reactions', {
   syntax: 'reactions|with',

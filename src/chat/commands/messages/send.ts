@@ -50,7 +50,7 @@ interface Send {
 /** Stands in for the ID of the message that a text replies to, if it replies to none. */
 export const NOT_A_REPLY = 0;
 
-/** Sends a text to a user or a room. `versions.ts` has already checked that the sender is logged in. */
+/** Sends a text to a user or a room. The sender is logged in, because `send` declares `sender: 'account'`. */
 function decideSend(
   state: ChatState,
   sender: Readonly<Account>,
@@ -122,7 +122,8 @@ function sentResult(
   pushTo: ConnectionRef | null,
   clockUpdate: ClockUpdate,
 ): Extract<ChatResult, { readonly kind: 'sent' }> {
-  // A device, such as the web page, is never `pushTo`, because it receives its messages from the history.
+  // A recipient without `pushTo` may still be online on a device, such as the web page. Devices need no push,
+  // because they receive their messages from the history.
   const isOnline =
     pushTo !== null || (recipient.devices.length > 0 && state.presence.online.has(recipient.index));
 
@@ -137,6 +138,7 @@ function sentResult(
 }
 
 export const send = defineCommand('send', {
+  // The log stores a message under this number, although its line begins with `3`.
   code: 4,
   fields: { to: name, wallTimeMs: whole, text: textInPlace },
   sender: 'account',

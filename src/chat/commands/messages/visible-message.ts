@@ -29,7 +29,10 @@ export function findVisibleMessage(
   const head = state.messages.lineHead(message);
   if (head === undefined) return refuse('no-message', `${message}`);
 
+  // `viewer` describes what the caller may read in the conversation. It gets no cache of edits (null),
+  // because a decision must not depend on a cache.
   const viewer = viewerIn(state, null, caller.index, head.conversation);
+
   // Events, such as joins, have IDs too.
   const isMessage = isText(head.kind) || head.kind === 'deleted';
   const isVisible = viewer !== null && isMessage && sees(viewer, message, head);

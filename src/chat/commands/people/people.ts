@@ -18,7 +18,7 @@ interface PeopleQuery {
 
 /**
  * Finds people by a part of a name, one page at a time. The caller's own entry also has their private profile
- * fields. `next` is the cursor for the next page, or 0 after the last.
+ * fields. A page ends with the cursor for the next one, as in `more|117`, and the last page with `end`.
  */
 export const people = defineQuery<'people', PeopleQuery>('people', {
   syntax: 'people|words',
@@ -44,8 +44,8 @@ export const people = defineQuery<'people', PeopleQuery>('people', {
     const summary = counted(people.length, 'person', 'people');
     return {
       lines: formatLazily(people, (it) => {
-        const own = it.name === ownName ? views.privateProfile(account) : null;
-        return personLine({ ...it, isPaused: isPaused?.(it.name) === true }, reader, own);
+        const privateProfile = it.name === ownName ? views.privateProfile(account) : null;
+        return personLine({ ...it, isPaused: isPaused?.(it.name) === true }, reader, privateProfile);
       }),
       end: next === SCAN_COMPLETE ? 'end' : `more|${next}`,
       // The reply's last line for people. Programs get `end` instead.

@@ -40,8 +40,10 @@ export const picture = defineCommand('picture', {
     if (fileWithId(state, file.id) !== null) return refuse('file-sent', file.name);
     if (!TYPES.includes(file.type) || file.bytes > MAX_PICTURE_BYTES)
       return refuse('not-a-picture', '', MAX_KIB);
-    const claim = spendTicket(state, caller.index, [file], ticket);
-    if (isRefusal(claim)) return claim;
+
+    // The ticket must show that the caller uploaded the file, and each upload can be used only once.
+    const markAsSent = spendTicket(state, caller.index, [file], ticket);
+    if (isRefusal(markAsSent)) return markAsSent;
 
     // Pictures are never deleted to free space. So there may be only as many as would fit in the space for
     // all files (`inAll`) if each had the maximum size.
@@ -53,12 +55,13 @@ export const picture = defineCommand('picture', {
       refuseIfFull(state) ??
       done('picture-set', { subject }, [
         { kind: 'setPicture', account: caller.index, file: { ...file, name: 'picture' } },
-        ...claim,
+        ...markAsSent,
       ])
     );
   },
 
   syntax: 'picture|ID',
+  /** The line has only the upload's ID. The node builds `file` and `ticket` from it. */
   parse(rest) {
     const id = rest?.trim();
     if (id === '') return { ids: [] };

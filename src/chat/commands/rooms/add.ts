@@ -41,6 +41,7 @@ export const add = defineCommand('add', {
     const joining = addMember(state, room.index, person.index);
     return doneInRoom(state, latestLineMs(state, room), 'added', room.name, person.name, [
       { ...joining, membership: { ...joining.membership, invitedBy: caller.index, addition: 'unopened' } },
+      // The join is in the new member's name, but its space counts against the adder.
       ...causedBy(state, caller.index, [roomLine(room.index, person, 'joined', '')]),
       roomLine(room.index, caller, 'room', roomEventText({ kind: 'added', name: person.name })),
     ]);
@@ -59,7 +60,8 @@ function mustAccept(
   person: AccountIndex,
   adder: AccountIndex,
 ): boolean {
-  // A removal from before version 8 shows only in the room's own record.
+  // A user who left or was removed decides whether to return. `mayHaveLeft` misses removals from before
+  // version 8, which show only in the room's own record.
   if (mayHaveLeft(state, person, room.index) || isBarred(membershipIn(state, room, person))) return true;
 
   // The person could not ask an adder who blocks them to stop.

@@ -84,6 +84,7 @@ export function decideInvitation(
   caller: Readonly<Account>,
   { room, invitee, membership }: Invitee,
 ): Decision<'invited'> {
+  // A room may have only so many "outsiders": users who are invited, removed or banned.
   const space = makeSpaceForOutsider(state, room, invitee.index);
   if (isRefusal(space)) return space;
 

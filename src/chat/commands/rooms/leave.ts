@@ -44,8 +44,10 @@ function leaveOrDecline(
       kind: 'setMembership',
       room: room.index,
       account: caller.index,
+      // No record remains, unless the user had been removed from the room before the invitation.
       membership: afterInvitation(state, status),
     },
+    // From now on, others can only invite the user to this room, and not add them.
     ...rememberLeaving(state, room, caller.index),
   ]);
 }

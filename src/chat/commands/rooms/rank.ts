@@ -227,6 +227,8 @@ function ban(
   if (refusal !== null) return refusal;
 
   const membership = room.memberships.get(target.index)?.kind ?? 'none';
+
+  // A ban needs one of the room's limited records for users who are not members.
   const space = makeSpaceForOutsider(state, room, target.index);
   if (isRefusal(space)) return space;
 

@@ -107,6 +107,7 @@ function createGroup(
   if (deactivated !== undefined) return refuse('is-deactivated', deactivated.name);
 
   const toAdd = withoutBlockers(state, caller, people);
+  // The caller is the first of `people`, and is always added.
   const isBlockedByAll = toAdd.length === 1;
   const [, firstOther] = people;
   if (isBlockedByAll && firstOther !== undefined) return refuse('blocked-by', firstOther.name);
@@ -176,6 +177,8 @@ function addMembers(
     ...toAdd.map(({ index }) => addMember(state, room, index)),
     ...toAdd.map((it) => roomLine(room, it, 'joined', '')),
   ];
+
+  // The lines are in the members' names, but their space counts against the caller.
   return doneInRoom(state, latestMs, 'talking', name, '', causedBy(state, caller.index, changes));
 }
 

@@ -61,7 +61,8 @@ export const topic = defineCommand('topic', {
     }
 
     const action = newTopic === '' ? 'topic-cleared' : 'topic-set';
-    return doneInRoom(state, latestLineMs(state, room), action, room.name, '', [
+    const noUserName = '';
+    return doneInRoom(state, latestLineMs(state, room), action, room.name, noUserName, [
       { kind: 'setTopic', room: room.index, topic: newTopic },
       roomLine(room.index, caller, 'topic', newTopic),
     ]);

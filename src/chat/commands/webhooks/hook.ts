@@ -32,6 +32,8 @@ export const hook = defineCommand('hook', {
   parse(rest) {
     const parsed = parseHook(rest);
     if (isFault(parsed)) return parsed;
+
+    // The name of the webhook's bot is accepted too: `ci-bot` means `ci`.
     const name = hookOf(String(parsed['name']));
     if (!isHookName(name)) return fault(refusalText('bad-hook-name'));
 
