@@ -10,20 +10,30 @@ import {
   webhookReminder,
 } from './operator-command.ts';
 
-/** Bans an account, and ends its logins and its role. `note` is the reason, which the user sees. */
+/**
+ * Bans an account, ends its logins, and revokes any role as an administrator. `note` is the reason, which the
+ * user sees.
+ */
 export const ban = defineOperatorCommand('ban', {
   fields: { name: text, note: text },
   decide: withAccount((state, account, { note }) => {
     const person = {
       ...state.people.personOf(account.index),
       ban: note,
+      // Only an operator may lift this ban. If an administrator sent it, `administer` sets the flag
+      // afterwards.
       isBanByAdministrator: false,
       isAdministrator: false,
     };
 
-    const revoked = state.rules < VERSION_WITH.withdrawals ? [] : revokeInvitationsBy(state, account.index);
+    const revokedInvitations =
+      state.rules < VERSION_WITH.withdrawals ? [] : revokeInvitationsBy(state, account.index);
     return {
-      changes: [{ kind: 'setPerson', person }, ...revoked, ...endLogins(account, 'operator', null)],
+      changes: [
+        { kind: 'setPerson', person },
+        ...revokedInvitations,
+        ...endLogins(account, 'operator', null),
+      ],
       note,
     };
   }),

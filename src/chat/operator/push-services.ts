@@ -5,7 +5,7 @@ import { VERSION_WITH } from '../version-table.ts';
 import { defineOperatorCommand, type Parameter } from './operator-command.ts';
 
 const MAX_SERVICES = 10;
-/** A host name or a bracketed IPv6 address, followed by a port. */
+/** A host and a port, such as `push.example.org:443` or `[2001:db8::1]:443`. */
 const SERVICE = /^([a-z0-9.-]{1,253}|\[[0-9a-f:.]{2,45}\]):[1-9][0-9]{0,4}$/;
 
 const servicesParameter: Parameter<string> = {

@@ -93,6 +93,7 @@ const BYTE_ORDER_MARK = '\u{feff}';
 const IRC_GREETING = /^(?:CAP (?:LS|REQ)\b|NICK \S+$|PASS \S+$|USER \S+ \S+ \S+ )/i;
 
 const TAG = /^[A-Za-z0-9_-]{1,64}$/;
+/** The arguments of `credit`: `1000` or `1000|all`. */
 const CREDIT = /^(\d{1,9})(\|all)?$/;
 
 /** The parser for each command word. */

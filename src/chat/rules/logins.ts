@@ -75,6 +75,8 @@ export function refuseIfLockedOut(
   if (person.ban !== null) return refuse('banned', person.ban);
   if (person.oneTimePasswordUntilMs !== null)
     return refuse(person.oneTimePasswordUntilMs < state.atMs ? 'password-lapsed' : 'choose-password', name);
+
+  // The refusal `rests` tells the user to sign in through the provider again.
   if (isSsoExpired(state, person)) return refuse('rests', providerOf(state)?.name ?? '');
   return null;
 }
@@ -201,6 +203,7 @@ export type LoginProof =
       readonly passwordMatches: boolean;
     };
 
+/** The first byte of a proof in the log. */
 const NONE = 0;
 const FAILED = 1;
 const MATCHES = 2;

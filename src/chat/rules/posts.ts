@@ -52,6 +52,7 @@ export function claimParts(
   // No node submits such a command.
   if (partCount > MAX_PARTS) return changeNothing({ kind: 'unreadable' });
 
+  // Each part keeps the webhook busy for another second. Null means that it would be too far ahead.
   const busyUntilMs = busyAfterPost(hook, state.atMs, partCount);
   if (busyUntilMs === null) return refuse('hook-busy', '', MAX_BURST);
   return refuseIfNoSpaceForLine(state) ?? recordUse(state, { ...hook, busyUntilMs }, room.index);

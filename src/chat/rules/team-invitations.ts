@@ -43,7 +43,8 @@ export function inviteAll(state: ChatState, listed: Invitees, terms: Terms): Inv
   const { people, atMs } = state;
   if (!isValidList(listed)) return changeNothing({ kind: 'unreadable' });
 
-  // An address needs no invitation if an account has it, or if its invitation may have been emailed.
+  // An address needs no invitation if an account has it, or if its open invitation may have been emailed. A
+  // node sets `emailClaim` just before it hands that email to the mail server.
   const isOpen = ({ uses, untilMs }: Invitation): boolean => uses > 0 && untilMs >= atMs;
   const all = people.invitations.ascending();
   const emailed = new Set(all.filter((it) => isOpen(it) && it.emailClaim !== undefined).map(addressOf));

@@ -1,6 +1,7 @@
 /*
  * From version 7 of the rules on, an upload is sent at most once, and only by the account that uploaded it.
- * Every command that sends uploads has the field `ticket`, and calls `spendTicket`.
+ * A node permits each upload with a signed "ticket", which says who asked for it, and when. Every command
+ * that sends uploads repeats that in its field `ticket`, and calls `spendTicket`.
  */
 
 import { account, whole, type ValueOf } from '../schema/field.ts';
@@ -12,10 +13,17 @@ import type { StoredFile } from '../state/message-metadata.ts';
 import { VERSION_WITH } from '../version-table.ts';
 import { refuse, type Decision } from './command.ts';
 
-/** The uploader of a command's files, and the cluster time at which their oldest upload ticket was issued. */
+/**
+ * The field `ticket`: the uploader of a command's files, and the cluster time at which their oldest ticket
+ * was issued. It was `added` to commands that already existed, so it is undefined in older log entries.
+ */
 export const uploadTicket = added(group('ticket', { account, clusterMs: whole }));
 export type CommandTicket = ValueOf<typeof uploadTicket>;
 
+/**
+ * Each command with that field lists this in its `extensions`. The field is then refused until the cluster
+ * has upgraded to version 7, because older nodes could not read it.
+ */
 export const TICKET_EXTENSION = {
   sinceVersion: VERSION_WITH.spentUploads,
   isUsedBy: ({ ticket }: { readonly ticket?: CommandTicket }) => ticket !== undefined,
