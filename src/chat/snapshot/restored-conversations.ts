@@ -233,8 +233,8 @@ export class MessageBuilder {
   readonly #state: ChatState;
   readonly #conversations: ConversationBuilder;
   /** How many messages belong to no conversation, and how many references to such messages were read. */
-  #stored = 0;
-  #referenced = 0;
+  #storedCount = 0;
+  #referencedCount = 0;
   /**
    * Checksums over the IDs of those messages, and over the referenced IDs. Each is a 32-bit sum of the
    * scrambled IDs (`avalanche`), so the order in which they are read does not matter.
@@ -271,7 +271,7 @@ export class MessageBuilder {
       this.#markWaiting(id);
       return;
     }
-    this.#referenced += 1;
+    this.#referencedCount += 1;
     this.#referencedChecksum = (this.#referencedChecksum + avalanche(id)) | 0;
   }
 
@@ -280,8 +280,10 @@ export class MessageBuilder {
    * IDs match. Looking up every message would take longer than the rest of the restore.
    */
   checkReferences(): void {
-    if (this.#stored !== this.#referenced)
-      throw new SnapshotError(`${this.#stored} messages are in it, and ${this.#referenced} places for them`);
+    if (this.#storedCount !== this.#referencedCount)
+      throw new SnapshotError(
+        `${this.#storedCount} messages are in it, and ${this.#referencedCount} places for them`,
+      );
     if (this.#storedChecksum !== this.#referencedChecksum)
       throw new SnapshotError('it has places for other messages than are in it');
   }
@@ -349,7 +351,7 @@ export class MessageBuilder {
 
     this.#conversations.addMessage(id, line);
     if (line !== null) return;
-    this.#stored += 1;
+    this.#storedCount += 1;
     this.#storedChecksum = (this.#storedChecksum + avalanche(id)) | 0;
   }
 }

@@ -41,7 +41,9 @@ export class SnapshotRestore implements StateRestore {
   }
 
   add(piece: Uint8Array): void {
+    // Throws if this restore has already failed or finished.
     this.#activeBuilder();
+
     try {
       this.#splitter.add(piece);
     } catch (error) {
@@ -106,7 +108,7 @@ const SECTION: Readonly<Record<number, number>> = {
   [ITEM.end]: 8,
 };
 /** The section with the records of `StoredTables`. */
-const TABLES = 3;
+const TABLES_SECTION = 3;
 const HEAD_SECTION = 0;
 const LAST_SECTION = 8;
 /** Before the head, and for an item of an unknown kind. */
@@ -247,7 +249,7 @@ class StateBuilder {
   #sectionOf(kind: number): number {
     const section = SECTION[kind];
     if (section !== undefined) return section;
-    return this.#state.tables.withItem(kind) === undefined ? NO_SECTION : TABLES;
+    return this.#state.tables.withItem(kind) === undefined ? NO_SECTION : TABLES_SECTION;
   }
 
   #enterSection(section: number): void {
@@ -259,6 +261,7 @@ class StateBuilder {
       throw new SnapshotError('an item is of an unknown kind, or not in its place');
     }
 
+    // A client is completed when the next one begins, so the last one has to be completed here.
     if (section > this.#section) this.#clients.finishClient();
     this.#section = section;
   }
@@ -277,8 +280,12 @@ class StateBuilder {
     const state = this.#state;
     state.rules = rules;
     state.limits = limits.read(reader);
+
+    // These count the accounts and messages that were ever created. Later items fill in those that still
+    // exist.
     state.nameList.extendTo(reader.whole());
     state.messages.extendTo(reader.whole());
+
     state.clientUses = reader.whole();
     this.#expectedHash = reader.text();
   }
@@ -317,7 +324,7 @@ const RECORD_CHECKS: Readonly<Record<number, (state: ChatState, record: never) =
   // A departure is an account that is deleted, but has not left all its rooms yet.
   [Departure.item]: ({ accounts }, { account }: Departure) => accounts.get(account) === undefined,
   [Invitation.item]: ({ people }, { number }: Invitation) => number <= people.invitationsEver,
-  // Where the log records sign-ups, they have a limit of their own beside the actions.
+  // From version 8 on, the audit log keeps as many sign-ups as actions, and so can be twice as long.
   [AuditEntry.item]: ({ people, rules }, { number }: AuditEntry) =>
     number <= people.auditEntryCount &&
     people.auditLog.size <= MAX_AUDIT_ENTRIES * (rules < VERSION_WITH.teamInvitations ? 1 : 2),

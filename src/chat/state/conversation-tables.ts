@@ -253,6 +253,8 @@ export class ConversationTables implements ConversationScalars {
     room.members += delta;
     if (room.groupAccounts !== null) return addTo(this.#joinedGroups, account, delta);
 
+    // No list is stored empty. So an account without one is joining its first room, and a list is deleted
+    // when the account leaves its last.
     const joined = this.#joinedRooms.get(account);
     if (joined === undefined) this.#joinedRooms.set(account, [room.index]);
     else if (delta === 1) joined.push(room.index);

@@ -150,11 +150,14 @@ export function setMetadata(state: ChatState, { metadata }: { metadata: MessageM
   if (metadata.file !== before?.file) {
     if (before !== undefined && before.file !== null) {
       files.remove(before.message, line.share, before.file);
+
+      // Messages that repeat the file's address, such as forwarded ones, must be loaded again by devices.
       for (const [copy, head] of files.copies.of(before.message)) markStale(state, copy, head);
     }
     if (metadata.file !== null) files.add(metadata.message, line.share, metadata.file);
   }
 
+  // After an edit, this message may no longer repeat the address of another one's file.
   if (metadata.edit !== (before?.edit ?? NO_MESSAGE)) files.copies.forget(metadata.message);
   if (metadata.reactions !== before?.reactions) state.pendingChanges.reactions(metadata.message);
 }

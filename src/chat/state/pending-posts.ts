@@ -3,8 +3,9 @@
  * a post, and sends the same one with each retry. The rule answers a retry from this record, and stores
  * nothing.
  *
- * The rate limit bounds a webhook's live records to 180. Expired ones are removed by commands that run
- * anyway, so they cause no entry in the log of an idle chat.
+ * A webhook has at most 180 live records, because its rate limit allows 60 posts at once and 120 more in two
+ * minutes. Expired ones are removed by commands that run anyway, so they cause no entry in the log of an idle
+ * chat.
  */
 
 import type { AccountIndex } from '../ids.ts';
@@ -55,6 +56,7 @@ export class PendingPosts {
 
   constructor(tables: StoredTables) {
     this.#table = tables.of(PendingPost, keyOf);
+    // With an owner, the records are deleted with their bot's account. The index itself is not used here.
     this.#table.indexedByOwner((it) => it.account);
     this.#byExpiry = this.#table.indexedBy((it) => it.untilSecond);
   }

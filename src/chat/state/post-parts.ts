@@ -13,8 +13,8 @@ import { FLAG, type LineHead } from './messages/message-codec.ts';
 import type { Hook } from './settings-and-hooks.ts';
 
 /**
- * The most parts of one post. With its markup it can have 180 kB, and a part has 4 to 8 kB. It is below
- * `MAX_BURST`, or the rate limit would never admit the longest post.
+ * The most parts of one post. With its markup, a post can have 180 kB, which is 45 parts of the smallest
+ * size, 4 kB. Each part counts against the rate limit, so this must stay below that limit's `MAX_BURST`.
  */
 export const MAX_PARTS = 48;
 

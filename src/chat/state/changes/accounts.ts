@@ -79,10 +79,12 @@ export function deleteAccount(
   for (const device of state.accounts.get(index)?.devices ?? [])
     endDeviceLogin(state, { client: device, because: device === requester ? null : 'deleted' });
 
-  // Release its clients, and remove the account itself.
+  // Release its clients.
   const account = state.accounts.get(index);
   if (account === undefined) return;
   for (const client of account.clients) bindClient(state, client, null);
+
+  // Read the record again, because releasing a client may have replaced it with a copy.
   const current = state.accounts.get(index) ?? account;
   state.hash.remove(Account.fact(current));
   state.accounts.remove(index);
@@ -130,7 +132,8 @@ export function removeHookBot(
       setMembership(state, { room: index, account: bot, membership: null });
   deleteAccount(state, { account: bot, by: NO_CONNECTION });
 
-  // Otherwise a user could fill the memory for a day, with webhooks that post files and are then deleted.
+  // The records of sent uploads normally outlive their account. A bot's must not, or a user could fill the
+  // memory for a day, with webhooks that post files and are then deleted.
   if (state.rules >= VERSION_WITH.sharesByCreator) state.spentUploads.forget(bot);
 }
 

@@ -286,7 +286,10 @@ export function leavePairs(state: ChatState, account: AccountIndex): void {
 /** Creates the room with the next index. It has no members yet. */
 export function addRoom(state: ChatState, { room: newRoom }: { room: NewRoom }): void {
   const { conversations, hash } = state;
+
+  // `create` ignores the fields that have a default, such as the topic, so they are assigned afterwards.
   const room = Object.assign(Room.create({ ...newRoom, index: conversations.next }), newRoom);
+
   conversations.createdCount += 1;
   conversations.table.add(room.index, room);
   conversations.lines.open(room.index);
@@ -304,7 +307,8 @@ export function addRoomLine(
 ): void {
   addLine(state, room, line);
   state.roomsWithNewLines.add(room);
-  // Bots and many IRC clients never send a read mark.
+
+  // Writing counts as opening the room, because bots and many IRC clients never send a read mark.
   if (isText(line.kind)) markOpened(state, room, line.sender);
 
   // Members who block the sender do not get the line, so they need a notice instead. Blocks are rare.

@@ -56,7 +56,9 @@ export interface NewLine {
   readonly text: string | TextInPlace;
   /** Bits of `FLAG`. */
   readonly flags?: number;
-  /** What it counts against, if that is not the sender's present share. */
+  /**
+   * Whose share of the history it counts against when space runs out. The default follows from the sender.
+   */
   readonly share?: Share;
 }
 

@@ -8,6 +8,9 @@
  *
  * A message can also be received by a "device", a client that reads all its account's conversations by
  * position.
+ *
+ * A message of a conversation (a "line") is also marked as "waiting" in the message store, wherever it is.
+ * Once it is received, it loses that mark and stays as history.
  */
 
 import { textInPlace, type TextInPlace } from '../../bytes/byte-writer.ts';
@@ -271,6 +274,7 @@ export function removeFromMailbox(
   const size = mailbox?.size;
   mailbox?.remove(message);
   if (mailbox?.size === size) return;
+
   state.hash.remove(mailboxFact(from, message));
   onReceived(state, from, message);
 }
@@ -309,12 +313,15 @@ function onLineReceived(state: ChatState, recipient: AccountIndex, id: MessageId
   }
 
   state.messages.mark(id, 'received');
+  // History is limited by conversation and by `share`, which for a direct message is usually its sender.
   state.conversations.history.add(head.conversation, head.share, bytes);
 }
 
 /** Lets the sender's online devices show that the message was received. */
 function notifySender(state: ChatState, { sender, conversation }: LineHead): void {
   if (!state.presence.online.has(sender)) return;
+
+  // Their nodes then send the conversation's "marks": how far it has been read and received.
   if ((state.accounts.get(sender)?.devices.length ?? 0) > 0) state.pendingChanges.marks(sender, conversation);
 }
 
@@ -331,8 +338,8 @@ export function dropMail(state: ChatState, { mail }: { mail: readonly MailboxEnt
 
 /** Removes the message from its mailbox and conversation, unless it was read meanwhile. */
 function dropUnread(state: ChatState, account: AccountIndex, id: MessageId): void {
-  // Only a conversation's line is ever marked as waiting. A message from before conversations existed is
-  // stored only for the mailbox, so taking it out of there removes it.
+  // Two kinds of message are not marked as waiting. A line that was received meanwhile is in no mailbox, and
+  // stays. A message from before conversations existed is removed by taking it out of its mailbox.
   if (!state.messages.isWaiting(id)) return removeFromMailbox(state, { from: account, message: id });
 
   const mailbox = state.accounts.write(account)?.mailbox;

@@ -32,7 +32,10 @@ export function setRules(
 
   if (!change.withConversations || conversations.firstLine !== NO_MESSAGE) return;
   conversations.firstLine = state.nextMessage;
+  // No earlier message is history, so retention has nothing to remove up to here.
   conversations.trimmedTo = state.messages.length;
+
+  // Who is online is tracked only from now on, so every account must be checked once.
   for (const { index } of state.accounts.values()) state.presence.markDirty(index);
 }
 

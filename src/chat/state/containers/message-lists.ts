@@ -2,6 +2,9 @@
  * Three containers of message IDs. `IdList` is a sorted list that is cheap to copy. `LineIndex` keeps one
  * such list for the lines (messages and events) of each conversation. `InFlightQueue` has the messages that
  * were sent to one connection and are not acknowledged yet.
+ *
+ * `countEntries` and `countCopy` only meter work, so that a long query knows when to yield. `countCopy` has
+ * the smaller unit, which is the cost of reading one element of an array.
  */
 
 import { NO_MESSAGE, type AccountIndex, type ConversationIndex, type MessageId } from '../../ids.ts';
@@ -28,7 +31,7 @@ const NO_TAIL: MessageId[] = [];
  * that grows first appends to the shared tail. The other one copies the tail when it grows.
  */
 export class IdList {
-  /** The full chunks. Immutable. */
+  /** Each began as a full tail. Removing an ID from within one replaces it with a shorter copy. */
   #chunks = NO_CHUNKS;
   /** How many IDs were removed from the start of the first chunk, or of the tail if there are no chunks. */
   #removedAtFront = 0;
@@ -81,9 +84,9 @@ export class IdList {
 
     // Take out the chunks that have IDs above the lowest new one, and the tail. Then add all of them back in
     // order, with the new IDs.
-    let fullChunks = this.#chunks.length;
-    while (fullChunks > 0 && (this.#chunks[fullChunks - 1]?.at(-1) ?? 0) > first) fullChunks -= 1;
-    const following = this.#takeFrom(fullChunks);
+    let keptChunks = this.#chunks.length;
+    while (keptChunks > 0 && (this.#chunks[keptChunks - 1]?.at(-1) ?? 0) > first) keptChunks -= 1;
+    const following = this.#takeFrom(keptChunks);
     for (const id of [...following, ...sorted].sort((a, b) => a - b)) this.add(id);
   }
 
@@ -160,11 +163,11 @@ export class IdList {
     for (const ids of this.lists) yield* ids;
   }
 
-  /** Removes and returns everything after the first `fullChunks` chunks. */
-  #takeFrom(fullChunks: number): readonly MessageId[] {
-    const removed = this.lists.slice(fullChunks).flat();
-    this.#chunks = fullChunks === 0 ? NO_CHUNKS : this.#chunks.slice(0, fullChunks);
-    if (fullChunks === 0) this.#removedAtFront = 0;
+  /** Removes and returns everything after the first `keptChunks` chunks. */
+  #takeFrom(keptChunks: number): readonly MessageId[] {
+    const removed = this.lists.slice(keptChunks).flat();
+    this.#chunks = keptChunks === 0 ? NO_CHUNKS : this.#chunks.slice(0, keptChunks);
+    if (keptChunks === 0) this.#removedAtFront = 0;
     this.#tail = NO_TAIL;
     this.#tailSize = 0;
     this.#size -= removed.length;
