@@ -16,12 +16,17 @@ const ASSET_CACHE = 'conclave';
 const LOAD_TIMEOUT_MS = 15_000;
 
 /** Resolves with a worker that has loaded, or with null if its script cannot be had now. */
-export const startWorker = async (): Promise<Worker | null> =>
-  (await loadWorker()) ?? ((await cacheFromOtherNode()) ? loadWorker() : null);
+export const startWorker = async (): Promise<Worker | null> => {
+  const fromOwnNode = await loadWorker();
+  return fromOwnNode ?? ((await cacheFromOtherNode()) ? loadWorker() : null);
+};
 
 async function loadWorker(): Promise<Worker | null> {
   const worker = new Worker(trustedScriptUrl(HIGHLIGHTER.address), { type: 'module' });
-  return (await nextAnswer(worker, LOAD_TIMEOUT_MS)) === null ? null : worker;
+
+  // The worker posts an empty message as soon as it has loaded.
+  const readyMessage = await nextAnswer(worker, LOAD_TIMEOUT_MS);
+  return readyMessage === null ? null : worker;
 }
 
 /** Returns whether the script is now in the cache. A page on plain HTTP has no such cache. */
@@ -30,6 +35,8 @@ async function cacheFromOtherNode(): Promise<boolean> {
 
   const { address, integrity } = HIGHLIGHTER;
   const headers = { 'content-type': 'text/javascript', 'content-security-policy': "default-src 'none'" };
+
+  // The first node is the page's own, which has just failed.
   for (const { url } of webNodes().slice(1)) {
     try {
       // With `integrity`, the request fails unless the script is the one that the page was built with.

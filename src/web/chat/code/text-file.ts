@@ -69,8 +69,10 @@ async function firstBytesOf(body: ReadableStream<Uint8Array>): Promise<Uint8Arra
 function decode(bytes: Uint8Array): Beginning {
   const isWhole = bytes.length <= MAX_BYTES;
   // With `stream`, a character that the limit has cut in two is dropped.
-  const decodeAs = (encoding: string, fatal = false): string =>
-    new TextDecoder(encoding, { fatal }).decode(bytes.subarray(0, MAX_BYTES), { stream: !isWhole });
+  const decodeAs = (encoding: string, throwsIfInvalid = false): string =>
+    new TextDecoder(encoding, { fatal: throwsIfInvalid }).decode(bytes.subarray(0, MAX_BYTES), {
+      stream: !isWhole,
+    });
 
   let text: string;
   try {

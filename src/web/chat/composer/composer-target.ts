@@ -105,7 +105,7 @@ function useSavedTarget(conversation: Conversation, session: ChatSession, drafts
   const [repliedTo, setRepliedTo] = useState<ConversationLine | null>(null);
   const [edited, setEdited] = useState<ConversationLine | null>(null);
 
-  // An edit keeps the version from which it began.
+  // An edit keeps the version from which it began. The current one only shows that the message still exists.
   const editing = useCurrentVersion(edited, session) && edited;
   const replyingTo = useCurrentVersion(repliedTo, session);
 
@@ -149,7 +149,9 @@ function useSavedTarget(conversation: Conversation, session: ChatSession, drafts
 /** Returns a message as it is now; null if it was deleted or removed, or if there is none. */
 function useCurrentVersion(line: ConversationLine | null, session: ChatSession): ConversationLine | null {
   const state = session.state.value;
-  // The session keeps quotes current, even those that the loaded history lacks. It drops the stale ones.
+
+  // The loaded history may lack the message, so it is loaded as a quote, which the session keeps current.
+  // `quote` is undefined while it has to be loaded (again), and null if the user can no longer see it.
   const quote = line === null ? null : state.quoted.get(line.id);
   useEffect(() => {
     if (line !== null && quote === undefined)

@@ -263,14 +263,15 @@ export function lastEmoji(
   return { start: text.length - typed.length, emoji: expandEmojiCodes(typed, categories) };
 }
 
-const CODE = /(?<!\w):[\w+-]+:/;
+/** Matches a code such as `:tada:`, but not the `:30:` in `10:30:15`. */
+const ANY_CODE = /(?<!\w):[\w+-]+:/;
 
 /**
  * Whether a line of the history may contain a code such as `:tada:`. Only lines of the kind `notice`, which
  * webhooks and bots write, do. The composer replaces a code as it is typed.
  */
 const hasCodes = (line: ConversationLine | null | undefined): boolean =>
-  line?.kind === 'notice' && CODE.test(line.text);
+  line?.kind === 'notice' && ANY_CODE.test(line.text);
 
 /**
  * Returns a function that gives a line's text with emoji in place of their codes. Loads the emoji list only
@@ -280,6 +281,7 @@ export function useEmojiCodes(
   lines: readonly (ConversationLine | null | undefined)[],
 ): (line: ConversationLine) => string {
   const isNeeded = lines.some(hasCodes);
+  // This state only causes another render once the list is in the cache.
   const [, setIsLoaded] = useState(false);
   useEffect(() => {
     if (isNeeded) void loadEmoji().then(() => setIsLoaded(true));

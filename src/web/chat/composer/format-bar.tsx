@@ -41,6 +41,8 @@ export function formatByShortcut(event: KeyboardEvent, field: HTMLTextAreaElemen
   // With Shift, the key of a digit types a sign that differs among layouts, so its place counts.
   const { code, ctrlKey, metaKey, altKey, shiftKey } = event;
   const key = /^Digit(\d)$/.exec(code)?.[1] ?? event.key;
+
+  // The character is empty unless Ctrl or ⌘ is down. Shift is left out here, and compared below.
   const character = shortcutKey({ key, code, ctrlKey, metaKey, altKey, shiftKey: false }).toUpperCase();
 
   const format = FORMATS.find(({ keys }) => keys === (shiftKey ? `Shift+${character}` : character));
@@ -59,7 +61,10 @@ export function FormatBar({ field }: { readonly field: RefObject<HTMLTextAreaEle
     if (next === undefined && event.key !== 'Escape') return;
 
     event.preventDefault();
-    (next === undefined ? field.current : buttons.at(next))?.focus();
+
+    // Escape returns to the field. The index -1 is the last button.
+    const target = next === undefined ? field.current : buttons.at(next);
+    target?.focus();
   };
 
   return (

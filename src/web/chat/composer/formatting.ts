@@ -1,4 +1,7 @@
-/* Computes the edits that add or remove markup around the selection. `format-bar.tsx` applies them. */
+/*
+ * Computes the edits that add or remove markup around the selection. `format-bar.tsx` applies them.
+ * A mark is what stands on each side of formatted words, such as `**`. Its sign is its character, here `*`.
+ */
 
 import { codeIn } from '../../../chat/text/code-spans.ts';
 import { isUnspaced, isWordChar } from '../../../chat/text/letters.ts';
@@ -43,11 +46,12 @@ export function toggleMark(selected: Selected, mark: string): Replacement {
     if (isMarked) return { start, end, parts: [lead, withoutMark(words, mark), trail] };
 
     // The selection leaves out the other marks, so that typing continues between them.
-    const others = sign.repeat(signsAround(words, sign));
-    const inner = words.slice(others.length, words.length - others.length);
-    return { start, end, parts: [lead + mark + others, inner, others + mark + trail] };
+    const otherMarks = sign.repeat(signsAround(words, sign));
+    const inner = words.slice(otherMarks.length, words.length - otherMarks.length);
+    return { start, end, parts: [lead + mark + otherMarks, inner, otherMarks + mark + trail] };
   }
 
+  // Several lines lose the mark if all have it. Otherwise those without it get it.
   const toggled = lines.map(({ lead, words, trail }) => {
     if (isMarked) return lead + withoutMark(words, mark) + trail;
     if (words === '' || hasMark(words, mark)) return lead + words + trail;
@@ -64,6 +68,7 @@ function splitLine(line: string): Readonly<Record<'lead' | 'words' | 'trail', st
 
 /** Extends a selection to the ends of its words, because a mark within a word is plain text. */
 function withWholeWords({ text, start, end }: Selected): Selected {
+  // Scripts without spaces, such as Chinese, have no ends of words to look for.
   const isLetterAt = (at: number): boolean => isWordChar(text.charAt(at)) && !isUnspaced(text.charAt(at));
   const isInWord = (at: number): boolean => isLetterAt(at - 1) && isLetterAt(at);
 

@@ -24,6 +24,7 @@ export function linkOver(text: string, start: number, end: number, pasted: strin
   const words = selected.trim();
   if (words === '' || !/^https?:\/\/\S+$/.test(pasted.trim())) return null;
 
+  // In `[label](https://…)`, the label is followed by `](http`, and the address follows `](`.
   const isInLinkLabel = /^[^[\n]*\]\(http/.test(text.slice(end));
   const isLinkAddress = text.endsWith('](', start);
   if (!isWithinProse(text, start, end) || isInLinkLabel || isLinkAddress) return null;
@@ -32,6 +33,9 @@ export function linkOver(text: string, start: number, end: number, pasted: strin
   const link = `[${words}](${pasted.trim().replaceAll('(', '%28').replaceAll(')', '%29')})`;
   const [first, second] = markup(link);
   const parsesAsOneLink = first?.type === 'link' && second === undefined;
+
+  // The selected spaces around the words stay. A function keeps `replace` from interpreting a `$` in the
+  // link.
   return parsesAsOneLink ? selected.replace(words, () => link) : null;
 }
 
