@@ -105,6 +105,7 @@ interface FirstMessages {
 /** Creates the conversation when a message is sent, and then moves on to it with the draft. */
 function useFirstMessages({ others, state, session, drafts }: NewGroupViewProps): FirstMessages {
   const address = newGroupAddress(others);
+  // The conversation has no name yet, so its draft is stored under a key such as `/new/ann,ben`.
   const draftKey = address.slice(1);
   const [problem, setProblem] = useState('');
   const [waiting, setWaiting] = useState<readonly string[]>([]);
@@ -113,7 +114,8 @@ function useFirstMessages({ others, state, session, drafts }: NewGroupViewProps)
 
   const moveOnTo = (room: string): void => {
     drafts.move(draftKey, room);
-    if (location.hash !== address) return;
+    const hasLeftView = location.hash !== address;
+    if (hasLeftView) return;
 
     // The browser's own event comes later, and a key pressed before it would go to the old draft.
     location.replace(conversationAddress(room));
@@ -148,7 +150,9 @@ function useFirstMessages({ others, state, session, drafts }: NewGroupViewProps)
     queue.push({ text, held: drafts.hold(draftKey, text) });
     setWaiting(queue.map((message) => message.text));
     setProblem('');
-    if (queue.length === 1) void create();
+
+    const isFirstMessage = queue.length === 1;
+    if (isFirstMessage) void create();
   };
   return { draftKey, waiting, problem, send };
 }

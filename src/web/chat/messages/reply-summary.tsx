@@ -32,7 +32,8 @@ export function RepliesProvider({ conversation, state, children }: RepliesProvid
   const { pages } = conversation.excerpt ?? conversation;
   const replies = useMemo(() => summarizeReplies(pages), [pages]);
 
-  // The room's read mark soon passes replies that the user has not opened, so its first value is kept.
+  // The room's read mark soon passes replies that the user has not opened, so its first value is kept. Until
+  // that is known, `Infinity` stands in for it.
   const readAtOpening = useRef(Infinity);
   const hasReadMark = state.isLoaded && conversation.isPreview !== true && conversation.readUpTo > 0;
   if (hasReadMark && readAtOpening.current === Infinity) readAtOpening.current = conversation.readUpTo;

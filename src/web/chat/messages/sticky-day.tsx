@@ -17,11 +17,11 @@ export function StickyDay({ scroller }: { readonly scroller: RefObject<HTMLEleme
     const update = (): void => {
       const rows = element.querySelectorAll<HTMLElement>('[data-time]');
       const { top } = element.getBoundingClientRect();
-      const row = rows[countRowsAbove(rows, 'top', top) - 1];
-      const time = row?.dataset['time'];
+      const topRow = rows[countRowsAbove(rows, 'top', top) - 1];
+      const time = topRow?.dataset['time'];
 
       // The row may be the day's own divider, whose label is still in view.
-      const label = row?.matches('.day') ? row.firstElementChild : null;
+      const label = topRow?.matches('.day') ? topRow.firstElementChild : null;
       const isLabelInView = label !== null && label.getBoundingClientRect().top >= top;
       setDay(time === undefined || isLabelInView ? '' : dayName(time));
     };

@@ -76,7 +76,10 @@ function useFetchedThread(
   const [ids, setIds] = useState<readonly number[]>([rootId]);
   const [isLoaded, setIsLoaded] = useState(false);
 
-  // Reloads after a gap or with the quotes, because lines may have been missed or removed.
+  // The thread is loaded again in three cases:
+  // - `gaps`: the page has missed some lines of the conversation.
+  // - `reloads`: the session has dropped cached messages that may be stale.
+  // - `orphanId`: a new reply's parent is not loaded, so only the cluster knows whether it is in this thread.
   const orphanId = useMemo(() => lastOrphanReply(conversation, rootId), [conversation.pages, rootId]);
   useAsyncEffect([rootId, session, conversation.gaps, state.reloads, orphanId], async (isCurrent) => {
     // `state.quoted` is the cache of the messages that replies quote, and the session applies edits and
@@ -95,7 +98,9 @@ function useFetchedThread(
       );
       // Without its first message, the cluster does not find the thread, which then has no lines.
       if (!isCurrent() || (reply.code !== 'ok' && reply.code !== 'not-found')) return;
+
       addLines(reply.lines.flatMap((fields) => parseConversationLine(fields) ?? []));
+      // The first load shows each page at once. A later one keeps the old list until it is complete.
       if (!isLoaded) setIds(lines.map(({ id }) => id));
       cursor = /^more(\|\d+)/.exec(reply.text)?.[1];
     }

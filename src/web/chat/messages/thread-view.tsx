@@ -64,6 +64,7 @@ interface ThreadViewProps {
   readonly onClose: () => void;
 }
 
+/** Within the panel, no message gets a button such as "3 replies". */
 const NO_REPLIES = new Map();
 /** A `Watch` that does nothing. A thread is always rendered in full, because few threads are long. */
 const watchNothing = () => (): void => undefined;
@@ -113,6 +114,7 @@ export function ThreadView(props: ThreadViewProps): JSX.Element {
 
     target.replyTo(null);
     setAlsoSendsToRoom(false);
+    // The position is measured from the bottom, so 0 is the newest reply.
     scroller.current?.scrollTo({ top: 0, behavior: 'instant' });
   };
 

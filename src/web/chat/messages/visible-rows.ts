@@ -63,6 +63,7 @@ export function useVisibleRows(
     }
 
     const { first, last } = rowsOnScreen(scroller.current);
+
     // The seen range continues if the user scrolled, or if the top row is the same. It restarts if new lines
     // pushed the rows up, which does not change the scroll position (measured from the bottom).
     const { scrollTop } = scroller.current;
@@ -70,6 +71,7 @@ export function useVisibleRows(
     tracker.range = {
       first,
       last,
+      // After a jump, the old `from` is infinite, so the range restarts in either case.
       from: continues ? Math.min(first, tracker.range.from) : first,
       isAtEnd: false,
     };
