@@ -262,7 +262,9 @@ export function withChats(state: ChatState, chats: readonly Chat[], stateAtReque
       const local = state.conversations.get(key) ?? newConversation(chat.name);
       // Without a new line, the summary is current even if its `last` is lower, because lines can be removed.
       const last = hasNewLine(key) ? local.last : Math.min(local.last, chat.last);
-      // A marking as unread replaces the read mark here, and the cluster's own may be lower.
+
+      // `withChat` keeps the higher read mark. So the local one is dropped if it is uncertain, or if it only
+      // stands for a marking as unread (`unreadFrom`).
       const readUpTo = local.hasUncertainMark || local.unreadFrom > 0 ? chat.readUpTo : local.readUpTo;
       const merged = withChat({ ...local, last, readUpTo }, chat, me);
       return [key, { ...merged, isPreview: undefined, hasUncertainMark: undefined }];
@@ -457,9 +459,11 @@ export function withRooms(state: ChatState, list: readonly Room[]): ChatState {
 function withRoomChange(state: ChatState, line: ConversationLine): ChatState {
   const { conversation, kind, from, text } = line;
   const event = kind === 'room' ? roomEventIn(text) : null;
-  // The room may have been renamed again since. The line has its current name.
   if (event?.kind === 'renamed') {
+    // The room may have been renamed again since. The line has its current name.
     const renamed = withRename(state, event.from, conversation);
+
+    // The read mark under either name may be another room's, so the next list of conversations decides it.
     return [event.from, conversation]
       .filter((name) => renamed.conversations.has(keyOf(name)))
       .reduce(

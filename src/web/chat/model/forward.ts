@@ -32,6 +32,7 @@ const encodedBytes = (text: string): number => new TextEncoder().encode(escapeTe
 
 /** Formats a text as a block quote, and shortens it until it fits into `maxBytes`. */
 function quoteOf(text: string, maxBytes: number): string {
+  // Escaping and the quote's markers make the size hard to predict, so each round cuts off another fifth.
   for (let maxLength = text.length; ; maxLength = Math.floor(maxLength * 0.8)) {
     // Does not cut a surrogate pair in half.
     const start = text.slice(0, maxLength).replace(/\p{Cs}$/u, '');

@@ -58,6 +58,7 @@ export const displayName = (people: ChatState['people'], name: string): string =
 export function shownName(people: ChatState['people'], name: string): string {
   const formerName = formerNameIn(name);
   if (formerName !== null) return say('{name} (former user)', { name: formerName });
+
   const shown = displayName(people, name);
   const person = people.get(keyOf(name));
   return person !== undefined && isUnclear(person, lookAlikesIn(people)) ? `${shown} (${name})` : shown;
@@ -150,6 +151,8 @@ export function deriveAccountName(typed: string): AccountNames {
   const plain = foldForSearch(name);
   // A name in two scripts would lose half of its letters.
   const hasOtherScript = /[^\p{Script=Latin}\p{N}\p{P}\p{S}\s]/u.test(plain);
+
+  // The match runs from the first word character to the last, so `.ann.lee-` gives `ann.lee`.
   const [account = ''] = /\w(?:.*\w)?/.exec(plain.replaceAll(/[^a-z0-9_-]+/g, '.')) ?? [];
   return {
     account: hasOtherScript ? '' : account.slice(0, MAX_ACCOUNT_LENGTH),
@@ -157,6 +160,6 @@ export function deriveAccountName(typed: string): AccountNames {
   };
 }
 
-/** Suggests another account name after one was taken: `ann2`, `ann3`, … */
+/** Suggests another account name after one was taken: `ann2`, `ann3`, … It leaves room for four digits. */
 export const nextAccountName = (taken: string): string =>
   taken.slice(0, MAX_ACCOUNT_LENGTH - 4).replace(/\d{0,3}$/, (digits) => `${Number(digits || 1) + 1}`);

@@ -94,7 +94,9 @@ export const outgoingOf = (
 /** Returns the conversations of the messages that these texts reply to or edit. */
 export const conversationsById = (outgoing: readonly Outgoing[]): ConversationsById =>
   Object.fromEntries(
-    outgoing.flatMap(({ to, about, changes: id = about }) => (id > 0 ? [[id, to] as const] : [])),
+    outgoing.flatMap(({ to, about, changes: targetId = about }) =>
+      targetId > 0 ? [[targetId, to] as const] : [],
+    ),
   );
 
 /**

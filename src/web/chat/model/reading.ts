@@ -78,8 +78,12 @@ export function hasUnreadBefore(conversation: Conversation, id: number, me: stri
   const lastRead = lastReadId(conversation, me);
   const oldestLoadedId = firstId(pages) ?? Infinity;
   const unread = othersMessagesAfter(conversation, lastRead, me);
+
+  // Either the line is older than the loaded ones, so nothing is known, or a loaded unread one precedes it.
   if (id < oldestLoadedId || (unread[0]?.id ?? Infinity) < id) return true;
-  if (older === 'nothing' || oldestLoadedId <= lastRead) return false;
+
+  const areAllUnreadLoaded = older === 'nothing' || oldestLoadedId <= lastRead;
+  if (areAllUnreadLoaded) return false;
 
   // The line at the read mark is not loaded, so unread messages may precede the loaded ones. The cluster's
   // unread count rules that out only if it is exact, and no higher than the loaded count.

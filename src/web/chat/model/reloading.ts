@@ -71,6 +71,9 @@ export function withReloaded(
 
   const newExcerpt =
     excerpt === null || excerptPages.length === 0 ? null : { ...excerpt, pages: excerptPages };
+
+  // The conversation also records which operator deleted a message. Those records are replaced in the range
+  // too.
   return withDeletions({ ...conversation, pages, excerpt: newExcerpt }, lines, ({ id }) =>
     isWithin(id, range),
   );

@@ -23,9 +23,12 @@ const addUmlautE = (text: string): string =>
  * make the name invalid.
  */
 export function roomName(typed: string): string {
+  // The pattern matches the Latin letters outside A to Z. Folding gives lower case, so `É` first becomes `e`.
   const name = addUmlautE(typed.normalize('NFC')).replaceAll(/(?![a-z])\p{Script=Latin}/giu, (letter) =>
     letter === letter.toLowerCase() ? foldForSearch(letter) : foldForSearch(letter).toUpperCase(),
   );
+
+  // An apostrophe does not split a word, so `Ann's room` becomes `#Anns-room`.
   const words = name.replaceAll(/['’]/g, '').match(/[\p{L}\p{M}\p{N}_.-]+/gu) ?? [];
   return `#${words.join('-')}`;
 }
@@ -35,6 +38,7 @@ export const MAX_NAME = 33;
 
 /** Suggests the name of a room with this display name. Empty if it has no Latin spelling, as for `日本語`. */
 export function suggestedName(displayName: string): string {
+  // The cut may leave dots or hyphens at the end, which are removed. The lookbehind keeps that search linear.
   const name = roomName(displayName)
     .toLowerCase()
     .slice(0, MAX_NAME)

@@ -178,19 +178,20 @@ export function joinTexts(
     if (kind !== 'joined') continue;
     names.push(shown(from));
 
-    // An addition has two lines.
+    // If somebody added the user, the join is followed by a second line, which says who did.
     const addition = additionAt(lines, index);
     const nextIndex = index + (addition === undefined ? 1 : 2);
     const next = lines[nextIndex];
-    const isLast =
+    const endsGroup =
       next?.kind !== 'joined' ||
       !isSameDay(next.time, time) ||
       additionAt(lines, nextIndex)?.from !== addition?.from;
 
+    // Of those two lines, only the second can get the sentence.
     texts.set(id, null);
-    const sentence = isLast ? joinSentence(names, addition && shown(addition.from)) : null;
+    const sentence = endsGroup ? joinSentence(names, addition && shown(addition.from)) : null;
     texts.set(addition?.id ?? id, sentence);
-    if (isLast) names = [];
+    if (endsGroup) names = [];
   }
   return texts;
 }

@@ -46,9 +46,10 @@ export function currentThreadLines(
 export function lastOrphanReply({ pages }: Pick<Conversation, 'pages'>, rootId: number): number {
   const lines = pages.flatMap((page) => page.lines);
   const loadedIds = new Set(lines.map(({ id }) => id));
-  return (
-    lines.findLast((line) => isReply(line) && line.about > rootId && !loadedIds.has(line.about))?.id ?? 0
-  );
+
+  // `about` is the ID of a reply's parent. Every reply in the thread has a higher ID than the root.
+  const orphan = lines.findLast((line) => isReply(line) && line.about > rootId && !loadedIds.has(line.about));
+  return orphan?.id ?? 0;
 }
 
 /** A thread whose first message has expired, was purged, or is hidden from the user. */
