@@ -69,6 +69,9 @@ function useGroups(
     const lines = showsThreads ? threads.lines.filter(({ id, thread }) => id !== thread) : entriesOf(state);
     // Sorts by time, because an import assigns IDs room by room.
     const sorted = lines.toSorted((a, b) => Date.parse(b.time) - Date.parse(a.time) || b.id - a.id);
+
+    // Given the user's name, each mention gets its own row. The list of threads has only one row for each
+    // thread.
     return groupsOf(sorted, showsThreads ? null : me);
   }, [showsThreads, threads.lines, activity?.lines, activity?.muted, me]);
 

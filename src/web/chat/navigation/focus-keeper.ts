@@ -19,50 +19,60 @@ interface Step {
 
 /** Starts watching the focus, for the life of the page. */
 export function keepFocus(): void {
-  /** The way up from the element that had the focus last. It is empty after a click on the background. */
+  /**
+   * The way up from the element that had the focus last, which is `steps[0].child`. It is empty after a click
+   * on the background.
+   */
   let steps: readonly Step[] = [];
   /** Whether that element has lost the focus, and no other has accepted it yet. */
   let isLost = false;
 
-  const remember = (): void => {
+  const recordFocus = (): void => {
     const { activeElement } = document;
     if (!(activeElement instanceof HTMLElement) || activeElement === document.body) return;
     steps = stepsFrom(activeElement);
     isLost = false;
   };
 
-  const check = (): void => {
-    // A window in the background gets no focus events.
-    if (document.activeElement !== steps[0]?.child) remember();
-    const focused = steps[0]?.child;
-    if (focused === undefined) return;
+  const restoreIfLost = (): void => {
+    // A window in the background gets no `focusin`, so the focus may have moved unnoticed.
+    const hasFocusMoved = document.activeElement !== steps[0]?.child;
+    if (hasFocusMoved) recordFocus();
 
-    // The main panel holds the keyboard's focus only while its content is loading.
-    if (focused.matches('main:focus-visible')) focusQuietly(mainEntries(focused));
+    const lastFocused = steps[0]?.child;
+    if (lastFocused === undefined) return;
 
-    isLost ||= !isUsable(focused);
+    // The keyboard's focus waits on `<main>` while that is loading. It moves on as soon as there is a place
+    // for it inside, such as the composer.
+    const isWaitingOnMain = lastFocused.matches('main:focus-visible');
+    if (isWaitingOnMain) focusQuietly(mainEntries(lastFocused));
+
+    isLost ||= !isUsable(lastFocused);
     if (!isLost) return;
+
+    // The element itself may be usable again since an earlier attempt. Otherwise each of its ancestors is
+    // searched, the nearest first.
     const isRestored =
-      focusQuietly([focused]) || steps.some((step) => focusQuietly(candidatesAt(step, steps)));
-    if (isRestored) remember();
+      focusQuietly([lastFocused]) || steps.some((step) => focusQuietly(candidatesAt(step, steps)));
+    if (isRestored) recordFocus();
   };
 
-  // Only the layout shows that an element is hidden. That check waits for the next frame, which needs the
-  // layout anyway.
+  // A removed or disabled element is handled at once. Only the layout shows that one is hidden, so that check
+  // waits for the next frame, which needs the layout anyway.
   let frame = 0;
-  const checkSoon = (): void => {
+  const onPageChange = (): void => {
     const focused = steps[0]?.child;
-    if (focused?.isConnected === false || focused?.matches(':disabled') === true) check();
+    if (focused?.isConnected === false || focused?.matches(':disabled') === true) restoreIfLost();
     cancelAnimationFrame(frame);
-    frame = requestAnimationFrame(check);
+    frame = requestAnimationFrame(restoreIfLost);
   };
 
-  addEventListener('focusin', remember);
+  addEventListener('focusin', recordFocus);
   addEventListener('pointerdown', () => {
     steps = [];
   });
-  addEventListener('resize', checkSoon);
-  new MutationObserver(checkSoon).observe(document.body, {
+  addEventListener('resize', onPageChange);
+  new MutationObserver(onPageChange).observe(document.body, {
     subtree: true,
     childList: true,
     attributeFilter: ['class', 'disabled', 'hidden', 'open'],
@@ -78,7 +88,10 @@ function stepsFrom(element: HTMLElement): readonly Step[] {
   return steps;
 }
 
-/** The user did not ask for this move, so it neither scrolls nor opens an on-screen keyboard. */
+/**
+ * Focuses the first candidate that accepts it, and returns whether one did. The user did not ask for this
+ * move, so it neither scrolls nor opens an on-screen keyboard.
+ */
 const focusQuietly = (candidates: readonly HTMLElement[]): boolean =>
   focusFirst(
     candidates.filter((candidate) => !opensKeyboard(candidate)),

@@ -31,11 +31,12 @@ function focusNextRegion(direction: 'forwards' | 'backwards'): boolean {
     (region) => isUsable(region) && !region.contains(focused),
   );
 
+  // The regions are in document order. Going forwards, those after the focus come first, and then the earlier
+  // ones.
   const earlier = others.filter((region) => precedes(region, focused));
   const ahead = [...others.slice(earlier.length), ...earlier];
-  return (direction === 'forwards' ? ahead : ahead.toReversed()).some((region) =>
-    focusFirst(entriesOf(region)),
-  );
+  const candidates = direction === 'forwards' ? ahead : ahead.toReversed();
+  return candidates.some((region) => focusFirst(entriesOf(region)));
 }
 
 /** Returns the elements at which the focus can enter a region, the best first. */

@@ -19,13 +19,14 @@ export interface Names {
   readonly shown: (name: string) => string;
   readonly isPerson: (name: string) => boolean;
   readonly isBot: (name: string) => boolean;
-  /** See `accountLabel`. */
+  /** "Deactivated" or "Administrator"; empty for other accounts. */
   readonly label: (name: string) => string;
-  /** See `pauseText`. */
+  /** The text that says that an account has paused its notifications; empty if it has not. */
   readonly pause: (name: string) => string;
   readonly isRoom: (name: string) => boolean;
   /** The display name of a room, with its `#`. */
   readonly title: (room: string) => string;
+  /** Turns the names of rooms in a parsed message into links. */
   readonly linkRooms: RoomLinker;
   /** All rooms that the user can see, without the `#`. */
   readonly rooms: readonly Mentionable[];

@@ -24,7 +24,8 @@ export function PagedList({ rows, class: className, isBusy, more, onMore }: Page
   useLayoutEffect(() => {
     if (press.current === null) return;
     const { button, rowCount } = press.current;
-    if (rows.length <= rowCount && onMore !== null) return;
+    const isStillLoading = rows.length <= rowCount && onMore !== null;
+    if (isStillLoading) return;
     press.current = null;
 
     // The user may have gone elsewhere while the rows were loading.
@@ -32,6 +33,8 @@ export function PagedList({ rows, class: className, isBusy, more, onMore }: Page
 
     // The last page can be empty, and so can the whole list.
     const row = list.current?.children[rowCount] ?? list.current?.lastElementChild ?? list.current;
+
+    // A row without a link takes the focus itself, for which it needs a `tabindex`.
     const link = row?.querySelector<HTMLElement>(':scope > a');
     if (!link) row?.setAttribute('tabindex', '-1');
     (link ?? (row as HTMLElement | null))?.focus();
