@@ -128,7 +128,10 @@ export class ActivityLoader {
   preloadFrom(id: number): void {
     const { activity } = this.#state.value;
     if (activity === null || activity.lines.length >= MAX_PRELOADED) return;
-    if (activity.downTo > Math.max(id, activity.done.upTo + 1)) void this.loadOlder();
+
+    // Entries below `downTo` are not loaded, and those up to `done.upTo` are read.
+    const mayLackUnread = activity.downTo > Math.max(id, activity.done.upTo + 1);
+    if (mayLackUnread) void this.loadOlder();
   }
 
   /**
@@ -239,6 +242,7 @@ export class ActivityLoader {
     const from = this.#staleFrom;
     this.#staleFrom = Infinity;
 
+    // 0 asks for the newest page. Paging stops at the oldest stale ID, or where the known entries end.
     let downTo = await this.#loadPage(0);
     while (downTo !== null && downTo > Math.max(from, this.#state.value.activity?.downTo ?? 0))
       downTo = await this.#loadPage(downTo);

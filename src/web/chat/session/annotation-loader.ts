@@ -72,6 +72,8 @@ export class AnnotationLoader {
     const open = this.#openConversation;
     if (open === null || keyOf(name ?? open) !== keyOf(open)) return;
     this.load(open);
+    // Views with lines of their own, such as a thread, load their annotations again when this counter
+    // changes.
     this.#state.change((state) => ({ ...state, reloads: state.reloads + 1 }));
   }
 
@@ -165,8 +167,9 @@ export class AnnotationLoader {
       const next: string | undefined = /^more\|(\d+)/.exec(reply.text)?.[1];
       const answered = { first: from, last: next === undefined ? to : Number(next) - 1 };
 
-      // The reply leaves out the messages without reactions, which may have had some. A notice may have
-      // overtaken the reply, and then is newer. If it is older, another one follows.
+      // The reply leaves out the messages without reactions, so its whole range is cleared first.
+      // A message that a notice has reported meanwhile is skipped. Either that notice is newer than the
+      // reply, or another one follows it.
       this.#state.change((state) =>
         withConversation(state, name, (conversation) => {
           const before = [...conversation.reactions.keys()].filter((id) => isWithin(id, answered));

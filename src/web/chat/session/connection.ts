@@ -69,6 +69,7 @@ export function webNodes(): readonly WebNode[] {
  * Returns the hash of a link to the chat page on any node of this cluster; null if the link leads elsewhere.
  */
 export function clusterLinkHash(link: string): string | null {
+  // Splits `https://chat.example.com/#ann/17` at the `#`. A link with a path or a query does not match.
   const [, origin = '', hash = null] = /^(https?:\/\/[^/?#]+)\/?(#.+)$/i.exec(link) ?? [];
   const own = [location.origin, ...siteNodes().map(({ url }) => url)];
   return own.some((url) => normalizeOrigin(url) === normalizeOrigin(origin.toLowerCase())) ? hash : null;
@@ -99,7 +100,7 @@ class WebSocketConnection implements Connection {
   readonly #encoder = new TextEncoder();
   #listener: ConnectionListener | null;
   /** What has arrived behind a reply, and has not been passed on yet. */
-  #behindReply = '';
+  #textAfterReply = '';
 
   /** @param node the URL of the node's web pages, such as `http://127.0.0.1:8001`. */
   constructor(node: string, listener: ConnectionListener) {
@@ -120,17 +121,19 @@ class WebSocketConnection implements Connection {
   }
 
   /**
-   * Passes received text on, up to the end of a reply. The rest follows in a later task. A reply is handled
-   * when its promise resolves, and a pushed line at once. So an edit behind a reply with history would
-   * otherwise be applied first, and then be overwritten by the reply's older text.
+   * Passes received text on, up to the end of a reply. The rest follows in a later task, in a call with
+   * empty `data`.
+   *
+   * That keeps the order, because a reply is handled when its promise resolves, and a pushed line at once.
+   * An edit that follows a page of history would otherwise be applied first, and then be overwritten.
    */
   #passOn(data: string): void {
-    const text = this.#behindReply + data;
+    const text = this.#textAfterReply + data;
     const reply = REPLY_END.exec(text);
     const end = reply === null ? text.length : reply.index + reply[0].length;
 
-    this.#behindReply = text.slice(end);
-    if (this.#behindReply !== '') setTimeout(() => this.#passOn(''), 0);
+    this.#textAfterReply = text.slice(end);
+    if (this.#textAfterReply !== '') setTimeout(() => this.#passOn(''), 0);
     if (end > 0) this.#listener?.received(this.#encoder.encode(text.slice(0, end)));
   }
 
@@ -147,6 +150,7 @@ class WebSocketConnection implements Connection {
 /** Packs whole lines into WebSocket messages within the size limit. */
 export function messagesOf(text: string): readonly string[] {
   const messages: string[] = [];
+  // Each line keeps its line break.
   for (const line of text.split(/(?<=\n)/)) {
     const last = messages.at(-1);
     if (last === undefined || last.length + line.length > MAX_MESSAGE_LENGTH) messages.push(line);

@@ -1,8 +1,8 @@
 /*
  * Stores in the browser what the user has typed but not sent.
  * A conversation's stored draft is its held texts, one per line, followed by the text in the composer. A held
- * text is the caption of a file that is still uploading. The composer hides it, but after a reload it is an
- * ordinary part of the draft.
+ * text was submitted but cannot be sent yet, like the caption of a file that is still uploading. The
+ * composer hides it, but after a reload it is an ordinary part of the draft.
  */
 
 import { keyOf } from '../model/conversation.ts';
@@ -28,7 +28,7 @@ export interface Edit {
 /** Each text is wrapped in an object, so that equal texts can be told apart. */
 type HeldTexts = readonly { readonly text: string }[];
 
-/** A text that is held back until its file is uploaded. */
+/** A text that is held back until it can be sent. */
 export interface HeldText {
   /** Drops the text after it has been sent. */
   readonly release: () => void;
@@ -73,7 +73,7 @@ export class Drafts {
   }
 
   /**
-   * Holds a text until its file is uploaded. It is stored in front of the draft, so that a reload puts it
+   * Holds a text until it can be sent. It is stored in front of the draft, so that a reload puts it
    * back into the composer.
    */
   hold(conversation: string, text: string): HeldText {

@@ -403,6 +403,7 @@ export class HistoryLoader {
       // A node may push new lines while it reads the reply from its disk. The reply then lacks them, so it
       // says nothing about lines that are newer than both the request and its own last line.
       const newestAtRequest = newestKnownId(conversation);
+      // The ID at which the next request begins. It stays infinite if this reply reaches the newest line.
       let next = Infinity;
       const outcome = await this.#loadAndApply(
         name,
@@ -483,6 +484,7 @@ export class HistoryLoader {
       readRequest(this.#state.value, name, `history|${name}${where}|${count}`),
     );
     if (reply.code !== 'ok' && reply.code !== 'not-found') return null;
+
     const lines = reply.lines.flatMap((fields) => parseConversationLine(fields) ?? []);
     const beyond = reply.code === 'ok' && reply.text === 'more' ? 'more' : 'nothing';
     const furthest = direction === 'before' ? lines[0] : lines.at(-1);
@@ -559,6 +561,7 @@ export class ProfileLoader {
       if (reply.code !== 'ok') return;
       const found = reply.lines.map(readPerson);
       this.#cache(found);
+      // If `expire` was called during the request, the profiles must be loaded once more.
       this.#isLoaded = generation === this.#generation;
       for (const { name } of found) unlisted.delete(keyOf(name));
 
@@ -578,6 +581,7 @@ export class ProfileLoader {
     if (!supports(this.#state.value, 'administrators')) return;
     const { code, lines } = await this.#request('administration');
     if (code !== 'ok') return;
+
     const known = [...this.#state.value.people.values()].flatMap((it) => (it.isAdministrator ? it.name : []));
     for (const name of new Set([...lines, ...known]))
       if (lines.includes(name) !== known.includes(name)) await this.refresh(name);

@@ -74,7 +74,8 @@ export class Preview {
       })),
     );
 
-    // The first poll counts too, because the page may still have quotes from an earlier visit.
+    // Every few polls, the room is marked as stale, so that it is loaded again. That includes the first poll,
+    // because the page may still have quotes from an earlier visit.
     this.#polls = hasAllNewLines ? this.#polls + 1 : 0;
     if (this.#polls % POLLS_PER_RELOAD !== 0) return true;
     this.#session.refresher.markConversation(this.#name);

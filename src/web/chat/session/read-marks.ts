@@ -79,6 +79,7 @@ export class ReadMarks {
 
     const staysUnread = conversation.unreadFrom > 0 && this.#reopened !== keyOf(name);
     if (staysUnread || last <= conversation.readUpTo || hasUnreadBefore(conversation, from, this.#me)) return;
+
     if (conversation.unreadFrom === 0) {
       if (canMarkLate(this.#state.value, conversation, last)) return this.#holdMark(conversation, last);
       return this.#moveMark(conversation, last, `read|${name}|${last}`);
@@ -132,6 +133,7 @@ export class ReadMarks {
   onChange({ kind, conversation: name, about }: ConversationLine): void {
     const state = this.#state.value;
     if (this.recount(name) || kind !== 'deletion' || !supports(state, 'comments')) return;
+
     // The page has lowered the count for a deleted unread line. If that line is not loaded, it may have been
     // a comment (a reply that appears only in its thread), which was never counted. So the cluster is asked.
     const isUnread = about > (this.#conversation(name)?.readUpTo ?? Infinity);
@@ -238,10 +240,11 @@ export class ReadMarks {
     }
     this.#queuedCommands.delete(name);
 
-    // The page's mark is further on for a good reason, and is checked once it has been sent.
+    // A held mark is expected to be ahead of the cluster's. The two are compared once it has been sent.
     if (this.#held?.name === name) return;
 
     // The cluster's mark stops at the conversation's last line, and the lines that were read may be gone.
+    // It is then below the page's, and `hasUncertainMark` lets the next list of conversations lower that.
     const storedMark = Number(STORED_MARK.exec(replyText)?.[1] ?? Infinity);
     if (storedMark < (this.#conversation(name)?.readUpTo ?? 0))
       this.#state.change((state) =>

@@ -76,7 +76,7 @@ export class Refresher {
     this.#scheduleRound();
   }
 
-  /** Marks all lines of a conversation as stale, and the user may see others there than before. */
+  /** Marks all lines of a conversation as stale. It may also have lines that were hidden before. */
   markConversation(name: string): void {
     this.#markLines(name, ALL_IDS, 'may-be-new');
   }
@@ -115,12 +115,13 @@ export class Refresher {
     if (kind === 'left' && line.isAuthorGone === true)
       this.#markLines(name, { first: 0, last: line.id }, 'known');
 
-    // An edit can show a message that an edit during a block has hidden.
+    // A message is hidden if it was edited while its author was blocked. A later edit can show it again.
     const target = kind === 'edit' ? lineInHistory(state, name, about) : undefined;
     const mayUnhide = kind === 'edit' && (target === undefined || !isText(target));
     if (mayUnhide) this.#markLines(name, { first: about, last: about }, 'may-be-new');
 
-    // The page counts mentions itself only in rooms.
+    // Deleting an unread message changes the counts. So can an edit, by adding or removing a mention, and the
+    // page counts those itself only in rooms.
     const changesCounts = kind === 'deletion' || (kind === 'edit' && !isRoom(name));
     if (changesCounts && about > (this.#conversation(name)?.readUpTo ?? 0)) this.#scheduleCounts();
 
@@ -208,7 +209,7 @@ export class Refresher {
     // Quotes are taken from the history where it has them, so they come after it.
     const isStale = ({ id, conversation }: ConversationLine): boolean =>
       isWithin(id, rangeIn(conversation) ?? NO_IDS);
-    // The conversation of a message that the user could not see is not known.
+    // A quote is null if the user could not see it. Its conversation is then unknown, so any range counts.
     const mayBeStale = (id: number): boolean =>
       stale.isEverything || [...stale.lines.values()].some((range) => isWithin(id, range));
 
@@ -231,6 +232,7 @@ export class Refresher {
     readonly dropped: readonly string[];
   } {
     const { state, annotations } = this.#parts;
+    // The sidebar shows the last message of these conversations, so short ones count as on the screen.
     const previews = previewedConversations(state.value).filter(({ pages }) => pages.length <= 1);
     const onScreen = new Set(
       [annotations.openConversation ?? '', ...previews.map(({ name }) => name)].map(keyOf),

@@ -45,12 +45,13 @@ export async function requestSearchPage(
   const [terms = '', conversation = ''] = query.split('|');
 
   // A cursor of `search` cannot be converted, so a search that has one stays with that query.
-  if (belowId === '') {
+  const hasSearchCursor = belowId !== '';
+  if (!hasSearchCursor) {
     const cursor = before === null ? '' : formatPosition(before);
     const reply = await requestWithOpenRooms(request, `find|${terms}|${conversation}|${cursor}`);
     const next = parsePosition(cursorIn(reply));
-    if (reply.code !== 'invalid')
-      return { reply, lines: linesIn(reply), next: next && { before: next, belowId } };
+    const nodeHasFind = reply.code !== 'invalid';
+    if (nodeHasFind) return { reply, lines: linesIn(reply), next: next && { before: next, belowId } };
   }
 
   // The date filter stands in for the cursor of `find`. It includes that millisecond, because other messages
