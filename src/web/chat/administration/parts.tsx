@@ -198,6 +198,7 @@ export function NoteForm(props: NoteFormProps): JSX.Element {
   const [opener] = useState(document.activeElement as HTMLElement | null);
   const form = useRef<HTMLFormElement>(null);
   useLayoutEffect(() => {
+    // On a phone, Cancel (`.plain`) gets the focus, because the field would open the on-screen keyboard.
     form.current?.querySelector<HTMLElement>(hasKeyboard() ? 'input' : '.plain')?.focus();
     form.current?.scrollIntoView({ block: 'nearest' });
   }, []);

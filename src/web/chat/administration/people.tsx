@@ -35,6 +35,7 @@ export function People({ accounts, isLoading, ...tab }: PeopleProps): JSX.Elemen
   const { state, session } = tab;
   const [query, setQuery] = useState('');
   const wanted = query.trim().replace(/^@/, '');
+  // The cluster is searched only if the full list is missing. An empty text sends no request.
   usePeopleSearch(session, accounts === null ? wanted : '', DEBOUNCE_MS);
 
   // An account stays listed after an action has taken it out of the filter, because its row has the outcome.
@@ -46,7 +47,8 @@ export function People({ accounts, isLoading, ...tab }: PeopleProps): JSX.Elemen
     setChangedNames([]);
   };
 
-  // The person who was just deactivated may have created a webhook since the tab was opened.
+  // Each action lengthens `changedNames`, which reloads the list. The person who was just deactivated may
+  // have created a webhook since the tab was opened.
   const webhooks = useList(session, 'webhooks', changedNames.length).lines;
 
   const sorted = useMemo(() => {
@@ -55,8 +57,8 @@ export function People({ accounts, isLoading, ...tab }: PeopleProps): JSX.Elemen
       .filter(({ name }) => !webhookBots.has(name))
       .sort((a, b) => BY_NAME.compare(a.displayName || a.name, b.displayName || b.name));
   }, [accounts, state.people, webhooks]);
-  const named = useMemo(() => findNames(sorted, wanted, Infinity), [sorted, wanted]);
-  const found = named.filter((it) => FILTERS[filter](it) || changedNames.includes(it.name));
+  const searchMatches = useMemo(() => findNames(sorted, wanted, Infinity), [sorted, wanted]);
+  const found = searchMatches.filter((it) => FILTERS[filter](it) || changedNames.includes(it.name));
 
   const rows = found.map((account) => (
     <PersonRow
@@ -72,7 +74,7 @@ export function People({ accounts, isLoading, ...tab }: PeopleProps): JSX.Elemen
     <>
       <Invite {...tab} />
       <InputField label={say('findPeople')} type="search" value={query} onText={setQuery} />
-      {accounts !== null && <Filters accounts={named} chosen={filter} onChoose={chooseFilter} />}
+      {accounts !== null && <Filters accounts={searchMatches} chosen={filter} onChoose={chooseFilter} />}
       {isPartial && wanted === '' && <p class="soft">{say('searchForOthers')}</p>}
       {isLoading ? <NotLoaded problem="" /> : <Rows key={`${filter} ${wanted}`} rows={rows} />}
       {!isLoading && found.length === 0 && (

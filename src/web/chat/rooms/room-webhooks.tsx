@@ -56,8 +56,8 @@ export function RoomHooks({ room, state, session }: ChatProps & { readonly room:
   const [existingUrl, setExistingUrl] = useState('');
   const submit = async (name: string): Promise<Outcome> => {
     const code = HOOK_CODE.exec(existingUrl.trim())?.[0];
-    if (code === undefined && existingUrl.trim() !== '')
-      return { kind: 'refused', why: say('badWebhookUrl') };
+    const isInvalidUrl = code === undefined && existingUrl.trim() !== '';
+    if (isInvalidUrl) return { kind: 'refused', why: say('badWebhookUrl') };
 
     const outcome = await createHook(name.replaceAll(' ', '-'), code);
     if (outcome.kind === 'done') setExistingUrl('');

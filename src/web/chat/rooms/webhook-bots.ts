@@ -38,6 +38,7 @@ export async function loadWebhookBots(room: Room, session: ChatSession): Promise
 /** Loads the webhooks of a room that the user is in, and again after each change of the room. */
 export function useWebhookBots(room: Room | undefined, session: ChatSession): WebhookBots {
   const [loaded, setLoaded] = useState<ReadonlySet<string> | null>(null);
+  // Webhooks are listed only for a named room, whose `talk` (the members of a group conversation) is null.
   const canList = room?.talk === null && isMemberOf(room) && supports(session.state.value, 'webhooks');
 
   useDebouncedEffect([room, canList, session], loaded === null ? 0 : RELOAD_DELAY_MS, async (isCurrent) => {

@@ -52,7 +52,8 @@ export function guideText(
   // A placeholder keeps the layout stable during an election.
   if (leader === null && (stage === 'kill' || stage === 'cut-off')) return 'The nodes are electing a leader…';
 
-  // These two steps suggest a fault that the cluster survives. While a node restarts, it would not.
+  // These two steps suggest a fault that the cluster should survive. `spare` is the number of nodes that it
+  // can lose, which may be 0 while one restarts.
   if (spare === 0 && (stage === 'kill' || stage === 'done'))
     return 'The next step needs every node to be back, and to have caught up.';
 

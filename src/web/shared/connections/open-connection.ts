@@ -118,11 +118,10 @@ function embeddedNodes(): readonly SiteNode[] {
   return nodes.length > 0 ? nodes : [{ id: location.host, url: location.origin }];
 }
 
-/** Fetches the current list of nodes. */
+/** Fetches the current list of nodes. If no node has one, the previous list stays. */
 async function fetchNodes(): Promise<void> {
-  fetchedNodes =
-    ((await fetchJsonFromAnyNode('/nodes', (nodes) => (nodes as SiteNode[]).length > 0)) as
-      SiteNode[] | null) ?? fetchedNodes;
+  const found = await fetchJsonFromAnyNode('/nodes', (nodes) => (nodes as SiteNode[]).length > 0);
+  fetchedNodes = (found as SiteNode[] | null) ?? fetchedNodes;
 }
 
 /**
