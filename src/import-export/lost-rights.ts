@@ -16,7 +16,8 @@ import type { Survey } from './survey.ts';
  *
  * People and rooms are matched by origin: the workspace and their ID in the export. `facts` is the cluster's
  * current state. A room's "outsiders" are members who have no access in the export. An operator manages a
- * room, and a speaker may post where otherwise only operators may.
+ * room, and a speaker may post where otherwise only operators may. An `Exposure` describes a room that
+ * allows more in the cluster than in the export.
  */
 
 /** A member who is removed from a room or demoted. */
@@ -80,7 +81,8 @@ export async function findLostRights(
     return skipped('This export ends before an earlier one, so no access is taken away.');
 
   const activeAccounts = facts.people.filter((it) => isFrom(archive, it) && it.isBanned !== true).length;
-  if (2 * banned.length > activeAccounts)
+  const bansMostAccounts = 2 * banned.length > activeAccounts;
+  if (bansMostAccounts)
     return skipped('Most people are deactivated in this export, so no access is taken away.');
 
   return { rooms, banned };
@@ -169,6 +171,7 @@ function restrictionOf(
   return { closes: false, archives, removed: outsiders.filter(wasAddedByImport) };
 }
 
+/** Nobody may post in an archived room, so an event that lets somebody post counts as unarchiving. */
 const isUnarchiving = ({ kind }: RoomEvent): boolean => kind === 'writes-all' || kind === 'writes-operators';
 
 /** Whether the member was made an operator or a speaker (`voiced`) in the cluster. */

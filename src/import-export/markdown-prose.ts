@@ -18,8 +18,11 @@ const MAX_FENCE_INDENT = 3;
 const QUOTE_MARKERS = /^(?: {0,3}> ?)+/;
 const INDENTED = /^(?: {4}| {0,3}\t)/;
 const LIST_ITEM = /^\s*(?:[-*+]|\d+[.)])\s/;
-/** Matches an inline code span. It can continue on the next line, but not in the next paragraph. */
-const SPAN = /(?<!`)(`{1,2})(?!`)(?:[^\n]|\n(?!\n))*?(?<!`)\1(?!`)/g;
+/**
+ * Matches an inline code span: exactly one or two backticks, a text, and exactly as many backticks again. The
+ * text can continue on the next line, but not in the next paragraph.
+ */
+const CODE_SPAN = /(?<!`)(`{1,2})(?!`)(?:[^\n]|\n(?!\n))*?(?<!`)\1(?!`)/g;
 /**
  * Matches a URL or a link target to its end, starting at what identifies it: `://`, `www.`, `mailto:`, `](`
  * or `x.com/`.
@@ -33,7 +36,10 @@ export function proseTest(text: string): (index: number) => boolean {
 
   // Mark what Conclave's own markup treats as code, and then Markdown's code spans and the URLs.
   for (const { start, end } of codeIn(withoutBlocks)) isVerbatim.fill(1, start, end);
-  for (const { 0: match, index } of [...withoutBlocks.matchAll(SPAN), ...withoutBlocks.matchAll(URL_REST)])
+  for (const { 0: match, index } of [
+    ...withoutBlocks.matchAll(CODE_SPAN),
+    ...withoutBlocks.matchAll(URL_REST),
+  ])
     isVerbatim.fill(1, index, index + match.length);
 
   // Code blocks have become line breaks.
@@ -68,7 +74,7 @@ function blankCodeBlocks(text: string): string {
     openFence = OPENING_FENCE.exec(line);
     if (openFence !== null) return true;
 
-    // Within a list, an indented item is a nested list.
+    // Within a list, an indented line is code too, unless it is an item of a nested list.
     return isIndented && !isItem;
   };
 

@@ -72,6 +72,7 @@ function convertMattermostText(original: string, names: NameLookup, team: string
 function convertMentions(text: string, isProse: ProseTest, names: NameLookup): string {
   return replaceMentions(text, ({ start, name: typed }) => {
     // Split off any trailing `.`, `-` and `_`. In Mattermost they are punctuation, so `@ann_` mentions ann.
+    // The lookbehind only saves time: a long run of them is tried once, and not from each character.
     const name = typed.replace(/(?<![._-])[._-]+$/, '');
     const punctuation = typed.slice(name.length);
 
@@ -243,6 +244,7 @@ export class PostReader {
     );
     const fullText = [message, attached].filter((it) => it !== '').join('\n');
     const text = convertMattermostText(fullText, this.#names, team);
+
     return post['type'] === 'me' ? `/me ${text.replace(/^\*([^]*)\*$/, '$1')}` : text;
   }
 

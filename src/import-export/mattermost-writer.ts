@@ -191,13 +191,13 @@ class RecordWriter {
   readonly #team: string;
   readonly #rooms: readonly Readonly<Room>[];
   /** The channel names, which Mattermost uses in URLs. */
-  readonly #channels = new Map<ConversationIndex, string>();
+  readonly #channelNames = new Map<ConversationIndex, string>();
   /** By `userKey`. */
   readonly #users = new Map<number | string, User>();
   readonly #usernames = new Set(RESERVED_USERNAMES);
-  #messages = 0;
-  #files = 0;
-  #missing = 0;
+  #messageCount = 0;
+  #fileCount = 0;
+  #missingFileCount = 0;
 
   constructor(source: ExportSource) {
     this.#source = source;
@@ -205,7 +205,7 @@ class RecordWriter {
     this.#team = `conclave-${source.identity.slice(0, 12)}`;
     this.#rooms = this.#chat.rooms();
 
-    // Give each room a channel name: `#Dev.Ops` becomes `dev-ops`.
+    // Give each room a channel name: `#Dev.Ops` becomes `dev-ops`. Any `-` or `_` at either end is dropped.
     const taken = new Set(RESERVED_CHANNELS);
     for (const { index, name } of this.#rooms) {
       const safeName = name
@@ -216,7 +216,7 @@ class RecordWriter {
       // A channel name has at least two characters. A suffix made from the room's index stays the same in
       // later exports.
       const wanted = safeName.length < 2 || taken.has(safeName) ? `${safeName || 'room'}-${index}` : safeName;
-      this.#channels.set(index, reserveName(wanted, taken));
+      this.#channelNames.set(index, reserveName(wanted, taken));
     }
 
     for (const person of this.#chat.people()) this.#addUser(person.account, person.name, person);
@@ -229,10 +229,10 @@ class RecordWriter {
       namedRooms.filter(test).map(({ name }) => name);
     return {
       people: [...this.#users.values()].filter(({ person }) => person !== null).length,
-      rooms: this.#channels.size,
-      messages: this.#messages,
-      files: this.#files,
-      missing: this.#missing,
+      rooms: this.#channelNames.size,
+      messages: this.#messageCount,
+      files: this.#fileCount,
+      missing: this.#missingFileCount,
       closed: roomNames((room) => room.entry === 'open' && !this.#isPublic(room)),
       // If `opensFrom` is set, new members can read the history only from that message on.
       withHiddenHistory: roomNames(({ shows, opensFrom }) => shows === 'joining' || opensFrom > NO_MESSAGE),
@@ -295,7 +295,7 @@ class RecordWriter {
 
     for (const { index } of this.#rooms)
       for (const post of this.#posts(index))
-        yield { type: 'post', post: { team: this.#team, channel: this.#channels.get(index), ...post } };
+        yield { type: 'post', post: { team: this.#team, channel: this.#channelNames.get(index), ...post } };
 
     const pairs = this.#chat.pairs();
     for (const pair of pairs)
@@ -323,7 +323,7 @@ class RecordWriter {
 
     const channel = {
       team: this.#team,
-      name: this.#channels.get(index),
+      name: this.#channelNames.get(index),
       display_name: displayName || name.slice(1),
       // `O` is a public channel, and `P` a private one.
       type: this.#isPublic(room) ? 'O' : 'P',
@@ -357,7 +357,7 @@ class RecordWriter {
       for (const account of this.#chat.membersOf(room)) {
         const roles = this.#chat.isOperator(room, account) ? 'channel_user channel_admin' : 'channel_user';
         const memberships = byAccount.get(account) ?? [];
-        memberships.push({ name: this.#channels.get(room.index), roles, ...rankProps(room, account) });
+        memberships.push({ name: this.#channelNames.get(room.index), roles, ...rankProps(room, account) });
         byAccount.set(account, memberships);
       }
     return byAccount;
@@ -440,7 +440,7 @@ class RecordWriter {
 
   /** One post, or several if the text is too long. The first has the file and the reactions. */
   #postsOf(line: LineForExport): readonly Post[] {
-    this.#messages += 1;
+    this.#messageCount += 1;
     const { text, metadata, wallTimeMs } = line;
     const hasFile = this.#source.existingFileIds.has(metadata?.file?.id ?? '');
 
@@ -514,16 +514,16 @@ class RecordWriter {
     };
   }
 
-  /** The files of all messages, with their paths in the export. */
+  /** The files of all messages, with their paths in the export. Also counts them for the summary. */
   *files(): Generator<{ readonly id: string; readonly at: string }> {
     for (const { index } of [...this.#rooms, ...this.#chat.pairs()])
       for (const { metadata } of this.#chat.textsIn(index)) {
         const file = metadata?.file ?? null;
         if (file === null) continue;
         if (this.#source.existingFileIds.has(file.id)) {
-          this.#files += 1;
+          this.#fileCount += 1;
           yield { id: file.id, at: attachmentPath(file.id, file.name) };
-        } else this.#missing += 1;
+        } else this.#missingFileCount += 1;
       }
   }
 }

@@ -30,6 +30,7 @@ export interface NewMembers {
  * Finds the members that private rooms of an earlier import lack. The export's people and rooms are matched
  * with the cluster's by "origin", a key made from their ID in the export.
  * @param archive the export.
+ * @param survey has the time of the export's last message.
  * @param plan the rooms and members that a first import of it would create.
  * @param facts the cluster's current state.
  */
@@ -45,6 +46,7 @@ export function findNewMembers(
 
   const accounts = new Map(facts.people.map((person) => [person.origin, person]));
   const rooms = new Map(facts.rooms.map((room) => [room.origin, room]));
+  // An exposure is a room that allows more in the cluster than in the export.
   const readableByOutsiders = new Set(exposures.filter(isLeaking).map(({ room }) => room.origin));
 
   return plan.rooms.flatMap(({ source, members, entry }) => {

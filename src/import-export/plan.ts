@@ -191,9 +191,11 @@ function chooseMembers(
   admitted: ReadonlySet<string>,
   eligibleOwners: ReadonlySet<string>,
 ): RoomMembers {
+  // Only a team that lists its members, and lacks this one, keeps somebody out of a public channel.
   const couldJoin = (id: string): boolean => kind === 'open' && team?.members?.has(id) !== false;
   const present = new Set(members.filter((id) => admitted.has(id)));
   const candidates = owners.filter((id) => eligibleOwners.has(id));
+
   // Prefer a creator or admin who is a member, then one who could have joined, then any eligible member.
   const preferredOwner = candidates.find((id) => present.has(id)) ?? candidates.find(couldJoin);
   const owner = preferredOwner ?? [...present].find((id) => eligibleOwners.has(id));
@@ -250,9 +252,9 @@ class NamesInUse<Known extends { readonly name: string; readonly origin: string 
   readonly #prefix: string;
   readonly #originPrefix: string;
 
-  /** @param prefix `#` for rooms, and empty for accounts. @param from the origin of the export. */
-  constructor(known: readonly Known[], prefix: '' | '#', from: string) {
-    this.#originPrefix = `${from} `;
+  /** @param prefix `#` for rooms, and empty for accounts. */
+  constructor(known: readonly Known[], prefix: '' | '#', exportOrigin: string) {
+    this.#originPrefix = `${exportOrigin} `;
     this.#byName = new Map(known.map((it) => [it.name.toLowerCase(), it]));
     this.#byOrigin = new Map(known.filter(({ origin }) => origin !== '').map((it) => [it.origin, it]));
     this.#prefix = prefix;
@@ -477,6 +479,7 @@ export const namedPeople = (archive: Pick<Archive, 'people' | 'unlistedNames'>):
 
 /** Unique author names for people without an account, by their ID in the export. */
 export function authorNames(people: readonly NamedPerson[]): ReadonlyMap<string, string> {
+  // Authors' names can only collide with each other, so no existing account or origin is passed.
   const names = new NamesInUse([], '', '');
   return new Map(
     people.map(({ id, name, mail = '', displayName = '' }) => {

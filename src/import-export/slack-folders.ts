@@ -178,7 +178,8 @@ class RoomIndex {
     const rooms = roomsCalled(name);
     if (rooms.length > 0) return rooms;
 
-    // In Shift JIS, GBK and Big5, a character can end with the byte of `\`, which was read as a separator.
+    // In Shift JIS, GBK and Big5, a character can end with the byte of `\`. That was read as a separator of
+    // the path, and became `/`. So it is put back before the name is decoded again.
     return [...new Set(otherSpellings(name.replaceAll('/', '\\')).flatMap(roomsCalled))];
   }
 }

@@ -31,7 +31,7 @@ import { SLACKBOT } from './slack-people.ts';
  * timestamp (`ts`), and a thread by the timestamp of its first message, the root.
  */
 
-/** A mention with the user's name, as in older exports. */
+/** A mention with the user's ID and name, as in older exports: `<@U012AB|ann>`. */
 const NAMED_MENTION = /<@(\w{1,30})\|@?([^<>\n]{1,100})>/g;
 
 /** Converts the text, blocks and attachments of a message in a Slack export to the chat's markup. */
@@ -177,6 +177,7 @@ export class SlackMessages {
     const found = messages.flatMap((it, at) => {
       const message = fieldsOf(it);
       const time = asText(message['ts']);
+      // A timestamp has the seconds since 1970, as in `1700000000.000200`.
       if (/^\d{1,11}(?:\.\d{1,9})?$/.test(time)) return [{ message, time, position: at + 1 }];
       this.#notes.addMalformed(`${day.slice(this.#root.length)}, message ${at + 1}`, 'has no time');
       return [];
@@ -373,6 +374,8 @@ function typedText({ text, subtype, comment, file, files }: Fields): string {
   const whole = textOf(text);
   if (subtype === 'file_comment') return textOf(fieldsOf(comment)['comment']) || whole;
   if (subtype !== 'file_share' || !isObject(file ?? listOf(files)[0])) return whole;
+
+  // Of `<@U012AB> uploaded a file: <https://…|a.png> and commented: Look!`, only `Look!` remains.
   return whole.replace(/^<@[^<>]+> (?:uploaded|shared) a file: <[^<>]+>(?: and commented: |$)/, '');
 }
 

@@ -11,7 +11,9 @@
  *
  * Here the run has two lines for two messages. So A was stored as one line, B is present, and only C is new.
  *
- * A time is "raised" if it is later than in the export, because that millisecond was taken. B's is.
+ * A time is "raised" if it is later than in the export, because that millisecond was taken. B's is. A
+ * `SortedMessage` has its time in the export as `writtenMs`, and the possibly raised one as `atMs`. This
+ * release makes `lines` lines of it, and no release has made fewer than `minLines`.
  */
 
 import type { KnownRoom } from '../chat/views/export-views.ts';
@@ -29,7 +31,7 @@ export interface Comparison {
    * text. Null if there is none.
    */
   readonly uncertainEndMs: number | null;
-  /** Maps the time of a message here to the time by which replies find it in the cluster, if they differ. */
+  /** Maps the `atMs` of a message to the time by which replies find it in the cluster, if they differ. */
   readonly parentTimes: ReadonlyMap<number, number>;
 }
 
@@ -56,8 +58,8 @@ export function compareLines(
   const messages = store.messagesIn(ranges);
   const endMs = importedUpToMs(room);
 
-  // Lines that were appended late have lost their times. Where the cluster's times are unknown, the
-  // export's are filled in, so that nothing there counts as missing.
+  // Lines that were imported after a user's post got the time of that import instead of their own. Where the
+  // cluster's times are unknown, the export's are filled in, so that nothing there counts as missing.
   const knownUpToMs = clusterTimes === null ? 0 : importedInOrderUpToMs(room);
   const times = new Set(clusterTimes);
   for (const message of messages)
@@ -71,8 +73,8 @@ export function compareLines(
   const isCut = last !== undefined && last.storedLines > 0 && last.storedLines < last.message.minLines;
   const restOfLast = isCut ? lineTimesOf(last.message).slice(last.storedLines) : [];
 
-  // The end is uncertain if a message has fewer lines there than here. In a room whose import was interrupted
-  // (`isComing`), even an equal number may be only the beginning of what the earlier release made.
+  // The end is uncertain if the cluster has fewer lines of a message than this release makes. In a room whose
+  // import was interrupted (`isComing`), even an equal number may be only the beginning of the message.
   const uncertain = lastRun.findLast(
     ({ message, storedLines }) =>
       storedLines > 0 && (storedLines < message.lines || (room.isComing && message.mayHaveMoreParts)),

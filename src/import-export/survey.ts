@@ -55,7 +55,7 @@ export async function openArchive(path: string, maxBytes: number): Promise<Archi
   }
 }
 
-/** slackdump's database, or a conversation in its `dump` or `chunk` format. */
+/** slackdump's database, or a conversation in its `dump` or `chunk` format, such as `C012ABC.json.gz`. */
 const SLACKDUMP = /(?:^|\/)(?:slackdump\.sqlite|[CDG][A-Z0-9]{6,}(?:-[\d.]+)?\.json(?:\.gz)?)$/;
 
 const pathDepth = (name: string): number => name.split('/').length;
@@ -136,7 +136,7 @@ export class LineStore implements LineSink {
   readonly #folder: string;
   readonly #file: number;
   /** The size of the file so far. The lines in `#unwritten` will follow it. */
-  #written = 0;
+  #writtenBytes = 0;
   readonly #unwritten: Uint8Array[] = [];
   #unwrittenBytes = 0;
 
@@ -154,7 +154,7 @@ export class LineStore implements LineSink {
   #raisedMs = new Uint32Array(0);
 
   /** The length of a period in months. It is longer if there are few messages. */
-  #months = 1;
+  #monthsPerPeriod = 1;
   /** Line numbers, sorted by period, then by room, then by time. */
   #sorted = new Uint32Array(0);
 
@@ -207,7 +207,7 @@ export class LineStore implements LineSink {
     this.#rooms[number] = room;
     this.#times[number] = atMs;
     this.#parents[number] = replyTo + 1;
-    this.#starts[number] = this.#written + this.#unwrittenBytes;
+    this.#starts[number] = this.#writtenBytes + this.#unwrittenBytes;
     this.#sizes[number] = bytes.length;
     this.#flags[number] = flagsOf(line);
 
@@ -237,7 +237,10 @@ export class LineStore implements LineSink {
     // Lengthen the period until the average range reaches the target size. If 10,000 lines make 200 ranges of
     // one month, each has 50 lines, and a target of 250 lines needs periods of five months.
     const rangeCount = this.#countMonthlyRanges(byRoomAndTime);
-    this.#months = Math.max(1, Math.ceil((this.#targetRangeLines * rangeCount) / Math.max(1, count)));
+    this.#monthsPerPeriod = Math.max(
+      1,
+      Math.ceil((this.#targetRangeLines * rangeCount) / Math.max(1, count)),
+    );
 
     const periods = new Uint32Array(count);
     for (const number of byRoomAndTime) periods[number] = this.#periodOf(times[number] ?? 0);
@@ -279,7 +282,7 @@ export class LineStore implements LineSink {
   }
 
   #periodOf(ms: number): number {
-    return Math.floor(monthOf(ms) / this.#months);
+    return Math.floor(monthOf(ms) / this.#monthsPerPeriod);
   }
 
   /** Yields the lines of each room, period by period. */
@@ -400,7 +403,7 @@ export class LineStore implements LineSink {
     const bytes = Buffer.concat(this.#unwritten, this.#unwrittenBytes);
     this.#unwritten.length = 0;
     this.#unwrittenBytes = 0;
-    if (this.#written > MAX_BYTES)
+    if (this.#writtenBytes > MAX_BYTES)
       throw new ArchiveError('the export has more than 64 GB of text, which no cluster can hold.');
 
     try {
@@ -411,7 +414,7 @@ export class LineStore implements LineSink {
         { cause: error },
       );
     }
-    this.#written += bytes.length;
+    this.#writtenBytes += bytes.length;
   }
 
   #grow(): void {
@@ -438,6 +441,7 @@ export interface Survey {
   readonly lastMs: number;
   /** The number of lines, by room index. */
   readonly linesPerRoom: readonly number[];
+  /** Estimated as one byte for each character. */
   readonly textBytes: number;
   readonly files: number;
   readonly fileBytes: number;
