@@ -49,6 +49,7 @@ export async function listenForClients(
   address: Address,
   hosts: readonly string[],
 ): Promise<Address> {
+  // Each host gets the port that the one before it has bound, which matters if the configured port is 0.
   let { port } = address;
   try {
     for (const host of hosts) port = await pipe.listen(host, port);
@@ -101,6 +102,7 @@ export async function openTlsListeners(
   try {
     if (clientTls !== undefined) await open(clientTls, (reach) => passToPipe(pipe, reach));
     if (ircTls !== undefined) await open(ircTls, (reach) => passToIrc(irc, reach));
+    // The HTTP server works out by itself who can reach it.
     if (https !== undefined) await open(https, () => (stream) => http.accept(stream));
   } catch (error) {
     for (const part of [certificate, ...listeners]) await part.close();

@@ -72,7 +72,10 @@ export class NodeFiles implements FileService, SurveySource {
   readonly #remoteVerifiers = new Map<NodeId, CopyVerifier>();
   readonly #self: NodeId;
   readonly #logger: Logger;
-  /** By the text of a warning, which may contain a file's name. */
+  /**
+   * When each warning was last logged, by its text. Texts may contain a file's name, so there can be any
+   * number of them. The cache is limited to 256 KiB, and its last argument estimates an entry's bytes.
+   */
   readonly #warnedAtMs = new BoundedCache<string, number>(
     'warnings about files',
     2 ** 18,
@@ -156,6 +159,8 @@ export class NodeFiles implements FileService, SurveySource {
     if (node === this.#self) return this.#inventory.list(check);
 
     const inventory = await this.peers.inventoryOf(node, check);
+
+    // A node of an earlier release may be unable to list its files, or list them without verifying them.
     if (inventory === null) return this.#probeFiles(node, wanted, earlier);
     if (check === 'checksums' && inventory.unverified === undefined)
       return this.#verifyRemotely(node, inventory);
@@ -217,11 +222,11 @@ export class NodeFiles implements FileService, SurveySource {
         code: 'unavailable',
       });
 
-    const answer = this.store.uploadRefusal(account, bytes).then((why): UploadTicketAnswer => {
+    const answer = this.store.uploadRefusal(account, bytes).then((refusal): UploadTicketAnswer => {
       const id = this.store.newFileId(account);
       const untilMs = Date.now() + SENDABLE_FOR_MS;
       const permit = { id, account, untilMs, clusterMs: this.#context?.views.files()?.ticketClusterMs };
-      return why === null ? { ticket: signUploadTicket(key, permit) } : { why, code: 'full' };
+      return refusal === null ? { ticket: signUploadTicket(key, permit) } : { why: refusal, code: 'full' };
     });
     answer.then(done, (exception: unknown) => done({ exception }));
   }

@@ -194,7 +194,8 @@ export class RemovalGuard {
     const checking = unknown(id, 'the leader is still checking which nodes have the files');
     if (survey === null) return checking;
 
-    // A survey for the removal of another member has not verified that member's copies, which count now.
+    // A survey verifies only the copies of the voters that remain. One that was made to remove n1 has not
+    // verified those of n1, so it cannot decide on the removal of n2.
     if (!votersWithout(members, id).every((voter) => survey.verifiers.includes(voter))) return checking;
 
     // Judging goes through all files, and the question may come on every tick, so the verdict is cached.
@@ -296,6 +297,7 @@ function judge(survey: Survey, members: readonly ClusterMember[], id: NodeId, ca
   if (!isLearner) return judgeCopies(survey, id, risk);
 
   // Removing a learner changes no majority, so it risks only the files that the learner has.
+  // The count of files that no reachable node has (`unavailable`) still covers the whole chat.
   const files = survey.files.filter((file) => survey.inventories.get(id)?.held.has(file.id));
   const ownRisk = assessRemoval({ ...survey, files }, voters);
   return judgeCopies(survey, id, { ...ownRisk, unavailable: risk.unavailable });
@@ -303,6 +305,7 @@ function judge(survey: Survey, members: readonly ClusterMember[], id: NodeId, ca
 
 /** Decides on the automatic removal of a member that did not answer, and so may have any file. */
 function judgeUnreachable(survey: Survey, id: NodeId, risk: RemovalRisk): Verdict {
+  // `lastCopies` counts the files that no reachable node has, and that are not known to be lost.
   const { lastCopies } = risk;
   const verdict = judgeCopies(survey, id, risk);
   // A member that still takes part in Raft is kept anyway, and the advice to start it would be wrong.

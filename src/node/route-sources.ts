@@ -120,6 +120,7 @@ function startPurge(
     (outcome) => done(...outcome),
     (error: unknown) => {
       const isFatal = replication.service.exceptions.report(error, 'a purge of messages') === 'fatal';
+      // `threw` promises that nothing was submitted, and `in-doubt` leaves that open.
       done(wasSubmitted || isFatal ? 'in-doubt' : 'threw');
     },
   );

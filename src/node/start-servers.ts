@@ -70,6 +70,7 @@ export async function openServers(parts: AssembledNode): Promise<Servers> {
   let addresses: Servers['addresses'] = { http: http.address };
   if (ownConfig.irc !== undefined) {
     const hosts = await listenHosts(ownConfig.irc);
+    // This port has no TLS, so the configuration allows only a loopback address for it.
     addresses = { ...addresses, irc: await irc.listen(ownConfig.irc, hosts, 'loopback') };
   }
 

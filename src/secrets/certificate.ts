@@ -225,7 +225,8 @@ export function missingIssuer(pem: string): MissingIssuer | null {
       // The file lacks the issuer of `last`. That is normal if the issuer is a root, and there are two signs
       // of that. Either `last` is an intermediate authority that is not public, so its issuer is presumably a
       // private root. Or the issuer is among the authorities that this machine trusts.
-      if ((chain.length > 1 && !isPublic) || hasTrustedIssuer(last)) return null;
+      const isPrivateIntermediate = chain.length > 1 && !isPublic;
+      if (isPrivateIntermediate || hasTrustedIssuer(last)) return null;
       return { name: issuerName(last.issuer), fault: isPublic ? 'certain' : 'possible' };
     }
 

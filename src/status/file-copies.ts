@@ -74,7 +74,7 @@ function findLacking(reports: readonly Report[], lost: number): Copies['lacking'
 
   // Nothing counts as lacking while all nodes have caught up, and miss only files that are recent or lost. A
   // node's own `overdue` leaves out the files that it considers lost, so the two add up to its old missing
-  // files.
+  // files. A release that does not report `overdue` has all its missing files counted as old.
   const isSettled = reports.every((report) => {
     const { missing, overdue = missing, lost: lostHere = 0 } = report;
     const missingAndOld = Math.min(missing, overdue + lostHere);

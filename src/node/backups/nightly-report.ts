@@ -35,6 +35,8 @@ export class NightlyReportWatch {
   constructor(dataDir: string) {
     const path = join(dataDir, NIGHTLY_REPORT_FILE);
     this.#report = parseReport(() => readFileSync(path, 'utf8'));
+
+    // With an empty list of known contents, the first poll counts as a change. `contents` has the one file.
     this.#file = new WatchedFiles([path], [], {
       changed: (contents) => (this.#report = parseReport(() => contents.join(''))),
       failed: () => (this.#report = null),

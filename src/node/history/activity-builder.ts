@@ -16,7 +16,7 @@ const SECOND_MS = 1_000;
 const BUSY_LINES_PER_SECOND = 200;
 /** A node still counts as busy for this long, so that a pause between two bursts starts no build. */
 const BUSY_FOR_MS = 1_000;
-/** A client counts as waiting for this long after its request. A page asks again sooner. */
+/** A client counts as waiting for this long after its request. The web page asks again sooner. */
 const DEMAND_LASTS_MS = 2_000;
 /** A turn of the event loop is used for at most this long, and for at most this many of the index's steps. */
 const TURN_MS = 2;
@@ -42,6 +42,7 @@ interface Build {
 
 /** What the previous poll saw. */
 interface Sample {
+  /** Weak, so that a state which a snapshot has replaced can be freed. */
   readonly views: WeakRef<ConversationViews>;
   /** The ID of the newest line. */
   readonly last: number;
@@ -78,6 +79,7 @@ export class ActivityBuilder {
       return;
     }
 
+    // Start a build, unless one is running on this state, or the index lacks no lines.
     if (this.#build?.views === views || views.activityBacklog === 0) return;
     this.#build = { views, steps: views.indexActivity() };
     this.#continueLater(this.#build);
@@ -125,6 +127,8 @@ export class ActivityBuilder {
         this.#build = null;
         return;
       }
+
+      // A step that needs the disk yields its reads. The build continues when they are done.
       if (step.value?.isDone === false) return step.value.whenDone(() => this.#continueLater(build));
     }
     this.#continueLater(build);

@@ -35,7 +35,7 @@ const LOG_RESERVE_BYTES = 128 * MIB;
 
 /** Opens a history file in this folder. The file is unlinked immediately. */
 export const openHistoryFile = (folder: string, onFailure: (error: HistoryReadError) => void): HistoryFile =>
-  // The callback can refuse to let the file grow to `toBytes`.
+  // The callback runs before the file grows to `toBytes`, and refuses that by throwing.
   new HistoryFile(
     new UnnamedFile(join(folder, `history-${process.pid}.tmp`), (toBytes) =>
       checkReserve(toBytes, diskSpace(folder).freeBytes),
@@ -104,9 +104,9 @@ export class NodeHistory {
     const { fileBytes, unwrittenBytes, reads, blockingReads } = this.file.status;
     const { unpreparedBytes } = machine.coldMessages;
     const unindexedLines = machine.conversations()?.activityBacklog ?? 0;
-    const { value } = this.#cachedStats;
+    const { value: stats } = this.#cachedStats;
     return (
-      value && { ...value, fileBytes, unwrittenBytes, unpreparedBytes, unindexedLines, reads, blockingReads }
+      stats && { ...stats, fileBytes, unwrittenBytes, unpreparedBytes, unindexedLines, reads, blockingReads }
     );
   }
 

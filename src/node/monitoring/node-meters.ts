@@ -87,7 +87,7 @@ export function readMeters({ replication, files, links }: AssembledNode, servers
     'http-pipelining': http.pipelining,
     // The requests whose client has gone while their route waits. New ones get 503.
     'http-abandoned': http.abandoned,
-    // The requests to the webhooks' routes, by the code in their head. The largest get 429.
+    // The requests to the webhooks' routes, by the secret code in their URL or headers. The largest get 429.
     'webhooks-with-code': http.bodies.withCode,
     'webhooks-with-unknown-code': http.bodies.withUnknownCode,
     'webhooks-without-code': http.bodies.withoutCode,
@@ -137,7 +137,7 @@ export function readMeters({ replication, files, links }: AssembledNode, servers
   return {
     queues,
     connections,
-    // Only this has to search all caches of the process.
+    // A getter, so that only a caller who needs the tables pays for searching all caches of the process.
     get tables() {
       return readTables();
     },

@@ -182,7 +182,8 @@ export class SettingsFile {
   }
 
   #save(): void {
-    if (this.#timer === undefined || this.#lastValidText === undefined) return;
+    const isStarting = this.#timer === undefined;
+    if (isStarting || this.#lastValidText === undefined) return;
     const folder = nodeDataDir(this.started, this.#self);
     try {
       saveSettings({ file: this.started.file, folder, text: this.#lastValidText, edits: this.#editWarnings });
@@ -230,9 +231,10 @@ export class SettingsFile {
     this.#fileConfig = fileConfig;
     this.#apply(withShared(fileConfig, this.#shared));
 
-    // The timer is set once the node has started, and only then can a restart be tested.
+    // A restart can be tested only once the node has started.
     this.#configAtRestart = this.#waiting.length > 0 ? fileConfig : null;
-    if (this.#timer !== undefined) this.#checkRestart();
+    const hasStarted = this.#timer !== undefined;
+    if (hasStarted) this.#checkRestart();
   }
 
   /**

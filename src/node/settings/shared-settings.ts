@@ -149,6 +149,7 @@ export class SharedSettings {
 
   /** Call this several times a second while the state changes, and otherwise once a second. */
   poll(replica: SettingsReplica, nowMs: number): void {
+    // Keep the saved copy in force until the replica has caught up for the first time.
     if (this.#appliedJson === null && !replica.hasCaughtUp()) return;
 
     const { stored } = replica;
