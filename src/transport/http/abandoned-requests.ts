@@ -29,15 +29,18 @@ interface Charge {
 
 export class AbandonedRequests {
   readonly #addresses: ClientAddresses;
-  /** The most that is added without a refusal, when the clients of all connections leave at once. */
+  /**
+   * The memory of one request on every connection. Those requests are already accepted, so if their clients
+   * all leave at once, this much is added whether there is space or not.
+   */
   readonly #burstBytes: number;
-  /** The requests that are not answered yet. */
+  /** The unanswered requests. Each is `connected` until its client leaves, and then charged. */
   readonly #unanswered = new WeakMap<FastifyRequest, Charge | 'connected'>();
   readonly #bytesByKey = new Map<string, number>();
   #bytes = 0;
   #refusedCount = 0;
 
-  /** @param maxConnections and `maxHeadBytes` bound the requests that still have a connection. */
+  /** `maxConnections` and `maxHeadBytes` bound the requests that still have a connection. */
   constructor(addresses: ClientAddresses, maxConnections: number, maxHeadBytes: number) {
     this.#addresses = addresses;
     this.#burstBytes = maxConnections * (maxHeadBytes + HANDLER_BYTES);

@@ -1,6 +1,9 @@
 /*
- * Makes each connection of the HTTP server count against exactly one limit. It begins with the server's own.
- * Routes then move it with the events that `http-limits.ts` describes.
+ * Makes each connection of the HTTP server count against exactly one limit. A new connection takes one of the
+ * server's slots. Routes move it to another limit by emitting the events below on the server.
+ *
+ * Each slot has an owner, which is normally the client's address. When all slots are taken, the owner with
+ * the most loses its oldest connection. `release` returns the owner, or undefined if the socket had no slot.
  */
 
 import type { Server, Socket } from 'node:net';

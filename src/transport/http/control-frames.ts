@@ -8,8 +8,8 @@ import type { QueueMeter } from '../../base/meters.ts';
 import { TokenBucket } from '../rate-limits.ts';
 
 /**
- * The rate of pings and pongs above which a client is disconnected. It also bounds the padding between the
- * fragments of a message, each of which keeps everything that was read with it in memory.
+ * The rate of pings and pongs above which a client is disconnected. It also saves memory. A fragment of a
+ * message keeps the whole chunk that it was read in, and a client could fill the rest of that with pings.
  */
 const RATE_LIMIT = { atOnce: 128, perSecond: 10 };
 /** The memory of a pong that the socket has not accepted, and of the ping that waits behind it. */
@@ -73,6 +73,7 @@ export class ControlFrames {
       const ping = socket.readyState === socket.OPEN ? waitingPing : null;
       waitingPing = null;
       setSending(ping !== null);
+      // `false` leaves the frame unmasked, as a server must.
       if (ping !== null) socket.pong(ping, false, sendNext);
     };
 

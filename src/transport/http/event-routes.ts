@@ -106,6 +106,7 @@ export class EventSockets {
       destroy: disconnect,
     };
     sockets.add(socket);
+    // A WebSocket delimits its messages itself, so the JSON is sent as it is.
     const unsubscribe = subscribe(this.#stream, new StreamReader(output, (json) => json));
 
     socket.once('close', () => {

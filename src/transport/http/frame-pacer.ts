@@ -10,7 +10,7 @@
 import type { Socket } from 'node:net';
 import type { WebSocket } from 'ws';
 
-/** The time for all WebSockets of a server in one turn. It includes what their services do at once. */
+/** The time for all WebSockets of a server in one turn. It includes the handlers of their messages. */
 const TURN_MS = 5;
 /** A piece holds at most 700 frames, which take about a millisecond. */
 const PIECE_BYTES = 4_096;
@@ -40,6 +40,7 @@ export class FramePacer {
     tcp.prependOnceListener('close', () => {
       this.#waiting.delete(input);
       tcp.removeAllListeners('data');
+      // With no listener left, reading discards the buffer.
       while (tcp.readableLength > 0 && tcp.read() !== null);
     });
   }

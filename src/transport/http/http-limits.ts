@@ -81,6 +81,7 @@ export function turnBudget(): (work: () => void) => void {
   const admit = (work: () => void): void => {
     if (budgetEndMs === null) {
       budgetEndMs = performance.now() + TURN_MS;
+      // The next iteration starts a new budget. This callback runs before any work that is put off below.
       setImmediate(() => (budgetEndMs = null));
       work();
     } else if (performance.now() < budgetEndMs) work();

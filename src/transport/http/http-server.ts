@@ -248,8 +248,11 @@ type HttpAppOptions = Omit<HttpServerOptions, 'maxConnections'>;
 
 /** The places in which a request can wait. */
 interface RequestQueues {
+  /** Behind an earlier request of its connection. */
   readonly backlogs: Backlogs;
+  /** In its route, after its client has gone. */
   readonly abandoned: AbandonedRequests;
+  /** In the queues for the bodies of webhook requests. */
   readonly lanes: BodyLanes;
 }
 
@@ -261,6 +264,7 @@ function createQueues({ proxies }: HttpAppOptions, maxConnections: number): Requ
     },
   });
 
+  // Up to `MAX_ARRIVALS` uploads in progress do not count against `maxConnections`.
   const maxConnected = maxConnections + MAX_ARRIVALS;
   const abandoned = new AbandonedRequests(addresses, maxConnected, maxHeadBytes(MAX_HEADER_BYTES));
   return { backlogs: new Backlogs(), abandoned, lanes: new BodyLanes() };

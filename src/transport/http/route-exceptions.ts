@@ -42,7 +42,8 @@ export function handleExceptions(app: FastifyInstance, exceptions: RequestExcept
   app.setErrorHandler((error, request, reply) => {
     if (isClientError(error)) return sendBadRequest(reply, error.message, error.statusCode);
 
-    // A failed system call, such as a write to a broken disk, may succeed later or on another node.
+    // Only a bug gets a final refusal. A failed system call, such as a write to a broken disk, is none,
+    // because it may succeed later or on another node.
     const isBug = report(exceptions, error, request) === 'contained' && !('syscall' in Object(error));
     const refuse = unsubmitted.get(request);
     if (isBug && refuse !== undefined) refuse(reply, BUG_REFUSAL);
@@ -55,7 +56,7 @@ export function handleExceptions(app: FastifyInstance, exceptions: RequestExcept
 
   // Once a streamed response has begun, Fastify skips the error handler, and only closes the connection.
   app.addHook('onSend', (request, reply, payload, done) => {
-    // Only JSON comes from a query. A download or a backup breaks off on purpose if its file is damaged.
+    // Only a stream of JSON is reported. A download or a backup breaks off on purpose if its file is damaged.
     if (payload instanceof Readable && String(reply.getHeader('content-type')).includes('json'))
       payload.once('error', (error) => {
         if (reply.raw.headersSent) report(exceptions, error, request);
@@ -64,6 +65,7 @@ export function handleExceptions(app: FastifyInstance, exceptions: RequestExcept
   });
 }
 
+/** Reports an exception, unless the client has left. A `contained` one fails only this request. */
 function report(
   exceptions: RequestExceptions,
   error: unknown,

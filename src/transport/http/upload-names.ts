@@ -7,7 +7,7 @@
 
 import { sanitizeFileName } from '../../chat/text/file-address.ts';
 
-/** Captures the charset, `B` (Base64) or `Q` (quoted-printable), and the encoded text. */
+/** Captures the charset, `B` (Base64) or `Q` (quoted-printable), and the text: visible ASCII except `?`. */
 const ENCODED_WORD = /^=\?([\w-]{1,40})\?([BQ])\?([!->@-~]+)\?=$/i;
 /** No header of a form is longer. A longer name is not decoded, which bounds the work. */
 const MAX_ENCODED_CHARACTERS = 4_096;
@@ -23,11 +23,12 @@ function decodeWords(name: string): string | null {
   const words = name.split(/\s+/).map((word) => ENCODED_WORD.exec(word));
   if (!words.every((word) => word !== null)) return null;
 
-  // The bytes are joined first, because a sender may cut a character in two. All words have one charset.
+  // The bytes are joined first, because a sender may cut a character in two. The first word's charset
+  // counts for all.
   const bytes = Buffer.concat(words.map(([, , encoding = '', text = '']) => bytesOf(encoding, text)));
   try {
-    // Unless it streams, Node 20 decodes Windows-1252 without the euro sign and typographic quotes.
     const decoder = new TextDecoder(words[0]?.[1]);
+    // Unless it streams, Node 20 decodes Windows-1252 without the euro sign and typographic quotes.
     return decoder.decode(bytes, { stream: true }) + decoder.decode();
   } catch {
     // The charset is unknown.

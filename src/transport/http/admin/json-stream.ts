@@ -25,7 +25,9 @@ export async function* streamJsonList(
       comma = ',';
     }
 
-    if (visited % ITEMS_PER_CHUNK !== 0 && chunk.length < MAX_CHUNK_CHARACTERS) continue;
+    const hasSpaceLeft = visited % ITEMS_PER_CHUNK !== 0 && chunk.length < MAX_CHUNK_CHARACTERS;
+    if (hasSpaceLeft) continue;
+
     yield chunk;
     chunk = '';
     await setImmediate();
@@ -35,9 +37,9 @@ export async function* streamJsonList(
 }
 
 /**
- * Makes the body of a response from chunks of text, which it encodes first. Node 24 measures a string in
- * bytes when it asks the writer to wait, but in characters when it decides whether to emit `drain`. A long
- * chunk that is not ASCII would then stall the response.
+ * Makes the body of a response from chunks of text. `objectMode: false` turns each into bytes, because a long
+ * string that is not ASCII would stall the response. Node 24 measures a string in bytes when it asks the
+ * writer to wait, but in characters when it decides whether to emit `drain`.
  */
 export const bodyOf = (chunks: AsyncIterable<string>): Readable =>
   Readable.from(chunks, { objectMode: false });

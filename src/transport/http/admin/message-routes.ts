@@ -39,6 +39,7 @@ export function addMessageRoutes(app: FastifyInstance, source: AdminSource): voi
 
       // Given only a time, `writtenBy` finds everybody's messages. `runView` runs it in small steps.
       const found = await withKeepAlive(reply, () => runView(views.writtenBy({ beforeMs })));
+      // Only `texts` count as messages. The other lines are events, or were deleted already.
       const { texts: count, files, pinned, undelivered } = totalOf(found);
       const message =
         `Found ${messageCount(count)} from before ${dayOf(beforeMs)} (UTC), including ` +

@@ -35,6 +35,7 @@ export function addRestartRoutes(
 ): void {
   let permit: Permit | null = null;
 
+  /** On a follower, gives the leader the permit of the next term, in which this node may lead. */
   const reserve = (node: string): AdminReply => {
     const { term } = source.status();
     permit = { node, term: term + 1, endsAtMs: performance.now() + PERMIT_MS };

@@ -39,6 +39,8 @@ export function addTeamInvitationRoute(
     inviteTeam.path,
     { ...admits('operators'), bodyLimit: ADDRESS_LIST_BODY_BYTES },
     (request, reply) => {
+      // Each invitation's code is derived from this seed and its address. The command gets only the codes'
+      // hashes, and `emailInvitees` derives the codes again once it has succeeded.
       const seed = randomBytes(32).toString('hex');
       const buildCommand = ({ to, days, note }: Body) =>
         ({
@@ -72,6 +74,7 @@ const HOW_TO_CHECK =
 
 /** @param page the URL of the chat page; null if browsers cannot reach it. */
 function outcomeText({ mail, outcome, code }: InviteeReport, page: string | null): string {
+  // Without a page, the invitee gets a command to type into a chat client.
   const link = page === null ? `register|${code}|NAME|PASSWORD` : invitationUrl(page, { code, mail, by: '' });
   return {
     emailed: `the email is on its way, with ${link}`,
