@@ -127,6 +127,7 @@ function* replaceGuest(session: IrcSession, guest: Person, login: Flow<ChatReply
   const reply = yield* login;
   if (reply.code !== 'ok') {
     session.formerGuest = null;
+    // The newest connection comes first, so this returns to the guest's.
     links.dropFirst();
     feed.release();
     return reply;

@@ -346,7 +346,8 @@ export function handlePush(session: IrcSession, push: ChatPush): void {
       return;
     case 'logged-out':
       // Ignore it while a login is still pending, because it then concerns an earlier login of the same
-      // device. During a first login both fields are null, and while a guest logs in both are that guest.
+      // device. `person` is the logged-in user, and `formerGuest` the guest that is switching to an account.
+      // During a first login both are null, and while a guest logs in both are that guest.
       if (session.person === session.formerGuest) return;
       session.close(LOGOUT_MESSAGES[notice.reason] ?? 'you were logged out');
       return;

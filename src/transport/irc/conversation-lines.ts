@@ -190,7 +190,7 @@ export function quoted(text: string): string {
 /** Matches a text that begins with a block of code. */
 const OPENING_FENCE = /^```[^\s`]*\n/;
 
-/** Prepends a remark such as `(changed) `. An opening fence stays on a line of its own, where it counts. */
+/** Prepends a remark such as `(changed) `. An opening fence keeps its own line, or it would open nothing. */
 const withPrefix = (prefix: string, text: string): string =>
   prefix !== '' && OPENING_FENCE.test(text) ? `${prefix.trimEnd()}\n${text}` : prefix + text;
 
@@ -318,6 +318,7 @@ export class Reactions {
   readonly #cache = new BoundedCache<number, ReactionSet>(
     'IRC reactions',
     MAX_CACHED_BYTES,
+    // The estimated bytes of an entry.
     ({ size }) => 400 + 200 * size,
   );
 

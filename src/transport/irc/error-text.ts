@@ -36,7 +36,8 @@ export function errorText({ code, text }: ChatReply): string {
 
   if (!text.startsWith(REASON_PREFIX.invalid)) return withoutBrackets(text);
 
-  // The prefix refers to the protocol's documentation. The last match counts, as quoted input may match too.
+  // Cut off the prefix, which refers to the protocol's documentation, and the closing example, if there is
+  // one. That is the last match, because quoted input may match too.
   const reason = text.slice(REASON_PREFIX.invalid.length);
   return reason.slice(0, [...reason.matchAll(EXAMPLE)].at(-1)?.index);
 }

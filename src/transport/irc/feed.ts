@@ -4,6 +4,10 @@
  * New lines are pushed by the "pipe service", the server of the chat's own line protocol. Missed lines are
  * read from history. The mailbox holds the direct messages that the account has not received yet, until they
  * are acknowledged. A client with the IRCv3 capability `chathistory` fetches missed lines itself.
+ *
+ * `Receipts` acknowledges lines once the client has answered a PING that followed them. The feed informs it:
+ * - `recordSent(id, …)`: all lines up to this ID were sent or left out, and so can be acknowledged.
+ * - `recordShown(line)`: the client gets this message. A mention in a thread is then marked as read.
  */
 
 import { roomEventIn } from '../../chat/text/room-events.ts';
@@ -87,7 +91,9 @@ export class Feed {
     const ids = session.views.unreceived(session.account).filter((id) => id <= upTo);
     const [first] = ids;
     if (first === undefined) return session.requestInBackground(`6|${upTo}`);
+
     this.#unfetched = { ids: new Set(ids), dueAtMs: session.context.clock.nowMs() + FETCH_WITHIN_MS };
+    // An acknowledgement covers all earlier lines. So none may reach `first` until `#showUnfetched` ends.
     this.receipts.holdFrom(first);
   }
 

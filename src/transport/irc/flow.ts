@@ -19,6 +19,7 @@ const RETRY_AFTER_MS = 300;
 
 /** Runs a flow to its end. It is abandoned if the session ends while it waits for the chat. */
 export function run(flow: Flow): void {
+  // The first call has no outcome. Each operation's outcome has another type, hence `never`.
   const resume = (...outcome: [] | [never]): void => {
     const step = flow.next(...outcome);
     if (step.done !== true) step.value(resume);
@@ -56,7 +57,7 @@ export function* waitUntilCaughtUp(session: IrcSession): Flow {
   }
 }
 
-/** Closes the session. The flow does not continue. */
+/** Closes the session. The flow does not continue, because this operation never calls back. */
 export const abort = (session: IrcSession, why: string): Flow<never> => wait(() => session.close(why));
 
 const pause = (session: IrcSession): Flow => wait((done) => session.runAfter(RETRY_AFTER_MS, done));

@@ -23,10 +23,11 @@ interface Departure extends Guest {
   readonly why: string;
 }
 
-/** The reason for an action. It is given before the action, whose line therefore has an ID above `after`. */
+/** The reason for an action, such as a kick. It is recorded just before the action. */
 interface Reason {
   readonly why: string;
   readonly atMs: number;
+  /** The ID of the chat's newest line (message or event) by then. The action's line gets a higher one. */
   readonly after: number;
 }
 

@@ -131,6 +131,8 @@ export class Jobs {
     const [first] = this.#stack;
     const step = first?.next();
     if (step?.done === true) this.#stack.shift();
+
+    // A step yields the disk reads that it has begun, or nothing.
     this.#pendingReads = step?.value ?? undefined;
     if (this.isLoading) this.#pendingReads?.whenDone(onLoaded);
   }

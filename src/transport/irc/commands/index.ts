@@ -87,7 +87,8 @@ function channelFor(session: IrcSession, typed: string, command: string): string
     return null;
   }
 
-  // A client matches a batch of history to the name that it asked for, so a previous name is not replaced.
+  // `names` is also empty if the name finds a room as typed, as a previous name does. `CHATHISTORY` keeps
+  // such a name, because a client matches a batch of history to the name that it asked for.
   if (command === 'CHATHISTORY' && names.length === 0) return typed;
 
   // Keep the typed spelling if it differs from the address only in case.

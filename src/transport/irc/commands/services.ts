@@ -206,7 +206,8 @@ const capitalize = (words: string): string => `${words.slice(0, 1).toUpperCase()
  */
 function ghost(call: ServiceCall): void {
   const { session, say, words } = call;
-  if (session.person?.isGuest !== false && words.length > 1) identify(call);
+  const canLogIn = session.person?.isGuest !== false;
+  if (canLogIn && words.length > 1) identify(call);
   else say('Not needed: several of your clients can be connected at once');
 }
 
