@@ -128,10 +128,11 @@ export function formatIrcLine({ tags = {}, source, command, params }: ServerLine
 
   const sourcePrefix = COMMANDS_WITHOUT_SOURCE.has(command) ? '' : `:${source ?? server} `;
   const line = `${command}${middle.join('')}${trailing}`;
-  // `line` has neither the source prefix nor the 2 bytes of CRLF. Both count towards IRC's limit, except that
-  // a relayed message has a limit of its own.
+
+  // A relayed message must arrive whole, so its source prefix does not count. Any other line must fit IRC's
+  // limit together with its source prefix and the 2 bytes of CRLF.
   const maxBytes = MESSAGE_COMMANDS.has(command)
-    ? MESSAGE_BYTES
+    ? RELAYED_LINE_BYTES
     : LINE_BYTES - 2 - Buffer.byteLength(sourcePrefix);
   return `${tagPrefix}${sourcePrefix}${fitsIn(line, maxBytes) ? line : truncateBytes(line, maxBytes)}\r\n`;
 }
@@ -139,23 +140,28 @@ export function formatIrcLine({ tags = {}, source, command, params }: ServerLine
 const MESSAGE_COMMANDS: ReadonlySet<string> = new Set(['PRIVMSG', 'NOTICE']);
 /**
  * The length limit of a relayed message such as `PRIVMSG #tea :hello`, chosen so that one line from the
- * sender stays one line. The sender had 512 bytes, minus 2 for CRLF. The server may add 1 byte, the colon
- * before a text of one word. That makes 511. The source prefix comes on top, which is safe because clients
- * accept longer lines than they may send.
+ * sender stays one line:
+ *
+ *      512  the longest line that a client may send
+ *     -  2  its CRLF
+ *     +  1  the colon that the server adds to `PRIVMSG #tea hello`
+ *
+ * The source prefix comes on top, which is safe because clients accept longer lines than they may send.
  */
-const MESSAGE_BYTES = LINE_BYTES - 1;
+const RELAYED_LINE_BYTES = LINE_BYTES - 1;
 
 /**
- * Returns the bytes available for a message's text. `line` is for a text that is sent in one line. `piece` is
- * for each part of a text that must be split anyway, and keeps to IRC's own limit. So it leaves room for the
- * source prefix, and gives back the 1 byte that `MESSAGE_BYTES` allows for an added colon.
+ * Returns the bytes available for a message's text.
+ * - `line`: for a text that is sent in one line, within `RELAYED_LINE_BYTES`.
+ * - `piece`: for each part of a text that must be split anyway. It keeps to IRC's own limit, so the source
+ *   prefix counts, and there is no extra byte for the colon.
  */
 export function textCapacity(
   command: string,
   target: string,
   source: string,
 ): Record<'line' | 'piece', number> {
-  const line = MESSAGE_BYTES - Buffer.byteLength(`${command} ${target} :`);
+  const line = RELAYED_LINE_BYTES - Buffer.byteLength(`${command} ${target} :`);
   return { line, piece: line - Buffer.byteLength(`:${source} `) - 1 };
 }
 
@@ -203,7 +209,7 @@ export type ReadLine =
 
 const AT = 0x40;
 const SPACE = 0x20;
-const MAX_BYTES = CLIENT_TAG_BYTES + LINE_BYTES;
+const LINE_WITH_TAGS_BYTES = CLIENT_TAG_BYTES + LINE_BYTES;
 
 /**
  * Splits an IRC client's input into lines on demand, because queued lines would take far more memory than
@@ -211,7 +217,7 @@ const MAX_BYTES = CLIENT_TAG_BYTES + LINE_BYTES;
  */
 export class LineReader {
   readonly #decoder = new TextDecoder('utf-8', { fatal: true });
-  readonly #splitter = new LineSplitter(MAX_BYTES);
+  readonly #splitter = new LineSplitter(LINE_WITH_TAGS_BYTES);
   /** The next line, once it has been found. */
   #peeked: SplitLine | null = null;
 

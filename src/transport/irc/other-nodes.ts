@@ -147,6 +147,8 @@ class NodeQueue {
     this.#isSending = true;
     while (this.bytes > 0) {
       const batch = [...this.#events.items()].slice(0, MAX_BATCH_SIZE);
+
+      // An event in flight stays in memory anyway, so a full queue must not drop it.
       for (const queued of batch) this.#events.setPinned(queued, true);
 
       try {

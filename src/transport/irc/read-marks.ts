@@ -7,6 +7,7 @@ import { accountNamed, type IrcContext } from './irc-context.ts';
  * message, which may be much older or not exist.
  */
 export class ReadMarks {
+  /** The times by conversation. Each account has its own share of the cache, and an entry takes 300 bytes. */
   readonly #marks = new BoundedCache<string, number>('IRC read marks', 4 * MIB, () => 300);
 
   /** Moves a mark forward. An earlier time is ignored. */

@@ -43,10 +43,13 @@ export class Receipts {
   #othersUpTo = NO_MESSAGE;
   /** The ID of the last direct message sent that is from another user. */
   #directUpTo = NO_MESSAGE;
-  /** How many lines of rooms were sent since the last acknowledgement; Infinity if any other line was. */
+  /**
+   * How many lines of rooms were sent since the last acknowledgement, which may wait until they reach
+   * `ACK_AFTER_ROOM_LINES`. Any other line sets this to Infinity, so that it does not wait.
+   */
   #unacknowledgedLines = 0;
   /** Whether confirmed lines have not been acknowledged yet. */
-  #isPostponed = false;
+  #owesAcknowledgement = false;
   /** Lines from this ID on are not acknowledged. See `holdFrom`. */
   #heldFrom = Infinity;
   /** The last tick at which no line was unconfirmed. */
@@ -75,13 +78,15 @@ export class Receipts {
     this.#pingedUpTo = null;
     this.#mentionIds = [];
     this.#unacknowledgedLines = 0;
-    this.#isPostponed = false;
+    this.#owesAcknowledgement = false;
   }
 
   /**
-   * Records that a message was sent. If it is a reply in a room that mentions or answers the user, it is
-   * marked as read in Activity once the client has confirmed it. The client cannot do that itself, because a
-   * room's read mark (`MARKREAD`) does not cover the replies in threads, which the chat calls comments.
+   * Records a shown message for Activity. Its delivery is tracked separately, by `recordSent`.
+   *
+   * A reply in a room that mentions or answers the user is marked as read once the client has confirmed it.
+   * The client cannot do that itself, because a room's read mark (`MARKREAD`) does not cover the replies in
+   * threads, which the chat calls comments.
    */
   recordShown({ id, conversation, from, about, text }: Line): void {
     const session = this.#session;
@@ -129,8 +134,8 @@ export class Receipts {
   }
 
   /**
-   * Blocks acknowledgements from this ID on, because that line has not been sent yet although later ones may
-   * be.
+   * Blocks acknowledgements from this ID on, because the client has yet to fetch that line. An
+   * acknowledgement covers all earlier lines, so one for a later line would mark it as delivered.
    */
   holdFrom(id: number): void {
     this.#heldFrom = id;
@@ -190,15 +195,15 @@ export class Receipts {
 
   #confirm(upTo: number): void {
     this.#confirmedUpTo = upTo;
-    this.#isPostponed = true;
+    this.#owesAcknowledgement = true;
     if (!this.#canPostpone || this.#unacknowledgedLines >= ACK_AFTER_ROOM_LINES) this.acknowledgePostponed();
     this.#markMention();
   }
 
   /** Acknowledges the confirmed lines, unless that is done. Call it also before the connection ends. */
   acknowledgePostponed(): void {
-    if (!this.#isPostponed) return;
-    this.#isPostponed = false;
+    if (!this.#owesAcknowledgement) return;
+    this.#owesAcknowledgement = false;
     if (this.isAllConfirmed) this.#unacknowledgedLines = 0;
 
     // Command `6` of the chat's own protocol acknowledges the lines up to this ID.

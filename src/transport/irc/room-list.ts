@@ -153,10 +153,10 @@ export class RoomList {
   renamed(oldName: string, by: Actor): void {
     const session = this.#session;
     const room = this.find(oldName);
-    const known = this.#joined.get(oldName.toLowerCase());
-    if (room === null || known === undefined || known.name === room.name) return;
+    const joined = this.#joined.get(oldName.toLowerCase());
+    if (room === null || joined === undefined || joined.name === room.name) return;
 
-    const why = reasonFor(session, by, actions.renamed(known.index));
+    const why = reasonFor(session, by, actions.renamed(joined.index));
     this.#joined.delete(oldName.toLowerCase());
     if (session.capabilities.has('draft/channel-rename')) {
       this.#record(room);
@@ -192,7 +192,8 @@ export class RoomList {
     const room = this.indexOf(conversation);
     const reason = room === undefined ? '' : reasonFor(this.#session, actor, actions.leaves(from, room));
     const linesWithReason = reason === '' ? lines : lines.map((line) => withReason(line, reason));
-    if (text !== '') return linesWithReason;
+    const wasRemoved = text !== '';
+    if (wasRemoved) return linesWithReason;
 
     // The user has left on their own. That is a PART, unless the account is gone.
     if (this.#quitSentFor.has(key)) return [];
@@ -222,11 +223,11 @@ export class RoomList {
 
   /** Returns a `MODE +o` if the room has a new owner, as happens when its owner leaves. */
   newOwnerLines(name: string): readonly ServerLine[] {
-    const known = this.#joined.get(name.toLowerCase());
-    const owner = known === undefined ? null : this.#ownerOf(name);
-    if (known === undefined || owner === null || owner === known.owner) return [];
-    this.#joined.set(name.toLowerCase(), { ...known, owner });
-    return [{ command: 'MODE', params: [known.name, '+o', owner] }];
+    const joined = this.#joined.get(name.toLowerCase());
+    const owner = joined === undefined ? null : this.#ownerOf(name);
+    if (joined === undefined || owner === null || owner === joined.owner) return [];
+    this.#joined.set(name.toLowerCase(), { ...joined, owner });
+    return [{ command: 'MODE', params: [joined.name, '+o', owner] }];
   }
 
   #join(room: RoomSummary): void {
