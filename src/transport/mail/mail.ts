@@ -172,8 +172,8 @@ export class AccountMail {
       this.#parts.warn('an email was dropped: too many others are waiting for the mail server', 'lost');
     },
   });
-  /** The names of the unsent emails that have a record. */
-  readonly #recorded = new Set<string>();
+  /** The `record.name` of each unsent email that has a record, so that it is not queued twice. */
+  readonly #unsentRecordNames = new Set<string>();
   #inFlight = 0;
   #givenUpCount = 0;
 
@@ -230,7 +230,7 @@ export class AccountMail {
   invite(mail: string, code: string, languages: string | undefined, invitation: InvitationToSend): Sent {
     // A repeated command must not use up the recipient's rate limit.
     const { sender, record } = invitation;
-    if (record !== undefined && this.#recorded.has(record.name)) return 'sent';
+    if (record !== undefined && this.#unsentRecordNames.has(record.name)) return 'sent';
 
     const keyOrRefusal = this.#checkAndCharge(mail, this.#emailLimits, `invitation ${code}`);
     if (typeof keyOrRefusal === 'string') return keyOrRefusal;
@@ -331,6 +331,7 @@ export class AccountMail {
     return payload === null || this.#isFromBeforeLiftedBan(payload) ? null : payload;
   }
 
+  /** Whether a ban was lifted after the ticket was issued. A ticket without the count passes. */
   #isFromBeforeLiftedBan({ account, liftedBans = Infinity }: AccountTicket): boolean {
     return liftedBans < (this.#parts.views.people()?.at(account)?.liftedBans ?? 0);
   }
@@ -360,7 +361,7 @@ export class AccountMail {
     const queued = { ...request, email: { id: randomUUID(), ...request.email } };
     if (!this.#unsent.add(queued, { owner: requester }, bytesOf(queued.email))) return false;
 
-    if (queued.record !== undefined) this.#recorded.add(queued.record.name);
+    if (queued.record !== undefined) this.#unsentRecordNames.add(queued.record.name);
     this.#enqueueAttempt(queued);
     return true;
   }
@@ -397,6 +398,7 @@ export class AccountMail {
     const next = this.#unsent.next();
     if (next === undefined) return;
 
+    // An email in flight stays in memory anyway, so it is pinned, which keeps a full queue from dropping it.
     this.#inFlight += 1;
     this.#unsent.setPinned(next, true);
     void this.#attempt(next).then((retryDelayMs) => {
@@ -413,7 +415,7 @@ export class AccountMail {
     this.#unsent.delete(queued);
     clearTimeout(queued.retryTimer);
     if (queued.reset !== undefined) this.resets.forget(queued.reset);
-    if (queued.record !== undefined) this.#recorded.delete(queued.record.name);
+    if (queued.record !== undefined) this.#unsentRecordNames.delete(queued.record.name);
   }
 
   #scheduleRetry(queued: QueuedEmail, delayMs: number): void {
@@ -453,14 +455,14 @@ export class AccountMail {
 
   /** Makes one attempt to send an email with a record. Throws only if the email has certainly not left. */
   async #sendAtMostOnce(server: MailServer, email: Email, record: SendingRecord): Promise<void> {
-    let answer: Awaited<ReturnType<SendingRecord['claim']>> | undefined;
-    const claim = async (): Promise<boolean> => (answer = await record.claim()) === 'claimed';
+    let claimOutcome: Awaited<ReturnType<SendingRecord['claim']>> | undefined;
+    const claim = async (): Promise<boolean> => (claimOutcome = await record.claim()) === 'claimed';
 
     try {
       await this.#parts.mailer.send(server, email, { claim });
       record.finish('sent');
     } catch (error) {
-      if (answer === 'not-needed') return;
+      if (claimOutcome === 'not-needed') return;
       if (failureOf(error as Error) === 'in-doubt')
         return this.#parts.warn(`an email may not have been sent: ${describeFailure(server, error)}`, 'lost');
 

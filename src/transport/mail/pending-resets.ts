@@ -13,7 +13,7 @@ const TAKE_OVER_AFTER_MS = 120_000;
 /** The bound for the requests of peers, and the memory of one with its timer. */
 const MAX_STANDBY_BYTES = 2 * MIB;
 const REQUEST_BYTES = 2_000;
-/** The messages on their way to peers, which are their owners. Each holds a connection. */
+/** The limits for unacknowledged messages, in total and per peer (the "owner"). Each holds a connection. */
 const MESSAGES_IN_PROGRESS = { bytesEach: 64 * 1_024, max: 256, maxPerOwner: 64 };
 
 const RequestSchema = z.object({
@@ -67,7 +67,10 @@ export class PendingResets {
     this.#takeOver = takeOver;
   }
 
-  /** The requests of peers. This node's own are the announced ones, and count with their emails. */
+  /**
+   * The memory of the peers' requests: all pending ones, except those that this node announced itself. The
+   * queue of emails counts the latter.
+   */
   get meter(): QueueMeter {
     const bytes = (this.#pending.size - this.#announced.size) * REQUEST_BYTES;
     return { bytes, limitBytes: MAX_STANDBY_BYTES, dropped: this.#droppedCount };

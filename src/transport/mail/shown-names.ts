@@ -1,4 +1,8 @@
-/* The names of people and rooms, as a reminder email shows them. */
+/*
+ * The names of people and rooms, as a reminder email shows them. A display name that could be mistaken for
+ * another person's is "unclear", and is followed by the account's name. Names that look alike, such as `mal`
+ * and `ma1`, share a "key", so only accounts with a common key need to be compared.
+ */
 
 import type { Pausing } from '../../base/cold-store.ts';
 import { countEntries } from '../../base/work.ts';
@@ -36,9 +40,13 @@ export function* shownNames(
   return new Map(wanted.map((it) => [it.name, shownName(it)]));
 }
 
-/** Finds the other accounts that share a key with one of the display names, until that key is crowded. */
+/**
+ * Finds the other accounts that share a key with one of the display names. The search for a key ends after
+ * `MAX_PER_KEY` accounts, because with that many, every name with the key counts as unclear.
+ */
 function* possibleLookAlikes(people: PeopleViews, wanted: readonly Named[]): Pausing<readonly Named[]> {
   const wantedNames = new Set(wanted.map(({ name }) => name));
+  // `looksOf` has the keys of the account's name first, and those of its display name second.
   const keys = wanted.flatMap((it) => looksOf(it)[1]?.keys ?? []);
   const freePlaces = new Map(keys.map((key) => [key, MAX_PER_KEY]));
 

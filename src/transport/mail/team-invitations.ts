@@ -65,12 +65,16 @@ export function emailInvitees(
   return addresses.map((mail): InviteeReport => {
     const code = codeFor(seed, mail);
     const invitation = byAddress.get(addressOf({ mail }));
+
+    // The address has no open invitation with this list's code.
     if (invitation?.key !== invitationKeyOf(code)) {
       if (people.withMail(mail) !== null) return { mail, outcome: 'member', code: '' };
       return { mail, outcome: invitation === undefined ? 'gone' : 'already-invited', code: '' };
     }
 
+    // A node has sent the email already, or is sending it.
     if (invitation.emailClaim !== undefined) return { mail, outcome: 'emailed', code };
+
     const record = recordInLog(invitation.number, submit);
     const isQueued = accountMail?.invite(mail, code, languages, { sender, days, record }) === 'sent';
     return { mail, outcome: isQueued ? 'emailed' : 'not-emailed', code };
@@ -85,12 +89,14 @@ function recordInLog(invitation: number, submit: InvitationServices['submit']): 
   return {
     name: `invitation ${invitation}`,
     async claim() {
+      // A claim that times out may still take effect, so `finish` must release it.
       mayHoldClaim = true;
       const [outcome, result] = await outcomeWithin(CLAIM_TIMEOUT_MS, (done) =>
         submit({ ...command, step: 'claim' }, done),
       );
       if (outcome !== 'done' || result === undefined) return 'unknown';
 
+      // The result `ordered` means that the cluster has accepted the claim.
       mayHoldClaim = result.kind === 'ordered';
       return mayHoldClaim ? 'claimed' : 'not-needed';
     },
