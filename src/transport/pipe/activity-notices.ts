@@ -29,9 +29,11 @@ export function* activityMatches(
     const mayBeActivity = isText(kind) && (about !== NO_MESSAGE || text.includes('@'));
     if (!mayBeActivity) continue;
 
-    // The subscription ends at the first line that the index has not reached, so the rest needs no lookup.
+    // The callback says that the time is up already, so that the view does not wait long for the index.
     const match = yield* views.activityMatch(account, id, () => true);
     matches.set(id, match);
+
+    // The subscription ends at the first line that the index has not reached, so the rest needs no lookup.
     if (match === null) break;
   }
   return matches;

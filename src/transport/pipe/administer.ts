@@ -21,9 +21,9 @@ type AdminRequest = Extract<Request, { readonly kind: 'administer' }>;
 export function* administer(
   { context, runner, nodeCommands }: PipeService,
   pending: PendingRequest,
-  { action: typed }: AdminRequest,
+  { action }: AdminRequest,
 ): Steps {
-  const result = yield* runner.submitAndWait(pending, { kind: 'administer', action: forLog(typed) });
+  const result = yield* runner.submitAndWait(pending, { kind: 'administer', action: forLog(action) });
 
   // The retry of a command gets the stored result even if the account is no administrator any more. So the
   // result alone does not show that an email may be sent now.
@@ -32,7 +32,7 @@ export function* administer(
 
   const { accountMail, views } = context;
   const { addressKey, listener } = pending.connection;
-  if (typed.kind === 'password-link') {
+  if (action.kind === 'password-link') {
     // The result's `subject` is the name of the account that needs a new password.
     const mail = views.people()?.byName(result.subject)?.mail ?? '';
     const outcome = accountMail?.requestPasswordReset(mail, addressKey, listener.languages) ?? 'off';
@@ -43,15 +43,17 @@ export function* administer(
 
   const facts = { sender, days: VALID_DAYS };
   const people = views.people();
-  if (typed.kind === 'invite-team' && people !== null) {
+  if (action.kind === 'invite-team' && people !== null) {
     const services = { accountMail, submit: nodeCommands.submit.bind(nodeCommands) };
-    const reports = emailInvitees(people, services, { ...typed, ...facts, languages: listener.languages });
+    const reports = emailInvitees(people, services, { ...action, ...facts, languages: listener.languages });
+
+    // The reply has a line for each address before its last line.
     const before = reports.map(({ mail, outcome, code }) => `${mail}|${outcome}|${code}`);
     return { ...conversationReply(result), before };
   }
 
-  if (typed.kind === 'invite' && isMailAddress(asciiAddress(typed.note))) {
-    const outcome = accountMail?.invite(asciiAddress(typed.note), typed.code, listener.languages, facts);
+  if (action.kind === 'invite' && isMailAddress(asciiAddress(action.note))) {
+    const outcome = accountMail?.invite(asciiAddress(action.note), action.code, listener.languages, facts);
     // The result's `action` selects the text of the reply.
     if (outcome === 'sent') return { ...result, action: 'admin-invite-emailed' };
   }
@@ -60,14 +62,14 @@ export function* administer(
 }
 
 /** Returns the action as the log stores it. Secret codes enter the log only as a hash. */
-function forLog(typed: AdminRequest['action']) {
-  if (typed.kind === 'invite-team')
-    return { kind: typed.kind, invitees: inviteesOf(typed.seed, typed.addresses) };
-  if (typed.kind !== 'invite') return typed;
+function forLog(action: AdminRequest['action']) {
+  if (action.kind === 'invite-team')
+    return { kind: action.kind, invitees: inviteesOf(action.seed, action.addresses) };
+  if (action.kind !== 'invite') return action;
 
   // The zeros are placeholders, because the state machine decides how often and how long an administrator's
   // invitation can be used.
-  return { kind: typed.kind, key: invitationKeyOf(typed.code), uses: 0, forMs: 0, note: typed.note };
+  return { kind: action.kind, key: invitationKeyOf(action.code), uses: 0, forMs: 0, note: action.note };
 }
 
 /** The administrator as whom the connection is logged in, or null. An app password never has that role. */

@@ -1,3 +1,9 @@
+/*
+ * An index of account names by their "skeleton", a key that is equal for names of the same shape, such as
+ * `mal`, `maI` and `ma1`. Some names share a skeleton without looking alike, such as `lili` and `illi`, so
+ * those that the index finds are then compared one by one.
+ */
+
 import { meterFor } from '../../base/caches.ts';
 import { MAX_PER_KEY, areAlike, lookOf, skeleton } from '../../chat/text/look-alikes.ts';
 import type { ChatViews } from '../../chat/views/chat-views.ts';
@@ -7,7 +13,7 @@ const NAMES_PER_TURN = 2_000;
 /** The memory of an indexed name, at most. */
 const NAME_BYTES = 150;
 
-/** The key of a skeleton's slot. No account's name has a space. */
+/** Names a skeleton's slots `mal`, `mal 1`, `mal 2`. That is unambiguous, as account names have no space. */
 const slotOf = (key: string, position: number): string => (position === 0 ? key : `${key} ${position}`);
 
 /**
@@ -62,11 +68,13 @@ export class ConfusableNames {
     return 'ready';
   }
 
-  /** Returns the names of the existing accounts that look like `name`. With a crowded skeleton, all do. */
+  /** Returns the names of the existing accounts that look like `name`. */
   find(name: string): readonly string[] {
     const look = lookOf(name);
     return [...new Set(look.keys)].flatMap((key) => {
       const candidates = this.#namesWith(key);
+
+      // If all slots are taken, a look-alike may be missing from the index. So every candidate counts as one.
       return candidates.length === MAX_PER_KEY
         ? candidates
         : candidates.filter((it) => areAlike(look, lookOf(it)));

@@ -19,8 +19,8 @@ import type { PipeService } from './pipe-service.ts';
 
 /** The device names (slots) that are assigned to an account's clients which give no name of their own. */
 const UNNAMED_SLOTS = ['/1', '/2', '/3', '/4'] as const;
-/** How many client IDs are tried for one device. A device whose ID has expired needs a new one. */
-const MAX_GENERATIONS = 16;
+/** A device whose client ID has expired gets a new one, with the suffix `:1`, then `:2`, up to this one. */
+const LAST_GENERATION = 16;
 
 /**
  * A command's fingerprint, by which the cluster recognizes a retry, is normally a hash of its line. This one
@@ -109,14 +109,15 @@ export class DeviceLogins {
     const reply = replyTo(request, result as ShortResult);
     if (result.kind !== 'logged-in') return reply;
 
-    // The node pushes the messages after `pushedAfter`, the position that the cluster has for the device now.
-    // The IRC service fetches older ones itself. A user who had no position begins where the pushes begin.
+    // The login may have moved the device's position in the cluster, and pushes begin after the new one. If
+    // the user had messages up to 40 and pushes begin after 90, the IRC service fetches 41 to 90 itself. A
+    // user who had no position has nothing to fetch.
     const pushedAfter = views.client(device.key)?.receivedUpTo ?? NO_MESSAGE;
-    const receivedUpTo = device.receivedUpTo === NO_MESSAGE ? pushedAfter : device.receivedUpTo;
+    const fetchedAfter = device.receivedUpTo === NO_MESSAGE ? pushedAfter : device.receivedUpTo;
 
     // The reply begins with a line for the IRC service, which has the next command number, the account's
-    // name, the user's position (`after`), and where the pushes begin (`from`).
-    const details = `next=${device.nextCommandNumber + 1};name=${result.name};after=${receivedUpTo};from=${pushedAfter}`;
+    // name, and these two positions.
+    const details = `next=${device.nextCommandNumber + 1};name=${result.name};after=${fetchedAfter};from=${pushedAfter}`;
     return { ...reply, before: [details] };
   }
 
@@ -169,7 +170,7 @@ export class DeviceLogins {
       const clientId = `irc:${account}:${name}${generation === 0 ? '' : `:${generation}`}`;
       const key = clientKeyOf(clientId);
       const client = views.client(key);
-      if (client?.isEvicted === true && generation < MAX_GENERATIONS) continue;
+      if (client?.isEvicted === true && generation < LAST_GENERATION) continue;
       return {
         clientId,
         key,

@@ -86,7 +86,8 @@ export class LinearizableReads {
 
   /**
    * Forgets the callers that have stopped waiting. Nothing else does so while this node is catching up, or
-   * while it has no connections and so no ticks. The others count with their requests.
+   * while it has no connections and so no ticks. Callers that still wait need no bound here, because the
+   * number of their requests is limited.
    */
   #sweep(): void {
     for (const [read, waiter] of this.#waiters) if (waiter.isDropped()) this.#waiters.delete(read);

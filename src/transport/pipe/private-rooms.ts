@@ -9,7 +9,7 @@ import type { PipeContext } from './pipe-context.ts';
 /** Refusals for people outside a room. Their subject is the room's current name. */
 const OUTSIDER_REFUSALS: ReadonlySet<Refusal> = new Set(['not-a-member', 'not-invited', 'banned-from']);
 
-/** The indexes of accounts start at 1. */
+/** Matches no account, because their indexes start at 1. */
 const NO_ACCOUNT = accountIndex(0);
 
 /**
@@ -26,8 +26,10 @@ export function hidePrivateRooms(
   const conversations = views.conversations();
   if (result.kind !== 'refused' || conversations === null) return result;
 
-  // A client can fetch a stored result after it was logged out. Newer rules have stored a refusal that hides
-  // what the user could not see. For older rules, such a client counts as an outsider of every room.
+  // A client that repeats a command gets its stored refusal even after a logout, when it has no account.
+  // - Under older rules it counts as `NO_ACCOUNT`, an outsider of every room.
+  // - Newer rules have already hidden what the user could not see. `account` then stays undefined, which
+  //   skips the checks of visibility below.
   const loggedOutAs = views.rulesVersion < VERSION_WITH.hiddenRooms ? NO_ACCOUNT : undefined;
   const account = views.connection(node, connection.number)?.account?.index ?? loggedOutAs;
 

@@ -297,6 +297,7 @@ export class Pushes {
   }
 }
 
+/** Whether a connection without `hello` has ended its input. In `phase.by`, `client` is the remote end. */
 const mayBeGone = ({ phase, role }: Connection): boolean =>
   phase.kind === 'finishing' && phase.by === 'client' && role.kind !== 'client';
 
@@ -330,6 +331,7 @@ const NOTICES_PER_STEP = 16;
  * several turns.
  */
 export class ChangeNotices {
+  /** The users who have paused their notifications, which other users can see. */
   readonly pauses: VisiblePauses;
   readonly #service: PipeService;
   readonly #pending = new WeakMap<Connection, PendingNotices>();

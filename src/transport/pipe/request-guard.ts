@@ -148,6 +148,8 @@ function withDistinctAddress(
 function newRoomNames(request: Request): readonly string[] {
   if (request.kind === 'found')
     return request.displayName ? [`#${request.displayName}`, request.room] : [request.room];
+
+  // `room` changes a `setting` of a room, and `to` is the new value.
   if (request.kind !== 'room' || request.to === '') return [];
   if (request.setting === 'display') return [`#${request.to}`];
   return request.setting === 'name' ? [request.to] : [];
@@ -179,7 +181,10 @@ export function awaitsLookAlike({ queue }: Connection, pending: PendingRequest):
   return false;
 }
 
-/** The fields of a request that can name an existing room, or hold an object that does. */
+/**
+ * The fields of a request that can name an existing room, as in `{ to: '#tea' }`, or hold an object that
+ * does, as in `{ target: { to: '#tea' } }`.
+ */
 const ROOM_FIELDS = ['room', 'conversation', 'to', 'args', 'query', 'target'];
 
 /**
@@ -198,8 +203,9 @@ export function withRoomAddress(
   const { node, views } = context;
   let refusal: Reply | null = null;
 
-  // Descends through `ROOM_FIELDS` to the room's name, and copies each object on the way if the name changes.
-  const resolved = (value: unknown): unknown => {
+  // Gets the request, then its room field, and so on until it reaches the room's name.
+  const withAddress = (value: unknown): unknown => {
+    // A room's name becomes the address of the one room that it matches.
     if (typeof value === 'string' && value.startsWith('#')) {
       const account = views.connection(node, connection.number)?.account?.index;
       const rooms = account === undefined ? [] : (views.conversations()?.resolveRoom(account, value) ?? []);
@@ -208,14 +214,16 @@ export function withRoomAddress(
     }
 
     if (typeof value !== 'object' || value === null) return value;
-    // Only the first field counts, because `to` is the new name in a request that also has `room`.
+
+    // An object is copied if its room field changes. Only the first such field counts, because `to` is the
+    // new name in a request that also has `room`. Without any, `before` is undefined and nothing changes.
     const field = ROOM_FIELDS.find((it) => it in value) ?? '';
     const before: unknown = Reflect.get(value, field);
-    const after = resolved(before);
+    const after = withAddress(before);
     return after === before ? value : { ...value, [field]: after };
   };
 
-  return [resolved(request) as Request, refusal];
+  return [withAddress(request) as Request, refusal];
 }
 
 /**

@@ -191,7 +191,7 @@ export class RequestRunner {
     // `request` names its room by address. `ambiguity` is a refusal if the typed name fits several rooms.
     const [request, ambiguity] = withRoomAddress(this.#service.context, connection, pending.request);
     const rulesVersion = rulesVersionOf(views);
-    const reply = validate(connection, pending, options, rulesVersion);
+    const immediateReply = validate(connection, pending, options, rulesVersion);
 
     // This replica may be behind and miss an upgrade of the rules, so check again after a linearizable read.
     // By then the request is no longer `waiting`, so this happens only once.
@@ -202,7 +202,7 @@ export class RequestRunner {
     }
 
     // A new name is compared with all others. While their index is incomplete, the request waits for `work`.
-    const needsNameIndex = reply === null && comparesNames(connection, request, options);
+    const needsNameIndex = immediateReply === null && comparesNames(connection, request, options);
     if (needsNameIndex && this.#confusableNames.indexMore() === 'more') {
       pending.progress = { kind: 'preparing' };
       connection.blockingRequest = pending;
@@ -211,7 +211,7 @@ export class RequestRunner {
       return;
     }
 
-    const refusal = reply ?? this.#guard(connection, pending, request, ambiguity);
+    const refusal = immediateReply ?? this.#guard(connection, pending, request, ambiguity);
     if (refusal !== null) {
       pending.answer(refusal);
       return;

@@ -24,7 +24,7 @@ export class VisiblePauses {
   readonly #changed = new Set<AccountIndex>();
   /** The minute in which the latest round over all accounts began. Null if a new round is needed. */
   #roundMinute: number | null = null;
-  /** The round counts down to index 1, and is over at 0. */
+  /** The account that the round checks next. It counts down to index 1, and the round is over at 0. */
   #nextIndex = 0;
 
   constructor(context: Pick<PipeContext, 'views' | 'clock'>) {
@@ -44,15 +44,19 @@ export class VisiblePauses {
   note({ everything, history, deletedAccounts, listChanged }: ChangeSet): void {
     if (!this.#isSupported) return;
 
-    // `history` also reports an upgrade of the rules. After a snapshot, a name may have another holder.
+    // `everything` is set after a snapshot, in which a name may belong to another account.
     if (everything) this.#pausedNames.clear();
+
+    // All accounts need a new round then, and also after an upgrade of the rules, which sets `history`.
     if (everything || history) {
       this.#roundMinute = null;
       this.#nextIndex = 0;
     }
 
     for (const name of deletedAccounts.keys()) this.#pausedNames.delete(name);
-    // A change of a pause or of quiet hours makes the account's own devices reload their lists.
+
+    // `listChanged` has the accounts whose devices must reload their list of conversations. That includes
+    // every account that has changed its pause or its quiet hours.
     for (const account of listChanged) this.#changed.add(account);
   }
 

@@ -65,9 +65,10 @@ export class PasswordHasher {
    * synchronously.
    */
   hash(password: string, answer: AnswerCallback): void {
+    const mayDelegate = true;
     const salt = randomBytes(SALT_BYTES);
     const job = { password: composed(password), salt, keyBytes: HASH_BYTES, cost: SCRYPT_COST };
-    this.#pool.run(job, true, (hash) => {
+    this.#pool.run(job, mayDelegate, (hash) => {
       if (hash === null) return answer(FAILED);
       const passwordHash = `$scrypt$ln=${LOG2_N},r=${R},p=${P}$${base64(salt)}$${base64(hash)}`;
       this.#cache.add(password, passwordHash);

@@ -491,7 +491,8 @@ export function* handleMailRequest(
   request: MailRequest,
 ): Steps {
   const { typed } = request;
-  if (typed === '') return yield* runner.submitAndWait(pending, { kind: 'mail' });
+  const removesAddress = typed === '';
+  if (removesAddress) return yield* runner.submitAndWait(pending, { kind: 'mail' });
 
   const { number, addressKey, listener } = pending.connection;
   const { account = null, app = '' } = context.views.connection(context.node, number) ?? {};
