@@ -76,7 +76,7 @@ export class PushNotices {
   readonly #warnings: PushWarnings;
   /** Every pending item, whichever stage it is in. */
   readonly #queue: FairQueue<Pending>;
-  /** The messages that were scheduled recently, so that none is scheduled twice. Its sender owns an entry. */
+  /** The messages that were scheduled recently, by sender, so that none is scheduled twice. */
   readonly #scheduled = new BoundedCache<MessageId, true>('notified messages', MIB, () => 120);
   /** The items that are in no line yet. `poll` moves each to its line once it is due. */
   readonly #waiting = new Set<Batch | Delivery>();
@@ -182,6 +182,8 @@ export class PushNotices {
     const { source, ids, accounts, dueMs } = batch;
     const account = accounts[batch.checked];
     batch.checked += 1;
+
+    // The batch takes another turn for its next account, unless it is finished or given up.
     const isOverdue = this.#giveUpIfOverdue(batch);
     if (isOverdue || batch.checked === accounts.length) this.#remove(batch);
     else this.#checks.repeat(batch);

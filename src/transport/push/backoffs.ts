@@ -12,13 +12,16 @@ import type { Subscription } from '../../chat/state/settings-and-hooks.ts';
 const SILENT_ACCOUNTS = 8;
 
 export class Backoffs {
-  /** The end of each pause, by origin, or by address and the subscription's account. */
+  /**
+   * The end of each pause. A service's is stored under its origin. A subscription's is stored under its
+   * address, in its account's share of the cache, so that one account cannot evict everybody's entries.
+   */
   readonly #untilMs = new BoundedCache<string, number>(
     'push backoffs',
     2 * MIB,
     (_, key) => 200 + key.length,
   );
-  /** For each origin, the accounts whose requests got no response since its last one. */
+  /** For each origin, the accounts whose requests went unanswered since the service last responded. */
   readonly #unanswered = new BoundedCache<string, readonly AccountIndex[]>(
     'silent push services',
     2 ** 16,

@@ -1,6 +1,9 @@
 /*
  * Runs the jobs of one line of the notifications' queue, a few at a time. No sender and no conversation may
  * fill all slots, so a job from another source starts at once, even if the running ones hang.
+ *
+ * The queue holds all pending notifications. A "line" is the part of it that waits for one kind of work, such
+ * as the requests to one push service. An item's "source" is the sender and the conversation of its message.
  */
 
 import type { FairQueue } from '../../base/fair-queue.ts';

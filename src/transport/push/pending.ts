@@ -13,8 +13,8 @@ export interface Batch {
   readonly kind: 'batch';
   readonly source: PushSource;
   /**
-   * Usually one message. After an account's pause, these are its deferred messages in one conversation, of
-   * which only the first that causes a notification is used.
+   * Usually one message. Otherwise the parts of a long post, or an account's deferred messages in one
+   * conversation after its pause. Only the first that causes a notification is used.
    */
   readonly ids: readonly MessageId[];
   readonly accounts: readonly AccountIndex[];
@@ -50,7 +50,7 @@ export interface Deferral {
 
 export type Pending = Batch | Delivery | Deferral;
 
-/** In the queue, a sender is an owner, and a conversation is a group. */
+/** Translates a message's sender and conversation into the two keys by which the queue is shared fairly. */
 export const queueSourceOf = ({ sender, conversation }: PushSource): Source => ({
   owner: String(sender),
   group: String(conversation),
