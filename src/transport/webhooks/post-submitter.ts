@@ -20,7 +20,10 @@ export interface PostCommand {
   readonly sizes: readonly PostSize[];
 }
 
-/** What became of a command. `result` is undefined if this node did not see it. */
+/**
+ * What became of a command. `result` is undefined if this node did not see it. `isLogged` is set if the
+ * command entered the replicated log, and the chat refused it there.
+ */
 type Fate =
   | { readonly kind: 'stored'; readonly result: Done | undefined }
   | { readonly kind: 'failed'; readonly error: HookError; readonly isLogged: boolean }
@@ -129,9 +132,11 @@ export class PostSubmitter {
   #startRound(sender: Sender, commands: readonly PostCommand[], timeoutMs: number): readonly Promise<Fate>[] {
     const fates: Promise<Fate>[] = [];
     for (const { body } of commands) {
-      // A full queue refuses a command at once. The next round tries it again, when the queue is shorter.
+      // `submit` runs synchronously, and can fail in two ways before it returns. The promise `answer` reports
+      // both, but too late to hold back the next command. So each has a flag:
+      // - A full queue calls back at once with `refused`.
+      // - An exception skips the line that clears `hasThrown`.
       let isRefusedAtOnce = false;
-      // An exception rejects `answer`, but too late to hold back the later parts.
       let hasThrown = true;
       const answer = outcomeWithin(timeoutMs, (done) => {
         this.#source.nodeCommands.submit(body, (outcome, result) => {
@@ -141,6 +146,8 @@ export class PostSubmitter {
         markSubmitted(sender.request);
         hasThrown = false;
       });
+
+      // If earlier commands of this round have filled the queue, the next round tries this one again.
       if (isRefusedAtOnce && fates.length > 0) break;
       fates.push(answer.then((it) => fateOf(body, it)));
 

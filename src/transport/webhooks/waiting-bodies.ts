@@ -94,6 +94,7 @@ class Lane {
     this.#isRunning = true;
 
     while (this.queue.isAnyWaiting && this.#parsedBytes < MAX_PARSED_BYTES) {
+      // Each body gets its own iteration of the event loop.
       await ownTurn();
 
       // The waiting bodies may have been evicted meanwhile.
@@ -264,6 +265,8 @@ export function boundWaitingBodies(routes: FastifyInstance, lanes: BodyLanes, ow
     const owner = code === '' ? null : owners.ownerOf(code);
     if (owner !== null) {
       waitingBodies.set(request, new WaitingBody(withCode, owner, request, unreadBytes(request.raw)));
+
+      // From now on, the limit for connections counts this socket apart from its address's other sockets.
       routes.server.emit(CODE_ACCEPTED, request.socket);
       return;
     }

@@ -55,7 +55,10 @@ export class HookError extends Error {
 export const unreachable = (): HookError =>
   new HookError('unavailable', 'Nothing was posted: the node could not reach the others.');
 
-/** Responds to each `HookError` of these routes with `respond`, and to an exception before a post. */
+/**
+ * Responds to each `HookError` of these routes with `respond`. An unexpected exception becomes the fault
+ * `bug`, unless a post was already submitted.
+ */
 export function onHookError(
   routes: FastifyInstance,
   respond: (error: HookError, reply: FastifyReply) => FastifyReply,
@@ -71,7 +74,10 @@ export function onHookError(
   });
 }
 
-/** The chat's permanent refusals. After any other, such as a room that was just removed, a retry can work. */
+/**
+ * The chat's refusals that have a fault of their own. Any other, such as for a room that was just removed,
+ * counts as `unavailable`, because a retry can work.
+ */
 const FAULT_BY_REFUSAL: Readonly<Record<string, HookFault>> = {
   'no-hook': 'unknown-code',
   banned: 'banned',

@@ -14,12 +14,15 @@ import { HookError } from './webhook-errors.ts';
 import type { Sender } from './webhook-senders.ts';
 import { isUnsent, type HookUploads, type PostedFile } from './webhook-uploads.ts';
 
-/** These two capture the ID of a file. The first matches within any permalink. */
+/** Captures the file's ID in a permalink such as `https://chat.example.com/files/ID/report.pdf`. */
 const FILE_PATH = /\/files\/([\da-f]{32})\//g;
-/** The end of a link in Slack's markup whose label is blank. */
+/** Captures the file's ID in a link with a blank label, such as `<https://…/files/ID/report.pdf| >`. */
 const UNLABELED_LINK = /\/files\/([\da-f]{32})\/[^\s/|>]{1,1000}\|[\s\u200b]{0,3}>/g;
 
-/** A permalink with the space before it. It captures the rest of the word from the path on, and the ID. */
+/**
+ * Matches a permalink with the space before it, up to the end of its word. In `see https://…/files/ID/a.pdf!`
+ * it captures `/files/ID/a.pdf!` and `ID`.
+ */
 const BARE_LINK = / ?https?:\/\/[^\s/]{1,300}(\/files\/([\da-f]{32})\/[^\s/]{1,1000})(?!\S)/g;
 const OPENING_MARKS = '*_~`[(';
 const CLOSING_MARKS = /^[*_~.,;:!?)\]"]*$/;

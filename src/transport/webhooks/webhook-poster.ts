@@ -81,8 +81,8 @@ export class HookPoster {
 
     const room = await this.#rooms.choose(sender, post);
 
-    // Parts that are separate commands need the present state of the rate limit. The cluster may also have
-    // been upgraded a moment ago, and then takes them as one command.
+    // Unless posts `areWhole`, each part is a command of its own, and the rate limit could cut the post off.
+    // So catch up to see how much of that limit is left, or that the cluster has just been upgraded.
     if (moreTexts.length > 0 && !sender.posts.areWhole) await this.#senders.catchUp(sender.request);
 
     // Older versions of the chat rules know neither threads nor a choice of room for a webhook.
@@ -94,19 +94,20 @@ export class HookPoster {
       ...(hasRichPosts && { roomIndex: room, thread }),
     } as const;
 
+    // From version 8 on, the rules take all parts in one command, and recognize a retry by its pending ID.
     const { areWhole } = this.#senders.current(sender).posts;
     const pendingId = areWhole && post.pendingId ? pendingIdOf(sender.key, post.pendingId) : undefined;
     const commands = areWhole
       ? [wholePost(target, first, moreTexts, pendingId)]
       : [first, ...moreTexts].map((part) => onePart(target, part));
 
-    const findPending = (): StoredPost | undefined =>
+    const findEarlierAttempt = (): StoredPost | undefined =>
       pendingId === undefined ? undefined : this.#senders.current(sender).posts.findPending(pendingId);
 
     // Files that are too large never reach the log. A repeat still gets its answer after a limit was lowered.
     const sizeError = await this.#checkTotalSize(sender, post);
     if (sizeError !== null) {
-      const stored = findPending();
+      const stored = findEarlierAttempt();
       if (stored === undefined) throw sizeError;
       return {
         room: stored.room,
@@ -116,10 +117,10 @@ export class HookPoster {
       };
     }
 
-    const result = await this.#submitter.submit(sender, commands, findPending() !== undefined);
+    const result = await this.#submitter.submit(sender, commands, findEarlierAttempt() !== undefined);
 
     // A repeat gets the first answer, even if it names another room or thread.
-    const earlier = result?.action === REPEATED ? findPending() : undefined;
+    const earlier = result?.action === REPEATED ? findEarlierAttempt() : undefined;
     return {
       room: earlier?.room ?? room,
       id: result?.id ?? NO_MESSAGE,
@@ -131,6 +132,8 @@ export class HookPoster {
   /** Replaces the text of a post that was made with the sender's code. */
   async edit(sender: Sender, { id, seconds, text }: PostEdit): Promise<Edited> {
     const posts = () => this.#senders.current(sender).posts;
+
+    // After `undefined`, `lookUp` catches up with the cluster and asks again.
     const isSupported = await this.#senders.lookUp(sender.request, () => posts().areEditable || undefined);
     if (!isSupported)
       throw new HookError(

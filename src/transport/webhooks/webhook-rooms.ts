@@ -83,8 +83,8 @@ export class HookRooms {
     if (name === '') return this.#senders.current(sender).firstRoom;
 
     const find = () => this.#findRoom(sender, name);
-    // The room may have been added a moment ago.
-    const isCurrent = find() !== undefined || (await this.#senders.catchUp(sender.request));
+    // An unknown room may have been added a moment ago, so catch up with the cluster and look again.
+    const isConclusive = find() !== undefined || (await this.#senders.catchUp(sender.request));
     const room = find();
     if (room !== undefined) return room;
 
@@ -94,7 +94,7 @@ export class HookRooms {
     if (isLenient && !hasSeveralRooms) return firstRoom;
 
     // Otherwise only a node that has caught up may conclude that the webhook lacks the room.
-    if (!isCurrent) throw unreachable();
+    if (!isConclusive) throw unreachable();
     if (isLenient || !hasSeveralRooms) return firstRoom;
     throw new HookError(
       'no-room',

@@ -73,7 +73,8 @@ export function* postedText(
   const messages = inner.messages ?? [];
   const flagged = Object.keys(flags).length === 0 ? messages : messages.map((it) => ({ ...flags, ...it }));
 
-  // `inner` has either messages in Slack's format, or a plain text.
+  // `inner` has either a plain text, or messages in Slack's format. `names` resolves the IDs of users and
+  // rooms in those.
   const text =
     inner.text === ''
       ? yield* convertSlackMessages(flagged, 'webhook', names, MAX_POST_CHARACTERS)
@@ -81,7 +82,7 @@ export function* postedText(
 
   return {
     kind: 'text',
-    text: yield* cleaned(text, isAccount),
+    text: yield* withChatMentions(text, isAccount),
     messages,
     settings: { ...outer.settings, ...inner.settings },
     channels: [...(outer.channels ?? []), ...(inner.channels ?? [])],
@@ -96,7 +97,7 @@ export function* messageText(
   names = NO_NAMES,
 ): Generator<void, string> {
   const messages = [{ ...flagsOf(message), ...markdownMessage(markdown) }, message];
-  return yield* cleaned(
+  return yield* withChatMentions(
     yield* convertSlackMessages(messages, 'webhook', names, MAX_POST_CHARACTERS),
     isAccount,
   );
@@ -110,7 +111,7 @@ export function* mattermostText(
   names = NO_NAMES,
 ): Generator<void, string> {
   const messages = [markdownMessage(message), { attachments }];
-  return yield* cleaned(
+  return yield* withChatMentions(
     yield* convertSlackMessages(messages, 'mattermost-api', names, MAX_POST_CHARACTERS),
     isAccount,
   );
@@ -120,8 +121,8 @@ const markdownMessage = (text: string): Fields => ({ blocks: [{ type: 'markdown'
 
 const inPlainLines = (text: string): string => withoutTerminalCodes(text).trim().replaceAll(/\r\n?/g, '\n');
 
-/** Converts `@channel` and its like in a text that is within its limit. `@here` gets longer by that. */
-function* cleaned(text: string, isAccount: IsAccount): Generator<void, string> {
+/** Converts `@channel` and its like to the chat's mentions. That can lengthen a text, so it is cut again. */
+function* withChatMentions(text: string, isAccount: IsAccount): Generator<void, string> {
   yield;
   const normalized = normalizeAllMentions(inPlainLines(text), isAccount);
   yield;

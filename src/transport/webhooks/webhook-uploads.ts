@@ -13,7 +13,7 @@ import type { FileReceiver } from './webhook-bodies.ts';
 import { HookError, refusalError, unreachable } from './webhook-errors.ts';
 import type { HookSenders, HookSource, Sender } from './webhook-senders.ts';
 
-/** A new upload, or a file that the bot has already sent. */
+/** A new upload, or a file that the webhook's account (its bot) has sent. Only an upload has `account`. */
 export type PostedFile = Upload | StoredFile;
 export const isUnsent = (file: PostedFile): file is Upload => 'account' in file;
 
@@ -45,6 +45,7 @@ export class HookUploads {
   /** Like `find`, but leaves out the IDs that are not those of the bot's uploads. */
   async findOwn(sender: Sender, ids: ReadonlySet<string>): Promise<readonly PostedFile[]> {
     const { files } = this.#source;
+    // Until the cluster's rules have "rich posts", a webhook cannot upload files.
     if (!sender.hasRichPosts || files === undefined) return [];
 
     const found: PostedFile[] = [];
@@ -80,13 +81,14 @@ export class HookUploads {
 
   /** Returns the node's file services. Throws if the cluster's webhooks cannot post files yet. */
   async #filesOf(sender: Sender): Promise<NonNullable<HookSource['files']>> {
-    const hasRichPosts = await this.#senders.lookUp(
+    // After `undefined`, `lookUp` catches up and asks again, as the cluster may just have been upgraded.
+    const acceptsFiles = await this.#senders.lookUp(
       sender.request,
       () => this.#senders.current(sender).hasRichPosts || undefined,
     );
 
     const { files } = this.#source;
-    if (hasRichPosts && files !== undefined) return files;
+    if (acceptsFiles && files !== undefined) return files;
     throw new HookError(
       'no-files',
       'Nothing was posted: webhooks of this cluster do not accept files yet. Ask an operator to run conclave upgrade.',

@@ -100,20 +100,22 @@ function addHookRoute(routes: FastifyInstance, services: HookServices): void {
       readWithFiles(request, receiver),
     );
 
-    const posted = await convertWithNames(services.senders, sender, (names) =>
-      postedText(body, request.headers['content-type'] ?? '', services.senders.isAccount, names),
+    // Slack's markup refers to users and rooms by ID, as in `<@U123>`. The conversion puts in their names.
+    const converted = await convertWithNames(services.senders, sender, (namesById) =>
+      postedText(body, request.headers['content-type'] ?? '', services.senders.isAccount, namesById),
     );
-    if (posted.kind === 'refused') throw BODY_ERRORS[posted.why]();
+    if (converted.kind === 'refused') throw BODY_ERRORS[converted.why]();
 
-    const { text, messages = [], settings = {}, channels = [] } = posted;
+    const { text, messages = [], settings = {}, channels: channelsInBody = [] } = converted;
     const content = await withNamedUploads(services.uploads, sender, { text, messages, files: uploads });
 
-    // The setting `channel` chooses the room, and an unknown one means the webhook's first room
-    // (`isLenient`). `namedChannels` serves only to refuse a post that is meant for a person.
+    // `channel` chooses the room. With `isLenient`, an unknown one means the webhook's first room. A post for
+    // a person, such as `@ann`, must not end up there. So `namedChannels` lists every recipient anywhere in
+    // the request, and the post is refused if one is a person.
     await services.poster.post(sender, {
       ...content,
       channel: typeof settings['channel'] === 'string' ? settings['channel'] : '',
-      namedChannels: [...channels, ...channelsIn(Object(request.query))],
+      namedChannels: [...channelsInBody, ...channelsIn(Object(request.query))],
       isLenient: true,
       thread: threadOfTs(settings),
     });

@@ -31,6 +31,8 @@ export const findChannelByTeamName = (services: HookServices, sender: Sender): P
 
 export async function findChannelByTeamId(services: HookServices, sender: Sender): Promise<object> {
   const { team: id } = pathOf(sender);
+
+  // A team's ID is a hash of its name, so try the teams from which the webhook's rooms were imported.
   const teams = new Set((await services.rooms.list(sender)).map(({ oldTeam }) => oldTeam));
   const team = [...teams].find((name) => teamId(name) === id);
   return findChannel(services, sender, team ?? '', id);

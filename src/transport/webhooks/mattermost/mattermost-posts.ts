@@ -1,7 +1,7 @@
 /*
- * Mattermost's routes for posts. A response repeats the message as the request had it. The converted text
- * would reveal the names behind Slack's IDs, which attachments can contain. A token must never get a stored
- * text either.
+ * Mattermost's routes for posts. A webhook's token may write but not read, so a response repeats the message
+ * as the request had it. In the stored text, an attachment's IDs such as `<@U123>` have become names, which
+ * must stay private.
  */
 
 import { z } from 'zod';
@@ -102,6 +102,7 @@ async function readObject({ request }: Sender): Promise<Fields | null> {
   return isObject(parsed) ? withApiKeys(parsed) : null;
 }
 
+/** Converts a post to the chat's markup. `messages` keeps its attachments, because they may name uploads. */
 async function draftOf({ senders }: HookServices, sender: Sender, body: PostBody) {
   const { attachments } = withApiKeys(body.props ?? {});
   const text = await convertWithNames(senders, sender, (names) =>

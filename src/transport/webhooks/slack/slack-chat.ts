@@ -1,6 +1,6 @@
 /*
- * Slack's methods for messages. A response repeats the text as the request had it. The converted text would
- * reveal the names behind Slack's IDs, and a token must never get a stored one.
+ * Slack's methods for messages. A webhook's token may write but not read, so a response repeats the text as
+ * the request had it. In the stored text, IDs such as `<@U123>` have become names, which must stay private.
  */
 
 import { z } from 'zod';
