@@ -24,7 +24,7 @@ const FATAL_CODES: ReadonlySet<unknown> = new Set(['RAFT_INVARIANT', 'HISTORY_UN
 const LOG_RATE = { atOnce: 5, perSecond: 1 / 60 };
 
 /** Gets each exception that is counted. Tests subscribe to it, so that a refusal cannot hide a bug. */
-const counted = channel('conclave:request-exception');
+const exceptionChannel = channel('conclave:request-exception');
 
 /** Counts and logs the exceptions of one node's requests, on all transports. */
 export class RequestExceptions {
@@ -50,7 +50,7 @@ export class RequestExceptions {
     }
 
     this.count += 1;
-    counted.publish(error);
+    exceptionChannel.publish(error);
 
     if (!this.#logBudget.isEmpty(this.#output.nowMs())) {
       this.#logBudget.take();
@@ -65,7 +65,7 @@ export class RequestExceptions {
     if (this.report(error, where) === 'fatal') throw error;
   }
 
-  /** Wraps the log, so that whatever it throws is fatal. */
+  /** Wraps the replicated log, so that whatever it throws is fatal. */
   watch(log: OrderedLog): OrderedLog {
     return {
       submit: (command) => this.#inRaft(() => log.submit(command)),

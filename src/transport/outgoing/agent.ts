@@ -23,7 +23,10 @@ interface AgentOptions {
   readonly ca: string | undefined;
 }
 
-/** The connections for the requests of one reach. */
+/**
+ * The connections for the requests of one "reach", which says whether they may go to a private address: never
+ * (`public`), only without the proxy (`private-if-direct`), or always (`any`).
+ */
 export class Agent {
   readonly #reach: Reach;
   /** Null without a proxy. */
@@ -37,7 +40,7 @@ export class Agent {
     this.#reach = reach;
     this.#tunnels = tunnels;
 
-    // An empty text keeps the library from reading the variable itself. It would fall back to `HTTP_PROXY`.
+    // The empty texts keep the library from reading the environment, where it would also use `HTTP_PROXY`.
     this.#dispatcher = new EnvHttpProxyAgent({
       httpProxy: '',
       httpsProxy: tunnels === null ? '' : origin,

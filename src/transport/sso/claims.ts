@@ -82,6 +82,8 @@ export function userInfoNeed(idToken: Claims, provider: Provider): 'none' | 'opt
   // Without UserInfo, a new account is then named after the address, or gets no address.
   const hasNames = 'name' in idToken && 'preferred_username' in idToken;
   const isAddressSettled = provider.mail === 'trusted' || verifiedClaim(idToken) !== undefined;
+
+  // A sign-in can do without one of the two, but not without both.
   if (hasNames && isAddressSettled) return 'none';
   return hasNames || isAddressSettled ? 'optional' : 'required';
 }
@@ -166,9 +168,9 @@ export function isAdmitted(only: string, claims: Claims): boolean {
   if (only === '') return true;
 
   // The value may contain `=` itself. Some providers put a prefix before a group, so `/chat` counts too.
-  const [name = '', ...rest] = only.split('=');
+  const [name = '', ...valueParts] = only.split('=');
   const prefixes = name === 'groups' ? DIFFERENCES.groupPrefix.variants : [''];
-  const accepted = new Set(prefixes.map((prefix) => prefix + rest.join('=')));
+  const accepted = new Set(prefixes.map((prefix) => prefix + valueParts.join('=')));
   return [claimAt(claims, name) ?? []]
     .flat()
     .some((value) => accepted.has(typeof value === 'string' ? value : JSON.stringify(value)));
