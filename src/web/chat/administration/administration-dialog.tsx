@@ -26,18 +26,19 @@ export function AdministrationDialog(props: ChatProps & { readonly onClose: () =
 
   // An action on any tab may change the accounts or the rooms without an owner, so each one reloads both
   // lists. So does a change of the profiles, which can come in bursts.
-  const [changes, setChanges] = useState(0);
-  const onChange = (): void => setChanges((count) => count + 1);
+  const [changeCount, setChangeCount] = useState(0);
+  const onChange = (): void => setChangeCount((count) => count + 1);
   useDebouncedEffect([state.people], PROFILES_SETTLE_MS, async () => onChange());
-  const ownerless = useList(session, 'rooms', changes).lines?.length ?? 0;
+  const ownerlessCount = useList(session, 'rooms', changeCount).lines?.length ?? 0;
 
-  // A large chat has more accounts than the page has profiles, so this list also gives all tabs their names.
-  const { lines, problem } = useList(session, 'people', changes);
+  // In a large chat, the page has the profiles of only some accounts. This list fills in the others, so that
+  // every tab can show display names.
+  const { lines, problem } = useList(session, 'people', changeCount);
   const accounts = useMemo(() => lines?.map(readAccount) ?? null, [lines]);
   const people = useMemo(() => withAccounts(state.people, accounts ?? []), [state.people, accounts]);
   const isLoading = lines === null && problem === '';
 
-  const tab = { state: { ...state, people }, session, onChange };
+  const tabProps = { state: { ...state, people }, session, onChange };
 
   return (
     <Dialog title={say('administration')} onClose={onClose}>
@@ -47,12 +48,16 @@ export function AdministrationDialog(props: ChatProps & { readonly onClose: () =
             sections={[
               {
                 title: say('people'),
-                content: <People {...tab} accounts={accounts} isLoading={isLoading} />,
+                content: <People {...tabProps} accounts={accounts} isLoading={isLoading} />,
               },
-              { title: say('invitations'), content: <Invitations {...tab} /> },
-              { title: say('webhooks'), content: <Webhooks {...tab} /> },
-              { title: say('ownerlessRooms'), count: ownerless, content: <OwnerlessRooms {...tab} /> },
-              { title: say('auditLog'), content: <AuditLog {...tab} accounts={accounts} /> },
+              { title: say('invitations'), content: <Invitations {...tabProps} /> },
+              { title: say('webhooks'), content: <Webhooks {...tabProps} /> },
+              {
+                title: say('ownerlessRooms'),
+                count: ownerlessCount,
+                content: <OwnerlessRooms {...tabProps} />,
+              },
+              { title: say('auditLog'), content: <AuditLog {...tabProps} accounts={accounts} /> },
             ]}
           />
         </KeptState>

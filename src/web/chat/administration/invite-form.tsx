@@ -24,6 +24,7 @@ export function InviteForm({ takesList, text, onText, onSubmit, onCancel }: Invi
   const { addresses, skipped } = pasted;
   const problem = problemWith(text, addresses.length, takesList);
 
+  // Focuses the field. On a phone, that would open the keyboard, so Cancel (`.plain`) gets the focus instead.
   const form = useRef<HTMLFormElement>(null);
   useLayoutEffect(
     () => form.current?.querySelector<HTMLElement>(hasKeyboard() ? 'textarea, input' : '.plain')?.focus(),
