@@ -213,10 +213,19 @@ function canNeverSpareVoter(answers: readonly NodeAnswer[]): boolean {
 
 /** Returns why the chat would stop without this node, or null if it would not. */
 function neededReason(id: string, answers: readonly NodeAnswer[]): string | null {
-  const { spare, line } = judgeCluster(answers);
+  // Only votes count here. A node that restarts keeps its disk, so it cannot lose a file's last copy.
+  const { spare, line } = judgeCluster(answers.map(withoutFileCounts));
+
   const withoutNode = answers.map((answer): NodeAnswer =>
     answer.node === id ? { kind: 'down', node: answer.node, why: '' } : answer,
   );
   // A cluster that can lose no further node can still do without one that is down or lagging already.
   return spare > 0 || judgeCluster(withoutNode).healthy ? null : `The cluster needs it (${line}).`;
+}
+
+function withoutFileCounts(answer: NodeAnswer): NodeAnswer {
+  if (answer.kind === 'down') return answer;
+
+  const { files: _files, ...status } = answer.status;
+  return { ...answer, status };
 }

@@ -166,6 +166,15 @@ describe('conclave restart', () => {
     }
   });
 
+  it('restarts the leader while two of three nodes lack a file', async () => {
+    const cluster = new FakeCluster();
+    for (const [id, missing] of Object.entries({ n1: 1, n2: 1, n3: 0 }))
+      cluster.changes.set(id, { files: { count: 6, bytes: 6_000, missing } });
+
+    expect(await cluster.requestPermit('n1')).toBe('It has transferred leadership.');
+    expect(await cluster.requestPermit('n1')).toBeNull();
+  });
+
   it('restarts one of five nodes while another is down', async () => {
     const cluster = new FakeCluster(5);
     cluster.down.add('n5');
