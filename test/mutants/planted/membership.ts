@@ -152,4 +152,13 @@ export const membershipBugs: readonly Mutant[] = [
     replace: '',
     heldBy: 'test/raft/core/member-removal.test.ts',
   },
+  {
+    name: 'committed-membership-forgotten',
+    origin: plantedByUs,
+    breaks: 'A commit between two changes drops the committed membership, so a rollback leaves no members.',
+    file: 'src/raft/core/membership-tracker.ts',
+    find: 'splice(0, lastCommitted)',
+    replace: 'splice(0, this.#configurations.length - 1)',
+    heldBy: 'test/raft/core/membership-tracker.test.ts',
+  },
 ];

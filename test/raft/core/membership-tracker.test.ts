@@ -6,10 +6,13 @@
  * the entries from `index` on were removed, and `forgetBefore(index)` that `index` is committed.
  */
 
+import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { logIndex, NO_INDEX } from '../../../src/raft/core/ids.ts';
 import { Log } from '../../../src/raft/core/log.ts';
 import { MembershipTracker } from '../../../src/raft/core/membership-tracker.ts';
+import { assertCovering } from '../../support/assert-covering.ts';
+import { Situations } from '../../support/generated-runs.ts';
 import { entryOf, logOf } from './support/entries.ts';
 import { membersEntry, readMembership, snapshotOf, voters } from './support/memberships.ts';
 import { appendEntries, effectsOf, heartbeat, n1, n2, n3, n4, n5, Server, THREE } from './support/server.ts';
@@ -88,5 +91,54 @@ describe('the membership in force (dissertation §4.1)', () => {
     expect(effectsOf(server.receive(n2, heartbeat(1, 1)), 'membership-changed')).toMatchObject([
       { committed: true },
     ]);
+  });
+});
+
+describe('MembershipTracker after random appends, commits, truncations and restarts', () => {
+  const step = fc.tuple(
+    fc.constantFrom('command', 'change', 'change', 'commit', 'truncate', 'restart'),
+    fc.nat(9),
+  );
+
+  it('has the latest membership in the log, and the previous one while that is uncommitted', () => {
+    const situations = new Situations('a commit between two changes', 'a rollback of several changes');
+
+    const property = fc.property(fc.array(step, { maxLength: 40 }), (steps) => {
+      const entries = [membersEntry(1, 1, voters(n1))];
+      const changesAfter = (after: number) => entries.slice(after).filter(({ kind }) => kind === 'members');
+      const start = () => new MembershipTracker(n1, readMembership, null, new Log(entries));
+      let tracker = start();
+      let commitIndex = 1;
+
+      for (const [kind, choice] of steps) {
+        // A commit ends at this index, and a truncation begins after it.
+        const index = Math.min(commitIndex + choice, entries.length);
+        const laterCount = changesAfter(index).length;
+
+        if (kind === 'commit') {
+          const commitsChange = changesAfter(commitIndex).length > laterCount;
+          situations.note('a commit between two changes', commitsChange && laterCount > 0);
+          commitIndex = index;
+          tracker.forgetBefore(logIndex(index));
+        } else if (kind === 'truncate') {
+          situations.note('a rollback of several changes', laterCount > 1);
+          entries.length = index;
+          tracker.truncated(logIndex(index + 1));
+        } else if (kind === 'restart') {
+          tracker = start();
+          tracker.forgetBefore(logIndex(commitIndex));
+        } else {
+          const next = entries.length + 1;
+          const members = voters(n1, ...[n2, n3, n4].slice(choice % 4));
+          entries.push(kind === 'change' ? membersEntry(1, next, members) : entryOf(1, next));
+          tracker.appended(entries.slice(-1));
+        }
+
+        const [latest, previous] = changesAfter(0).toReversed();
+        expect(tracker.inForce.members).toEqual(readMembership(latest!.payload).members);
+        expect(tracker.fallback?.index).toBe(latest!.index > commitIndex ? previous?.index : undefined);
+      }
+    });
+    assertCovering(property, 100, situations.reached);
   });
 });
