@@ -127,6 +127,11 @@ export class Submissions implements DriverCheck {
     this.#hasInstalledInThisTurn = false;
     this.#isReportingInBulk = false;
 
+    // Bytes that stay counted shrink the queue for good, long before it stalls.
+    const { bytes } = this.#watched.process.node.commandsMeter;
+    if (!this.hasPending && bytes !== 0)
+      this.#watched.fail(BOUNDED, `counts ${bytes} bytes in its empty queue`);
+
     const { ticks, settings } = this.#watched;
     const [askedAtTick = ticks] = this.#reads.values();
     if (ticks - askedAtTick > READ_INDEX_TIMEOUTS * settings.electionTicks + settings.silenceTicks)
