@@ -102,4 +102,13 @@ export const snapshotFileBugs: readonly Mutant[] = [
     replace: 'for (const piece of [...pieces]) {',
     heldBy: 'test/raft/storage/snapshot-folder.ci.test.ts',
   },
+  {
+    name: 'snapshot-deleted-under-last-reader',
+    origin: plantedByUs,
+    breaks: 'A replaced snapshot with two readers is deleted when the first one closes.',
+    file: 'src/raft/storage/snapshot-folder.ts',
+    find: 'if (remainingReaders > 0)',
+    replace: 'if (remainingReaders > 1)',
+    heldBy: 'test/raft/storage/snapshot-folder.ci.test.ts',
+  },
 ];

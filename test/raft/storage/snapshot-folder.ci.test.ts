@@ -4,14 +4,18 @@
  * data.
  */
 
+import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   LogDamagedError,
   LogFormatError,
   type SnapshotFileId,
+  type SnapshotReader,
   type StoredSnapshot,
 } from '../../../src/raft/storage/stores.ts';
 import { SimDisk } from '../../../src/raft/testing/sim-disk.ts';
+import { assertCovering } from '../../support/assert-covering.ts';
+import { Situations } from '../../support/generated-runs.ts';
 import { FolderFixture, lastRecoveredIndex, memberFolder, metaOf, readPieces } from './folder-fixture.ts';
 import { snapshotOfVersion } from './future-formats.ts';
 import { positionOf, batchOf, entryOf } from './log-fixture.ts';
@@ -433,5 +437,58 @@ describe('writing a snapshot to a full disk', () => {
     fixture.takeSnapshot(6, 1);
     expect(fixture.alarms).toEqual(['no-space-for-snapshot', 'snapshot-written-again']);
     expect(fixture.failures).toEqual([]);
+  });
+});
+
+describe('snapshots that are taken, received and read in random order', () => {
+  const step = fc.tuple(fc.constantFrom('take', 'receive', 'open', 'open', 'close'), fc.nat(11));
+
+  it('stay on the disk exactly while they are the newest or have a reader', () => {
+    const situations = new Situations(
+      'a replaced snapshot loses one of its readers',
+      'a replaced snapshot loses its last reader',
+      'a replaced snapshot with a reader becomes the newest again',
+    );
+
+    const property = fc.property(fc.array(step, { maxLength: 30 }), (steps) => {
+      const fixture = newFolder();
+      const take = (index: number, piece: string) => {
+        const stored = fixture.takeSnapshot(index, 1, [piece]);
+        return { stored, piece, index, bytes: bytesOf(fixture, stored) };
+      };
+      let newest = take(1, 'first');
+      const taken = [newest];
+      const readers: { readonly of: typeof newest; readonly reader: SnapshotReader }[] = [];
+      const hasReader = (snapshot: typeof newest): boolean => readers.some(({ of }) => of === snapshot);
+
+      for (const [kind, choice] of steps) {
+        if (kind === 'take') {
+          // Two snapshots of one index may differ in their bytes.
+          newest = take(newest.index + (choice % 2), `piece ${taken.length}`);
+          taken.push(newest);
+        } else if (kind === 'receive') {
+          const sent = taken[choice % taken.length]!;
+          receive(fixture, idOf(sent.stored), sent.bytes, 100);
+          if (sent !== newest && sent.index === newest.index) {
+            situations.note('a replaced snapshot with a reader becomes the newest again', hasReader(sent));
+            newest = sent;
+          }
+        } else if (kind === 'open') {
+          readers.push({ of: newest, reader: fixture.folder.snapshots.read(newest.stored) });
+        } else if (readers.length > 0) {
+          const { of, reader } = readers.splice(choice % readers.length, 1)[0]!;
+          expect(readPieces(fixture, reader)).toEqual([of.piece]);
+          const lost = hasReader(of) ? 'one of its readers' : 'its last reader';
+          situations.note(`a replaced snapshot loses ${lost}`, of !== newest);
+        }
+
+        fixture.disk.completeAll();
+        expect(snapshotFiles(fixture)).toHaveLength(
+          taken.filter((it) => it === newest || hasReader(it)).length,
+        );
+      }
+      expect(newestPieces(fixture)).toEqual([newest.piece]);
+    });
+    assertCovering(property, 50, situations.reached);
   });
 });
