@@ -15,8 +15,10 @@ import { workDone } from '../../../src/base/work.ts';
 import { accountIndex, type MessageId } from '../../../src/chat/ids.ts';
 import { ShareUsage } from '../../../src/chat/state/share-usage.ts';
 import { NEWEST } from '../../../src/chat/version-table.ts';
+import { assertCovering } from '../../support/assert-covering.ts';
+import { Situations } from '../../support/generated-runs.ts';
 import { randomRuns } from '../../support/test-depth.ts';
-import { RetentionChat } from './retention-chat.ts';
+import { DAY_MS, RetentionChat } from './retention-chat.ts';
 
 const LONG = 'x'.repeat(8_000);
 const OTHERS = ['ann', 'bob', 'cleo', 'dan', 'fay'];
@@ -241,6 +243,61 @@ describe("a flood deletes the flooder's own messages first", () => {
       { numRuns: randomRuns(120) },
     );
     expect(floodersSeen).toBeGreaterThan(0);
+  });
+});
+
+describe('random floods and limits on history', () => {
+  const names = [...OTHERS, 'eve'];
+  const ROOMS = ['#a', '#b', '#c'];
+
+  /** Each of these makes another rule remove history. */
+  const PRESSURES = {
+    'one user floods': (chat, name, room) => chat.say(name, room, 100),
+    'all users flood a room': (chat, _name, room) => {
+      for (let at = 0; at < 100; at++) chat.say(names[at % names.length]!, room);
+    },
+    'the limit on lines falls': (chat) => chat.limitHistory({ historyLines: 10 }),
+    'history expires': (chat) => {
+      chat.limitHistory({ historyDays: 1 });
+      chat.advanceTime(3 * DAY_MS);
+    },
+  } satisfies Record<string, (chat: RetentionChat, name: string, room: string) => unknown>;
+  const pressures = Object.keys(PRESSURES) as (keyof typeof PRESSURES)[];
+
+  const round = fc.record({
+    name: fc.constantFrom(...names),
+    room: fc.constantFrom(...ROOMS),
+    pinnedPart: fc.nat(2),
+    pressure: fc.constantFrom(...pressures),
+    restores: fc.boolean(),
+  });
+
+  it('remove no part of a pinned message, and no undelivered message', () => {
+    const situations = new Situations(...pressures);
+
+    const property = fc.property(fc.array(round, { minLength: 1, maxLength: 5 }), (rounds) => {
+      const chat = new RetentionChat({ storedMessages: 200 });
+      for (const room of ROOMS) chat.createRoom(room, 'eve', ...OTHERS);
+      const kept: MessageId[] = [];
+
+      for (const { name, room, pinnedPart, pressure, restores } of rounds) {
+        const parts = chat.sendFiles(name, room);
+        expect(chat.do('eve', { kind: 'pin', message: parts[pinnedPart]! }).kind).toBe('done');
+        kept.push(...parts, ...chat.say(name, name === 'ann' ? 'bob' : 'ann'));
+        const unprotected = chat.say(name, room, 12);
+        if (restores) chat.restore();
+
+        PRESSURES[pressure](chat, name, room);
+        chat.asNode({ kind: 'trim' });
+        chat.trim();
+        chat.limitHistory({});
+
+        // A pressure counts only if the removal has got past the protected lines.
+        situations.note(pressure, chat.stored(unprotected).length < unprotected.length);
+        expect(chat.stored(kept)).toEqual(kept);
+      }
+    });
+    assertCovering(property, randomRuns(240), situations.reached);
   });
 });
 

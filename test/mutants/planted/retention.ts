@@ -26,4 +26,13 @@ export const retentionBugs: readonly Mutant[] = [
     find: 'messages.filter(isOld)',
     replace: 'messages',
   },
+  {
+    name: 'retention-flooder-loses-pinned-parts',
+    origin: plantedByUs,
+    breaks: "A flooder's pinned message with several files keeps only its first line.",
+    file: 'src/chat/state/retention.ts',
+    find: 'isProtected(state, head.conversation, id))\n',
+    replace: '(isProtected(state, head.conversation, id) && linesPinnedWith(state, id)[0] === id))\n',
+    heldBy: 'test/chat/retention/floods.ci.test.ts',
+  },
 ];
