@@ -10,15 +10,19 @@
 
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { ChatMachine } from '../../../src/chat/chat-machine.ts';
 import type { CommandBody } from '../../../src/chat/commands/index.ts';
 import { RULES } from '../../../src/chat/versions.ts';
 import type { ChatResult } from '../../../src/chat/state/result.ts';
 import type { ConversationViews } from '../../../src/chat/views/conversation-views.ts';
 import type { Line } from '../../../src/chat/views/conversation-types.ts';
 import { messageId, type AccountIndex } from '../../../src/chat/ids.ts';
+import { assertCovering } from '../../support/assert-covering.ts';
+import { Situations } from '../../support/generated-runs.ts';
+import { ForgetfulHistory } from '../fairness/forgetful-history.ts';
 import { send } from '../harness.ts';
 import { NamedUsers } from '../conversations/named-users.ts';
-import { copyOf } from '../snapshot/snapshot-helpers.ts';
+import { copyOf, piecesOf, restore } from '../snapshot/snapshot-helpers.ts';
 import { searchAll } from './search-all.ts';
 import { blocking } from './blocking-views.ts';
 
@@ -82,8 +86,8 @@ class ThreeUsers extends NamedUsers {
   readonly devices: Device[] = [];
   readonly #sent: (readonly [by: string, id: number])[] = [];
 
-  constructor() {
-    super(PEOPLE, { limits: { storedMessages: 10_000 } });
+  constructor(version = RULES.length) {
+    super(PEOPLE, { version, limits: { storedMessages: 10_000 } });
     this.do('ann', { kind: 'found', room: '#hall', entry: 'open', shows: 'joining' });
     this.do('ann', { kind: 'found', room: '#open', entry: 'open', shows: 'all' });
     this.devices.push(...PEOPLE.map((name) => new Device(this.account(name))));
@@ -155,6 +159,36 @@ function expectViewsAgree(users: ThreeUsers, device: Device): void {
   expect(found, `the search results of ${name}`).toEqual(texts.sort((a, b) => b.id - a.id));
 }
 
+/**
+ * Reads the message that `change` is about from a new replica, as the query `show` does. Its history file has
+ * cached only the lines before `change`, so a view that gets further is aborted there, and starts again.
+ */
+function messageFromDisk(users: ThreeUsers, name: string, change: Line): Line | null {
+  const cold = new ForgetfulHistory();
+  const replica = new ChatMachine({ cold });
+  const original = users.chat.machine;
+  restore(replica, piecesOf(original));
+  const views = replica.conversations()!;
+
+  // The restored lines stay in memory, until long messages have filled their slab.
+  users.chat.machine = replica;
+  for (let sent = 0; replica.coldMessages.isEmpty; sent += 1) {
+    expect(sent, 'long messages, and none is in the history file').toBeLessThan(100);
+    users.chat.do(users.connectionOf('ann'), send('#long', 'x'.repeat(8_000)));
+  }
+  users.chat.machine = original;
+
+  const finish = <Result>(reading: Generator<unknown, Result>): Result => {
+    let next = reading.next();
+    for (; next.done !== true; next = reading.next()) for (const done of cold.reads.splice(0)) done();
+    return next.value;
+  };
+
+  cold.emptyCache();
+  finish(replica.coldMessages.load(Array.from({ length: change.id - 1 }, (_, at) => messageId(at + 1))));
+  return finish(views.read(() => views.line(users.account(name), messageId(change.about))));
+}
+
 const user = fc.constantFrom(...PEOPLE);
 const recipient = fc.constantFrom(...ROOMS, ...PEOPLE);
 const room = fc.constantFrom(...ROOMS);
@@ -214,6 +248,36 @@ describe('message visibility', () => {
       }),
       { numRuns: 150 },
     );
+  });
+
+  it('is the same from the history file, also for edits that older rules have stored', () => {
+    // Version 3 is the last whose edits a node has to find by scanning.
+    const versions = [3, RULES.length];
+    const situations = new Situations(...versions.map((it) => `an edit of version ${it} hides a message`));
+    const steps = fc.array(step, { minLength: 20, maxLength: 60 });
+
+    const property = fc.property(fc.constantFrom(...versions), fc.noBias(steps), (version, drawn) => {
+      const users = new ThreeUsers(version);
+      for (const name of ['bob', 'cleo']) users.do(name, join('#open'));
+      for (const name of [...PEOPLE, ...PEOPLE]) users.do(name, send('#open', 'text'));
+      for (const [sender, body] of drawn) users.do(sender, body(users));
+
+      users.chat.machine.behaviourChanged(RULES.length);
+      users.do('ann', { kind: 'found', room: '#long', entry: 'open', shows: 'all' });
+
+      // An edit during a block appears as a deletion too.
+      const histories = PEOPLE.map((name) => users.history(name, '#open'));
+      for (const [at, lines] of histories.entries())
+        for (const change of lines.filter(({ kind }) => kind === 'deletion'))
+          expect(messageFromDisk(users, PEOPLE[at]!, change)).toEqual(
+            lines.find(({ id }) => id === change.about),
+          );
+
+      const idsOf = (kind: string) => histories.flat().flatMap((line) => (line.kind === kind ? line.id : []));
+      const isHidden = idsOf('edited').some((id) => idsOf('deleted').includes(id));
+      situations.note(`an edit of version ${version} hides a message`, isHidden);
+    });
+    assertCovering(property, 40, situations.reached);
   });
 
   it('hides earlier messages from new members, even if they are edited or deleted later', () => {

@@ -39,4 +39,13 @@ export const cacheBugs: readonly Mutant[] = [
     replace: 'while (this.#meter.bytes < 0) {',
     heldBy: 'test/chat/caches/cache-bounds.ci.test.ts',
   },
+  {
+    name: 'cache-of-edits-skips-aborted-line',
+    origin: plantedByUs,
+    breaks: 'A scan for old edits skips the line whose read aborts it, so text from during a block is shown.',
+    file: 'src/chat/views/last-edits.ts',
+    find: '        const head =',
+    replace: '        cached.upTo = id;\n        const head =',
+    heldBy: 'test/chat/views/who-sees.ci.test.ts',
+  },
 ];
