@@ -12,6 +12,8 @@ export class HarnessDevice {
   /** The lines that it has sent, without their numbers. */
   readonly sent: string[] = [];
   readonly notices: string[] = [];
+  /** The ranges of IDs that the nodes have announced to skip. */
+  readonly gaps: { readonly after: number; readonly upTo: number }[] = [];
   saved: SavedState | null = null;
   nowMs = 0;
   readonly #chat: PipeHarness;
@@ -55,6 +57,8 @@ export class HarnessDevice {
 
     const { attempt, connection } = this.#link;
     const text = connection.readRaw();
+    for (const [, after, upTo] of text.matchAll(/^!gap\|(\d+)\|(\d+)/gm))
+      this.gaps.push({ after: Number(after), upTo: Number(upTo) });
     if (text !== '') this.#handle({ kind: 'bytes', attempt, bytes: new TextEncoder().encode(text) });
     if (connection.isClosed && this.#link?.attempt === attempt) this.cut();
     return text !== '';
@@ -77,6 +81,15 @@ export class HarnessDevice {
       this.handled.push(text);
       this.#handle({ kind: 'read', id });
     }
+  }
+
+  /** Keeps the node's output buffer for this connection from draining, until `resume`. */
+  stall(): void {
+    this.#link?.connection.stopReading();
+  }
+
+  resume(): void {
+    this.#link?.connection.resumeReading();
   }
 
   /** Breaks the connection, after which the client tries the other node. */

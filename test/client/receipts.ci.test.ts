@@ -7,6 +7,7 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { defaultLimits, type ClientMachineOptions } from '../../src/client/client-types.ts';
+import type { PipeOptions } from '../../src/transport/pipe/pipe-context.ts';
 import { randomRuns } from '../support/test-depth.ts';
 import { PipeHarness } from '../transport/pipe/pipe-harness.ts';
 import { HarnessDevice } from './harness-device.ts';
@@ -17,8 +18,8 @@ const { ackAfterMs, ackAfterRoomLines, pingMs } = defaultLimits;
 const HOUR_MS = 3_600_000;
 
 /** A chat in which ann's device and bob are in #tea. The device owes no receipts. */
-function setUp(options: Partial<ClientMachineOptions> = {}, maxLinesBehind = 1_000) {
-  const chat = new PipeHarness({ commandBurst: 100_000, maxLinesBehind });
+function setUp(options: Partial<ClientMachineOptions> = {}, pipeOptions: Partial<PipeOptions> = {}) {
+  const chat = new PipeHarness({ commandBurst: 100_000, maxLinesBehind: 1_000, ...pipeOptions });
   const bob = chat.createUser('bob');
   bob.send('create|#tea');
 
@@ -89,7 +90,7 @@ describe('acknowledgements of a device', () => {
   });
 
   it('follow the first line of a room after a gap, so that a reconnect skips nothing again', () => {
-    const { ann, write } = setUp({}, 5);
+    const { ann, write } = setUp({}, { maxLinesBehind: 5 });
     write('#tea');
     ann.exchange();
 
@@ -233,6 +234,61 @@ describe('a device with unacknowledged lines of rooms', () => {
       assertCovering(property, randomRuns(1_800), situations.reached);
     },
   );
+});
+
+describe('a device that falls far behind, on a slow connection', () => {
+  const step = fc.tuple(
+    fc.constantFrom('#tea', 'ann', 'restart', 'resume', 'wait'),
+    fc.integer({ min: 1, max: 8 }),
+  );
+
+  it('handles each line once, except the lines of rooms in an announced gap', () => {
+    const situations = new Situations('a line to #tea during a gap', 'a line to ann during a gap');
+
+    const property = fc.property(fc.array(step, { maxLength: 20 }), (steps) => {
+      const { chat, ann, write, written, mailbox } = setUp(
+        {},
+        { maxLinesBehind: 4, outputBytesPerConnection: 200 },
+      );
+      const lines: { readonly id: number; readonly to: string; readonly text: string }[] = [];
+      const isInGap = (id: number): boolean => ann.gaps.some(({ after, upTo }) => id > after && id <= upTo);
+      const writeOne = (to: string): void => {
+        write(to);
+        lines.push({ id: chat.cluster.machine.conversations()!.last, to, text: written.at(-1)! });
+      };
+      let isStalledInGap = false;
+
+      for (const [kind, count] of steps) {
+        if (kind === 'restart') {
+          // The device misses some direct messages. If there is a gap, they fill the buffer within it.
+          const gapCount = ann.gaps.length;
+          for (let at = 0; at < count; at += 1) writeOne('ann');
+          ann.restart();
+          ann.stall();
+          ann.exchange();
+          isStalledInGap = ann.gaps.length > gapCount && count > 4;
+        } else if (kind === 'resume') {
+          ann.resume();
+          isStalledInGap = false;
+        } else if (kind === 'wait') {
+          ann.pass(200);
+        } else {
+          situations.note(`a line to ${kind} during a gap`, isStalledInGap);
+          for (let at = 0; at < count; at += 1) writeOne(kind);
+        }
+      }
+      ann.resume();
+      ann.pass(10_000);
+
+      // A line in a gap may have been handled before the restart.
+      const due = lines.filter(
+        ({ id, to, text }) => to === 'ann' || !isInGap(id) || ann.handled.includes(text),
+      );
+      expect(ann.handled).toEqual(due.map(({ text }) => text));
+      expect(mailbox()).toEqual([]);
+    });
+    assertCovering(property, randomRuns(360), situations.reached);
+  });
 });
 
 describe('pings', () => {

@@ -86,4 +86,12 @@ export const receiptBugs: readonly Mutant[] = [
     replace: '',
     heldBy: IRC,
   }),
+  bug({
+    name: 'gap-skips-later-lines',
+    breaks: 'Lines that arrive while a device passes its gap are skipped without a notice.',
+    file: 'src/transport/pipe/feeds.ts',
+    find: 'feed.upTo = gap.end;',
+    replace: 'feed.upTo = views.last;',
+    heldBy: CLIENT,
+  }),
 ];
