@@ -430,4 +430,14 @@ export const queueBugs: readonly Mutant[] = [
     replace: 'this.#deferrals.add(deferral)',
     heldBy: BOUNDS,
   },
+  {
+    name: 'queue-of-parsed-bodies-undercounted',
+    origin: plantedByUs,
+    breaks:
+      'Bodies that were never counted as parsed are subtracted, so the bound on parsed bodies keeps rising.',
+    file: 'src/transport/http/waiting-bodies.ts',
+    find: 'if (this.#parsed.delete(request)) this.#parsedBytes',
+    replace: 'this.#parsed.delete(request);\n    this.#parsedBytes',
+    heldBy: 'test/queues/parsed-bodies.ci.test.ts',
+  },
 ];
