@@ -207,4 +207,13 @@ export const uploadBugs: readonly Mutant[] = [
     replace: '?.isSpent(id, account, clusterMs) === undefined',
     heldBy: 'test/uploads/upload-ticket-reuse.ci.test.ts',
   },
+  {
+    name: 'upload-counts-a-learner',
+    origin: plantedByUs,
+    breaks: "A learner's copy of a file counts towards the majority of the voters.",
+    file: FILE_KEEPER_SOURCE,
+    find: 'voters.filter((voter) => replication.stored.has(voter.id)).length',
+    replace: 'this.#members.filter((member) => replication.stored.has(member.id)).length',
+    heldBy: REPLICATION_TEST,
+  },
 ];

@@ -14,6 +14,9 @@ type Entry = { readonly kind: 'sent' | 'deleted'; readonly id: string; readonly 
 
 interface Node {
   readonly id: NodeId;
+  readonly role: 'voter' | 'learner';
+  /** The files that it has ever stored, also on a disk that is lost. */
+  readonly everStored: Set<string>;
   keeper: FileKeeper;
   /** Incremented at each start and crash, so that callbacks of an earlier process are ignored. */
   life: number;
@@ -33,15 +36,17 @@ interface Upload {
   state: 'arriving' | 'settled';
 }
 
-const NODES = 3;
+const VOTERS = 3;
 const STEP_MS = 100;
 
 /**
- * Simulates file replication among three real `FileKeeper`s, with fake disks, links, log and users. Nodes
+ * Simulates file replication among real `FileKeeper`s, with fake disks, links, log and users. Nodes
  * crash, lose their disks and fill up, uploads are aborted, and messages are deleted while their files are
  * being copied. `TicketChecks` applies the chat's rules to the same files. Throws if a guarantee is broken.
  */
 export class FileWorld {
+  /** How many uploads through a learner have reached a majority. */
+  learnerUploadCount = 0;
   readonly #random: Stream;
   readonly #tickets: TicketChecks;
   readonly #nodes: Node[];
@@ -54,13 +59,15 @@ export class FileWorld {
   #uploadCount = 0;
   #weather: 'rough' | 'calm' = 'rough';
 
-  constructor(seed: number) {
+  constructor(seed: number, learnerCount = 0) {
     this.#random = new Dice(seed).of('files');
     this.#tickets = new TicketChecks(new Dice(seed).of('tickets'));
-    this.#nodes = Array.from({ length: NODES }, (_, index) => {
+    this.#nodes = Array.from({ length: VOTERS + learnerCount }, (_, index) => {
       const id = nodeId(`n${index + 1}`);
       const node: Node = {
         id,
+        role: index < VOTERS ? 'voter' : 'learner',
+        everStored: new Set(),
         keeper: new FileKeeper(id, () => undefined),
         life: 0,
         isUp: false,
@@ -98,6 +105,10 @@ export class FileWorld {
     this.#tickets.finish();
   }
 
+  get #voters(): readonly Node[] {
+    return this.#nodes.filter(({ role }) => role === 'voter');
+  }
+
   get #referencedFiles(): ReadonlySet<string> {
     return filesReferencedBy(this.#log);
   }
@@ -107,7 +118,7 @@ export class FileWorld {
     const node = this.#pick(this.#nodes);
     switch (this.#random.below(24)) {
       case 0:
-        if (node.isUp && this.#nodes.filter(({ isUp }) => isUp).length > NODES / 2 + 1) this.#kill(node);
+        if (node.isUp && this.#voters.filter(({ isUp }) => isUp).length > VOTERS / 2 + 1) this.#kill(node);
         return;
       case 1:
         return this.#loseDisk(node);
@@ -198,7 +209,7 @@ export class FileWorld {
     node.keeper = new FileKeeper(node.id, (task) => {
       if (node.life === life) this.#runTask(node, task);
     });
-    node.keeper.setMembers(this.#nodes.map(({ id }) => ({ id, role: 'voter' })));
+    node.keeper.setMembers(this.#nodes.map(({ id, role }) => ({ id, role })));
     for (const [id, sinceMs] of node.disk) node.keeper.addHeld(id, sinceMs, this.#nowMs);
 
     // The process resumes from a random earlier point of the log, as it would from a snapshot.
@@ -218,9 +229,9 @@ export class FileWorld {
    * node.
    */
   #loseDisk(node: Node): void {
-    const up = this.#nodes.filter(({ isUp }) => isUp);
+    const up = this.#voters.filter(({ isUp }) => isUp);
     // How many more nodes could fail while a majority can still write.
-    const spareVotes = up.filter(({ isFull }) => !isFull).length - Math.ceil((NODES + 1) / 2);
+    const spareVotes = up.filter(({ isFull }) => !isFull).length - Math.ceil((VOTERS + 1) / 2);
     const { spare } = this.#assessCopies();
     if (!node.isUp || Math.min(spareVotes, spare ?? spareVotes) < 1) return;
     this.#kill(node);
@@ -254,7 +265,7 @@ export class FileWorld {
   }
 
   #isOnMajority(id: string): boolean {
-    return this.#nodes.filter(({ disk }) => disk.has(id)).length * 2 > NODES;
+    return this.#voters.filter(({ disk }) => disk.has(id)).length * 2 > VOTERS;
   }
 
   #runTask(node: Node, task: FileTask): void {
@@ -291,7 +302,7 @@ export class FileWorld {
         for (const upload of this.#uploads) {
           if (upload.id !== id || upload.state === 'settled' || upload.life !== node.life) continue;
           upload.state = 'settled';
-          if (task.outcome === 'safe') this.#safe.add(id);
+          if (task.outcome === 'safe') this.#onSafe(node, id);
         }
         return;
       default:
@@ -299,7 +310,18 @@ export class FileWorld {
     }
   }
 
+  #onSafe(node: Node, id: string): void {
+    if (this.#voters.filter(({ everStored }) => everStored.has(id)).length * 2 <= VOTERS)
+      throw new Error(`${id} was called safe, and no majority of the voters has stored it`);
+    if (node.role === 'learner') this.learnerUploadCount += 1;
+
+    // A learner needs two copies, and the first may be lost before the second is made. Sending the file would
+    // then be refused.
+    if (node.role === 'voter' || this.#isOnMajority(id)) this.#safe.add(id);
+  }
+
   #store(node: Node, id: string): void {
+    node.everStored.add(id);
     node.disk.set(id, this.#nowMs);
     node.keeper.addHeld(id, this.#nowMs, this.#nowMs);
   }
