@@ -35,6 +35,7 @@ export interface BackupDamage {
  * - `damaged-copies`: some or all nodes' copies of a file are damaged. This is never undone.
  * - `unreadable-copy`: a node cannot read its copy of a file, and the others have lost theirs.
  * - `last-copy-down`: the only node that has a file is down.
+ * - `last-copy-unapplied`: like `unreadable-copy`, on a follower that commits entries but applies none.
  * - `running-snapshot`: all nodes are writing a snapshot, which lacks the latest message.
  * - `foreign-node`: at a member's address runs a node that has founded its own cluster.
  * - `no-ssh`: no machine can log in to another.
@@ -53,6 +54,7 @@ export type TroubleKind =
   | 'damaged-copies'
   | 'unreadable-copy'
   | 'last-copy-down'
+  | 'last-copy-unapplied'
   | 'running-snapshot'
   | 'foreign-node'
   | 'no-ssh'

@@ -11,8 +11,9 @@ import { explainError } from '../../src/cli/output.ts';
 import { filesFolder } from '../../src/node/node-files.ts';
 import { THIS_RELEASE } from '../../src/node/release.ts';
 import { startNode, type RunningNode } from '../../src/node/start-node.ts';
+import { ApplyTurn } from '../../src/raft/driver/applier.ts';
 import type { NodeStatus } from '../../src/status/node-status.ts';
-import { HostedProcess, runAs } from './host/hosted-process.ts';
+import { HostedProcess, currentProcess, runAs } from './host/hosted-process.ts';
 import type { Promises } from './ledger.ts';
 import type { Machine, Unit } from './machine.ts';
 
@@ -110,6 +111,19 @@ export class SiteNode implements Unit {
 
     const logger = pino({ level: 'silent' }, { write: () => undefined });
     return startNode({ config, nodeId: nodeId(this.id), logger, release: THIS_RELEASE });
+  }
+
+  /**
+   * Makes the running process apply no entries, as while it loads a large snapshot. It still stores and
+   * commits them. Returns a function that ends this. Only one node can be stalled at a time.
+   */
+  stallApplying(): () => void {
+    const stalled = this.#process;
+    const apply = Reflect.get(ApplyTurn.prototype, 'applyCommitted');
+    ApplyTurn.prototype.applyCommitted = function () {
+      if (currentProcess() !== stalled) apply.call(this);
+    };
+    return () => void (ApplyTurn.prototype.applyCommitted = apply);
   }
 
   /** Stops the node as SIGTERM does. */

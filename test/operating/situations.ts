@@ -54,6 +54,10 @@ const RECIPES: Readonly<Record<string, Recipe>> = {
   },
   'backup reaches only a stale node': { layouts: ['abc'], troubles: ['machine-cut-off'] },
   'backup waits for a last copy': { layouts: ['abc', ...SHARED_LAYOUTS], troubles: ['last-copy-down'] },
+  'backup waits for a node that has not applied a file': {
+    layouts: ['abc', ...SHARED_LAYOUTS],
+    troubles: ['last-copy-unapplied'],
+  },
   'backup lacks a lost file': { layouts: ['a'], troubles: ['damaged-copies'] },
   'recover passes over a longer log of an older term': {
     layouts: SHARED_LAYOUTS,

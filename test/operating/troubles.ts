@@ -138,6 +138,30 @@ export const TROUBLES: Readonly<Record<TroubleKind, Begin>> = {
     return (await leaveLastCopy(world, trouble, node)) && takeDown(world, node);
   },
 
+  async 'last-copy-unapplied'(world, trouble) {
+    // The user posts through the first node.
+    const { running, leader } = world.site;
+    const node = running.slice(1).findLast(({ id }) => id !== leader?.node);
+    if (node === undefined) return null;
+
+    world.note(`(${node.id} applies nothing)`);
+    const resume = node.stallApplying();
+
+    // If the copy were readable, the other nodes would fetch it before the command asks this one.
+    const unreadable = await TROUBLES['unreadable-copy'](
+      world,
+      { ...trouble, node: null },
+      { subject: node },
+    );
+    return {
+      cause: /has not caught up|cannot read/,
+      end() {
+        resume();
+        return unreadable?.end?.();
+      },
+    };
+  },
+
   async 'running-snapshot'(world) {
     const { site, user } = world;
     if (!(await user.act({ kind: 'message' }))) return null;

@@ -268,6 +268,14 @@ const bugs: readonly Mutant[] = [
     find: '    refuseUnfinished(folder);\n',
     replace: '',
   },
+  {
+    name: 'backup-trusts-the-commit-index',
+    origin: plantedByUs,
+    breaks: 'A file counts as deleted if a node has committed its message, but has not applied it.',
+    file: DOWNLOADS_SOURCE,
+    find: 'appliedIndex = 0 }',
+    replace: 'commitIndex: appliedIndex = 0 }',
+  },
 ];
 
 /** Planted bugs in the operator's commands for backups and machines. The generated runs catch all of them. */

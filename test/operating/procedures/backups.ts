@@ -101,6 +101,8 @@ function backupTask({ world, subject }: Operator, name: string, options: readonl
       )
         world.reached.add('backup reaches only a stale node');
       if (attempt.stderr.includes('may have it')) world.reached.add('backup waits for a last copy');
+      if (attempt.stderr.includes('has not caught up') && site.running.some(hasUnappliedEntries))
+        world.reached.add('backup waits for a node that has not applied a file');
 
       hasNewest = await checkBackup(world, name, before, attempt);
       if (shelf.has(name)) await checkVerify(world, subject, name);
@@ -108,6 +110,11 @@ function backupTask({ world, subject }: Operator, name: string, options: readonl
     };
   };
   return { node: subject, args: ['backup', path, ...options], disk: site.backups, prepare };
+}
+
+function hasUnappliedEntries(node: SiteNode): boolean {
+  const { appliedIndex, commitIndex } = node.status()!;
+  return appliedIndex < commitIndex;
 }
 
 /** Whether a command on this node's machine reaches a working majority that has every file. */
