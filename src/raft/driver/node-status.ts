@@ -144,7 +144,7 @@ export interface NodeSnapshot {
   readonly members: readonly ClusterMember[];
   /** Whether the current membership is committed. */
   readonly membershipCommitted: boolean;
-  /** Whether it has been removed, according to its log or to a peer. */
+  /** Whether it is not a member, according to its log or to a peer. It was removed, or has yet to join. */
   readonly removed: boolean;
   /** The newest snapshot in the folder. */
   readonly snapshot: { readonly index: number; readonly bytes: number } | null;
