@@ -272,7 +272,7 @@ export async function planNode(
     address === undefined
       ? await nodeOfThisMachine(config.nodes)
       : config.nodes.find(({ peer }) => peer.host === address);
-  requireReplaceable(replace, listed, cluster);
+  requireReplaceable(options, listed, cluster);
   const id = chooseId(options.id, listed, config, cluster);
 
   // A new entry copies its ports from the replaced node, or else from the first one.
@@ -299,7 +299,7 @@ export async function planNode(
  * @throws {CliError} if that node is unknown, or this machine cannot take its place.
  */
 function requireReplaceable(
-  replace: string | undefined,
+  { replace, id: givenId }: JoinOptions,
   listed: NodeConfig | undefined,
   cluster: ClusterAnswers,
 ): void {
@@ -317,10 +317,19 @@ function requireReplaceable(
   // added it: the replacement is then complete, or under way.
   if (!isStillMember || ownMember.replaces === replace) return;
 
+  // A new node with its predecessor's ID and address looks like that node. Only `--id` tells a resumed join
+  // from a command that was typed on the old machine.
+  const keepsId = ownMember.id === replace;
+  if (keepsId && givenId === replace) return;
+
   // Otherwise that member must be the node to replace, and must be down.
-  if (isUp(ownMember.id, cluster))
-    throw new CliError(`this machine already runs ${ownMember.id}. Run the command on the new machine.`);
-  if (ownMember.id !== replace)
+  if (isUp(ownMember.id, cluster)) {
+    const resume = keepsId ? ` To continue an interrupted join here, add --id ${replace}.` : '';
+    throw new CliError(
+      `this machine already runs ${ownMember.id}. Run the command on the new machine.${resume}`,
+    );
+  }
+  if (!keepsId)
     throw new CliError(`this machine has the address of ${ownMember.id}, so it cannot replace ${replace}.`);
 }
 

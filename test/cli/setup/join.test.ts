@@ -111,6 +111,12 @@ describe('planNode for a joining machine', () => {
     expect(await plan(options, withOwnUrls)).toMatchObject({ publicUrl: 'http://198.51.100.4:8001' });
   });
 
+  it('resumes a replacement that keeps the ID, although its node already runs', async () => {
+    const options = { replace: 'n2', address: '198.51.100.2' };
+    await expect(plan(options)).rejects.toThrow('To continue an interrupted join here, add --id n2.');
+    expect(await plan({ ...options, id: 'n2' })).toEqual(entryAt('n2', '198.51.100.2'));
+  });
+
   it.each([
     [{ replace: 'n9' }, 'unknown node n9 (nodes: n1, n2, n3).'],
     [{ replace: 'n2', address: '198.51.100.2' }, 'this machine already runs n2'],
