@@ -157,6 +157,10 @@ export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
     this.#state.presence.flush(this.#state);
   }
 
+  get nextMessageId(): number {
+    return this.#state.nextMessage;
+  }
+
   /**
    * Skips this many message numbers. A restored backup needs this, because devices may hold numbers that were
    * assigned after it was saved, and would mistake new messages for old ones. Call it only on a state outside

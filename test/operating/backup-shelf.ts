@@ -13,8 +13,6 @@ interface Published {
   /** The names of its posts. */
   readonly posts: readonly string[];
   readonly files: readonly UploadedFile[];
-  /** The highest message ID of the backup's cluster. Absent while that cluster runs. */
-  finalId?: number;
 }
 
 /** A backup as it is on the disk now. Each of its files is in one of the three lists. */
@@ -57,15 +55,6 @@ export class BackupShelf {
     const lines = views.rooms().flatMap(({ index }) => [...views.textsIn(index)]);
     const posts = lines.flatMap(({ text, metadata }) => POST_NAME.exec(metadata?.file?.name ?? text) ?? []);
     this.#published.set(name, { snapshot: contentOf(path)!, posts, files: this.#ledger.filesAmong(posts) });
-  }
-
-  /** Records that a new cluster has replaced the running one, whose highest message ID was `finalId`. */
-  endCluster(finalId: number): void {
-    for (const backup of this.#published.values()) backup.finalId ??= finalId;
-  }
-
-  finalIdOf(name: string): number | undefined {
-    return this.#published.get(name)!.finalId;
   }
 
   /** Compares a backup with what was published and uploaded, without the product's help. */

@@ -5,7 +5,7 @@
 import { stat } from 'node:fs/promises';
 import { basename, dirname, resolve } from 'node:path';
 import type { NodeId } from '../../base/ordered-log.ts';
-import { DAY_MS, HOUR_MS } from '../../base/units.ts';
+import { firstMessageId } from './first-message-id.ts';
 import { ChatMachine } from '../../chat/chat-machine.ts';
 import { nodeDataDir, type ClusterConfig } from '../../config/cluster-config.ts';
 import { NodeDisk } from '../../disk/node-disk.ts';
@@ -142,7 +142,8 @@ export async function createClusterFrom(
   path: string = nodeDataDir(config, bootstrapNode),
 ): Promise<void> {
   machine.expireClients();
-  machine.skipMessageNumbers(maxMessagesSince(atMs, Date.now()));
+  const savedId = machine.nextMessageId;
+  machine.skipMessageNumbers(firstMessageId(savedId, atMs, Date.now()) - savedId);
 
   await bootstrapFromState(applier, {
     path,
@@ -155,19 +156,6 @@ export async function createClusterFrom(
     const advice = 'Check the free space on its disk, and run the command again';
     throw new BackupError(`${path} cannot be created (${error.message}). ${advice}.`, { cause: error });
   });
-}
-
-/** An upper bound on a cluster's long-term rate of messages per millisecond. */
-const MAX_MESSAGES_PER_MS = 100;
-/** A margin for clock skew and short bursts. */
-const MARGIN_MS = HOUR_MS;
-/** The age assumed for a state without a timestamp. */
-const LONG_AGO_MS = 10 * 365 * DAY_MS;
-
-/** An upper bound on the messages that a cluster can have accepted since `atMs`. */
-function maxMessagesSince(atMs: number | null, nowMs: number): number {
-  const ageMs = atMs === null ? LONG_AGO_MS : Math.max(0, Math.ceil(nowMs - atMs));
-  return MAX_MESSAGES_PER_MS * (MARGIN_MS + ageMs);
 }
 
 async function load(saved: SavedState): Promise<SavedChat> {

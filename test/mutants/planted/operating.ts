@@ -217,7 +217,7 @@ const bugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks: 'A restored cluster gives new messages the IDs that devices have already seen.',
     file: 'src/node/backups/saved-chat.ts',
-    find: '  machine.skipMessageNumbers(maxMessagesSince(atMs, Date.now()));\n',
+    find: '  machine.skipMessageNumbers(firstMessageId(savedId, atMs, Date.now()) - savedId);\n',
     replace: '',
   },
   {

@@ -81,7 +81,6 @@ export async function recover(operator: Operator, choices: Choices<'recover'>): 
   if (kept.some((file) => borrowed.includes(file)))
     world.reached.add('recover finds a file only in another folder');
 
-  world.shelf.endCluster(highestId);
   await adoptChat(world, node, posts, kept, highestId);
 }
 

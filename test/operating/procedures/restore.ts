@@ -81,9 +81,5 @@ export async function restore(operator: Operator, { name, namesNode, damages }: 
 
   rmSync(movedAway, { recursive: true });
   await startFrom(world, node);
-
-  // New IDs must exceed those of the backup's own cluster. The backup has no record of how far a later
-  // `restore` or `recover` has jumped; see "Restoring a backup" in docs/guides/operations.md.
-  shelf.endCluster(highestId);
-  await adoptChat(world, node, backup.posts, backup.intact, shelf.finalIdOf(name)!);
+  await adoptChat(world, node, backup.posts, backup.intact, highestId);
 }
