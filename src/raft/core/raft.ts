@@ -1,3 +1,8 @@
+/*
+ * The entry to Raft's core. Start at `Raft.step`, and then read `election.ts`, `replication-leader.ts`,
+ * `replication-follower.ts` and `commit.ts`. docs/raft-internals.md maps each rule of the paper to its file.
+ */
+
 import { advanceCommitIndex } from './commit.ts';
 import { onSnapshotTaken } from './compaction.ts';
 import { jsonReplacer } from './copy.ts';

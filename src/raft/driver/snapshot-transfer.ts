@@ -369,8 +369,7 @@ export class SnapshotReceiver {
   chunk(from: NodeId, chunk: SnapshotChunk, current: TermView): void {
     const { file } = chunk;
 
-    // Rule 1: reply immediately if term < currentTerm. The reply shows the sender that it is no longer the
-    // leader.
+    // Rule 1: reply immediately if term < currentTerm.
     if (chunk.term < current.term) {
       this.#parts.sendProgress(from, { term: current.term, file, received: 0 });
       return;

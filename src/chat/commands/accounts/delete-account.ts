@@ -4,7 +4,6 @@ import { leaveSomeRooms } from '../../rules/departures.ts';
 import { changeNothing, defineCommand, type Decision, type CommandSource } from '../../rules/command.ts';
 import { refuseIfAppPassword, mayUse, refuseIfBannedWithoutPassword } from '../../rules/logins.ts';
 import { text } from '../../schema/field.ts';
-import type { InFlightEntry } from '../../state/containers/message-lists.ts';
 import type { ChatState } from '../../state/chat-state.ts';
 import { accountWithId } from '../../state/people.ts';
 import type { Account } from '../../state/records.ts';
@@ -43,26 +42,26 @@ function decideDeleteAccount(
   };
 }
 
-/**
- * An unread message either waits in the account's mailbox, or is in flight (`outstanding`): sent to a
- * connection, but not confirmed yet.
- */
-const hasUnreadMessages = (source: CommandSource, account: Readonly<Account>): boolean =>
-  account.mailbox.size > 0 || account.outstanding > countReadInFlight(source, account);
+/** A direct message first waits in the mailbox. It is then in flight, until its arrival is confirmed. */
+function hasUnreadMessages(source: CommandSource, account: Readonly<Account>): boolean {
+  if (account.mailbox.size > 0) return true;
 
-/**
- * How many messages in flight to the caller's own connection are treated as read. That lets one read the
- * mailbox and then delete the account at once. There are two kinds:
- * - Those that the caller fetched from the mailbox (`collect`).
- * - Those pushed to a plain connection. Unlike a client, which has sent `hello`, it never acknowledges any.
- */
-function countReadInFlight(source: CommandSource, account: Readonly<Account>): number {
-  if (source.connection === undefined || account.outstanding === 0) return 0;
+  const inFlight = account.outstanding;
+  return inFlight > 0 && inFlight > countShownToCaller(source, account);
+}
 
-  const isRead = (it: InFlightEntry) =>
-    it.account === account.index && (it.by === 'collect' || source.client === undefined);
+/** Counts the messages in flight that the caller has seen, so that one can read and then delete at once. */
+function countShownToCaller({ connection, client }: CommandSource, account: Readonly<Account>): number {
+  if (connection === undefined) return 0;
+
+  // A client program acknowledges each pushed message once it is read. A person with `nc` never does.
+  const acknowledgesPushes = client !== undefined;
+
   let count = 0;
-  for (const entry of source.connection.inFlight) if (isRead(entry)) count += 1;
+  for (const message of connection.inFlight) {
+    const wasFetched = message.by === 'collect';
+    if (message.account === account.index && (wasFetched || !acknowledgesPushes)) count += 1;
+  }
   return count;
 }
 

@@ -199,7 +199,7 @@ export class MessageSlab {
   }
 
   /**
-   * Like `bytesAt`, but at most the first `max` bytes. A long cold message may span two pages, which would be
+   * Like `bytesAt`, but a cold message is cut to `max` bytes. A long one may span two pages, which would be
    * read and copied.
    */
   firstBytesAt(at: number, max: number): BytesInPlace {
