@@ -6,7 +6,7 @@
 import fc from 'fast-check';
 import type { FastifyRequest } from 'fastify';
 import { expect, it } from 'vitest';
-import { BodyLanes, WaitingBody } from '../../src/transport/http/waiting-bodies.ts';
+import { BodyLanes, WaitingBody } from '../../src/transport/webhooks/waiting-bodies.ts';
 import { assertCoveringAsync } from '../support/assert-covering.ts';
 import { Situations } from '../support/generated-runs.ts';
 import { randomRuns } from '../support/test-depth.ts';

@@ -435,7 +435,7 @@ export const queueBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks:
       'Bodies that were never counted as parsed are subtracted, so the bound on parsed bodies keeps rising.',
-    file: 'src/transport/http/waiting-bodies.ts',
+    file: 'src/transport/webhooks/waiting-bodies.ts',
     find: 'if (this.#parsed.delete(request)) this.#parsedBytes',
     replace: 'this.#parsed.delete(request);\n    this.#parsedBytes',
     heldBy: 'test/queues/parsed-bodies.ci.test.ts',
