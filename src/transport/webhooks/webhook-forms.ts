@@ -147,14 +147,11 @@ const UNENCODED_CHARACTER = /\s|&(?![^&=]{1,64}=|$)/;
 
 const isProperlyEncoded = (text: string): boolean => !UNENCODED_CHARACTER.test(text.trim());
 
-/** Matches up to the first `&` of a line such as `level=error url=https://example.com/?a=1&text=b`. */
-const WORDS_THEN_URL = new RegExp(
-  [
-    /^[^\s&]*\s/.source, // `level=error `
-    /[^&?]*\?/.source, // `url=https://example.com/?`
-    /[^\s&?]+&/.source, // `a=1&`
-  ].join(''),
-);
+/**
+ * Matches the start of a line such as `level=error url=https://example.com/?a=1&text=b`: up to the first
+ * space, then up to the `?`, and then up to the first `&`.
+ */
+const WORDS_THEN_URL = /^[^\s&]*\s[^&?]*\?[^\s&?]+&/;
 
 /** Whether what looks like the fields of a form is the query of a URL within the text. */
 function isLogLineWithUrl(text: string): boolean {
