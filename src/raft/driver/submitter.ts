@@ -272,9 +272,9 @@ export class Submitter {
     if (this.#window.length >= this.#limits.windowCommands) return undefined;
     if (this.#windowBytes >= this.#limits.waitingBytes) return undefined;
 
-    this.#dropWithdrawn();
     const queued = this.#waiting.shift();
     if (queued === undefined) return undefined;
+    this.#dropWithdrawn();
 
     this.#waitingBytes -= bytesOf(queued);
     this.#windowBytes += bytesOf(queued);
@@ -282,10 +282,7 @@ export class Submitter {
     return queued;
   }
 
-  /**
-   * Frees the withdrawn commands at the front of the queue. `withdraw` calls this too, because the queue does
-   * not advance while there is no leader.
-   */
+  /** Frees the withdrawn commands at the front of the queue, so that its first command can always be sent. */
   #dropWithdrawn(): void {
     for (let first = this.#waiting.at(0); first?.status === 'withdrawn'; first = this.#waiting.at(0)) {
       this.#waiting.shift();

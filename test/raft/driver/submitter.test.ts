@@ -201,6 +201,18 @@ describe('Submitter', () => {
     ]);
   });
 
+  it('frees a withdrawn command as soon as those before it are sent', () => {
+    const submitter = new Submitter(nodeId('n1'), limits);
+    for (const n of [1, 2, 3]) submitter.submit(command(n));
+    submitter.withdraw(submissionId(3));
+
+    submitter.begin(1);
+    nextBatch(submitter);
+    submitter.skipTo(2);
+
+    expect(submitter.meter.bytes).toBe(0);
+  });
+
   it('reports a numbered command as in doubt instead of withdrawing it', () => {
     const submitter = new Submitter(nodeId('n1'), limits);
     submitter.submit(command(1));
