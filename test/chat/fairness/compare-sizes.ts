@@ -7,6 +7,8 @@ import { describeScenario, type Scenario } from './scenarios.ts';
 /** N. It must fill a page of history and an unread count, which hold 100 lines each. */
 const SIZE = 110;
 
+const isOfTotal = ({ bound }: Violation): boolean => bound === 'total';
+
 /** Measures a scenario at size N and at 10 N, and returns its violations. */
 export async function compareSizes(
   worker: MeteredWorker,
@@ -14,9 +16,20 @@ export async function compareSizes(
   options: Partial<Trial> = {},
 ): Promise<readonly Violation[]> {
   const trial = { scenario, turn: TURN, ...options };
-  const small = await worker.measure({ ...trial, size: SIZE });
-  const large = await worker.measure({ ...trial, size: GROWTH * SIZE });
-  return violationsIn(small, large, SIZE);
+  const violationsFrom = async (size: number): Promise<readonly Violation[]> => {
+    const small = await worker.measure({ ...trial, size });
+    const large = await worker.measure({ ...trial, size: GROWTH * size });
+    return violationsIn(small, large, size);
+  };
+
+  const violations = await violationsFrom(SIZE);
+  if (!violations.some(isOfTotal)) return violations;
+
+  // Linear work can break the bound on the total if lines are cheaper in the smallest chats. For example, one
+  // search in a history file takes 190 steps per command at N, 245 at 2 N, and about 280 from 10 N to 100 N.
+  // Work that really grows too fast breaks the bound again from 2 N to 20 N.
+  const confirmed = new Set((await violationsFrom(2 * SIZE)).filter(isOfTotal).map(({ name }) => name));
+  return violations.filter((violation) => !isOfTotal(violation) || confirmed.has(violation.name));
 }
 
 /** Whether this entry of `CAPPED` excuses the violation. */
