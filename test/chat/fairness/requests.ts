@@ -71,6 +71,17 @@ export const isCommand = (name: RequestName): boolean => name.startsWith('comman
 export const isGenerator = (value: unknown): value is Generator<Pause, unknown> =>
   Object.prototype.toString.call(value) === '[object Generator]';
 
+/**
+ * Unfollows a thread before it is followed, so that the account's list changes at both sizes. A full list
+ * drops its oldest thread, so one may still be followed at N, but no longer at 10 N. Following it would then
+ * cost almost nothing at N, which looks like growth.
+ */
+function withUnfollowFirst(write: Write): readonly Write[] {
+  const { body } = write;
+  if (body.kind !== 'follow' || !body.follows) return [write];
+  return [{ ...write, body: { ...body, follows: false } }, write];
+}
+
 export class Requests {
   readonly #chat: HostileChat;
   readonly #seed: number;
@@ -123,7 +134,7 @@ export class Requests {
         return { name: `command ${name}`, body, isFromNode: sender === 'node' };
       }),
     );
-    return [...this.postAndEdits('short'), ...drawn];
+    return [...this.postAndEdits('short'), ...drawn.flatMap(withUnfollowFirst)];
   }
 
   /**
