@@ -65,8 +65,22 @@ const untilAllHave = (text: string): Promise<unknown> =>
     ),
   );
 
+/** A node refuses commands during an election, so this and `post` repeat theirs until it confirms them. */
+const createAccount = (name: string): Promise<true> =>
+  until(`${name} has an account`, async () => {
+    const client = await machines[0]!.connect();
+    try {
+      if ((await client.ask(`1|${name}|secret of ${name}`)).startsWith('Success')) return true;
+      return (await client.ask(`0|${name}123|secret of ${name}`)).includes('is now logged in');
+    } finally {
+      client.destroy();
+    }
+  });
+
 async function post(text: string): Promise<void> {
-  await asAnn(machines[0]!, `3|#lobby|${text}`);
+  await until(`"${text}" is sent`, async () =>
+    (await asAnn(machines[0]!, `3|#lobby|${text}`)).includes('sent to #lobby'),
+  );
   await untilAllHave(text);
 }
 
@@ -168,10 +182,11 @@ describe('recovery procedures in the manual', () => {
     await untilStatusSays('can lose 1 more');
     await untilDone(`conclave settings ${OVERRIDE}`);
 
-    const client = await first.connect();
-    for (const name of ['ann', 'bob']) await client.ask(`1|${name}|secret of ${name}`);
-    client.destroy();
-    await asAnn(first, 'create|#lobby');
+    for (const name of ['ann', 'bob']) await createAccount(name);
+    await until('#lobby exists', async () => {
+      await asAnn(first, 'create|#lobby');
+      return (await asAnn(first, 'rooms')).includes('#lobby');
+    });
     await post('before the backup');
     await untilDone(`conclave backup ${site.backups}/tuesday.backup`);
     await post('after the backup');
