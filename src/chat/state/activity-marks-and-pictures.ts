@@ -4,6 +4,7 @@
  * and `bytes` estimates its memory use.
  */
 
+import { countCopy } from '../../base/work.ts';
 import {
   account,
   conversation,
@@ -86,6 +87,9 @@ export function dropFollows(state: ChatState, room: ConversationIndex, account: 
 
   const kept = marks.followed.filter((it) => it.room !== room);
   if (kept.length === marks.followed.length) return;
+
+  // Storing the record hashes both of its lists again.
+  countCopy(marks.muted.length + marks.followed.length);
   state.activityMarks.set(withFollows(marks, kept));
   state.pendingChanges.activityMarks(account);
 }
