@@ -173,6 +173,23 @@ export const VERSIONS = [
       'sharesByCreator', // All webhooks of one user have one share of history, files and new accounts.
     ],
   },
+  {
+    // See docs/decisions/0013-version-9-of-the-rules.md.
+    version: 9,
+    snapshotFormat: 11,
+    isReleased: false,
+    features: [
+      'whenFull', // A cluster can refuse new data at a limit, instead of deleting the oldest.
+      'abandonedRooms', // Such a cluster keeps a room that has lost its last member.
+      'fullPurges', // An operator deletes all that a user has stored, including reactions.
+      'correctedClocks', // After a wrong clock is corrected, new messages get the right date.
+      'ssoUnlinking', // An operator removes an account's link to single sign-on, or all ways into it.
+      'endedInvitations', // The open invitations of an address end when an account confirms it.
+      'strictWebhooks', // A webhook can refuse posts for a room that it does not have.
+      'unchangedEdits', // An edit that leaves a webhook's post as it is stores nothing.
+      'bansEndPostEdits', // Banning a user ends the edits of their webhooks' earlier posts.
+    ],
+  },
 ] as const satisfies readonly Row[];
 
 export type Feature = (typeof VERSIONS)[number]['features'][number];
