@@ -1,11 +1,10 @@
 /*
- * The command line's grammar: every subcommand of `conclave` with its arguments, options and help text,
+ * The command line's grammar: the subcommands of `conclave` with their arguments, options and help text,
  * declared for Commander. Each action imports the code that implements it, and passes the result to `finish`.
  */
 
 import { readFileSync } from 'node:fs';
-import { Command, InvalidArgumentError, Option } from 'commander';
-import { parseWhole } from '../base/whole-number.ts';
+import { Command, Option } from 'commander';
 import type { ReplayOptions } from './replay/replay.ts';
 import type { DeclaredOperatorCommand } from '../chat/operator/operator-command.ts';
 import { NEWEST } from '../chat/version-table.ts';
@@ -13,39 +12,27 @@ import { programFile } from '../config/folders.ts';
 import type { Release } from '../node/release.ts';
 import type { LimitsOptions } from './admin/limits.ts';
 import type { ClusterOptions } from './api/query-cluster.ts';
-import type { BackupOptions } from './admin/backup.ts';
-import type { NightlyOptions } from './admin/nightly-backup.ts';
 import type { BenchOptions } from './local/bench.ts';
 import type { DoctorOptions } from './diagnose/doctor.ts';
 import type { InitOptions } from './setup/init.ts';
 import type { SecretOptions } from './admin/keys.ts';
 import type { JoinOptions } from './setup/join.ts';
 import type { RestartOptions } from './setup/restart.ts';
-import type { ImportOptions } from './import-export/import-command.ts';
 import type { NodeOptions } from './node/node.ts';
 import { printLines, rewriteCommands } from './output.ts';
 import type { StartOptions } from './node/preflight.ts';
-import type { RecoverOptions } from './admin/restore.ts';
 import type { StatusOptions } from './diagnose/status.ts';
 import { addMessages } from './admin/delete-messages.ts';
 import { type Finish, addPeople } from './admin/people-commands.ts';
-
-const CONFIG_OPTION = [
-  '--config <file>',
-  'configuration file (default: $CONCLAVE_CONFIG, ./cluster.config.json, or the built-in one)',
-] as const;
-
-const DATA_OPTION = ['--data <folder>', 'data folder (overrides dataDir in the configuration)'] as const;
-
-const NODES_DATA_OPTION = [
-  '--data <folder>',
-  'data folder of the local nodes, if they were started with --data',
-] as const;
-
-const ASK_OPTION = [
-  '--ask <address>',
-  'HTTP address of any node, to use instead of a configuration',
-] as const;
+import { addBackupCommands, addImportExport } from './data-commands.ts';
+import {
+  ASK_OPTION,
+  CONFIG_OPTION,
+  DATA_OPTION,
+  NODES_DATA_OPTION,
+  wholeNumber,
+  withAdminOptions,
+} from './shared-options.ts';
 
 /** The headings of `conclave help`, each with its commands in order. */
 const HELP_GROUPS: Readonly<Record<string, readonly string[]>> = {
@@ -112,13 +99,6 @@ function groupHelp(program: Command): void {
     for (const command of program.commands) if (names.includes(command.name())) command.helpGroup(heading);
   program.commandsGroup('About:').helpCommand(true);
 }
-
-/** Adds the options with which a command finds a cluster and its local nodes' data. */
-const withAdminOptions = (command: Command): Command =>
-  command
-    .option(...CONFIG_OPTION)
-    .option(...NODES_DATA_OPTION)
-    .option(...ASK_OPTION);
 
 /** Adds `up`, `node` and `chat`. */
 function addStartCommands(program: Command, finish: Finish, release?: Release): void {
@@ -399,102 +379,6 @@ function addMachineCommands(program: Command, finish: Finish): void {
     );
 }
 
-type AllBackupOptions = BackupOptions & NightlyOptions & { nightly?: boolean };
-
-/** Adds `backup`, `restore` and `recover`. */
-function addBackupCommands(program: Command, finish: Finish): void {
-  program
-    .command('backup')
-    .description('back up the chat of a running cluster to a file')
-    .argument('<file>', 'the file to write, or the folder for --nightly')
-    .option('--verify', 'verify an existing backup instead of creating one')
-    .addOption(
-      new Option(
-        '--nightly',
-        'add a dated backup to a folder, delete those of a week ago, and keep 512 MB of the disk free',
-      ).conflicts('verify'),
-    )
-    .option(
-      '--copied-elsewhere',
-      "with --nightly: you copy the folder off the machine, so it may share the node's disk",
-    )
-    .option(...CONFIG_OPTION)
-    .option(...NODES_DATA_OPTION)
-    .option(...ASK_OPTION)
-    .action(async (file: string, options: AllBackupOptions, command: Command) => {
-      if (options.nightly === true)
-        return finish((await import('./admin/nightly-backup.ts')).nightlyBackupCommand(file, options));
-      if (options.copiedElsewhere === true) command.error('error: --copied-elsewhere needs --nightly');
-      return finish((await import('./admin/backup.ts')).backupCommand(file, options));
-    });
-
-  program
-    .command('restore')
-    .description('create a new cluster from a backup; stop the nodes first')
-    .argument('<file>', 'the backup file')
-    .option('--node <id>', 'the node to restore to (default: the first one on this machine)')
-    .option(...CONFIG_OPTION)
-    .option(...DATA_OPTION)
-    .action(async (file: string, options: StartOptions & { node?: string }) =>
-      finish((await import('./admin/restore.ts')).restoreCommand(file, options)),
-    );
-
-  program
-    .command('recover')
-    .description(
-      'create a new cluster from one surviving node, after a majority has permanently lost its data',
-    )
-    .argument('[id]', 'the node whose data to use (default: the most up-to-date one on this machine)')
-    .option('--yes', 'recover; without this flag, only show what might be lost')
-    .option(
-      '--without <ids>',
-      'abandon these unreachable nodes, even though they may still have data (comma-separated)',
-    )
-    .option(...CONFIG_OPTION)
-    .option(...DATA_OPTION)
-    .action(async (id: string | undefined, options: RecoverOptions) =>
-      finish((await import('./admin/restore.ts')).recoverCommand(id, options)),
-    );
-}
-
-/** Adds `import` and `export`. */
-function addImportExport(program: Command, finish: Finish): void {
-  const importing = program
-    .command('import')
-    .description('import a Slack or Mattermost export (a dry run without --yes)')
-    .argument('<file>', 'the export: a zip file, an unpacked folder, or a .jsonl file')
-    .option('--yes', 'run the import or the undo')
-    .option(
-      '--same <names>',
-      'existing accounts that belong to the same people as in the export, comma-separated',
-    )
-    .option('--guests <names>', 'guests and external people who get an account, comma-separated, or "all"')
-    .option('--take-names', 'keep the names of imported rooms; rename existing rooms to NAME.old')
-    .option('--no-files', 'do not download linked files; messages show their names instead')
-    .option(
-      '--restrict <rooms>',
-      'close imported rooms and remove their members as the export says, comma-separated; acts without --yes',
-    )
-    .option('--undo', 'remove the rooms of an earlier import (a dry run without --yes)')
-    .option('--read-mb <n>', 'size limit for one JSON file or line of the export, in MB', wholeNumber, 100)
-    .option(...CONFIG_OPTION)
-    .option(...NODES_DATA_OPTION)
-    .option(...ASK_OPTION)
-    .action(async (file: string, options: ImportOptions) =>
-      finish((await import('./import-export/import-command.ts')).importCommand(file, options)),
-    );
-  importing.option('--keep-access', 'do not take away rights that people have lost since an earlier import');
-
-  program
-    .command('export')
-    .description("convert a backup to Mattermost's bulk import format")
-    .argument('<backup>', 'the backup file; its files folder must be next to it')
-    .argument('<file>', 'the zip file to write')
-    .action(async (backup: string, file: string) =>
-      finish((await import('./import-export/export-command.ts')).exportCommand(backup, file)),
-    );
-}
-
 /** Adds the commands about the cluster's secret and its operators' keys: `init`, `secret` and `keys`. */
 function addKeysCommands(program: Command, finish: Finish): void {
   program
@@ -567,12 +451,6 @@ function addKeysCommands(program: Command, finish: Finish): void {
     .action(async (name: string, options: SecretOptions) =>
       finish(loadKeysModule().then(({ revokeKey }) => revokeKey(name, options))),
     );
-}
-
-function wholeNumber(text: string): number {
-  const value = parseWhole(text, { min: 1, max: 9_999_999 });
-  if (value === null) throw new InvalidArgumentError('It must be a whole number from 1 to 9999999.');
-  return value;
 }
 
 function ownVersion(): string {

@@ -1,0 +1,106 @@
+/* The grammar of the subcommands that copy the chat's data in or out. `commands.ts` declares the others. */
+
+import { type Command, Option } from 'commander';
+import type { Finish } from './admin/people-commands.ts';
+import type { BackupOptions } from './admin/backup.ts';
+import type { NightlyOptions } from './admin/nightly-backup.ts';
+import type { RecoverOptions } from './admin/restore.ts';
+import type { ImportOptions } from './import-export/import-command.ts';
+import type { StartOptions } from './node/preflight.ts';
+import { ASK_OPTION, CONFIG_OPTION, DATA_OPTION, NODES_DATA_OPTION, wholeNumber } from './shared-options.ts';
+
+type AllBackupOptions = BackupOptions & NightlyOptions & { nightly?: boolean };
+
+/** Adds `backup`, `restore` and `recover`. */
+export function addBackupCommands(program: Command, finish: Finish): void {
+  program
+    .command('backup')
+    .description('back up the chat of a running cluster to a file')
+    .argument('<file>', 'the file to write, or the folder for --nightly')
+    .option('--verify', 'verify an existing backup instead of creating one')
+    .addOption(
+      new Option(
+        '--nightly',
+        'add a dated backup to a folder, delete those of a week ago, and keep 512 MB of the disk free',
+      ).conflicts('verify'),
+    )
+    .option(
+      '--copied-elsewhere',
+      "with --nightly: you copy the folder off the machine, so it may share the node's disk",
+    )
+    .option(...CONFIG_OPTION)
+    .option(...NODES_DATA_OPTION)
+    .option(...ASK_OPTION)
+    .action(async (file: string, options: AllBackupOptions, command: Command) => {
+      if (options.nightly === true)
+        return finish((await import('./admin/nightly-backup.ts')).nightlyBackupCommand(file, options));
+      if (options.copiedElsewhere === true) command.error('error: --copied-elsewhere needs --nightly');
+      return finish((await import('./admin/backup.ts')).backupCommand(file, options));
+    });
+
+  program
+    .command('restore')
+    .description('create a new cluster from a backup; stop the nodes first')
+    .argument('<file>', 'the backup file')
+    .option('--node <id>', 'the node to restore to (default: the first one on this machine)')
+    .option(...CONFIG_OPTION)
+    .option(...DATA_OPTION)
+    .action(async (file: string, options: StartOptions & { node?: string }) =>
+      finish((await import('./admin/restore.ts')).restoreCommand(file, options)),
+    );
+
+  program
+    .command('recover')
+    .description(
+      'create a new cluster from one surviving node, after a majority has permanently lost its data',
+    )
+    .argument('[id]', 'the node whose data to use (default: the most up-to-date one on this machine)')
+    .option('--yes', 'recover; without this flag, only show what might be lost')
+    .option(
+      '--without <ids>',
+      'abandon these unreachable nodes, even though they may still have data (comma-separated)',
+    )
+    .option(...CONFIG_OPTION)
+    .option(...DATA_OPTION)
+    .action(async (id: string | undefined, options: RecoverOptions) =>
+      finish((await import('./admin/restore.ts')).recoverCommand(id, options)),
+    );
+}
+
+/** Adds `import` and `export`. */
+export function addImportExport(program: Command, finish: Finish): void {
+  const importing = program
+    .command('import')
+    .description('import a Slack or Mattermost export (a dry run without --yes)')
+    .argument('<file>', 'the export: a zip file, an unpacked folder, or a .jsonl file')
+    .option('--yes', 'run the import or the undo')
+    .option(
+      '--same <names>',
+      'existing accounts that belong to the same people as in the export, comma-separated',
+    )
+    .option('--guests <names>', 'guests and external people who get an account, comma-separated, or "all"')
+    .option('--take-names', 'keep the names of imported rooms; rename existing rooms to NAME.old')
+    .option('--no-files', 'do not download linked files; messages show their names instead')
+    .option(
+      '--restrict <rooms>',
+      'close imported rooms and remove their members as the export says, comma-separated; acts without --yes',
+    )
+    .option('--undo', 'remove the rooms of an earlier import (a dry run without --yes)')
+    .option('--read-mb <n>', 'size limit for one JSON file or line of the export, in MB', wholeNumber, 100)
+    .option(...CONFIG_OPTION)
+    .option(...NODES_DATA_OPTION)
+    .option(...ASK_OPTION)
+    .action(async (file: string, options: ImportOptions) =>
+      finish((await import('./import-export/import-command.ts')).importCommand(file, options)),
+    );
+  importing.option('--keep-access', 'do not take away rights that people have lost since an earlier import');
+
+  program
+    .command('export')
+    .description("convert a backup to Mattermost's bulk import format")
+    .argument('<backup>', 'the backup file; its files folder must be next to it')
+    .argument('<file>', 'the zip file to write')
+    .action(async (backup: string, file: string) =>
+      finish((await import('./import-export/export-command.ts')).exportCommand(backup, file)),
+    );
+}
