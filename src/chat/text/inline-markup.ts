@@ -6,6 +6,7 @@
  * ambiguous marks stay plain text.
  */
 
+import { namesOtherSite } from './link-labels.ts';
 import { charAt, isWordChar, isUnspaced, visibleAfter, visibleBefore } from './letters.ts';
 import { mailAddressAround, phoneAt, webAddressAt, type Span } from './links.ts';
 import { mentionAt } from './mentions.ts';
@@ -496,13 +497,8 @@ const withoutLinks = (parts: readonly Markup[]): readonly Markup[] =>
   });
 
 /** Returns the real host as a suffix for a link whose label names another site. */
-function hostSuffix(label: string, url: string): readonly Markup[] {
-  // Split the label into words, which keep their inner dots. A word with a dot before two letters, such as
-  // `bank.com`, names a site.
-  const names = label.toLowerCase().split(/[^\p{L}\p{N}.-]+|\.(?![\p{L}\p{N}])/u);
-  const namesOtherSite = names.some((name) => /\.\p{L}{2}/u.test(name) && !url.toLowerCase().includes(name));
-  return namesOtherSite ? [{ type: 'words', text: ` (${new URL(url).host})` }] : [];
-}
+const hostSuffix = (label: string, url: string): readonly Markup[] =>
+  namesOtherSite(label, url) ? [{ type: 'words', text: ` (${new URL(url).host})` }] : [];
 
 const isBlock = (part: Markup | undefined): boolean =>
   part !== undefined && ['block', 'quote', 'list', 'heading', 'table'].includes(part.type);

@@ -76,6 +76,17 @@ it("plainText reveals the real host when a link's label imitates another", () =>
   expect(words('[README.md](https://example.com/README.md)')).toBe('README.md');
 });
 
+it.each([
+  ['bank.com', 'https://bank.com.evil.example', 'bank.com (bank.com.evil.example)'],
+  ['bank.com', 'https://evilbank.com', 'bank.com (evilbank.com)'],
+  ['bank.com', 'https://evil.example/bank.com', 'bank.com (evil.example)'],
+  ['bank.com', 'https://evil.example/?bank.com', 'bank.com (evil.example)'],
+  ['bank.com', 'https://www.bank.com/login', 'bank.com'],
+  ['bank.com/terms.odt', 'https://bank.com/terms.odt', 'bank.com/terms.odt'],
+])('plainText shows the label %s of a link to %s as "%s"', (label, url, shown) => {
+  expect(plainText(`[${label}](${url})`)).toBe(shown);
+});
+
 it.each(AROUND_ADDRESSES)('markup excludes the surrounding %s…%s from a URL', (before, after) => {
   for (const address of ADDRESSES) {
     const text = before + address + after;
