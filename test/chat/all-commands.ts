@@ -414,6 +414,7 @@ export class AllCommands {
         },
       }),
       'limit-files': () => ({ file: 25, inAll: pick(50, 100), ofSender: 40 }),
+      'when-full': () => ({ mode: pick('refuse', 'refuse', 'delete-oldest') }),
       'limit-chat': () => ({
         memoryMB: null,
         storedMessages: pick(null, 60, 200, 400),

@@ -24,7 +24,7 @@ import { chats } from './activity/chats.ts';
 import { choosePassword } from './accounts/choose-password.ts';
 import { clock } from './upkeep/clock.ts';
 import { collect } from './delivery/collect.ts';
-import { configure, limitChat, limitFiles } from './administration/limits.ts';
+import { chooseWhenFull, configure, limitChat, limitFiles } from './administration/limits.ts';
 import { create } from './accounts/create.ts';
 import { deleteAccount } from './accounts/delete-account.ts';
 import { delivered } from './delivery/delivered.ts';
@@ -217,6 +217,7 @@ const INTERNAL = [
   runOperatorCommand,
   limitFiles,
   limitChat,
+  chooseWhenFull,
   purgeMessages,
   deleteBefore,
   post,

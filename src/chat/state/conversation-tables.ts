@@ -39,6 +39,7 @@ import { LineIndex } from './containers/message-lists.ts';
 import { HistoryUsage } from './history-usage.ts';
 import { RoomsBySlackId } from './origins.ts';
 import { accountOfShare, isWebhookShare, type Share } from './shares.ts';
+import { whenFull, type WhenFull } from './when-full.ts';
 import type { ChatState } from './chat-state.ts';
 import { copyIntoLarger } from '../../base/memory.ts';
 import { MAX_PER_KEY, lookKeys } from '../text/look-alikes.ts';
@@ -109,6 +110,7 @@ export const ConversationScalars = record(
     floodMarks: added(list(floodMark)),
     /** Such marks for the shares of users' webhooks. With a list of their own, they push out no account's. */
     webhookFloodMarks: added(list(floodMark)),
+    whenFull: addedWithDefault<WhenFull>('delete-oldest', whenFull),
   },
 );
 
@@ -125,6 +127,7 @@ export class ConversationTables implements ConversationScalars {
   metadataFrom: MessageIdOrNone = NO_MESSAGE;
   floodMarks: readonly FloodMark[] | undefined = undefined;
   webhookFloodMarks: readonly FloodMark[] | undefined = undefined;
+  whenFull: WhenFull = 'delete-oldest';
   /** How far each node's wall clock is ahead of cluster time, as last reported. */
   clocks: ReadonlyMap<NodeId, number> = new Map();
   /** The first message of each hour, ascending. */

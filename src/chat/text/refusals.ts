@@ -219,6 +219,27 @@ export const REFUSALS = {
     'full',
     'nobody was invited, because only {subject} more invitations fit: revoke some, or shorten the list',
   ],
+  /** `subject`: the name of the limit, here and in the next four (`rules/space.ts`). */
+  'chat-full': [
+    'full',
+    'the chat is full ({subject}={limit}): ask an operator to raise that limit, or to delete old messages',
+  ],
+  'allowance-used': [
+    'full',
+    'the chat is nearly full ({subject}={limit}), and this exceeds your part of the rest: ask an operator to raise that limit, or to delete old messages',
+  ],
+  'file-space-full': [
+    'full',
+    'the space for files is full ({subject}={limit}): delete some files, or ask an operator to raise that limit',
+  ],
+  'file-allowance-used': [
+    'full',
+    'the space for files is nearly full ({subject}={limit}), and this exceeds your part of the rest: delete some of your files, or ask an operator to raise that limit',
+  ],
+  'own-files-full': [
+    'full',
+    'your files would exceed their limit ({subject}={limit}): delete some of them, or ask an operator to raise that limit',
+  ],
 } as const satisfies Readonly<Record<string, readonly [ReplyCode, string, string?]>>;
 
 export type Refusal = keyof typeof REFUSALS;

@@ -8,7 +8,9 @@ import {
   type ConversationLimits,
 } from '../state/conversation.ts';
 import type { ChatState } from '../state/chat-state.ts';
+import { totalSpace, usedSpace, type Space } from '../state/space.ts';
 import { teamNameOf } from '../state/team-name.ts';
+import type { WhenFull } from '../state/when-full.ts';
 import { findConversation, isRoomVisible } from '../state/conversation-tables.ts';
 import type { AppPassword } from '../state/people.ts';
 import { activityMarksOf, type ActivityMarks } from '../state/activity-marks-and-pictures.ts';
@@ -116,6 +118,15 @@ export class ConversationViews {
   /** Empty if the team has no name. */
   get teamName(): string {
     return teamNameOf(this.#state);
+  }
+
+  get whenFull(): WhenFull {
+    return this.#state.conversations.whenFull;
+  }
+
+  /** The usage and the size of each limit on shared space. */
+  get space(): { readonly used: Space; readonly total: Space } {
+    return { used: usedSpace(this.#state), total: totalSpace(this.#state) };
   }
 
   get limits(): ConversationLimits {

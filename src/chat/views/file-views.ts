@@ -1,4 +1,5 @@
 import { accountIndex, type AccountIndex } from '../ids.ts';
+import { refusalOfUpload } from '../rules/space.ts';
 import { fileWithId } from '../state/activity-marks-and-pictures.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import {
@@ -8,6 +9,7 @@ import {
   type FileChanges,
   type StoredFile,
 } from '../state/message-metadata.ts';
+import type { Refused } from '../state/result.ts';
 import { shareOfNewLine } from '../state/settings-and-hooks.ts';
 import { isWebhookShare, type Share } from '../state/shares.ts';
 import { VERSION_WITH } from '../version-table.ts';
@@ -68,6 +70,16 @@ export class FileViews {
     const bot = { isDeleted: false, creator: creatorOf(hook), webhook };
     const share = shareOfNewLine(this.#state, index);
     return isWebhookShare(share) ? { ...bot, share } : bot;
+  }
+
+  /** Why the user or bot has no space for a message with files of this size; null if it has. */
+  refusalOfUpload(account: number, bytes: number): Refused | null {
+    return refusalOfUpload(this.#state, accountIndex(account), bytes);
+  }
+
+  /** The bytes that count against `filesOfSenderMB` for this user or bot. */
+  bytesOf(account: number): number {
+    return this.#state.files.bytesOf(shareOfNewLine(this.#state, accountIndex(account)));
   }
 
   /** The file of a message, if this account has sent it within the last day. */

@@ -1,6 +1,6 @@
 /*
- * Three commands with which an operator changes the cluster's limits: `configure` for conversations,
- * `limitFiles` for files, and `limitChat` for memory, messages, accounts and mailboxes.
+ * Four commands with which an operator changes the cluster's limits: `configure` for conversations,
+ * `limitFiles` for files, `limitChat` for memory, messages, accounts and mailboxes, and `chooseWhenFull`.
  */
 
 import { MIB } from '../../../base/units.ts';
@@ -9,6 +9,7 @@ import { conversationLimits } from '../../state/conversation.ts';
 import { optional, whole } from '../../schema/field.ts';
 import type { ChatState } from '../../state/chat-state.ts';
 import type { ChatLimits } from '../../state/records.ts';
+import { whenFull } from '../../state/when-full.ts';
 import { VERSION_WITH } from '../../version-table.ts';
 
 /** The highest value that an operator can give each limit, under the name that `conclave limits` uses. */
@@ -52,6 +53,18 @@ export const limitFiles = defineInternalCommand('limit-files', {
   decide: (_state, _node, { file, inAll, ofSender }) => ({
     result: { kind: 'noted' },
     changes: [{ kind: 'setFileLimits', limits: { file, inAll, ofSender } }],
+  }),
+});
+
+/** Chooses whether a full chat refuses new data or deletes its oldest. */
+export const chooseWhenFull = defineInternalCommand('when-full', {
+  code: 103,
+  fields: { mode: whenFull },
+  sender: 'node',
+  sinceVersion: VERSION_WITH.whenFull,
+  decide: (_state, _node, { mode }) => ({
+    result: { kind: 'noted' },
+    changes: [{ kind: 'setWhenFull', mode }],
   }),
 });
 

@@ -85,6 +85,7 @@ import { setLevel } from '../conversation.ts';
 import { setClock } from '../conversation-tables.ts';
 import { setPicture } from '../activity-marks-and-pictures.ts';
 import { unpin, trim } from '../retention.ts';
+import { setWhenFull } from '../when-full.ts';
 import type { ChatState } from '../chat-state.ts';
 
 /**
@@ -170,6 +171,7 @@ const CHANGES = {
   dropSubscription,
   setMetadata,
   setFileLimits,
+  setWhenFull,
   evictFiles,
   spendUploads,
   countNewWebhook,

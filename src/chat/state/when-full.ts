@@ -1,0 +1,19 @@
+/* The limit `whenFull`, which decides whether a full chat refuses new data or deletes its oldest. */
+
+import { word, type ValueOf } from '../schema/field.ts';
+import type { ChatState } from './chat-state.ts';
+
+export const whenFull = word('delete-oldest', 'refuse');
+export type WhenFull = ValueOf<typeof whenFull>;
+
+/** Never true before version 9 of the rules, which has the command that sets the mode. */
+export const refusesWhenFull = ({ conversations }: Pick<ChatState, 'conversations'>): boolean =>
+  conversations.whenFull === 'refuse';
+
+export function setWhenFull(
+  { conversations, pendingChanges }: ChatState,
+  { mode }: { mode: WhenFull },
+): void {
+  conversations.whenFull = mode;
+  pendingChanges.historyLimits();
+}
