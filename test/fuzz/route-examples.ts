@@ -1,7 +1,7 @@
 /* Valid requests for the routes whose declarations do not say enough. */
 
 import { SHARED_SCHEMAS, withDefaults } from '../../src/config/shared-settings.ts';
-import { LimitsBody } from '../../src/transport/http/admin/admin-routes.ts';
+import { LimitsBody } from '../../src/transport/http/admin/limits-routes.ts';
 import { ALERT, SLACK_MESSAGE } from '../floods/entries/slack-message.ts';
 import type { Preparation } from './scene.ts';
 

@@ -6,7 +6,7 @@ import { DEFAULT_LIMITS } from '../../src/chat/state/message-metadata.ts';
 import { clusterJsonSchema } from '../../src/config/cluster-schema.ts';
 import { LimitsSchema } from '../../src/config/limits-schema.ts';
 import { SHARED_SCHEMAS } from '../../src/config/shared-settings.ts';
-import { LimitsBody, shownFileLimits } from '../../src/transport/http/admin/admin-routes.ts';
+import { LimitsBody, shownFileLimits } from '../../src/transport/http/admin/limits-routes.ts';
 import { code, count, list, prose } from './markdown.ts';
 
 /** The parts of JSON Schema that the settings use. */

@@ -21,7 +21,7 @@ import {
 } from '../../../src/secrets/cluster-keys.ts';
 import { NewMemberBody } from '../../../src/transport/http/admin/admin-bodies.ts';
 import type { Admits, Route } from '../../../src/transport/http/admin/admin-guard.ts';
-import { LimitsBody } from '../../../src/transport/http/admin/admin-routes.ts';
+import { LimitsBody } from '../../../src/transport/http/admin/limits-routes.ts';
 import {
   buildHttpApp,
   routesOf,
