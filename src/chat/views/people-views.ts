@@ -98,6 +98,8 @@ export interface PersonSummary extends Person {
   readonly logins: number;
   /** `to-choose` means that the account has a one-time password, and must choose its own. */
   readonly password: 'none' | 'own' | 'to-choose';
+  /** `ssoLoginMs` as a wall-clock time; 0 if the account does not use single sign-on. */
+  readonly ssoLoginWallMs: number;
   /** How many webhooks the user created in the last hour that had any; undefined if none is recorded. */
   readonly newWebhooks?: number | undefined;
   /** The number of undelivered messages to the account. */
@@ -359,6 +361,7 @@ export class PeopleViews {
       isOnline: presence.online.has(index),
       logins: devices.length + (session === null ? 0 : 1),
       password,
+      ssoLoginWallMs: person.ssoIdentity === '' ? 0 : toWallTime(this.#state, person.ssoLoginMs),
       newWebhooks: this.#state.newWebhooks.get(index)?.count,
       kept: mailbox.size + outstanding,
       unreadByOthers: people.unreadBySender.messagesOf(index),
@@ -370,6 +373,9 @@ export class PeopleViews {
     } satisfies PersonSummary;
   }
 }
+
+/** Converts cluster time (the replicated, monotonic clock by which logins expire) to wall-clock time. */
+const toWallTime = (state: ChatState, timeMs: number): number => wallTimeNow(state) + timeMs - state.atMs;
 
 /** Who made a webhook, and whether they are still in this room of it. */
 function makerStatus(
@@ -425,14 +431,12 @@ export function privateProfile(state: ChatState, account: AccountIndex): Private
   const person = state.people.personOf(account);
   const nowMs = wallTimeNow(state);
   const untilMs = loginUntilMs(state, person);
-  /** Converts cluster time (the replicated, monotonic clock by which logins expire) to wall-clock time. */
-  const toWallTime = (timeMs: number): number => nowMs + timeMs - state.atMs;
   return {
     quietUntilMs: person.quietUntilMs > nowMs ? person.quietUntilMs : 0,
     quietHours: person.quietHours,
     mail: person.mail,
-    ssoLoginMs: untilMs === null ? 0 : toWallTime(person.ssoLoginMs),
-    loginsExpireMs: untilMs === null ? 0 : toWallTime(untilMs),
+    ssoLoginMs: untilMs === null ? 0 : toWallTime(state, person.ssoLoginMs),
+    loginsExpireMs: untilMs === null ? 0 : toWallTime(state, untilMs),
     password: state.accounts.get(account)?.passwordHash === NO_PASSWORD ? 'none' : 'own',
   };
 }

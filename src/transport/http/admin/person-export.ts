@@ -183,7 +183,7 @@ export const toApiUser = (person: PersonSummary) => ({
   password: person.password,
   banned: person.ban,
   mail: person.mail === '' ? null : person.mail,
-  companyLogin: isoTimeOrNull(person.ssoLoginMs),
+  companyLogin: isoTimeOrNull(person.ssoLoginWallMs),
   kept: person.kept,
   unreadByOthers: person.unreadByOthers,
   unreadBytes: person.unreadBytes,

@@ -177,6 +177,21 @@ describe('the reply to turning single sign-on on again', () => {
   });
 });
 
+describe('GET /people/:name', () => {
+  it('has the date of the last single sign-on, or null without one', async () => {
+    const { chat, request, ann } = startNode(8);
+    const date = '2026-03-04';
+    await request('POST', '/login', { issuer: 'https://login.example.com', client: 'chat' });
+    chat.do({ node: n1, number: 0 }, { kind: 'clock', wallTimeMs: Date.parse(date) });
+    chat.do(ann, { kind: 'vouch', company: 'c-ann', mail: '', name: 'ann', displayName: '' });
+
+    expect(await request('GET', '/people/ann')).toMatchObject({
+      companyLogin: expect.stringContaining(date),
+    });
+    expect(await request('GET', '/people/eve')).toMatchObject({ companyLogin: null });
+  });
+});
+
 describe('GET /login/unlinked', () => {
   async function startNodeWithSso() {
     const node = startNode(7);
