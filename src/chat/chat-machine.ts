@@ -46,6 +46,8 @@ import {
   type CredentialView,
   type FrozenNames,
 } from './views/chat-views.ts';
+import { USAGE_BY_LIMIT, type ChatLimitName } from './commands/administration/limits.ts';
+import type { WhenFull } from './state/when-full.ts';
 import { isPing, type Greeting } from './views/pings.ts';
 import { currentClient, markReadersDirty } from './state/presence.ts';
 import { accountWithId } from './state/people.ts';
@@ -92,8 +94,18 @@ export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
   }
 
   /** Estimates what a limit would delete at this value. The count is the sum of the yielded numbers. */
-  deletionsByLimit(name: string, limit: number): Iterable<number> {
-    return deletionsByLimit(this.#state, name, limit);
+  deletionsByLimit(name: string, limit: number, mode?: WhenFull): Iterable<number> {
+    return deletionsByLimit(this.#state, name, limit, mode);
+  }
+
+  /** The lowest value that an operator can give this limit now. */
+  lowestLimit(name: ChatLimitName): number {
+    return USAGE_BY_LIMIT[name](this.#state);
+  }
+
+  /** Null before the version of the rules that lets an operator choose. */
+  get whenFull(): WhenFull | null {
+    return this.#state.rules < VERSION_WITH.whenFull ? null : this.#state.conversations.whenFull;
   }
 
   /**

@@ -232,6 +232,7 @@ function addClusterCommands(program: Command, finish: Finish): void {
     )
     .option(...CONFIG_OPTION)
     .option(...ASK_OPTION)
+    .option('--dry-run', 'check the changes and print what they would delete, but change nothing')
     .option('--yes', 'do not ask before lowering a limit that deletes messages or files')
     .action(async (changes: string[], options: LimitsOptions) =>
       finish((await import('./admin/limits.ts')).limitsCommand(changes, options)),

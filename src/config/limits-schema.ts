@@ -86,6 +86,12 @@ export const KEEP_HISTORY = {
   storedMessages: 50_000_000,
 } as const;
 
+const WHEN_FULL = ['delete-oldest', 'refuse'] as const;
+
+/** The limit `whenFull`, which both the file and `conclave limits` can set. */
+export const whenFullSchema = (description: string) =>
+  z.enum(WHEN_FULL, oneOf(WHEN_FULL)).describe(description);
+
 /** The limits of the replicated chat state. A new cluster copies them into its first log entry. */
 const stateLimits = {
   mailboxMessages: wholeNumber({
@@ -162,6 +168,12 @@ const conversationLimits = {
     description:
       'Maximum number of members per room. Applies only to new clusters; change it later with conclave limits.',
   }).default(2_000),
+  whenFull: withScope(
+    'new-cluster',
+    whenFullSchema(
+      'Whether a full chat refuses new messages and files, or deletes the oldest. The default is delete-oldest. Needs version 9 of the rules. Applies only to new clusters; change it later with conclave limits.',
+    ),
+  ).optional(),
 };
 
 /** Limits of one node. */

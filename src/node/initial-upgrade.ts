@@ -1,59 +1,122 @@
+/*
+ * Finishes the creation of a cluster. Every cluster starts at version 1 of the data format and the chat's
+ * rules, which any release can read. Its leader then raises the version, and applies the limits of its file.
+ *
+ * Nodes may die at any of these steps. So each initial node keeps a note in its data folder until it has seen
+ * the last step, and whichever of them leads continues. A cluster that is restarted later, upgraded or
+ * restored has no valid note, and so keeps its version and limits.
+ */
+
+import { readFileSync, rmSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import type { ChatMachine } from '../chat/chat-machine.ts';
-import { DEFAULT_CONVERSATION_LIMITS } from '../chat/state/conversation.ts';
+import { DEFAULT_CONVERSATION_LIMITS, type ConversationLimits } from '../chat/state/conversation.ts';
+import type { WhenFull } from '../chat/state/when-full.ts';
+import { NOTES_FOLDER } from '../disk/disk.ts';
+import { makeFolder, replaceFile } from '../disk/durable-files.ts';
 import type { ClusterNode } from '../raft/driver/cluster-node.ts';
+import type { NodeCommands } from '../transport/pipe/submissions.ts';
 
 /** The retry interval. Retries are likely, because a new cluster has only just elected its first leader. */
 const RETRY_MS = 200;
 
-/**
- * Raises a new cluster to the newest version of the data format and the chat's rules. Every cluster starts at
- * version 1, which any release can read. A cluster created while this process runs has no node with an older
- * release, so its leader raises the version immediately.
- * After raising it, that leader applies the conversation limits from its configuration file (`onRaised`). The
- * other nodes take a change of those limits as the sign that the upgrade is done.
- */
-export class InitialUpgrade {
-  readonly #node: Pick<ClusterNode<unknown>, 'core' | 'administer'>;
-  readonly #onRaised: () => void;
-  /** Starts as `done`, because there is nothing to do unless `onBootstrap` is called. */
-  #phase: 'due' | 'requested' | 'done' = 'done';
-  #requestedAtMs = Number.NEGATIVE_INFINITY;
-  /**
-   * The conversation limits at the last poll. While they are the same object, no deep comparison is needed.
-   */
-  #seenLimits = DEFAULT_CONVERSATION_LIMITS;
+export interface InitialUpgradeParts {
+  readonly node: Pick<ClusterNode<unknown>, 'core' | 'administer' | 'status'>;
+  readonly machine: Pick<ChatMachine, 'conversations' | 'newestBehaviour' | 'whenFull'>;
+  readonly commands: Pick<NodeCommands, 'submit' | 'limitConversations'>;
+  readonly folderPath: string;
+  /** The limits in this node's configuration file. */
+  readonly limits: ConversationLimits;
+  readonly whenFull: WhenFull;
+}
 
-  /** `onRaised` is called when this node, as the leader, has raised the version. */
-  constructor(node: Pick<ClusterNode<unknown>, 'core' | 'administer'>, onRaised: () => void) {
-    this.#node = node;
-    this.#onRaised = onRaised;
+export class InitialUpgrade {
+  readonly #parts: InitialUpgradeParts;
+  readonly #notePath: string;
+  /** The text of the note; null if there is nothing to do. */
+  #note: string | null;
+  /** Infinity while a step is in progress. */
+  #nextStepAtMs = 0;
+  #isFirstStart = false;
+
+  constructor(parts: InitialUpgradeParts) {
+    this.#parts = parts;
+    this.#notePath = join(parts.folderPath, NOTES_FOLDER, 'new-cluster.json');
+    this.#note = unlessFailed(() => readFileSync(this.#notePath, 'utf8'));
   }
 
   /** Call this when the cluster has been bootstrapped. */
-  onBootstrap(): void {
-    this.#phase = 'due';
+  onBootstrap(clusterId: string): void {
+    const note = this.#noteFor(clusterId);
+    this.#note = note;
+    this.#isFirstStart = true;
+    unlessFailed(() => {
+      makeFolder(dirname(this.#notePath));
+      replaceFile(this.#notePath, note);
+    });
   }
 
   /** Call this whenever the node is active. */
-  poll(nowMs: number, machine: ChatMachine): void {
-    if (this.#phase !== 'due') return;
+  poll(nowMs: number): void {
+    if (this.#note === null || nowMs < this.#nextStepAtMs) return;
+    const { node } = this.#parts;
 
-    // Stop if another leader has done the upgrade. Repeating it would replace any limits that an operator has
-    // set since with those in the file.
-    const limits = machine.conversations()?.limits ?? this.#seenLimits;
-    const haveLimitsChanged = limits !== this.#seenLimits && !isDeepStrictEqual(limits, this.#seenLimits);
-    if (haveLimitsChanged) this.#phase = 'done';
-    this.#seenLimits = limits;
+    // Until a restarted node has caught up, which sets `incarnation`, it may miss steps that are long done.
+    const { clusterId, incarnation } = node.status();
+    if (clusterId === null || (incarnation === null && !this.#isFirstStart)) return;
+    if (this.#note !== this.#noteFor(clusterId) || this.#areLimitsSet()) return this.#finish();
+    if (node.core?.role !== 'leader') return;
 
-    if (this.#phase === 'done' || this.#node.core?.role !== 'leader') return;
-    if (nowMs - this.#requestedAtMs < RETRY_MS) return;
-
-    this.#requestedAtMs = nowMs;
-    this.#phase = 'requested';
-    this.#node.administer({ kind: 'raise-version' }, ({ kind }) => {
-      this.#phase = kind === 'done' ? 'done' : 'due';
-      if (kind === 'done') this.#onRaised();
+    this.#nextStepAtMs = Infinity;
+    const onStepEnded = (): void => {
+      this.#nextStepAtMs = nowMs + RETRY_MS;
+    };
+    node.administer({ kind: 'raise-version' }, ({ kind }) => {
+      if (kind === 'done' && !this.#areLimitsSet()) this.#submitLimits(onStepEnded);
+      else onStepEnded();
     });
+  }
+
+  /** A note is valid for one version, so that installing a newer release never upgrades a cluster. */
+  #noteFor(clusterId: string): string {
+    return `${JSON.stringify({ clusterId, rules: this.#parts.machine.newestBehaviour })}\n`;
+  }
+
+  /** Whether the last step is done. Repeating it would replace the limits that an operator has set since. */
+  #areLimitsSet(): boolean {
+    const { machine, limits } = this.#parts;
+    const current = machine.conversations()?.limits;
+    if (current === undefined) return false;
+    if (!isDeepStrictEqual(current, DEFAULT_CONVERSATION_LIMITS)) return true;
+
+    // The file may have exactly the limits with which the rules begin.
+    return isDeepStrictEqual(current, limits) && !this.#isModeDue();
+  }
+
+  #isModeDue(): boolean {
+    const { machine, whenFull } = this.#parts;
+    return machine.whenFull === 'delete-oldest' && whenFull === 'refuse';
+  }
+
+  /** The limits of conversations go last, because they show the other nodes that all is done. */
+  #submitLimits(onEnded: () => void): void {
+    const { commands, limits, whenFull } = this.#parts;
+    if (this.#isModeDue()) commands.submit({ kind: 'when-full', mode: whenFull }, () => undefined);
+    commands.limitConversations(limits, onEnded);
+  }
+
+  #finish(): void {
+    this.#note = null;
+    unlessFailed(() => rmSync(this.#notePath));
+  }
+}
+
+/** Returns null after an error. The note is usually absent, and a failing disk has its own warning. */
+function unlessFailed<Result>(useDisk: () => Result): Result | null {
+  try {
+    return useDisk();
+  } catch {
+    return null;
   }
 }

@@ -267,9 +267,14 @@ export class Replication {
       nextTurn: (run) => setImmediate(run),
       onError: (error) => parts.halt.trigger(error),
     });
-    this.#initialUpgrade = new InitialUpgrade(this.node, () =>
-      this.#service.nodeCommands.limitConversations(conversationLimits(config), () => undefined),
-    );
+    this.#initialUpgrade = new InitialUpgrade({
+      node: this.node,
+      machine: this.machine,
+      commands: this.#service.nodeCommands,
+      folderPath: parts.folderPath,
+      limits: conversationLimits(config),
+      whenFull: config.limits.whenFull ?? 'delete-oldest',
+    });
     this.membershipMonitor = new MembershipMonitor({
       config,
       self: self.id,
@@ -451,7 +456,7 @@ export class Replication {
 
     const nowMs = performance.now();
     this.#parts.watch.measure();
-    this.#initialUpgrade.poll(nowMs, this.machine);
+    this.#initialUpgrade.poll(nowMs);
 
     // At most ten times a second.
     if (nowMs - this.#fastPollAtMs < FAST_POLL_MS) return;
@@ -527,7 +532,7 @@ export class Replication {
         return;
       case 'cluster-founded':
         this.#shouldCheckMembers = true;
-        this.#initialUpgrade.onBootstrap();
+        this.#initialUpgrade.onBootstrap(event.clusterId);
         return this.membershipMonitor.onEvent(event);
       case 'snapshot-taken':
       case 'snapshot-installed':

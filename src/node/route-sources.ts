@@ -60,7 +60,10 @@ export function adminSource(parts: NodeParts, folder: RaftFolder, backupNotes: B
     limitFiles: (limits, done) => service.nodeCommands.limitFiles(limits, done),
     chatLimits: () => replication.chatLimits,
     limitChat: (changes, done) => service.nodeCommands.submit({ kind: 'limit-chat', ...changes }, done),
-    deletionsByLimit: (name, limit) => replication.machine.deletionsByLimit(name, limit),
+    lowestLimit: (name) => replication.machine.lowestLimit(name),
+    whenFull: () => replication.machine.whenFull,
+    setWhenFull: (mode, done) => service.nodeCommands.submit({ kind: 'when-full', mode }, done),
+    deletionsByLimit: (name, limit, mode) => replication.machine.deletionsByLimit(name, limit, mode),
     checkMemory: (bytes) =>
       validateMemoryLimit(bytes, {
         self,

@@ -173,7 +173,8 @@ function statusSourceOf(
         return settings.waiting;
       },
       get commandHint() {
-        const inForce = { ...replication.machine.conversations()?.limits, ...replication.chatLimits };
+        const { machine, chatLimits } = replication;
+        const inForce = { ...machine.conversations()?.limits, ...chatLimits, whenFull: machine.whenFull };
         return limitsCommandHint(config, settings.started.limits, inForce);
       },
     },

@@ -162,7 +162,7 @@ export const DETAILS: Readonly<Record<string, readonly Details[]>> = {
   'POST /members/:id/restart': [{ json: { nextTerm: true } }],
   'POST /transfer': [{ json: { to: 'n1' } }],
   'POST /limits': [
-    ...Object.keys(LimitsBody.shape).map((name) => ({ json: { [name]: 100 } })),
+    ...Object.keys(LimitsBody.omit({ whenFull: true }).shape).map((name) => ({ json: { [name]: 100 } })),
     { json: { historyDays: 1, filesMB: 1, dryRun: true } },
   ],
   'POST /settings': [...SHARED_SCHEMAS.keys()].map((name) => ({ json: { [name]: SETTINGS[name] ?? null } })),

@@ -69,10 +69,11 @@ function sharedSettings(): readonly string[] {
 
 function chatLimits(): readonly string[] {
   // A new cluster takes its limits from the file, where that has a key for them.
-  const defaults: Readonly<Record<string, number | undefined>> = {
+  const defaults: Readonly<Record<string, number | string | undefined>> = {
     ...DEFAULT_CONVERSATION_LIMITS,
     ...shownFileLimits(DEFAULT_LIMITS),
     ...LimitsSchema.parse({}),
+    whenFull: 'delete-oldest',
   };
   const items = Object.entries(jsonSchema(LimitsBody).properties ?? {}).map(([name, schema]) =>
     name === 'memoryMB'

@@ -9,6 +9,7 @@ import type { ChatState } from '../state/chat-state.ts';
 import { pinsOf } from '../state/message-metadata.ts';
 import { HISTORY_SHARE, MAX_EXEMPT_FACTOR, NEARLY_FULL } from '../state/retention.ts';
 import { webhookShareOf } from '../state/shares.ts';
+import type { WhenFull } from '../state/when-full.ts';
 import { VERSION_WITH } from '../version-table.ts';
 
 /**
@@ -16,8 +17,20 @@ import { VERSION_WITH } from '../version-table.ts';
  * `filesMB`. The caller sums the yielded numbers, and can pause between them. Reads no messages, so the count
  * can include pinned and undelivered ones, which stay. Yields nothing for a memory or message limit below
  * what is in use, because the cluster refuses such a limit.
+ * @param mode the value of `whenFull` to assume, because an operator may be about to switch.
  */
-export function* deletionsByLimit(state: ChatState, name: string, limit: number): Generator<number> {
+export function* deletionsByLimit(
+  state: ChatState,
+  name: string,
+  limit: number,
+  mode: WhenFull = state.conversations.whenFull,
+): Generator<number> {
+  if (mode === 'refuse' && name !== 'historyDays') return;
+
+  // A full chat can use a little more than the limit that is in force.
+  const lowestMessages = Math.min(state.messages.live, state.limits.storedMessages);
+  const lowestMemoryMB = Math.min(state.limitedBytes / MIB, Math.floor(state.limits.stateBytes / MIB));
+
   switch (name) {
     case 'historyDays':
       yield linesOlderThan(state, limit);
@@ -26,10 +39,10 @@ export function* deletionsByLimit(state: ChatState, name: string, limit: number)
       yield* linesOverLength(state, limit);
       return;
     case 'storedMessages':
-      if (limit >= state.messages.live) yield linesOverCount(state, limit);
+      if (limit >= lowestMessages) yield linesOverCount(state, limit);
       return;
     case 'memoryMB':
-      if (limit * MIB >= state.limitedBytes) yield linesOverMemory(state, limit * MIB);
+      if (limit >= lowestMemoryMB) yield linesOverMemory(state, limit * MIB);
       return;
     case 'filesMB':
       yield* filesOverTotal(state, limit * MIB);

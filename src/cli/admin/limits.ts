@@ -1,7 +1,7 @@
 /*
  * `conclave limits` shows or changes the limits that the cluster enforces, such as how long history is
  * stored. Lowering some of them deletes data, so the command first reports how much, and asks for
- * confirmation.
+ * confirmation. With `--dry-run`, it stops after the report.
  */
 
 import { createInterface } from 'node:readline';
@@ -15,11 +15,16 @@ import { requestHttp } from '../api/query-node.ts';
 
 export interface LimitsOptions extends ClusterOptions {
   readonly yes?: boolean;
+  readonly dryRun?: boolean;
 }
 
-type Limits = Readonly<Record<string, number>>;
+/** All values are numbers, except that of `whenFull`. */
+type Limits = Readonly<Record<string, number | string>>;
+/** How many items each limit would delete. */
+type Estimates = Readonly<Record<string, number>>;
 
 const CHANGE_PATTERN = /^([A-Za-z]+)=(-?[0-9]{1,9})$/;
+const WHEN_FULL_PATTERN = /^whenFull=(refuse|delete-oldest)$/;
 /** A shorthand for the changes that stop messages from being deleted; see `keepChanges`. */
 const KEEP_HISTORY_ARGUMENT = 'history=keep';
 const TIMEOUT_MS = 10_000;
@@ -54,26 +59,30 @@ export async function limitsCommand(changes: readonly string[], options: LimitsO
   if (typeof before === 'string' && keepsHistory) throw new CliError(before);
   if (typeof before === 'string') return fail(before);
 
-  const body = { ...(keepsHistory && keepChanges(before)), ...given };
+  const body: Limits = { ...(keepsHistory && keepChanges(before)), ...given };
   const request = { method: 'POST', path: '/limits', body } as const;
 
-  // A change that deletes nothing needs no confirmation. A limit that `body` lacks is NaN, and so not lower.
-  const lowered = Object.entries(DELETION_TEXTS).filter(
-    ([name]) => Number(body[name]) < Number(before[name]),
-  );
-  if (lowered.length === 0) return runRequest(options, request);
+  // A change that deletes nothing needs no confirmation.
+  const deleting = deletingLimits(before, body);
+  if (deleting.length === 0 && options.dryRun !== true) return runRequest(options, request);
 
-  // A dry run counts what the lower limits would delete, so that the operator can confirm it.
+  // A dry run checks the changes, and counts what they would delete.
   const dryRun = { ...request, body: { ...body, dryRun: true } };
   const reply = await sendAdminRequest(http, dryRun, cluster.credentials);
   // Nodes before 0.6.1 reject the unknown key `dryRun` by name, and change nothing.
   const lacksDryRun = (): boolean => reply.message.includes('"dryRun"');
   if (reply.code !== 'done' && !lacksDryRun()) return fail(reply.message);
 
-  const { deletes: estimates = {} } = reply as { readonly deletes?: Limits };
-  for (const [name, describe] of lowered) {
-    const deleted = describe((noun) => countText(estimates[name], noun));
-    printLines(`Lowering ${name} from ${before[name]} to ${body[name]} deletes ${deleted}.`);
+  const { deletes: estimates = {} } = reply as { readonly deletes?: Estimates };
+  for (const name of deleting) printLines(deletionText(name, before, body, estimates));
+
+  if (options.dryRun === true) {
+    const summary = Object.keys(body).map((name) => `${name} from ${before[name]} to ${body[name]}`);
+    printLines(
+      `Without --dry-run, this sets ${summary.join(', ')}${deleting.length === 0 ? ', and deletes nothing' : ''}.`,
+      reply.code === 'done' ? reply.message : 'Nothing was changed.',
+    );
+    return EXIT.ok;
   }
 
   if (options.yes !== true && !(await isConfirmed())) return fail('nothing was changed.');
@@ -83,6 +92,29 @@ export async function limitsCommand(changes: readonly string[], options: LimitsO
   if (exitCode === EXIT.ok)
     printLines(`To undo (what is deleted by then stays deleted): npx --no conclave limits ${undo.join(' ')}`);
   return exitCode;
+}
+
+/** A limit that `changes` lacks is NaN, and so not lower. */
+const isLowered = (name: string, before: Limits, changes: Limits): boolean =>
+  Number(changes[name]) < Number(before[name]);
+
+/** The names of the limits that can delete more after these changes than before. */
+function deletingLimits(before: Limits, changes: Limits): readonly string[] {
+  const hasRefused = before['whenFull'] === 'refuse';
+  const willRefuse = (changes['whenFull'] ?? before['whenFull']) === 'refuse';
+
+  return Object.keys(DELETION_TEXTS).filter((name) => {
+    // Only the age limit deletes in both modes.
+    if (name === 'historyDays') return isLowered(name, before, changes);
+    return !willRefuse && (hasRefused || isLowered(name, before, changes));
+  });
+}
+
+function deletionText(name: string, before: Limits, changes: Limits, estimates: Estimates): string {
+  const cause = isLowered(name, before, changes)
+    ? `Lowering ${name} from ${before[name]} to ${changes[name]}`
+    : `With whenFull=delete-oldest, ${name}=${changes[name] ?? before[name]}`;
+  return `${cause} deletes ${DELETION_TEXTS[name]?.((noun) => countText(estimates[name], noun))}.`;
 }
 
 function countText(count: number | undefined, noun: string): string {
@@ -108,7 +140,10 @@ function fail(message: string): number {
   return EXIT.failed;
 }
 
-function parseChange(text: string): readonly [string, number] {
+function parseChange(text: string): readonly [string, number | string] {
+  const [, mode] = WHEN_FULL_PATTERN.exec(text) ?? [];
+  if (mode !== undefined) return ['whenFull', mode];
+
   const [, name, value] = CHANGE_PATTERN.exec(text) ?? [];
   if (name === undefined) throw new CliError(`${text}: ${syntaxProblem(text)}`);
   return [name, Number(value)];
@@ -119,6 +154,7 @@ function syntaxProblem(change: string): string {
   const [, name, value = ''] = /^([^=]+)=(.*)$/s.exec(change) ?? [];
   if (name === undefined || name === 'history')
     return `expected NAME=VALUE, such as historyDays=30 or ${KEEP_HISTORY_ARGUMENT}.`;
+  if (name.toLowerCase() === 'whenfull') return 'expected whenFull=refuse or whenFull=delete-oldest.';
   if (isShared(name))
     return `this is a setting. To change it: npx --no conclave ${settingsArguments([[name, value]])}`;
   const isNameValid = CHANGE_PATTERN.test(`${name}=0`);

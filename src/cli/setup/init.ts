@@ -316,6 +316,7 @@ export function configFor(
       // each keeps its own address.
       irc: LOOPBACK_HOST.test(host) ? `${host}:${IRC_PORT}` : `127.0.0.1:${IRC_PORT}`,
     })),
+    limits: { whenFull: 'refuse' },
     secretFile: './cluster.secret.json',
     ...(cert === undefined ? {} : { tls: { certFile: cert, keyFile: key } }),
   };

@@ -10,6 +10,7 @@ import { HOUR_MS, MIB } from '../../base/units.ts';
 import { CHAT_LIMITS, type ChatLimitName } from '../../chat/commands/administration/limits.ts';
 import type { ChatLimits } from '../../chat/state/records.ts';
 import { DEFAULT_CONVERSATION_LIMITS, type ConversationLimits } from '../../chat/state/conversation.ts';
+import type { WhenFull } from '../../chat/state/when-full.ts';
 import type { ClusterConfig } from '../../config/cluster-config.ts';
 import { settingsWithScope } from '../../config/declared-settings.ts';
 import type { NodeId } from '../../base/ordered-log.ts';
@@ -17,6 +18,7 @@ import { CONNECTIONS_PER_ADDRESS, KEEP_HISTORY, LimitsSchema } from '../../confi
 import type { RaftSettings } from '../../raft/driver/cluster-node.ts';
 import { MAX_CHUNK_BYTES } from '../../raft/driver/frames.ts';
 import { DEFAULT_PIPE_OPTIONS, type PipeOptions } from '../../transport/pipe/pipe-context.ts';
+import type { MemoryProblem } from '../../transport/http/admin/admin-source.ts';
 import { joinWithAnd } from '../../base/join-with-and.ts';
 
 /** The time limit for each phase of a graceful shutdown. */
@@ -181,14 +183,14 @@ const EARLIER_DEFAULTS = {
 export function limitsCommandHint(
   { file, limits }: Pick<ClusterConfig, 'file' | 'limits'>,
   atStart: ClusterConfig['limits'],
-  inForce: Partial<ConversationLimits & ChatLimits>,
+  inForce: Partial<ConversationLimits & ChatLimits & { readonly whenFull: WhenFull | null }>,
 ): string | null {
   const changeable = [
     ...NEW_CLUSTER_LIMITS.filter(isConversationLimit),
     ...NEW_CLUSTER_LIMITS.filter(isChangeableChatLimit),
   ];
 
-  const keys = changeable.filter((key) => {
+  const keys: LimitKey[] = changeable.filter((key) => {
     const inFile = limits[key];
     const current = inForce[key] ?? inFile;
     if (inFile === current) return false;
@@ -201,6 +203,10 @@ export function limitsCommandHint(
     const isDefault = inFile === DEFAULT_LIMITS[key] || inFile === EARLIER_DEFAULTS[key];
     return isEditedSinceStart || (!isDefault && inFile > current);
   });
+
+  // The shipped files have gained `whenFull` for new clusters, so only an edit since the start counts.
+  const isModeEdited = limits.whenFull !== undefined && limits.whenFull !== atStart.whenFull;
+  if (isModeEdited && inForce.whenFull && inForce.whenFull !== limits.whenFull) keys.push('whenFull');
   if (keys.length === 0) return null;
 
   const changes = keys.map((key) => `${key}=${limits[key]}`).join(' ');
@@ -265,18 +271,21 @@ interface HeapSources {
 }
 
 /**
- * Checks that every node can hold a chat of this size. Returns the problem as a sentence without a full stop,
- * or null. All nodes must respond, because a missing one may be the smallest.
+ * Checks that every node can hold a chat of this size. Returns null if all can easily. All nodes must
+ * respond, because a missing one may be the smallest.
  */
 export async function validateMemoryLimit(
   chatBytes: number,
   { self, ownBytes, members, heapOf }: HeapSources,
-): Promise<string | null> {
+): Promise<MemoryProblem | null> {
   const others = members.map(({ id }) => id as NodeId).filter((id) => id !== self);
   const responses = await Promise.allSettled(others.map((id) => heapOf(id)));
   const unanswered = others.filter((_, index) => responses[index]?.status === 'rejected');
   if (unanswered.length > 0)
-    return `every node must hold the chat in memory, but ${joinWithAnd(unanswered)} did not report how much is available. Try again when all nodes are running`;
+    return {
+      kind: 'refusal',
+      text: `every node must hold the chat in memory, but ${joinWithAnd(unanswered)} did not report how much is available. Try again when all nodes are running`,
+    };
 
   // Every node holds the whole chat, so the smallest heap decides.
   const heaps = [
@@ -288,7 +297,16 @@ export async function validateMemoryLimit(
   const smallest = heaps.reduce((min, heap) => (heap.bytes < min.bytes ? heap : min));
 
   const maxMB = Math.floor(maxChatBytes(smallest.bytes) / MIB);
-  return chatBytes <= maxMB * MIB
-    ? null
-    : `a node holds the chat twice while it loads a snapshot, so ${smallest.id} can hold only ${maxMB} MB. ${heapAdvice(chatBytes)}, or choose a lower limit`;
+  if (chatBytes > maxMB * MIB)
+    return {
+      kind: 'refusal',
+      text: `a node holds the chat twice while it loads a snapshot, so ${smallest.id} can hold only ${maxMB} MB. ${heapAdvice(chatBytes)}, or choose a lower limit`,
+    };
+
+  const advisedBytes = (smallest.bytes * ADVISED_HEAP_PERCENT) / 100;
+  if (chatBytes <= advisedBytes) return null;
+  return {
+    kind: 'warning',
+    text: `this memoryMB is over ${ADVISED_HEAP_PERCENT}% of the heap of ${smallest.id}, which can then run out of memory while it loads a snapshot. ${heapAdvice(chatBytes)}, or choose memoryMB=${Math.floor(advisedBytes / MIB)}`,
+  };
 }

@@ -185,6 +185,7 @@ export type ExternalCommand = Extract<
       | 'revoke-imported'
       | 'sign-uploads'
       | 'limit-chat'
+      | 'when-full'
       | 'unsay'
       | 'delete-before'
       | 'rest'

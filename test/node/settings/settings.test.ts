@@ -30,13 +30,22 @@ describe('validateMemoryLimit', () => {
 
   it('rejects a limit that the smallest heap cannot hold twice', async () => {
     // n3 has the smallest heap, 1,000 MB, and the state may use 45% of it.
-    expect(await errorFor(450)).toBeNull();
-    expect(await errorFor(451)).toMatch(
+    expect((await errorFor(450))?.kind).toBe('warning');
+    expect((await errorFor(451))?.kind).toBe('refusal');
+    expect((await errorFor(451))?.text).toMatch(
       /^a node holds the chat twice .* n3 can hold only 450 MB\. .*--max-old-space-size=1289, or choose a lower limit$/,
     );
   });
 
+  it('warns above 35% of the smallest heap, and names a safe heap and a safe limit', async () => {
+    expect(await errorFor(350)).toBeNull();
+    expect((await errorFor(351))?.text).toMatch(/35% of the heap of n3.*size=1003, or choose memoryMB=350$/);
+  });
+
   it('rejects a limit unless every node reports its heap size', async () => {
-    expect(await errorFor(1, ['n2', 'n3'])).toContain('n2 and n3 did not report how much is available');
+    expect(await errorFor(1, ['n2', 'n3'])).toEqual({
+      kind: 'refusal',
+      text: expect.stringContaining('n2 and n3 did not report how much is available'),
+    });
   });
 });

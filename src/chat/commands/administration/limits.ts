@@ -69,7 +69,7 @@ export const chooseWhenFull = defineInternalCommand('when-full', {
 });
 
 /** The current usage for each limit. */
-const USAGE_BY_LIMIT = {
+export const USAGE_BY_LIMIT = {
   memoryMB: ({ limitedBytes }: ChatState): number => Math.ceil(limitedBytes / MIB),
   storedMessages: ({ messages }: ChatState): number => messages.live,
   accounts: ({ accounts }: ChatState): number => accounts.size,

@@ -7,6 +7,8 @@
 import type { SharedValues } from '../../../config/shared-settings.ts';
 import type { FileLimits } from '../../../chat/state/message-metadata.ts';
 import type { ConversationLimits } from '../../../chat/state/conversation.ts';
+import type { ChatLimitName } from '../../../chat/commands/administration/limits.ts';
+import type { WhenFull } from '../../../chat/state/when-full.ts';
 import type { ChatLimits } from '../../../chat/state/records.ts';
 import type { ChatLimitChanges, TaskDone, TaskOutcome } from '../../pipe/submissions.ts';
 import type { AdminDone, AdminRequest } from '../../../raft/driver/membership-policy.ts';
@@ -42,16 +44,19 @@ export interface AdminSource {
   chatLimits(): ChatLimits | null;
   /** Changes some chat limits for the whole cluster. Calls back once. */
   limitChat(changes: ChatLimitChanges, done: TaskDone): void;
+  /** The lowest value that a chat limit can get, which is what is in use. */
+  lowestLimit(name: ChatLimitName): number;
+  /** What a full chat does; null before the version of the rules that lets an operator choose. */
+  whenFull(): WhenFull | null;
+  /** Chooses that for the whole cluster. Calls back once. */
+  setWhenFull(mode: WhenFull, done: TaskDone): void;
   /**
    * Estimates how many items the named limit would delete at this value. It yields partial counts for the
    * caller to add up, so that the caller can pause in between.
    */
-  deletionsByLimit(name: string, limit: number): Iterable<number>;
-  /**
-   * Checks that every node has memory for a chat of this size. Returns the problem as a sentence without a
-   * full stop, or null.
-   */
-  checkMemory(bytes: number): Promise<string | null>;
+  deletionsByLimit(name: string, limit: number, mode: WhenFull): Iterable<number>;
+  /** Checks that every node has memory for a chat of this size. Returns null if all have plenty. */
+  checkMemory(bytes: number): Promise<MemoryProblem | null>;
   /**
    * Opens a snapshot of the whole state for a backup. Returns an error message if none is available now.
    * `onRead` is called once the snapshot has been read to its end.
@@ -103,3 +108,9 @@ export interface PeopleSource {
 
 /** Gets an operator command's outcome. `threw`: its preparation has failed, and nothing was submitted. */
 export type OperatorDone = (outcome: TaskOutcome | 'threw', result?: ChatResult) => void;
+
+/** Why a memory limit is impossible (`refusal`) or risky (`warning`), without a full stop. */
+export interface MemoryProblem {
+  readonly kind: 'refusal' | 'warning';
+  readonly text: string;
+}

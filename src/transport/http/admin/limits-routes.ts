@@ -11,7 +11,10 @@ import {
   shownChatLimits,
   type ChatLimitName,
 } from '../../../chat/commands/administration/limits.ts';
-import { NEWEST } from '../../../chat/version-table.ts';
+import { refused as refusedResult } from '../../../chat/state/result.ts';
+import type { WhenFull } from '../../../chat/state/when-full.ts';
+import { whenFullSchema } from '../../../config/limits-schema.ts';
+import { NEWEST, VERSION_WITH } from '../../../chat/version-table.ts';
 import type { FileLimits } from '../../../chat/state/message-metadata.ts';
 import type { ChatLimitChanges, TaskDone } from '../../pipe/submissions.ts';
 import { outcomeWithin } from '../../callback-timeouts.ts';
@@ -20,7 +23,7 @@ import { ADMIN_TIMEOUT_MS, withKeepAlive } from '../timeouts.ts';
 import { badRequest } from './admin-bodies.ts';
 import { admits } from './admin-guard.ts';
 import { NO_MAJORITY, OUTCOME_UNKNOWN, refusalOf, send, type AdminReply } from './admin-replies.ts';
-import type { AdminSource } from './admin-source.ts';
+import type { AdminSource, MemoryProblem } from './admin-source.ts';
 import { limitsAuditEntry } from './audit-notes.ts';
 import { writeAuditEntry } from './write-audit-entry.ts';
 
@@ -42,25 +45,21 @@ export const LimitsBody = z.strictObject({
   historyLines: optionalCount(
     1,
     MAX_LIMITS.historyLines,
-    'Messages in one conversation. The oldest are deleted.',
+    'Messages in one conversation. With whenFull=delete-oldest, the oldest are deleted. With refuse, it has no effect.',
   ),
   historyDays: optionalCount(1, MAX_LIMITS.historyDays, 'Age of a message in days. Older ones are deleted.'),
   fileMB: optionalCount(0, MAX_LIMITS.fileMB, 'Size of one file in MiB. A larger upload is refused.'),
-  filesMB: optionalCount(0, MAX_LIMITS.filesMB, 'Size of all files in MiB. The oldest are deleted.'),
+  filesMB: optionalCount(0, MAX_LIMITS.filesMB, 'Size of all files in MiB. See whenFull.'),
   filesOfSenderMB: optionalCount(
     0,
     MAX_LIMITS.filesOfSenderMB,
-    "Size of one account's files in MiB. Its oldest are deleted. All webhooks of one user count as one further account.",
+    "Size of one account's files in MiB. All webhooks of one user count as one further account. See whenFull.",
   ),
-  memoryMB: optionalCount(
-    1,
-    MAX_LIMITS.memoryMB,
-    "The chat's memory on each node in MiB. Old history is deleted first, and then new data is refused.",
-  ),
+  memoryMB: optionalCount(1, MAX_LIMITS.memoryMB, "The chat's memory on each node in MiB. See whenFull."),
   storedMessages: optionalCount(
     1,
     MAX_LIMITS.storedMessages,
-    'All stored messages. The oldest history is deleted once it exceeds half of this. At the limit, new messages are refused.',
+    'All stored messages. With whenFull=delete-oldest, history can use half of this.',
   ),
   accounts: optionalCount(1, MAX_LIMITS.accounts, 'Accounts in the chat. More are refused.'),
   mailboxMessages: optionalCount(
@@ -68,6 +67,9 @@ export const LimitsBody = z.strictObject({
     MAX_LIMITS.mailboxMessages,
     'Undelivered messages to one account. More are refused.',
   ),
+  whenFull: whenFullSchema(
+    'Whether new data is refused or the oldest is deleted at filesMB, filesOfSenderMB, memoryMB and storedMessages. Needs version 9 of the rules.',
+  ).optional(),
 });
 
 const LimitsRequest = LimitsBody.extend({ dryRun: z.boolean().optional() });
@@ -94,11 +96,11 @@ const isChatLimit = (name: string): name is ChatLimitName =>
 const isFileLimit = (name: string): boolean => FILE_LIMIT_NAMES.some(([known]) => known === name);
 
 /**
- * The limits that this release can change, for error messages. The chat's limits are among them only if its
- * newest rules have the command `limitChat`.
+ * The limits that this release can change, for error messages. `whenFull` is among them only if its newest
+ * rules have it.
  */
 const LIMIT_NAMES = Object.keys(LimitsBody.shape)
-  .filter((name) => !isChatLimit(name) || limitChat.sinceVersion <= NEWEST)
+  .filter((name) => name !== 'whenFull' || VERSION_WITH.whenFull <= NEWEST)
   .join(', ');
 
 /** The reply while the cluster's version of the chat rules is too old for the request. */
@@ -113,7 +115,7 @@ const refused = (refusal: string): AdminReply => ({
   message: `Nothing was done: ${refusal}.`,
 });
 
-/** A requested change of one limit. */
+/** A requested change of one numeric limit. */
 type Change = readonly [name: string, value: number];
 
 /**
@@ -122,15 +124,10 @@ type Change = readonly [name: string, value: number];
  */
 export function addLimitsRoutes(app: FastifyInstance, source: AdminSource): void {
   app.get('/limits', admits('anyone'), async (_request, reply) => {
-    const limits = source.conversationLimits();
-    if (limits === null) return send(reply, RULES_TOO_OLD);
+    if (source.conversationLimits() === null) return send(reply, RULES_TOO_OLD);
 
-    const chatLimits = source.chatLimits();
-    return {
-      ...limits,
-      ...shownFileLimits(source.fileLimits()),
-      ...(chatLimits === null ? {} : shownChatLimits(chatLimits)),
-    };
+    const whenFull = source.whenFull();
+    return { ...numericLimits(source), ...(whenFull !== null && { whenFull }) };
   });
 
   app.post('/limits', admits('own-machine'), async (request, reply) => {
@@ -138,27 +135,57 @@ export function addLimitsRoutes(app: FastifyInstance, source: AdminSource): void
     const body = LimitsRequest.safeParse(request.body ?? {});
     if (!body.success) return send(reply, badLimitsRequest(body.error));
 
-    const { dryRun, ...limits } = body.data;
+    const { dryRun, ...requested } = body.data;
+    const { whenFull, ...limits } = requested;
     const changes = Object.entries(limits).filter((pair): pair is [string, number] => pair[1] !== undefined);
-    const refusal = await validateChanges(source, changes);
+    const refusal = refuseIfUnsupported(source, changes, whenFull);
     if (refusal !== null) return send(reply, refusal);
 
+    // The rules check this too, but not in a dry run, and only after `whenFull` has changed.
+    const inUse = dryRun === true || whenFull !== undefined ? refuseIfInUse(source, changes) : null;
+    if (inUse !== null) return send(reply, inUse);
+
+    const memoryProblem = await checkMemory(source, limits.memoryMB);
+    if (memoryProblem?.kind === 'refusal') return send(reply, refused(memoryProblem.text));
+    const warning = memoryProblem === null ? '' : ` Warning: ${memoryProblem.text}.`;
+
     // A dry run only reports how much each new limit would delete.
-    if (dryRun === true)
-      return {
-        code: 'done',
-        message: 'Nothing was changed.',
-        deletes: await countDeletions(source, changes),
-      };
+    if (dryRun === true) {
+      const deletes = await countDeletions(source, changes, whenFull);
+      return { code: 'done', message: `Nothing was changed.${warning}`, deletes };
+    }
 
     source.logRequest(request.operator, `${request.method} ${request.url}`);
-    const outcome = await applyChanges(request, source, changes);
-    if (outcome.code === 'done' && changes.length > 0) {
-      const note = limitsAuditEntry(request.operator, changes.map((change) => change.join('=')).join(' '));
+    const failure = await submitAll(request, commandsInOrder(source, changes, whenFull));
+    if (failure !== null) return send(reply, failure);
+
+    const applied = Object.entries(requested);
+    if (applied.length > 0) {
+      const note = limitsAuditEntry(request.operator, applied.map((change) => change.join('=')).join(' '));
       await withKeepAlive(reply, () => writeAuditEntry(source, note));
     }
-    return send(reply, outcome);
+    const summary = applied.map(([name, value]) => `${name} to ${value}`).join(', ');
+    const retention = whenFull === undefined ? '' : ` ${retentionText(source)}`;
+    return send(reply, { code: 'done', message: `Set ${summary}.${warning}${retention}` });
   });
+}
+
+/** The limits in force, except `whenFull`, with the names and units that operators use. */
+function numericLimits(source: AdminSource): Readonly<Record<string, number>> {
+  const chatLimits = source.chatLimits();
+  return {
+    ...source.conversationLimits(),
+    ...shownFileLimits(source.fileLimits()),
+    ...(chatLimits === null ? {} : shownChatLimits(chatLimits)),
+  };
+}
+
+/** Reminds an operator who sets `whenFull` of the limit that deletes in both modes. */
+function retentionText(source: AdminSource): string {
+  const days = source.conversationLimits()?.historyDays;
+  return days === MAX_LIMITS.historyDays
+    ? `Messages expire only after 100 years (historyDays=${days}).`
+    : `Messages are still deleted by age (historyDays=${days}). To keep them: npx --no conclave limits historyDays=${MAX_LIMITS.historyDays}`;
 }
 
 /** The reply to an invalid body. If the body names an unknown limit, the reply lists the known ones. */
@@ -178,12 +205,18 @@ const COUNTED_PER_TURN = 5_000;
 async function countDeletions(
   source: AdminSource,
   changes: readonly Change[],
+  whenFull: WhenFull | undefined,
 ): Promise<Record<string, number>> {
+  // After a switch to deleting, the limits that stay as they are delete too.
+  const mode = whenFull ?? source.whenFull() ?? 'delete-oldest';
+  const beginsDeleting = mode === 'delete-oldest' && source.whenFull() === 'refuse';
+  const limits = { ...(beginsDeleting && numericLimits(source)), ...Object.fromEntries(changes) };
+
   const counts: Record<string, number> = {};
   let steps = 0;
-  for (const [name, limit] of changes) {
+  for (const [name, limit] of Object.entries(limits)) {
     counts[name] = 0;
-    for (const count of source.deletionsByLimit(name, limit)) {
+    for (const count of source.deletionsByLimit(name, limit, mode)) {
       counts[name] += count;
       if (++steps % COUNTED_PER_TURN === 0) await nextTurn();
     }
@@ -191,25 +224,51 @@ async function countDeletions(
   return counts;
 }
 
-/** Returns a refusal if this node can already see that a change is impossible; otherwise null. */
-async function validateChanges(source: AdminSource, changes: readonly Change[]): Promise<AdminReply | null> {
+/** Returns a refusal if the cluster's rules lack one of the limits; otherwise null. */
+function refuseIfUnsupported(
+  source: AdminSource,
+  changes: readonly Change[],
+  whenFull: WhenFull | undefined,
+): AdminReply | null {
   // The source returns null for a group of limits that the cluster's rules do not have yet.
   if (source.conversationLimits() === null) return RULES_TOO_OLD;
   if (changes.some(([name]) => isFileLimit(name)) && source.fileLimits() === null) return RULES_TOO_OLD;
+  if (whenFull !== undefined && source.whenFull() === null)
+    return needsVersion('whenFull', VERSION_WITH.whenFull);
 
   const chatChange = changes.find(([name]) => isChatLimit(name));
-  if (chatChange === undefined) return null;
-  const current = source.chatLimits();
-  if (current === null)
-    return refused(
-      `${chatChange[0]} cannot be changed until the cluster uses version ${limitChat.sinceVersion} of the chat rules. Once all nodes run this release, run npx --no conclave upgrade`,
-    );
+  if (chatChange !== undefined && source.chatLimits() === null)
+    return needsVersion(chatChange[0], limitChat.sinceVersion);
+  return null;
+}
 
-  // A higher memory limit must fit into every node. A lower one needs no such check.
-  const memoryMB = changes.find(([name]) => name === 'memoryMB')?.[1] ?? 0;
-  if (memoryMB * MIB <= current.stateBytes) return null;
-  const refusal = await source.checkMemory(memoryMB * MIB);
-  return refusal === null ? null : refused(refusal);
+function needsVersion(name: string, version: number): AdminReply {
+  const advice =
+    version <= NEWEST
+      ? 'Once all nodes run this release, run npx --no conclave upgrade'
+      : 'That needs a later release';
+  return refused(
+    `${name} cannot be changed until the cluster uses version ${version} of the chat rules. ${advice}`,
+  );
+}
+
+/** Checks a new memory limit against the nodes' heaps. */
+async function checkMemory(source: AdminSource, memoryMB: number | undefined): Promise<MemoryProblem | null> {
+  if (memoryMB === undefined) return null;
+  const problem = await source.checkMemory(memoryMB * MIB);
+
+  // A lower limit may still be risky, but it is an improvement, and must work while a node is down.
+  const isRaised = memoryMB * MIB > (source.chatLimits()?.stateBytes ?? 0);
+  return isRaised || problem?.kind === 'warning' ? problem : null;
+}
+
+/** Predicts the rules' refusal of a limit below what is in use. */
+function refuseIfInUse(source: AdminSource, changes: readonly Change[]): AdminReply | null {
+  for (const [name, limit] of changes) {
+    const lowest = isChatLimit(name) ? source.lowestLimit(name) : 0;
+    if (limit < lowest) return refusalOf(refusedResult('limit-in-use', name, lowest));
+  }
+  return null;
 }
 
 /** Submits the command that changes one group of limits. */
@@ -247,14 +306,29 @@ function commandsFor(source: AdminSource, changes: readonly Change[]): readonly 
   return commands;
 }
 
-/** Applies the changes. Their commands run in sequence, and share one deadline. */
-async function applyChanges(
-  request: FastifyRequest,
+/**
+ * Orders the commands so that no step deletes more than the whole request would. Deleting stops before a
+ * limit is lowered, and begins after a limit is raised.
+ */
+function commandsInOrder(
   source: AdminSource,
   changes: readonly Change[],
-): Promise<AdminReply> {
+  whenFull: WhenFull | undefined,
+): readonly LimitCommand[] {
+  if (whenFull === undefined) return commandsFor(source, changes);
+
+  const setMode: LimitCommand = (done) => source.setWhenFull(whenFull, done);
+  const others = changes.length === 0 ? [] : commandsFor(source, changes);
+  return whenFull === 'refuse' ? [setMode, ...others] : [...others, setMode];
+}
+
+/** Runs the commands in sequence, with one deadline. Returns the reply to the first failure, or null. */
+async function submitAll(
+  request: FastifyRequest,
+  commands: readonly LimitCommand[],
+): Promise<AdminReply | null> {
   const deadlineMs = performance.now() + ADMIN_TIMEOUT_MS;
-  for (const submit of commandsFor(source, changes)) {
+  for (const submit of commands) {
     const [outcome, result] = await outcomeWithin(deadlineMs - performance.now(), submit);
     markSubmitted(request);
 
@@ -264,9 +338,7 @@ async function applyChanges(
     // `noted` is the result of an accepted change.
     if (result !== undefined && result.kind !== 'noted') return refusalOf(result);
   }
-
-  const summary = changes.map(([name, value]) => `${name} to ${value}`).join(', ');
-  return { code: 'done', message: `Set ${summary}.` };
+  return null;
 }
 
 /** Lists every chat limit, with null for those that stay unchanged. */

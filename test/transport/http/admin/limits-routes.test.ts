@@ -93,7 +93,7 @@ describe('/limits for chat-wide limits', () => {
       },
       checkMemory: (bytes) => {
         checkedMegabytes.push(bytes / MEGABYTE);
-        return Promise.resolve(bytes > 900 * MEGABYTE ? 'n3 is too small' : null);
+        return Promise.resolve(bytes > 900 * MEGABYTE ? { kind: 'refusal', text: 'n3 is too small' } : null);
       },
     });
 
@@ -109,16 +109,43 @@ describe('/limits for chat-wide limits', () => {
       200,
       'Set memoryMB to 800, accounts to 7.',
     ]);
-    // Lowering the memory limit needs no check.
     expect((await postLimits(app, { memoryMB: 600 }))[0]).toBe(200);
 
     // Only the two accepted changes reached the chat. In them, null leaves a limit unchanged.
-    expect(checkedMegabytes).toEqual([1_000, 800]);
+    expect(checkedMegabytes).toEqual([1_000, 800, 600]);
     expect(requested).toEqual([
       { memoryMB: 800, storedMessages: null, accounts: 7, mailboxMessages: null },
       { memoryMB: 600, storedMessages: null, accounts: null, mailboxMessages: null },
     ]);
   });
+
+  it.each([
+    ['warning', 800, 'Set memoryMB to 800. Warning: n3 is small.'],
+    ['warning', 600, 'Set memoryMB to 600. Warning: n3 is small.'],
+    ['refusal', 600, 'Set memoryMB to 600.'],
+  ] as const)('after a %s about a heap, changes memoryMB from 700 to %i', async (kind, memoryMB, message) => {
+    const app = buildApp(DEFAULT_CONVERSATION_LIMITS, {
+      chatLimits,
+      limitChat: (_changes, done) => done('done'),
+      checkMemory: async () => ({ kind, text: 'n3 is small' }),
+    });
+    expect(await postLimits(app, { memoryMB })).toEqual([200, message]);
+  });
+
+  it.each([{ dryRun: true }, { whenFull: 'refuse' }])(
+    'refuses a limit in use at once with %j',
+    async (rest) => {
+      const app = buildApp(DEFAULT_CONVERSATION_LIMITS, {
+        chatLimits,
+        lowestLimit: () => 12,
+        whenFull: () => 'delete-oldest',
+      });
+      expect(await postLimits(app, { accounts: 7, ...rest })).toEqual([
+        409,
+        expect.stringContaining('less than 12'),
+      ]);
+    },
+  );
 
   it('refuses the whole request if one limit is below current use', async () => {
     const app = buildApp(DEFAULT_CONVERSATION_LIMITS, {
@@ -162,4 +189,40 @@ it('a dry run counts the deletions of each limit, yields to other work, and chan
   expect(reply.json()).toMatchObject({ code: 'done', deletes: { historyLines: 40_000, rooms: 0 } });
   expect(hasYielded).toBe(true);
   expect((await app.inject({ url: '/limits', headers })).json()).toMatchObject(DEFAULT_CONVERSATION_LIMITS);
+});
+
+describe('/limits for whenFull', () => {
+  it('answers 409 before cluster version 9', async () => {
+    const app = buildApp(DEFAULT_CONVERSATION_LIMITS);
+    expect(await postLimits(app, { whenFull: 'refuse' })).toEqual([
+      409,
+      expect.stringContaining('version 9'),
+    ]);
+  });
+
+  it.each([
+    ['refuse', ['refuse', 'files']],
+    ['delete-oldest', ['files', 'delete-oldest']],
+  ])(
+    'with %s, changes other limits while the chat refuses, and prints historyDays',
+    async (whenFull, order) => {
+      const steps: string[] = [];
+      const app = buildApp(DEFAULT_CONVERSATION_LIMITS, {
+        whenFull: () => 'delete-oldest',
+        setWhenFull(mode, done) {
+          steps.push(mode);
+          done('done');
+        },
+        limitFiles(_limits, done) {
+          steps.push('files');
+          done('done');
+        },
+      });
+      expect(await postLimits(app, { whenFull, filesMB: 5 })).toEqual([
+        200,
+        expect.stringContaining('(historyDays=365)'),
+      ]);
+      expect(steps).toEqual(order);
+    },
+  );
 });

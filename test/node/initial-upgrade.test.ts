@@ -1,0 +1,91 @@
+/* The Raft node is a stub that always leads. A restart is a new `InitialUpgrade` on the same folder. */
+
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { DEFAULT_CONVERSATION_LIMITS } from '../../src/chat/state/conversation.ts';
+import { InitialUpgrade, type InitialUpgradeParts } from '../../src/node/initial-upgrade.ts';
+
+const IN_FILE = { ...DEFAULT_CONVERSATION_LIMITS, historyDays: 36_500 };
+const FINISHED = { rules: 9, whenFull: 'refuse', limits: IN_FILE };
+
+function newCluster() {
+  const folderPath = mkdtempSync(join(tmpdir(), 'conclave-initial-'));
+  onTestFinished(() => rmSync(folderPath, { recursive: true }));
+  const state = { rules: 1, whenFull: 'delete-oldest', limits: DEFAULT_CONVERSATION_LIMITS };
+
+  /** Runs a node for a while. Only its first `commits` steps reach the log. */
+  function run({
+    isFirstStart = false,
+    commits = Infinity,
+    newest = 9,
+    clusterId = 'a',
+    hasCaughtUp = true,
+  }) {
+    let commitsLeft = commits;
+    const commit = (change: object, done: (answer: object) => void): void => {
+      if (commitsLeft-- <= 0) return;
+      Object.assign(state, change);
+      done({ kind: 'done' });
+    };
+    const node = {
+      core: { role: 'leader' },
+      status: () => ({ clusterId, incarnation: hasCaughtUp ? 1 : null }),
+      administer: (_request: object, done: () => void) => commit({ rules: newest }, done),
+    };
+    const machine = {
+      newestBehaviour: newest,
+      conversations: () => (state.rules === 1 ? null : state),
+      get whenFull() {
+        return state.rules < 9 ? null : state.whenFull;
+      },
+    };
+    const commands = {
+      submit: ({ mode }: { mode: string }, done: () => void) => commit({ whenFull: mode }, done),
+      limitConversations: (limits: object, done: () => void) => commit({ limits }, done),
+    };
+
+    const parts = { node, machine, commands, folderPath, limits: IN_FILE, whenFull: 'refuse' };
+    const upgrade = new InitialUpgrade(parts as unknown as InitialUpgradeParts);
+    if (isFirstStart) upgrade.onBootstrap(clusterId);
+    for (const nowMs of [0, 1_000, 2_000]) upgrade.poll(nowMs);
+  }
+  return { state, run };
+}
+
+describe('InitialUpgrade', () => {
+  it.each([0, 1, 2, 3])('finishes after a restart if the leader died after %i steps', (commits) => {
+    const { state, run } = newCluster();
+    run({ isFirstStart: true, commits });
+    run({});
+    expect(state).toEqual(FINISHED);
+  });
+
+  it('does not switch a cluster that was created before version 9, and upgraded', () => {
+    const { state, run } = newCluster();
+    run({ isFirstStart: true, newest: 8 });
+    state.rules = 9;
+    run({});
+    expect(state).toEqual({ ...FINISHED, whenFull: 'delete-oldest' });
+  });
+
+  it("keeps an operator's choice when a node returns that missed the end", () => {
+    const { state, run } = newCluster();
+    run({ isFirstStart: true, commits: 0 });
+    Object.assign(state, FINISHED, { whenFull: 'delete-oldest' });
+    run({});
+    expect(state.whenFull).toBe('delete-oldest');
+  });
+
+  it.each([
+    ['in a restored cluster', { clusterId: 'b' }],
+    ['with a newer release', { newest: 10 }],
+    ['before the node has caught up', { hasCaughtUp: false }],
+  ])('does not continue %s', (_, restart) => {
+    const { state, run } = newCluster();
+    run({ isFirstStart: true, commits: 0 });
+    run(restart);
+    expect(state.rules).toBe(1);
+  });
+});
