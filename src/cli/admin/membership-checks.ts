@@ -19,7 +19,7 @@ export function requireRoomFor(members: readonly MemberStatus[], id: string, rep
   // An unknown node to replace has an error of its own.
   if (replaces !== undefined && !isMember(replaces)) return;
 
-  if (growsTooLarge(members, [...members, { id, role: 'learner', replaces: replaces ?? null }]))
+  if (growsTooLarge(members, [...members, { id, replaces: replaces ?? null }]))
     throw new CliError(TOO_MANY_NODES);
 }
 

@@ -361,19 +361,24 @@ function withoutReplaced(current: MembersPayload, gate: MembershipGate): Members
       gate.objectionToRemoval(current.members, replaces, 'replaced') === null,
   );
   const removed = current.members.find(({ id }) => id === successor?.replaces);
-  if (removed === undefined) return null;
+  return removed === undefined ? null : withMembers(current, withoutMember(current.members, removed));
+}
 
-  // Replacements can form a chain. Suppose that n4 replaces n1, n5 replaces n4, and the gate still keeps n1.
-  // Only n4's record says that n1 is to go. So when the voter n4 is removed, n5 inherits that duty.
-  const inherited = removed.role === 'voter' ? removed.replaces : null;
+/**
+ * Removes a member. Those that were to replace it take over its own pending replacement, if it has one.
+ *
+ * Suppose that n4 replaces n1, and n5 replaces n4. n1 is still there, because n4 never started or the gate
+ * keeps n1. Only n4's record says that n1 is to go. So when n4 is removed, n5 inherits that duty.
+ */
+function withoutMember(members: readonly ClusterMember[], removed: ClusterMember): readonly ClusterMember[] {
+  const inherited = removed.replaces;
   const withInheritance = (member: ClusterMember): ClusterMember => {
     if (member.replaces !== removed.id) return member;
     const wouldReplaceItself = inherited === member.id;
     return { ...member, replaces: wouldReplaceItself ? null : inherited };
   };
 
-  const remaining = current.members.filter((member) => member !== removed).map(withInheritance);
-  return withMembers(current, remaining);
+  return members.filter((member) => member !== removed).map(withInheritance);
 }
 
 /** The result of applying a request to the current membership. */
@@ -491,14 +496,10 @@ function replacement(old: NodeId, member: NewMember, current: MembersPayload): M
 }
 
 function removal(id: NodeId, current: MembersPayload): MembersChange {
-  if (!current.members.some((member) => member.id === id)) return notAMember(id, current);
+  const removed = current.members.find((member) => member.id === id);
+  if (removed === undefined) return notAMember(id, current);
 
-  // A member that was to replace the removed one no longer does. Otherwise it would remove that node again if
-  // the node were added back.
-  const rest = current.members
-    .filter((member) => member.id !== id)
-    .map((member) => (member.replaces === id ? { ...member, replaces: null } : member));
-
+  const rest = withoutMember(current.members, removed);
   if (rest.every(({ role }) => role === 'learner'))
     return { kind: 'refused', why: `${id} is the last voter, and cannot be removed` };
   return { kind: 'change', members: withMembers(current, rest) };

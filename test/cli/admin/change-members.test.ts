@@ -54,12 +54,12 @@ describe('the limit of seven nodes', () => {
     }
   });
 
-  it('refuses a second successor for one node, and a successor for a learner that replaces one', () => {
+  it('refuses a second successor for one node, but not a successor for a learner that replaces one', () => {
     const members = [...membersUpTo(7), { ...memberOf(8), role: 'learner', replaces: 'n1' } as const];
 
     expect(() => requireRoomFor(members, 'new', 'n2')).not.toThrow();
     expect(() => requireRoomFor(members, 'new', 'n1')).toThrow('at most 7 nodes');
-    expect(() => requireRoomFor(members, 'new', 'n8')).toThrow('at most 7 nodes');
+    expect(() => requireRoomFor(members, 'new', 'n8')).not.toThrow();
   });
 });
 

@@ -322,6 +322,15 @@ export const driverBugs: readonly Mutant[] = [
     heldBy,
   },
   {
+    name: 'driver-learner-drops-its-replacement',
+    origin: shippedBy('Conclave', '0.8.0'),
+    breaks: 'A member stays for good if its successor is replaced before it votes.',
+    file: 'src/raft/driver/membership-policy.ts',
+    find: 'const inherited = removed.replaces;',
+    replace: "const inherited = removed.role === 'voter' ? removed.replaces : null;",
+    heldBy: 'test/simulation/replacement-chain.ci.test.ts',
+  },
+  {
     name: 'driver-caught-up-as-earlier-member',
     origin: shippedBy('Conclave', '0.7.0'),
     breaks: 'A member that is removed and added again votes at once, even with an empty log.',

@@ -165,6 +165,19 @@ describe('MembershipPolicy', () => {
     expect(proposed?.members.map(({ replaces }) => replaces)).toEqual([null, null, null, null]);
   });
 
+  it.each(['replaced', 'removed'])('passes a replacement on from a learner that is %s', (how) => {
+    const policy = new MembershipPolicy(ELECTION_TICKS);
+    if (how === 'removed') policy.request({ kind: 'remove-member', id: n4 }, () => undefined);
+
+    // n4 was to replace n3, but never started. n5 replaces n4.
+    const n5: ClusterMember = { ...voter(nodeId('n5')), replaces: n4 };
+    const chain = membersOf(...threeVoters.members, learner, n5);
+    const withoutN4 = policy.tick(policyInput(chain, { folders: new Map() }))!;
+    policy.appended();
+
+    expect(rolesIn(policy.tick(policyInput(withoutN4)))).toEqual(['n1 voter', 'n2 voter', 'n5 voter']);
+  });
+
   it('clears a pending replacement when the old member is removed directly', () => {
     const policy = new MembershipPolicy(ELECTION_TICKS);
     policy.request({ kind: 'remove-member', id: n3 }, () => undefined);

@@ -172,7 +172,16 @@ export const KINDS: readonly Kind[] = [
     needs: 'membership',
     draw: (s) => ({
       kind: 'members',
-      change: s.pick(['add', 'add', 'remove', 'remove-leader', 'replace', 'replace-leader', 'again']),
+      change: s.pick([
+        'add',
+        'add',
+        'remove',
+        'remove-leader',
+        'replace',
+        'replace-leader',
+        'replace-twice',
+        'again',
+      ]),
       luck: s.below(1_000),
     }),
   },

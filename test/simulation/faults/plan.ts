@@ -85,7 +85,8 @@ export type Damage =
 
 /**
  * `again`: adds a removed node with its old folder. `remove-once`: the removal is not retried if the leader
- * loses it. `promote`: makes a non-voter a voter.
+ * loses it. `promote`: makes a non-voter a voter. `replace-twice`: the first successor is unreachable, and is
+ * replaced in turn.
  */
 export type MembersChange =
   | 'add'
@@ -94,6 +95,7 @@ export type MembersChange =
   | 'remove-leader'
   | 'replace'
   | 'replace-leader'
+  | 'replace-twice'
   | 'again'
   | 'add-non-voter'
   | 'promote'

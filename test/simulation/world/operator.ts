@@ -100,6 +100,9 @@ export class Operator {
       case 'replace-leader':
         if (leaves !== undefined && this.#mayLeave(leaves)) this.#add(choose(this.#unusedSpares), leaves);
         return;
+      case 'replace-twice':
+        if (leaves !== undefined && this.#mayLeave(leaves)) this.#replaceTwice(leaves);
+        return;
       case 'remove':
       case 'remove-once':
       case 'remove-leader':
@@ -326,6 +329,21 @@ export class Operator {
     this.#requestWithRetries(
       old === null ? { kind: 'add-member', member, ...options } : { kind: 'replace-member', old, member },
     );
+  }
+
+  /** Replaces a member with a node that is unreachable for a while, and that node with another. */
+  #replaceTwice(old: NodeId): void {
+    const [unreachable, successor] = this.#unusedSpares;
+    if (unreachable === undefined) return;
+
+    const { mesh } = this.#world;
+    mesh.isolate(unreachable.id, 1);
+    this.#world.in(RETRY_FOR_MS * MS, () => {
+      if (this.#world.isFaultPhase) mesh.isolate(unreachable.id, -1);
+    });
+
+    this.#add(unreachable, old);
+    this.#add(successor, unreachable.id);
   }
 
   /** Puts a machine into service, and returns what the leader is told about it. */

@@ -136,8 +136,8 @@ export class MembershipEntries implements DriverCheck {
 /** The membership that a request asks for. Null if the request is invalid. */
 function afterRequest(before: Members, request: MembershipRequest): Members | null {
   if (request.kind === 'remove-member') {
-    const isMember = memberOf(before, request.id) !== undefined;
-    return isMember ? without(before, request.id, null) : null;
+    const removed = memberOf(before, request.id);
+    return removed === undefined ? null : without(before, removed.id, removed.replaces);
   }
 
   const { member } = request;
@@ -167,10 +167,10 @@ function afterNewFolder(
 const afterPromotion = (before: Members, { id, role, promote }: ClusterMember): Members | null =>
   role === 'learner' && promote ? withChanged(before, id, { role: 'voter', promote: false }) : null;
 
-/** A replaced voter that was to replace a third member passes that duty on to its own successor. */
+/** A replaced member that was to replace a third member passes that duty on to its own successor. */
 function afterReplacement(before: Members, old: ClusterMember): Members | null {
   const isReplaced = before.some(({ role, replaces }) => role === 'voter' && replaces === old.id);
-  return isReplaced ? without(before, old.id, old.role === 'voter' ? old.replaces : null) : null;
+  return isReplaced ? without(before, old.id, old.replaces) : null;
 }
 
 /** Removes a member. Those that were to replace it now replace `inherited`, unless that is themselves. */
