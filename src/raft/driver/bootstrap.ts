@@ -326,7 +326,11 @@ export class DuplicateNodes {
         ? `two processes run as ${node}, on copies of one data folder (${shortId(memberFolder)}). Stop the duplicate`
         : `two processes run as ${node}: the member, with the data folder ${shortId(memberFolder)}, and one with the folder ${shortId(otherFolder)}. ` +
           'Stop the duplicate, or rename it and add it to the cluster';
+    return this.recordWarning(node, message);
+  }
 
+  /** Keeps a warning about a rejected process. Returns it, or null if it was already reported. */
+  recordWarning(node: NodeId, message: string): string | null {
     const isNew = this.#seen.get(node)?.message !== message;
     this.#seen.set(node, { message, ticksLeft: this.#rememberTicks });
     return isNew ? message : null;

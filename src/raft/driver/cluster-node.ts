@@ -45,6 +45,7 @@ import { PassedTicks } from './passed-ticks.ts';
 import { Peers, type Greeting, type PeerNetworkListener } from './peers.ts';
 import { DEFAULT_SUPPORTED_VERSIONS, type SupportedVersions } from './versions.ts';
 import type { Replica } from './replica.ts';
+import { replacedMachineText, successorOf } from './retired-folders.ts';
 import { Submitter } from './submitter.ts';
 
 export type { ClusterNodeParts, RaftSettings } from './make-replica.ts';
@@ -266,7 +267,8 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
 
     const { clusterId, replica } = this.#phase;
     const admission = admitToCluster(clusterId, replica.members.inForce?.members ?? null, greeting);
-    return admission.kind === 'refused' ? admission : this.#admitUnlessDuplicate(replica, greeting);
+    if (admission.kind === 'refused') return admission;
+    return this.#refusalIfReplaced(replica, greeting) ?? this.#admitUnlessDuplicate(replica, greeting);
   }
 
   /** Called when this node's outgoing connection to the peer is established. */
@@ -483,6 +485,22 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
 
   #enqueue(input: ReplicaInput): void {
     this.#replica?.enqueue(input);
+  }
+
+  /** Refuses a replaced machine, even while its successor is down. Returns null for any other sender. */
+  #refusalIfReplaced({ core, members }: Replica<Result>, greeting: Greeting): Admission | null {
+    const successor = members.inForce === null ? null : successorOf(greeting, members.inForce);
+    if (successor === null) return null;
+
+    // An uncommitted replacement may be undone, and the sender may even be the next leader. A node that has
+    // just started does not know what is committed, but a successor is only promoted after that commit.
+    if (!core.membershipCommitted && successor.role !== 'voter') return null;
+
+    const { from } = greeting;
+    const why = replacedMachineText(greeting, successor);
+    const what = this.#duplicates.recordWarning(from, `two processes run as ${from}: ${why}`);
+    if (what !== null) this.#parts.observer({ kind: 'twins-seen', node: from, what });
+    return { kind: 'refused', why };
   }
 
   /**

@@ -15,6 +15,7 @@ import {
   type MemberAddresses,
   type MembersPayload,
 } from './members-payload.ts';
+import { successorOf, withRetiredFolders } from './retired-folders.ts';
 import { outdatedLeaderReason, raiseRefusalReason } from './version-upgrade.ts';
 import type { ReplicaParts } from './make-replica.ts';
 import type { Replica } from './replica.ts';
@@ -352,7 +353,10 @@ export class LeaderDuties<Result> {
 
     // Show the policy which folder each node is connected with, and how much of the log each has.
     const folders = new Map<NodeId, string>([[id, folderId]]);
-    for (const [peer, greeting] of peers.greetings) folders.set(peer, greeting.folderId);
+    for (const [peer, greeting] of peers.greetings) {
+      // A replaced machine may have connected before this node knew of its replacement.
+      if (successorOf(greeting, members) === null) folders.set(peer, greeting.folderId);
+    }
     const { lastIndex } = core.log;
     const stillCopying = this.#updateGuests(members, folders);
     const nextMembers = policy.tick({
@@ -368,7 +372,7 @@ export class LeaderDuties<Result> {
     this.#reportLagging(policy.laggingLearners(members));
     if (nextMembers === null) return;
 
-    const refusal = this.#proposeMembers(members, nextMembers);
+    const refusal = this.#proposeMembers(members, withRetiredFolders(members, nextMembers));
     if (refusal === null) policy.appended();
     else policy.refused(refusal);
   }

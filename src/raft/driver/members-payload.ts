@@ -34,6 +34,11 @@ export interface ClusterMember extends Member, MemberAddresses {
 export interface MembersPayload extends Membership {
   readonly clusterId: string;
   readonly members: readonly ClusterMember[];
+  /**
+   * The folders of former members, oldest first; absent if there are none. Releases up to 0.8.1 ignore this
+   * list, and drop it when they change the membership.
+   */
+  readonly retiredFolders?: readonly string[];
   /** The state machine's initial state. Empty except in the first entry. */
   readonly genesis: Uint8Array;
 }
@@ -50,8 +55,8 @@ export function initialMember(addresses: MemberAddresses, folderId: string): Clu
 /**
  * Layout: format u8, head length u32, head as JSON, genesis. It is written rarely, so it need not be compact.
  */
-export function encodeMembers({ clusterId, members, genesis }: MembersPayload): Uint8Array {
-  const head = Buffer.from(JSON.stringify({ clusterId, members }), 'utf8');
+export function encodeMembers({ clusterId, members, retiredFolders, genesis }: MembersPayload): Uint8Array {
+  const head = Buffer.from(JSON.stringify({ clusterId, members, retiredFolders }), 'utf8');
   const payload = Buffer.alloc(HEAD_OFFSET + head.length + genesis.length);
   payload[0] = MEMBERS_FORMAT;
   payload.writeUInt32LE(head.length, 1);
@@ -73,13 +78,19 @@ export function decodeMembers(payload: Uint8Array): MembersPayload {
   const headEnd = HEAD_OFFSET + bytes.readUInt32LE(1);
   if (headEnd > bytes.length) throw new CodecError('a members payload is cut short');
 
-  const { clusterId, members } = parseHead(bytes.toString('utf8', HEAD_OFFSET, headEnd));
-  return { clusterId, members: members.map(parseMember), genesis: payload.subarray(headEnd) };
+  const { clusterId, members, retiredFolders } = parseHead(bytes.toString('utf8', HEAD_OFFSET, headEnd));
+  return {
+    clusterId,
+    members: members.map(parseMember),
+    ...(retiredFolders.length > 0 && { retiredFolders }),
+    genesis: payload.subarray(headEnd),
+  };
 }
 
 interface Head {
   readonly clusterId: string;
   readonly members: readonly Readonly<Record<string, unknown>>[];
+  readonly retiredFolders: readonly string[];
 }
 
 function parseHead(text: string): Head {
@@ -90,10 +101,13 @@ function parseHead(text: string): Head {
     throw new CodecError('a members payload is not readable', { cause });
   }
 
-  const { clusterId, members } = (head ?? {}) as Readonly<Record<string, unknown>>;
+  const { clusterId, members, retiredFolders = [] } = (head ?? {}) as Readonly<Record<string, unknown>>;
   const isComplete = typeof clusterId === 'string' && Array.isArray(members) && members.every(isRecord);
   if (!isComplete) throw new CodecError('a members payload lacks its cluster or its members');
-  return { clusterId, members };
+
+  if (!Array.isArray(retiredFolders) || !retiredFolders.every((id) => typeof id === 'string'))
+    throw new CodecError('a members payload has an invalid list of retired folders');
+  return { clusterId, members, retiredFolders };
 }
 
 const isRecord = (value: unknown): value is Readonly<Record<string, unknown>> =>

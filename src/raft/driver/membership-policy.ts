@@ -241,7 +241,7 @@ export class MembershipPolicy {
    * lost its log, so Raft must treat it as a new node. The cluster loses no usable vote, because the old
    * folder is gone anyway. A voter in `stillCopying` is demoted only after its new folder has copied the log.
    */
-  #demotion({ members, folders, stillCopying }: PolicyInput): MembersPayload | null {
+  #demotion({ members, folders, addresses, stillCopying }: PolicyInput): MembersPayload | null {
     const withNewFolder = members.members.filter(
       (member) => hasNewFolder(member, folders) && stillCopying?.has(member.id) !== true,
     );
@@ -253,8 +253,12 @@ export class MembershipPolicy {
     // Forget the member's catch-up progress, which was made with the old folder. A former voter is promoted
     // again once it has caught up.
     this.#catchUp.forget(demoted.id);
+
+    // A successor's addresses are recorded with its folder, because they tell it from the replaced machine.
+    const isFirstFolder = demoted.folderId === '';
+    const [moved] = isFirstFolder ? [] : movedMembers([demoted], addresses);
     const learner: ClusterMember = {
-      ...demoted,
+      ...(moved ?? demoted),
       folderId: folders.get(demoted.id) ?? demoted.folderId,
       role: 'learner',
       promote: demoted.promote || demoted.role === 'voter',

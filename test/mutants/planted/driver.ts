@@ -331,6 +331,15 @@ export const driverBugs: readonly Mutant[] = [
     heldBy: 'test/simulation/replacement-chain.ci.test.ts',
   },
   {
+    name: 'driver-replaced-machine-returns',
+    origin: shippedBy('Conclave', '0.8.0'),
+    breaks: 'A replaced machine takes the place of its successor while that restarts.',
+    file: 'src/raft/driver/leader-duties.ts',
+    find: 'withRetiredFolders(members, nextMembers)',
+    replace: 'nextMembers',
+    heldBy: 'test/raft/driver/retired-folders.test.ts',
+  },
+  {
     name: 'driver-caught-up-as-earlier-member',
     origin: shippedBy('Conclave', '0.7.0'),
     breaks: 'A member that is removed and added again votes at once, even with an empty log.',
