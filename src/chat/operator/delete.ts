@@ -3,6 +3,9 @@ import { endLogins } from '../rules/logins.ts';
 import { text } from '../schema/field.ts';
 import { withAccount, defineOperatorCommand, listOwnedRooms, webhookReminder } from './operator-command.ts';
 
+/** The part of the reply that `users delete --with-messages` omits. */
+export const MESSAGES_STAY = ' Recipients keep its messages.';
+
 /** Deletes an account. It is first logged out, its mailbox is emptied, and it starts to leave its rooms. */
 export const deletePerson = defineOperatorCommand('delete', {
   fields: { name: text },
@@ -21,7 +24,7 @@ export const deletePerson = defineOperatorCommand('delete', {
   help: 'delete an account; recipients keep its messages',
   toFields: ({ name }) => ({ name }),
   formatReply: ({ subject, webhooks, ownedRooms }) =>
-    `Deleted the account ${subject}. Recipients keep its messages.` +
+    `Deleted the account ${subject}.${MESSAGES_STAY}` +
     listOwnedRooms(
       `${subject} owned these rooms:`,
       ownedRooms,

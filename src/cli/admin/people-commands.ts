@@ -69,6 +69,11 @@ export function addPeople(
     addSpellings(add, declaration, finish);
   addWebhookSwitches(add, finish);
 
+  groups
+    .get('users')
+    ?.commands.find((command) => command.name() === 'delete')
+    ?.option('--with-messages', 'first delete all messages and files of the account');
+
   // With this option, `invitations create` runs the operator command `invite-team`.
   if (operatorCommands.some(({ kind }) => kind === 'invite-team'))
     groups

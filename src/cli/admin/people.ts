@@ -278,6 +278,8 @@ export async function runOperatorCommand(
   if (declaration.kind === 'registration' && values['registration'] === undefined)
     return showRegistration(options);
 
+  if (values['withMessages'] !== undefined) return deleteWithMessages(String(values['name']), options);
+
   // `invitations create --each` has a route of its own, with the same parameters.
   const path = values['each'] === undefined ? declaration.path : '/invitations/each';
   const request = await buildRequest({ ...declaration, path }, values);
@@ -343,6 +345,28 @@ async function clearMailbox(
   const direction = mail === 'sent' ? 'from' : 'for';
   process.stdout.write(`Deleted ${removed} unread messages ${direction} ${String(name)}.\n`);
   return EXIT.ok;
+}
+
+/**
+ * `conclave users delete --with-messages`. The ban comes first, so that the user writes nothing meanwhile.
+ * The account goes last, so that an interrupted command can be repeated.
+ */
+async function deleteWithMessages(name: string, options: ClusterOptions): Promise<number> {
+  const path = accountPath(name);
+  const body = { reason: 'the account is being deleted' };
+  const ban = await sendOperatorCommand(options, { method: 'POST', path: `${path}/ban`, body });
+  if (ban.code !== 'done') return printReply(ban);
+
+  const purge = await sendOperatorCommand(options, { method: 'POST', path: `${path}/unsay`, body: {} });
+  if (purge.code !== 'done') {
+    const advice = 'The account is banned, but not deleted. To finish, repeat the command.';
+    return printReply({ ...purge, message: `${purge.message} ${advice}` });
+  }
+  printReply(purge);
+
+  const { MESSAGES_STAY } = await import('../../chat/operator/delete.ts');
+  const deletion = await sendOperatorCommand(options, { method: 'DELETE', path });
+  return printReply({ ...deletion, message: deletion.message.replace(MESSAGES_STAY, '') });
 }
 
 async function showRegistration(options: ClusterOptions): Promise<number> {
