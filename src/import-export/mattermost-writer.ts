@@ -27,6 +27,7 @@ import { splitText } from '../chat/text/split-text.ts';
 import { ArchiveError } from './archive.ts';
 import { emojiByName, nameOfEmoji } from './emoji-names.ts';
 import { GENERATOR, PLACEHOLDER_DOMAIN } from './mattermost-export.ts';
+import { MAX_LEAD_MS } from '../chat/state/time-runs.ts';
 
 /** A summary of a finished export, with what it contains and what the format could not express. */
 export interface ExportSummary {
@@ -398,17 +399,18 @@ class RecordWriter {
     const threads = this.#chat.threadsIn(conversation);
     const replyIds = new Set([...threads.values()].flat());
     const adjusted = this.#adjustedTimes(conversation);
-    const postsOf = (line: LineForExport): readonly Post[] =>
-      this.#postsOf({ ...line, wallTimeMs: adjusted.get(line.id) ?? line.wallTimeMs });
+    const postsOf = (line: LineForExport, earliestMs = 0): readonly Post[] =>
+      this.#postsOf({ ...line, wallTimeMs: Math.max(earliestMs, adjusted.get(line.id) ?? line.wallTimeMs) });
 
     for (const line of this.#chat.textsIn(conversation)) {
       if (replyIds.has(line.id)) continue;
 
       // A long text becomes several posts. The first carries the thread, and the others follow it.
       const [first, ...others] = postsOf(line);
-      const replies = (threads.get(line.id) ?? []).flatMap((id: MessageId) => {
+      const replies = (threads.get(line.id) ?? []).flatMap((id: MessageId, at) => {
         const reply = this.#chat.text(id);
-        return reply === null ? [] : postsOf(reply);
+        // A reply must follow its thread's first message, even if a wrong clock dated that one.
+        return reply === null ? [] : postsOf(reply, line.wallTimeMs + 1 + at);
       });
 
       // The sum only grows, so the fitting replies are the first ones.
@@ -431,7 +433,12 @@ class RecordWriter {
     // The earliest time that the next message may have. A long text takes one millisecond for each of its
     // parts.
     let nextFreeMs = 1;
+    let previousMs = 0;
     for (const { id, wallTimeMs, text } of this.#chat.textsIn(conversation)) {
+      // After a clock was corrected, messages keep their right dates, instead of following the wrong ones.
+      if (wallTimeMs < previousMs - MAX_LEAD_MS) nextFreeMs = 1;
+      previousMs = wallTimeMs;
+
       if (wallTimeMs < nextFreeMs) adjusted.set(id, nextFreeMs);
       nextFreeMs = Math.max(nextFreeMs, wallTimeMs) + messagesOf(text).length;
     }

@@ -4,6 +4,7 @@ import { text, whole } from '../schema/field.ts';
 import { Person } from '../state/people.ts';
 import { wallTimeNow } from '../state/conversation-tables.ts';
 import { passwordInstructions, newName, defineOperatorCommand, passwordDays } from './operator-command.ts';
+import { clampTime } from '../state/clamp-time.ts';
 
 /**
  * The operator command that creates an account with a one-time password. The user has `forMs` to replace it
@@ -18,7 +19,7 @@ export const add = defineOperatorCommand('add', {
     const person = {
       ...Person.create({ account: state.nextAccount }),
       createdMs: wallTimeNow(state),
-      oneTimePasswordUntilMs: state.atMs + forMs,
+      oneTimePasswordUntilMs: clampTime(state, state.atMs + forMs),
     };
     const changes = [
       { kind: 'createAccount', name, passwordHash },

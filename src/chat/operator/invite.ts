@@ -8,6 +8,7 @@ import type { ChatState } from '../state/chat-state.ts';
 import { addressesIn } from '../text/mail-addresses.ts';
 import { MAX_INVITATIONS } from '../state/people.ts';
 import { optionalText, number, defineOperatorCommand, type OperatorOutcome } from './operator-command.ts';
+import { clampTime } from '../state/clamp-time.ts';
 
 /**
  * `key` is the digest of the invitation's secret code, `uses` how many accounts it can create, and `forMs`
@@ -37,7 +38,14 @@ export function createInvitation(
       ...stale.map((it): Change => ({ kind: 'dropInvitation', number: it.number })),
       {
         kind: 'setInvitation',
-        invitation: { number, key, uses, untilMs: state.atMs + forMs, note, inviter: inviter ?? 0 },
+        invitation: {
+          number,
+          key,
+          uses,
+          untilMs: clampTime(state, state.atMs + forMs),
+          note,
+          inviter: inviter ?? 0,
+        },
       },
     ],
   };

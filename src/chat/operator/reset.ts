@@ -8,6 +8,7 @@ import {
   defineOperatorCommand,
   passwordDays,
 } from './operator-command.ts';
+import { clampTime } from '../state/clamp-time.ts';
 
 /**
  * Replaces an account's password with a one-time password that is valid for `forMs`, and ends the account's
@@ -22,7 +23,7 @@ export const reset = defineOperatorCommand('reset', {
     const before = state.people.personOf(account.index);
     // The operator has verified the user, which counts as a fresh single sign-on.
     const ssoLoginMs = before.ssoIdentity === '' ? 0 : state.atMs;
-    const person = { ...before, ssoLoginMs, oneTimePasswordUntilMs: state.atMs + forMs };
+    const person = { ...before, ssoLoginMs, oneTimePasswordUntilMs: clampTime(state, state.atMs + forMs) };
 
     return {
       changes: [

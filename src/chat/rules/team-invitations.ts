@@ -12,6 +12,7 @@ import type { ChatState } from '../state/chat-state.ts';
 import { MAX_INVITATIONS, mailKey, type Invitation } from '../state/people.ts';
 import { MAX_INVITEES, isMailAddress } from '../text/mail-addresses.ts';
 import { changeNothing, refuse, type Decision } from './command.ts';
+import { clampTime } from '../state/clamp-time.ts';
 
 /** The addresses to invite. `key` is the digest of the secret code for that address. */
 export const invitees = list(group('invitee', { mail: text, key: digest }));
@@ -61,7 +62,15 @@ export function inviteAll(state: ChatState, listed: Invitees, terms: Terms): Inv
   const created = wanted.map(({ mail, key }, at): Invitation => {
     const number = people.invitationsEver + 1 + at;
     const note = terms.note === '' ? mail : `${mail} (${terms.note})`;
-    return { number, key, uses: 1, untilMs: atMs + terms.forMs, note, inviter: terms.inviter, mail };
+    return {
+      number,
+      key,
+      uses: 1,
+      untilMs: clampTime(state, atMs + terms.forMs),
+      note,
+      inviter: terms.inviter,
+      mail,
+    };
   });
   return {
     subject: rangeOf(created),

@@ -44,6 +44,7 @@ import type { ChatState } from './chat-state.ts';
 import { copyIntoLarger } from '../../base/memory.ts';
 import { MAX_PER_KEY, lookKeys } from '../text/look-alikes.ts';
 import { countCopy } from '../../base/work.ts';
+import { clampTime } from './clamp-time.ts';
 
 /** The first message of an hour of cluster time. Hours without messages have no record. */
 export type Hour = ValueOf<typeof Hour>;
@@ -574,8 +575,8 @@ export function isRoomVisible(state: ChatState, account: AccountIndex, name: str
 }
 
 /** The wall-clock time of the command that is being decided, derived from cluster time. */
-export const wallTimeNow = ({ atMs, conversations }: ChatState): number =>
-  Math.max(0, Math.floor(atMs + conversations.offsetMs));
+export const wallTimeNow = (state: ChatState): number =>
+  clampTime(state, Math.max(0, Math.floor(state.atMs + state.conversations.offsetMs)));
 
 type Clocks = ConversationTables['clocks'];
 

@@ -22,6 +22,7 @@ import {
   orNone,
   text,
   whole,
+  withMemoryCost,
   word,
   type Field,
   type ValueOf,
@@ -52,6 +53,9 @@ const side = group('side', {
 });
 /** One participant of a direct conversation. Immutable. */
 export type Side = ValueOf<typeof side>;
+
+/** The cast is safe, because null is the field's default, and a default is never written. */
+const setbacksField = list(withMemoryCost(8, message)) as Field<readonly MessageId[] | null>;
 
 /**
  * A direct conversation. The account with the lower index is `first`; for notes to oneself, both sides are
@@ -84,6 +88,8 @@ export const Pair = record(
      * original time of the last late line; 0: none.
      */
     lateMs: addedWithDefault(0, whole),
+    /** The lines at which the time goes back, ascending (`time-runs.ts`). Never empty. */
+    setbacks: addedWithDefault<readonly MessageId[] | null>(null, setbacksField),
   },
 );
 
@@ -209,6 +215,8 @@ export const Room = record(
     lateMs: addedWithDefault(0, whole),
     /** The room's name in the export, without `#`; empty: none is stored. Only webhooks find it by that. */
     oldName: addedWithDefault('', text),
+    /** The lines at which the time goes back, ascending (`time-runs.ts`). Never empty. */
+    setbacks: addedWithDefault<readonly MessageId[] | null>(null, setbacksField),
   },
   // The order in which the fields are hashed, which differs from their order in snapshots.
   [
@@ -229,6 +237,7 @@ export const Room = record(
     'displayName',
     'lateMs',
     'oldName',
+    'setbacks',
   ],
 );
 

@@ -18,6 +18,7 @@ import { isPinned } from '../state/message-metadata.ts';
 import { isText, type LineHead } from '../state/messages/message-codec.ts';
 import { findAccount } from '../state/people.ts';
 import { isAuthoredBy } from './visibility.ts';
+import { runsOf } from '../state/time-runs.ts';
 
 interface Counts {
   /** How many of the lines are texts, rather than events or deleted messages. */
@@ -76,8 +77,11 @@ export function* writtenBy(state: ChatState, query: WrittenQuery): Pausing<reado
 
   if ('beforeMs' in query) {
     const isOld = (id: MessageId): boolean => timeOf(id) < query.beforeMs;
-    // Times ascend within a conversation, so its first line that is not old ends its scan.
-    const lines = yield* findLines(state, null, (id) => (isOld(id) ? true : 'stop'));
+    const lines = yield* findLines(state, null, (id, { conversation }) => {
+      if (isOld(id)) return true;
+      // Times ascend within a run, so only another run can have further old lines.
+      return runsOf(state, conversation).length === 1 ? 'stop' : false;
+    });
     const mail = yield* findMail(state, isOld);
     return [...lines, ...mail];
   }

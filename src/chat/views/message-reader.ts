@@ -14,7 +14,7 @@ import type { AccountIndex, ConversationIndex, MessageId } from '../ids.ts';
 import { isRefusal } from '../rules/command.ts';
 import { refuseIfNoSpaceForLine } from '../rules/limits.ts';
 import { addMember, roomToJoin } from '../rules/rooms.ts';
-import { firstLineSince } from '../state/changes/imported.ts';
+import { firstLineSince, type Run } from '../state/time-runs.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { blocksOf, firstReadable } from '../state/conversation.ts';
 import type { Reaction } from '../state/message-metadata.ts';
@@ -205,10 +205,10 @@ export class MessageReader {
   }
 
   /** The conversation's first line at or after this time, even if it is hidden. Above all IDs if none is. */
-  firstSince(conversation: ConversationIndex, wallTimeMs: number): number {
+  firstSince(conversation: ConversationIndex, wallTimeMs: number, run?: Run): number {
     return this.#viewerIn(conversation) === null
       ? this.state.nextMessage
-      : firstLineSince(this.state, conversation, wallTimeMs);
+      : firstLineSince(this.state, conversation, wallTimeMs, run);
   }
 
   /** The time of a line in one of the account's conversations, even if it is hidden. No reply may show it. */

@@ -1,6 +1,7 @@
 /*
  * Walks back in time through the lines of many conversations. Within a conversation, times rise with IDs.
  * Across conversations they do not, because an import assigns IDs room by room.
+ * A conversation with several runs (`state/time-runs.ts`) is walked as if each were a conversation.
  *
  * A line's time is stored with its text, perhaps on the disk, so reading every time would be slow. The walk
  * reads only each conversation's "head", its newest line that is not taken yet. It takes a chunk of lines
@@ -44,7 +45,10 @@ export class NewestLines {
   }
 
   /** Begins a walk through these lines. */
-  static *within(reader: MessageReader, spans: Round['spans']): Pausing<NewestLines> {
+  static *within(
+    reader: MessageReader,
+    spans: Iterable<readonly [ConversationIndex, Span]>,
+  ): Pausing<NewestLines> {
     const heads: Head[] = [];
     for (const [conversation, span] of spans) {
       while (reader.turn.isOver()) yield;
@@ -66,10 +70,11 @@ export class NewestLines {
     return this.#heads[0] ?? null;
   }
 
-  /** Takes at least `count` lines, or all that are left. Some may be older than the new `frontier`. */
+  /** Takes about `count` lines, or all that are left. Some may be older than the new `frontier`. */
   *take(count: number): Pausing<Round> {
     const reader = this.#reader;
     const spans = new Map<ConversationIndex, Span>();
+    const runStarts = new Map<ConversationIndex, number>();
     let reached: TimePosition | null = null;
 
     for (let taken = 0; taken < count;) {
@@ -77,6 +82,10 @@ export class NewestLines {
       const [head] = this.#heads;
       if (head === undefined) break;
       const { conversation, id, first, chunkLines } = head;
+
+      // A round has one span for each conversation, so another run of it has to wait for the next round.
+      if ((runStarts.get(conversation) ?? first) !== first) break;
+      runStarts.set(conversation, first);
       if (head.isVisible) reached = head;
 
       // The chunk's IDs descend from the head, and may pass below the part that the walk covers.

@@ -21,6 +21,7 @@ import { readWithoutBlocking, type MessageReader } from './message-reader.ts';
 import { NewestLines, type Round } from './newest-lines.ts';
 import { accessByName } from './room-views.ts';
 import { Matcher, nextCandidates, spanToSearch, type SearchQuery } from './search-views.ts';
+import { runsOf, type Run } from '../state/time-runs.ts';
 
 export interface TimeSearchQuery extends Omit<SearchQuery, 'below'> {
   /** Whether a message must have a link. */
@@ -54,28 +55,38 @@ export function* searchByTime(
   const indexes = access === null ? yield* reader.conversations() : [access.conversation.index];
 
   // The list may change during a yield, so it is copied.
-  const spans = new Map<ConversationIndex, Span>();
+  const spans: (readonly [ConversationIndex, Span])[] = [];
   for (const index of indexes.slice()) {
-    while (reader.turn.isOver()) yield;
-    countEntries(1);
-    const below = yield* readWithoutBlocking(reader.state, () => dividingId(reader, index, query.before));
-    const span = yield* readWithoutBlocking(reader.state, () =>
-      spanToSearch(reader, index, query.terms, below),
-    );
-    if (span !== null) spans.set(index, span);
+    for (const run of runsOf(reader.state, index)) {
+      while (reader.turn.isOver()) yield;
+      countEntries(1);
+      const below = yield* readWithoutBlocking(reader.state, () =>
+        dividingId(reader, index, run, query.before),
+      );
+      const span = yield* readWithoutBlocking(reader.state, () =>
+        spanToSearch(reader, index, run, query.terms, below),
+      );
+      if (span !== null) spans.push([index, span]);
+    }
   }
 
   return yield* new TimeScan(reader, query).page(yield* NewestLines.within(reader, spans));
 }
 
-/** The ID that divides a conversation at a position. The lines below it are those before the position. */
-function dividingId(reader: MessageReader, index: ConversationIndex, position: TimePosition | null): number {
-  if (position === null || reader.state.conversations.lines.latestMs(index) < position.wallTimeMs)
-    return Infinity;
+/** The ID that divides a run at a position. The lines below it are those before the position. */
+function dividingId(
+  reader: MessageReader,
+  index: ConversationIndex,
+  run: Run,
+  position: TimePosition | null,
+): number {
+  if (position === null) return Infinity;
+  const isLastRun = run.below === Infinity;
+  if (isLastRun && reader.state.conversations.lines.latestMs(index) < position.wallTimeMs) return Infinity;
 
-  // Times strictly increase within a conversation, so only this line can have the position's time.
+  // Times strictly increase within a run, so only this line can have the position's time.
   // If it has, the lower ID comes first.
-  const id = reader.firstSince(index, position.wallTimeMs);
+  const id = reader.firstSince(index, position.wallTimeMs, run);
   const isBefore = id < position.id && reader.timeOf(messageId(id)) === position.wallTimeMs;
   return isBefore ? id + 1 : id;
 }
@@ -183,8 +194,8 @@ class TimeScan {
   }
 
   /**
-   * Whether more than a page of newer matches is known. The rest of the line's conversation is older still,
-   * so it is added to `passed`.
+   * Whether more than a page of newer matches is known. The round's remaining lines of this conversation are
+   * older still, so it is added to `passed`.
    */
   #isTooOld(id: MessageId, passed: Set<ConversationIndex>): boolean {
     const oldestKept = this.#matches[budgets.foundLines];

@@ -19,6 +19,7 @@ import type { Line } from './conversation-types.ts';
 import { mergeConversationIds, takeIds, type Span } from './merge-line-ids.ts';
 import { readWithoutBlocking, type MessageReader } from './message-reader.ts';
 import { accessByName } from './room-views.ts';
+import { runsOf, type Run } from '../state/time-runs.ts';
 
 export interface SearchQuery {
   readonly terms: SearchTerms;
@@ -117,30 +118,39 @@ function* linesToSearch(
 ): Pausing<Iterator<MessageId>> {
   // A span with dates may need the disk, so all spans are found before the merge. The list may change during
   // a yield, so it is copied.
-  const spans = new Map<ConversationIndex, Span | null>();
+  const spans = new Map<ConversationIndex, Span>();
   for (const index of indexes.slice()) {
-    while (reader.turn.isOver()) yield;
-    countEntries(1);
-    const span = yield* readWithoutBlocking(reader.state, () => spanToSearch(reader, index, terms, below));
-    spans.set(index, span);
+    for (const run of runsOf(reader.state, index)) {
+      while (reader.turn.isOver()) yield;
+      countEntries(1);
+      const span = yield* readWithoutBlocking(reader.state, () =>
+        spanToSearch(reader, index, run, terms, below),
+      );
+      // One span covers those of all runs. The `Matcher` rejects the lines between them by their times.
+      if (span !== null)
+        spans.set(index, { first: spans.get(index)?.first ?? span.first, below: span.below });
+    }
   }
 
   return yield* mergeConversationIds(reader, indexes, 'before', (it) => spans.get(it) ?? null);
 }
 
-/** The lines of a conversation that the reader may read and the query covers. Null if there are none. */
+/** The lines of one run of a conversation that the reader may read and the query covers; null if none. */
 export function spanToSearch(
   reader: MessageReader,
   index: ConversationIndex,
+  run: Run,
   { sinceMs, untilMs }: SearchTerms,
   below: number,
 ): Span | null {
   const access = reader.accessTo(index);
   if (access === null) return null;
-  return {
-    first: Math.max(access.readsFrom, sinceMs === 0 ? 0 : reader.firstSince(index, sinceMs)),
-    below: Math.min(below, untilMs === Infinity ? Infinity : reader.firstSince(index, untilMs)),
+
+  const span = {
+    first: Math.max(access.readsFrom, sinceMs === 0 ? run.first : reader.firstSince(index, sinceMs, run)),
+    below: Math.min(below, untilMs === Infinity ? run.below : reader.firstSince(index, untilMs, run)),
   };
+  return span.first < span.below ? span : null;
 }
 
 /** Takes the next lines to check. Those on disk are preselected by one word, and loaded. */
@@ -178,8 +188,11 @@ export class Matcher {
    */
   readonly #unknownNames: readonly string[];
   readonly #needsLink: boolean;
+  readonly #period: Pick<SearchTerms, 'sinceMs' | 'untilMs'>;
 
-  constructor(reader: MessageReader, { words, from, hasFile }: SearchTerms, { hasLink = false } = {}) {
+  constructor(reader: MessageReader, terms: SearchTerms, { hasLink = false } = {}) {
+    const { words, from, hasFile } = terms;
+    this.#period = terms;
     this.#needsLink = hasLink;
     this.#reader = reader;
     this.#words = [...words.toSorted((a, b) => b.length - a.length), ...(hasFile ? [HAS_FILE] : [])];
@@ -230,6 +243,7 @@ export class Matcher {
 
     const line = yield* readWithoutBlocking(this.#reader.state, () => this.#reader.line(id));
     if (line === null) return null;
+    if (line.wallTimeMs < this.#period.sinceMs || line.wallTimeMs >= this.#period.untilMs) return null;
 
     // Check the filter `from:`.
     const names = line.isAuthorGone ? this.#unknownNames : this.#from;

@@ -84,9 +84,8 @@ export const conversationBugs: readonly Mutant[] = [
     breaks:
       'Two messages of a conversation can get the same timestamp, so a client that pages by time misses one.',
     file: 'src/chat/state/changes/lines.ts',
-    find: 'Math.max(atMs + offsetMs, latestMs + 1, 0);',
-    replace: 'Math.max(atMs + offsetMs, latestMs, 0);',
-    heldBy: HISTORY_AND_DEVICES_TEST,
+    find: 'Math.max(nowMs, latestMs + 1)',
+    replace: 'Math.max(nowMs, latestMs)',
   },
   {
     name: 'device-begins-after-the-mailbox',

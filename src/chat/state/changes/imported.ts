@@ -1,8 +1,8 @@
 /*
  * The functions that store and remove history that is imported from another chat's export, and that find
  * where an interrupted import resumes. A "line" is a message or event in a conversation. An import identifies
- * lines by their times, which strictly increase within a conversation. A conversation's `shownFrom` is the
- * first ID after its imported lines.
+ * lines by their times, which strictly increase among a conversation's imported lines. Its `shownFrom` is
+ * the first ID after its imported lines.
  *
  * An export knows no IDs of this chat, so a reply names its parent by the parent's time (`answersMs`). The
  * stored line names it by its ID (`about`).
@@ -42,6 +42,7 @@ import { FLAG, type LineKind } from '../messages/message-codec.ts';
 import { markDevicesDirty } from '../presence.ts';
 import { unpin } from '../retention.ts';
 import { markStale } from '../stale-lines.ts';
+import { firstLineSince } from '../time-runs.ts';
 
 /** The `answersMs` of a line that has no parent. */
 const NOT_A_REPLY = 0;
@@ -263,31 +264,6 @@ export function removeImported(
 function lineAt(state: ChatState, index: ConversationIndex, wallTimeMs: number): MessageIdOrNone {
   const id = firstLineSince(state, index, wallTimeMs);
   return state.messages.line(messageId(id))?.wallTimeMs === wallTimeMs ? messageId(id) : NO_MESSAGE;
-}
-
-/**
- * Finds the first line written at this time or later. Returns an ID above all others if there is none. It is
- * a binary search over IDs; since IDs have gaps, each step probes the conversation's first line at or after
- * the midpoint.
- */
-export function firstLineSince(state: ChatState, index: ConversationIndex, wallTimeMs: number): number {
-  const aboveAll = state.messages.length + 1;
-  const lines = state.conversations.lines.of(index);
-  const firstFrom = (id: number): MessageId | undefined => lines.after(id - 1, 1)[0];
-
-  // The lines below `low` are earlier than the time, and those from `high` on are not.
-  let low = lines.first ?? aboveAll;
-  let high = aboveAll;
-  while (low < high) {
-    const middle = Math.floor((low + high) / 2);
-    const id = firstFrom(middle);
-    const isEarlier =
-      id !== undefined && id < high && (state.messages.line(id)?.wallTimeMs ?? 0) < wallTimeMs;
-    if (isEarlier) low = id + 1;
-    else high = middle;
-  }
-
-  return firstFrom(high) ?? aboveAll;
 }
 
 /** Makes devices start after the imported lines. Read marks that were at the old end move to the new end. */

@@ -31,6 +31,9 @@ import {
 import { indexAbove } from '../containers/message-lists.ts';
 import type { ChatState } from '../chat-state.ts';
 import type { LineHead, LineKind } from '../messages/message-codec.ts';
+import { clampTime } from '../clamp-time.ts';
+import { MAX_LEAD_MS, MAX_SETBACKS } from '../time-runs.ts';
+import { VERSION_WITH } from '../../version-table.ts';
 
 /**
  * The header of the line that `addLine` is storing. One object is reused for all lines, because it is written
@@ -63,14 +66,18 @@ export interface NewLine {
 }
 
 /**
- * The time of a new line. It is cluster time (`atMs`) converted to wall-clock time by `offsetMs`, and always
- * later than `latestMs`, the time of the conversation's previous line.
+ * The time of a new line. It is cluster time (`atMs`) converted to wall-clock time by `offsetMs`. It is later
+ * than `latestMs`, the time of the conversation's previous line, unless a wrong clock dated that line.
  */
-export const timeOfLine = (
-  { conversations, atMs }: ChatState,
+export function timeOfLine(
+  state: ChatState,
   latestMs: number,
-  offsetMs = conversations.offsetMs,
-): number => Math.max(atMs + offsetMs, latestMs + 1, 0);
+  offsetMs = state.conversations.offsetMs,
+): number {
+  const nowMs = Math.max(state.atMs + offsetMs, 0);
+  const isSetback = latestMs > nowMs + MAX_LEAD_MS && state.rules >= VERSION_WITH.correctedClocks;
+  return clampTime(state, isSetback ? nowMs : Math.max(nowMs, latestMs + 1));
+}
 
 /**
  * Adds a line, and returns its ID, or null if there is no such conversation. A `waiting` line has not reached
@@ -87,7 +94,9 @@ export function addLine(
   if (!lines.isOpen(index)) return null;
 
   const id = state.nextMessage;
-  const wallTimeMs = timeOfLine(state, lines.latestMs(index));
+  const latestMs = lines.latestMs(index);
+  const wallTimeMs = timeOfLine(state, latestMs);
+  if (wallTimeMs < latestMs) recordSetback(state, index, id);
 
   head.kind = kind;
   head.conversation = index;
@@ -302,6 +311,13 @@ export function alterConversation(
   alter(conversation);
   state.conversations.indexOwner(conversation);
   state.hash.add(conversationFact(conversation));
+}
+
+/** Records that this line is dated before the one that it follows. */
+function recordSetback(state: ChatState, index: ConversationIndex, id: MessageId): void {
+  alterConversation(state, index, (it) => {
+    it.setbacks = [...(it.setbacks ?? []), id].slice(-MAX_SETBACKS);
+  });
 }
 
 /** Records the first message of the current hour, so that retention can convert days to message IDs. */

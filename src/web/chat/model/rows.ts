@@ -113,7 +113,7 @@ function belongsToRow(last: WholeLine, line: WholeLine, isAdjacent: boolean): bo
   // Only a picture has a width.
   const arePictures = last.file.width !== null && line.file.width !== null;
   const withinMs = isAdjacent && arePictures ? GROUPING_MS : ONE_MESSAGE_MS;
-  return line.about === last.about && Date.parse(line.time) - Date.parse(last.time) < withinMs;
+  return line.about === last.about && Math.abs(Date.parse(line.time) - Date.parse(last.time)) < withinMs;
 }
 
 /** Where the title of an alert from Alertmanager or Grafana begins. */
@@ -131,7 +131,7 @@ export const continuesGroup = (before: ConversationLine | undefined, from: strin
   before !== undefined &&
   isText(before) &&
   keyOf(before.from) === keyOf(from) &&
-  atMs - Date.parse(before.time) < GROUPING_MS;
+  Math.abs(atMs - Date.parse(before.time)) < GROUPING_MS;
 
 /**
  * Whether a line begins a bot's post. Each post shows its author and time, because an alert of several lines
@@ -148,7 +148,10 @@ const bytesOf = (text: string): number => new TextEncoder().encode(text).length;
 
 /** Whether a line is a further file of the post above it, or a further part of its long text. */
 function continuesPost(before: ConversationLine, line: ConversationLine): boolean {
-  if (line.about !== before.about || Date.parse(line.time) - Date.parse(before.time) >= ONE_MESSAGE_MS)
+  if (
+    line.about !== before.about ||
+    Math.abs(Date.parse(line.time) - Date.parse(before.time)) >= ONE_MESSAGE_MS
+  )
     return false;
   if (line.file?.caption === '') return true;
 
