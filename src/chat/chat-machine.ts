@@ -11,7 +11,9 @@
 import { countEntries } from '../base/work.ts';
 import type { CommittedCommand, IncarnationChange, StateMachine, StateRestore } from '../base/ordered-log.ts';
 import { decodeCommand, decodeGenesis } from './command-codec.ts';
-import type { ClientRequest } from './rules/command.ts';
+import { applyAndCharge } from './rules/charges.ts';
+import { sourceOf, type ClientRequest } from './rules/command.ts';
+import { payerOf } from './space-check.ts';
 import { replayResult, RULES, UnknownRulesError, type Rules } from './versions.ts';
 import { sharedSettingChange } from './operator/settings.ts';
 import {
@@ -51,6 +53,7 @@ import type { WhenFull } from './state/when-full.ts';
 import { isPing, type Greeting } from './views/pings.ts';
 import { currentClient, markReadersDirty } from './state/presence.ts';
 import { accountWithId } from './state/people.ts';
+import { refusesWhenFull } from './state/when-full.ts';
 
 interface ChatMachineOptions {
   /** Every version of the rules, oldest first. */
@@ -229,9 +232,15 @@ export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
 
     state.atMs = clusterTimeMs;
     const decide = this.#rulesOf(state.rules);
-    const { result, changes } = decide(state, { node, number: decoded.connection }, decoded);
+    const at = { node, number: decoded.connection };
+    const { result, changes } = decide(state, at, decoded);
 
-    for (const change of changes) applyChange(state, change);
+    if (refusesWhenFull(state)) {
+      const payer = payerOf(state, sourceOf(state, at, null), decoded.body);
+      applyAndCharge(state, payer, changes);
+    } else {
+      for (const change of changes) applyChange(state, change);
+    }
     state.presence.flush(state);
 
     // Keep the message's time on both clocks, so that `wallTimeAt` can convert between them.

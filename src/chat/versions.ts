@@ -22,6 +22,8 @@ import {
   isFullOfBytes,
   refuseIfReserveFull,
 } from './rules/limits.ts';
+import { isUnstoredFailure, maxOutstanding } from './rules/client-space.ts';
+import { withinSpace } from './space-check.ts';
 import { hideRoomInRefusal } from './rules/rooms.ts';
 import type { ChatState } from './state/chat-state.ts';
 import type { ConnectionRef, Client, StoredResult } from './state/records.ts';
@@ -56,8 +58,9 @@ export function rulesOfVersion(version: number): Rules {
     const rule = command.rules.find(({ sinceVersion }) => sinceVersion <= version)?.decide;
     if (rule === undefined) continue;
 
+    const checkedRule = version >= VERSION_WITH.whenFull ? checkSpace(rule) : rule;
     const hidesRooms = version >= VERSION_WITH.hiddenRooms;
-    const decide = withSenderChecks(command, hidesRooms ? hidePrivateRooms(rule) : rule);
+    const decide = withSenderChecks(command, hidesRooms ? hidePrivateRooms(checkedRule) : checkedRule);
     deciders.set(command.kind, rejectNewerFields(command, version, decide));
   }
 
@@ -82,6 +85,12 @@ function rejectNewerFields({ extensions }: Command, version: number, decide: Dec
  * `withSenderChecks` passes that argument `as never`.
  */
 type AnyRule = Rule<'account' & 'anyone' & 'connection' & 'node', unknown>;
+
+/** Wraps a rule so that it stores only what there is space for, under `whenFull=refuse`. */
+const checkSpace =
+  (rule: AnyRule): AnyRule =>
+  (state, caller, body, source) =>
+    withinSpace(state, source, body as CommandBody, rule(state, caller, body, source));
 
 /** Wraps a rule so that its refusals do not reveal hidden rooms. */
 const hidePrivateRooms =
@@ -215,13 +224,15 @@ function decideOnce(
   }
 
   // A client may use only `limit` numbers from its floor on, which bounds the results that are stored for it.
-  const limit = state.limits.outstandingPerClient;
+  const limit = maxOutstanding(state, client);
   if (number >= client.floor + limit) return changeNothing({ kind: 'too-many-outstanding', limit });
 
-  const { result, changes } = decide();
+  const decision = decide();
+  const { result, changes } = decision;
   // These two results are not stored, so that the client can retry with the same number. `check-again` makes
   // the node check the password again, and a full state may have space later.
   if (result.kind === 'check-again' || isFullOfBytes(result)) return changeNothing(result);
+  if (isUnstoredFailure(state, client, decision)) return decision;
 
   // Storing the result takes memory, for which a reserve above the byte limit exists. If that is used up too,
   // only a command that frees space is accepted.

@@ -9,6 +9,7 @@ import type { ChatState } from '../../src/chat/state/chat-state.ts';
 import { fileLimits } from '../../src/chat/state/message-metadata.ts';
 import { isProtected } from '../../src/chat/state/pinned-lines.ts';
 import { needsTrimming } from '../../src/chat/state/retention.ts';
+import { refusesWhenFull } from '../../src/chat/state/when-full.ts';
 
 const HOUR_MS = 3_600_000;
 const MAX_UPKEEP_ROUNDS = 2_000;
@@ -42,6 +43,7 @@ export class LimitChecker {
   readonly #usedBefore = new Map<string, number>();
   /** The cluster time at which each line was added, by its ID. */
   readonly #addedMs: number[] = [];
+  #trimmedTo = 0;
 
   /** `reached` gets a situation such as `at rooms` or `above historyLines` for each limit that mattered. */
   constructor(state: ChatState, reached: Set<string>) {
@@ -52,6 +54,11 @@ export class LimitChecker {
   /** Asserts that nothing has grown beyond its limit. Call it after each command. */
   checkGrowth(command: string): void {
     while (this.#addedMs.length <= this.#state.lastMessage) this.#addedMs.push(this.#state.atMs);
+
+    // When expiry restarts, the lines that it had passed count as part of the oldest recorded hour.
+    const { trimmedTo, hours } = this.#state.conversations;
+    if (trimmedTo < this.#trimmedTo) this.#addedMs.fill(hours[0]!.hour * HOUR_MS, 0, this.#trimmedTo + 1);
+    this.#trimmedTo = trimmedTo;
 
     for (const usage of this.#limitsOnGrowth()) {
       const { limit, of, used, max } = usage;
@@ -99,6 +106,7 @@ export class LimitChecker {
     const state = this.#state;
     const { conversations, messages } = state;
     const { historyLines, historyDays } = conversations.limits;
+    const deletesBySize = !refusesWhenFull(state);
     let allDeletable = 0;
 
     for (const { index: of } of conversations.table.values()) {
@@ -112,13 +120,14 @@ export class LimitChecker {
       if (oldest === undefined) continue;
 
       allDeletable += deletable.length;
-      if (oldest === unpinned[0])
+      if (oldest === unpinned[0] && deletesBySize)
         yield { limit: 'historyLines', of, used: unpinned.length, max: historyLines };
 
       const hours = Math.floor(state.atMs / HOUR_MS) - Math.floor(this.#addedMs[oldest]! / HOUR_MS);
       yield { limit: 'historyDays', of, used: hours / 24, max: historyDays };
     }
 
+    if (!deletesBySize) return;
     const fileBytes = [...state.messageMetadata.values()].reduce(
       (sum, { file }) => sum + (file?.bytes ?? 0),
       0,

@@ -103,6 +103,7 @@ const THEMES: readonly Theme[] = [
     configure: 1,
   },
   { send: 12, file: 3, delivered: 1, configure: 1, 'limit-chat': 1, 'limit-files': 1 },
+  { send: 10, file: 6, erase: 2, pin: 1, unpin: 1, 'when-full': 2, 'limit-chat': 1, 'limit-files': 1 },
 ];
 /** These give the commands of every theme something to work on. */
 const BASICS: readonly CommandKind[] = ['send', 'send', 'found', 'join'];

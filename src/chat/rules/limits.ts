@@ -2,6 +2,8 @@
  * The checks that keep the chat within its limits. The first part guards the cluster-wide limits on memory
  * and stored lines. The second part has the quotas, which stop one account from using up a shared resource:
  * undelivered messages, rooms and group conversations.
+ *
+ * Under `whenFull=refuse`, the checks of memory and lines in this file pass, and `space.ts` decides instead.
  */
 
 import type { Change } from '../state/changes/change.ts';
@@ -12,12 +14,13 @@ import type { AccountIndex } from '../ids.ts';
 import type { Account } from '../state/records.ts';
 import { needsTrimming } from '../state/retention.ts';
 import { VERSION_WITH } from '../version-table.ts';
+import { refusesWhenFull } from '../state/when-full.ts';
 
 /**
  * The fraction by which the state may exceed its limit, so that commands that free space can still store
  * their connections, logins and results.
  */
-const RESERVE = 1 / 8;
+export const RESERVE = 1 / 8;
 
 /**
  * The fraction by which the state may exceed a limit while it has history, which is the lines that no
@@ -64,8 +67,10 @@ const spaceInMailbox = ({ limits }: ChatState, { mailbox, outstanding }: Readonl
   limits.mailboxMessages - mailbox.size - outstanding;
 
 /** Whether there is space below this limit, or will be once history has been removed. */
-function hasSpace({ conversations }: ChatState, amount: number, limit: number): boolean {
-  const { history } = conversations;
+function hasSpace(state: ChatState, amount: number, limit: number): boolean {
+  if (refusesWhenFull(state)) return true;
+
+  const { history } = state.conversations;
   return amount < limit || (history.messages > 0 && amount < limit * (1 + HISTORY_OVERSHOOT));
 }
 
@@ -74,8 +79,11 @@ function hasSpace({ conversations }: ChatState, amount: number, limit: number): 
  * space.
  */
 export function refuseIfReserveFull(state: ChatState): Decision<never> | null {
-  return state.limitedBytes < state.limits.stateBytes * (1 + RESERVE) ? null : byteLimitRefusal(state);
+  return !refusesWhenFull(state) && isReserveUsedUp(state) ? byteLimitRefusal(state) : null;
 }
+
+export const isReserveUsedUp = ({ limitedBytes, limits }: ChatState): boolean =>
+  limitedBytes >= limits.stateBytes * (1 + RESERVE);
 
 /** Whether these changes free more space than storing their result takes. */
 export const freesSpace = (changes: readonly Change[]): boolean =>
@@ -119,6 +127,9 @@ export function checkUnreadQuota(
   const leftInMailbox = spaceInMailbox(state, recipient);
   if (isUsedUp(unread, quota(leftInMailbox, limits.mailboxMessages, MAILBOX_FACTOR)))
     return refuse('unread-by', recipient.name, unread);
+
+  // The next quota shrinks as the chat fills, so under `refuse` a flood would use up everybody's.
+  if (refusesWhenFull(state)) return null;
 
   // History counts as free space here, because it is removed when space is needed.
   const { history } = conversations;

@@ -20,6 +20,7 @@ import { basic } from '../schema/layout.ts';
 import { nameKey, type Person } from '../state/people.ts';
 import { isSsoExpired, providerOf } from '../state/login-and-mail.ts';
 import { oldestClients } from '../state/presence.ts';
+import { maxClientsOfAccount, maxUnboundClients } from './client-space.ts';
 
 /**
  * The changes that log the connection, or its client, in as this account, which may be about to be created.
@@ -311,7 +312,7 @@ function evictAccountClients(
 
   const boundClients = state.accounts.get(account)?.clients ?? [];
   // The 1 is the client that is logging in.
-  const excess = boundClients.length + 1 - state.limits.clientsPerAccount;
+  const excess = boundClients.length + 1 - maxClientsOfAccount(state, boundClients.length);
   const evicted = oldestClients(state, boundClients, excess);
   if (evicted.length === 0) return [];
 
@@ -328,9 +329,9 @@ export function evictUnboundClients(
   count: number,
   loggingIn: ClientKey | null,
 ): readonly Change[] {
-  const { unboundClients, limits } = state;
+  const { unboundClients } = state;
   const isAboutToBind = loggingIn !== null && unboundClients.has(loggingIn);
-  const excess = unboundClients.size - (isAboutToBind ? 1 : 0) + count - limits.clientsWithoutAccount;
+  const excess = unboundClients.size - (isAboutToBind ? 1 : 0) + count - maxUnboundClients(state);
   if (excess <= 0) return [];
 
   const others = isAboutToBind ? [...unboundClients].filter((key) => key !== loggingIn) : unboundClients;

@@ -62,6 +62,7 @@ import { LeftRooms } from './left-rooms.ts';
 import { MAX_EXEMPT_FACTOR } from './retention.ts';
 import { NewWebhooks } from './new-webhooks.ts';
 import { PendingPosts } from './pending-posts.ts';
+import { Charge, chargeKey } from './space.ts';
 import { SpentUploads } from './spent-uploads.ts';
 import { Hook, HookRoom, Setting, Subscription, hookRoomKey } from './settings-and-hooks.ts';
 import { Level, blockFact, conversationFact, levelKey, membershipFact } from './conversation.ts';
@@ -167,6 +168,9 @@ export class ChatState {
   readonly leftRooms = this.tables.ownedByAccount(LeftRooms);
   readonly spentUploads = new SpentUploads(this.tables);
   readonly pendingPosts = new PendingPosts(this.tables);
+  /** What each user has taken of the last eighth of a limit. */
+  readonly charges = this.tables.of(Charge, (it) => chargeKey(it));
+  readonly chargesByCounter = this.charges.indexedBy((it) => it.counter);
   /** Derived: who is online. */
   readonly presence = new Presence();
   /** Derived: how many devices are logged in, all accounts together. */

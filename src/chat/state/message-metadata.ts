@@ -33,6 +33,7 @@ import { FileCopies } from './file-copies.ts';
 import type { Share } from './shares.ts';
 import { markStale } from './stale-lines.ts';
 import { IdList } from './containers/message-lists.ts';
+import { refusesWhenFull } from './when-full.ts';
 
 /**
  * The accounts that chose an emoji. Equivalent to `list(withMemoryCost(16, account))`, but hashed in one
@@ -271,7 +272,7 @@ export function setFileLimits({ settings }: ChatState, { limits }: { limits: Fil
 }
 
 export const hasTooManyFiles = (state: ChatState): boolean =>
-  state.files.bytes > 0 && state.files.bytes > fileLimits(state).inAll;
+  !refusesWhenFull(state) && state.files.bytes > 0 && state.files.bytes > fileLimits(state).inAll;
 
 /**
  * Removes the oldest files until all files together, and those of `share`, are within their limits. Their
@@ -279,6 +280,8 @@ export const hasTooManyFiles = (state: ChatState): boolean =>
  * @param share the share that has just gained a file; null to enforce only the limit for all files.
  */
 export function evictFiles(state: ChatState, { share }: { share: Share | null }): void {
+  if (refusesWhenFull(state)) return;
+
   const limits = fileLimits(state);
   for (let drops = 0; drops < MAX_EVICTIONS; drops++) {
     const oldest = nextToEvict(state, share, limits);

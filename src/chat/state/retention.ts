@@ -2,7 +2,7 @@
  * Removes old history, which is the stored lines (messages and events) that are not waiting for their
  * recipient. Lines go when they are older than the retention period, when their conversation is too long or
  * has ended, or when history takes too much of the cluster's limits. Each command does a bounded part of the
- * work, and the next one continues it.
+ * work, and the next one continues it. Under `whenFull=refuse`, no line goes because of a size.
  *
  * Up to the ID `trimmedTo`, all received messages have been removed; the others are removed once they are
  * received. Pinned messages stay until they are unpinned. A message's age is derived from the recorded first
@@ -23,6 +23,7 @@ import { VERSION_WITH } from '../version-table.ts';
 import type { ChatState } from './chat-state.ts';
 import type { ShareUsage } from './share-usage.ts';
 import { accountOfShare, isWebhookShare, type Share } from './shares.ts';
+import { refusesWhenFull } from './when-full.ts';
 
 const HOURS_A_DAY = 24;
 /**
@@ -115,11 +116,32 @@ function lastExpiredId({ conversations, messages, atMs }: ChatState): number {
   return firstKeptHour === undefined ? messages.length : firstKeptHour.first - 1;
 }
 
+/**
+ * Forgets how far history has been removed. A pinned or waiting line behind `trimmedTo` would otherwise go as
+ * soon as it is unpinned or received, although the limit that passed it no longer applies.
+ *
+ * The hours of such lines are forgotten. They count as part of the oldest recorded hour from now on, so they
+ * can expire late, but never early.
+ */
+export function restartExpiry({ conversations, hash }: ChatState): void {
+  conversations.floodMarks = undefined;
+  conversations.webhookFloodMarks = undefined;
+
+  const [oldest] = conversations.hours;
+  if (oldest === undefined) return;
+
+  const extended = { ...oldest, first: messageId(conversations.firstLine) };
+  hash.remove(Hour.fact(oldest));
+  hash.add(Hour.fact(extended));
+  conversations.hours = conversations.hours.with(0, extended);
+  conversations.trimmedTo = extended.first - 1;
+}
+
 /** Which limit history exceeds; null: none. */
 function exceededLimit(state: ChatState): LimitKind | null {
   const { conversations, limits } = state;
   const { messages, bytes } = conversations.history;
-  if (messages === 0) return null;
+  if (messages === 0 || refusesWhenFull(state)) return null;
   if (messages > limits.storedMessages * HISTORY_SHARE || isNearMessageLimit(state)) return 'messages';
 
   const limitedBytes = bytes - state.exemptBytes;

@@ -9,11 +9,3 @@ export type WhenFull = ValueOf<typeof whenFull>;
 /** Never true before version 9 of the rules, which has the command that sets the mode. */
 export const refusesWhenFull = ({ conversations }: Pick<ChatState, 'conversations'>): boolean =>
   conversations.whenFull === 'refuse';
-
-export function setWhenFull(
-  { conversations, pendingChanges }: ChatState,
-  { mode }: { mode: WhenFull },
-): void {
-  conversations.whenFull = mode;
-  pendingChanges.historyLimits();
-}

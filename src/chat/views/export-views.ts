@@ -31,6 +31,7 @@ import { UPLOAD_KEY, fileLimits, isPinned, type MessageMetadata } from '../state
 import { isText, type StoredLine } from '../state/messages/message-codec.ts';
 import { roomEventIn, type RoomEvent } from '../text/room-events.ts';
 import { VERSION_WITH } from '../version-table.ts';
+import { refusesWhenFull } from '../state/when-full.ts';
 
 /** An account in an export. */
 export interface PersonForExport {
@@ -300,7 +301,8 @@ export class ExportViews {
       history: conversations.history.messages,
       fileBytes: this.#state.files.bytes,
       limits: {
-        historyLines,
+        // Under `refuse`, a conversation can be as long as the whole chat.
+        historyLines: refusesWhenFull(this.#state) ? Number.MAX_SAFE_INTEGER : historyLines,
         historyDays,
         storedMessages,
         stateBytes,

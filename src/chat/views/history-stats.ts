@@ -8,6 +8,7 @@ import { conversationIndex } from '../ids.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { HISTORY_SHARE, MAX_EXEMPT_FACTOR, NEARLY_FULL } from '../state/retention.ts';
 import { VERSION_WITH } from '../version-table.ts';
+import { refusesWhenFull } from '../state/when-full.ts';
 
 const HOURS_A_DAY = 24;
 /** Growth is the median over this many days, so that one import or flood does not count. */
@@ -51,6 +52,7 @@ export interface HistoryStats {
 export function historyStats(state: ChatState): HistoryStats {
   const { conversations, messages } = state;
   const { historyDays, historyLines } = conversations.limits;
+  const deletesBySize = !refusesWhenFull(state);
   const nowHour = Math.floor(state.atMs / HOUR_MS);
 
   /** The first message that is younger than this many days. */
@@ -68,7 +70,7 @@ export function historyStats(state: ChatState): HistoryStats {
   let displaced = 0;
   for (let at = 1; at <= conversations.createdCount; at++) {
     const index = conversationIndex(at);
-    if (conversations.lines.size(index) < historyLines) continue;
+    if (!deletesBySize || conversations.lines.size(index) < historyLines) continue;
     fullConversations += 1;
     displaced += conversations.lines.of(index).after(firstOfLastDay - 1, MAX_COUNTED - displaced).length;
   }
@@ -79,7 +81,7 @@ export function historyStats(state: ChatState): HistoryStats {
   // Without space left, every new line displaces an old one.
   const space = spaceLeft(state);
   const [addedInLastDay = 0] = addedByDay;
-  const displacedBySpace = space.linesLeft === 0 ? addedInLastDay : 0;
+  const displacedBySpace = deletesBySize && space.linesLeft === 0 ? addedInLastDay : 0;
 
   return {
     lines: conversations.history.messages,
@@ -104,6 +106,8 @@ function spaceLeft(state: ChatState): Pick<HistoryStats, 'linesLeft' | 'limitedB
   const { limits, messages, exemptBytes } = state;
   const { messages: lines, bytes } = state.conversations.history;
   const isMeasurable = lines >= MIN_LINES_TO_MEASURE;
+  // Under `refuse`, history has no share of its own, and the estimate ends where refusals can begin.
+  const historyShare = refusesWhenFull(state) ? NEARLY_FULL : HISTORY_SHARE;
   const isExempt = state.rules >= VERSION_WITH.historyOnDisk;
 
   // What one more line counts against the memory limit: `lineBytes` for itself, and `indexBytes` for its
@@ -113,17 +117,17 @@ function spaceLeft(state: ChatState): Pick<HistoryStats, 'linesLeft' | 'limitedB
   const indexBytes = isMeasurable ? messages.chunkBytes / messages.live : assumed.index;
 
   // History must fit into its share of the limit. The whole state, which includes the index, must fit too.
-  const freeForHistory = limits.stateBytes * HISTORY_SHARE - (bytes - exemptBytes);
+  const freeForHistory = limits.stateBytes * historyShare - (bytes - exemptBytes);
   const freeForState = limits.stateBytes * NEARLY_FULL - state.limitedBytes;
   const fitInMemory = Math.min(freeForHistory / lineBytes, freeForState / (lineBytes + indexBytes));
 
   const fitInCount = Math.min(
-    limits.storedMessages * HISTORY_SHARE - lines,
+    limits.storedMessages * historyShare - lines,
     limits.storedMessages * NEARLY_FULL - messages.live,
   );
 
   // In all, history may take the largest possible exemption plus its share of the limit.
-  const maxBytes = limits.stateBytes * (MAX_EXEMPT_FACTOR + HISTORY_SHARE);
+  const maxBytes = limits.stateBytes * (MAX_EXEMPT_FACTOR + historyShare);
   const fitInTextCap = (maxBytes - bytes) / (isMeasurable ? bytes / lines : USUAL_LINE_BYTES);
 
   const left = Math.floor(Math.min(fitInMemory, fitInTextCap, fitInCount));

@@ -7,6 +7,7 @@ import type { ChatLimits } from '../../../src/chat/state/records.ts';
 import type { ChatResult } from '../../../src/chat/state/result.ts';
 import { NEWEST, VERSION_WITH } from '../../../src/chat/version-table.ts';
 import type { InFlight } from '../../../src/chat/views/message-reader.ts';
+import { NEXT_RULES } from '../../support/next-rules.ts';
 import { NamedUsers } from '../conversations/named-users.ts';
 import { delivered, n1 } from '../harness.ts';
 import { copyOf } from '../snapshot/snapshot-helpers.ts';
@@ -121,7 +122,7 @@ export class RetentionChat extends NamedUsers {
   /** Continues on a replica that is restored from a snapshot. */
   restore(): void {
     const hash = this.machine.stateHash();
-    this.chat.machine = copyOf(this.chat.machine);
+    this.chat.machine = copyOf(this.chat.machine, NEXT_RULES);
     expect(this.machine.recomputeHash()).toBe(hash);
   }
 }

@@ -25,8 +25,8 @@ export const chatBoundBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks: 'A line limit that is lowered twice is not applied to the rooms that were shortened already.',
     file: 'src/chat/state/changes/settings.ts',
-    find: 'conversations.nextToShorten = 1;',
-    replace: 'conversations.nextToShorten ||= 1;',
+    find: 'historyLines) conversations.nextToShorten = 1;',
+    replace: 'historyLines) conversations.nextToShorten ||= 1;',
     heldBy: 'test/chat/bounds/batches.ci.test.ts',
   },
   {

@@ -9,7 +9,8 @@ import { conversationLimits } from '../../state/conversation.ts';
 import { optional, whole } from '../../schema/field.ts';
 import type { ChatState } from '../../state/chat-state.ts';
 import type { ChatLimits } from '../../state/records.ts';
-import { whenFull } from '../../state/when-full.ts';
+import { MAX_EXEMPT_FACTOR } from '../../state/retention.ts';
+import { refusesWhenFull, whenFull } from '../../state/when-full.ts';
 import { VERSION_WITH } from '../../version-table.ts';
 
 /** The highest value that an operator can give each limit, under the name that `conclave limits` uses. */
@@ -68,9 +69,17 @@ export const chooseWhenFull = defineInternalCommand('when-full', {
   }),
 });
 
+/**
+ * The lowest limit that the state fits into without a deletion. It can differ from the present usage, because
+ * the amount of text that is exempt from the limit is a multiple of it.
+ */
+const smallestMemoryLimit = ({ bytes, conversations }: ChatState): number =>
+  Math.max(bytes - conversations.history.lineBytes, bytes / (1 + MAX_EXEMPT_FACTOR));
+
 /** The current usage for each limit. */
 export const USAGE_BY_LIMIT = {
-  memoryMB: ({ limitedBytes }: ChatState): number => Math.ceil(limitedBytes / MIB),
+  memoryMB: (state: ChatState): number =>
+    Math.ceil((refusesWhenFull(state) ? smallestMemoryLimit(state) : state.limitedBytes) / MIB),
   storedMessages: ({ messages }: ChatState): number => messages.live,
   accounts: ({ accounts }: ChatState): number => accounts.size,
   /** The messages in the fullest mailbox, including those in flight (`outstanding`). */

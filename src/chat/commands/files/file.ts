@@ -34,6 +34,7 @@ import { NOT_A_REPLY, sendDirect } from '../messages/send.ts';
 import type { AccountIndex, MessageId } from '../../ids.ts';
 import { VERSION_WITH } from '../../version-table.ts';
 import { replyTo } from '../messages/reply.ts';
+import { refusesWhenFull } from '../../state/when-full.ts';
 
 /** The fraction by which files may exceed their limit until older ones have been removed. */
 const MAX_OVERSHOOT = 1 / 8;
@@ -128,8 +129,9 @@ function fileRefusal(state: ChatState, attachment: StoredFile): Decision<never> 
   if (attachment.bytes > limits.file)
     return refuse('file-too-large', attachment.name, Math.ceil(limits.file / MIB));
   if (fileWithId(state, attachment.id) !== null) return refuse('file-sent', attachment.name);
-  if (state.files.bytes > limits.inAll * (1 + MAX_OVERSHOOT)) return refuse('files-full', attachment.name);
-  return null;
+
+  const awaitsEviction = !refusesWhenFull(state) && state.files.bytes > limits.inAll * (1 + MAX_OVERSHOOT);
+  return awaitsEviction ? refuse('files-full', attachment.name) : null;
 }
 
 /** Sends a text to `#room`, or to the account with this name or ID. */

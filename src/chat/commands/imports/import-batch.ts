@@ -50,6 +50,7 @@ import { fileWithId } from '../../state/activity-marks-and-pictures.ts';
 import { HISTORY_SHARE, IMPORT_SHARE } from '../../state/retention.ts';
 import { VERSION_WITH } from '../../version-table.ts';
 import { groupName } from '../rooms/talk.ts';
+import { refusesWhenFull } from '../../state/when-full.ts';
 
 /** The owner of a room that has none yet, and the sender of a line whose author has no account. */
 const NO_ACCOUNT = accountIndex(0);
@@ -212,7 +213,7 @@ function appendLate(state: ChatState, origin: string, batch: BatchLines): Decisi
 
   const { historyLines } = conversations.limits;
   // Beyond the conversation's limit, its oldest lines are removed, and those might be native ones.
-  if (conversations.lines.size(conversation.index) + lines.length > historyLines)
+  if (!refusesWhenFull(state) && conversations.lines.size(conversation.index) + lines.length > historyLines)
     return changeNothing({ kind: 'full', what: 'messages', limit: historyLines });
 
   const stored = toStoredLines(state, batch);
@@ -396,7 +397,8 @@ function toStoredLines(
   const inThread = new Set(comments);
   const stored: ImportedLine[] = [];
   const files = new Set<string>();
-  let spaceForFiles = fileLimits(state).inAll - state.files.bytes;
+  // Under `refuse`, the batch keeps all its files, and is refused if they do not fit.
+  let spaceForFiles = refusesWhenFull(state) ? Infinity : fileLimits(state).inAll - state.files.bytes;
   let wallTimeMs = after;
 
   for (const { by: authorIndex, laterMs, answersBeforeMs, file, ...content } of lines) {

@@ -74,6 +74,7 @@ import {
   setHookRoom,
   setSubscription,
   dropSubscription,
+  setWhenFull,
 } from './settings.ts';
 import { setMetadata, setFileLimits, evictFiles, setPins } from '../message-metadata.ts';
 import { countNewWebhook } from '../new-webhooks.ts';
@@ -85,7 +86,6 @@ import { setLevel } from '../conversation.ts';
 import { setClock } from '../conversation-tables.ts';
 import { setPicture } from '../activity-marks-and-pictures.ts';
 import { unpin, trim } from '../retention.ts';
-import { setWhenFull } from '../when-full.ts';
 import type { ChatState } from '../chat-state.ts';
 
 /**

@@ -34,6 +34,7 @@ import type { LineHead, LineKind } from '../messages/message-codec.ts';
 import { clampTime } from '../clamp-time.ts';
 import { MAX_LEAD_MS, MAX_SETBACKS } from '../time-runs.ts';
 import { VERSION_WITH } from '../../version-table.ts';
+import { refusesWhenFull } from '../when-full.ts';
 
 /**
  * The header of the line that `addLine` is storing. One object is reused for all lines, because it is written
@@ -128,7 +129,7 @@ export function trimToLineLimit(
 ): 'longer' | 'short-enough' {
   const { lines } = state.conversations;
   // Checked first, because finding the protected lines may need the disk.
-  if (lines.size(index) <= limit) return 'short-enough';
+  if (lines.size(index) <= limit || refusesWhenFull(state)) return 'short-enough';
 
   const pinned = protectedLines(state, index);
   for (let dropped = 0; lines.size(index) > limit + pinned.length; dropped++) {

@@ -10,6 +10,8 @@ import type { ChatLimits } from '../records.ts';
 import { SHARED, type Hook, type HookRoom, type Setting, type Subscription } from '../settings-and-hooks.ts';
 import { TEAM_NAME } from '../team-name.ts';
 import { VERSION_WITH } from '../../version-table.ts';
+import { restartExpiry } from '../retention.ts';
+import { refusesWhenFull, type WhenFull } from '../when-full.ts';
 
 /**
  * Switches to a version of the rules (the code that decides commands). For each newly enabled feature, it
@@ -39,14 +41,25 @@ export function setRules(
   for (const { index } of state.accounts.values()) state.presence.markDirty(index);
 }
 
-export function setConversationLimits(
-  { conversations, pendingChanges }: ChatState,
-  { limits }: { limits: ConversationLimits },
-): void {
+export function setConversationLimits(state: ChatState, { limits }: { limits: ConversationLimits }): void {
+  const { conversations, pendingChanges } = state;
+  if (refusesWhenFull(state) && limits.historyDays > conversations.limits.historyDays) restartExpiry(state);
+
   // A lower line limit starts a pass that shortens every conversation, beginning with the first.
   if (limits.historyLines < conversations.limits.historyLines) conversations.nextToShorten = 1;
   conversations.limits = limits;
   pendingChanges.historyLimits();
+}
+
+export function setWhenFull(state: ChatState, { mode }: { mode: WhenFull }): void {
+  const { conversations, pendingChanges } = state;
+  if (mode === conversations.whenFull) return;
+  conversations.whenFull = mode;
+  pendingChanges.historyLimits();
+
+  if (mode === 'refuse') restartExpiry(state);
+  // Any conversation may have outgrown `historyLines` while that limit was not in force.
+  else conversations.nextToShorten = 1;
 }
 
 export function setLimits(state: ChatState, { limits }: { limits: ChatLimits }): void {
