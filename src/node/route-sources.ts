@@ -98,8 +98,8 @@ export function adminSource(parts: NodeParts, folder: RaftFolder, backupNotes: B
       views: () => replication.machine.people(),
       conversations: () => replication.machine.conversations(),
       operate: (operatorName, command, done) => {
-        // A purge (stored as `unsay`) or a deletion by date takes several commands, which this node prepares.
-        if (command.kind === 'unsay' || command.kind === 'delete-messages')
+        // A purge or a deletion by date takes several commands, which this node prepares.
+        if (command.kind === 'unsay' || command.kind === 'purge' || command.kind === 'delete-messages')
           startPurge(replication, operatorName, command, done);
         else service.nodeCommands.operate(operatorName, command, done);
       },

@@ -32,6 +32,7 @@ import { COMMAND_KINDS, themedSteps } from './themed-steps.ts';
 import { applyStep, type Step } from './random-log.ts';
 import { copyOf } from './snapshot/snapshot-helpers.ts';
 import { expectEqual } from '../support/expect-equal.ts';
+import { abandonedRoomsOf } from './cleanup-makers.ts';
 
 const SMALL_LIMITS = {
   mailboxMessages: 30,
@@ -68,8 +69,8 @@ function maybeCorrupted(chat: Chat, step: Step, random: Dice): CommittedCommand 
 }
 
 /**
- * Undoes all imports (`unbring`), deletes all accounts, and runs the incremental cleanup commands (`depart`
- * and `trim`) until nothing is left to do.
+ * Undoes all imports (`unbring`), deletes all accounts and abandoned rooms, and runs the incremental cleanup
+ * commands (`depart` and `trim`) until nothing is left to do.
  */
 function deleteAllAccounts(chat: Chat): void {
   const origins = chat.machine
@@ -88,6 +89,8 @@ function deleteAllAccounts(chat: Chat): void {
   chat.advanceTime(SPENT_FOR_MS + 60_000);
   for (let at = 0; at < SMALL_LIMITS.storedMessages; at += 1) {
     chat.do(NODE, { kind: 'depart' });
+    for (const number of abandonedRoomsOf(chat))
+      chat.do(NODE, { kind: 'operate', operator: 'root', command: { kind: 'delete-room', number } });
     chat.do(NODE, { kind: 'trim' });
   }
 }

@@ -18,6 +18,7 @@ import { n1, n2, type Chat, type TestConnection } from './harness.ts';
 import { KEYS, postMakers } from './post-makers.ts';
 import type { Step } from './random-log.ts';
 import { blocking } from './views/blocking-views.ts';
+import { cleanupMakers, drawPurgeStep } from './cleanup-makers.ts';
 
 type Random = ReturnType<typeof seededRandom>;
 type Fields<Union extends { readonly kind: string }, Kind> = Omit<
@@ -436,6 +437,7 @@ export class AllCommands {
         messages: this.#listOf(12, this.#message),
         mail: this.#listOf(2, () => ({ account: this.#account(), message: this.#message() })),
       }),
+      'purge-step': () => drawPurgeStep(this.#random, this.#account, this.#message),
       ...postMakers(this.#chat, this.#random, this.#text, this.#message),
       'end-push': this.#push,
       'sign-push': () => ({ key: pick('s1', 's2') }),
@@ -495,6 +497,7 @@ export class AllCommands {
         found: pick(0, 3),
       }),
       'delete-messages': () => ({ beforeMs: pick(0, START_MS, 2 * START_MS), found: pick(0, 3) }),
+      ...cleanupMakers(this.#chat, this.#random, this.#name, () => pick(...ROOMS)),
       export: named,
       'remove-picture': named,
       'grant-admin': named,

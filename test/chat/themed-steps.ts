@@ -102,6 +102,15 @@ const THEMES: readonly Theme[] = [
     'operate owner': 1,
     configure: 1,
   },
+  {
+    'when-full': 1,
+    send: 4,
+    join: 2,
+    leave: 8,
+    'operate restore-room': 2,
+    'operate delete-room': 1,
+    'purge-step': 1,
+  },
   { send: 12, file: 3, delivered: 1, configure: 1, 'limit-chat': 1, 'limit-files': 1 },
   { send: 10, file: 6, erase: 2, pin: 1, unpin: 1, 'when-full': 2, 'limit-chat': 1, 'limit-files': 1 },
 ];

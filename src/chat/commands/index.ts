@@ -98,6 +98,7 @@ import { upload } from './files/upload.ts';
 import { expireSsoLogins, ssoLogin } from './logins/sso-login.ts';
 import { welcome } from './accounts/welcome.ts';
 import { who } from './people/who.ts';
+import { purgeStep } from './administration/purge-step.ts';
 
 /**
  * Everything that users and clients can send, in the order of `help`. Commands go through the log, and
@@ -220,6 +221,7 @@ const INTERNAL = [
   chooseWhenFull,
   purgeMessages,
   deleteBefore,
+  purgeStep,
   post,
   editPost,
   endPush,

@@ -28,7 +28,9 @@ export const deletePerson = defineOperatorCommand('delete', {
     listOwnedRooms(
       `${subject} owned these rooms:`,
       ownedRooms,
-      ({ address, owner, ownerActive, hasEnded }) => {
+      ({ address, owner, ownerActive, hasEnded, abandonedNumber }) => {
+        if (abandonedNumber !== undefined)
+          return `${address} has no members left, and is kept. To restore it: npx --no conclave rooms restore ${abandonedNumber} NAME`;
         if (hasEnded) return `${address} is deleted, because it had no other members`;
         if (owner === null) return `${address} passes to another member shortly, if it has one`;
         if (ownerActive) return `${address} now belongs to ${owner}`;

@@ -40,10 +40,11 @@ import { revoke } from './revoke.ts';
 import { settings } from './settings.ts';
 import { unban } from './unban.ts';
 import { unhook } from './unhook.ts';
-import { purgeMessages } from './purge-messages.ts';
+import { purgeMessages, purgeAll } from './purge-messages.ts';
 import { welcome } from './welcome.ts';
 import { operatorResult, type ChatResult } from '../state/result.ts';
 import { auditChange } from '../rules/audit.ts';
+import { deleteRoom, restoreRoom } from './abandoned-rooms.ts';
 
 /**
  * All operator commands, in the order in which the command line lists them. The keys are their names in the
@@ -58,6 +59,7 @@ export const OPERATOR_COMMANDS = {
   delete: deletePerson,
   clear,
   unsay: purgeMessages,
+  purge: purgeAll,
   'remove-picture': removePicture,
   export: exportPerson,
   registration,
@@ -78,6 +80,8 @@ export const OPERATOR_COMMANDS = {
   'require-sso': requireSso,
   'delete-messages': deleteMessages,
   'invite-team': inviteTeam,
+  'restore-room': restoreRoom,
+  'delete-room': deleteRoom,
 } as const satisfies { readonly [Kind in AuditKind]: DeclaredOperatorCommand<Kind> };
 
 type Declarations = typeof OPERATOR_COMMANDS;

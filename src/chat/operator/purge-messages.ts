@@ -6,6 +6,8 @@ import { withRoomPrefix } from './hook.ts';
 import { withAccount, optionalText, defineOperatorCommand, time } from './operator-command.ts';
 import { operatorResult } from '../state/result.ts';
 import { VERSION_WITH } from '../version-table.ts';
+import { findAccount } from '../state/people.ts';
+import { messageCount } from './delete-messages.ts';
 
 /**
  * The operator command to purge an account's messages. Its stored kind is `unsay`. It
@@ -42,8 +44,40 @@ export const purgeMessages = defineOperatorCommand('unsay', {
     // The node replaces this with its count.
     found: 0,
   }),
-  formatReply: ({ subject, count }) =>
-    count === 0
+  formatReply: ({ subject, count, rules }) =>
+    (count === 0
       ? `Found no messages from ${subject} to delete.`
-      : `Deleted ${count === 1 ? '1 message' : `${count} messages`} from ${subject}.`,
+      : `Deleted ${count === 1 ? '1 message' : `${count} messages`} from ${subject}.`) +
+    (rules < VERSION_WITH.fullPurges
+      ? ''
+      : `\nTo delete all that the account stored, including reactions and webhooks: npx --no conclave users purge ${subject}`),
+});
+
+/**
+ * The operator command for a full purge (`rules/full-purges.ts`). It only writes the audit entry, and the
+ * node then submits the steps. The account may be deleted, so the node looks it up, and passes in `accounts`
+ * how many it has found.
+ */
+export const purgeAll = defineOperatorCommand('purge', {
+  sinceVersion: VERSION_WITH.fullPurges,
+  fields: { name: text, sinceMs: whole, accounts: whole },
+  decide(state, { name, sinceMs, accounts }) {
+    if (accounts === 0) return refuse('no-person', name);
+
+    const note = sinceMs === 0 ? '' : `since ${isoTime(sinceMs)}`;
+    return { subject: findAccount(state, name)?.name ?? name, note, changes: [] };
+  },
+
+  method: 'POST',
+  path: '/people/:name/purge',
+  usage: 'users purge <name>',
+  help: 'delete the messages, files, reactions, webhooks and unused rooms of an account, even a deleted one',
+  parameters: { since: time('only in the history since this date or time; webhooks and rooms then stay') },
+  returnsCount: true,
+  timeoutMs: 600_000,
+  toFields: ({ name, since }) => ({ name, sinceMs: since, accounts: 0 }),
+  formatReply: ({ subject, count }, { since }) =>
+    `Deleted ${messageCount(count)} from ${subject} and their webhooks. Their ` +
+    (since === 0 ? 'reactions, events, webhooks and unused rooms' : 'reactions and events in that period') +
+    ' are deleted too.',
 });

@@ -10,6 +10,8 @@ import { memberOf } from '../state/conversation.ts';
 import type { Account } from '../state/records.ts';
 import { VERSION_WITH } from '../version-table.ts';
 import { leaveChanges } from './rooms.ts';
+import { MAX_CHECKED_LINES } from './abandoned-rooms.ts';
+import { refusesWhenFull } from '../state/when-full.ts';
 
 type DeletedAccount = Pick<Account, 'index' | 'name'>;
 
@@ -21,6 +23,8 @@ const STEPS_FOR_ALL_ROOMS = 5;
  * visits all of them.
  */
 const MAX_MEMBERSHIPS_PER_STEP = 10_000;
+/** And once it may have read this many lines, to decide which rooms to keep as abandoned. */
+const MAX_LINES_PER_STEP = 1_000;
 
 /**
  * Removes the account from its first rooms, and records whether any remain. Before version 6 of the rules,
@@ -34,18 +38,23 @@ export function leaveSomeRooms(state: ChatState, deleted: DeletedAccount): reado
 
   let roomCount = 0;
   let membershipCount = 0;
+  let lineCount = 0;
   const changes: Change[] = [...endAllFollows(state, deleted)];
   // Sorted, because each departure adds a line and all replicas must agree on their order.
   for (const index of conversations.ascendingOf(deleted.index)) {
     const room = conversations.isPair(index) ? undefined : conversations.table.get(index);
     if (room?.kind !== 'room') continue;
 
-    const isStepFull = roomCount >= maxRooms || membershipCount >= MAX_MEMBERSHIPS_PER_STEP;
+    const isStepFull =
+      roomCount >= maxRooms || membershipCount >= MAX_MEMBERSHIPS_PER_STEP || lineCount >= MAX_LINES_PER_STEP;
     if (isInSteps && isStepFull)
       return [...changes, { kind: 'beginDeparture', account: deleted.index, name: deleted.name }];
 
     roomCount += 1;
     membershipCount += room.memberships.size;
+    const lines = refusesWhenFull(state) ? conversations.lines.size(index) : 0;
+    if (lines <= MAX_CHECKED_LINES) lineCount += lines;
+
     // A member leaves the room. An invitation or a ban is just dropped.
     if (memberOf(room, deleted.index) !== null) changes.push(...leaveChanges(state, room, deleted));
     else changes.push({ kind: 'setMembership', room: index, account: deleted.index, membership: null });

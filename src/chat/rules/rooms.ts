@@ -36,6 +36,8 @@ import { isRoomVisible } from '../state/conversation-tables.ts';
 import { hooksOfRoom, type Hook } from '../state/settings-and-hooks.ts';
 import { VERSION_WITH } from '../version-table.ts';
 import { GROUPS_PER_ROOM } from './limits.ts';
+import { mayHaveMessagesOfOthers } from './abandoned-rooms.ts';
+import { refusesWhenFull } from '../state/when-full.ts';
 
 type ReadonlyAccount = Readonly<Account>;
 
@@ -106,7 +108,7 @@ export const addMember = (
 /**
  * The changes for a member who leaves. The line about it is added first, so that this member still receives
  * it. If the owner leaves, the room passes to the room operator who has been there longest, or without one to
- * the member who has. If only webhook bots remain, they are removed, and the room is deleted.
+ * the member who has. If only webhook bots remain, they are removed, and the room is deleted or abandoned.
  * @param membership the account's record afterwards, such as a ban; null for none.
  * @param removedBy the name of the user who removed the member; null if they left by themselves.
  */
@@ -127,7 +129,12 @@ export function leaveChanges(
 
   const remainingMembers = room.members - 1;
   const bots = hooksOfRoom(state, room.index).filter(({ account }) => account !== member.index);
-  if (bots.length === remainingMembers) changes.push(...bots.map(removalOf));
+  if (bots.length !== remainingMembers) return changes;
+
+  // The last user is leaving. If that abandons the room, it is kept only for the messages of others.
+  changes.push(...bots.map(removalOf));
+  if (refusesWhenFull(state) && !mayHaveMessagesOfOthers(state, room, member.index))
+    changes.push({ kind: 'endAbandonedRoom', room: room.index });
   return changes;
 }
 

@@ -21,6 +21,7 @@ import {
   membershipFact,
   type Block,
   type Conversation,
+  isAbandoned,
 } from '../state/conversation.ts';
 import { RestoredMetadata } from '../state/message-metadata.ts';
 import { setBlocks } from '../state/changes/conversations.ts';
@@ -196,6 +197,8 @@ export class ConversationBuilder {
    * first.
    */
   #index(conversation: Readonly<Conversation>): void {
+    if (isAbandoned(conversation)) return;
+
     const { conversations } = this.#state;
     if (isReadable(this.#state, conversation)) conversations.index(conversation);
     else conversations.ended = [...conversations.ended, conversation.index];

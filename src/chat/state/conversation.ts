@@ -152,7 +152,7 @@ export type RoomMembership = ValueOf<typeof membershipField>;
  */
 const groupAccountsField = list(account) as Field<readonly AccountIndex[] | null>;
 
-/** A room or a group conversation. It ends when its last member leaves. */
+/** A room or a group conversation. It ends, or is abandoned, when its last member leaves. */
 export type Room = MutableRecord<typeof Room, 'index' | 'kind' | 'memberships'>;
 export const Room = record(
   'room',
@@ -217,6 +217,8 @@ export const Room = record(
     oldName: addedWithDefault('', text),
     /** The lines at which the time goes back, ascending (`time-runs.ts`). Never empty. */
     setbacks: addedWithDefault<readonly MessageId[] | null>(null, setbacksField),
+    /** The wall-clock time at which the room was abandoned; 0: it is not. */
+    abandonedMs: addedWithDefault(0, whole),
   },
   // The order in which the fields are hashed, which differs from their order in snapshots.
   [
@@ -238,6 +240,7 @@ export const Room = record(
     'lateMs',
     'oldName',
     'setbacks',
+    'abandonedMs',
   ],
 );
 
@@ -253,6 +256,10 @@ export type NewRoom = Pick<Room, 'name' | 'entry' | 'shows' | 'owner'> &
  */
 export const isBeingImported = ({ origin, members }: Readonly<Room>): boolean =>
   origin !== '' && members === 0;
+
+/** Whether this is a room that is kept without members (`changes/abandoned-rooms.ts`). */
+export const isAbandoned = (it: Readonly<Conversation>): boolean =>
+  it.kind === 'room' && it.abandonedMs !== 0;
 
 /** The settings that room operators may change, and `oldName`, which an import sets. */
 export type RoomSettings = Partial<

@@ -241,6 +241,9 @@ export const AUDIT_KINDS = [
   'require-sso',
   'delete-messages',
   'invite-team',
+  'restore-room',
+  'delete-room',
+  'purge',
 ] as const;
 export type AuditKind = (typeof AUDIT_KINDS)[number];
 

@@ -240,6 +240,12 @@ export const REFUSALS = {
     'full',
     'your files would exceed their limit ({subject}={limit}): delete some of them, or ask an operator to raise that limit',
   ],
+  /** `subject`: the number. Only operators get this refusal and the next. */
+  'no-abandoned-room': [
+    'not-found',
+    'no abandoned room has the number {subject}: see conclave rooms list --abandoned',
+  ],
+  'needs-another-name': ['taken', 'the name {subject} is not available: choose another with --as'],
 } as const satisfies Readonly<Record<string, readonly [ReplyCode, string, string?]>>;
 
 export type Refusal = keyof typeof REFUSALS;

@@ -10,15 +10,17 @@ import {
   conversationIndex,
   type ConversationIndex,
   type MessageId,
+  type AccountIndex,
 } from '../ids.ts';
 import { Turn, budgets } from '../state/budgets.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import type { MailboxEntry } from '../state/changes/mailbox.ts';
 import { isPinned } from '../state/message-metadata.ts';
 import { isText, type LineHead } from '../state/messages/message-codec.ts';
-import { findAccount } from '../state/people.ts';
+import { findAccount, nameKey } from '../state/people.ts';
 import { isAuthoredBy } from './visibility.ts';
 import { runsOf } from '../state/time-runs.ts';
+import { hasReactionBy, isStoredBy } from '../rules/full-purges.ts';
 
 interface Counts {
   /** How many of the lines are texts, rather than events or deleted messages. */
@@ -56,6 +58,8 @@ export type WrittenQuery =
       /** Limits the search to the lines from this time on. 0 for all times. */
       readonly sinceMs: number;
     }
+  /** For a full purge: the lines that this account has stored, or has reacted to. */
+  | { readonly storedBy: AccountIndex; readonly sinceMs: number }
   | { readonly beforeMs: number };
 
 /** Whether a line is wanted. `stop` means that neither it nor a later line of its conversation is. */
@@ -86,16 +90,41 @@ export function* writtenBy(state: ChatState, query: WrittenQuery): Pausing<reado
     return [...lines, ...mail];
   }
 
-  const { name, room, sinceMs } = query;
+  const isRecent = (id: MessageId): boolean => query.sinceMs === 0 || timeOf(id) >= query.sinceMs;
+  if ('storedBy' in query) {
+    const { storedBy } = query;
+    const hasReacted = (id: MessageId): boolean =>
+      hasReactionBy(state.messageMetadata.get(id)?.reactions ?? [], storedBy);
+    return yield* findLines(
+      state,
+      null,
+      (id, head) => (isStoredBy(head, storedBy) || hasReacted(id)) && isRecent(id),
+    );
+  }
+
+  const { name, room } = query;
   const author = findAccount(state, name)?.index;
   const roomIndex = room === '' ? null : state.conversations.findRoom(room);
   if (author === undefined || roomIndex === undefined) return [];
 
-  return yield* findLines(
-    state,
-    roomIndex,
-    (id, head) => isAuthoredBy(head, author) && (sinceMs === 0 || timeOf(id) >= sinceMs),
-  );
+  return yield* findLines(state, roomIndex, (id, head) => isAuthoredBy(head, author) && isRecent(id));
+}
+
+/**
+ * The account with this name or ID. If there is none, the deleted accounts that had the name. Only their
+ * lines still record it, so all lines are scanned.
+ */
+export function* authorsNamed(state: ChatState, name: string): Pausing<readonly AccountIndex[]> {
+  const account = findAccount(state, name);
+  if (account !== undefined) return [account.index];
+
+  const deletedNames = new Map<AccountIndex, string>();
+  yield* findLines(state, null, (id, { sender }) => {
+    const isDeleted = sender !== 0 && state.accounts.get(sender) === undefined;
+    if (isDeleted && !deletedNames.has(sender)) deletedNames.set(sender, state.messages.line(id)?.from ?? '');
+    return false;
+  });
+  return [...deletedNames].filter(([, it]) => nameKey(it) === nameKey(name)).map(([sender]) => sender);
 }
 
 /** Scans one room, or all conversations if `roomIndex` is null. */

@@ -145,6 +145,11 @@ export class ConversationViews {
     return this.#state.people.departures.size > 0;
   }
 
+  /** Whether a deleted conversation still takes space that a chat under `refuse` may be waiting for. */
+  get hasSpaceToFree(): boolean {
+    return this.#state.conversations.ended.length > 0 && this.whenFull === 'refuse';
+  }
+
   /** The ID of the newest message. */
   get last(): MessageId {
     return this.#state.lastMessage;

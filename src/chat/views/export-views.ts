@@ -26,12 +26,14 @@ import {
   type Conversation,
   type Pair,
   type Room,
+  isAbandoned,
 } from '../state/conversation.ts';
 import { UPLOAD_KEY, fileLimits, isPinned, type MessageMetadata } from '../state/message-metadata.ts';
 import { isText, type StoredLine } from '../state/messages/message-codec.ts';
 import { roomEventIn, type RoomEvent } from '../text/room-events.ts';
 import { VERSION_WITH } from '../version-table.ts';
 import { refusesWhenFull } from '../state/when-full.ts';
+import { numberedRoomName } from '../text/numbered-room-name.ts';
 
 /** An account in an export. */
 export interface PersonForExport {
@@ -160,6 +162,16 @@ export interface KnownRoom {
   readonly access?: RoomAccess;
 }
 
+/** An abandoned room for an export. Its name gets its number, because another room may have that name. */
+const asArchived = (room: Readonly<Room>): Readonly<Room> => ({
+  ...room,
+  name: numberedRoomName(room.name.replace(/~\d+$/, ''), room.index),
+  displayName: '',
+  entry: 'invited',
+  writes: 'nobody',
+  groupAccounts: null,
+});
+
 /** Read-only access to everything that is stored, regardless of what an account may see. */
 export class ExportViews {
   readonly #state: ChatState;
@@ -189,9 +201,11 @@ export class ExportViews {
     }
   }
 
-  /** All rooms, in order of creation. */
+  /** All rooms, in order of creation. An abandoned one appears as a private, archived room. */
   rooms(): readonly Readonly<Room>[] {
-    return this.#allConversations().filter((room): room is Readonly<Room> => room.kind === 'room');
+    return this.#allConversations()
+      .filter((room): room is Readonly<Room> => room.kind === 'room')
+      .map((room) => (isAbandoned(room) ? asArchived(room) : room));
   }
 
   /** Conversations of two people, and notes to oneself. */
@@ -337,7 +351,8 @@ export class ExportViews {
     const { conversations } = this.#state;
     for (let index = 1; index < conversations.next; index += 1) {
       const found = conversations.table.get(conversationIndex(index));
-      const isListed = found !== undefined && (found.kind === 'room' || found.origin !== '');
+      const isListed =
+        found !== undefined && !isAbandoned(found) && (found.kind === 'room' || found.origin !== '');
       yield isListed && !conversations.ended.includes(found.index) ? this.#knownRoom(found) : undefined;
     }
   }

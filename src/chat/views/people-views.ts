@@ -6,7 +6,13 @@
 
 import type { Pausing } from '../../base/cold-store.ts';
 import { logOut } from '../rules/logins.ts';
-import { NO_MESSAGE, accountIndex, conversationIndex, type AccountIndex } from '../ids.ts';
+import {
+  NO_MESSAGE,
+  accountIndex,
+  conversationIndex,
+  type AccountIndex,
+  type ConversationIndex,
+} from '../ids.ts';
 import { SCAN_COMPLETE, Turn } from '../state/budgets.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { memberOf, type Room, type RoomEntry } from '../state/conversation.ts';
@@ -44,7 +50,9 @@ import { hookSummary } from './room-views.ts';
 import { endOfQuietHours } from '../text/quiet-hours.ts';
 import { foldForSearch } from '../text/search-terms.ts';
 import { VERSION_WITH } from '../version-table.ts';
-import { writtenBy, type AuthoredLines, type WrittenQuery } from './authored-lines.ts';
+import { writtenBy, type AuthoredLines, type WrittenQuery, authorsNamed } from './authored-lines.ts';
+import { findAbandonedRoom } from '../rules/abandoned-rooms.ts';
+import { isImposedBy } from '../rules/full-purges.ts';
 
 /** A webhook, for an operator. */
 export interface WebhookSummary extends HookSummary {
@@ -70,11 +78,24 @@ export interface RoomListing {
   readonly entry: RoomEntry;
 }
 
+/** A room or group conversation that is kept without members, for an operator. */
+export interface AbandonedRoomListing {
+  /** Identifies the room, because several can have had one name. */
+  readonly number: number;
+  readonly address: string;
+  readonly entry: RoomEntry | 'group';
+  /** Its messages and events. */
+  readonly lines: number;
+  readonly abandonedMs: number;
+}
+
 /** How many rooms a user owned, and what has become of the first ones. */
 export interface OwnedRooms {
   readonly count: number;
   readonly first: readonly (Pick<RoomListing, 'address' | 'owner' | 'ownerActive'> & {
     readonly hasEnded: boolean;
+    /** Set if the room is kept as abandoned. */
+    readonly abandonedNumber?: number | undefined;
   })[];
 }
 
@@ -214,6 +235,28 @@ export class PeopleViews {
     return writtenBy(this.#state, query);
   }
 
+  /** The account with this name, or else the deleted accounts that wrote under it. */
+  authorsNamed(name: string): Pausing<readonly AccountIndex[]> {
+    return authorsNamed(this.#state, name);
+  }
+
+  /** The bots of the webhooks that this account created. */
+  botsOf(creator: AccountIndex): readonly AccountIndex[] {
+    return [...this.#state.hooks.values()].filter(({ maker }) => maker === creator).map((it) => it.account);
+  }
+
+  /** The rooms and group conversations that only this account has chosen to have. */
+  *roomsImposedBy(account: AccountIndex): Pausing<readonly ConversationIndex[]> {
+    const found: ConversationIndex[] = [];
+    const turn = new Turn();
+    for (let index = 1; index <= this.lastConversationIndex; index += 1) {
+      while (turn.isOver()) yield;
+      const room = this.#state.conversations.table.get(conversationIndex(index));
+      if (room?.kind === 'room' && isImposedBy(this.#state, room, account)) found.push(room.index);
+    }
+    return found;
+  }
+
   /** The first account with this mail address. */
   withMail(mail: string): PersonSummary | null {
     const [owner] = this.#state.people.byMail.of(mailKey(mail));
@@ -288,31 +331,41 @@ export class PeopleViews {
     return { address: room.name, owner, ownerActive, members: room.members, entry: room.entry };
   }
 
-  /** The addresses of the rooms that the account with this name or ID owns, sorted. */
-  roomsOwnedBy(name: string): readonly string[] {
+  /** The abandoned room with this index, if there is one. */
+  abandonedRoomAt(number: number): AbandonedRoomListing | null {
+    const room = findAbandonedRoom(this.#state, number);
+    if (room === null) return null;
+
+    const entry = room.groupAccounts === null ? room.entry : 'group';
+    const lines = this.#state.conversations.lines.size(room.index);
+    return { number, address: room.name, entry, lines, abandonedMs: room.abandonedMs };
+  }
+
+  /** The rooms that the account with this name or ID owns, sorted by name. */
+  roomsOwnedBy(name: string): readonly Pick<Room, 'index' | 'name'>[] {
     const { conversations } = this.#state;
     const account = findAccount(this.#state, name);
     return (account === undefined ? [] : conversations.joinedRooms(account.index))
       .flatMap((index) => {
         const room = conversations.table.get(index);
-        return room?.kind === 'room' && room.owner === account?.index ? [room.name] : [];
+        return room?.kind === 'room' && room.owner === account?.index ? [{ index, name: room.name }] : [];
       })
-      .sort();
+      .sort((a, b) => (a.name < b.name ? -1 : 1));
   }
 
   /** Looks up the present owners of rooms that `roomsOwnedBy` returned earlier. */
-  presentOwnersOf(addresses: readonly string[]): OwnedRooms {
-    const first = addresses.slice(0, MAX_NAMED).map((address) => {
-      const index = this.#state.conversations.findRoom(address);
-      const room = index === undefined ? null : this.roomAt(index);
+  presentOwnersOf(rooms: readonly Pick<Room, 'index' | 'name'>[]): OwnedRooms {
+    const first = rooms.slice(0, MAX_NAMED).map(({ index, name: address }) => {
+      const room = this.roomAt(index);
       return {
         address,
         owner: room?.owner ?? null,
         ownerActive: room?.ownerActive ?? false,
         hasEnded: room === null,
+        abandonedNumber: this.abandonedRoomAt(index)?.number,
       };
     });
-    return { count: addresses.length, first };
+    return { count: rooms.length, first };
   }
 
   /**

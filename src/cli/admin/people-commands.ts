@@ -69,17 +69,15 @@ export function addPeople(
     addSpellings(add, declaration, finish);
   addWebhookSwitches(add, finish);
 
-  groups
-    .get('users')
-    ?.commands.find((command) => command.name() === 'delete')
-    ?.option('--with-messages', 'first delete all messages and files of the account');
+  const verbOf = (noun: string, verb: string): Command | undefined =>
+    groups.get(noun)?.commands.find((command) => command.name() === verb);
+  verbOf('users', 'delete')?.option('--with-messages', 'first delete all messages and files of the account');
+  if (operatorCommands.some(({ kind }) => kind === 'restore-room'))
+    verbOf('rooms', 'list')?.option('--abandoned', 'list the rooms that are kept without members instead');
 
   // With this option, `invitations create` runs the operator command `invite-team`.
   if (operatorCommands.some(({ kind }) => kind === 'invite-team'))
-    groups
-      .get('invitations')
-      ?.commands.find((command) => command.name() === 'create')
-      ?.addOption(new Option('--each', EACH_HELP).conflicts('uses'));
+    verbOf('invitations', 'create')?.addOption(new Option('--each', EACH_HELP).conflicts('uses'));
 
   for (const command of [program, ...groups.values()]) suggestSpellings(command, nouns, operatorCommands);
 }

@@ -11,7 +11,7 @@ import { queryCluster, type ClusterOptions } from '../api/query-cluster.ts';
 import { operatorCredentials } from '../api/credentials.ts';
 import { sendAdminRequest, pickNodeAddress, type AdminRequest } from '../api/admin-request.ts';
 import { visibleText } from '../../chat/text/visible-text.ts';
-import type { RoomListing, WebhookSummary } from '../../chat/views/people-views.ts';
+import type { AbandonedRoomListing, RoomListing, WebhookSummary } from '../../chat/views/people-views.ts';
 import type { AuditEntry } from '../../chat/state/people.ts';
 import type { ExportPage, toApiUser } from '../../transport/http/admin/person-export.ts';
 import { RESTORED, WEBHOOKS_OFF, botOf } from '../../chat/state/settings-and-hooks.ts';
@@ -36,7 +36,7 @@ const textMode = ({ json }: ListOptions): 'for a terminal' | 'exact' =>
 
 const PAGE_SIZE = 1_000;
 /** The right-aligned columns of the tables below. Each table explains its own headings. */
-const NUMERIC_COLUMNS = new Set(['LOGINS', 'KEPT', 'UNREAD', 'LEFT', 'NO', 'MEMBERS']);
+const NUMERIC_COLUMNS = new Set(['LOGINS', 'KEPT', 'UNREAD', 'LEFT', 'NO', 'MEMBERS', 'LINES']);
 
 /**
  * `conclave users list`: prints all accounts, or those whose names contain a text. Each page is printed as
@@ -73,17 +73,46 @@ export async function showPerson(name: string, options: ClusterOptions): Promise
   return EXIT.ok;
 }
 
-/** `conclave rooms list`: prints all rooms, including private ones, sorted by address. */
-export async function listRooms(options: ListOptions): Promise<number> {
-  const rooms: RoomListing[] = [];
+/** Reads all pages of `GET /rooms`. `filter` is appended to the query. */
+async function readRooms<Listing>(options: ListOptions, filter = ''): Promise<Listing[]> {
+  const rooms: Listing[] = [];
   let cursor: number | null = 0;
   while (cursor !== null) {
-    const page: { readonly rooms: readonly RoomListing[]; readonly next: number | null } =
-      await readAsOperator(options, `/rooms?after=${cursor}&max=${PAGE_SIZE}`, textMode(options));
+    const page: { readonly rooms: readonly Listing[]; readonly next: number | null } = await readAsOperator(
+      options,
+      `/rooms?after=${cursor}&max=${PAGE_SIZE}${filter}`,
+      textMode(options),
+    );
     rooms.push(...page.rooms);
     cursor = page.next;
   }
+  return rooms;
+}
 
+/** `conclave rooms list --abandoned`: prints each with the number (NO) that other commands take. */
+async function listAbandonedRooms(options: ListOptions): Promise<number> {
+  const rooms = await readRooms<AbandonedRoomListing>(options, '&abandoned=true');
+  if (options.json === true) {
+    print(rooms.map((room) => jsonLine(room)));
+    return EXIT.ok;
+  }
+
+  const rows = rooms.map(({ number, address, entry, lines, abandonedMs }) => [
+    `${number}`,
+    address,
+    entry,
+    `${lines}`,
+    new Date(abandonedMs).toISOString().slice(0, 10),
+  ]);
+  print(alignTable(['NO', 'ROOM', 'ENTRY', 'LINES', 'ABANDONED'], rows, NUMERIC_COLUMNS));
+  return EXIT.ok;
+}
+
+/** `conclave rooms list`: prints all rooms, including private ones, sorted by address. */
+export async function listRooms(options: ListOptions & { readonly abandoned?: boolean }): Promise<number> {
+  if (options.abandoned === true) return listAbandonedRooms(options);
+
+  const rooms = await readRooms<RoomListing>(options);
   rooms.sort((a, b) => (a.address.toLowerCase() < b.address.toLowerCase() ? -1 : 1));
   if (options.json === true) {
     print(rooms.map((room) => jsonLine(room)));

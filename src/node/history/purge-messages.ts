@@ -7,6 +7,8 @@
  * `RemovalCommand`s for a purge, and `DeletionCommand`s for a deletion by date. All succeed with the result
  * kind `ordered`.
  *
+ * A *full purge* (`chat/rules/full-purges.ts`) works alike. Its kind is `purge`, and it submits `PurgeStep`s.
+ *
  * A conversation's history consists of lines (messages and events). `AuthoredLines` has the lines to remove
  * from one conversation:
  * - `waiting` lists the IDs of the undelivered lines, and `received` those of the others, oldest first.
@@ -16,16 +18,20 @@
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { Pausing } from '../../base/cold-store.ts';
 import { runView } from '../../base/run-view.ts';
 import type { CommandBody } from '../../chat/commands/index.ts';
 import type { OperatorCommand } from '../../chat/operator/index.ts';
 import { totalOf, type AuthoredLines } from '../../chat/views/authored-lines.ts';
+import type { PeopleViews } from '../../chat/views/people-views.ts';
 import { NO_MESSAGE, messageId, type AccountIndex, type MessageId } from '../../chat/ids.ts';
 import type { NodeCommands, ExternalCommand, TaskDone } from '../../transport/pipe/submissions.ts';
 import type { Replication } from '../replication.ts';
 import { CATCH_UP_TIMEOUT_MS } from '../../transport/http/timeouts.ts';
 
 type PurgeCommand = Extract<OperatorCommand, { readonly kind: 'unsay' | 'delete-messages' }>;
+type FullPurge = Extract<OperatorCommand, { readonly kind: 'purge' }>;
+type PurgeStep = Extract<CommandBody, { readonly kind: 'purge-step' }>;
 type RemovalCommand = Extract<ExternalCommand, { readonly kind: 'unsay' }>;
 type DeletionCommand = Extract<CommandBody, { readonly kind: 'delete-before' }>;
 /**
@@ -68,10 +74,11 @@ type Parts = Pick<Replication, 'isCurrentWithin'> & {
 export async function purgeMessages(
   parts: Parts,
   operatorName: string,
-  purge: PurgeCommand,
+  purge: PurgeCommand | FullPurge,
   onSubmitted: () => void = () => undefined,
 ): Promise<Outcome> {
   if (!(await parts.isCurrentWithin(CATCH_UP_TIMEOUT_MS))) return ['refused'];
+  if (purge.kind === 'purge') return purgeFully(parts, operatorName, purge, onSubmitted);
 
   // Record the purge. The cluster also checks here whether it is allowed.
   const found = await findMessages(parts, purge);
@@ -101,6 +108,55 @@ export async function purgeMessages(
   return ['done', { ...purgeResult, count: removedCount }];
 }
 
+async function purgeFully(
+  parts: Parts,
+  operatorName: string,
+  purge: FullPurge,
+  onSubmitted: () => void,
+): Promise<Outcome> {
+  const accounts = await find(parts, (views) => views.authorsNamed(purge.name));
+  const [outcome, result] = await awaitOutcome((done) =>
+    parts.service.nodeCommands.operate(operatorName, { ...purge, accounts: accounts.length }, done),
+  );
+  onSubmitted();
+  if (outcome !== 'done' || result?.kind !== 'ordered') return [outcome, result];
+
+  let count = 0;
+  for (const account of accounts)
+    for await (const part of partsStoredBy(parts, account, purge.sinceMs)) {
+      const removed = await remove(parts, { kind: 'purge-step', account, part });
+      if (removed === null) return ['in-doubt'];
+      count += removed;
+    }
+  return ['done', { ...result, count }];
+}
+
+/**
+ * Yields what a full purge removes. Webhooks go first, so that they post no more. Rooms go last, because only
+ * a short room is checked for the messages of others.
+ */
+async function* partsStoredBy(
+  parts: Parts,
+  account: AccountIndex,
+  sinceMs: number,
+): AsyncGenerator<PurgeStep['part']> {
+  const isForAllTime = sinceMs === 0;
+  if (isForAllTime)
+    for (const bot of parts.machine.people()?.botsOf(account) ?? []) yield { kind: 'webhook', bot };
+
+  for (let round = 1; round <= MAX_ROUNDS; round += 1) {
+    const found = await find(parts, (views) => views.writtenBy({ storedBy: account, sinceMs }));
+    if (found.length === 0) break;
+    if (round > 1) await sleep(parts.pauseMs ?? PAUSE_MS);
+    for (const messages of batchesOf(found, ['waiting', 'received'], (id) => id))
+      yield { kind: 'lines', messages };
+  }
+
+  if (!isForAllTime) return;
+  for (const room of await find(parts, (views) => views.roomsImposedBy(account)))
+    yield { kind: 'room', room };
+}
+
 /** The commands that remove the `remaining` lines. Only the purge of an author needs the `account`. */
 function commandsOfRound(
   { machine }: Parts,
@@ -118,7 +174,10 @@ function commandsOfRound(
  * Returns the number of removed texts, or null if the cluster does not respond. The command is idempotent, so
  * it is retried across leader changes.
  */
-async function remove(parts: Parts, command: RemovalCommand | DeletionCommand): Promise<number | null> {
+async function remove(
+  parts: Parts,
+  command: RemovalCommand | DeletionCommand | PurgeStep,
+): Promise<number | null> {
   for (let tries = 0; tries < MAX_TRIES; tries += 1) {
     if (tries > 0) await sleep(parts.pauseMs ?? PAUSE_MS);
     const [outcome, result] = await awaitOutcome((done) => parts.service.nodeCommands.submit(command, done));
@@ -132,10 +191,17 @@ const awaitOutcome = (submit: (done: TaskDone) => void): Promise<Outcome> =>
     submit((...outcome) => resolve(outcome));
   });
 
-async function findMessages({ machine }: Parts, purge: PurgeCommand): Promise<readonly AuthoredLines[]> {
-  const search = machine.people()?.writtenBy(purge);
-  return search === undefined ? [] : runView(search);
+/** Runs a search in this node's replica, in small steps. */
+async function find<Item>(
+  { machine }: Parts,
+  search: (views: PeopleViews) => Pausing<readonly Item[]>,
+): Promise<readonly Item[]> {
+  const views = machine.people();
+  return views === null ? [] : runView(search(views));
 }
+
+const findMessages = (parts: Parts, purge: PurgeCommand): Promise<readonly AuthoredLines[]> =>
+  find(parts, (views) => views.writtenBy(purge));
 
 /** Splits a deletion by date into commands. Each conversation loses its oldest lines first. */
 export function* deletionCommands(

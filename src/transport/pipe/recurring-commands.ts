@@ -64,6 +64,14 @@ const RECURRING_COMMANDS: readonly RecurringCommand[] = [
     atLeastEveryMs: 600_000,
   },
 
+  // Removes the lines of deleted rooms faster than that, because an operator may be repairing a full chat.
+  {
+    body: { kind: 'trim' },
+    occasion: 'every-tick',
+    isActive: (views) => views.conversations()?.hasSpaceToFree === true,
+    pauseMs: 50,
+  },
+
   // Logs out users whose single sign-on has expired. Finding them means looking at every such user, so it is
   // done once an hour. One command logs out a limited number, so the leader soon looks again after each.
   {

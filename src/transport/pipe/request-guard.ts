@@ -4,7 +4,6 @@
  * cannot change, because all replicas must decide alike.
  */
 
-import { numberedRoomName } from '../../chat/commands/rooms/create-room.ts';
 import {
   NOT_LOGGED_IN,
   conversationReply,
@@ -24,6 +23,7 @@ import type { Connection, PendingRequest } from './connection.ts';
 import type { PipeContext, PipeOptions } from './pipe-context.ts';
 import { refusalText } from '../../chat/text/refusals.ts';
 import type { ConfusableNames } from './confusable-names.ts';
+import { numberedRoomName } from '../../chat/text/numbered-room-name.ts';
 
 /**
  * Returns the refusal of a request, or null if it may continue. `list` lists accounts, `collect` reads an

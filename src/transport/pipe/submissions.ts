@@ -188,6 +188,7 @@ export type ExternalCommand = Extract<
       | 'when-full'
       | 'unsay'
       | 'delete-before'
+      | 'purge-step'
       | 'rest'
       | 'set-mail'
       | 'invitation-email'

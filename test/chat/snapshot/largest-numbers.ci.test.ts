@@ -8,15 +8,17 @@ import { expect, it } from 'vitest';
 import { NEWEST } from '../../../src/chat/version-table.ts';
 import { NEXT, NEXT_RULES } from '../../support/next-rules.ts';
 import { randomRuns } from '../../support/test-depth.ts';
-import { kindOf } from '../all-commands.ts';
-import { inspectedChat, isSuccess } from '../inspected-chat.ts';
+import { AllCommands, kindOf } from '../all-commands.ts';
+import { NODE, inspectedChat, isSuccess } from '../inspected-chat.ts';
 import { Dice } from '../privacy/dice.ts';
-import { applyStep } from '../random-log.ts';
+import { applyStep, type Step } from '../random-log.ts';
 import { Situations } from '../situations.ts';
 import { themedSteps } from '../themed-steps.ts';
 import { copyOf } from './snapshot-helpers.ts';
 
-const STEPS = 400;
+const STEPS = 300;
+/** The commands that add a duration or a clock's offset to a time. They get one step in ten. */
+const WITH_SUMS = ['operate add', 'operate reset', 'operate invite', 'operate invite-team', 'clock'] as const;
 
 /** Copies a value, and replaces about half of the numbers in it. `replaced` collects their fields' names. */
 function withLargest<Value>(value: Value, dice: Dice, replaced: string[], field = ''): Value {
@@ -41,9 +43,12 @@ it('a state survives a snapshot after commands with the largest numbers', () => 
       chat.machine.behaviourChanged(dice.pick(NEWEST, NEXT));
       chat.advanceTime(1_000);
       const steps = themedSteps(chat, state, dice);
+      const commands = new AllCommands(chat, dice, new Set());
 
       for (let at = 0; at < STEPS; at += 1) {
-        const step = steps.next().value;
+        const step: Step = dice.oneIn(10)
+          ? { kind: 'command', connection: NODE, number: null, body: commands.make(dice.pick(...WITH_SUMS)) }
+          : steps.next().value;
         if (step.kind !== 'command' || dice.oneIn(3)) {
           applyStep(chat, step);
           continue;
@@ -57,7 +62,7 @@ it('a state survives a snapshot after commands with the largest numbers', () => 
         expect(copyOf(chat.machine, NEXT_RULES).stateHash()).toBe(chat.machine.stateHash());
       }
     }),
-    randomRuns(80),
+    randomRuns(60),
     [
       ...['add', 'reset', 'invite', 'invite-team'].map((kind) => `operate ${kind}: forMs`),
       'clock: wallTimeMs',

@@ -86,6 +86,7 @@ export const conversationBugs: readonly Mutant[] = [
     file: 'src/chat/state/changes/lines.ts',
     find: 'Math.max(nowMs, latestMs + 1)',
     replace: 'Math.max(nowMs, latestMs)',
+    heldBy: HISTORY_AND_DEVICES_TEST,
   },
   {
     name: 'device-begins-after-the-mailbox',

@@ -1,6 +1,6 @@
 import { plantedByUs, type Mutant } from '../mutant.ts';
 
-/** Planted bugs in the retention rules of version 7: pins, floods and deletion by date. */
+/** Planted bugs in the rules that keep or delete history: pins, floods, purges, dates and abandoned rooms. */
 export const retentionBugs: readonly Mutant[] = [
   {
     name: 'retention-pin-protects-one-file',
@@ -34,5 +34,41 @@ export const retentionBugs: readonly Mutant[] = [
     find: 'isProtected(state, head.conversation, id))\n',
     replace: '(isProtected(state, head.conversation, id) && linesPinnedWith(state, id)[0] === id))\n',
     heldBy: 'test/chat/retention/floods.ci.test.ts',
+  },
+  {
+    name: 'abandoned-room-is-drained-after-restart',
+    origin: plantedByUs,
+    breaks: 'A restored snapshot deletes its abandoned rooms.',
+    file: 'src/chat/snapshot/restored-conversations.ts',
+    find: 'if (isAbandoned(conversation)) return;',
+    replace: '',
+    heldBy: 'test/chat/conversations/abandoned-rooms.test.ts',
+  },
+  {
+    name: 'abandoned-room-takes-a-name-along',
+    origin: plantedByUs,
+    breaks: 'When an abandoned room expires, a newer room of its name can no longer be found.',
+    file: 'src/chat/state/changes/lines.ts',
+    find: 'else if (!isAbandoned(conversation))',
+    replace: 'else',
+    heldBy: 'test/chat/conversations/abandoned-rooms.test.ts',
+  },
+  {
+    name: 'full-purge-misses-webhooks',
+    origin: plantedByUs,
+    breaks: 'A full purge leaves the posts of webhooks.',
+    file: 'src/chat/rules/full-purges.ts',
+    find: 'accountOfShare(share) === account',
+    replace: 'share === account',
+    heldBy: 'test/node/history/full-purge.test.ts',
+  },
+  {
+    name: 'setback-is-not-recorded',
+    origin: plantedByUs,
+    breaks: 'After a clock is corrected, a search by date misses messages.',
+    file: 'src/chat/state/changes/lines.ts',
+    find: 'if (wallTimeMs < latestMs)',
+    replace: 'if (wallTimeMs < 0)',
+    heldBy: 'test/chat/conversations/corrected-clocks.test.ts',
   },
 ];

@@ -115,7 +115,7 @@ function* linesBy(
 }
 
 /** The changes for the messages that are in no mailbox. */
-const removeSent = ({ inFlight, received }: ByDelivery): readonly Change[] => [
+export const removeSent = ({ inFlight, received }: ByDelivery): readonly Change[] => [
   { kind: 'eraseTexts', messages: inFlight },
   { kind: 'dropLines', messages: received },
 ];
@@ -134,7 +134,7 @@ interface ByDelivery {
 }
 
 /** Groups the messages by how far their delivery has got. */
-function groupByDelivery(state: ChatState, ids: Iterable<MessageId>): ByDelivery {
+export function groupByDelivery(state: ChatState, ids: Iterable<MessageId>): ByDelivery {
   const { messages, conversations, accounts } = state;
   const unread: MailboxEntry[] = [];
   const inFlight: MessageId[] = [];

@@ -10,6 +10,7 @@ import type { Account } from '../../state/records.ts';
 import { refusalIn, refusalText } from '../../text/refusals.ts';
 import { quoteInput, nameFault, normalText, displayNameFault, roomNameFor } from '../../text/visible-text.ts';
 import { VERSION_WITH } from '../../version-table.ts';
+import { numberedRoomName } from '../../text/numbered-room-name.ts';
 
 interface NewRoom {
   readonly room: string;
@@ -21,9 +22,6 @@ interface NewRoom {
    */
   readonly displayName?: string | undefined;
 }
-
-/** The longest room name, including the `#`. */
-const MAX_NAME_LENGTH = 33;
 
 /** Chooses the name of a room that has a display name, as in `create|#Büro|name=#buero`. */
 const NAME_OPTION = 'name=#';
@@ -159,12 +157,6 @@ function addRoom(
 /** Appends the new room's index to a name that is in use, so that `#buro` becomes `#buro-17`. */
 function withSuffixIfTaken({ conversations }: ChatState, name: string): string {
   return conversations.findRoom(name) === undefined ? name : numberedRoomName(name, conversations.next);
-}
-
-/** Appends a number to a room's name, and shortens the name if that is necessary. */
-export function numberedRoomName(name: string, number: number): string {
-  const suffix = `-${number}`;
-  return `${name.slice(0, MAX_NAME_LENGTH - suffix.length)}${suffix}`;
 }
 
 /* Older rules, for old logs and for clusters that have not upgraded. */

@@ -87,6 +87,7 @@ import { setClock } from '../conversation-tables.ts';
 import { setPicture } from '../activity-marks-and-pictures.ts';
 import { unpin, trim } from '../retention.ts';
 import type { ChatState } from '../chat-state.ts';
+import { endAbandonedRoom, restoreRoom } from './abandoned-rooms.ts';
 
 /**
  * The functions that modify the state. A change is a call to one of them, written as data: `kind` is the
@@ -147,6 +148,8 @@ const CHANGES = {
   addRoom,
   setMembership,
   addLeftRoom,
+  endAbandonedRoom,
+  restoreRoom,
   openPair,
   setOwner,
   setTopic,

@@ -30,6 +30,7 @@ import {
   type RoomMembership,
   type RoomSettings,
   type Side,
+  isAbandoned,
 } from '../conversation.ts';
 import {
   NO_MESSAGE,
@@ -46,6 +47,8 @@ import { addLine, alterConversation, endConversation, countLatestAsUnread, type 
 import { isText } from '../messages/message-codec.ts';
 import type { ConnectionRef } from '../records.ts';
 import { markDevicesDirty, markReaderDirty } from '../presence.ts';
+import { abandonRoom } from './abandoned-rooms.ts';
+import { refusesWhenFull } from '../when-full.ts';
 
 /**
  * Adds a direct message to the conversation, and sends it to the recipient. It counts against the sender's
@@ -329,7 +332,7 @@ export function addClearingLine(
 ): void {
   const { conversations, presence, pendingChanges } = state;
   const conversation = conversations.table.get(index);
-  if (conversation === undefined || conversations.ended.includes(index)) return;
+  if (conversation === undefined || conversations.ended.includes(index) || isAbandoned(conversation)) return;
 
   // Nobody reads a room that is still being imported, and the import resumes after its last line.
   if (conversation.kind === 'room' && isBeingImported(conversation)) return;
@@ -356,7 +359,7 @@ export function addClearingLine(
 
 /**
  * Sets or removes an account's entry in the room, which is a membership, an invitation or a ban. The room
- * ends with its last member.
+ * closes with its last member.
  */
 export function setMembership(
   state: ChatState,
@@ -456,7 +459,7 @@ export function preserveReadAccess(state: ChatState, { room: index }: { room: Co
   }
 }
 
-/** Ends a room that has no members, together with its invitations and bans. */
+/** Ends or abandons a room that has no members, and drops its invitations and bans. */
 function closeRoom(state: ChatState, index: ConversationIndex): void {
   const room = state.conversations.table.write(index);
   if (room?.kind !== 'room') return;
@@ -468,5 +471,7 @@ function closeRoom(state: ChatState, index: ConversationIndex): void {
     state.conversations.removeForAccount(account, index);
   }
   room.memberships.clear();
-  endConversation(state, index);
+
+  if (refusesWhenFull(state)) abandonRoom(state, index);
+  else endConversation(state, index);
 }

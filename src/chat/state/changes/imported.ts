@@ -254,10 +254,10 @@ export function removeImported(
     return;
   }
 
-  // A room ends when its last member leaves. One whose import is incomplete has none, and is ended here.
+  // Losing its last member may only abandon the room, and one whose import is incomplete has no members.
   const accounts = [...(conversation?.memberships.keys() ?? [])];
   for (const account of accounts) revokeMembership(state, { room: index, account });
-  if (accounts.length === 0) endConversation(state, index);
+  endConversation(state, index);
 }
 
 /** The line that was written at this time, if there is one. */

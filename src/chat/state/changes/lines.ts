@@ -11,7 +11,13 @@
 
 import { HOUR_MS } from '../../../base/units.ts';
 import { Hour, countAsHistory, uncountAsHistory } from '../conversation-tables.ts';
-import { conversationFact, dropNotificationLevel, otherSide, type Conversation } from '../conversation.ts';
+import {
+  conversationFact,
+  dropNotificationLevel,
+  otherSide,
+  type Conversation,
+  isAbandoned,
+} from '../conversation.ts';
 import { textInPlace, type TextInPlace } from '../../bytes/byte-writer.ts';
 import { dropMetadata, dropPin, pinsOf } from '../message-metadata.ts';
 import { shareOfNewLine } from '../settings-and-hooks.ts';
@@ -259,10 +265,10 @@ function latestTimeOf({ conversations, messages }: ChatState, index: Conversatio
 function removeConversation(state: ChatState, conversation: Readonly<Conversation>): void {
   const { conversations, hash } = state;
 
-  // An ended conversation has left the indexes already, and is in the list `ended` instead.
+  // An ended or abandoned conversation has left the indexes already, and another may have its name by now.
   const position = conversations.ended.indexOf(conversation.index);
-  if (position === -1) conversations.unindex(conversation);
-  else conversations.ended = conversations.ended.toSpliced(position, 1);
+  if (position !== -1) conversations.ended = conversations.ended.toSpliced(position, 1);
+  else if (!isAbandoned(conversation)) conversations.unindex(conversation);
 
   hash.remove(conversationFact(conversation));
   if (conversation.kind === 'pair')
@@ -288,7 +294,10 @@ export function endConversation(state: ChatState, index: ConversationIndex): voi
     return;
   }
 
-  conversations.unindex(conversation);
+  if (isAbandoned(conversation))
+    alterConversation(state, index, (it) => Object.assign(it, { abandonedMs: 0 }));
+  else conversations.unindex(conversation);
+
   const { ended } = conversations;
   const sortedPosition = indexAbove(ended, 0, ended.length, index);
   conversations.ended = ended.toSpliced(sortedPosition, 0, index);

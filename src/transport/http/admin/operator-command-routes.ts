@@ -14,6 +14,7 @@ import type { DeclaredOperatorCommand, Parameter } from '../../../chat/operator/
 import { HOOK_CODE } from '../../../chat/state/settings-and-hooks.ts';
 import { parseUtcTime as timeIn } from '../../../chat/text/search-terms.ts';
 import { nameFault } from '../../../chat/text/visible-text.ts';
+import type { PeopleViews } from '../../../chat/views/people-views.ts';
 import { hashPassword } from '../../pipe/passwords/password-hasher.ts';
 import { hookKeyOf, invitationKeyOf } from '../../pipe/secret-hashes.ts';
 import { ADDRESS_LIST, ADDRESS_LIST_BODY_BYTES } from './address-list.ts';
@@ -86,7 +87,7 @@ class CommandCall {
   /** Whether a user loses access. The reply then lists what they leave behind. */
   readonly #isDeparture: boolean;
   /** The rooms that a departing user owned before the command. */
-  readonly #ownedRooms: readonly string[];
+  readonly #ownedRooms: ReturnType<PeopleViews['roomsOwnedBy']>;
 
   constructor(
     declaration: DeclaredOperatorCommand,

@@ -84,13 +84,15 @@ function addListRoutes(app: FastifyInstance, requests: PeopleRequests): void {
 
   app.get('/rooms', admits('operators'), (request, reply) =>
     requests.handleRead(reply, (views) => {
-      const query = PageQuery.safeParse(request.query);
+      const query = RoomQuery.safeParse(request.query);
       if (!query.success) {
         send(reply, badRequest(query.error));
         return reply;
       }
 
-      const { found, next } = scanPage(query.data, views.lastConversationIndex, (at) => views.roomAt(at));
+      const { found, next } = scanPage(query.data, views.lastConversationIndex, (at) =>
+        query.data.abandoned === 'true' ? views.abandonedRoomAt(at) : views.roomAt(at),
+      );
       return { rooms: found, next };
     }),
   );
@@ -188,5 +190,7 @@ const PageQuery = z.strictObject({
   after: wholeParameter().default(0),
   max: wholeParameter(1, 1_000).default(100),
 });
+/** Selects a page of the rooms that have members, or of the abandoned ones. */
+const RoomQuery = PageQuery.extend({ abandoned: z.enum(['true', 'false']).default('false') });
 /** Selects a page of accounts whose names contain `name`. */
 const ListQuery = PageQuery.extend({ name: z.string().max(64).default('') });

@@ -36,6 +36,7 @@ const ABOUT_ACCOUNT: ReadonlySet<string> = new Set([
   'log-out',
   'owner',
   'password-link',
+  'purge',
   'remove-picture',
   'reset',
   'revoke-admin',

@@ -1,0 +1,36 @@
+/*
+ * What a "full purge" deletes: all that one user has stored in bulk. The node uses these tests to find it,
+ * and the rules repeat them, because the node's replica may be out of date.
+ */
+
+import type { AccountIndex } from '../ids.ts';
+import type { ChatState } from '../state/chat-state.ts';
+import { isAbandoned, type Room } from '../state/conversation.ts';
+import type { Reaction } from '../state/message-metadata.ts';
+import type { LineHead } from '../state/messages/message-codec.ts';
+import { accountOfShare } from '../state/shares.ts';
+
+/**
+ * Whether the line is the account's, or its webhooks', or one that it caused in another user's name. A line
+ * stores its share, so this still works after the webhook or the account is deleted.
+ */
+export const isStoredBy = ({ sender, share }: LineHead, account: AccountIndex): boolean =>
+  sender === account || accountOfShare(share) === account;
+
+export const hasReactionBy = (reactions: readonly Reaction[], account: AccountIndex): boolean =>
+  reactions.some(({ by }) => by.includes(account));
+
+/**
+ * Whether nobody but the account has chosen to have this room. That holds for a group conversation that it
+ * began, and for a room whose other members it added, if none of them has opened the room.
+ */
+export function isImposedBy({ hooks }: ChatState, room: Readonly<Room>, account: AccountIndex): boolean {
+  if (room.groupAccounts !== null) return room.createdBy === account;
+  if (room.members === 0) return isAbandoned(room) && room.owner === account;
+
+  for (const [member, it] of room.memberships) {
+    if (it.kind !== 'member' || member === account || hooks.get(member)?.maker === account) continue;
+    if (it.addition !== 'unopened' || it.invitedBy !== account) return false;
+  }
+  return true;
+}
