@@ -32,6 +32,15 @@ groups:
           summary: '{{ $labels.job }} has {{ $value }} leaders, so users are split across clusters.'
           description: 'This happens if "conclave recover" ran while the old cluster was still up. Run "conclave status" for the steps to take.'
 
+      - alert: ConclaveNoTargets
+        expr: absent(up{job=~"conclave.*"})
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'Prometheus knows no Conclave node, so no other alert can fire.'
+          description: 'Check that the name of the job starts with "conclave", and that it lists the nodes or can fetch /metrics/targets.'
+
       - alert: ConclaveNodeDown
         expr: up{job=~"conclave.*"} == 0
         for: 2m
@@ -81,10 +90,10 @@ groups:
 
       - alert: ConclaveNoBackup
         # The node that served the last backup may be down, so its last value counts for two more days. A new
-        # node has no record of earlier backups.
+        # node has no record of earlier backups. A date over an hour in the future proves nothing.
         expr: >-
-          time() - max by (job) (conclave_backup_known_since_timestamp_seconds) > 2 * 86400
-          unless time() - max by (job) (max_over_time(conclave_backup_last_timestamp_seconds[2d])) <= 2 * 86400
+          abs(time() - max by (job) (conclave_backup_known_since_timestamp_seconds)) > 2 * 86400
+          unless time() - max by (job) (max_over_time((conclave_backup_last_timestamp_seconds <= time() + 3600)[2d:5m])) <= 2 * 86400
         for: 15m
         labels:
           severity: warning
@@ -97,11 +106,12 @@ groups:
         expr: >-
           conclave_nightly_backup_failed == 1
           or time() - conclave_nightly_backup_last_run_timestamp_seconds > 2 * 86400
+          or conclave_nightly_backup_last_run_timestamp_seconds - time() > 3600
         for: 15m
         labels:
           severity: warning
         annotations:
-          summary: 'The nightly backup on the machine of {{ $labels.instance }} was skipped, failed, or has not run for two days.'
+          summary: 'The nightly backup on the machine of {{ $labels.instance }} was skipped, failed, is dated in the future, or has not run for two days.'
           description: 'Run "conclave doctor" to see the cause and its fix. Then run "systemctl start conclave-backup" on that machine.'
 
       - alert: ConclaveChatMemoryNearLimit

@@ -137,6 +137,7 @@ tests:
   - name: while only one node has all files, it must not be lost, though the others vote
     interval: 1m
     input_series:
+      - { series: 'up{job="conclave", instance="n1"}', values: '1x700' }
       - { series: 'conclave_raft_quorum{job="conclave", instance="n1"}', values: '2x60' }
       - { series: 'conclave_raft_voters{job="conclave", instance="n1"}', values: '3x60' }
       - { series: 'conclave_raft_in_quorum{job="conclave", instance="n1"}', values: '1x60' }
@@ -156,6 +157,7 @@ tests:
   - name: files that no node has are reported, once all nodes say so
     interval: 1m
     input_series:
+      - { series: 'up{job="conclave", instance="n1"}', values: '1x700' }
       - { series: 'conclave_files_lost{job="conclave", instance="n1"}', values: '3x60' }
       - { series: 'conclave_files_lost{job="conclave", instance="n2"}', values: '0x20 3x40' }
     promql_expr_test:
@@ -243,6 +245,7 @@ tests:
   - name: a disk that fills up is predicted from hours, not from minutes
     interval: 5m
     input_series:
+      - { series: 'up{job="conclave", instance="n1"}', values: '1x700' }
       - { series: 'conclave_disk_size_bytes{job="conclave", instance="n1"}', values: '1000x100' }
       - { series: 'conclave_disk_free_bytes{job="conclave", instance="n1"}', values: '400-2x100' }
       - { series: 'conclave_disk_size_bytes{job="conclave", instance="n2"}', values: '1000x20' }
@@ -256,6 +259,7 @@ tests:
   - name: a backup of a node that died since counts for two days
     interval: 5m
     input_series:
+      - { series: 'up{job="conclave", instance="n1"}', values: '1x700' }
       - {
           series: 'conclave_backup_known_since_timestamp_seconds{job="conclave", instance="n1"}',
           values: '-900000x700',
@@ -280,6 +284,7 @@ tests:
   - name: a missing backup is reported after two days
     interval: 5m
     input_series:
+      - { series: 'up{job="conclave", instance="n1"}', values: '1x700' }
       - {
           series: 'conclave_backup_known_since_timestamp_seconds{job="conclave", instance="n1"}',
           values: '-900000x700',
@@ -298,6 +303,7 @@ tests:
   - name: a machine without nightly backups is reported although another one has them
     interval: 1m
     input_series:
+      - { series: 'up{job="conclave", instance="n1"}', values: '1x700' }
       - { series: 'conclave_nightly_backup_failed{job="conclave", instance="n1"}', values: '0x60' }
       - { series: 'conclave_nightly_backup_failed{job="conclave", instance="n2"}', values: '1x60' }
       - { series: 'conclave_nightly_backup_failed{job="conclave", instance="n3"}', values: '0x60' }
@@ -318,6 +324,7 @@ tests:
   - name: two clusters under one name
     interval: 1m
     input_series:
+      - { series: 'up{job="conclave", instance="n1"}', values: '1x700' }
       - { series: 'conclave_raft_is_leader{job="conclave", instance="n1"}', values: '1x60' }
       - { series: 'conclave_raft_is_leader{job="conclave", instance="n2"}', values: '0x20 1x40' }
     promql_expr_test:
@@ -325,3 +332,30 @@ tests:
         eval_time: 40m
         exp_samples:
           - { labels: '{alertname="ConclaveTwoClusters", severity="critical"}', value: 1 }
+
+  - name: a job without targets is reported
+    interval: 1m
+    input_series:
+      - { series: 'up{job="other", instance="n1"}', values: '1x60' }
+    promql_expr_test:
+      - expr: 'count by (alertname) (ALERTS{alertstate="firing"})'
+        eval_time: 30m
+        exp_samples:
+          - { labels: '{alertname="ConclaveNoTargets"}', value: 1 }
+
+  - name: a backup from the future does not count as recent
+    interval: 1m
+    input_series:
+      - { series: 'up{job="conclave", instance="n1"}', values: '1x700' }
+      - series: 'conclave_backup_known_since_timestamp_seconds{job="conclave", instance="n1"}'
+        values: '-900000x60'
+      - series: 'conclave_backup_last_timestamp_seconds{job="conclave", instance="n1"}'
+        values: '30000000x60'
+      - series: 'conclave_nightly_backup_last_run_timestamp_seconds{job="conclave", instance="n1"}'
+        values: '30000000x60'
+    promql_expr_test:
+      - expr: 'count by (alertname) (ALERTS{alertstate="firing"})'
+        eval_time: 30m
+        exp_samples:
+          - { labels: '{alertname="ConclaveNoBackup"}', value: 1 }
+          - { labels: '{alertname="ConclaveNightlyBackupFailed"}', value: 1 }

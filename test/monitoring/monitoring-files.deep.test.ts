@@ -72,6 +72,7 @@ describe('Prometheus and Grafana files', () => {
       'NoLeader',
       'TooFewNodesStore',
       'TwoClusters',
+      'NoTargets',
       'NodeDown',
       'CannotLoseAnotherNode',
       'FilesLost',
