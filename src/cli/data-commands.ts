@@ -9,20 +9,26 @@ import type { ImportOptions } from './import-export/import-command.ts';
 import type { StartOptions } from './node/preflight.ts';
 import { ASK_OPTION, CONFIG_OPTION, DATA_OPTION, NODES_DATA_OPTION, wholeNumber } from './shared-options.ts';
 
-type AllBackupOptions = BackupOptions & NightlyOptions & { nightly?: boolean };
+type AllBackupOptions = BackupOptions & NightlyOptions & { nightly?: boolean; prune?: boolean };
 
 /** Adds `backup`, `restore` and `recover`. */
 export function addBackupCommands(program: Command, finish: Finish): void {
   program
     .command('backup')
     .description('back up the chat of a running cluster to a file')
-    .argument('<file>', 'the file to write, or the folder for --nightly')
+    .argument('<file>', 'the file to write, or the folder for --nightly or --prune')
     .option('--verify', 'verify an existing backup instead of creating one')
     .addOption(
       new Option(
         '--nightly',
-        'add a dated backup to a folder, delete those of a week ago, and keep 512 MB of the disk free',
+        'add a dated backup to a folder, delete those of a week ago except the newest seven, and keep 512 MB of the disk free',
       ).conflicts('verify'),
+    )
+    .addOption(
+      new Option(
+        '--prune',
+        'delete old backups from a copy of that folder; fail if it has no good one from the last two days',
+      ).conflicts(['verify', 'nightly']),
     )
     .option(
       '--copied-elsewhere',
@@ -35,13 +41,15 @@ export function addBackupCommands(program: Command, finish: Finish): void {
       if (options.nightly === true)
         return finish((await import('./admin/nightly-backup.ts')).nightlyBackupCommand(file, options));
       if (options.copiedElsewhere === true) command.error('error: --copied-elsewhere needs --nightly');
+      if (options.prune === true)
+        return finish((await import('./admin/prune-backups.ts')).pruneCommand(file));
       return finish((await import('./admin/backup.ts')).backupCommand(file, options));
     });
 
   program
     .command('restore')
     .description('create a new cluster from a backup; stop the nodes first')
-    .argument('<file>', 'the backup file')
+    .argument('<file>', 'the backup file, or a folder of nightly backups for its last good one')
     .option('--node <id>', 'the node to restore to (default: the first one on this machine)')
     .option(...CONFIG_OPTION)
     .option(...DATA_OPTION)

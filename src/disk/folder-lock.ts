@@ -245,7 +245,7 @@ function diskFullError(folder: string, path: string, cause: unknown): DiskError 
  * The process that holds a folder's lock, as recorded in the lock file. Earlier releases may have written
  * fewer fields.
  */
-interface Holder {
+export interface Holder {
   readonly pid: number;
   /** The boot ID and the process's start time (see `processStart`). Null if unavailable. */
   readonly started: string | null;
@@ -256,7 +256,7 @@ interface Holder {
   readonly since: string | null;
 }
 
-function thisProcess(): Holder {
+export function thisProcess(): Holder {
   return {
     pid: process.pid,
     started: processStart(process.pid),
@@ -284,7 +284,7 @@ function parseHolder(text: string): Holder | null {
 }
 
 /** Whether the holder is running and visible from here. Processes in other containers are not visible. */
-function isRunning({ pid, started }: Holder): boolean {
+export function isRunning({ pid, started }: Holder): boolean {
   if (!isAlive(pid)) return false;
 
   // Another process may have got the same PID since. If a start time is unknown, assume that it is the
@@ -294,7 +294,7 @@ function isRunning({ pid, started }: Holder): boolean {
 }
 
 /** Whether the holder is in another container or on another machine, so that its PID is meaningless here. */
-function isElsewhere({ host, processes }: Holder): boolean {
+export function isElsewhere({ host, processes }: Holder): boolean {
   return host !== null && (host !== hostname() || processes !== pidNamespace());
 }
 

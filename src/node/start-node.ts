@@ -23,6 +23,7 @@ import { PLAIN } from '../secrets/cluster-keys.ts';
 import { Alarms, PeerLog, logRecovered } from './monitoring/operator-log.ts';
 import type { NodeMeters } from './monitoring/node-meters.ts';
 import { BackupNotes } from './backups/backup-notes.ts';
+import { isMountPoint } from '../disk/mount-point.ts';
 import { NightlyReportWatch } from './backups/nightly-report.ts';
 import { FolderKey, openNodeKeys, warnIfOpen, type NodeKeys } from './node-keys.ts';
 import { Halt, Replication } from './replication.ts';
@@ -329,6 +330,7 @@ interface FolderHelpers {
   readonly disk: DiskWatch;
   readonly backupNotes: BackupNotes;
   readonly nightlyReports: NightlyReportWatch;
+  readonly folderIsMountPoint: boolean;
 }
 
 function openFolderHelpers({ folderPath, resources }: Startup, { keys }: Configuration): FolderHelpers {
@@ -344,7 +346,7 @@ function openFolderHelpers({ folderPath, resources }: Startup, { keys }: Configu
   const nightlyReports = new NightlyReportWatch(dirname(folderPath));
   resources.push(nightlyReports);
 
-  return { folderKey, disk, backupNotes, nightlyReports };
+  return { folderKey, disk, backupNotes, nightlyReports, folderIsMountPoint: isMountPoint(folderPath) };
 }
 
 /** Returns the lookups of the nodes' URLs for browsers, which change with the members and the settings. */

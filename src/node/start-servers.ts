@@ -190,6 +190,7 @@ function statusSourceOf(
       backupAt: backupNotes.lastAt,
       backupsKnownSince: backupNotes.since,
       nightlyBackup: parts.nightlyReports.report,
+      folderIsMountPoint: parts.folderIsMountPoint,
       files: files.status,
       postponedRemovals: replication.membershipChanges.postponedRemovals,
       history: replication.history.status,

@@ -1,5 +1,13 @@
 /* The result of a machine's last nightly backup, as `/status` shows it. */
 
+import { DAY_MS, HOUR_MS } from '../base/units.ts';
+
+/** The maximum age of a backup. It matches the alerts in `monitoring/alerts.yml`. */
+export const MAX_BACKUP_AGE_MS = 2 * DAY_MS;
+
+/** Whether a date shows that a clock is or was wrong. Machines may disagree by an hour, as in the alerts. */
+export const isInFuture = (atMs: number, nowMs: number): boolean => atMs - nowMs > HOUR_MS;
+
 /**
  * How a run ended:
  * - `no-space`: it was skipped, because it would have used the disk's reserve.
@@ -9,7 +17,7 @@
 export const NIGHTLY_OUTCOMES = ['saved', 'no-space', 'no-folder', 'failed'] as const;
 
 export interface NightlyBackupStatus {
-  /** When the run ended, ISO 8601. */
+  /** When the run ended, or when a killed one began, ISO 8601. */
   readonly at: string;
   readonly outcome: (typeof NIGHTLY_OUTCOMES)[number];
   readonly folder: string;
@@ -17,6 +25,10 @@ export interface NightlyBackupStatus {
   readonly sharesDisk: boolean;
   /** Whether the operator has declared that the backups are copied to another machine. */
   readonly isCopiedElsewhere: boolean;
-  /** The name of the oldest backup that is kept beyond its week; null if there is none. */
+  /** The name of the oldest backup that has expired, but is still kept; null if there is none. */
   readonly overdue: string | null;
+  /** The name of the backup that is dated furthest in the future, if any is. */
+  readonly future?: string | undefined;
+  /** True if the run's process has ended without a result. The outcome is then `failed`. */
+  readonly wasKilled?: boolean | undefined;
 }

@@ -125,6 +125,8 @@ export interface NodeStatus {
   readonly backupsKnownSince?: string;
   /** The last nightly backup on this node's machine. Null if none has run there. */
   readonly nightlyBackup?: NightlyBackupStatus | null;
+  /** Whether a disk is mounted at the node's own folder, where `restore` and `recover` cannot work. */
+  readonly folderIsMountPoint?: boolean;
   readonly files?: FilesStatus;
   /**
    * On the leader, the members that stay until their files are copied. Releases before 0.7.1 omit this, and

@@ -19,6 +19,7 @@ import {
 import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { findNodes, saveBackup } from '../../src/cli/admin/backup.ts';
+import { lockBackupFolder } from '../../src/cli/admin/backup-folder-lock.ts';
 import { CliError } from '../../src/cli/output.ts';
 import { formatAddress } from '../../src/config/address.ts';
 import { takeKernelLock } from '../../src/disk/folder-lock.ts';
@@ -43,6 +44,19 @@ const untilReported = (outcome: string) =>
     return report?.folder.startsWith(folder) === true && report.outcome === outcome ? report : undefined;
   });
 
+/** Writes seven damaged backups from February 2020, so that earlier ones expire. Returns their names. */
+function writeDamagedWeek(clusterTag: string): readonly string[] {
+  const names = [1, 2, 3, 4, 5, 6, 7].map((day) => `nightly-2020-02-0${day}T030000Z-${clusterTag}.backup`);
+  for (const name of names) writeFileSync(join(folder, name), 'damaged');
+  return names;
+}
+
+/** Plays another run, by holding the folder's lock until the test ends. */
+async function holdLock(): Promise<void> {
+  const lock = await lockBackupFolder(folder);
+  onTestFinished(() => closeSync(lock));
+}
+
 beforeAll(async () => {
   cluster = await RealCluster.launch({ nodes: 1 });
   await cluster.untilNewestRules();
@@ -66,13 +80,11 @@ afterAll(() => cluster?.remove());
 describe('conclave backup --nightly', () => {
   it('saves a backup that replaces an expired one, and doctor warns about the shared disk', async () => {
     const clusterTag = (await cluster.status('n1'))!.clusterId!.slice(0, 8);
-    const expired = `nightly-2020-01-01T030000Z-${clusterTag}.backup`;
-    writeFileSync(join(folder, expired), 'damaged');
+    const [, ...kept] = writeDamagedWeek(clusterTag);
 
     expect(await conclave('backup', '--nightly', folder)).toMatchObject({ code: 0, stderr: '' });
-    const [name = ''] = backups();
-    expect(name).not.toBe(expired);
-    expect(readdirSync(folder).toSorted()).toEqual([name, `${name}.files`]);
+    const name = backups().toSorted().at(-1)!;
+    expect(readdirSync(folder).toSorted()).toEqual([...kept, name, `${name}.files`]);
     expect((await Command.run(['backup', '--verify', name], folder)).stdout).toContain('It includes 1 file');
 
     expect(await untilReported('saved')).toMatchObject({ sharesDisk: true, overdue: null });
@@ -87,6 +99,7 @@ describe('conclave backup --nightly', () => {
     // Rotation does not remove a folder in the place of a snapshot, even for root.
     mkdirSync(join(folder, nameOn('01')));
     await conclave('backup', join(folder, nameOn('02')));
+    writeDamagedWeek(clusterTag);
 
     const result = await conclave('backup', '--nightly', folder);
     expect(result).toMatchObject({ code: 2, stderr: expect.stringContaining('the new backup is complete') });
@@ -110,6 +123,30 @@ describe('conclave backup --nightly', () => {
     closeSync(otherRun);
     expect(await run.ended).toMatchObject({ code: 0 });
     expect(backups()).toHaveLength(1);
+  });
+
+  it('gives up if another run keeps the lock', async () => {
+    await holdLock();
+    await expect(lockBackupFolder(folder, 1)).rejects.toThrow(/another backup .* is still running/);
+  });
+
+  it('is reported by doctor after SIGKILL', async () => {
+    await holdLock();
+    const run = new Command(['backup', '--nightly', folder, '--config', cluster.config.file], folder);
+    onTestFinished(() => run.kill());
+    await run.untilPrinted(/Waiting for another backup/);
+    run.kill();
+
+    await untilReported('failed');
+    expect((await conclave('doctor')).stdout).toMatch(/n1: the nightly backup .* was killed/);
+  });
+
+  it('keeps a backup from the future, and reports it', async () => {
+    const future = 'nightly-2999-01-01T030000Z-3fa94c01.backup';
+    writeFileSync(join(folder, future), '');
+
+    await conclave('backup', '--nightly', folder);
+    expect(await untilReported('saved')).toMatchObject({ future });
   });
 
   it('fails without creating a missing folder, and raises the metric of the alert', async () => {
@@ -148,6 +185,7 @@ describe('conclave backup --nightly', () => {
     expect(await conclave('backup', oldest)).toMatchObject({ code: 0 });
     for (const path of [lastGood, withoutFiles]) cpSync(oldest, path);
     cpSync(`${oldest}.files`, `${lastGood}.files`, { recursive: true });
+    const week = writeDamagedWeek('3fa94c01');
     await cluster.kill('n1');
 
     const result = await conclave('backup', '--nightly', folder);
@@ -155,7 +193,7 @@ describe('conclave backup --nightly', () => {
       code: 2,
       stderr: expect.stringContaining('no member of a cluster responds'),
     });
-    expect(backups()).toEqual([names[1]]);
+    expect(backups()).toEqual([names[1], ...week]);
 
     cluster.start('n1');
     expect(await untilReported('failed')).toMatchObject({ overdue: names[1] });

@@ -20,6 +20,7 @@ const UNUSED_OPTIONS: Readonly<Record<string, string>> = {
   '--config': 'every command gets it',
   '--data': 'it only replaces dataDir',
   'backup --nightly': 'it saves as backup does, and its rotation and reserve have tests of their own',
+  'backup --prune': 'it contacts no node, and has tests of its own',
   'backup --copied-elsewhere': 'it only changes a warning of doctor',
   'join --tls-name': 'the nodes have no certificates',
   'snapshot --ask': 'it finds the nodes as for backup',

@@ -28,21 +28,24 @@ export const describeFaults = ({ missing, damaged, unreadable }: CheckedFiles): 
   ...nameFiles('Unreadable files', unreadable),
 ];
 
-/** Counts the restored files, and names all others. */
-export function describeRestoredFiles(files: RestoredFiles): readonly string[] {
+/** Counts the restored files, and names all others. `source` is where they were looked for. */
+export function describeRestoredFiles(files: RestoredFiles, source: string): readonly string[] {
   const included = files.intact.length === 0 ? [] : [`It includes ${filesText(files.intact.length)}.`];
+  const faults = describeFaults(files);
   const leftOut = [
-    ...describeFaults(files),
+    ...faults,
     ...describeLost(files.lost),
     ...nameFiles(`Files that could not be copied (${files.problem})`, files.notCopied),
   ];
   if (leftOut.length === 0) return included;
 
   const advice = "Correct that error, and copy them by hand into files/ in any node's data folder.";
+  const remedy = `They were expected in ${source}. If you have them in a backup, copy the contents of its .files folder into files/ in any node's data folder.`;
   return [
     ...included,
     ...leftOut,
     ...(files.problem === null ? [] : [advice]),
     'These files were left out. Their messages are intact.',
+    ...(faults.length === 0 ? [] : [remedy]),
   ];
 }

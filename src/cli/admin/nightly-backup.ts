@@ -4,26 +4,25 @@
  * that stays free for the Raft log.
  */
 
-import { accessSync, closeSync, constants, existsSync, openSync, realpathSync, statSync } from 'node:fs';
+import { accessSync, closeSync, constants, existsSync, realpathSync, statSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isWithin } from '../../config/folders.ts';
 import { diskSpace } from '../../disk/disk-space.ts';
 import { systemCode } from '../../disk/disk.ts';
-import { takeKernelLock } from '../../disk/folder-lock.ts';
-import { checkBackupFiles } from '../../node/backups/backup-files.ts';
-import { writeNightlyReport } from '../../node/backups/nightly-report.ts';
-import { readBackup } from '../../node/backups/saved-chat.ts';
+import { announceNightlyRun, writeNightlyReport } from '../../node/backups/nightly-report.ts';
 import type { NightlyBackupStatus } from '../../status/nightly-backup.ts';
 import { LOG_RESERVE_BYTES } from '../../uploads/file-folder.ts';
 import { runningNodes } from '../api/one-cluster.ts';
 import { queryCluster, type ClusterOptions } from '../api/query-cluster.ts';
 import { configToRun } from '../node/preflight.ts';
-import { CliError, EXIT, formatSize, printError, printLines } from '../output.ts';
+import { CliError, EXIT, formatSize, printError } from '../output.ts';
 import { onStopSignals } from '../process-end.ts';
 import { findNodes, saveBackup } from './backup.ts';
-import { describeFaults } from './describe-files.ts';
-import { expiredBackups, nightlyName, removeLeftovers, rotate } from './nightly-rotation.ts';
+import type { BackupNodes } from './backup-downloads.ts';
+import { lockBackupFolder } from './backup-folder-lock.ts';
+import { findLastGood } from './last-good-backup.ts';
+import { expiredBackups, futureBackup, nightlyName, removeLeftovers, rotate } from './nightly-rotation.ts';
 
 export interface NightlyOptions extends ClusterOptions {
   /** The operator copies the folder to another machine, so it may share the node's disk. */
@@ -31,6 +30,14 @@ export interface NightlyOptions extends ClusterOptions {
 }
 
 type Outcome = NightlyBackupStatus['outcome'];
+
+interface Run {
+  readonly folder: string;
+  readonly dataDir: string;
+  readonly isCopiedElsewhere: boolean;
+  /** Null until a node has responded. */
+  clusterId: string | null;
+}
 
 /** A failure for which `doctor` has specific advice. */
 class SkippedError extends CliError {
@@ -45,13 +52,12 @@ class SkippedError extends CliError {
 /** A node reads the report every two seconds. */
 const REPORT_TIMEOUT_MS = 3_000;
 const POLL_EVERY_MS = 250;
-const RETRY_LOCK_EVERY_MS = 1_000;
 
 /** @throws {CliError} if nothing was saved, or an expired backup cannot be deleted. */
 export async function nightlyBackupCommand(folderArgument: string, options: NightlyOptions): Promise<number> {
   const folder = resolve(folderArgument);
   const { dataDir } = configToRun(options, process.cwd());
-  const report = (outcome: Outcome): string | null => reportRun(outcome, folder, dataDir, options);
+  const run: Run = { folder, dataDir, isCopiedElsewhere: options.copiedElsewhere === true, clusterId: null };
   let lock: number | null = null;
 
   // systemd sends a stop signal at a shutdown and at the unit's timeout. The handler is synchronous, so no
@@ -62,7 +68,7 @@ export async function nightlyBackupCommand(folderArgument: string, options: Nigh
       printError('conclave: the backup was interrupted.');
       if (lock !== null) removeLeftovers(folder);
     } finally {
-      report('failed');
+      reportRun(run, 'failed');
       process.exit(EXIT.failed);
     }
   };
@@ -71,15 +77,25 @@ export async function nightlyBackupCommand(folderArgument: string, options: Nigh
   let outcome: Outcome = 'saved';
   try {
     requireUsableFolder(folder, dataDir);
-    lock = await waitForLock(folder);
-    await saveAndRotate(folder, options);
+    announceRun(run);
+    lock = await lockBackupFolder(folder);
+    // A run that had the lock has replaced the announcement with its result.
+    announceRun(run);
+
+    const nodes = await findNodes(options).catch(async (error: unknown) => {
+      await tryToRotate(run);
+      throw error;
+    });
+    run.clusterId = nodes.statuses.find((status) => status.clusterId !== null)?.clusterId ?? null;
+    await tryToRotate(run);
+    await saveAndRotate(run, nodes);
     return EXIT.ok;
   } catch (error) {
     outcome = error instanceof SkippedError ? error.outcome : 'failed';
     throw error;
   } finally {
     stopListening();
-    const reportedAt = report(outcome);
+    const reportedAt = reportRun(run, outcome);
     if (lock !== null) closeSync(lock);
     if (reportedAt !== null) await untilNodeShows(reportedAt, options);
   }
@@ -104,47 +120,27 @@ function requireUsableFolder(folder: string, dataDir: string): void {
 }
 
 /**
- * Makes runs take turns, because each would delete the other's unfinished backup as a leftover. It locks the
- * folder itself, since a lock file cannot be written on a full disk.
- * @returns the descriptor that holds the lock until it is closed.
+ * Frees space, and deletes expired backups even if no new one can be saved. A failure here must not prevent
+ * the new backup. If it persists, `saveAndRotate` reports it.
  */
-async function waitForLock(folder: string): Promise<number> {
-  const lock = openSync(folder, 'r');
-
-  // Each call takes the lock if it is free. Where locking is impossible, the run continues without it.
-  const failsToLock = (): boolean => takeKernelLock(lock) === 'held-by-another';
-  if (!failsToLock()) return lock;
-
-  printLines(`Waiting for another backup in ${folder} to finish.`);
-  while (failsToLock()) await sleep(RETRY_LOCK_EVERY_MS);
-  return lock;
+async function tryToRotate({ folder, clusterId }: Run): Promise<void> {
+  const present = { nowMs: Date.now(), clusterId };
+  await rotate(folder, present, (backups) => findLastGood(folder, backups)).catch(() => undefined);
 }
 
-async function saveAndRotate(folder: string, options: NightlyOptions): Promise<void> {
-  // Rotating first frees space, and deletes expired backups even if no new one can be saved. A failure here
-  // must not prevent the new backup. If it persists, the second rotation reports it.
-  await rotate(folder, Date.now(), isGoodBackup).catch(() => undefined);
+async function saveAndRotate({ folder, clusterId }: Run, nodes: BackupNodes): Promise<void> {
+  const newName = nightlyName(Date.now(), clusterId ?? '0');
+  await saveBackup(join(folder, newName), nodes, (bytes) => requireSpace(folder, bytes));
 
-  const nodes = await findNodes(options);
-  const clusterId = nodes.statuses.find((status) => status.clusterId !== null)?.clusterId ?? '0';
-  const newPath = join(folder, nightlyName(Date.now(), clusterId));
-  await saveBackup(newPath, nodes, (bytes) => requireSpace(folder, bytes));
-
-  // The first rotation kept the last good backup even if it had expired. The new one replaces it, and needs
-  // no further check, because it was verified as it was saved.
-  await rotate(folder, Date.now(), (path) => Promise.resolve(path === newPath)).catch((cause: Error) => {
+  // The new backup is now its cluster's last good one. It was verified as it was saved.
+  try {
+    const present = { nowMs: Date.now(), clusterId };
+    await rotate(folder, present, async (backups) => backups.find(({ name }) => name === newName));
+  } catch (cause) {
     throw new CliError(
-      `the new backup is complete, but an expired one cannot be deleted (${cause.message}). Delete it yourself.`,
+      `the new backup is complete, but an expired one cannot be deleted (${(cause as Error).message}). Delete it yourself.`,
       { cause },
     );
-  });
-}
-
-async function isGoodBackup(path: string): Promise<boolean> {
-  try {
-    return describeFaults(await checkBackupFiles(await readBackup(path), path)).length === 0;
-  } catch {
-    return false;
   }
 }
 
@@ -161,22 +157,37 @@ function requireSpace(folder: string, bytes: number): void {
   );
 }
 
-/** Writes the report, and returns its time. Null if that failed, in which case the older report stays. */
-function reportRun(
+function reportOf(
+  { folder, dataDir, isCopiedElsewhere, clusterId }: Run,
   outcome: Outcome,
-  folder: string,
-  dataDir: string,
-  options: NightlyOptions,
-): string | null {
-  const at = new Date().toISOString();
-  const isCopiedElsewhere = options.copiedElsewhere === true;
+): NightlyBackupStatus {
+  const nowMs = Date.now();
+  const result = { at: new Date(nowMs).toISOString(), outcome, folder, isCopiedElsewhere };
+  if (outcome === 'no-folder') return { ...result, sharesDisk: false, overdue: null };
 
+  return {
+    ...result,
+    sharesDisk: statSync(folder).dev === statSync(dataDir).dev,
+    overdue: expiredBackups(folder, { nowMs, clusterId })[0]?.name ?? null,
+    future: futureBackup(folder, nowMs)?.name,
+  };
+}
+
+/** Leaves the report that applies if this process is killed, as when memory runs out. */
+function announceRun(run: Run): void {
   try {
-    const isUsable = outcome !== 'no-folder';
-    const sharesDisk = isUsable && statSync(folder).dev === statSync(dataDir).dev;
-    const overdue = isUsable ? (expiredBackups(folder, Date.now())[0]?.name ?? null) : null;
-    writeNightlyReport(dataDir, { at, outcome, folder, sharesDisk, isCopiedElsewhere, overdue });
-    return at;
+    announceNightlyRun(run.dataDir, { ...reportOf(run, 'failed'), wasKilled: true });
+  } catch {
+    // The backup matters more. `reportRun` warns if the file still cannot be written.
+  }
+}
+
+/** Writes the report, and returns its time. Null if that failed. */
+function reportRun(run: Run, outcome: Outcome): string | null {
+  try {
+    const report = reportOf(run, outcome);
+    writeNightlyReport(run.dataDir, report);
+    return report.at;
   } catch (error) {
     printError(
       `warning: the result was not recorded, so monitoring misses it (${(error as Error).message}).`,

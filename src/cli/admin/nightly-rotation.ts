@@ -1,6 +1,6 @@
 /*
- * Names the nightly backups in a folder, and deletes them after a week. A name holds the time and the
- * cluster, as in `nightly-2026-12-30T031205Z-3fa94c01.backup`. Files with other names are never touched.
+ * Names the nightly backups in a folder, and deletes the old ones. A name holds the time and the cluster, as
+ * in `nightly-2026-12-30T031205Z-3fa94c01.backup`. Files with other names are never touched.
  *
  * The file with that name is the backup's snapshot. Its other parts, such as the folder `NAME.files` with the
  * uploads, lie beside it. A backup is finished once its snapshot has that name (`backup-draft.ts`).
@@ -9,6 +9,7 @@
 import { readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { DAY_MS } from '../../base/units.ts';
+import { isInFuture } from '../../status/nightly-backup.ts';
 
 export interface NightlyBackup {
   readonly name: string;
@@ -22,6 +23,8 @@ export interface NightlyBackup {
  * little earlier than the run that saved it.
  */
 const EXPIRES_AFTER_MS = 6.5 * DAY_MS;
+/** How many backups of the running cluster stay at any age, so that a jump of the clock cannot erase them. */
+const MIN_BACKUPS = 7;
 const CLUSTER_DIGITS = 8;
 /** Matches a backup's name at the start of a file name, so also in `NAME.files` and in a draft's name. */
 const NAME = /^nightly-(\d{4}-\d\d-\d\dT\d\d)(\d\d)(\d\d)Z-([0-9a-f]+)\.backup/;
@@ -35,7 +38,7 @@ export function nightlyName(atMs: number, clusterId: string): string {
 }
 
 /** Lists the finished backups, oldest first. */
-function listBackups(folder: string): readonly NightlyBackup[] {
+export function listBackups(folder: string): readonly NightlyBackup[] {
   return readdirSync(folder)
     .toSorted()
     .flatMap((entry) => {
@@ -46,47 +49,66 @@ function listBackups(folder: string): readonly NightlyBackup[] {
     });
 }
 
-/** A backup from the future, which a wrong clock has named, must expire too. */
-const ageOf = ({ atMs }: NightlyBackup, nowMs: number): number => Math.abs(nowMs - atMs);
+/** Lists each cluster's backups, oldest first. */
+export function backupsByCluster(folder: string): readonly (readonly NightlyBackup[])[] {
+  const backups = listBackups(folder);
+  const clusters = new Set(backups.map(({ cluster }) => cluster));
+  return [...clusters].map((cluster) => backups.filter((backup) => backup.cluster === cluster));
+}
 
-/** Lists the backups whose week is over, oldest first. */
-export const expiredBackups = (folder: string, nowMs: number): readonly NightlyBackup[] =>
-  listBackups(folder).filter((backup) => ageOf(backup, nowMs) >= EXPIRES_AFTER_MS);
+/** What decides whether a backup has expired. */
+export interface Present {
+  readonly nowMs: number;
+  /** The running cluster's ID, or its start. Null if it is unknown, so that any cluster may be that one. */
+  readonly clusterId: string | null;
+}
+
+/** Lists the backups whose week is over, except for the running cluster's seven newest. Oldest first. */
+export const expiredBackups = (folder: string, present: Present): readonly NightlyBackup[] =>
+  backupsByCluster(folder)
+    .flatMap((backups) => expiredOfCluster(backups, present))
+    .toSorted((a, b) => a.atMs - b.atMs);
+
+function expiredOfCluster(
+  backups: readonly NightlyBackup[],
+  { nowMs, clusterId }: Present,
+): readonly NightlyBackup[] {
+  // A backup from the future never expires, because it may be the present clock that is wrong. It does not
+  // count among the newest either, or a week with a wrong clock would displace all later backups.
+  const past = backups.filter(({ atMs }) => !isInFuture(atMs, nowMs));
+
+  const mayBeRunning = clusterId === null || backups.some(({ cluster }) => clusterId.startsWith(cluster));
+  const surplus = mayBeRunning ? past.slice(0, -MIN_BACKUPS) : past;
+  return surplus.filter(({ atMs }) => nowMs - atMs >= EXPIRES_AFTER_MS);
+}
+
+/** Returns the backup that is dated furthest in the future, if any is. */
+export const futureBackup = (folder: string, nowMs: number): NightlyBackup | undefined =>
+  listBackups(folder).findLast(({ atMs }) => isInFuture(atMs, nowMs));
 
 /**
  * Deletes the expired backups, except for each cluster's last good one. Clusters count separately, because
  * the backup of an empty new cluster does not replace that of a lost one.
- * @param isGood verifies the backup at a path.
+ * @param lastGoodOf chooses among the backups of one cluster.
  */
 export async function rotate(
   folder: string,
-  nowMs: number,
-  isGood: (path: string) => Promise<boolean>,
+  present: Present,
+  lastGoodOf: (backups: readonly NightlyBackup[]) => Promise<NightlyBackup | undefined>,
 ): Promise<void> {
-  // This sorts by name. Sorting by `ageOf` would reverse the backups if the clock has jumped back.
-  const newestFirst = listBackups(folder).toReversed();
-  const expired = expiredBackups(folder, nowMs);
+  for (const backups of backupsByCluster(folder)) {
+    const expired = expiredOfCluster(backups, present);
+    if (expired.length === 0) continue;
 
-  for (const cluster of new Set(expired.map((backup) => backup.cluster))) {
-    const ofCluster = (backup: NightlyBackup): boolean => backup.cluster === cluster;
-    const lastGood = await findGood(folder, newestFirst.filter(ofCluster), isGood);
     // If none verifies, all stay, because a damaged backup may still restore most of the chat.
-    if (lastGood === null) continue;
+    const lastGood = await lastGoodOf(backups);
+    if (lastGood === undefined) continue;
 
     // The snapshot goes first. If the process dies then, the next run removes the other parts as leftovers.
-    for (const { name } of expired.filter(ofCluster)) if (name !== lastGood) rmSync(join(folder, name));
+    for (const { name } of expired) if (name !== lastGood.name) rmSync(join(folder, name));
   }
 
   removeLeftovers(folder);
-}
-
-async function findGood(
-  folder: string,
-  backups: readonly NightlyBackup[],
-  isGood: (path: string) => Promise<boolean>,
-): Promise<string | null> {
-  for (const { name } of backups) if (await isGood(join(folder, name))) return name;
-  return null;
 }
 
 /** Removes every part that has no snapshot, because its backup was deleted or never finished. */

@@ -47,11 +47,14 @@ import {
   oldFoldersOf,
   publishDraft,
   refuseHalfPublished,
+  refuseMountPoint,
   removeDrafts,
   reserveDraft,
 } from '../node/folder-draft.ts';
 import { isThisMachine, configToStart, type StartOptions } from '../node/preflight.ts';
+import { nightlyReminder } from '../setup/nightly-timer.ts';
 import { describeRestoredFiles } from './describe-files.ts';
+import { backupToRestore } from './last-good-backup.ts';
 import { adoptTree } from '../../disk/durable-files.ts';
 import { filesFolder } from '../../node/node-files.ts';
 import { parseAddress, type Address } from '../../config/address.ts';
@@ -67,16 +70,17 @@ interface RestoreOptions extends StartOptions {
 }
 
 /**
- * `conclave restore FILE`: creates a new cluster from a backup.
+ * `conclave restore FILE`: creates a new cluster from a backup, or from a folder of nightly ones.
  * @throws {CliError} if a data folder on this machine belongs to a cluster.
  */
-export async function restoreCommand(file: string, options: RestoreOptions): Promise<number> {
+export async function restoreCommand(source: string, options: RestoreOptions): Promise<number> {
   const folder = process.cwd();
   const config = configToStart(options, folder);
   const bootstrapNode = chooseBootstrapNode(config, options.node);
 
   const localFolders = localNodeFolders(config);
   assertUnused(localFolders);
+  for (const { path } of localFolders) refuseMountPoint(path);
   const inCluster = localFolders.filter(({ path }) => belongsToCluster(path));
   if (inCluster.length > 0) {
     const paths = inCluster.map(({ path }) => shellPath(path, folder)).join(' ');
@@ -87,9 +91,10 @@ export async function restoreCommand(file: string, options: RestoreOptions): Pro
 
   const path = nodeDataDir(config, bootstrapNode);
   // Verifying can take minutes. An empty draft keeps the node from starting without data meanwhile.
-  const { chat, checked } = await reserveDraft(path, async () => {
-    const saved = await readBackup(file);
-    return { chat: saved, checked: await checkBackupFiles(saved, resolve(file)) };
+  const { file, chat, checked } = await reserveDraft(path, async () => {
+    const chosen = await backupToRestore(source);
+    const saved = await readBackup(chosen);
+    return { file: resolve(chosen), chat: saved, checked: await checkBackupFiles(saved, resolve(chosen)) };
   });
   const summary = describeChat(chat);
 
@@ -102,15 +107,16 @@ export async function restoreCommand(file: string, options: RestoreOptions): Pro
 
   const { files } = await replaceFolders(config, path, async (draft) => {
     await createClusterFrom(chat, config, bootstrapNode, draft);
-    return restoreFiles(checked, () => backupFilesFolder(resolve(file)), draft, 'copied');
+    return restoreFiles(checked, () => backupFilesFolder(file), draft, 'copied');
   });
 
   printLines(
     `A new cluster is ready to start. It has ${summary}.`,
-    ...describeRestoredFiles(files),
+    ...describeRestoredFiles(files, backupFilesFolder(file)),
     ...(suspension === null ? [] : [`It ${suspension}.`]),
     ...settings,
     ...ACCESS_RIGHTS_REMINDER,
+    ...nightlyReminder(config.dataDir),
     nextSteps(config, bootstrapNode),
   );
 
@@ -181,6 +187,7 @@ export function describeReplaced(
     .map(({ name, before }) => [name, before] as const);
   if (undo.length === 0) return [];
 
+  const restoresUrl = undo.some(([name, value]) => name.endsWith('publicUrl') && value !== '');
   return [
     `${config.file} has replaced these settings of the backup:`,
     ...replaced.map(
@@ -188,6 +195,7 @@ export function describeReplaced(
     ),
     "To get the backup's values back, run this once all nodes have started:",
     `  npx --no conclave ${settingsArguments(undo)}${locationArguments(config, options)}`,
+    ...(restoresUrl ? ['Skip that in a rehearsal, or its page can connect to the real chat.'] : []),
   ];
 }
 
@@ -256,6 +264,8 @@ export async function recoverCommand(id: string | undefined, options: RecoverOpt
     return EXIT.failed;
   }
 
+  for (const local of localFolders) refuseMountPoint(local.path);
+
   // The newest log may refer to files that only another node of this machine has. An interrupted attempt may
   // already have renamed that node's folder.
   const otherFolders = config.nodes
@@ -275,7 +285,7 @@ export async function recoverCommand(id: string | undefined, options: RecoverOpt
   printLines(
     '',
     `A new cluster is ready to start with the data of ${node}. The old data is in ${oldPaths.map((old) => shellPath(old, folder)).join(', ')}.`,
-    ...describeRestoredFiles(files),
+    ...describeRestoredFiles(files, 'the old data'),
     nextSteps(config, node),
   );
   return files.problem === null ? EXIT.ok : EXIT.failed;

@@ -13,7 +13,9 @@ import { loadLeniently } from '../../config/last-valid.ts';
 import { comparedSettings, configFilePath } from '../../config/load-config.ts';
 import { EXIT, coloursFor, commandToStart, printLines, formatSize, type Colours } from '../output.ts';
 import { queryCluster, type ClusterAnswers, type ClusterOptions } from '../api/query-cluster.ts';
-import { MAX_BACKUP_AGE_MS, checkNightlyBackups } from './nightly-backups.ts';
+import { MAX_BACKUP_AGE_MS, isInFuture } from '../../status/nightly-backup.ts';
+import { mountPointAdvice } from '../node/folder-draft.ts';
+import { checkNightlyBackups } from './nightly-backups.ts';
 import { nodeJsAdvice } from './node-js-support.ts';
 import {
   differentSettings,
@@ -274,6 +276,9 @@ export function examine(examination: Examination): Findings {
       ),
       ...groupByMessage(up, ({ slowSyncMs = null }) => (slowSyncMs === null ? [] : slowSyncs(slowSyncMs))),
       ...groupByMessage(up, ({ openFiles }) => (openFiles === undefined ? [] : lowOpenFileLimit(openFiles))),
+      ...groupByMessage(up, ({ node, folderIsMountPoint = false }) =>
+        folderIsMountPoint ? [mountPointAdvice('the data folder', node)] : [],
+      ),
       ...sections.flatMap(({ toDo }) => toDo),
       ...historyFull(up),
       ...abandonedWebhooks(examination.webhooks ?? []),
@@ -491,14 +496,25 @@ function checkBackups(up: readonly NodeStatus[], nowMs: number): Findings {
 
   // Without any backup, the age is infinite.
   const times = reporting.flatMap(({ backupAt }) => (backupAt ? [Date.parse(backupAt)] : []));
-  const ageMs = nowMs - Math.max(...times);
+  const ageMs = nowMs - Math.max(...times.filter((atMs) => !isInFuture(atMs, nowMs)));
   if (ageMs < MAX_BACKUP_AGE_MS) return { toDo: [], unknown: [] };
 
   // No recent backup is known. But a node that is new or has lost its data has no record of the backups that
-  // its predecessor served. `recordedMs` is the period that the records of all nodes cover.
+  // its predecessor served.
   const recordStarts = reporting.map(({ backupsKnownSince, startedAt }) =>
     Date.parse(backupsKnownSince ?? startedAt),
   );
+
+  const latestMs = Math.max(...times, ...recordStarts);
+  if (isInFuture(latestMs, nowMs))
+    return {
+      toDo: [
+        `The record of backups has a date in the future (${new Date(latestMs).toISOString()}), so check the clocks. There may be no recent backup. ${BACKUP_FIX}`,
+      ],
+      unknown: [],
+    };
+
+  // The period that the records of all nodes cover.
   const recordedMs = nowMs - Math.max(...recordStarts);
   if (recordedMs < MAX_BACKUP_AGE_MS)
     return {

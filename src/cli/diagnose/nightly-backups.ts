@@ -2,14 +2,10 @@
 
 import { join } from 'node:path';
 import { durationText } from '../../base/duration-text.ts';
-import { DAY_MS } from '../../base/units.ts';
 import { NIGHTLY_REPORT_FILE } from '../../node/backups/nightly-report.ts';
-import type { NightlyBackupStatus } from '../../status/nightly-backup.ts';
+import { MAX_BACKUP_AGE_MS, isInFuture, type NightlyBackupStatus } from '../../status/nightly-backup.ts';
 import type { NodeStatus } from '../../status/node-status.ts';
 import { groupByMessage } from './cluster-health.ts';
-
-/** The maximum age of a backup. It matches the alerts in `monitoring/alerts.yml`. */
-export const MAX_BACKUP_AGE_MS = 2 * DAY_MS;
 
 const GUIDE = 'docs/guides/nightly-backups.md';
 
@@ -25,6 +21,7 @@ export function checkNightlyBackups(
   return {
     toDo: [
       ...sentences((report) => missedBackup(report, nowMs)),
+      ...sentences((report) => futureDate(report, nowMs)),
       ...sentences(overdueBackup),
       ...sentences(unprotectedBackups),
     ],
@@ -34,7 +31,10 @@ export function checkNightlyBackups(
 }
 
 /** Warns if the last run is too long ago, or did not succeed. */
-function missedBackup({ at, outcome, folder }: NightlyBackupStatus, nowMs: number): readonly string[] {
+function missedBackup(
+  { at, outcome, folder, wasKilled }: NightlyBackupStatus,
+  nowMs: number,
+): readonly string[] {
   const ageMs = nowMs - Date.parse(at);
   if (ageMs >= MAX_BACKUP_AGE_MS)
     return [
@@ -43,6 +43,11 @@ function missedBackup({ at, outcome, folder }: NightlyBackupStatus, nowMs: numbe
     ];
 
   const retry = 'Then run: systemctl start conclave-backup';
+  if (wasKilled === true)
+    return [
+      `the nightly backup that began at ${at} was killed. Check "journalctl -u conclave-backup", and whether memory ran out. ${retry}`,
+    ];
+
   switch (outcome) {
     case 'saved':
       return [];
@@ -61,6 +66,20 @@ function missedBackup({ at, outcome, folder }: NightlyBackupStatus, nowMs: numbe
     default:
       return outcome satisfies never;
   }
+}
+
+/** Warns about a run or a backup with a date that has not come yet. */
+function futureDate({ at, folder, future }: NightlyBackupStatus, nowMs: number): readonly string[] {
+  if (isInFuture(Date.parse(at), nowMs))
+    return [
+      `the last nightly backup is dated in the future (${at}), so its age is unknown. Check the clocks. Then run: systemctl start conclave-backup`,
+    ];
+
+  if (future === undefined) return [];
+  return [
+    `${join(folder, future)} is dated in the future, so it does not expire. Check the clock. ` +
+      'If it is right and a backup has been saved since, delete that file. Then run: systemctl start conclave-backup',
+  ];
 }
 
 /** Warns about an expired backup that is still in the folder. */

@@ -14,6 +14,7 @@ import { existsSync, readdirSync, renameSync, rmSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { systemCode } from '../../disk/disk.ts';
 import { makeFolder, syncFolder } from '../../disk/durable-files.ts';
+import { isMountPoint } from '../../disk/mount-point.ts';
 import { NodeDisk } from '../../disk/node-disk.ts';
 import { readIdentity } from '../../raft/storage/folder-identity.ts';
 import { CliError, shellPath } from '../output.ts';
@@ -57,6 +58,15 @@ function draftsOf(path: string): readonly string[] {
 /** Removes what interrupted commands have left next to `path`. */
 export function removeDrafts(path: string): void {
   for (const draft of draftsOf(path)) removeDraft(draft);
+}
+
+export const mountPointAdvice = (folder: string, node: string): string =>
+  `${folder} is a mount point, which restore and recover cannot rename. With the node stopped, move any files on that disk into a new folder ${node} on it, ` +
+  "and mount the disk one level higher, at dataDir. The node's user must own both folders";
+
+/** @throws {CliError} if `publishDraft` could not rename this data folder. */
+export function refuseMountPoint(path: string): void {
+  if (isMountPoint(path)) throw new CliError(`${mountPointAdvice(path, basename(path))}.`);
 }
 
 /**

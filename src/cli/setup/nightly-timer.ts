@@ -1,6 +1,9 @@
 /* Turns on the nightly backup of deploy/conclave-backup.timer, for `init` and `join`. */
 
 import { spawnSync } from 'node:child_process';
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { NIGHTLY_REPORT_FILE } from '../../node/backups/nightly-report.ts';
 import { isThisMachine } from '../node/preflight.ts';
 import { printError, printLines } from '../output.ts';
 import { ssh } from './system.ts';
@@ -12,9 +15,20 @@ export const NIGHTLY_COMMANDS = [ENABLE_TIMER, 'systemctl start conclave-backup'
 
 export const NIGHTLY_NOTE = [
   'Nightly backups go to /var/backups/conclave on each machine, and are kept for a week.',
-  'They need seven times the size of a snapshot, and the files once: with the default limits, plan 20 GB.',
+  'They need eight times the size of a snapshot, and the files once: with the default limits, plan 20 GB.',
   'Copy them and /etc/conclave off the machines, as docs/guides/nightly-backups.md describes.',
 ] as const;
+
+/** Says how to turn on the backups after a restore, unless this machine has made one before. */
+export function nightlyReminder(dataDir: string): readonly string[] {
+  if (existsSync(join(dataDir, NIGHTLY_REPORT_FILE))) return [];
+
+  const hasSystemd = (process.env['CONCLAVE_UNIT'] ?? '') !== '';
+  const remedy = hasSystemd
+    ? `turn them on, on each machine: ${NIGHTLY_COMMANDS.join(' && ')}`
+    : 'schedule this: npx --no conclave backup --nightly FOLDER';
+  return [`This machine has made no nightly backups. Once the nodes run, ${remedy}`];
+}
 
 /** Turns on the backups of a new cluster, and waits for the first one on each machine. */
 export function startNightlyBackupsOn(hosts: readonly string[]): void {

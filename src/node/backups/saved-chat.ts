@@ -86,7 +86,8 @@ export async function readNodeFolder(path: string): Promise<FolderChat | null> {
 }
 
 export type Verification =
-  { readonly kind: 'intact'; readonly bytes: number } | { readonly kind: 'damaged'; readonly why: string };
+  | { readonly kind: 'intact'; readonly bytes: number; readonly index: number }
+  | { readonly kind: 'damaged'; readonly why: string };
 
 /** Verifies every byte of a backup file, without loading it. */
 export async function verifyBackup(file: string): Promise<Verification> {
@@ -95,7 +96,7 @@ export async function verifyBackup(file: string): Promise<Verification> {
   // A string describes the damage.
   return typeof stored === 'string'
     ? { kind: 'damaged', why: stored }
-    : { kind: 'intact', bytes: stored.bytes };
+    : { kind: 'intact', bytes: stored.bytes, index: stored.meta.index };
 }
 
 /** Whether an existing file is a backup, even a damaged one. */

@@ -62,6 +62,7 @@ type HealthStatus = Required<
     | 'backupAt'
     | 'backupsKnownSince'
     | 'nightlyBackup'
+    | 'folderIsMountPoint'
     | 'files'
     | 'postponedRemovals'
     | 'history'

@@ -9,6 +9,7 @@ import { expiredBackups, nightlyName, rotate } from '../../../src/cli/admin/nigh
 const NOW_MS = Date.parse('2026-12-30T03:12:05Z');
 const DAY_MS = 24 * 3_600_000;
 const CLUSTER = '3fa94c01'.repeat(4);
+const NEW_CLUSTER = 'b'.repeat(32);
 
 let folder: string;
 
@@ -24,9 +25,15 @@ function backUp(daysAgo: number, text = 'good', cluster = CLUSTER): string {
   return name;
 }
 
-/** Rotates, and returns what is left in the folder. */
-async function rotated(): Promise<readonly string[]> {
-  await rotate(folder, NOW_MS, (path) => Promise.resolve(readFileSync(path, 'utf8') === 'good'));
+/** Writes the backups of seven nights, of which the last has this age. Returns their names. */
+const backUpWeek = (daysAgo: number, text = 'good'): readonly string[] =>
+  [6, 5, 4, 3, 2, 1, 0].map((days) => backUp(daysAgo + days, text));
+
+/** Rotates while this cluster runs, and returns what is left in the folder. */
+async function rotated(clusterId: string | null = CLUSTER): Promise<readonly string[]> {
+  await rotate(folder, { nowMs: NOW_MS, clusterId }, async (backups) =>
+    backups.findLast(({ name }) => readFileSync(join(folder, name), 'utf8') === 'good'),
+  );
   return readdirSync(folder).toSorted();
 }
 
@@ -37,48 +44,45 @@ describe('rotation of nightly backups', () => {
 
   it('deletes a backup in the seventh night, also if that run starts two hours earlier', async () => {
     backUp(7 - 2 / 24);
-    const kept = [6 + 2 / 24, 5, 4, 3, 2, 1].map((days) => backUp(days));
+    const kept = [6 + 2 / 24, 5, 4, 3, 2, 1, 0.5, 0].map((days) => backUp(days));
     expect(await rotated()).toEqual(kept);
   });
 
-  it('deletes by age, however many nights were skipped', async () => {
-    for (const days of [30, 15, 8]) backUp(days);
-    const recent = backUp(2);
-    expect(await rotated()).toEqual([recent]);
+  it.each([CLUSTER, null])('keeps the seven newest at any age if the running cluster is %s', async (id) => {
+    backUp(400);
+    const week = backUpWeek(365);
+    expect(await rotated(id)).toEqual(week);
+    expect(expiredBackups(folder, { nowMs: NOW_MS, clusterId: id })).toEqual([]);
   });
 
-  it('keeps the last good backup beyond its week, until there is a newer good one', async () => {
+  it('keeps the last good backup behind seven damaged ones, until there is a newer good one', async () => {
     backUp(21);
     const lastGood = backUp(20);
     backUp(19, 'damaged');
-    const damaged = backUp(1, 'damaged');
+    const damaged = backUpWeek(1, 'damaged');
 
-    expect(await rotated()).toEqual([lastGood, damaged]);
-    expect(expiredBackups(folder, NOW_MS).map(({ name }) => name)).toEqual([lastGood]);
+    expect(await rotated()).toEqual([lastGood, ...damaged]);
+    expect(expiredBackups(folder, { nowMs: NOW_MS, clusterId: CLUSTER })).toMatchObject([{ name: lastGood }]);
 
     const today = backUp(0);
-    expect(await rotated()).toEqual([damaged, today]);
+    expect(await rotated()).toEqual([...damaged.slice(1), today]);
   });
 
   it('deletes nothing if no backup verifies', async () => {
-    const all = [backUp(9, 'damaged'), backUp(8, 'damaged')];
+    const all = [backUp(30, 'damaged'), ...backUpWeek(8, 'damaged')];
     expect(await rotated()).toEqual(all);
   });
 
   it('keeps the last backup of a lost cluster although a new cluster has one', async () => {
     backUp(10);
-    const kept = [backUp(9), backUp(0, 'good', 'b'.repeat(32))];
-    expect(await rotated()).toEqual(kept);
+    const kept = [backUp(9), backUp(0, 'good', NEW_CLUSTER)];
+    expect(await rotated(NEW_CLUSTER)).toEqual(kept);
   });
 
-  it('keeps the newest backup after the clock has jumped back, until a new one is saved', async () => {
-    for (const days of [-398, -399]) backUp(days);
-    const newest = backUp(-400);
-    expect(await rotated()).toEqual([newest]);
-
-    const saved = backUp(0);
-    await rotate(folder, NOW_MS, (path) => Promise.resolve(path === join(folder, saved)));
-    expect(readdirSync(folder)).toEqual([saved]);
+  it('keeps backups from the future, and does not count them among the seven newest', async () => {
+    backUp(30);
+    const kept = [...backUpWeek(10), ...backUpWeek(-400)];
+    expect(await rotated()).toEqual(kept);
   });
 
   it('removes the parts of expired and unfinished backups, and no other file', async () => {
@@ -92,7 +96,7 @@ describe('rotation of nightly backups', () => {
     const foreign = ['Mon.backup', `${expired}.gpg`, 'nightly-2026-13-45T000000Z-3fa94c01.backup'];
     for (const name of [`${unfinished}.0123abcd.part`, ...foreign]) writeFileSync(join(folder, name), '');
 
-    expect(await rotated()).toEqual(
+    expect(await rotated(NEW_CLUSTER)).toEqual(
       [recent, `${recent}.files`, `${recent}.missing.json`, ...foreign].toSorted(),
     );
   });

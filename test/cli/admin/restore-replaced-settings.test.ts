@@ -28,6 +28,7 @@ describe('restore report of replaced settings', () => {
       '  n4.publicUrl is now not set (backup: https://n4.example)',
       "To get the backup's values back, run this once all nodes have started:",
       "  npx --no conclave settings publicUrl= 'n1.publicUrl=http://[::1]:8001' --config /x/new.json --data '/x/my data'",
+      'Skip that in a rehearsal, or its page can connect to the real chat.',
     ]);
   });
 });

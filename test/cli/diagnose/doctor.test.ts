@@ -303,9 +303,10 @@ describe('conclave doctor', () => {
     expect(toDoWith({ file: '00112233', secrets: 1, plainPeers: 'refused' })).toEqual([]);
   });
 
+  const answersWith = (changes: Partial<NodeStatus>): Examination['answers'] =>
+    IDS.map((id) => up(id, { ...HEALTHY, role: id === 'n2' ? 'leader' : 'follower', ...changes }));
+
   it('reports the lack of a recent backup, unless the nodes cannot know', () => {
-    const answersWith = (changes: Partial<NodeStatus>): Examination['answers'] =>
-      IDS.map((id) => up(id, { ...HEALTHY, role: id === 'n2' ? 'leader' : 'follower', ...changes }));
     const old = runDoctor({ answers: answersWith({ backupAt: daysFromNow(-9) }) });
     expect(old.toDo).toEqual([
       'There has been no backup for at least 9 days. Create one, and store it on another machine: npx --no conclave backup FILE',
@@ -325,6 +326,21 @@ describe('conclave doctor', () => {
     expect(
       runDoctor({ answers: answersWith({ ...restarted, backupsKnownSince: daysFromNow(-40) }) }).toDo,
     ).toEqual(old.toDo);
+  });
+
+  it.each([{ backupAt: daysFromNow(335) }, { backupAt: null, backupsKnownSince: daysFromNow(335) }])(
+    'reports a date in the future in the record of backups (%#)',
+    (record) => {
+      expect(runDoctor({ answers: answersWith(record) }).toDo).toEqual([
+        expect.stringContaining('a date in the future'),
+      ]);
+    },
+  );
+
+  it('reports a data folder that is a mount point', () => {
+    expect(runDoctor({ answers: answersWith({ folderIsMountPoint: true }) }).toDo[0]).toMatch(
+      /^n1: the data folder is a mount point.* at dataDir/,
+    );
   });
 
   it('reports settings that differ between nodes, except for the log level', () => {

@@ -33,6 +33,9 @@ describe('the checks of doctor on nightly backups', () => {
     [{ outcome: 'no-folder' }, /^n2: .* \/mnt\/b is missing or not writable\. Mount its disk/],
     [{ outcome: 'failed' }, /^n2: .* failed\. .*journalctl -u conclave-backup/],
     [{ at: '2026-12-27T12:00:00.000Z' }, /^n2: .* has not run to its end for 3 days.* If you turned it off/],
+    [{ outcome: 'failed', wasKilled: true }, /^n2: .* was killed\. .*memory/],
+    [{ at: '2027-12-30T03:00:00.000Z' }, /^n2: .* dated in the future \(2027-12-30.* Check the clocks/],
+    [{ future: 'next.backup' }, /^n2: \/mnt\/b\/next\.backup is dated in the future/],
     [{ overdue: 'old.backup' }, /^n2: \/mnt\/b\/old\.backup keeps deleted text beyond a week/],
     [{ sharesDisk: true }, /^n2: .* share the node's disk.*BACKUP_FOLDER.*--copied-elsewhere/],
   ])('warn about the one machine with %j, and give the fix', (changes, warning) => {
