@@ -6,6 +6,10 @@ x-node: &node # The service `secret` builds this image.
   # Also when the machine or Docker itself starts again.
   restart: unless-stopped
   stop_grace_period: 15s
+  # By default, logs grow until they fill the volumes' disk. Podman has no `local` driver.
+  logging:
+    driver: json-file
+    options: { max-size: 20m, max-file: '5' }
   ulimits:
     nofile: 65536
   depends_on:
@@ -19,6 +23,7 @@ services:
       context: ..
       dockerfile: deploy/Containerfile
     image: conclave
+    pull_policy: never
     entrypoint: [sh, -c, 'test -e /etc/conclave/secret/cluster.secret.json || conclave secret new']
     volumes: ['./cluster.config.json:/etc/conclave/cluster.config.json:ro', 'secret:/etc/conclave/secret']
   n1:
@@ -29,7 +34,7 @@ services:
     volumes:
       - ./cluster.config.json:/etc/conclave/cluster.config.json:ro
       - secret:/etc/conclave/secret
-      - backups:/var/backups/conclave
+      - ${CONCLAVE_BACKUPS:-backups}:/var/backups/conclave
       - n1:/var/lib/conclave
   n2:
     <<: *node
@@ -39,7 +44,7 @@ services:
     volumes:
       - ./cluster.config.json:/etc/conclave/cluster.config.json:ro
       - secret:/etc/conclave/secret
-      - backups:/var/backups/conclave
+      - ${CONCLAVE_BACKUPS:-backups}:/var/backups/conclave
       - n2:/var/lib/conclave
   n3:
     <<: *node
@@ -49,8 +54,28 @@ services:
     volumes:
       - ./cluster.config.json:/etc/conclave/cluster.config.json:ro
       - secret:/etc/conclave/secret
-      - backups:/var/backups/conclave
+      - ${CONCLAVE_BACKUPS:-backups}:/var/backups/conclave
       - n3:/var/lib/conclave
+  # Saves a backup every day, if COMPOSE_PROFILES has `backup`. The first minute lets the nodes start.
+  backup:
+    <<: *node
+    profiles: [backup]
+    init: true
+    healthcheck: { disable: true }
+    entrypoint:
+      - sh
+      - -c
+      - |
+        sleep 1m
+        while true; do
+          if conclave backup --nightly /var/backups/conclave ${BACKUP_OPTIONS:-}; then sleep 24h; else sleep 1h; fi
+        done
+    volumes:
+      - ./cluster.config.json:/etc/conclave/cluster.config.json:ro
+      - secret:/etc/conclave/secret
+      - ${CONCLAVE_BACKUPS:-backups}:/var/backups/conclave
+      # It leaves its result here, and n1 shows that to `doctor`.
+      - n1:/var/lib/conclave
 
 volumes:
   secret:

@@ -38,7 +38,8 @@ install -m 755 "$work/node/bin/node" "$lib/node"
 (cd "$work/program" && cp -r bin dist package.json cluster.config.json cluster.schema.json "$lib" &&
   cp -r README.md SECURITY.md docs examples monitoring "$doc" && cp deploy/README.md "$doc/deploy")
 # Minimal systems skip /usr/share/doc, so files that the setup needs are not there.
-install -m 755 "$work/program/deploy/certbot-hook.sh" "$lib/deploy"
+install -m 755 "$work/program/deploy/certbot-hook.sh" "$work/program/deploy/copy-backups.sh" "$lib/deploy"
+install -m 644 "$work/program/deploy/rehearsal.config.json" "$lib/deploy"
 ln -s ../../../lib/conclave/cluster.schema.json "$doc"
 # Without its first line, no other Node.js starts the program.
 sed -i 1d "$lib/bin/conclave.js"

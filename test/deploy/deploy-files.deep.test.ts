@@ -99,11 +99,13 @@ describe('container files', () => {
     const { services, volumes } = parse(read('compose.yaml'), { merge: true }) as Compose;
     const { nodes } = loadConfig(deployPath('cluster.config.json'));
 
-    // Besides the nodes, there is a service that builds the image and creates the cluster's secret.
-    expect(Object.keys(services)).toEqual(['secret', ...nodes.map(({ id }) => id)]);
+    // Besides the nodes, one service builds the image and creates the secret, and one makes backups.
+    expect(Object.keys(services)).toEqual(['secret', ...nodes.map(({ id }) => id), 'backup']);
+    expect(services['backup']).toMatchObject({ profiles: ['backup'] });
     expect(Object.keys(volumes)).toEqual(['secret', 'backups', ...nodes.map(({ id }) => id)]);
     expect(services['secret']).toMatchObject({
       image: 'conclave',
+      pull_policy: 'never',
       build: { context: '..', dockerfile: 'deploy/Containerfile' },
     });
 

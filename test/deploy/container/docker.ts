@@ -13,7 +13,15 @@ interface Service extends ContainerOptions {
 }
 
 /** The options that the guide uses. Those that change nothing here, such as `--publish`, are ignored. */
-const WITH_VALUE = ['--name', '--restart', '--publish', '--volume', '--entrypoint'];
+const WITH_VALUE = [
+  '--name',
+  '--restart',
+  '--publish',
+  '--volume',
+  '--entrypoint',
+  '--log-driver',
+  '--log-opt',
+];
 const WITHOUT_VALUE = [
   '--detach',
   '--rm',
@@ -59,7 +67,8 @@ export class Docker {
   constructor(engine: Engine, folder: string) {
     this.#engine = engine;
     this.#folder = folder;
-    const compose = readFileSync(join(folder, 'compose.yaml'), 'utf8');
+    // Every `${VARIABLE:-DEFAULT}` gets its default.
+    const compose = readFileSync(join(folder, 'compose.yaml'), 'utf8').replaceAll(/\$\{\w+:-(.*?)\}/g, '$1');
     this.#services = (parse(compose, { merge: true }) as { services: Record<string, Service> }).services;
   }
 
@@ -70,8 +79,20 @@ export class Docker {
     return container;
   }
 
-  /** Runs a command line, which may end in `< FILE` or `> FILE`. Resolves with its output if it succeeds. */
+  /**
+   * Runs the commands of a line, which `&&` joins, and resolves with their output if they succeed. It ignores
+   * `umask`, and `$(date …)` gives the word `DATE`, by which the guide refers to it.
+   */
   async type(line: string): Promise<string> {
+    const commands = line.replace(/^\(umask 077 && (.*)\)$/, '$1').replaceAll(/\$\(date [^)]*\)/g, 'DATE');
+
+    let output = '';
+    for (const command of commands.split(' && ')) output += await this.#perform(command);
+    return output;
+  }
+
+  /** Runs one command, which may end in `< FILE` or `> FILE`. */
+  async #perform(line: string): Promise<string> {
     // In `docker compose exec -T n1 ls > out`, the verb is `compose exec`, and the rest is ` -T n1 ls`.
     // Arguments are split at spaces, and cannot be quoted.
     const [, verb = '', rest = '', arrow, file = ''] =
@@ -153,9 +174,9 @@ export class Docker {
     if (code !== 0) throw new Error(`${name} ended with ${code}:\n${container.main.output}`);
   }
 
-  /** The names that a command was given, or else the nodes. The service `secret` runs only once. */
+  /** The names that a command was given, or else the nodes. */
   #namedOrAll({ words }: Arguments): readonly string[] {
-    return words.length > 0 ? words : Object.keys(this.#services).filter((name) => name !== 'secret');
+    return words.length > 0 ? words : Object.keys(this.#services).filter((name) => /^n\d$/.test(name));
   }
 
   /** A service with its relative paths resolved, and its volumes named after the folder. */

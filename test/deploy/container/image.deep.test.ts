@@ -47,7 +47,7 @@ let docker: Docker;
 /** The commands in a section of the guide, up to the next heading: its indented lines that run `program`. */
 function commandsOf(heading: string, program = 'docker'): readonly string[] {
   const section = GUIDE.split(/^#+ /m).find((text) => text.startsWith(`${heading}\n`)) ?? '';
-  const commands = section.match(new RegExp(`(?<=^ {4,})${program} .*`, 'gm'));
+  const commands = section.match(new RegExp(`(?<=^ {4,})(\\(umask 077 && )?${program} .*`, 'gm'));
   if (commands === null) throw new Error(`the guide has no commands under "${heading}"`);
   return commands;
 }
@@ -220,25 +220,19 @@ describe.runIf(skipReason === null)(
       expect(await accountsOn('conclave')).toEqual(['ann']);
     });
 
-    it('backs up one container, and restores it into a new volume', async () => {
+    it('backs up one container, and restores it for the command that first started it', async () => {
       await typeAll(commandsOf('Backing up one container'));
       await docker.type('docker exec conclave conclave users create later');
 
-      // Only the archive is left, as on a new machine.
+      // Of the backups, only the archive is left.
       const [stop = '', remove = '', ...restore] = commandsOf('Restoring one container');
-      await typeAll([
-        stop,
-        remove,
-        'docker volume rm conclave',
-        'docker volume rm conclave-backups',
-        ...restore,
-      ]);
+      await typeAll([stop, remove, 'docker volume rm conclave-backups', ...restore]);
       const [run = ''] = commandsOf('One container');
-      await docker.type(run.replace('--volume conclave:', '--volume restored:'));
+      await docker.type(run);
       await untilRunning();
 
       expect(await accountsOn('conclave')).toEqual(['ann']);
-      await docker.type(stop);
+      await typeAll([...commandsOf('Upgrading one container'), stop]);
     });
 
     it('exits with 2 and names the folder if the volume belongs to root', async () => {

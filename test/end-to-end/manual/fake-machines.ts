@@ -123,6 +123,9 @@ export class Machine {
 
   /** Does what systemd does with deploy/conclave@.service. Rejects where `systemctl` fails. */
   async systemctl(args: readonly string[]): Promise<void> {
+    // No test runs for a night.
+    if (args.join(' ') === 'enable --now conclave-backup.timer') return;
+
     const [, verb, id = ''] = /^(.+) conclave@(\w+)$/.exec(args.join(' ')) ?? [];
     const unit = this.#units.get(id);
     const isActive = unit?.isOver === false;
