@@ -151,6 +151,7 @@ describe('the rules of the linter around the message store', () => {
     'push-subscribers',
     'export-views',
     'authored-lines',
+    'contributions',
     'file-views',
     'history-stats',
     'limit-deletions',

@@ -12,7 +12,7 @@ export const exportPerson = defineOperatorCommand('export', {
   method: 'POST',
   path: '/people/:name/export',
   usage: 'users export <name>',
-  help: "print a user's account and messages as JSON lines; omits imported history, rooms that the user left, and lines from before they joined",
+  help: "print a user's account, the messages that they wrote or received, and their reactions as JSON lines",
   toFields: ({ name }) => ({ name }),
   formatReply: ({ subject }) => `The account and messages of ${subject}.`,
 });

@@ -26,6 +26,7 @@ import {
   type ActivityMatch,
 } from './activity.ts';
 import { administrationList, type AdministrationQuery } from './administration.ts';
+import { contributionsOf, type Contributions } from './contributions.ts';
 import { isBehind, nextLines, pushedLine, type LinesQuery, type NextLines } from './next-lines.ts';
 import {
   publicProfileByName,
@@ -187,6 +188,11 @@ export class ConversationViews {
    */
   linesAfter(account: AccountIndex, after: number, query: LinesQuery): Pausing<NextLines> {
     return nextLines(this.#reader(account), after, query);
+  }
+
+  /** One page of what the account wrote anywhere, with IDs above `after` and up to `upTo`. For its export. */
+  contributions(account: AccountIndex, after: number, upTo: number): Pausing<Contributions> {
+    return contributionsOf(this.#state, account, after, upTo);
   }
 
   /**

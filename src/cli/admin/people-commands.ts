@@ -79,6 +79,11 @@ export function addPeople(
   if (operatorCommands.some(({ kind }) => kind === 'invite-team'))
     verbOf('invitations', 'create')?.addOption(new Option('--each', EACH_HELP).conflicts('uses'));
 
+  groups
+    .get('users')
+    ?.commands.find((command) => command.name() === 'export')
+    ?.option('--files <folder>', "also save the user's files and profile picture in this folder");
+
   for (const command of [program, ...groups.values()]) suggestSpellings(command, nouns, operatorCommands);
 }
 

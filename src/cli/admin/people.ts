@@ -303,7 +303,7 @@ export async function runOperatorCommand(
 ): Promise<number> {
   // Three commands are not a single change: `export` reads pages, `registration` without a value only shows
   // the setting, and `clear` is repeated.
-  if (declaration.kind === 'export') return printUserData(String(values['name']), options);
+  if (declaration.kind === 'export') return exportUser(String(values['name']), options);
   if (declaration.kind === 'registration' && values['registration'] === undefined)
     return showRegistration(options);
 
@@ -404,28 +404,23 @@ async function showRegistration(options: ClusterOptions): Promise<number> {
   return EXIT.ok;
 }
 
-/**
- * Prints all of one user's data, one JSON object per line. It is fetched in pages, because it may not fit
- * into memory.
- */
-async function printUserData(name: string, options: ClusterOptions): Promise<number> {
-  let cursor: number | null = 0;
-  while (cursor !== null) {
-    const page = await sendOperatorCommand(options, {
-      method: 'POST',
-      path: `${accountPath(name)}/export`,
-      body: { after: cursor },
-    });
-    if (page.records === undefined) return printReply(page);
+/** `conclave users export`. */
+async function exportUser(
+  name: string,
+  options: ClusterOptions & { readonly files?: string },
+): Promise<number> {
+  const { UserFiles, printUserData } = await import('./user-export.ts');
+  const credentials = operatorCredentials(options);
+  const files =
+    options.files === undefined
+      ? null
+      : new UserFiles(options.files, await reachableNodes(options, credentials), credentials);
 
-    // Wait for the reader before fetching more. `withCheckedOutput` decides whether an error is a failure.
-    const lines = page.records.map((record) => `${jsonLine(record)}\n`).join('');
-    const writeError = await new Promise((resolve) => process.stdout.write(lines, resolve));
-    if (writeError instanceof Error) break;
-
-    cursor = page.next ?? null;
-  }
-  return EXIT.ok;
+  const path = `${accountPath(name)}/export`;
+  return printUserData(
+    (after) => sendOperatorCommand(options, { method: 'POST', path, body: { after } }),
+    files,
+  );
 }
 
 const TIMEOUT_MS = 10_000;

@@ -60,6 +60,7 @@ const FEWER_DRAWS: Partial<Record<RequestName, number>> = {
   'query threads': 2,
   'query people': 2,
   'view fullChat': 2,
+  'view contributions': 1,
   'view exportPage': 1,
   'view writtenBy': 1,
 };

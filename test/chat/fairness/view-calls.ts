@@ -46,6 +46,7 @@ const CONVERSATION_VIEWS = {
   takeChanges: ({ views }) => views.takeChanges(n1),
   linesAfter: ({ views, account, after, of }) =>
     views.linesAfter(account, after, { max: PAGE, of, scanBudget: Infinity }),
+  contributions: ({ views, account, after }) => views.contributions(account, after, views.last),
   isBehind: ({ views, account, after }) => views.isBehind(account, after, PAGE),
   unreceived: ({ views, account }) => views.unreceived(account),
   unreceivedLines: ({ views, account, after }) =>

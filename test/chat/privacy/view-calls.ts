@@ -63,6 +63,7 @@ const CONVERSATION_CALLS: Calls<ConversationViews> = {
       finish(views.linesAfter(account, message, { max, of: 'all', scanBudget, characters: 100 })),
     ),
   ],
+  contributions: { exempt: 'Only an export has its result, and twins compare their exports.' },
   isBehind: (views, { account, message, max, finish }) => finish(views.isBehind(account, message, max)),
   unreceived: (views, { account }) => views.unreceived(account),
   unreceivedLines: (views, { account, max }) => views.unreceivedLines(account, 0, Infinity, max, 100),

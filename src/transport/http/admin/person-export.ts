@@ -8,6 +8,8 @@ import type { Pausing } from '../../../base/cold-store.ts';
 import { BoundedCache } from '../../../base/caches.ts';
 import { NO_MESSAGE } from '../../../chat/ids.ts';
 import { idOfName } from '../../../chat/text/account-ids.ts';
+import type { OwnFile } from '../../../chat/views/contributions.ts';
+import type { Line } from '../../../chat/views/conversation-types.ts';
 import type { ConversationViews } from '../../../chat/views/conversation-views.ts';
 import { sortInSteps } from '../../../chat/views/in-steps.ts';
 import type { PersonSummary, WebhookSummary } from '../../../chat/views/people-views.ts';
@@ -50,17 +52,23 @@ const LINES_PER_PAGE = 200;
 /** The rooms that are read before yielding to the event loop. */
 const ROOMS_PER_TURN = 200;
 
+export interface FileRecord extends OwnFile {
+  readonly kind: 'file';
+}
+
 export interface ExportPage {
   readonly records: readonly object[];
   /** Where the next page begins; null on the last page. */
   readonly next: number | null;
+  /** Missing if the account is gone, or if an older node left out some of what the user wrote. */
+  readonly isComplete?: true;
 }
 
 /**
  * Builds one page of a user's export. The first page has the account, its blocks, rooms, browsers and
- * webhooks. Then follows every message that a new device of the account could be sent. That excludes imported
- * history, and a room's lines from outside the present membership. Each bare `yield` lets the event loop run.
- * @param after the ID of the last message of the previous page; 0 for the first page.
+ * webhooks. Then follow the messages that a new device of the account could be sent, and all its own
+ * messages, reactions and files. Each bare `yield` lets the event loop run.
+ * @param after the `next` of the previous page; 0 for the first page.
  */
 export function* exportPage(
   person: PersonSummary,
@@ -75,25 +83,35 @@ export function* exportPage(
       : [...(yield* accountRecords(person, conversations)), ...browserAndWebhookRecords(person, webhooks)];
   yield;
 
-  // Read the next messages from all of the account's conversations. With no limit on the scanning, a page
-  // that is not full means that none are left.
-  const { lines } = yield* conversations.linesAfter(account, after, {
+  // Each of the two reads ends when it has enough. The page ends where the shorter one does.
+  const { last } = conversations;
+  const received = yield* conversations.linesAfter(account, after, {
     max: LINES_PER_PAGE,
     of: 'all',
     scanBudget: Infinity,
   });
-  const messages = lines.map(({ kind: type, wallTimeMs, ...message }) => ({
-    kind: 'message',
-    ...message,
-    type,
-    at: new Date(wallTimeMs).toISOString(),
-  }));
-
-  // Only a full page can have another after it.
-  const lastOfFullPage = lines.length < LINES_PER_PAGE ? undefined : lines.at(-1);
+  const own = yield* conversations.contributions(account, after, received.upTo);
   yield;
-  return { records: [...accountData, ...messages], next: lastOfFullPage?.id ?? null };
+
+  // An own message that the account can still read is in both.
+  const linesById = new Map([...own.lines, ...received.lines].map((line) => [line.id, line]));
+  const lines = [...linesById.values()].filter(({ id }) => id <= own.upTo).sort((a, b) => a.id - b.id);
+
+  const records = [
+    ...accountData,
+    ...lines.map(messageRecord),
+    ...own.reactions.map((reaction) => ({ kind: 'reaction', ...reaction })),
+    ...own.files.map((file): FileRecord => ({ kind: 'file', ...file })),
+  ];
+  return { records, next: own.upTo < last ? own.upTo : null, isComplete: true };
 }
+
+const messageRecord = ({ kind: type, wallTimeMs, ...message }: Line): object => ({
+  kind: 'message',
+  ...message,
+  type,
+  at: new Date(wallTimeMs).toISOString(),
+});
 
 /**
  * Streams a page as JSON, because the first page may list thousands of conversations. The first chunk lacks

@@ -1,0 +1,71 @@
+/* The pages of `conclave users export` for ann, who shares the private room #den with its owner ben. */
+
+import { beforeEach, describe, expect, it } from 'vitest';
+import { withoutYielding } from '../../../../src/base/work.ts';
+import { exportPage, type ExportPage } from '../../../../src/transport/http/admin/person-export.ts';
+import { TypingUsers } from '../../../chat/conversations/typing-users.ts';
+
+let users: TypingUsers;
+beforeEach(() => {
+  users = new TypingUsers('ann', 'ben');
+  users.type('ben', 'create|#den|invited');
+  admitAnn();
+});
+
+function admitAnn(): void {
+  users.type('ben', 'invite|#den|ann');
+  users.type('ann', 'join|#den');
+}
+
+function exported(): readonly Readonly<Record<string, unknown>>[] {
+  const { machine } = users.chat;
+  const records: object[] = [];
+  for (let after: number | null = 0; after !== null;) {
+    const page: ExportPage = withoutYielding(
+      exportPage(machine.people()!.byName('ann')!, machine.conversations()!, [], after),
+    );
+    records.push(...page.records);
+    after = page.next;
+  }
+  return records.map((record) => ({ ...record }));
+}
+
+const exportedTexts = (): readonly unknown[] =>
+  exported().flatMap(({ type, text }) => (type === 'text' ? [text] : []));
+
+describe("a user's export", () => {
+  it("has their messages and reactions in a room that they left, and nobody else's", () => {
+    users.type('ben', '3|#den|hidden');
+    const message = users.chat.machine.conversations()!.last;
+    users.type('ben', `react|${message}|🎉`);
+    users.typeAll('ann', `react|${message}|👍`, `reply|${message}|mine`, 'leave|#den');
+
+    expect(exported()).toContainEqual(
+      expect.objectContaining({ conversation: '#den', text: 'mine', about: message }),
+    );
+    expect(exported()).toContainEqual({ kind: 'reaction', message, conversation: '#den', emoji: '👍' });
+    expect(JSON.stringify(exported())).not.toMatch(/hidden|🎉/);
+  });
+
+  it('hides the name that a private room got after they left', () => {
+    users.typeAll('ann', '3|#den|mine', 'leave|#den');
+    users.type('ben', 'room|#den|name|#layoffs');
+
+    expect(exported()).toContainEqual(
+      expect.objectContaining({ conversation: expect.stringMatching(/^#~\d+$/), text: 'mine' }),
+    );
+    expect(JSON.stringify(exported())).not.toContain('layoffs');
+  });
+
+  it('has each message once and in order, across pages and a second membership', () => {
+    const texts = Array.from({ length: 420 }, (_, at) => `text ${at}`);
+    for (const text of texts.slice(0, 210)) users.type('ann', `3|#den|${text}`);
+    users.type('ann', 'leave|#den');
+    users.type('ben', '3|#den|hidden');
+    admitAnn();
+    for (const [at, text] of texts.slice(210).entries())
+      users.type(at % 2 === 0 ? 'ann' : 'ben', `3|#den|${text}`);
+
+    expect(exportedTexts()).toEqual(texts);
+  });
+});
