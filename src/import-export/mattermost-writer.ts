@@ -35,8 +35,8 @@ export interface ExportSummary {
   readonly rooms: number;
   readonly messages: number;
   readonly files: number;
-  /** The number of files that were missing next to the backup. */
-  readonly missing: number;
+  /** The IDs of the files that were left out, because they are not in `existingFileIds`. */
+  readonly missing: ReadonlySet<string>;
   /**
    * Open rooms that were written as private channels, because Mattermost cannot ban people from a public one.
    */
@@ -54,7 +54,7 @@ export interface ExportSource {
   readonly version: string;
   /** The folder with the files of the chat, each under its ID. */
   readonly files: string;
-  /** The IDs of the files that exist in that folder. */
+  /** The IDs of the files that are intact in that folder. */
   readonly existingFileIds: ReadonlySet<string>;
 }
 
@@ -63,6 +63,9 @@ export interface ExportSource {
  */
 export async function writeMattermost(source: ExportSource, path: string): Promise<ExportSummary> {
   const partialPath = `${path}.part`;
+  // A leftover of that name would keep its permissions.
+  await rm(partialPath, { force: true });
+
   const zip = new yazl.ZipFile();
   const writer = new RecordWriter(source);
   const out = zip.outputStream as Readable;
@@ -74,7 +77,7 @@ export async function writeMattermost(source: ExportSource, path: string): Promi
   );
 
   try {
-    const fileStream = createWriteStream(partialPath, { mode: 0o600 });
+    const fileStream = createWriteStream(partialPath, { flags: 'wx', mode: 0o600 });
     const records = Readable.from(toChunks(writer.records()), { objectMode: false });
     records.on('error', (error) => out.destroy(error));
     zip.addReadStream(records, 'import.jsonl');
@@ -198,7 +201,7 @@ class RecordWriter {
   readonly #usernames = new Set(RESERVED_USERNAMES);
   #messageCount = 0;
   #fileCount = 0;
-  #missingFileCount = 0;
+  readonly #missingFileIds = new Set<string>();
 
   constructor(source: ExportSource) {
     this.#source = source;
@@ -233,7 +236,7 @@ class RecordWriter {
       rooms: this.#channelNames.size,
       messages: this.#messageCount,
       files: this.#fileCount,
-      missing: this.#missingFileCount,
+      missing: this.#missingFileIds,
       closed: roomNames((room) => room.entry === 'open' && !this.#isPublic(room)),
       // If `opensFrom` is set, new members can read the history only from that message on.
       withHiddenHistory: roomNames(({ shows, opensFrom }) => shows === 'joining' || opensFrom > NO_MESSAGE),
@@ -530,7 +533,7 @@ class RecordWriter {
         if (this.#source.existingFileIds.has(file.id)) {
           this.#fileCount += 1;
           yield { id: file.id, at: attachmentPath(file.id, file.name) };
-        } else this.#missingFileCount += 1;
+        } else this.#missingFileIds.add(file.id);
       }
   }
 }

@@ -1,12 +1,12 @@
 import { createHash } from 'node:crypto';
 import { existsSync } from 'node:fs';
-import { readdir } from 'node:fs/promises';
 import { dirname, resolve } from 'node:path';
 import { writeMattermost } from '../../import-export/mattermost-writer.ts';
 import { countWithNoun, truncatedList } from '../../import-export/report.ts';
 import { readBackup } from '../../node/backups/saved-chat.ts';
 import { THIS_RELEASE } from '../../node/release.ts';
-import { backupFilesFolder } from '../../node/backups/backup-files.ts';
+import { backupFilesFolder, checkBackupFiles, type CheckedFiles } from '../../node/backups/backup-files.ts';
+import { describeFaults, describeLost } from '../admin/describe-files.ts';
 import { CliError, EXIT, printError, printLines, shellPath } from '../output.ts';
 
 /**
@@ -19,9 +19,15 @@ export async function exportCommand(backup: string, file: string): Promise<numbe
     throw new CliError(`the folder ${dirname(path)} does not exist. Create it first.`);
   if (existsSync(path)) throw new CliError(`${file} already exists. Choose another file name.`);
 
-  const { machine } = await readBackup(backup);
-  const chat = machine.exportViews();
+  const saved = await readBackup(backup);
+  const chat = saved.machine.exportViews();
   const folder = backupFilesFolder(resolve(backup));
+  const checked = await checkBackupFiles(saved, resolve(backup));
+  if (checked.unreadable.length > 0)
+    throw new CliError(
+      `the export failed, because a file of the chat cannot be read. ${describeFaults(checked).join(' ')} Check the permissions and the disk of ${folder}.`,
+    );
+
   const exported = await writeMattermost(
     {
       chat,
@@ -29,7 +35,7 @@ export async function exportCommand(backup: string, file: string): Promise<numbe
       identity: createHash('sha256').update(`export ${chat.secret}`).digest('hex'),
       version: THIS_RELEASE.version,
       files: folder,
-      existingFileIds: new Set(await readdir(folder).catch(() => [])),
+      existingFileIds: new Set(checked.intact.map(({ id }) => id)),
     },
     path,
   );
@@ -40,10 +46,7 @@ export async function exportCommand(backup: string, file: string): Promise<numbe
     `${shownPath}: ${countWithNoun(people, 'person', 'people')}, ${countWithNoun(rooms, 'room')}, ${countWithNoun(messages, 'message')}, ${countWithNoun(files, 'file')}, in Mattermost's bulk import format.`,
     'The file includes private messages. Protect it like a backup.',
   );
-  if (missing > 0)
-    printError(
-      `warning: ${countWithNoun(missing, 'file is', 'files are')} missing from ${shellPath(folder, process.cwd())}. Their messages were exported without them.`,
-    );
+  if (missing.size > 0) warnOfMissingFiles(missing, checked, folder);
 
   // Rooms with restrictions that Mattermost's format cannot express, and the consequence of each.
   const lostRestrictions = [
@@ -54,4 +57,18 @@ export async function exportCommand(backup: string, file: string): Promise<numbe
   for (const [roomNames, effect] of lostRestrictions)
     if (roomNames.length > 0) printError(`warning: ${truncatedList(roomNames)}: ${effect}.`);
   return EXIT.ok;
+}
+
+/** Names the files that the export lacks. `checked` also has profile pictures, which no export includes. */
+function warnOfMissingFiles(ids: ReadonlySet<string>, checked: CheckedFiles, folder: string): void {
+  const leftOut = (condition: keyof CheckedFiles) => checked[condition].filter(({ id }) => ids.has(id));
+  const faults = describeFaults({ ...checked, missing: leftOut('missing'), damaged: leftOut('damaged') });
+  const where = leftOut('damaged').length > 0 ? 'damaged in or missing from' : 'missing from';
+
+  printError(
+    `warning: ${countWithNoun(ids.size, 'file is', 'files are')} ${where} ${shellPath(folder, process.cwd())}. Their messages were exported without them.`,
+    ...faults,
+    ...describeLost(leftOut('lost')),
+    ...(faults.length > 0 ? ['The export is incomplete. Take a new backup, and export that.'] : []),
+  );
 }
