@@ -83,6 +83,10 @@ export function addImportExport(program: Command, finish: Finish): void {
     .argument('<file>', 'the export: a zip file, an unpacked folder, or a .jsonl file')
     .option('--yes', 'run the import or the undo')
     .option(
+      '--complete',
+      'stop instead of skipping messages or files that a higher limit or a better export would save',
+    )
+    .option(
       '--same <names>',
       'existing accounts that belong to the same people as in the export, comma-separated',
     )

@@ -5,7 +5,14 @@ import type { Gap } from './earlier-import.ts';
 import { NOTHING_LOST, lostRightsReport, type LostRights } from './lost-rights.ts';
 import type { NewMembers } from './new-members.ts';
 import type { Plan, PlannedRoom } from './plan.ts';
-import { countWithNoun, dayOf, section, truncatedList, type CommandFormatter } from './report.ts';
+import {
+  COMPLETE_IMPORT,
+  countWithNoun,
+  dayOf,
+  section,
+  truncatedList,
+  type CommandFormatter,
+} from './report.ts';
 
 /*
  * The sections of the report of `conclave import` that compare an export (`Archive`) with the cluster: who
@@ -311,7 +318,10 @@ function lostFileLines(gaps: readonly Gap[]): readonly string[] {
  * Reports the messages that are not imported, grouped by reason, with advice for each group. `isRemovable`
  * means that `--undo` can remove the room, so that it can be imported anew.
  */
-function skippedMessageLines(gaps: readonly Gap[], { importAgain }: CommandFormatter): readonly string[] {
+export function skippedMessageLines(
+  gaps: readonly Gap[],
+  { importAgain }: CommandFormatter,
+): readonly string[] {
   const group = (
     selected: readonly Gap[],
     adjective: string,
@@ -327,7 +337,7 @@ function skippedMessageLines(gaps: readonly Gap[], { importAgain }: CommandForma
       'Messages can only be added at the end of a room.',
       'If this export has the entire history and fits the limits, remove the earlier import and start again:',
       indented(importAgain('--undo --yes')),
-      indented(importAgain('--yes')),
+      indented(importAgain(COMPLETE_IMPORT)),
     ),
     ...group(
       older.filter(({ isRemovable }) => !isRemovable),
@@ -343,7 +353,7 @@ function skippedMessageLines(gaps: readonly Gap[], { importAgain }: CommandForma
       gaps.filter(({ reason }) => reason === 'exposed'),
       'newer',
       'People without access in the export could read them. Fix access first, then import again:',
-      indented(importAgain('--yes')),
+      indented(importAgain(COMPLETE_IMPORT)),
     ),
   ];
 }

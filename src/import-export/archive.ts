@@ -76,7 +76,10 @@ export interface ArchiveFile {
   readonly name: string;
   /** The size, or 0 if it is unknown. */
   readonly bytes: number;
-  /** Where the file is. `at` is a path inside the export (`archive`), or a URL (`web`). */
+  /**
+   * Where the file is. `at` is a path inside the export (`archive`), or a URL (`web`). The URL is empty if
+   * the export should contain the file, but does not.
+   */
   readonly from: 'archive' | 'web';
   readonly at: string;
 }
@@ -166,12 +169,13 @@ export interface Archive {
 const MAX_SAMPLES = 10;
 
 /**
- * Collects the malformed and unsupported content of an export for the report. Such content never stops an
- * import.
+ * Collects the malformed and unsupported content of an export for the report. Such content stops an
+ * import only under `--complete`.
  */
 export class ArchiveNotes {
   readonly #malformed: string[] = [];
   #malformedCount = 0;
+  #hasLostContent = false;
   readonly #unsupported = new Map<string, number>();
   readonly #guesses: string[] = [];
 
@@ -181,12 +185,19 @@ export class ArchiveNotes {
    * @param what the rest of the sentence, such as `has no time`.
    */
   addMalformed(where: string, what: string): void {
+    this.#hasLostContent = true;
+    this.addHarmless(where, what);
+  }
+
+  /** Like `addMalformed`, for a record that has no content to lose. */
+  addHarmless(where: string, what: string): void {
     this.#malformedCount += 1;
     if (this.#malformed.length < MAX_SAMPLES) this.#malformed.push(`${where} ${what}`);
   }
 
   /** Records a folder of messages that is skipped. Each is listed, however many records are malformed. */
   addSkippedFolder(path: string, what: string): void {
+    this.#hasLostContent = true;
     this.#malformedCount += 1;
     this.#malformed.push(`the folder ${path} ${what}`);
   }
@@ -199,6 +210,11 @@ export class ArchiveNotes {
   /** Counts something that cannot be imported. @param what a plural noun, such as `canvases`. */
   addUnsupported(what: string, count = 1): void {
     if (count > 0) this.#unsupported.set(what, (this.#unsupported.get(what) ?? 0) + count);
+  }
+
+  /** Whether a skipped record may have held messages, people or rooms. */
+  get hasLostContent(): boolean {
+    return this.#hasLostContent;
   }
 
   get malformedCount(): number {

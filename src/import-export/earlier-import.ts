@@ -3,7 +3,7 @@ import { workspaceOf } from '../chat/state/origins.ts';
 import { mailKey } from '../chat/state/people.ts';
 import type { ImportFacts, ImportedLines, KnownRoom } from '../chat/views/export-views.ts';
 import { isLeaking, type AccessReview } from './access.ts';
-import type { Archive } from './archive.ts';
+import type { Archive, ArchiveFile } from './archive.ts';
 import { endsWithImport, hasNoLocalPosts, importedUpToMs, lateAppendStartMs } from './imported-times.ts';
 import { originOf } from './plan.ts';
 import { compareLines, lineTimesOf, type Comparison } from './stored-lines.ts';
@@ -207,3 +207,36 @@ const describeGap = (room: KnownRoom, reason: Gap['reason'], times: readonly num
   lastMs: times.at(-1) ?? 0,
   isRemovable: endsWithImport(room),
 });
+
+/** A file of the export whose message an earlier import has stored without it. */
+export interface FileLeftOut {
+  readonly file: ArchiveFile;
+  /** Whether `--undo` removes its conversation. */
+  readonly isRemovable: boolean;
+}
+
+/** Finds those files by the times of their messages. So it misses the messages that were appended late. */
+export async function findFilesLeftOut(
+  archive: Archive,
+  { lines, files: fileCount }: Survey,
+  facts: Pick<ImportFacts, 'rooms'>,
+  readClusterLines: ReadClusterLines,
+): Promise<readonly FileLeftOut[]> {
+  if (fileCount === 0) return [];
+  const roomsByOrigin = new Map(facts.rooms.map((room) => [room.origin, room]));
+  const rangesByRoom = lines.rangesByRoom();
+
+  const found: FileLeftOut[] = [];
+  for (const [index, source] of archive.rooms.entries()) {
+    const room = roomsByOrigin.get(originOf(archive, source));
+    if (room === undefined) continue;
+
+    const times = new Set((await readClusterLines(room.origin))?.withoutFile);
+    for (const { start, end } of rangesByRoom.get(index) ?? [])
+      for (let at = start; at < end; at += 1) {
+        const file = times.has(lines.timeAt(at)) ? lines.lineAt(at).file : null;
+        if (file !== null) found.push({ file, isRemovable: endsWithImport(room) });
+      }
+  }
+  return found;
+}

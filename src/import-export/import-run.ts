@@ -34,6 +34,15 @@ import {
   type PlannedPerson,
   type PlannedRoom,
 } from './plan.ts';
+import {
+  SkippedFiles,
+  UNWANTED,
+  isSkip,
+  overLimit,
+  stopAtFile,
+  type Skip,
+  type SkippedGroup,
+} from './skipped-files.ts';
 import { precedesNewLines, withStoredParent, type Comparison } from './stored-lines.ts';
 
 export type { Batch, UploadedFile };
@@ -43,7 +52,8 @@ export type BatchResult =
   | { readonly kind: 'done'; readonly lastMs: number }
   /** The room's name was taken meanwhile, or the two users have already written to each other. */
   | { readonly kind: 'taken' }
-  | { readonly kind: 'full' };
+  /** `message` is the node's sentence about the limit. */
+  | { readonly kind: 'full'; readonly message?: string };
 
 /** The cluster that an export is imported into. Every operation is safe to repeat. */
 export interface ImportTarget {
@@ -58,8 +68,8 @@ export interface ImportTarget {
   importBatch(batch: Batch): Promise<BatchResult>;
   /** Reads the times of the lines that a conversation already has in the cluster. */
   readonly linesOf: ReadClusterLines;
-  /** Returns null if the file is gone, too large or damaged. Throws if a later run could store it. */
-  upload(file: ArchiveFile, account: number): Promise<UploadedFile | null>;
+  /** Skips a file that is gone, too large or damaged. Throws if the cause may pass by itself. */
+  upload(file: ArchiveFile, account: number): Promise<UploadedFile | Skip>;
 }
 
 /** The number of accounts created, or of lines processed. */
@@ -80,6 +90,7 @@ export interface ImportResult {
   /** The number of private rooms skipped because no member has an account. */
   readonly desertedRooms: number;
   readonly missingFiles: number;
+  readonly skippedFiles: readonly SkippedGroup[];
   /** The people who should have become members of a room, but did not. */
   readonly unaddedMembers: readonly { readonly room: string; readonly names: readonly string[] }[];
 }
@@ -163,7 +174,8 @@ export class ImportRun {
   #importedLines = 0;
   #alreadyImported = 0;
   #skippedForSpace = 0;
-  #missingFiles = 0;
+  readonly #skippedFiles = new SkippedFiles();
+  #mustBeComplete = false;
   /** The cluster's remaining space for files. It drops a file that does not fit, without reporting it. */
   #freeFileBytes = 0;
 
@@ -181,7 +193,10 @@ export class ImportRun {
     this.#onProgress = onProgress;
   }
 
-  async run(): Promise<ImportResult> {
+  /** @param mode `complete` stops instead of skipping a line or a file that a remedy could save. */
+  async run(mode: 'what-fits' | 'complete' = 'what-fits'): Promise<ImportResult> {
+    this.#mustBeComplete = mode === 'complete';
+
     const newcomers = this.#plan.people.filter(({ status }) => status !== 'known');
     if (newcomers.length > 0)
       await this.#target.createAccounts(newcomers, this.#archive.origin, (people) =>
@@ -261,7 +276,8 @@ export class ImportRun {
         .filter(({ state }) => state === 'skipped-for-posts')
         .map(({ beginning }) => (beginning.kind === 'room' ? beginning.name : 'a private conversation')),
       desertedRooms: this.#rooms.filter(({ state }) => state === 'deserted').length,
-      missingFiles: this.#missingFiles,
+      missingFiles: this.#skippedFiles.count,
+      skippedFiles: this.#skippedFiles.groups,
       unaddedMembers: unaddedMembers(this.#rooms, finalFacts),
     };
   }
@@ -478,6 +494,7 @@ export class ImportRun {
     }
 
     if (isOverRoomLimit || !fitsCluster) {
+      if (this.#mustBeComplete) throw new HistoryFullError();
       this.#skippedForSpace += 1;
       return true;
     }
@@ -519,7 +536,7 @@ export class ImportRun {
         progress.needsSetup = true;
         return this.#send(progress, { ...batch, beginning: progress.beginning });
       case 'full':
-        throw new HistoryFullError();
+        throw new HistoryFullError(response.message);
       default:
         return response satisfies never;
     }
@@ -593,6 +610,7 @@ export class ImportRun {
     { id }: ArchiveRoom,
   ): Promise<UploadedFile | ArchiveFile | null> {
     if (file === null) return null;
+    if (!this.#survey.wantsFile(file)) return this.#skipFile(file, UNWANTED);
 
     // The upload needs an account, so any will do for an author who has none.
     const [anyAccount = NO_ACCOUNT] = this.#accountsByPersonId.values();
@@ -601,17 +619,21 @@ export class ImportRun {
     // The name goes into a URL, which cannot hold half of a surrogate pair. Encoding as UTF-8 replaces those.
     const name = Buffer.from(file.name).toString();
     const perMessageFile = { ...file, name, id: `${id} ${atMs} ${file.id}` };
-    const uploaded =
-      file.bytes > this.#freeFileBytes ? null : await this.#target.upload(perMessageFile, account);
+    if (file.bytes > this.#freeFileBytes) return this.#skipFile(file, overLimit('filesMB'));
+    const uploaded = await this.#target.upload(perMessageFile, account);
+    if (isSkip(uploaded)) return this.#skipFile(file, uploaded);
 
     // The export may understate the size, and other rooms upload at the same time.
-    if (uploaded === null || uploaded.bytes > this.#freeFileBytes) {
-      this.#missingFiles += 1;
-      return file;
-    }
+    if (uploaded.bytes > this.#freeFileBytes) return this.#skipFile(file, overLimit('filesMB'));
 
     this.#freeFileBytes -= uploaded.bytes;
     return uploaded;
+  }
+
+  #skipFile(file: ArchiveFile, skip: Skip): ArchiveFile {
+    if (this.#mustBeComplete && skip.remedy !== null) throw stopAtFile(file, skip.cause, skip.remedy);
+    this.#skippedFiles.add(file, skip);
+    return file;
   }
 }
 

@@ -178,7 +178,7 @@ export class PostReader {
     if (isDeleted || textOf(post['type']).startsWith('system_')) return NO_LINE;
 
     const lines = this.#linesOf(post, team, atMs, replyTo !== NO_LINE);
-    if (lines.length === 0) this.#notes.addMalformed(where, 'is empty');
+    if (lines.length === 0) this.#notes.addHarmless(where, 'is empty');
     return addMessage(this.#sink, room, lines, replyTo);
   }
 

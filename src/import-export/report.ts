@@ -1,12 +1,14 @@
 import { DAY_MS, MIB } from '../base/units.ts';
 import { MAX_LIMITS } from '../chat/commands/administration/limits.ts';
+import { GROUPS_PER_ROOM } from '../chat/rules/limits.ts';
 import { fileSizeText } from '../chat/text/file-address.ts';
 import { visibleText } from '../chat/text/visible-text.ts';
 import type { Archive } from './archive.ts';
 import type { ImportFacts } from '../chat/views/export-views.ts';
 import { IMPORT_SHARE, MAX_EXEMPT_FACTOR } from '../chat/state/retention.ts';
 import { HISTORY_SHARE, countLinesFromOtherSources } from './import-run.ts';
-import type { Plan } from './plan.ts';
+import { hasNoLocalPosts, importedUpToMs } from './imported-times.ts';
+import { originOf, type Plan } from './plan.ts';
 import type { Survey } from './survey.ts';
 
 /*
@@ -22,6 +24,9 @@ export interface CommandFormatter {
   /** Formats a `conclave import` command for this export, with additional options. */
   readonly importAgain: (options: string) => string;
 }
+
+/** The options of every import that a report suggests. */
+export const COMPLETE_IMPORT = '--yes --complete';
 
 const DEFAULT_COMMANDS: Pick<CommandFormatter, 'cluster'> = {
   cluster: (words) => `npx --no conclave ${words}`,
@@ -68,7 +73,7 @@ export function dryRunReport(
     ...lossSections(archive, survey, plan),
     ...section(
       'over the limit',
-      facts === null ? [] : exceededLimits(archive, survey, plan, facts, nowMs, cluster),
+      facts === null ? [] : describeExcesses(findExcesses(archive, survey, plan, facts, nowMs), cluster),
     ),
     ...section('conflicts', nameConflicts(plan)),
   ];
@@ -173,8 +178,8 @@ const sameName = (inExport: string, inCluster: string): boolean =>
   inExport.toLowerCase() === inCluster.replace(/^#/, '').toLowerCase();
 
 /** Lists the first names, and counts the rest. */
-export function truncatedList(names: readonly string[]): string {
-  const more = names.length - MAX_NAMES;
+export function truncatedList(names: readonly string[], total = names.length): string {
+  const more = total - MAX_NAMES;
   return `${names.slice(0, MAX_NAMES).join(', ')}${more > 0 ? `, and ${more.toLocaleString('en')} more` : ''}`;
 }
 
@@ -201,7 +206,7 @@ function emptyRooms({ linesPerRoom }: Survey, { rooms }: Plan): readonly string[
   return emptyOnes.length === 0 ? [] : [`The export has no messages for ${names}.`];
 }
 
-function malformedRecords({ notes }: Archive): readonly string[] {
+export function malformedRecords({ notes }: Archive): readonly string[] {
   const { malformedCount, malformedSamples } = notes;
   if (malformedCount === 0) return [];
   const intro = malformedCount > malformedSamples.length ? ` The first ${malformedSamples.length}:` : '';
@@ -212,10 +217,12 @@ function malformedRecords({ notes }: Archive): readonly string[] {
 }
 
 /** A limit of the cluster that the export exceeds. */
-interface Excess {
+export interface Excess {
   readonly problem: string;
   /** The argument of `conclave limits` that raises the limit. Null if it cannot be raised. */
   readonly fix: string | null;
+  /** Set if the import fits, and the limit matters only later. */
+  readonly isOnlyWarning?: boolean;
 }
 
 /**
@@ -237,6 +244,31 @@ function excess(
 
 const formatCount = (count: number): string => Math.max(0, Math.floor(count)).toLocaleString('en');
 
+/** The `historyLines` that each conversation needs, with the lines that it has from an earlier import. */
+function neededLinesPerRoom(
+  archive: Archive,
+  { lines, linesPerRoom }: Survey,
+  facts: ImportFacts,
+): readonly number[] {
+  if (facts.rooms.length === 0) return linesPerRoom;
+  const roomsByOrigin = new Map(facts.rooms.map((room) => [room.origin, room]));
+  const rangesByRoom = lines.rangesByRoom();
+
+  return archive.rooms.map((source, index) => {
+    const exportLines = linesPerRoom[index] ?? 0;
+    const room = roomsByOrigin.get(originOf(archive, source));
+    if (room === undefined) return exportLines;
+
+    let newLines = 0;
+    for (const { start, end } of rangesByRoom.get(index) ?? [])
+      for (let at = start; at < end; at += 1) if (lines.timeAt(at) > importedUpToMs(room)) newLines += 1;
+    if (newLines === 0) return exportLines;
+
+    // After a post, `lateAppendStartMs` asks for space for all lines of the export.
+    return Math.max(exportLines, room.lines + (hasNoLocalPosts(room) ? newLines : exportLines));
+  });
+}
+
 /**
  * Checks the limits on messages per conversation, on all messages, and on memory. History may use only a
  * share of the last two. That is `HISTORY_SHARE` (a half), or for the memory of a newer cluster
@@ -249,14 +281,15 @@ function* historyExcesses(
   plan: Plan,
   facts: ImportFacts,
 ): Generator<Excess> {
-  const { lines, linesPerRoom, textBytes } = survey;
+  const { lines, textBytes } = survey;
   const { limits, takes: supportsImports } = facts;
 
+  const linesPerRoom = neededLinesPerRoom(archive, survey, facts);
   const maxLines = linesPerRoom.reduce((largest, count) => Math.max(largest, count), 0);
   if (maxLines > limits.historyLines) {
     const name = plan.rooms[linesPerRoom.indexOf(maxLines)]?.name || 'A private conversation';
     const problem = `${name} has ${countWithNoun(maxLines, 'message')}, but each conversation keeps only ${formatCount(limits.historyLines)}.`;
-    yield excess(problem, 'historyLines', { current: limits.historyLines, needed: maxLines });
+    yield excess(problem, 'historyLines', { current: limits.historyLines, needed: HEADROOM * maxLines });
   }
 
   const capacity = Math.floor(limits.storedMessages * HISTORY_SHARE);
@@ -267,7 +300,13 @@ function* historyExcesses(
       totalLines > capacity ? 'The oldest are skipped.' : 'New messages will soon displace the oldest ones.';
     const problem = `The export has ${countWithNoun(lines.size, 'message')}, and the cluster has space for ${formatCount(capacity - existingLines)}. ${effect}`;
     const needed = (HEADROOM * totalLines) / HISTORY_SHARE;
-    yield excess(problem, 'storedMessages', { current: limits.storedMessages, needed }, supportsImports);
+    const found = excess(
+      problem,
+      'storedMessages',
+      { current: limits.storedMessages, needed },
+      supportsImports,
+    );
+    yield { ...found, isOnlyWarning: totalLines <= capacity };
   }
 
   // An older cluster keeps the whole lines (`storedBytes`) in memory. A newer one keeps their texts on disk
@@ -289,7 +328,11 @@ function* historyExcesses(
   }
 }
 
-function* accountAndRoomExcesses(plan: Plan, facts: ImportFacts): Generator<Excess> {
+function* accountAndRoomExcesses(
+  { linesPerRoom }: Survey,
+  plan: Plan,
+  facts: ImportFacts,
+): Generator<Excess> {
   const { limits, people, rooms, takes: supportsImports } = facts;
 
   const newAccounts = plan.people.filter(({ status }) => status === 'new').length;
@@ -307,7 +350,19 @@ function* accountAndRoomExcesses(plan: Plan, facts: ImportFacts): Generator<Exce
     yield excess(problem, 'rooms', { current: limits.rooms, needed: existingRooms + newRooms.length });
   }
 
-  const [largest] = newRooms.toSorted((a, b) => b.members.length - a.members.length);
+  const newGroups = plan.rooms.filter(
+    ({ form, status, members }, at) =>
+      form === 'talk' && status === 'new' && members.length > 0 && linesPerRoom[at] !== 0,
+  ).length;
+  const groups = rooms.filter(({ name }) => name.includes('~')).length + newGroups;
+  if (newGroups > 0 && groups > GROUPS_PER_ROOM * limits.rooms) {
+    const problem = `The import needs ${countWithNoun(groups, 'group conversation')}, but the cluster has space for ${formatCount(GROUPS_PER_ROOM * limits.rooms)}.`;
+    const needed = Math.max(groups / GROUPS_PER_ROOM, existingRooms + newRooms.length);
+    yield excess(problem, 'rooms', { current: limits.rooms, needed });
+  }
+
+  const namedRooms = plan.rooms.filter(({ form }) => form === 'room');
+  const [largest] = namedRooms.toSorted((a, b) => b.members.length - a.members.length);
   if (largest !== undefined && largest.members.length > (limits.roomMembers ?? Infinity)) {
     const problem = `${largest.name} has ${countWithNoun(largest.members.length, 'member')}, but a room can have only ${formatCount(limits.roomMembers ?? 0)}.`;
     yield excess(problem, 'roomMembers', {
@@ -331,7 +386,7 @@ function* fileExcesses(archive: Archive, survey: Survey, facts: ImportFacts): Ge
   const otherFileBytes = isFirstImport ? facts.fileBytes : 0;
   if (fileBytes + otherFileBytes > limits.files) {
     const problem = `The files have ${fileSizeText(fileBytes)}, but the cluster has space for ${fileSizeText(Math.max(0, limits.files - otherFileBytes))}.`;
-    const needed = (fileBytes + otherFileBytes) / MIB;
+    const needed = (HEADROOM * (fileBytes + otherFileBytes)) / MIB;
     yield excess(problem, 'filesMB', { current: limits.files / MIB, needed });
   }
 
@@ -343,32 +398,38 @@ function* fileExcesses(archive: Archive, survey: Survey, facts: ImportFacts): Ge
         ? ' A larger file stops the import, unless fileMB or filesMB already excludes it.'
         : '';
     const problem = `One person has ${fileSizeText(senderBytes)} of files, but the limit is ${fileSizeText(limits.filesOfSender)}. Their next upload deletes the oldest.${stop}`;
-    const needed = senderBytes / MIB;
+    const needed = (HEADROOM * senderBytes) / MIB;
     yield excess(problem, 'filesOfSenderMB', { current: limits.filesOfSender / MIB, needed });
   }
 }
 
-/** Lists the cluster limits that the export exceeds, and the commands that raise them. */
-function exceededLimits(
+/** Lists the cluster limits that the export exceeds. */
+export function findExcesses(
   archive: Archive,
   survey: Survey,
   plan: Plan,
   facts: ImportFacts,
   nowMs: number,
-  cluster: CommandFormatter['cluster'],
-): readonly string[] {
+): readonly Excess[] {
   const excesses = [
     ...historyExcesses(archive, survey, plan, facts),
-    ...accountAndRoomExcesses(plan, facts),
+    ...accountAndRoomExcesses(survey, plan, facts),
     ...fileExcesses(archive, survey, facts),
   ];
 
   const { historyDays } = facts.limits;
   if (historyDays < LONG_RETENTION_DAYS && survey.lines.size > 0) {
     const problem = `Messages are kept for ${countWithNoun(historyDays, 'day')}, so those imported today are deleted on ${dayOf(nowMs + historyDays * DAY_MS)}.`;
-    excesses.push({ problem, fix: 'history=keep' });
+    excesses.push({ problem, fix: 'history=keep', isOnlyWarning: true });
   }
+  return excesses;
+}
 
+/** Describes exceeded limits, each with the command that raises it. */
+export function describeExcesses(
+  excesses: readonly Excess[],
+  cluster: CommandFormatter['cluster'],
+): readonly string[] {
   return excesses.flatMap(({ problem, fix }) =>
     fix === null ? [problem] : [problem, `  ${cluster(`limits ${fix}`)}`],
   );

@@ -207,7 +207,7 @@ export class SlackMessages {
       reactions: this.#reactionsTo(message),
       isPinned: room.pinned.has(time),
     });
-    if (lines.length === 0) this.#notes.addMalformed(where.slice(this.#root.length), 'is empty');
+    if (lines.length === 0) this.#notes.addHarmless(where.slice(this.#root.length), 'is empty');
     return lines;
   }
 
@@ -282,13 +282,18 @@ export class SlackMessages {
       // A copy inside the export is used even if Slack has lost the file.
       if (['canvas', 'quip', 'list'].includes(mode)) addLost('canvases', '(canvas not imported)');
       else if (bundledPath !== undefined)
-        files.push({ ...fileIn(file, id), from: 'archive', at: bundledPath });
+        files.push({ ...fileIn(file, id), ...this.#bundledAt(bundledPath) });
       else if (isGoneFromSlack(file)) addLost('files that Slack no longer has', '(file no longer in Slack)');
       else if (!url.startsWith('https://')) addLost('files without a URL', '(file not imported)');
       else if (mode === 'external') links.push(`${textOf(file['title'])} ${url}`.trim());
       else files.push({ ...fileIn(file, id), from: 'web', at: url });
     }
     return { files, links, lostFiles };
+  }
+
+  /** The limits apply to a copy's real size, whatever its message says. */
+  #bundledAt(path: string): Pick<ArchiveFile, 'from' | 'at' | 'bytes'> {
+    return { from: 'archive', at: path, bytes: this.#files.sizeOf(path) ?? 0 };
   }
 
   #reactionsTo(message: Fields): readonly ArchiveReaction[] {

@@ -6,6 +6,7 @@ import {
   ArchiveError,
   NO_LINE,
   type Archive,
+  type ArchiveFile,
   type ArchiveLine,
   type LineSink,
   type NameLookup,
@@ -441,9 +442,14 @@ export interface Survey {
   readonly lastMs: number;
   /** The number of lines, by room index. */
   readonly linesPerRoom: readonly number[];
-  /** Estimated as one byte for each character. */
+  /** The size of all texts in UTF-8. */
   readonly textBytes: number;
+  /** Whether a file is to be imported. The statistics leave the others out. */
+  readonly wantsFile: FileFilter;
   readonly files: number;
+  /** The number of files that the export should contain, but does not. */
+  readonly absentFiles: number;
+  /** A file that several messages share is stored for each, and counts each time. */
   readonly fileBytes: number;
   readonly largestFile: number;
   /** The largest total file size of any one sender, in bytes. */
@@ -453,6 +459,8 @@ export interface Survey {
   /** The number of reactions by each person. */
   readonly reactions: ReadonlyMap<string, number>;
 }
+
+type FileFilter = (file: ArchiveFile) => boolean;
 
 /** The interval between progress reports. */
 const PROGRESS_INTERVAL_MS = 1_000;
@@ -465,8 +473,9 @@ export async function survey(
   archive: Archive,
   names: NameLookup,
   onProgress: (lines: number) => void,
+  wantsFile: FileFilter = () => true,
 ): Promise<Survey> {
-  const collector = new SurveyCollector(archive.rooms.length, onProgress);
+  const collector = new SurveyCollector(archive.rooms.length, onProgress, wantsFile);
   try {
     await archive.readLines(collector, names);
     collector.lines.finish();
@@ -481,12 +490,14 @@ export async function survey(
 class SurveyCollector implements LineSink, Survey {
   readonly lines = new LineStore();
   readonly #onProgress: (lines: number) => void;
+  readonly wantsFile: FileFilter;
   #reportedMs = performance.now();
   readonly linesPerRoom: number[];
   readonly #files = new Set<string>();
   firstMs = Infinity;
   lastMs = 0;
   textBytes = 0;
+  absentFiles = 0;
   fileBytes = 0;
   largestFile = 0;
   largestSenderBytes = 0;
@@ -495,8 +506,9 @@ class SurveyCollector implements LineSink, Survey {
   replies = 0;
   readonly reactions = new Map<string, number>();
 
-  constructor(rooms: number, onProgress: (lines: number) => void) {
+  constructor(rooms: number, onProgress: (lines: number) => void, wantsFile: FileFilter) {
     this.#onProgress = onProgress;
+    this.wantsFile = wantsFile;
     this.linesPerRoom = Array.from({ length: rooms }, () => 0);
   }
 
@@ -509,13 +521,13 @@ class SurveyCollector implements LineSink, Survey {
     this.firstMs = Math.min(this.firstMs, atMs);
     this.lastMs = Math.max(this.lastMs, atMs);
     this.linesPerRoom[room] = (this.linesPerRoom[room] ?? 0) + 1;
-    this.textBytes += text.length;
+    this.textBytes += Buffer.byteLength(text);
     if (replyTo !== NO_LINE) this.replies += 1;
     for (const reaction of line.reactions)
       for (const id of reaction.by) this.reactions.set(id, (this.reactions.get(id) ?? 0) + 1);
 
-    // A file that several messages share counts once.
-    if (file !== null && !this.#files.has(file.id)) {
+    if (file !== null && this.wantsFile(file)) {
+      if (file.at === '') this.absentFiles += 1;
       this.#files.add(file.id);
       this.fileBytes += file.bytes;
       this.largestFile = Math.max(this.largestFile, file.bytes);

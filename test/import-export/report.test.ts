@@ -64,3 +64,11 @@ it('suggests no command for a limit that is at its maximum', async () => {
   expect(report).toContain('The oldest are skipped. storedMessages can be at most 50,000,000.');
   expect(report).not.toContain('storedMessages=');
 });
+
+it('measures texts in bytes', async () => {
+  const day = { 'general/2020-09-13.json': [{ user: 'U1', text: '日本語', ts: '1600000000.1' }] };
+  const archive = await openArchive(scratch.unpacked('a', slackWith(day)), READ_BYTES);
+  const { lines, textBytes } = await survey(archive, { person: String, room: String }, () => undefined);
+  lines.close();
+  expect(textBytes).toBe(9);
+});

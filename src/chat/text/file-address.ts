@@ -191,3 +191,6 @@ function decodeFileName(encoded: string): string | null {
     return null;
   }
 }
+
+/** Precedes the name of a file that an import left out, in the text of its message. */
+export const NOT_IMPORTED_MARK = '(file not imported: ';

@@ -28,8 +28,15 @@ import {
   type Room,
   isAbandoned,
 } from '../state/conversation.ts';
-import { UPLOAD_KEY, fileLimits, isPinned, type MessageMetadata } from '../state/message-metadata.ts';
+import {
+  UPLOAD_KEY,
+  fileLimits,
+  isPinned,
+  type MessageMetadata,
+  type StoredFile,
+} from '../state/message-metadata.ts';
 import { isText, type StoredLine } from '../state/messages/message-codec.ts';
+import { NOT_IMPORTED_MARK } from '../text/file-address.ts';
 import { roomEventIn, type RoomEvent } from '../text/room-events.ts';
 import { VERSION_WITH } from '../version-table.ts';
 import { refusesWhenFull } from '../state/when-full.ts';
@@ -127,6 +134,8 @@ export interface RoomAccess extends Pick<Room, 'entry' | 'writes'> {
 export interface ImportedLines {
   /** The times of the imported messages. */
   readonly times: readonly number[];
+  /** The times of those that were imported without their file. Older nodes omit it. */
+  readonly withoutFile?: readonly number[];
   /** The names of the people who joined after the import. */
   readonly joined: readonly string[];
   /** The changes that were made to the room in this chat. Older nodes omit it. */
@@ -293,6 +302,14 @@ export class ExportViews {
     return this.#state.rules >= VERSION_WITH.oldRoomNames;
   }
 
+  /** Whether those of the files that are not stored yet fit `filesMB`. An import drops any that do not. */
+  hasSpaceFor(files: readonly StoredFile[]): boolean {
+    const stored = this.#state.files;
+    const newFiles = files.filter(({ id }) => stored.messageWith(id) === undefined);
+    const totalBytes = newFiles.reduce((sum, { bytes }) => sum + bytes, stored.bytes);
+    return newFiles.length === 0 || totalBytes <= fileLimits(this.#state).inAll;
+  }
+
   /** Everything that an import needs to know before it begins. */
   facts(): ImportFacts {
     const people = [...this.knownPeople()].filter((item) => item !== undefined);
@@ -423,9 +440,13 @@ export class ExportViews {
     const { shownFrom = NO_MESSAGE } = conversations.table.get(index) ?? {};
     const ids = conversations.lines.of(index).after(after, LINES_PER_PAGE);
     const lines = ids.flatMap((id) => messages.line(id) ?? []);
+    const imported = lines.filter(({ id }) => id < shownFrom);
 
     return {
-      times: lines.filter(({ id }) => id < shownFrom).map(({ wallTimeMs }) => wallTimeMs),
+      times: imported.map(({ wallTimeMs }) => wallTimeMs),
+      withoutFile: imported
+        .filter(({ text }) => text.includes(NOT_IMPORTED_MARK))
+        .map(({ wallTimeMs }) => wallTimeMs),
       joined: lines
         .filter(({ kind, sender }) => kind === 'joined' && !hooks.has(sender))
         .map(({ from }) => from),

@@ -14,7 +14,8 @@ import {
   type RequestOptions,
 } from 'node:http';
 import { connect } from 'node:net';
-import { pipeline, type Writable } from 'node:stream';
+import { pipeline, type Duplex, type Writable } from 'node:stream';
+import { urlToHttpOptions } from 'node:url';
 import { MIB } from '../../base/units.ts';
 import { dialAddress, formatAddress, type Address } from '../../config/address.ts';
 import type { NodeId } from '../../base/ordered-log.ts';
@@ -48,6 +49,7 @@ export interface NoAnswer {
 const TIMEOUT_MS = 1_000;
 const TIMEOUT_REASON = 'does not answer';
 const OK = 200;
+const HTTP_PORT = 80;
 
 /**
  * Defaults for the status fields that version 0.1.0 lacks. Such nodes are still queried during a rolling
@@ -228,25 +230,55 @@ class NodeAuthError extends RequestError {}
  * block (such as 6669), and does not report whether a failed request was sent.
  * @throws {RequestError}
  */
-export async function requestHttp(
+export function requestHttp(address: string, path: string, requestOptions: HttpRequest): Promise<HttpReply> {
+  return tryCredentials(address, requestOptions.credentials ?? PLAIN, (credential) =>
+    sendOnce(address, path, requestOptions, credential),
+  );
+}
+
+/**
+ * Connects as `requestHttp` does, for a caller that streams its own request.
+ * @returns the options with which that request uses the connection.
+ * @throws {RequestError} or the system's error.
+ */
+export function connectToNode(
   address: string,
-  path: string,
-  requestOptions: HttpRequest,
-): Promise<HttpReply> {
-  const credentials = requestOptions.credentials ?? PLAIN;
+  credentials: readonly Credentials[],
+  timeoutMs: number,
+): Promise<RequestOptions> {
+  const { hostname: host, port = HTTP_PORT } = urlToHttpOptions(new URL(`http://${address}`));
+
+  return tryCredentials(address, credentials, async (credential) => {
+    if (credential.kind === 'plain') return { agent: false };
+
+    const socket = await new Promise<Duplex>((resolve, reject) => {
+      connectWithKey(credential.key, timeoutMs)({ host, port }, (error, connected) =>
+        error ? reject(error) : resolve(connected),
+      );
+    });
+    return { createConnection: () => socket };
+  });
+}
+
+/** Calls `attempt` with one credential after another, until the node does not reject it. */
+async function tryCredentials<Result>(
+  address: string,
+  credentials: readonly Credentials[],
+  attempt: (credential: Credentials) => Promise<Result>,
+): Promise<Result> {
   // Start with the key that last worked here. If authentication fails, recurse with the remaining ones.
   const credential = credentials.find((one) => credentialName(one) === lastWorkingKey.get(address)) ??
     credentials[0] ?? { kind: 'plain' };
   const others = credentials.filter((other) => other !== credential);
 
   try {
-    const reply = await sendOnce(address, path, requestOptions, credential);
+    const result = await attempt(credential);
     if (credential.kind === 'proved') lastWorkingKey.set(address, credentialName(credential));
-    return reply;
+    return result;
   } catch (error) {
     if (error instanceof RequestError) error.at = address;
     if (!(error instanceof NodeAuthError) || others.length === 0) throw error;
-    return requestHttp(address, path, { ...requestOptions, credentials: others });
+    return tryCredentials(address, others, attempt);
   }
 }
 

@@ -17,6 +17,7 @@ import type { Archive, ArchiveFile, ArchivePerson } from '../../import-export/ar
 import type { Batch, BatchResult, ImportTarget, UploadedFile } from '../../import-export/import-run.ts';
 import type { Revocation, RightsTarget } from '../../import-export/lost-rights.ts';
 import { originOf, type PlannedPerson } from '../../import-export/plan.ts';
+import { NOT_IN_EXPORT, isSkip, overLimit, type Skip } from '../../import-export/skipped-files.ts';
 import { profileFault, safeLine, visibleText } from '../../chat/text/visible-text.ts';
 import type { ImportFacts, ImportedLines } from '../../chat/views/export-views.ts';
 import type { Credentials } from '../../secrets/cluster-keys.ts';
@@ -27,7 +28,7 @@ import type { ClusterOptions } from '../api/query-cluster.ts';
 import { operatorCredentials } from '../api/credentials.ts';
 import { sendAdminRequest } from '../api/admin-request.ts';
 import { ConnectionPool, RequestError, requestHttp, type HttpReply } from '../api/query-node.ts';
-import { CliError, printError } from '../output.ts';
+import { CliError } from '../output.ts';
 import { reachableNodes } from '../admin/people.ts';
 import { uploadFile } from './import-uploads.ts';
 import { LinkedFiles } from './linked-files.ts';
@@ -57,8 +58,7 @@ export class ImportCluster implements ImportTarget, RightsTarget {
   /** Identifies the chat that the export came from. */
   readonly #origin: string;
   readonly #archive: Archive | null;
-  /** Null if files that the export only links to are not downloaded. */
-  readonly #linkedFiles: LinkedFiles | null;
+  readonly #linkedFiles = new LinkedFiles();
   readonly #nodes: readonly string[];
   readonly #credentials: readonly Credentials[];
   readonly #connections = new ConnectionPool();
@@ -72,15 +72,9 @@ export class ImportCluster implements ImportTarget, RightsTarget {
   /** The name of the file with the one-time passwords of those accounts. Empty until it is written. */
   welcomeFile = '';
 
-  private constructor(
-    from: Archive | string,
-    nodes: readonly string[],
-    credentials: readonly Credentials[],
-    downloadsFiles: boolean,
-  ) {
+  private constructor(from: Archive | string, nodes: readonly string[], credentials: readonly Credentials[]) {
     this.#origin = typeof from === 'string' ? from : from.origin;
     this.#archive = typeof from === 'string' ? null : from;
-    this.#linkedFiles = downloadsFiles ? new LinkedFiles() : null;
     this.#nodes = nodes;
     this.#credentials = credentials;
   }
@@ -88,19 +82,10 @@ export class ImportCluster implements ImportTarget, RightsTarget {
   /**
    * Finds the cluster's nodes and creates the client.
    * @param from the export, or only its origin, which identifies the source chat. An undo needs no more.
-   * @param options `files: false` skips the files that the export only links to.
    */
-  static async connect(
-    from: Archive | string,
-    options: ClusterOptions & { readonly files?: boolean },
-  ): Promise<ImportCluster> {
+  static async connect(from: Archive | string, options: ClusterOptions): Promise<ImportCluster> {
     const credentials = operatorCredentials(options);
-    return new ImportCluster(
-      from,
-      await reachableNodes(options, credentials),
-      credentials,
-      options.files !== false,
-    );
+    return new ImportCluster(from, await reachableNodes(options, credentials), credentials);
   }
 
   close(): void {
@@ -226,16 +211,18 @@ export class ImportCluster implements ImportTarget, RightsTarget {
     }
     return {
       times: pages.flatMap(({ times }) => times),
+      withoutFile: pages.flatMap(({ withoutFile = [] }) => withoutFile),
       joined: pages.flatMap(({ joined }) => joined),
       events: pages.flatMap(({ events = [] }) => events),
     };
   }
 
   async importBatch(batch: Batch): Promise<BatchResult> {
-    const answer = (await this.#request('/import', { ...batch })) as ImportAnswer;
+    const answer = (await this.#request('/import?files=required', { ...batch })) as ImportAnswer;
     if (answer.code === 'done') return { kind: 'done', lastMs: answer.lastMs };
     // The caller handles these two refusals: the conversation already exists, or history has no space left.
-    if (answer.why === 'taken' || answer.why === 'full') return { kind: answer.why };
+    if (answer.why === 'taken') return { kind: 'taken' };
+    if (answer.why === 'full') return { kind: 'full', message: safeLine(answer.message) };
     throw new CliError(`the cluster rejected a part of the import: ${answer.message}`);
   }
 
@@ -260,12 +247,12 @@ export class ImportCluster implements ImportTarget, RightsTarget {
   }
 
   /**
-   * Uploads a file; null if it is skipped. Its ID is derived from the export, so a retried upload is the same
+   * Uploads a file, or skips it. Its ID is derived from the export, so a retried upload is the same
    * file.
-   * @throws {CliError} if it cannot be stored now.
+   * @throws {ArchiveError} or {CliError} if it cannot be stored now.
    */
-  async upload(file: ArchiveFile, author: number): Promise<UploadedFile | null> {
-    if (file.bytes > this.#maxFileBytes || (this.#linkedFiles === null && file.from === 'web')) return null;
+  async upload(file: ArchiveFile, author: number): Promise<UploadedFile | Skip> {
+    if (file.bytes > this.#maxFileBytes) return overLimit('fileMB');
 
     // A banned account cannot upload. Any other will do, because the file belongs to its message.
     const [substitute = author] = this.#unbannedAccounts;
@@ -274,6 +261,7 @@ export class ImportCluster implements ImportTarget, RightsTarget {
     const preferredId = createHash('sha256').update(`${this.#origin} ${file.id}`).digest('hex').slice(0, 32);
     return uploadFile(file, preferredId, {
       nodeCount: this.#nodes.length,
+      credentials: this.#credentials,
       maxSenderBytes: this.#maxSenderBytes,
       retryForMs: RETRY_FOR_MS,
       retryDelayMs: RETRY_DELAY_MS,
@@ -286,15 +274,23 @@ export class ImportCluster implements ImportTarget, RightsTarget {
         // A concurrent upload may have moved on already.
         if (node === this.#node) this.#nodeIndex += 1;
       },
-      warn: printError,
     });
   }
 
-  /**
-   * Opens a file in the export, or downloads one that the export only links to; null if it is not available.
-   */
-  async #open(file: ArchiveFile): Promise<Readable | null> {
-    if (file.from === 'web') return (await this.#linkedFiles?.open(file.at, this.#maxFileBytes)) ?? null;
+  /** Whether Slack says that it no longer has a linked file. */
+  async isGone(file: ArchiveFile): Promise<boolean> {
+    if (file.from !== 'web') return false;
+
+    const body = await this.#open(file);
+    if (isSkip(body)) return body.remedy === null;
+    body.destroy();
+    return false;
+  }
+
+  /** Opens a file in the export, or downloads one that the export only links to. */
+  async #open(file: ArchiveFile): Promise<Readable | Skip> {
+    if (file.at === '') return NOT_IN_EXPORT;
+    if (file.from === 'web') return this.#linkedFiles.open(file.at, this.#maxFileBytes);
     return (await this.#archive?.openFile(file)) as Readable;
   }
 

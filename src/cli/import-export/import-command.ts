@@ -3,7 +3,7 @@
  * 1. Open the export (`Archive`), and fetch the cluster's accounts, rooms and limits (`ImportFacts`).
  * 2. Decide which account and room each person and channel becomes (`Plan`).
  * 3. Read all messages once (`Survey`), and compare them with any earlier import (`Differences`).
- * 4. Print a report, or with `--yes` run the import.
+ * 4. Print a report, or with `--yes` run the import. `--complete` first checks that nothing would be lost.
  * `--restrict` instead removes access that the export does not grant, and `--undo` removes an import. An
  * origin is the ID that a chat or conversation had in its export.
  */
@@ -11,12 +11,16 @@
 import { MIB } from '../../base/units.ts';
 import { accessReport, type Differences } from '../../import-export/access-report.ts';
 import { reviewAccess, type AccessReview, type Exposure } from '../../import-export/access.ts';
-import type { Archive } from '../../import-export/archive.ts';
+import type { Archive, ArchiveFile } from '../../import-export/archive.ts';
+import { closingLines, leftOutSection, obstacles, type Forecast } from '../../import-export/completeness.ts';
 import {
+  findFilesLeftOut,
   findGaps,
   withEarlierOrigin,
   withReusedNames,
+  type FileLeftOut,
   type Gap,
+  type ReadClusterLines,
 } from '../../import-export/earlier-import.ts';
 import { HistoryFullError, ImportRun, type ImportResult } from '../../import-export/import-run.ts';
 import {
@@ -24,11 +28,14 @@ import {
   afterRevoking,
   findLostRights,
   revokeLostRights,
+  type LostRights,
 } from '../../import-export/lost-rights.ts';
 import { findNewMembers } from '../../import-export/new-members.ts';
 import { planFor, type Choices, type Plan } from '../../import-export/plan.ts';
 import {
+  COMPLETE_IMPORT,
   countWithNoun,
+  findExcesses,
   lossSections,
   dryRunReport,
   sameNamePrompt,
@@ -50,6 +57,8 @@ import { undoImport } from './undo-import.ts';
 export interface ImportOptions extends ClusterOptions {
   /** Carry out the import or the undo. Without it, the command only prints a report. */
   readonly yes?: boolean;
+  /** Stop before anything is skipped that a remedy could save. */
+  readonly complete?: boolean;
   /** The existing accounts that belong to the people of the same names in the export. */
   readonly same?: string;
   /** The export's guests who get an account, or `all`. */
@@ -114,8 +123,7 @@ export async function importCommand(file: string, options: ImportOptions): Promi
 
     cluster = await ImportCluster.connect(archive, options);
     if (options.restrict !== undefined) return await restrict(job, cluster);
-    await importOrDryRun(job, cluster, facts);
-    return EXIT.ok;
+    return await importOrDryRun(job, cluster, facts);
   } finally {
     cluster?.close();
     await archive.close();
@@ -177,14 +185,17 @@ function followUpCommands(file: string, options: ImportOptions): CommandFormatte
 }
 
 /** Reads all messages of the export, passes the resulting survey to `use`, and releases it afterwards. */
-async function withSurvey({ archive, plan }: Job, use: (surveyed: Survey) => Promise<void>): Promise<void> {
+async function withSurvey<Result>(
+  { archive, plan, options }: Job,
+  use: (surveyed: Survey) => Promise<Result>,
+): Promise<Result> {
   const progress = new Progress();
-  const surveyed = await survey(archive, plan, (lines) =>
-    progress.show(`${countWithNoun(lines, 'message')} read`),
-  ).finally(() => progress.end());
+  const onProgress = (lines: number): void => progress.show(`${countWithNoun(lines, 'message')} read`);
+  const wantsFile = ({ from }: ArchiveFile): boolean => options.files !== false || from !== 'web';
+  const surveyed = await survey(archive, plan, onProgress, wantsFile).finally(() => progress.end());
 
   try {
-    await use(surveyed);
+    return await use(surveyed);
   } finally {
     surveyed.lines.close();
   }
@@ -200,66 +211,136 @@ const reportLines = (
   ...accessReport(archive, plan, differences, commands),
 ];
 
-async function importOrDryRun(job: Job, cluster: ImportCluster, facts: ImportFacts): Promise<void> {
-  const { archive, plan, options, commands } = job;
+async function importOrDryRun(job: Job, cluster: ImportCluster, facts: ImportFacts): Promise<number> {
+  const { archive, plan, options } = job;
   if (options.yes === true && needsSameOption(job))
     throw new CliError(`nothing was imported. ${sameNamePrompt(plan)}`);
 
-  await withSurvey(job, async (surveyed) => {
-    const differences = await revokeAndCompare(job, surveyed, cluster, facts);
-    if (options.yes !== true) {
-      const next = facts.takes ? howToImport(job) : `Note that ${IMPORTS_UNSUPPORTED}`;
-      printLines(...reportLines(job, surveyed, facts, differences), '', `Nothing was changed. ${next}`);
-      return;
-    }
+  return withSurvey(job, async (surveyed) => {
+    const lost =
+      options.keepAccess === true
+        ? NOTHING_LOST
+        : await findLostRights(archive, surveyed, plan, facts, (origin) => cluster.linesOf(origin));
 
-    const result = await runImport(job, surveyed, cluster);
-    printLines(...summaryLines(result, differences.gaps, cluster));
+    // Compare with the state that the cluster will have once those rights are revoked.
+    const differences = await compare(job, surveyed, cluster, afterRevoking(facts, lost), lost);
+    const forecast: Forecast = {
+      archive,
+      survey: surveyed,
+      excesses: findExcesses(archive, surveyed, plan, facts, Date.now()),
+      gaps: differences.gaps,
+      filesLeftOut: await findFilesLeftOut(
+        archive,
+        surveyed,
+        facts,
+        linesReader(cluster, differences.review),
+      ),
+    };
+    if (options.yes === true) return importAndReport(job, cluster, forecast, differences);
 
-    const notes = [
-      ...lossSections(archive, surveyed, plan),
-      ...accessReport(archive, plan, differences, commands),
-    ];
-    if (notes.length > 0) printLines('', ...notes, '');
-    printLines('The export may include private messages. Delete it when you no longer need it.');
+    const next = facts.takes ? howToImport(job, forecast) : `Note that ${IMPORTS_UNSUPPORTED}`;
+    printLines(
+      ...reportLines(job, surveyed, facts, differences),
+      ...leftOutSection(forecast.filesLeftOut),
+      '',
+      `Nothing was changed. ${next}`,
+    );
+    return EXIT.ok;
   });
+}
+
+/** Runs the import, and prints its result. @returns the exit code. */
+async function importAndReport(
+  job: Job,
+  cluster: ImportCluster,
+  forecast: Forecast,
+  expected: Differences,
+): Promise<number> {
+  const { archive, plan, options, commands } = job;
+  const { survey: surveyed } = forecast;
+  if (options.complete === true) await refuseIfIncomplete(job, cluster, forecast);
+
+  // This comes before the import, so that users who lose access cannot read the new messages.
+  const { lost } = expected;
+  const mustRevoke = lost.rooms.length + lost.banned.length > 0;
+  if (mustRevoke) await revokeLostRights(lost, archive.format, cluster);
+  const differences = mustRevoke
+    ? await compare(job, surveyed, cluster, await cluster.readFacts(), lost)
+    : expected;
+  const { gaps } = differences;
+
+  const result = await runImport(job, surveyed, cluster);
+  printLines(...summaryLines(result, gaps, cluster));
+
+  const notes = [
+    ...lossSections(archive, surveyed, plan),
+    ...accessReport(archive, plan, differences, commands),
+  ];
+  if (notes.length > 0) printLines('', ...notes, '');
+  printLines(...closingLines({ ...forecast, gaps }, result, commands));
+
+  // A `written` gap is permanent. Any other room that missed messages takes them in a later run.
+  const permanentGaps = gaps.filter(({ reason }) => reason === 'written');
+  if (options.complete !== true || result.changedRooms.length <= permanentGaps.length) return EXIT.ok;
+  printError(
+    "conclave: some messages were not added. Check the nodes' clocks, and run the command again to add them.",
+  );
+  return EXIT.failed;
+}
+
+/** @throws {CliError} if the import would lose something that a remedy could save. */
+async function refuseIfIncomplete(
+  { commands }: Job,
+  cluster: ImportCluster,
+  forecast: Forecast,
+): Promise<void> {
+  // An interrupted run with `--complete` may itself have left out files that are gone or unwanted.
+  const wanted = forecast.filesLeftOut.filter(({ file }) => forecast.survey.wantsFile(file));
+  const filesLeftOut = (await areAllGone(wanted, cluster)) ? [] : wanted;
+
+  const found = obstacles({ ...forecast, filesLeftOut }, commands);
+  if (found.length === 0) return;
+
+  const advice = 'Fix this, and run the command again. To accept the loss instead, omit --complete.';
+  throw new CliError(
+    ['nothing was imported, because the import would be incomplete.', ...found, advice].join('\n'),
+  );
+}
+
+async function areAllGone(files: readonly FileLeftOut[], cluster: ImportCluster): Promise<boolean> {
+  for (const { file } of files) if (!(await cluster.isGone(file))) return false;
+  return true;
 }
 
 /** Where a name exists both here and in the export, `--same` must say whether it is the same person. */
 const needsSameOption = ({ plan, options }: Job): boolean =>
   plan.ambiguousNames.length > 0 && options.same === undefined;
 
-const howToImport = (job: Job): string =>
-  needsSameOption(job)
-    ? `To import them as different people: ${job.commands.importAgain('--same nobody --yes')}`
-    : `To import: ${job.commands.importAgain('--yes')}`;
+function howToImport(job: Job, forecast: Forecast): string {
+  const { commands } = job;
+  const warning = obstacles(forecast, commands).length > 0 ? 'Fix the problems above first. ' : '';
+  return needsSameOption(job)
+    ? `${warning}To import them as different people: ${commands.importAgain(`--same nobody ${COMPLETE_IMPORT}`)}`
+    : `${warning}To import: ${commands.importAgain(COMPLETE_IMPORT)}`;
+}
 
-/**
- * Revokes the rights that users have lost since an earlier import, and then compares the cluster with the
- * export. A dry run revokes nothing, and compares with the state that the cluster would have.
- */
-async function revokeAndCompare(
-  { archive, plan, options }: Job,
+/** The review is incomplete if the node is too old, and the lines of earlier imports are then not read. */
+const linesReader =
+  (cluster: ImportCluster, review: AccessReview): ReadClusterLines =>
+  async (origin) =>
+    review.isIncomplete ? null : cluster.linesOf(origin);
+
+/** Compares the export with the cluster, as it is after the `lost` rights are revoked. */
+async function compare(
+  { archive, plan }: Job,
   surveyed: Survey,
   cluster: ImportCluster,
-  facts: ImportFacts,
+  currentFacts: ImportFacts,
+  lost: LostRights,
 ): Promise<Differences> {
-  const lost =
-    options.keepAccess === true
-      ? NOTHING_LOST
-      : await findLostRights(archive, surveyed, plan, facts, (origin) => cluster.linesOf(origin));
-
-  // This comes before the import, so that users who lose access cannot read the new messages.
-  const mustRevoke = options.yes === true && lost.rooms.length + lost.banned.length > 0;
-  if (mustRevoke) await revokeLostRights(lost, archive.format, cluster);
-  const currentFacts = mustRevoke ? await cluster.readFacts() : afterRevoking(facts, lost);
-
   // Compare three things: who has access, which messages cannot be added (gaps), and which members are new.
-  // The review is incomplete if the node is too old, and the lines of earlier imports are then not read.
   const review = reviewAccess(archive, plan, currentFacts);
-  const gaps = await findGaps(archive, surveyed, currentFacts, review, async (origin) =>
-    review.isIncomplete ? null : cluster.linesOf(origin),
-  );
+  const gaps = await findGaps(archive, surveyed, currentFacts, review, linesReader(cluster, review));
   const newMembers = findNewMembers(archive, surveyed, plan, currentFacts, review);
   return { review, gaps, lost, newMembers, joined: await membersJoinedSinceImport(cluster, review) };
 }
@@ -276,7 +357,7 @@ async function membersJoinedSinceImport(
 }
 
 async function runImport(
-  { archive, plan, commands }: Job,
+  { archive, plan, options, commands }: Job,
   surveyed: Survey,
   cluster: ImportCluster,
 ): Promise<ImportResult> {
@@ -290,7 +371,7 @@ async function runImport(
   );
 
   try {
-    return await run.run();
+    return await run.run(options.complete === true ? 'complete' : 'what-fits');
   } catch (error) {
     // The run that resumes finds the accounts in place, and so does not mention their passwords.
     progress.end();
@@ -300,8 +381,9 @@ async function runImport(
       );
 
     if (!(error instanceof HistoryFullError)) throw error;
+    const detail = error.message === '' ? '' : ` (${error.message.replace(/\.$/, '')})`;
     throw new CliError(
-      `the cluster has no space for more history. Nothing imported so far is lost. Raise the limits that "${commands.cluster('limits')}" shows, then run the same command to resume.`,
+      `the cluster has no space for more history${detail}. Nothing imported so far is lost. Raise the limits that "${commands.cluster('limits')}" shows, then run the same command to resume.`,
       { cause: error },
     );
   } finally {

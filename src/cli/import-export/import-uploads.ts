@@ -1,35 +1,37 @@
 /*
  * Uploads the files of an import. A message that is imported without its file never gets it. So a file is
- * skipped only if a later run could not store it either. Any other failure is retried, and then stops the
- * import.
+ * skipped only if the same export and limits would fail again. Any other failure is retried, and then stops
+ * the import.
  */
 
 import { randomBytes } from 'node:crypto';
-import { request } from 'node:http';
+import { request, type ClientRequest } from 'node:http';
 import type { Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { MIB } from '../../base/units.ts';
-import { safeLine } from '../../chat/text/visible-text.ts';
-import type { ArchiveFile } from '../../import-export/archive.ts';
+import type { ArchiveError, ArchiveFile } from '../../import-export/archive.ts';
 import type { UploadedFile } from '../../import-export/import-run.ts';
-import { CliError } from '../output.ts';
+import { isSkip, overLimit, stopAtFile, type Skip } from '../../import-export/skipped-files.ts';
+import type { Credentials } from '../../secrets/cluster-keys.ts';
+import { connectToNode } from '../api/query-node.ts';
 import { OversizedDownloadError } from './linked-files.ts';
 
 /** What the upload of one file needs from the import. */
 export interface UploadContext {
   readonly nodeCount: number;
+  /** They encrypt the file, its name and its ticket, as they do the messages. */
+  readonly credentials: readonly Credentials[];
   /** The limit `filesOfSenderMB`, in bytes. Nodes refuse a larger file. */
   readonly maxSenderBytes: number;
   readonly retryForMs: number;
   readonly retryDelayMs: number;
-  /** Opens the file from its start; null if it no longer exists. */
-  open(): Promise<Readable | null>;
+  /** Opens the file from its start. */
+  open(): Promise<Readable | Skip>;
   /** Gets a signed token that permits one upload, and the address of the node to send it to. */
   requestTicket(id: string): Promise<{ readonly ticket: string; readonly node: string }>;
   /** Makes the next ticket come from another node than this one. */
   leaveNode(node: string): void;
-  warn(message: string): void;
 }
 
 type Attempt =
@@ -42,25 +44,29 @@ type Attempt =
 const NO_RESPONSE = 0;
 const ID_IN_USE = 409;
 const DISK_FULL = 507;
-/** The statuses for a file or a name that is too large. */
-const TOO_LARGE: ReadonlySet<number> = new Set([413, 414, 431]);
+const FILE_TOO_LARGE = 413;
+const NAME_TOO_LONG: ReadonlySet<number> = new Set([414, 431]);
+
+const RAISE_FILE_LIMITS =
+  'Raise the lowest of fileMB, filesOfSenderMB and filesMB with "npx --no conclave limits"';
 
 const MAX_READ_FAILURES = 3;
+const CONNECT_TIMEOUT_MS = 15_000;
 const IDLE_TIMEOUT_MS = 120_000;
 
 /**
- * Stores a file in the cluster. Returns null if it is gone, too large or damaged.
- * @throws {CliError} if it cannot be stored now.
+ * Stores a file in the cluster. Skips it if it is gone, too large or damaged.
+ * @throws {ArchiveError} if it cannot be stored now.
  */
 export async function uploadFile(
   file: ArchiveFile,
   preferredId: string,
   context: UploadContext,
-): Promise<UploadedFile | null> {
+): Promise<UploadedFile | Skip> {
   if (file.bytes > context.maxSenderBytes) {
     const command = `npx --no conclave limits filesOfSenderMB=${Math.ceil(file.bytes / MIB)}`;
     const fix = `Raise that with "${command}", or lower fileMB to skip such files`;
-    throw stopError(file, 'it exceeds the allowance of one sender', fix);
+    throw stopAtFile(file, 'it exceeds the allowance of one sender', fix);
   }
 
   const deadlineMs = performance.now() + context.retryForMs;
@@ -69,29 +75,29 @@ export async function uploadFile(
   let readFailures = 0;
   let id = preferredId;
 
-  const skip = (cause: string): null => {
-    context.warn(safeLine(`warning: skipped the file ${file.name} (${cause}).`));
-    return null;
-  };
-
   for (;;) {
     const { ticket, node } = await context.requestTicket(id);
     const body = await context.open();
-    if (body === null) return null;
+    if (isSkip(body)) return body;
 
-    const url = `http://${node}/files?ticket=${ticket}&name=${encodeURIComponent(file.name)}`;
-    const attempt = await postFile(url, body);
+    const path = `/files?ticket=${ticket}&name=${encodeURIComponent(file.name)}`;
+    const attempt = await postFile(node, path, body, context.credentials);
     if (attempt.kind === 'stored') return attempt.file;
 
     if (attempt.kind === 'unreadable') {
-      if (isPermanent(file, attempt.error)) return skip(attempt.error.message);
+      const skip = skipAfter(file, attempt.error);
+      if (skip !== null) return skip;
+
       readFailures += 1;
       if (readFailures === MAX_READ_FAILURES) throw unreadableError(file, attempt.error);
       await sleep(context.retryDelayMs);
       continue;
     }
 
-    if (TOO_LARGE.has(attempt.status)) return skip(attempt.cause);
+    if (attempt.status === FILE_TOO_LARGE)
+      return { cause: `it is too large (${attempt.cause})`, remedy: RAISE_FILE_LIMITS };
+    if (NAME_TOO_LONG.has(attempt.status))
+      return { cause: 'its name is too long', remedy: 'Unpack the export, and shorten the name' };
 
     // An earlier run may have left other content under this ID, and no retry would get past that.
     if (attempt.status === ID_IN_USE && id === preferredId) {
@@ -105,7 +111,7 @@ export async function uploadFile(
     if (fullNodes.size >= context.nodeCount / 2 || performance.now() > deadlineMs) {
       const problem = `the cluster cannot store it (${[...causesByNode.values()].join('; ')})`;
       const fix = fullNodes.size > 0 ? 'Free up disk space there' : 'Check "npx --no conclave status"';
-      throw stopError(file, problem, fix);
+      throw stopAtFile(file, problem, fix);
     }
 
     context.leaveNode(node);
@@ -113,49 +119,57 @@ export async function uploadFile(
   }
 }
 
-/** Whether reading failed because of the file's content, and not because of a disk or the network. */
-function isPermanent({ from }: ArchiveFile, error: Error): boolean {
-  if (from === 'web') return error instanceof OversizedDownloadError;
+/** Skips a file if reading failed because of its content. Null if a disk or the network failed. */
+function skipAfter({ from }: ArchiveFile, error: Error): Skip | null {
+  if (from === 'web') return error instanceof OversizedDownloadError ? overLimit('fileMB') : null;
 
   // A disk's error names a system call. Any other comes from a damaged file in the export.
-  return !('syscall' in error);
+  if ('syscall' in error) return null;
+  return { cause: `it is damaged in the export (${error.message})`, remedy: 'Download the export again' };
 }
 
-function unreadableError(file: ArchiveFile, { message }: Error): CliError {
-  if (file.from !== 'web') return stopError(file, `it cannot be read (${message})`, 'Make it readable');
+function unreadableError(file: ArchiveFile, { message }: Error): ArchiveError {
+  if (file.from !== 'web') return stopAtFile(file, `it cannot be read (${message})`, 'Make it readable');
 
   const fix = 'Check the network, or add --no-files to import only the names of linked files';
-  return stopError(file, `its download keeps failing (${message})`, fix);
-}
-
-function stopError({ name }: ArchiveFile, problem: string, fix: string): CliError {
-  const what = safeLine(`the import stopped at the file ${name}, because ${problem}`);
-  return new CliError(
-    `${what}. Nothing imported so far is lost. ${fix}. Then run the command again to resume.`,
-  );
+  return stopAtFile(file, `its download keeps failing (${message})`, fix);
 }
 
 /** Sends a file's content to a node. The side that fails first decides the result. */
-async function postFile(url: string, body: Readable): Promise<Attempt> {
-  // Without keep-alive, a node that refuses early closes the connection, and its response may get lost.
-  const headers = { connection: 'keep-alive' };
-  const outgoing = request(url, { method: 'POST', agent: false, headers, timeout: IDLE_TIMEOUT_MS });
+async function postFile(
+  node: string,
+  path: string,
+  body: Readable,
+  credentials: readonly Credentials[],
+): Promise<Attempt> {
+  const readFailure = new Promise<Attempt>((resolve) => {
+    body.on('error', (error) => resolve({ kind: 'unreadable', error }));
+  });
 
-  const attempt = await new Promise<Attempt>((resolve) => {
-    const onNodeError = ({ message }: Error): void =>
-      resolve({ kind: 'not-stored', status: NO_RESPONSE, cause: message });
-    outgoing.on('error', onNodeError).on('timeout', () => onNodeError(new Error('timed out')));
+  let outgoing: ClientRequest | undefined;
+  try {
+    const connection = await connectToNode(node, credentials, CONNECT_TIMEOUT_MS);
+    // Without keep-alive, a node that refuses early closes the connection, and its response may get lost.
+    const headers = { connection: 'keep-alive' };
+    outgoing = request(`http://${node}`, { method: 'POST', path, headers, ...connection });
+    return await Promise.race([readFailure, answerTo(body.pipe(outgoing))]);
+  } catch (error) {
+    return { kind: 'not-stored', status: NO_RESPONSE, cause: (error as Error).message };
+  } finally {
+    outgoing?.destroy();
+    body.destroy();
+  }
+}
+
+function answerTo(outgoing: ClientRequest): Promise<Attempt> {
+  return new Promise((resolve, reject) => {
+    outgoing.on('error', reject).setTimeout(IDLE_TIMEOUT_MS, () => reject(new Error('timed out')));
     outgoing.on('response', (response) => {
       text(response)
         .then((answer) => attemptOf(response.statusCode ?? NO_RESPONSE, answer))
-        .then(resolve, onNodeError);
+        .then(resolve, reject);
     });
-    body.on('error', (error) => resolve({ kind: 'unreadable', error })).pipe(outgoing);
   });
-
-  outgoing.destroy();
-  body.destroy();
-  return attempt;
 }
 
 function attemptOf(status: number, answer: string): Attempt {

@@ -6,6 +6,7 @@
 import { Readable, pipeline, type Transform } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { createBrotliDecompress, createUnzip } from 'node:zlib';
+import { overLimit, type Skip } from '../../import-export/skipped-files.ts';
 import {
   OutgoingHttps,
   type OutgoingOptions,
@@ -66,14 +67,14 @@ export class LinkedFiles {
   }
 
   /**
-   * Starts a download. Returns null if the file is gone, or is larger than `maxBytes`. The stream fails if
+   * Starts a download. Skips a file that is gone, refused, or larger than `maxBytes`. The stream fails if
    * the download is cut short.
    * @throws {CliError} if the server stays unavailable, which does not mean that the file is missing.
    */
-  async open(link: string, maxBytes: number): Promise<Readable | null> {
+  async open(link: string, maxBytes: number): Promise<Readable | Skip> {
     for (let attempt = 1; ; attempt += 1) {
       const download = await this.#fetchWithRedirects(link);
-      if (download === null) return null;
+      if (download === null) return unusableLink("does not lead to a file on Slack's hosts");
       if (download.kind === 'started' && !asksForRetry(download.response))
         return bodyStream(download, maxBytes);
 
@@ -170,21 +171,47 @@ async function startDownload(
   return response;
 }
 
-/** Returns the body as a stream; null if the response is not the file, or the file is too large. */
-function bodyStream(download: Download, maxBytes: number): Readable | null {
+const GONE_STATUSES: ReadonlySet<number> = new Set([404, 410]);
+
+/** The links of an export stop working when its token is revoked. A new export has a new token. */
+const unusableLink = (what: string): Skip => ({
+  cause: `its link ${what}`,
+  remedy:
+    'The links may have expired. Import a new export from Slack, or add --no-files to import only the names',
+});
+
+/** Why a response does not deliver the file; null if it does. */
+function skipFor(response: OutgoingResponse, maxBytes: number): Skip | null {
+  const { status, headers } = response;
+  if (GONE_STATUSES.has(status)) return { cause: `Slack no longer has it (status ${status})`, remedy: null };
+  if (status !== 200) return unusableLink(`was refused with status ${status}`);
+  if (isSignInPage(response)) return unusableLink('leads to a sign-in page');
+
+  if (isEncoded(response) && decoderFor(response) === undefined)
+    return { cause: 'it arrives in an unknown compression', remedy: 'Use an export that contains its files' };
+  return Number(headers['content-length']) > maxBytes ? overLimit('fileMB') : null;
+}
+
+const decoderFor = ({ headers }: OutgoingResponse): (() => Transform) | undefined =>
+  DECODERS.get(headers['content-encoding']?.toLowerCase() ?? '');
+
+/** Returns the body as a stream, unless the response is not the file, or the file is too large. */
+function bodyStream(download: Download, maxBytes: number): Readable | Skip {
   const { response } = download;
-  const contentLength = response.headers['content-length'] ?? null;
-  const createDecoder = DECODERS.get(response.headers['content-encoding']?.toLowerCase() ?? '');
-  const isFile = response.status === 200 && !isSignInPage(response);
-  const canDecode = !isEncoded(response) || createDecoder !== undefined;
-  if (!isFile || !canDecode || Number(contentLength) > maxBytes) {
+  const skip = skipFor(response, maxBytes);
+  if (skip !== null) {
     download.abort();
-    return null;
+    return skip;
   }
 
+  const contentLength = response.headers['content-length'] ?? null;
+  const createDecoder = decoderFor(response);
   // Content-Length counts the compressed bytes. A decoder notices by itself if they break off.
   const fileBytes = contentLength === null || createDecoder !== undefined ? null : Number(contentLength);
-  return Readable.from(bytesOf(download, createDecoder, fileBytes, maxBytes), { objectMode: false });
+  const body = Readable.from(bytesOf(download, createDecoder, fileBytes, maxBytes), { objectMode: false });
+
+  // A stream that is destroyed before its first read never runs its generator.
+  return body.once('close', () => download.abort());
 }
 
 /** Yields the decoded body. Fails if its size differs from `contentLength` or exceeds the limit. */

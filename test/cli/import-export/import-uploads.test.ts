@@ -9,13 +9,12 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { uploadFile, type UploadContext } from '../../../src/cli/import-export/import-uploads.ts';
 import { OversizedDownloadError } from '../../../src/cli/import-export/linked-files.ts';
 import type { ArchiveFile } from '../../../src/import-export/archive.ts';
+import { PLAIN } from '../../../src/secrets/cluster-keys.ts';
 
 let server: Server;
 let statuses: (number | 'disconnect')[];
-let warnings: string[];
 
 beforeEach(async () => {
-  warnings = [];
   statuses = [200];
   server = createServer(({ url }, response) => {
     const status = statuses.length > 1 ? statuses.shift()! : statuses[0]!;
@@ -59,7 +58,7 @@ const upload = (changes: Partial<UploadContext> = {}, from: ArchiveFile['from'] 
       node: `127.0.0.1:${(server.address() as AddressInfo).port}`,
     }),
     leaveNode: () => undefined,
-    warn: (message) => void warnings.push(message),
+    credentials: PLAIN,
     ...changes,
   });
 
@@ -92,7 +91,7 @@ describe("uploading an import's file", () => {
 
   it('takes another ID if its own is in use', async () => {
     statuses = [409, 200];
-    expect((await upload())?.id).toMatch(/^[0-9a-f]{32}$/);
+    expect(await upload()).toMatchObject({ id: expect.stringMatching(/^[0-9a-f]{32}$/) });
   });
 
   it('stops if the system cannot read the file', async () => {
@@ -109,11 +108,15 @@ describe("uploading an import's file", () => {
 
   it('skips a file that is too large or damaged, and names the cause', async () => {
     statuses = [413];
-    expect(await upload()).toBeNull();
-    expect(await upload({ open: failingWith(new OversizedDownloadError('too long')) }, 'web')).toBeNull();
-    expect(await upload({ open: failingWith(new Error('invalid block')) })).toBeNull();
+    const skips = [
+      await upload(),
+      await upload({ open: failingWith(new OversizedDownloadError('too long')) }, 'web'),
+      await upload({ open: failingWith(new Error('invalid block')) }),
+    ];
 
-    const causes = ['cause 413', 'too long', 'invalid block'];
-    expect(warnings).toEqual(causes.map((cause) => `warning: skipped the file cat.png (${cause}).`));
+    const causes = ['cause 413', 'fileMB', 'invalid block'];
+    expect(skips).toEqual(
+      causes.map((it) => ({ cause: expect.stringContaining(it), remedy: expect.any(String) })),
+    );
   });
 });

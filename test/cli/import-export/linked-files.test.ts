@@ -8,6 +8,7 @@ import { buffer } from 'node:stream/consumers';
 import { brotliCompressSync, deflateSync, gzipSync } from 'node:zlib';
 import { afterEach, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { LinkedFiles, isSlackUrl } from '../../../src/cli/import-export/linked-files.ts';
+import { isSkip, type Skip } from '../../../src/import-export/skipped-files.ts';
 import { ConnectProxy } from '../../support/connect-proxy.ts';
 import { SecureServer } from '../../support/secure-server.ts';
 
@@ -34,10 +35,10 @@ beforeEach(async () => {
 });
 afterEach(() => server.close());
 
-/** Downloads `path` as text. Returns null if the file is missing, and throws if the download fails. */
-async function download(path: string): Promise<string | null> {
+/** Downloads `path` as text, or returns why it is skipped. Throws if the download fails. */
+async function download(path: string): Promise<string | Skip> {
   const body = await files.open(`${origin}${path}`, MAX_BYTES);
-  return body === null ? null : (await buffer(body)).toString();
+  return isSkip(body) ? body : (await buffer(body)).toString();
 }
 
 describe('LinkedFiles (downloads of files that an export links to)', () => {
@@ -50,16 +51,16 @@ describe('LinkedFiles (downloads of files that an export links to)', () => {
 
   it.each([
     ['the link has expired and leads to a sign-in page', 200, { 'content-type': 'text/html; charset=utf-8' }],
-    ['it is gone', 404, {}],
+    ['the token is revoked', 401, {}],
     ['the token is missing', 403, {}],
     ['the link redirects in a loop', 302, { location: '/cat' }],
     ['the link redirects to an untrusted address', 302, { location: '/elsewhere/cat' }],
     ['it is compressed in an unknown way', 200, { 'content-encoding': 'compress' }],
     ['it exceeds the size limit', 200, { 'content-length': `${MAX_BYTES + 1}` }],
-  ])('treats the file as missing if %s', async (_, status, headers) => {
+  ])('skips the file, and names a remedy, if %s', async (_, status, headers) => {
     respond = (_request, response) =>
       response.writeHead(status, headers).end(status === 200 ? undefined : '');
-    expect(await download('/cat')).toBeNull();
+    expect(await download('/cat')).toMatchObject({ remedy: expect.any(String) });
     expect(requestedPaths).not.toContain('/elsewhere/cat');
   });
 
@@ -81,6 +82,19 @@ describe('LinkedFiles (downloads of files that an export links to)', () => {
 
     serve(compress(FILE_CONTENT).subarray(0, -6));
     await expect(download('/cat')).rejects.toThrow('unexpected end of file');
+  });
+
+  it('skips a file that is gone, for which there is no remedy', async () => {
+    respond = (_, response) => response.writeHead(404).end();
+    expect(await download('/cat')).toMatchObject({ remedy: null });
+  });
+
+  it('fails if a compressed file does not match its checksum', async () => {
+    // The last eight bytes are the CRC-32 and the size.
+    const bytes = gzipSync(FILE_CONTENT);
+    bytes.writeUInt32LE(0, bytes.length - 8);
+    respond = (_, response) => response.writeHead(200, { 'content-encoding': 'gzip' }).end(bytes);
+    await expect(download('/cat')).rejects.toThrow('incorrect data check');
   });
 
   it('retries after status 429 or 502', async () => {

@@ -211,6 +211,11 @@ const NODE_BEHIND = {
   code: 'no-leader',
   message: 'This node cannot reach the other nodes, so its data may be out of date. Try again in a moment.',
 } as const;
+const NO_SPACE_FOR_FILES: ImportAnswer = {
+  code: 'refused',
+  message: 'The files do not fit the limit filesMB.',
+  why: 'full',
+};
 const IMPORTS_UNSUPPORTED = {
   code: 'refused',
   message:
@@ -293,6 +298,12 @@ class ImportRequests {
       return send(reply, UPDATES_UNSUPPORTED);
     if (!this.#source.exportViews().supportsOldNames && body.oldName !== undefined)
       return send(reply, UPDATES_UNSUPPORTED);
+
+    // Users may have uploaded files since the importer measured the free space.
+    const requiresFiles = (request.query as Readonly<Record<string, unknown>>)['files'] === 'required';
+    const files = body.lines.flatMap(({ file }) => file ?? []);
+    if (requiresFiles && !this.#source.exportViews().hasSpaceFor(files))
+      return reply.code(409).send(NO_SPACE_FOR_FILES);
 
     const result = await this.#submit(reply, command);
     if (result === null) return reply;
