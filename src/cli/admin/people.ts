@@ -391,7 +391,8 @@ async function deleteWithMessages(name: string, options: ClusterOptions): Promis
     const advice = 'The account is banned, but not deleted. To finish, repeat the command.';
     return printReply({ ...purge, message: `${purge.message} ${advice}` });
   }
-  printReply(purge);
+  // Further lines only suggest another command.
+  printLines(...purge.message.split('\n', 1));
 
   const { MESSAGES_STAY } = await import('../../chat/operator/delete.ts');
   const deletion = await sendOperatorCommand(options, { method: 'DELETE', path });
