@@ -185,6 +185,8 @@ export const VERSIONS = [
       'correctedClocks', // After a wrong clock is corrected, new messages get the right date.
       'ssoUnlinking', // An operator removes an account's link to single sign-on, or all ways into it.
       'endedInvitations', // The open invitations of an address end when an account confirms it.
+      'secretRenewals', // One command replaces only the client secret of single sign-on.
+      'forgottenDetails', // The audit log forgets a deleted account's addresses and ban reasons.
       'strictWebhooks', // A webhook can refuse posts for a room that it does not have.
       'unchangedEdits', // An edit that leaves a webhook's post as it is stores nothing.
       'bansEndPostEdits', // Banning a user ends the edits of their webhooks' earlier posts.

@@ -6,6 +6,7 @@
 import { readFileSync } from 'node:fs';
 import { Command, Option } from 'commander';
 import type { ReplayOptions } from './replay/replay.ts';
+import { offeredCommands } from '../chat/operator/offered-commands.ts';
 import type { DeclaredOperatorCommand } from '../chat/operator/operator-command.ts';
 import { NEWEST } from '../chat/version-table.ts';
 import { programFile } from '../config/folders.ts';
@@ -80,7 +81,7 @@ export function buildProgram(
   addKeysCommands(program, finish);
 
   const newestRules = release?.rules.length ?? NEWEST;
-  const supported = operatorCommands.filter(({ sinceVersion }) => sinceVersion <= newestRules);
+  const supported = offeredCommands(operatorCommands, newestRules);
   addPeople(program, finish, withAdminOptions, supported);
   addMessages(program, finish, withAdminOptions);
 

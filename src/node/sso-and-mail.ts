@@ -189,6 +189,14 @@ export class SsoAndMail {
         ),
       );
 
+    const formerIssuer = provider === null ? null : (people?.access.formerIssuer ?? null);
+    if (formerIssuer !== null)
+      checks.push(
+        Promise.resolve(
+          `single sign-on refuses users, because their accounts are linked to the former issuer ${formerIssuer}. To see the remaining steps: npx --no conclave sso on`,
+        ),
+      );
+
     if (mailServer !== null) {
       const attempt =
         mailTo === ''

@@ -482,9 +482,12 @@ export class AllCommands {
     const named = () => ({ name: this.#name() });
     const forMs = () => ({ forMs: pick(1, HOUR_MS, 1e12) });
     const hook = () => ({ room: this.#room(), name: pick('disk', 'build') });
+    const usesNew = (feature: keyof typeof VERSION_WITH): boolean =>
+      this.#chat.machine.rulesVersion >= VERSION_WITH[feature] && this.#oneIn(3);
+    const revokesAll = () => (usesNew('ssoUnlinking') ? { revokesAll: true } : {});
     return {
       add: () => ({ ...named(), passwordHash: 'added', ...forMs() }),
-      reset: () => ({ ...named(), passwordHash: 'reset', ...forMs() }),
+      reset: () => ({ ...named(), passwordHash: 'reset', ...forMs(), ...revokesAll() }),
       'log-out': named,
       ban: () => ({ ...named(), note: pick('', 'spam') }),
       unban: named,
@@ -503,6 +506,8 @@ export class AllCommands {
       'grant-admin': named,
       'revoke-admin': named,
       owner: () => ({ room: this.#room(), ...named() }),
+      'unlink-sso': () => ({ ...named(), all: this.#oneIn(3) }),
+      'renew-secret': () => ({ secret: 'renewed' }),
       'require-sso': () => ({ required: pick('on', 'off') }),
       registration: () => ({ registration: pick('open', 'open', 'open', 'invited', 'closed') }),
       invite: () => ({
@@ -511,6 +516,7 @@ export class AllCommands {
         ...forMs(),
         note: '',
         inviter: pick(undefined, this.#account()),
+        ...(usesNew('endedInvitations') && { to: pick('x@example.net', 'x@example.net,eve@example.org') }),
       }),
       'invite-team': () => ({ invitees: this.#invitees(), ...forMs(), note: '' }),
       revoke: () => ({ invitation: pick(1, 2, 3) }),
@@ -521,7 +527,7 @@ export class AllCommands {
       'push-services': () => ({ services: pick('', 'push.example:443') }),
       login: () => ({
         login: pick('on', 'on', 'off'),
-        issuer: pick('', 'https://login.example'),
+        issuer: usesNew('ssoUnlinking') ? 'https://new.example' : pick('', 'https://login.example'),
         client: 'chat',
         secret: 'secret',
         name: 'Example Ltd',

@@ -90,7 +90,7 @@ function homesIn(state: ChatState): readonly Home[] {
       add('file', JSON.stringify(state.messageMetadata.get(id)?.file), sender, id);
     }
 
-  // Exempt: an expired invitation keeps its address until the next invitation is created.
+  // Exempt: an expired invitation keeps its address until the next `trim`.
   for (const { mail, uses, inviter, number } of state.people.invitations.values())
     if (uses > 0) add('invitee', mail, inviter, number);
   for (const name of ['login.secret', 'mail.password']) add(name, state.settings.get(name)?.value, 0);
@@ -112,6 +112,11 @@ const ofDeleted =
   (account: number | undefined): Selection =>
   (it) =>
     it.account === account && !isInMessage(it);
+
+function expiredInvitees({ people, atMs }: ChatState): Selection {
+  const expired = people.invitations.ascending().filter(({ untilMs }) => untilMs < atMs);
+  return (it) => it.what === 'invitee' && expired.some(({ number }) => number === it.id);
+}
 
 /** The values that a command ends if it succeeds. `state` is the one before it. */
 function endedBy(body: CommandBody, caller: number | undefined, state: ChatState): Selection {
@@ -151,6 +156,8 @@ function endedBy(body: CommandBody, caller: number | undefined, state: ChatState
       const old = body.messages.filter((id) => (state.messages.get(id)?.wallTimeMs ?? 0) < body.beforeMs);
       return (it) => isInMessage(it) && old.some((id) => id === it.id);
     }
+    case 'trim':
+      return expiredInvitees(state);
     case 'delete':
       return ofDeleted(accountWithId(state, body.id)?.index);
     case 'operate':
@@ -171,7 +178,12 @@ function endedByOperator(command: OperatorCommand, state: ChatState): Selection 
     case 'log-out':
       return ofAccount(account, ...OF_LOGINS);
     case 'reset':
-      return ofAccount(account, 'password', ...OF_LOGINS);
+      return ofAccount(
+        account,
+        'password',
+        ...OF_LOGINS,
+        ...(command.revokesAll ? ['address', 'invitee'] : []),
+      );
     case 'ban':
       return ofAccount(account, 'invitee', ...OF_LOGINS);
     case 'unban':
@@ -194,9 +206,10 @@ function snapshotText(state: ChatState): string {
   const pieces = drainSnapshot(snapshotPieces({ ...state.freeze(), clients: NO_CLIENTS }));
   let text = Buffer.concat(pieces).toString('latin1');
 
-  // Exempt: the audit log keeps one copy of a ban's reason, and of an address that an operator has set.
-  for (const { what, note } of state.people.auditLog.values())
-    if (what === 'ban' || what === 'address') text = text.replace(note, '');
+  // Exempt: while an account exists, the audit log keeps its bans' reasons, and addresses from operators.
+  for (const { what, subject, note } of state.people.auditLog.values())
+    if ((what === 'ban' || what === 'address') && findAccount(state, subject) !== undefined)
+      text = text.replace(note, '');
   return text;
 }
 

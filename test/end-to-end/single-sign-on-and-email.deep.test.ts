@@ -67,7 +67,7 @@ test('a single sign-on finishes on another node if the node that started it dies
   );
   // The output lists one redirect URL for each of the three nodes.
   expect(output).toMatch(
-    /^People can sign in with Example_Ltd now\. .* exactly these redirect URLs:\n(?: {2}http:\S+\/login\/done\n){3}To test it: \S+conclave\.js doctor\n$/,
+    /^People can sign in with Example_Ltd now\. .* exactly these redirect URLs:\n(?: {2}http:\S+\/login\/done\n){3}To test it: \S+conclave\.js doctor\nAdmitted: EVERYONE .*\n$/,
   );
   expect(await conclave('audit')).not.toContain(CLIENT.secret);
 

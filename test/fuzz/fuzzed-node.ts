@@ -155,6 +155,7 @@ export class FuzzedNode {
       '/push': { push: 'on' },
       '/mail': { server: mail.address, from: 'chat@example.com' },
       '/login': { issuer: provider.issuer, ...CLIENT },
+      '/login/secret': { secret: CLIENT.secret },
       '/login/required': { required: 'off' },
     };
   }

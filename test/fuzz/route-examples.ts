@@ -181,6 +181,8 @@ export const DETAILS: Readonly<Record<string, readonly Details[]>> = {
   ],
   'DELETE /people/:name/admin': [{ before: [['/people/{member}/admin']] }],
   'POST /invitations/each': [{ json: { to: '{newName}@example.com', days: 7, note: 'a' } }],
+  'POST /login/secret': [{ json: { secret: 'a' } }],
+  'POST /login/unlink': [{ json: { name: '', all: true } }],
   'POST /messages/count': [{ json: { before: '2020-01-01' } }],
   'DELETE /webhooks/:room/:name': [{ before: ['hook|#{room}|{member}|{newCode}'] }],
 

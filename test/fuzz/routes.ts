@@ -5,7 +5,9 @@
 
 import { expect } from 'vitest';
 import { OPERATOR_COMMANDS } from '../../src/chat/operator/index.ts';
-import type { DeclaredOperatorCommand, Parameter } from '../../src/chat/operator/operator-command.ts';
+import { offeredCommands } from '../../src/chat/operator/offered-commands.ts';
+import { NEWEST } from '../../src/chat/version-table.ts';
+import type { Parameter } from '../../src/chat/operator/operator-command.ts';
 import type { Route } from '../../src/transport/http/admin/admin-guard.ts';
 import type { Example, Protocol } from './request-fuzzer.ts';
 import { DETAILS, SAMPLES, type RouteFields } from './route-examples.ts';
@@ -22,7 +24,7 @@ const PATH_PARAMETER = /:\w+|\*/g;
 const nameOfParameter = (placeholder: string): string => placeholder.replace(':', '');
 
 function sampleOf(name: string, { type, words, defaultValue }: Parameter<unknown>): unknown {
-  if (type === 'number') return defaultValue;
+  if (type === 'number' || type === 'flag') return defaultValue;
   if (type === 'new-name') return '{newName}';
   return words?.[0] ?? SAMPLES[name] ?? name;
 }
@@ -36,7 +38,7 @@ function examplesOf(route: Route): readonly Example<RouteFields, Sender>[] {
   const { method, url } = route;
   const name = `${method} ${url}`;
 
-  const commands: readonly DeclaredOperatorCommand[] = Object.values(OPERATOR_COMMANDS);
+  const commands = offeredCommands(Object.values(OPERATOR_COMMANDS), NEWEST);
   const { parameters = {} } = commands.find((it) => it.method === method && it.path === url) ?? {};
   const body = Object.entries(parameters).map(([key, parameter]) => [key, sampleOf(key, parameter)]);
   const inPath = (url.match(PATH_PARAMETER) ?? []).map(nameOfParameter);

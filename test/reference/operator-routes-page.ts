@@ -1,6 +1,7 @@
 /* Generates docs/reference/operator-routes.md from the declarations of operator commands. */
 
 import { OPERATOR_COMMANDS } from '../../src/chat/operator/index.ts';
+import { offeredCommands } from '../../src/chat/operator/offered-commands.ts';
 import type { DeclaredOperatorCommand, Parameter } from '../../src/chat/operator/operator-command.ts';
 import { NEWEST } from '../../src/chat/version-table.ts';
 import { code, count, list, prose, sentence } from './markdown.ts';
@@ -12,6 +13,7 @@ const withGeneratedRoute = (): readonly DeclaredOperatorCommand[] =>
     .toSorted((a, b) => (a.path + a.method < b.path + b.method ? -1 : 1));
 
 function typeText({ type, max = 0, words = [] }: Parameter<unknown>): string {
+  if (type === 'flag') return 'boolean';
   if (type === 'number') return `whole number from 1 to ${count(max)}`;
   return type === 'word' ? `one of ${words.map((word) => code(JSON.stringify(word))).join(', ')}` : 'string';
 }
@@ -51,7 +53,5 @@ function section(command: DeclaredOperatorCommand): readonly string[] {
 export const operatorRoutesPage = (newestRules = NEWEST): readonly string[] => [
   '# Operator routes',
   'These routes of the [HTTP API](http-api.md) change users, rooms and integrations. Only [operators](http-api.md#access) may use them. A request body is a JSON object with the listed keys, and any other key is refused.',
-  ...withGeneratedRoute()
-    .filter(({ sinceVersion }) => sinceVersion <= newestRules)
-    .flatMap(section),
+  ...offeredCommands(withGeneratedRoute(), newestRules).flatMap(section),
 ];

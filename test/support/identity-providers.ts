@@ -78,7 +78,7 @@ export class CertifiedProvider extends SecureServer {
       ],
       jwks: { keys: [{ ...privateKey.export({ format: 'jwk' }), use: 'sig', alg: 'RS256' }] },
       cookies: { keys: ['a key'] },
-      claims: { email: ['email', 'email_verified'], profile: ['name', 'preferred_username'] },
+      claims: { email: ['email', 'email_verified'], profile: ['name', 'preferred_username', 'groups'] },
       features: { devInteractions: { enabled: false } },
       interactions: { url: (_context: unknown, { uid }: { uid: string }) => `/interaction/${uid}` },
       findAccount: (_context: unknown, sub: string) => ({ accountId: sub, claims: () => people.get(sub) }),

@@ -1,5 +1,6 @@
 import { endLogins } from '../rules/logins.ts';
 import { text } from '../schema/field.ts';
+import { revokeInvitationsFor } from '../state/invited-addresses.ts';
 import { VERSION_WITH } from '../version-table.ts';
 import { revokeInvitationsBy } from './invite.ts';
 import {
@@ -32,6 +33,7 @@ export const ban = defineOperatorCommand('ban', {
       changes: [
         { kind: 'setPerson', person },
         ...revokedInvitations,
+        ...revokeInvitationsFor(state, person.mail),
         ...endLogins(account, 'operator', null),
       ],
       note,

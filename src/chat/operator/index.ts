@@ -35,12 +35,14 @@ import { pushServices } from './push-services.ts';
 import { push } from './push.ts';
 import { registration } from './registration.ts';
 import { removePicture } from './remove-picture.ts';
+import { renewSecret } from './renew-secret.ts';
 import { reset } from './reset.ts';
 import { revoke } from './revoke.ts';
 import { settings } from './settings.ts';
 import { unban } from './unban.ts';
 import { unhook } from './unhook.ts';
 import { purgeMessages, purgeAll } from './purge-messages.ts';
+import { unlinkSso } from './unlink-sso.ts';
 import { welcome } from './welcome.ts';
 import { operatorResult, type ChatResult } from '../state/result.ts';
 import { auditChange } from '../rules/audit.ts';
@@ -78,6 +80,8 @@ export const OPERATOR_COMMANDS = {
   'revoke-admin': revokeAdmin,
   owner,
   'require-sso': requireSso,
+  'unlink-sso': unlinkSso,
+  'renew-secret': renewSecret,
   'delete-messages': deleteMessages,
   'invite-team': inviteTeam,
   'restore-room': restoreRoom,

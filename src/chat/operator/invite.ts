@@ -6,15 +6,26 @@ import { account, digest, text, whole } from '../schema/field.ts';
 import type { Change } from '../state/changes/change.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { addressesIn } from '../text/mail-addresses.ts';
-import { MAX_INVITATIONS } from '../state/people.ts';
+import { MAX_RECIPIENT_CHARACTERS, toRecipients } from '../state/invited-addresses.ts';
+import { isOn } from '../state/login-and-mail.ts';
+import { MAX_INVITATIONS, type Invitation } from '../state/people.ts';
+import { VERSION_WITH } from '../version-table.ts';
 import { optionalText, number, defineOperatorCommand, type OperatorOutcome } from './operator-command.ts';
 import { clampTime } from '../state/clamp-time.ts';
 
 /**
  * `key` is the digest of the invitation's secret code, `uses` how many accounts it can create, and `forMs`
- * how long it is valid. `inviter` is set only if a user, and not an operator, creates it.
+ * how long it is valid. `inviter` is set only if a user, and not an operator, creates it. `to` has
+ * the addresses to which the node emails the code, separated by commas.
  */
-const fields = { key: digest, uses: whole, forMs: whole, note: text, inviter: added(account) };
+const fields = {
+  key: digest,
+  uses: whole,
+  forMs: whole,
+  note: text,
+  inviter: added(account),
+  to: added(text),
+};
 
 /**
  * Creates an invitation, and drops those that are used up or expired. The outcome's `subject` and `count`
@@ -22,12 +33,17 @@ const fields = { key: digest, uses: whole, forMs: whole, note: text, inviter: ad
  */
 export function createInvitation(
   state: ChatState,
-  { key, uses, forMs, note, inviter }: ValuesOf<typeof fields>,
+  { key, uses, forMs, note, inviter, to }: ValuesOf<typeof fields>,
 ): OperatorOutcome | Decision<never> {
   const { invitations, invitationsEver } = state.people;
   const stale = [...invitations.values()].filter(({ uses, untilMs }) => uses === 0 || untilMs < state.atMs);
   if (invitations.size - stale.length >= MAX_INVITATIONS)
     return refuse('too-many-invitations', '', MAX_INVITATIONS);
+
+  const addressFields = to === undefined ? {} : recipientFields(state, to.split(','), uses);
+  const keptCharacters = recipientCharacters([...invitations.values()]) - recipientCharacters(stale);
+  if (keptCharacters + recipientCharacters([addressFields]) > MAX_RECIPIENT_CHARACTERS)
+    return refuse('too-many-invitations', '', invitations.size - stale.length);
 
   const number = invitationsEver + 1;
   return {
@@ -45,11 +61,29 @@ export function createInvitation(
           untilMs: clampTime(state, state.atMs + forMs),
           note,
           inviter: inviter ?? 0,
+          ...addressFields,
         },
       },
     ],
   };
 }
+
+const recipientFields = (
+  state: ChatState,
+  addresses: readonly string[],
+  uses: number,
+): Partial<Invitation> => ({
+  recipients: toRecipients(addresses),
+  ...(uses > addresses.length && { hasSpareUses: true }),
+  ...(isOn(state, 'mail') && { wasEmailOn: true }),
+});
+
+const recipientCharacters = (invitations: readonly Partial<Invitation>[]): number =>
+  invitations.reduce((sum, { recipients = '' }) => sum + recipients.length, 0);
+
+/** The field `to` for these addresses. It is left out if there are none, or if these rules lack it. */
+export const addressedIfSupported = (to: string, rules: number): { readonly to?: string } =>
+  to !== '' && rules >= VERSION_WITH.endedInvitations ? { to } : {};
 
 /** The changes that revoke a user's invitations to sign up. */
 export const revokeInvitationsBy = ({ people }: ChatState, inviter: AccountIndex): readonly Change[] =>
@@ -78,11 +112,12 @@ export const invite = defineOperatorCommand('invite', {
   },
   secret: 'code',
   returnsCount: true,
-  toFields: ({ uses, days, note, to }, key) => ({
+  toFields: ({ uses, days, note, to }, key, rules) => ({
     key,
     uses: maxAccounts(uses, to),
     forMs: days * DAY_MS,
     note,
+    ...addressedIfSupported(to, rules),
   }),
   formatReply: ({ count, secret, page }, { uses, days, to }) => {
     const accounts = maxAccounts(uses, to);

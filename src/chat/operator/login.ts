@@ -24,6 +24,7 @@ import {
   secretInFile,
 } from './operator-command.ts';
 import { mailKey } from '../state/people.ts';
+import { trackIssuer } from '../state/sso-links.ts';
 import { VERSION_WITH } from '../version-table.ts';
 
 const STATES = ['on', 'off'] as const;
@@ -84,7 +85,9 @@ export const login = defineOperatorCommand('login', {
     const details = issuer === '' ? null : { ...options, days: `${days}` };
     const changes = switchService(state, 'login', login, details);
     if (changes === null) return refuse('no-such-provider', '');
-    return { subject: auditSubject(login, issuer), changes };
+
+    const issuerChanges = issuer === '' ? [] : trackIssuer(state, issuer);
+    return { subject: auditSubject(login, issuer), changes: [...changes, ...issuerChanges] };
   },
 
   validate: ({ issuer, client }) =>

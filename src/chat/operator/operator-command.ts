@@ -35,7 +35,8 @@ export interface Parameter<Value> {
    * How the value is parsed. `note` is any text, `word` is one of `words`, and `addresses` is a list of email
    * addresses. A `hook-code` replaces the secret that the node would generate.
    */
-  readonly type: 'new-name' | 'note' | 'addresses' | 'number' | 'word' | 'time' | 'secret' | 'hook-code';
+  readonly type:
+    'new-name' | 'note' | 'addresses' | 'number' | 'word' | 'time' | 'secret' | 'hook-code' | 'flag';
   /** The default value. */
   readonly defaultValue?: Value;
   /** The highest value of a number. */
@@ -46,6 +47,8 @@ export interface Parameter<Value> {
   readonly description: string;
   /** The name shown on the command line, if it differs from the key. */
   readonly displayName?: string;
+  /** The version of the rules that added it to an older command. It is offered once that is released. */
+  readonly sinceVersion?: number;
 }
 
 /** A valid name for a new account. */
@@ -54,6 +57,12 @@ export const newName: Parameter<string> = { type: 'new-name', description: '' };
 export const optionalText = (description: string): Parameter<string> => ({
   type: 'note',
   defaultValue: '',
+  description,
+});
+/** An option without a value. The key `revokeAll` becomes `--revoke-all`. */
+export const optionalFlag = (description: string): Parameter<boolean> => ({
+  type: 'flag',
+  defaultValue: false,
   description,
 });
 /** A required text. */
@@ -154,8 +163,11 @@ interface OperatorCommandSpec<F extends Codecs, Path extends string, Params exte
    * reason as the end of a sentence, or null.
    */
   readonly validate?: (command: ValuesOf<F>, views: PeopleViews) => string | null;
-  /** Builds the log fields from the parameters. `secretHash` is the hash of the generated secret. */
-  readonly toFields: (args: ArgumentsOf<Path, Params>, secretHash: string) => ValuesOf<F>;
+  /**
+   * Builds the log fields from the parameters. `secretHash` is the hash of the generated secret, and `rules`
+   * the cluster's version of the rules.
+   */
+  readonly toFields: (args: ArgumentsOf<Path, Params>, secretHash: string, rules: number) => ValuesOf<F>;
   /** Builds the message for the operator. `page` is the web page's URL, if there is one. */
   readonly formatReply: (
     done: {
@@ -198,7 +210,7 @@ export interface DeclaredOperatorCommand<
     operator: string,
   ) => OperatorOutcome | Decision<never>;
   readonly validate?: (command: never, views: PeopleViews) => string | null;
-  readonly toFields: (args: never, secretHash: string) => ValuesOf<F>;
+  readonly toFields: (args: never, secretHash: string, rules: number) => ValuesOf<F>;
   readonly formatReply: (done: never, args: never) => string;
 }
 

@@ -1,26 +1,38 @@
 import { DAY_MS } from '../../base/units.ts';
 import { endLogins } from '../rules/logins.ts';
 import { refuseHookBot } from '../rules/rooms.ts';
-import { text, whole } from '../schema/field.ts';
+import { flag, text, whole } from '../schema/field.ts';
+import { added } from '../schema/group.ts';
+import type { ChatState } from '../state/chat-state.ts';
+import type { Person } from '../state/people.ts';
+import { awaitsLink, isFoundByAddress } from '../state/sso-links.ts';
+import { VERSION_WITH } from '../version-table.ts';
+import { revokeInvitationsBy } from './invite.ts';
 import {
   withAccount,
   passwordInstructions,
   defineOperatorCommand,
+  optionalFlag,
   passwordDays,
+  webhookReminder,
 } from './operator-command.ts';
 import { clampTime } from '../state/clamp-time.ts';
 
+const ALL_REVOKED =
+  'Nothing else opens the account. It now has no email address, link to single sign-on, or open invitation.';
+
 /**
  * Replaces an account's password with a one-time password that is valid for `forMs`, and ends the account's
- * logins.
+ * logins. With `revokesAll`, that password becomes the only way into the account.
  */
 export const reset = defineOperatorCommand('reset', {
-  fields: { name: text, passwordHash: text, forMs: whole },
-  decide: withAccount((state, account, { passwordHash, forMs }) => {
+  fields: { name: text, passwordHash: text, forMs: whole, revokesAll: added(flag) },
+  decide: withAccount((state, account, { passwordHash, forMs, revokesAll = false }) => {
     const botRefusal = refuseHookBot(state, account);
     if (botRefusal !== null) return botRefusal;
 
-    const before = state.people.personOf(account.index);
+    const stored = state.people.personOf(account.index);
+    const before = releasedFromSso(state, revokesAll ? withoutAddressAndLink(stored) : stored);
     // The operator has verified the user, which counts as a fresh single sign-on.
     const ssoLoginMs = before.ssoIdentity === '' ? 0 : state.atMs;
     const person = { ...before, ssoLoginMs, oneTimePasswordUntilMs: clampTime(state, state.atMs + forMs) };
@@ -30,7 +42,9 @@ export const reset = defineOperatorCommand('reset', {
         { kind: 'setPassword', account: account.index, passwordHash },
         { kind: 'setPerson', person },
         ...endLogins(account, 'operator', null),
+        ...(revokesAll ? revokeInvitationsBy(state, account.index) : []),
       ],
+      note: revokesAll ? '--revoke-all' : '',
     };
   }),
 
@@ -38,9 +52,38 @@ export const reset = defineOperatorCommand('reset', {
   path: '/people/:name/password',
   usage: 'users reset-password <name>',
   help: 'replace a forgotten password with a one-time password, and log the account out',
-  parameters: { days: passwordDays },
+  parameters: {
+    days: passwordDays,
+    revokeAll: {
+      ...optionalFlag('after a break-in: also remove the email address and the link to single sign-on'),
+      sinceVersion: VERSION_WITH.ssoUnlinking,
+    },
+  },
   secret: 'password',
-  toFields: ({ name, days }, passwordHash) => ({ name, passwordHash, forMs: days * DAY_MS }),
-  formatReply: ({ subject, secret }, { days }) =>
-    `${subject} is logged out everywhere. ${passwordInstructions(subject, secret, days)}`,
+  toFields: ({ name, days, revokeAll }, passwordHash) => ({
+    name,
+    passwordHash,
+    forMs: days * DAY_MS,
+    ...(revokeAll && { revokesAll: true }),
+  }),
+  formatReply: ({ subject, secret, webhooks }, { days, revokeAll }) =>
+    `${subject} is logged out everywhere. ${passwordInstructions(subject, secret, days)}` +
+    (revokeAll ? `\n${ALL_REVOKED}${webhookReminder(subject, webhooks)}` : ''),
 });
+
+const withoutAddressAndLink = (person: Person): Person => ({
+  ...person,
+  mail: '',
+  isMailFromOperator: false,
+  isSsoUnlinked: person.ssoIdentity !== '',
+});
+
+/** Makes an unlinked account an ordinary one, whose password neither expires nor is refused. */
+function releasedFromSso(state: ChatState, person: Person): Person {
+  // A banned user's identity must stay known, or it would get a new account.
+  if (!awaitsLink(state, person) || person.ban !== null) return person;
+
+  // A single sign-on that would have found the account by its address still does.
+  const isMailFromOperator = isFoundByAddress(state, person);
+  return { ...person, ssoIdentity: '', ssoGeneration: 0, isSsoUnlinked: false, isMailFromOperator };
+}

@@ -9,6 +9,7 @@ import { digest, list, text, type ValueOf } from '../schema/field.ts';
 import { group } from '../schema/group.ts';
 import type { Change } from '../state/changes/change.ts';
 import type { ChatState } from '../state/chat-state.ts';
+import { addressedTo } from '../state/invited-addresses.ts';
 import { MAX_INVITATIONS, mailKey, type Invitation } from '../state/people.ts';
 import { MAX_INVITEES, isMailAddress } from '../text/mail-addresses.ts';
 import { changeNothing, refuse, type Decision } from './command.ts';
@@ -49,8 +50,12 @@ export function inviteAll(state: ChatState, listed: Invitees, terms: Terms): Inv
   const isOpen = ({ uses, untilMs }: Invitation): boolean => uses > 0 && untilMs >= atMs;
   const all = people.invitations.ascending();
   const emailed = new Set(all.filter((it) => isOpen(it) && it.emailClaim !== undefined).map(addressOf));
+  const emailedByInvite = all.filter((it) => isOpen(it) && it.wasEmailOn === true);
   const wanted = listed.filter(
-    (it) => !emailed.has(addressOf(it)) && people.byMail.of(addressOf(it)).length === 0,
+    (it) =>
+      !emailed.has(addressOf(it)) &&
+      addressedTo(emailedByInvite, it.mail).length === 0 &&
+      people.byMail.of(addressOf(it)).length === 0,
   );
 
   // A new invitation replaces an earlier one for its address, whose code is not stored and so cannot be sent.

@@ -53,7 +53,10 @@ const CONFIG_FIELDS: { readonly [S in Service]: readonly (keyof ServiceConfigs[S
 };
 
 /** The service's most recent configuration; null: never configured. */
-function configOf<S extends Service>({ settings }: WithSettings, service: S): ServiceConfigs[S] | null {
+export function configOf<S extends Service>(
+  { settings }: WithSettings,
+  service: S,
+): ServiceConfigs[S] | null {
   const values = CONFIG_FIELDS[service].map((name) => [
     name,
     settings.get(`${service}.${String(name)}`)?.value ?? '',

@@ -26,6 +26,7 @@ import { basic } from '../schema/layout.ts';
 import { initially, record } from '../schema/record.ts';
 import { NO_MESSAGE, type AccountIndex, type ConversationIndex } from '../ids.ts';
 import { idOfName, nameOfId } from '../text/account-ids.ts';
+import { isMailAddress } from '../text/mail-addresses.ts';
 import type { StoredTables } from './containers/stored-tables.ts';
 import { copyIntoLarger } from '../../base/memory.ts';
 import type { ChatState } from './chat-state.ts';
@@ -91,14 +92,17 @@ export const Person = record(
     isBot: addedWithDefault(false, flag),
     /** Notifications and emails are paused until this wall-clock time; 0: not paused. */
     quietUntilMs: addedWithDefault(0, whole),
-    /** The user's single sign-on identity: 32 hex digits of a SHA-256 of issuer and subject. Empty: none. */
+    /**
+     * The user's single sign-on identity: 32 hex digits of a SHA-256 of issuer and subject. Empty: none. It
+     * stays when the account is unlinked, so only `isLinked` tells whether it opens the account.
+     */
     ssoIdentity: addedWithDefault('', digest),
     /** The cluster time of the last single sign-on. */
     ssoLoginMs: addedWithDefault(0, whole),
     mail: addedWithDefault('', text),
     /**
-     * True if an operator or an import set the address, false if the user did. A single sign-on finds the
-     * account by its address only if true.
+     * True if an operator or an import set the address. A single sign-on then finds the account by its
+     * address (`isFoundByAddress`).
      */
     isMailFromOperator: addedWithDefault(false, flag),
     /**
@@ -127,6 +131,12 @@ export const Person = record(
      * before a ban stays void after the ban is lifted (`membershipIn`).
      */
     liftedBans: addedWithDefault(0, whole),
+    /** The generation of links in which `ssoIdentity` was linked (`sso-links.ts`). */
+    ssoGeneration: addedWithDefault(0, whole),
+    /** Whether an operator has unlinked this one account from `ssoIdentity`. */
+    isSsoUnlinked: addedWithDefault(false, flag),
+    /** Whether the user entered `mail`, and the provider never reported it. Recorded from version 9 on. */
+    isMailFromUser: addedWithDefault(false, flag),
   },
 );
 
@@ -205,6 +215,12 @@ export const Invitation = record(
     emailClaim: added(text),
     /** Set once the mail server has accepted its email. */
     isEmailed: added(flag),
+    /** The addresses for which `invite` created it (`invited-addresses.ts`). They all have the same code. */
+    recipients: added(text),
+    /** Set if it had more uses than `recipients`, so that they could pass the code on. */
+    hasSpareUses: added(flag),
+    /** Set if email was on when it was created, so that its `recipients` may have got one. */
+    wasEmailOn: added(flag),
   },
 );
 
@@ -244,6 +260,8 @@ export const AUDIT_KINDS = [
   'restore-room',
   'delete-room',
   'purge',
+  'unlink-sso',
+  'renew-secret',
 ] as const;
 export type AuditKind = (typeof AUDIT_KINDS)[number];
 
@@ -271,6 +289,13 @@ export const AuditEntry = record(
   },
 );
 
+/** The name or address of the user whom an entry's note is about; null if the note is not personal. */
+function personInNote({ what, subject, note }: AuditEntry): string | null {
+  if (note === '') return null;
+  if (what === 'ban' || what === 'address') return subject;
+  return what === 'invite' && isMailAddress(note) ? mailKey(note) : null;
+}
+
 /** How many audit entries are kept of actions, and again how many of sign-ups. */
 export const MAX_AUDIT_ENTRIES = 1_000;
 /** How many invitations are kept. */
@@ -285,6 +310,8 @@ export class PeopleTables implements PeopleScalars {
   readonly persons;
   /** People by their single sign-on identity, if they have one. */
   readonly bySsoIdentity;
+  /** People with such an identity by `ssoGeneration`, except those who were unlinked by name. */
+  readonly bySsoGeneration;
   /** People by the `mailKey` of their email address, if they have one. */
   readonly byMail;
   /** People who were imported from Slack, by their ID there. */
@@ -299,6 +326,8 @@ export class PeopleTables implements PeopleScalars {
   /** The entries of the audit log by their administrator. */
   readonly auditEntriesBy;
   readonly departures;
+  /** The entries of the audit log that have a personal note, by `personInNote`. */
+  readonly #personalNotes;
 
   /** Derived: each sender's unread messages, for the quota. */
   readonly unreadBySender = new UnreadBySender();
@@ -306,6 +335,9 @@ export class PeopleTables implements PeopleScalars {
   constructor(tables: StoredTables) {
     this.persons = tables.ownedByAccount(Person);
     this.bySsoIdentity = this.persons.indexedBy((it) => (it.ssoIdentity === '' ? null : it.ssoIdentity));
+    this.bySsoGeneration = this.persons.indexedBy((it) =>
+      it.ssoIdentity === '' || it.isSsoUnlinked ? null : it.ssoGeneration,
+    );
     this.byMail = this.persons.indexedBy((it) => (it.mail === '' ? null : mailKey(it.mail)));
     this.bySlackId = this.persons.indexedBy((it) => slackIdOf(it.origin));
     this.administrators = this.persons.indexedBy((it) => (it.isAdministrator ? 0 : null));
@@ -319,6 +351,7 @@ export class PeopleTables implements PeopleScalars {
 
     this.auditLog = tables.of(AuditEntry, (it) => it.number);
     this.auditEntriesBy = this.auditLog.indexedBy((it) => it.administrator ?? null);
+    this.#personalNotes = this.auditLog.indexedBy(personInNote);
     this.departures = tables.of(Departure, (it) => it.account);
   }
 
@@ -347,6 +380,13 @@ export class PeopleTables implements PeopleScalars {
     const isAlike = (it: AuditEntry): boolean => (it.isSignUp === true) === (entry.isSignUp === true);
     const alike = [...this.auditLog.values()].filter(isAlike).map(({ number }) => number);
     if (alike.length >= MAX_AUDIT_ENTRIES) this.auditLog.delete(Math.min(...alike));
+  }
+
+  /** Removes an account's addresses and ban reasons from the audit log. The entries themselves stay. */
+  forgetNotesAbout({ index, name }: Readonly<Account>): void {
+    const keys = [name, mailKey(this.personOf(index).mail)];
+    const entries = keys.flatMap((key) => this.#personalNotes.of(key));
+    for (const entry of entries) this.auditLog.set({ ...entry, note: '' });
   }
 
   freeze(): PeopleScalars {

@@ -246,6 +246,12 @@ export const REFUSALS = {
     'no abandoned room has the number {subject}: see conclave rooms list --abandoned',
   ],
   'needs-another-name': ['taken', 'the name {subject} is not available: choose another with --as'],
+  'not-linked': ['not-found', 'the account {subject} is not linked to single sign-on'],
+  'issuer-changed': [
+    'denied',
+    'single sign-on is moving to a new provider: ask an operator to finish the move',
+  ],
+  'awaits-link': ['denied', 'you may have an account already: ask an operator to set its email address'],
 } as const satisfies Readonly<Record<string, readonly [ReplyCode, string, string?]>>;
 
 export type Refusal = keyof typeof REFUSALS;

@@ -45,6 +45,7 @@ import {
   type Subscription,
 } from '../state/settings-and-hooks.ts';
 import { teamNameOf } from '../state/team-name.ts';
+import { AccessViews } from './access-views.ts';
 import type { HookSummary } from './conversation-types.ts';
 import { hookSummary } from './room-views.ts';
 import { endOfQuietHours } from '../text/quiet-hours.ts';
@@ -305,6 +306,10 @@ export class PeopleViews {
   /** The single sign-on provider, or null. */
   get provider(): Provider | null {
     return providerOf(this.#state);
+  }
+
+  get access(): AccessViews {
+    return new AccessViews(this.#state);
   }
 
   /** The server for outgoing email, or null. */

@@ -68,6 +68,9 @@ export function addPeople(
   for (const declaration of operatorCommands.filter(({ usage }) => usage !== ''))
     addSpellings(add, declaration, finish);
   addWebhookSwitches(add, finish);
+  add('sso renew-secret', 'replace the client secret, and keep all other settings')
+    .requiredOption('--secret-file <file>', 'a file that contains the new client secret')
+    .action(async (options) => finish((await loadPeopleModule()).renewSsoSecret(options)));
 
   const verbOf = (noun: string, verb: string): Command | undefined =>
     groups.get(noun)?.commands.find((command) => command.name() === verb);
@@ -188,8 +191,15 @@ function addOptions(
     if (argumentNames.includes(option)) continue;
 
     if (type === 'addresses') addListOptions(command, option, description);
+    else if (type === 'flag') addFlag(command, option, description);
     else command.option(`--${option}${suffix}`, description + range + note);
   }
+}
+
+/** Adds `--revoke-all` for the key `revokeAll`, except under the older noun `people`. */
+function addFlag(command: Command, key: string, description: string): void {
+  const name = key.replaceAll(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`);
+  if (command.parent?.name() !== 'people') command.option(`--${name}`, description);
 }
 
 /** Adds the options for a list of email addresses, such as `--to` and `--to-file`. Both can be repeated. */

@@ -289,6 +289,15 @@ export async function setWebhooksEnabled(state: 'on' | 'off', options: ClusterOp
   return EXIT.ok;
 }
 
+/** `conclave sso renew-secret`. @returns the exit code. */
+export async function renewSsoSecret(
+  options: ClusterOptions & { readonly secretFile: string },
+): Promise<number> {
+  const { readSecret } = await import('./input-files.ts');
+  const body = { secret: await readSecret(options.secretFile) };
+  return printReply(await sendOperatorCommand(options, { method: 'POST', path: '/login/secret', body }));
+}
+
 /** The values of a command's arguments and options, by name. An option that can be repeated has a list. */
 export type CommandArguments = Readonly<Record<string, string | readonly string[] | undefined>>;
 

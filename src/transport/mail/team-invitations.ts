@@ -7,6 +7,7 @@
 
 import { createHmac, randomUUID } from 'node:crypto';
 import { addressOf } from '../../chat/rules/team-invitations.ts';
+import { addressedTo } from '../../chat/state/invited-addresses.ts';
 import type { PeopleViews } from '../../chat/views/people-views.ts';
 import { outcomeWithin } from '../callback-timeouts.ts';
 import { invitationKeyOf } from '../pipe/secret-hashes.ts';
@@ -60,7 +61,8 @@ export function emailInvitees(
   { accountMail, submit }: InvitationServices,
   { seed, addresses, languages, sender, days }: InvitedList,
 ): readonly InviteeReport[] {
-  const byAddress = new Map(people.invitations.map((it) => [addressOf(it), it]));
+  const { invitations } = people;
+  const byAddress = new Map(invitations.map((it) => [addressOf(it), it]));
 
   return addresses.map((mail): InviteeReport => {
     const code = codeFor(seed, mail);
@@ -69,7 +71,8 @@ export function emailInvitees(
     // The address has no open invitation with this list's code.
     if (invitation?.key !== invitationKeyOf(code)) {
       if (people.withMail(mail) !== null) return { mail, outcome: 'member', code: '' };
-      return { mail, outcome: invitation === undefined ? 'gone' : 'already-invited', code: '' };
+      const isInvited = addressedTo(invitations, mail).length > 0;
+      return { mail, outcome: isInvited ? 'already-invited' : 'gone', code: '' };
     }
 
     // A node has sent the email already, or is sending it.

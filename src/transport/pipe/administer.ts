@@ -1,4 +1,5 @@
 import { VALID_DAYS } from '../../chat/commands/accounts/invitation.ts';
+import { addressedIfSupported } from '../../chat/operator/invite.ts';
 import { conversationReply, oneLine } from '../../chat/protocol/replies.ts';
 import type { Request } from '../../chat/protocol/requests.ts';
 import { asciiAddress, isMailAddress } from '../../chat/text/mail-addresses.ts';
@@ -23,7 +24,8 @@ export function* administer(
   pending: PendingRequest,
   { action }: AdminRequest,
 ): Steps {
-  const result = yield* runner.submitAndWait(pending, { kind: 'administer', action: forLog(action) });
+  const rules = context.views.people()?.rules ?? 0;
+  const result = yield* runner.submitAndWait(pending, { kind: 'administer', action: forLog(action, rules) });
 
   // The retry of a command gets the stored result even if the account is no administrator any more. So the
   // result alone does not show that an email may be sent now.
@@ -62,14 +64,24 @@ export function* administer(
 }
 
 /** Returns the action as the log stores it. Secret codes enter the log only as a hash. */
-function forLog(action: AdminRequest['action']) {
+function forLog(action: AdminRequest['action'], rules: number) {
   if (action.kind === 'invite-team')
     return { kind: action.kind, invitees: inviteesOf(action.seed, action.addresses) };
   if (action.kind !== 'invite') return action;
 
+  const address = asciiAddress(action.note);
+  const recipient = isMailAddress(address) ? addressedIfSupported(address, rules) : {};
+
   // The zeros are placeholders, because the state machine decides how often and how long an administrator's
   // invitation can be used.
-  return { kind: action.kind, key: invitationKeyOf(action.code), uses: 0, forMs: 0, note: action.note };
+  return {
+    kind: action.kind,
+    key: invitationKeyOf(action.code),
+    uses: 0,
+    forMs: 0,
+    note: action.note,
+    ...recipient,
+  };
 }
 
 /** The administrator as whom the connection is logged in, or null. An app password never has that role. */

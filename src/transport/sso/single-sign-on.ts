@@ -99,6 +99,8 @@ interface PendingSignIn extends AuthorizationRequest {
  * log in. `for` is the hash of that code.
  */
 interface LoginTicket extends SsoUser {
+  /** Nodes of release 0.8 leave it out. */
+  readonly issuer?: string;
   readonly for: string;
   readonly untilMs: number;
 }
@@ -194,7 +196,12 @@ export class SingleSignOn {
       const user = await client.finish(provider, new URL(`${signIn.back}?${query}`), signIn, (warning) =>
         this.#recordProblem(warning),
       );
-      const ticket: LoginTicket = { ...user, for: signIn.for, untilMs: nowMs() + LOGIN_TICKET_TTL_MS };
+      const ticket: LoginTicket = {
+        ...user,
+        issuer: provider.issuer,
+        for: signIn.for,
+        untilMs: nowMs() + LOGIN_TICKET_TTL_MS,
+      };
       return sign(key, LOGIN_TICKET_PURPOSE, ticket);
     } catch (error) {
       if (error instanceof ProviderError) this.#recordProblem(`a sign-in failed: ${error.message}`);
@@ -263,6 +270,10 @@ export class SingleSignOn {
       this.#parts.nowMs(),
     ) as LoginTicket | null;
     if (payload === null || payload.for !== hashOf(code)) return null;
+
+    // An identity of a replaced issuer must not be linked to an account that has just been unlinked from it.
+    const issuer = this.provider?.issuer;
+    if (issuer !== undefined && (payload.issuer ?? issuer) !== issuer) return null;
 
     const { company, mail, name, displayName } = payload;
     return { company, mail, name, displayName };

@@ -8,6 +8,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { Command } from 'commander';
 import { describe, expect, it, vi } from 'vitest';
+import { NEXT_RULES } from '../../support/next-rules.ts';
 import { OPERATOR_COMMANDS } from '../../../src/chat/operator/index.ts';
 import { buildProgram } from '../../../src/cli/commands.ts';
 import { THIS_RELEASE, type Release } from '../../../src/node/release.ts';
@@ -209,7 +210,7 @@ describe('the manual and the messages', () => {
   });
 
   it('name only verbs that exist', () => {
-    const program = programOf(VERSION_7);
+    const program = programOf({ ...THIS_RELEASE, rules: NEXT_RULES });
     const commands = /(?:conclave |`)(users|invitations|rooms|webhooks|sso|email|push|audit) ([a-z][a-z-]*)/g;
     const found = files.flatMap((file) => Array.from(textOf(file).matchAll(commands)));
     const unknown = found.filter(

@@ -8,6 +8,24 @@ const SSO_TRANSPORT_TEST = 'test/transport/sso/single-sign-on.ci.test.ts';
 /** Planted bugs that allow unauthorized logins through app passwords, single sign-on or emailed links. */
 export const loginBugs: readonly Mutant[] = [
   {
+    name: 'new-issuer-creates-accounts',
+    origin: plantedByUs,
+    breaks: 'A banned user gets a new account between the setup of a new issuer and the unlinking.',
+    file: 'src/chat/commands/logins/sso-login.ts',
+    find: "if (formerIssuerOf(state) !== null) return refuse('issuer-changed', '');",
+    replace: '',
+    heldBy: 'test/chat/people/sso-unlinking.test.ts',
+  },
+  {
+    name: 'ban-leaves-received-invitations',
+    origin: plantedByUs,
+    breaks: 'A banned user signs up again with a code that was sent to their address.',
+    file: 'src/chat/operator/ban.ts',
+    find: 'revokeInvitationsFor(state, person.mail)',
+    replace: "revokeInvitationsFor(state, '')",
+    heldBy: 'test/chat/people/invited-addresses.test.ts',
+  },
+  {
     name: 'app-password-makes-logins',
     origin: plantedByUs,
     breaks:
@@ -53,8 +71,8 @@ export const loginBugs: readonly Mutant[] = [
     breaks:
       "Single sign-on matches email addresses that users set themselves, so a user can capture another person's login.",
     file: 'src/chat/commands/logins/sso-login.ts',
-    find: "({ isMailFromOperator, ssoIdentity }) => isMailFromOperator && ssoIdentity === ''",
-    replace: "({ ssoIdentity }) => ssoIdentity === ''",
+    find: ' && isFoundByAddress(state, it)',
+    replace: '',
     heldBy: SSO_LOGIN_TEST,
   },
   {
@@ -63,8 +81,8 @@ export const loginBugs: readonly Mutant[] = [
     breaks:
       'Single sign-on matches already linked accounts by email, so the next owner of an address gets the old account.',
     file: 'src/chat/commands/logins/sso-login.ts',
-    find: "({ isMailFromOperator, ssoIdentity }) => isMailFromOperator && ssoIdentity === ''",
-    replace: '({ isMailFromOperator }) => isMailFromOperator',
+    find: '!isLinked(state, it) && ',
+    replace: '',
     heldBy: SSO_LOGIN_TEST,
   },
   {

@@ -91,6 +91,8 @@ export function applyOperatorCommand(
     const { days } = command.issuer === '' ? state.provider : command;
     state.provider = { isOn: command.login === 'on', days };
   }
+  if (command.kind === 'unlink-sso' && command.all)
+    for (const it of state.accounts.values()) it.isUnlinked = true;
 
   const account = 'name' in command ? state.accountCalled(command.name) : undefined;
   if (account === undefined) return machineResult;
@@ -98,7 +100,12 @@ export function applyOperatorCommand(
   const refusal = changeRights(conversations, account, command, by);
   if (refusal !== null) return refusal;
   switch (command.kind) {
+    case 'unlink-sso':
+      account.isUnlinked = true;
+      return machineResult;
     case 'reset':
+      if (command.revokesAll === true) account.isUnlinked = true;
+      if (account.isUnlinked === true && account.bannedBy === null) account.usesSso = false;
       setPassword(account, command.passwordHash);
       logOut(state, account, null);
       return machineResult;

@@ -36,7 +36,7 @@ export function logInWithoutPassword(
     return machineResult;
   }
 
-  if (body.kind === 'vouch') account.usesSso = true;
+  if (body.kind === 'vouch') Object.assign(account, { usesSso: true, isUnlinked: false });
   const { passwordHash } = account;
   if (body.kind === 'renew-password') setPassword(account, body.passwordHash);
   // An account without a password, or with a one-time password, no longer accepts password logins.

@@ -23,6 +23,8 @@ export interface RefAccount {
   origin: string;
   /** Whether its owner has logged in by single sign-on. */
   usesSso: boolean;
+  /** An operator has removed its link. `usesSso` stays until a reset. */
+  isUnlinked?: boolean;
   isAdministrator: boolean;
   bannedBy: 'operator' | 'administrator' | null;
 }

@@ -2,6 +2,7 @@ import type { OperatorCommand } from '../../../src/chat/operator/index.ts';
 import { invitationKeyOf } from '../../../src/transport/pipe/secret-hashes.ts';
 import type { ExternalCommand } from '../../../src/transport/pipe/submissions.ts';
 import { accountIndex, type AccountIndex } from '../../../src/chat/ids.ts';
+import { VERSION_WITH } from '../../../src/chat/version-table.ts';
 import { withoutYielding } from '../../../src/base/work.ts';
 import { administrationCommand } from '../clients/administration-workload.ts';
 import { webhookCommand } from '../clients/webhook-workload.ts';
@@ -85,6 +86,7 @@ export class AccountOperator {
     if (this.#world.hasVersion5 && this.#stream.chance(0.1)) return this.#purge(host);
     if (this.#world.hasVersion5 && this.#stream.chance(0.05)) return this.#limit(host);
     if (this.#world.hasVersion5 && this.#stream.chance(0.25)) return this.#importBatch(host);
+    if (this.#world.hasVersion5 && this.#unlink(host)) return;
     const isOfVersion6 = this.#world.hasVersion6 && this.#stream.chance(0.2);
     const olderCommand = this.#world.hasVersion5 && this.#stream.chance(0.1) ? ssoCommand : accountCommand;
     this.#operate(host, (isOfVersion6 ? version6Command : olderCommand)(this.#stream));
@@ -96,12 +98,29 @@ export class AccountOperator {
     if (stream.chance(0.85)) return;
     const { guided, model } = this.#world;
     if (guided === 'webhooks') return this.#operate(host, webhookCommand(stream, model));
+    if (this.#unlink(host)) return;
     this.#operate(host, stream.chance(0.1) ? ssoCommand(stream) : administrationCommand(stream, model));
   }
 
   #operate(host: NodeHost, command: OperatorCommand): void {
     this.#world.record({ kind: 'operator', what: `orders at ${host.id}: ${JSON.stringify(command)}` });
     host.act(({ service }) => service.nodeCommands.operate('keeper', command, () => undefined));
+  }
+
+  /** Now and then unlinks accounts from single sign-on, while their users log in. Returns whether it did. */
+  #unlink(host: NodeHost): boolean {
+    const isSupported = this.#world.checker.reference.behaviour >= VERSION_WITH.ssoUnlinking;
+    if (!isSupported || !this.#stream.chance(0.05)) return false;
+
+    const name = this.#stream.pick(ACCOUNTS);
+    const passwordHash = `simulated$${ONE_TIME_PASSWORD}`;
+    const command = this.#stream.pick<OperatorCommand>([
+      { kind: 'unlink-sso', name, all: false },
+      { kind: 'unlink-sso', name: '', all: true },
+      { kind: 'reset', name, passwordHash, forMs: DAY_MS, revokesAll: true },
+    ]);
+    this.#operate(host, command);
+    return true;
   }
 
   /** Imports the next batch of a room, or repeats an earlier one. */

@@ -49,7 +49,14 @@ const partitionedNode: HttpServerOptions = {
     limitFiles: neverAnswer,
     people: {
       views: () =>
-        ({ webhooks: [], last: 0, called: () => null, roomsOwnedBy: () => [] }) as unknown as PeopleViews,
+        ({
+          webhooks: [],
+          last: 0,
+          access: {},
+          invitations: [],
+          byName: () => null,
+          roomsOwnedBy: () => [],
+        }) as unknown as PeopleViews,
       conversations: () => null,
       operate: neverAnswer,
     },
@@ -96,6 +103,8 @@ const BODIES: Readonly<Record<string, object>> = {
   'POST /webhooks': { room: 'den', name: 'cron' },
   'POST /people/:name/address': { mail: '' },
   'POST /login': { issuer: 'off' },
+  'POST /login/secret': { secret: 'hush' },
+  'POST /login/unlink': { all: true },
   'POST /mail': { server: 'off' },
   'POST /push': { push: 'off', contact: '' },
   'POST /push/services': { services: '' },

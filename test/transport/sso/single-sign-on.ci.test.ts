@@ -94,6 +94,13 @@ describe('SingleSignOn flow', () => {
     expect(cookie.length + loginTicket.length, 'both fit in a cookie and a URL').toBeLessThan(2_000);
   });
 
+  it('refuses a login ticket once its issuer is replaced', async () => {
+    const sso = createSso(providerAt(standardProvider.issuer));
+    const { query, cookie } = await visitProvider(sso);
+    const loginTicket = await sso.finish(query, cookie);
+    expect(createSso(providerAt(oddProvider.issuer)).verifyLoginTicket(loginTicket, TAB_CODE)).toBeNull();
+  });
+
   it('derives a stable ID from the subject, regardless of the name', async () => {
     const sso = createSso(providerAt(standardProvider.issuer));
     const signedInId = async (): Promise<string | undefined> => {

@@ -22,6 +22,7 @@ import { digest, optional, text } from '../../schema/field.ts';
 import { fault, firstField } from '../../schema/line.ts';
 import type { Change } from '../../state/changes/change.ts';
 import type { ChatState } from '../../state/chat-state.ts';
+import { revokeDuplicatesOf } from '../../state/invited-addresses.ts';
 import type { Invitation } from '../../state/people.ts';
 import { nameFault } from '../../text/visible-text.ts';
 import { VERSION_WITH } from '../../version-table.ts';
@@ -50,6 +51,7 @@ function decideRegister(state: ChatState, source: CommandSource, body: Register)
     changes: [
       ...signUpChanges(state, source, body, person),
       countUse(invitation),
+      ...revokeDuplicatesOf(state, invitation),
       ...auditSignUp(state, invitation, name),
     ],
   };

@@ -60,11 +60,18 @@ export const administer = defineCommand('administer', {
     // That result is meant for an operator's command line. A user gets one of the `replies` below.
     return done(`admin-${action.kind}`, { subject: decision.result.subject }, decision.changes);
   },
-  extensions: {
-    ...INVITE_TEAM_EXTENSION,
-    isUsedBy: ({ action }) => action.kind === 'invite-team',
-    helpRow: { line: 'admin|invite-team|SEED|addresses', help: 'invite up to 100 people by email' },
-  },
+  extensions: [
+    {
+      ...INVITE_TEAM_EXTENSION,
+      isUsedBy: ({ action }) => action.kind === 'invite-team',
+      helpRow: { line: 'admin|invite-team|SEED|addresses', help: 'invite up to 100 people by email' },
+    },
+    {
+      sinceVersion: VERSION_WITH.endedInvitations,
+      isUsedBy: ({ action }) => action.kind === 'invite' && action.to !== undefined,
+      ifUnsupported: 'an invitation cannot store its addresses yet',
+    },
+  ],
 
   syntax: 'admin|ban|name|reason',
   parse(rest) {

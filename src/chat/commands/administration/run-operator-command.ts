@@ -41,10 +41,22 @@ export const runOperatorCommand = defineInternalCommand('operate', {
   fields: { operator: text, command: operatorCommandCodec },
   sender: 'node',
   rules: versions.toReversed().map((version) => ({ sinceVersion: version, decide: ruleOfVersion(version) })),
-  // The field `inviter` is newer than the operator command `invite`.
-  extensions: {
-    sinceVersion: VERSION_WITH.userInvitations,
-    isUsedBy: ({ command }) => command.kind === 'invite' && command.inviter !== undefined,
-    ifUnsupported: 'an invitation cannot name a user yet',
-  },
+  // These fields are newer than their operator commands.
+  extensions: [
+    {
+      sinceVersion: VERSION_WITH.userInvitations,
+      isUsedBy: ({ command }) => command.kind === 'invite' && command.inviter !== undefined,
+      ifUnsupported: 'an invitation cannot name a user yet',
+    },
+    {
+      sinceVersion: VERSION_WITH.endedInvitations,
+      isUsedBy: ({ command }) => command.kind === 'invite' && command.to !== undefined,
+      ifUnsupported: 'an invitation cannot store its addresses yet',
+    },
+    {
+      sinceVersion: VERSION_WITH.ssoUnlinking,
+      isUsedBy: ({ command }) => command.kind === 'reset' && command.revokesAll !== undefined,
+      ifUnsupported: 'a reset cannot close the other ways into an account yet',
+    },
+  ],
 });

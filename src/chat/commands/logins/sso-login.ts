@@ -37,6 +37,13 @@ import type { Account } from '../../state/records.ts';
 import { NO_PASSWORD } from '../../state/settings-and-hooks.ts';
 import type { Change } from '../../state/changes/change.ts';
 import { operatorResult } from '../../state/result.ts';
+import {
+  awaitsLink,
+  currentGeneration,
+  formerIssuerOf,
+  isFoundByAddress,
+  isLinked,
+} from '../../state/sso-links.ts';
 import { VERSION_WITH } from '../../version-table.ts';
 
 /** A user's identity, as the node received it from the single sign-on provider. */
@@ -64,7 +71,12 @@ export const ssoLogin = defineCommand('vouch', {
 
     const { people, accounts } = state;
     const currentAccount = source.login === null ? undefined : accounts.get(source.login);
-    const [linked] = people.bySsoIdentity.of(identity.company);
+    const linked = people.bySsoIdentity.of(identity.company).find((it) => isLinked(state, it));
+
+    // A ban outlasts the link. Otherwise the banned user could get another account.
+    const formerOwners = linked === undefined ? people.bySsoIdentity.of(identity.company) : [];
+    const banRefusal = refuseIfAnyBanned(formerOwners);
+    if (banRefusal !== null) return banRefusal;
 
     // A caller who is logged in already renews that login, or links the identity to that account.
     if (currentAccount !== undefined) {
@@ -74,7 +86,8 @@ export const ssoLogin = defineCommand('vouch', {
 
     const owner = linked ?? personByMail(state, identity.mail);
     const account = owner === undefined ? undefined : accounts.get(owner.account);
-    if (account === undefined) return createForIdentity(state, source, identity);
+    if (account === undefined)
+      return refuseSecondAccount(state, identity) ?? createForIdentity(state, source, identity);
     return logInAs(state, source, account, identity);
   },
 
@@ -105,21 +118,37 @@ function refuseOtherIdentity(
   if (linked !== undefined) return linked.account === index ? null : refuse('other-login', name);
 
   // The identity is new, and an account has only one.
-  if (state.people.personOf(index).ssoIdentity !== '') return refuse('other-login', name);
+  if (isLinked(state, state.people.personOf(index)))
+    return formerIssuerOf(state) === null ? refuse('other-login', name) : refuse('issuer-changed', '');
   // A login by app password must not link an identity, which would outlive that password.
   return refuseIfAppPassword(source);
 }
 
-/**
- * Finds the account to which an operator gave this address. It must be the only such account without a linked
- * identity.
- */
-function personByMail({ people }: ChatState, mail: string): Person | undefined {
-  const owners = mail === '' ? [] : people.byMail.of(mailKey(mail));
-  const [only, ...others] = owners.filter(
-    ({ isMailFromOperator, ssoIdentity }) => isMailFromOperator && ssoIdentity === '',
-  );
+/** Finds the account that a new identity with this address gets. There must be only one such account. */
+function personByMail(state: ChatState, mail: string): Person | undefined {
+  const owners = mail === '' ? [] : state.people.byMail.of(mailKey(mail));
+  const [only, ...others] = owners.filter((it) => !isLinked(state, it) && isFoundByAddress(state, it));
   return others.length === 0 ? only : undefined;
+}
+
+/** Refuses to create an account for a user who may have one already, which only an operator can tell. */
+function refuseSecondAccount(state: ChatState, { company, mail }: VerifiedIdentity): Decision<never> | null {
+  // Under a new issuer, every user has a new identity, including the banned ones.
+  if (formerIssuerOf(state) !== null) return refuse('issuer-changed', '');
+
+  // An identity that was unlinked by name did not belong to that account, so it may get one of its own.
+  const { byMail, bySsoIdentity } = state.people;
+  const candidates = [
+    ...byMail.of(mailKey(mail)).filter((it) => awaitsLink(state, it)),
+    ...bySsoIdentity.of(company).filter((it) => !it.isSsoUnlinked),
+  ];
+  if (candidates.length === 0) return null;
+  return refuseIfAnyBanned(candidates) ?? refuse('awaits-link', '');
+}
+
+function refuseIfAnyBanned(people: readonly Person[]): Decision<never> | null {
+  const [reason] = people.flatMap(({ ban }) => ban ?? []);
+  return reason === undefined ? null : refuse('banned', reason);
 }
 
 /** Logs in to an existing account, and links the identity to it. */
@@ -146,7 +175,10 @@ function logInAs(
     ...person,
     ssoIdentity,
     ssoLoginMs: state.atMs,
+    ssoGeneration: currentGeneration(state),
+    isSsoUnlinked: false,
     mail: person.mail === '' ? mail : person.mail,
+    isMailFromUser: person.isMailFromUser && person.mail !== '' && mailKey(person.mail) !== mailKey(mail),
     oneTimePasswordUntilMs: null,
   };
   changes.push(
@@ -171,6 +203,7 @@ function createForIdentity(
     ...newPerson(state),
     ssoIdentity,
     ssoLoginMs: state.atMs,
+    ssoGeneration: currentGeneration(state),
     mail,
     displayName: displayNameFor(state, displayName),
   };

@@ -85,12 +85,17 @@ export const setMail = defineInternalCommand('set-mail', {
     const person = state.people.personOf(account);
     if (person.ban !== null && state.rules >= VERSION_WITH.activeAccountsOnly) return refuse('link-used', '');
 
+    // The same goes for a password reset. Nobody can log in and request a link while its password is unused.
+    const hasUnlinking = state.rules >= VERSION_WITH.ssoUnlinking;
+    if (hasUnlinking && person.oneTimePasswordUntilMs !== null) return refuse('link-used', '');
+
     const otherOwners = state.people.byMail.of(mailKey(mail)).filter((it) => it.account !== account);
     if (otherOwners.length > 0) return refuse('mail-taken', mail);
 
     const changed = {
       mail,
       isMailFromOperator: false,
+      isMailFromUser: hasUnlinking,
       isUnsubscribed: false,
       mailedUpTo: NO_MESSAGE,
     } as const;

@@ -96,6 +96,8 @@ export function deleteAccount(
   setBlocks(state, { account: index, blocks: [] });
   leavePairs(state, index);
 
+  if (state.rules >= VERSION_WITH.forgottenDetails) state.people.forgetNotesAbout(current);
+
   // The picture goes first, because only `setPicture` tells the nodes to delete its file.
   setPicture(state, { account: index, file: null });
   state.tables.deleteOwnedBy(index);

@@ -6,6 +6,7 @@
 
 import type { AccountIndex } from '../../ids.ts';
 import type { ChatState } from '../chat-state.ts';
+import { settleInvitations } from '../invited-addresses.ts';
 import {
   appKey,
   type AuditEntry,
@@ -41,9 +42,13 @@ export function setPassword(
 /** The private settings that an account's devices show. */
 const PRIVATE_FIELDS = ['quietUntilMs', 'quietHours', 'mail'] as const;
 
-export function setPerson({ people, pendingChanges }: ChatState, { person }: { person: Person }): void {
+export function setPerson(state: ChatState, { person }: { person: Person }): void {
+  const { people, pendingChanges } = state;
   const before = people.personOf(person.account);
   people.persons.set(person);
+
+  // Every address passes through here, whether it comes from a user, an operator, a provider or an import.
+  if (person.mail !== before.mail) settleInvitations(state, person.mail);
 
   const hasBanChanged = (before.ban === null) !== (person.ban === null);
   if (hasBanChanged || before.isAdministrator !== person.isAdministrator)

@@ -56,7 +56,10 @@ export function addMessageRoutes(app: FastifyInstance, source: AdminSource): voi
       request,
       reply,
       BeforeBody,
-      (body) => ({ kind: deleteMessages.kind, ...deleteMessages.toFields(body as never, secretHash) }),
+      (body) => ({
+        kind: deleteMessages.kind,
+        ...deleteMessages.toFields(body as never, secretHash, deleteMessages.sinceVersion),
+      }),
       (result, body) => ({
         code: 'done',
         message: deleteMessages.formatReply(result as never, body as never),

@@ -10,6 +10,7 @@ import type { FastifyInstance } from 'fastify';
 import { z } from 'zod';
 import { NEWEST } from '../../../chat/version-table.ts';
 import { OPERATOR_COMMANDS, type OperatorCommand } from '../../../chat/operator/index.ts';
+import { offeredCommands } from '../../../chat/operator/offered-commands.ts';
 import type { DeclaredOperatorCommand, Parameter } from '../../../chat/operator/operator-command.ts';
 import { HOOK_CODE } from '../../../chat/state/settings-and-hooks.ts';
 import { parseUtcTime as timeIn } from '../../../chat/text/search-terms.ts';
@@ -21,6 +22,7 @@ import { ADDRESS_LIST, ADDRESS_LIST_BODY_BYTES } from './address-list.ts';
 import { EmptyBody, badRequest } from './admin-bodies.ts';
 import { admits } from './admin-guard.ts';
 import type { PeopleSource } from './admin-source.ts';
+import { NO_CONSEQUENCES, watchConsequences } from './consequences.ts';
 import { done, type CommandResult, type PeopleDone, type PeopleRequests } from './people-requests.ts';
 import { send } from './admin-replies.ts';
 import { wholeParameter } from '../whole-parameter.ts';
@@ -32,12 +34,11 @@ export function addOperatorCommandRoutes(
   source: PeopleSource,
 ): void {
   const { newestRules = NEWEST } = source;
-  for (const declaration of Object.values(OPERATOR_COMMANDS) as readonly DeclaredOperatorCommand[]) {
+  for (const declaration of offeredCommands(Object.values(OPERATOR_COMMANDS), newestRules)) {
     // An export is paged, so its route is handwritten. An empty `usage` marks the other commands with such a
     // route.
     const hasOwnRoute = declaration.kind === 'export' || declaration.usage === '';
-    const isInThisRelease = declaration.sinceVersion <= newestRules;
-    if (!hasOwnRoute && isInThisRelease) addOperatorCommandRoute(app, requests, declaration, source);
+    if (!hasOwnRoute) addOperatorCommandRoute(app, requests, declaration, source);
   }
 }
 
@@ -88,6 +89,7 @@ class CommandCall {
   readonly #isDeparture: boolean;
   /** The rooms that a departing user owned before the command. */
   readonly #ownedRooms: ReturnType<PeopleViews['roomsOwnedBy']>;
+  #consequences = NO_CONSEQUENCES;
 
   constructor(
     declaration: DeclaredOperatorCommand,
@@ -109,14 +111,21 @@ class CommandCall {
   async buildCommand(body: unknown): Promise<OperatorCommand> {
     const { kind, secret: secretKind, toFields } = this.#declaration;
     const secretHash = await hashSecret(this.#secretOf(body), secretKind);
-    return { kind, ...toFields(this.#argumentsOf(body), secretHash) } as OperatorCommand;
+    const views = this.#source.views();
+    const command = {
+      kind,
+      ...toFields(this.#argumentsOf(body), secretHash, views?.rules ?? 0),
+    } as OperatorCommand;
+
+    if (views !== null) this.#consequences = watchConsequences(command, views);
+    return command;
   }
 
   /**
    * Builds the response to a successful command, and emails an invitation to its recipients. `subject` names
    * what the command acted on, such as an account, and `count` is the number of items that it affected.
    */
-  respond({ subject, count }: CommandResult, body: unknown): PeopleDone {
+  async respond({ subject, count }: CommandResult, body: unknown): Promise<PeopleDone> {
     const { secret: secretKind, returnsCount, formatReply } = this.#declaration;
     const secret = this.#secretOf(body);
     const args = this.#argumentsOf(body);
@@ -135,7 +144,10 @@ class CommandCall {
       message,
     );
 
-    return done(message + emailReport, {
+    const views = this.#source.views();
+    const consequences = views === null ? [] : await this.#consequences(views);
+
+    return done([message + emailReport, ...consequences].join('\n'), {
       ...(secretKind !== undefined && { secret }),
       ...(returnsCount === true && { count }),
     });
@@ -196,7 +208,7 @@ const NOTE = z
   .string({ error: 'must be a string' })
   .max(200, { error: 'must be at most 200 characters long' });
 
-const SECRET_TEXT = z
+export const SECRET_TEXT = z
   .string({ error: 'must be a string' })
   .max(1_000, { error: 'must be at most 1,000 characters long' });
 
@@ -215,6 +227,8 @@ function parameterSchema({ type, max = 0, defaultValue, words = [] }: Parameter<
       });
     case 'note':
       return typeof defaultValue === 'string' ? NOTE.default(defaultValue) : NOTE;
+    case 'flag':
+      return z.boolean({ error: 'must be true or false' }).default(false);
     case 'addresses':
       return ADDRESS_LIST.default('');
     case 'secret':

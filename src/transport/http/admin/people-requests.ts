@@ -8,6 +8,7 @@
 import type { Readable } from 'node:stream';
 import type { FastifyReply, FastifyRequest } from 'fastify';
 import type { z } from 'zod';
+import { runOperatorCommand } from '../../../chat/commands/administration/run-operator-command.ts';
 import { OPERATOR_COMMANDS, type OperatorCommand } from '../../../chat/operator/index.ts';
 import type { DeclaredOperatorCommand } from '../../../chat/operator/operator-command.ts';
 import { addressesIn } from '../../../chat/text/mail-addresses.ts';
@@ -90,7 +91,10 @@ export class PeopleRequests {
     // it before it is submitted. `views.rules` is the cluster's version.
     const { validate: validateCommand, sinceVersion }: DeclaredOperatorCommand =
       OPERATOR_COMMANDS[command.kind];
-    if (sinceVersion > views.rules) {
+    const usesNewerField = runOperatorCommand.extensions.some(
+      (it) => it.sinceVersion > views.rules && it.isUsedBy({ kind: 'operate', operator, command }),
+    );
+    if (sinceVersion > views.rules || usesNewerField) {
       send(reply, RULES_TOO_OLD);
       return reply;
     }

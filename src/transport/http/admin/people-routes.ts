@@ -17,6 +17,7 @@ import { addOperatorCommandRoutes } from './operator-command-routes.ts';
 import { PeopleRequests, done, type PeopleDone } from './people-requests.ts';
 import { bodyOf } from './json-stream.ts';
 import { ExportPages, exportPage, streamPage, toApiUser, type ExportPage } from './person-export.ts';
+import { addSsoSecretRoute } from './sso-secret-route.ts';
 import { addTeamInvitationRoute } from './team-invitation-route.ts';
 import { wholeParameter } from '../whole-parameter.ts';
 
@@ -37,6 +38,7 @@ export function addPeopleRoutes(
   const requests = new PeopleRequests(source, admin);
   addOperatorCommandRoutes(app, requests, source);
   addTeamInvitationRoute(app, requests, source);
+  addSsoSecretRoute(app, requests, source, admin);
   addShortReads(app, requests);
   addListRoutes(app, requests);
   addAccountReads(app, requests);

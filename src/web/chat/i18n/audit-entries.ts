@@ -41,6 +41,7 @@ const ABOUT_ACCOUNT: ReadonlySet<string> = new Set([
   'reset',
   'revoke-admin',
   'unban',
+  'unlink-sso',
   'unsay',
 ]);
 

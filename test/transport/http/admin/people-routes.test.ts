@@ -4,37 +4,16 @@
  * sign-on.
  */
 
-import Fastify from 'fastify';
 import { describe, expect, it } from 'vitest';
-import { ChatMachine } from '../../../../src/chat/chat-machine.ts';
-import type { OperatorCommand } from '../../../../src/chat/operator/index.ts';
-import { addPeopleRoutes } from '../../../../src/transport/http/admin/people-routes.ts';
-import { Chat, n1, send, type TestConnection } from '../../../chat/harness.ts';
+import { n1, send, type TestConnection } from '../../../chat/harness.ts';
+import { operatedChat } from './operated-chat.ts';
 
 /**
  * A node in a cluster that uses version `rules`, with the accounts ann and eve. Its release supports up to
  * version `newestRules`. `request` returns the body of the reply.
  */
 function startNode(rules: number, newestRules = rules) {
-  const chat = new Chat({ accounts: 1_000 }, new ChatMachine());
-  chat.machine.behaviourChanged(rules);
-  const operate = (command: OperatorCommand) =>
-    chat.do({ node: n1, number: 0 }, { kind: 'operate', operator: 'root', command });
-
-  const app = Fastify();
-  addPeopleRoutes(
-    app,
-    {
-      newestRules,
-      views: () => chat.machine.people(),
-      conversations: () => chat.machine.conversations(),
-      operate: (_operator, command, done) => done('done', operate(command)),
-    },
-    { logRequest: () => undefined },
-  );
-
-  const request = async (method: 'GET' | 'POST' | 'DELETE', url: string, payload?: object) =>
-    (await app.inject({ method, url, ...(payload !== undefined && { payload }) })).json();
+  const { chat, operate, request } = operatedChat(rules, newestRules);
   const createRoom = (owner: TestConnection, room: string, ...members: readonly TestConnection[]): void => {
     chat.do(owner, { kind: 'found', room, entry: 'open', shows: 'all' });
     for (const member of members) chat.do(member, { kind: 'join', room });

@@ -1,0 +1,16 @@
+import type { DeclaredOperatorCommand } from './operator-command.ts';
+
+/** The commands, and those of their parameters, that a release with rules up to `newestRules` offers. */
+export const offeredCommands = (
+  declarations: readonly DeclaredOperatorCommand[],
+  newestRules: number,
+): readonly DeclaredOperatorCommand[] =>
+  declarations
+    .filter(({ sinceVersion }) => sinceVersion <= newestRules)
+    .map((declaration) => {
+      const all = Object.entries(declaration.parameters ?? {});
+      const offered = all.filter(([, { sinceVersion = 0 }]) => sinceVersion <= newestRules);
+      return offered.length === all.length
+        ? declaration
+        : { ...declaration, parameters: Object.fromEntries(offered) };
+    });

@@ -1,0 +1,78 @@
+/*
+ * Which email addresses an invitation to sign up is for, and when it therefore ends early.
+ *
+ * A list of recipients is one text, with a comma around each address: `,ann@example.com,bob@example.com,`.
+ * It can have a thousand addresses, and this form can be searched without splitting it.
+ */
+
+import { isMailAddress } from '../text/mail-addresses.ts';
+import { VERSION_WITH } from '../version-table.ts';
+import type { Change } from './changes/change.ts';
+import type { ChatState } from './chat-state.ts';
+import { mailKey, type Invitation } from './people.ts';
+
+/** Bounds the `recipients` of all invitations together, and so the search for an address. */
+export const MAX_RECIPIENT_CHARACTERS = 300_000;
+
+export const toRecipients = (addresses: readonly string[]): string => `,${mailKey(addresses.join())},`;
+
+/** The addresses that an invitation is for, as lookup keys. */
+function addressesOf(invitation: Invitation): readonly string[] {
+  if (invitation.recipients !== undefined) return invitation.recipients.slice(1, -1).split(',');
+
+  const address = onlyAddressOf(invitation);
+  return isMailAddress(address) ? [address] : [];
+}
+
+/** For an invitation without `recipients`. The note of an administrator's may be its recipient. */
+const onlyAddressOf = ({ mail, inviter, note }: Invitation): string =>
+  mailKey(mail ?? (inviter === 0 ? '' : note));
+
+/** Those of the invitations that are for this address. */
+export function addressedTo(invitations: Iterable<Invitation>, mail: string): readonly Invitation[] {
+  if (!isMailAddress(mail)) return [];
+
+  const [key, entry] = [mailKey(mail), toRecipients([mail])];
+  return [...invitations].filter((it) => it.recipients?.includes(entry) ?? onlyAddressOf(it) === key);
+}
+
+/** The invitations that the rules may end for this address. There are none before version 9. */
+const invitationsFor = ({ rules, people }: ChatState, mail: string): readonly Invitation[] =>
+  rules < VERSION_WITH.endedInvitations ? [] : addressedTo(people.invitations.values(), mail);
+
+const drop = ({ number }: Invitation): Change => ({ kind: 'dropInvitation', number });
+
+/**
+ * Ends the invitations of an address that an account has just got. A code that others share stays, with at
+ * most one use for each recipient who has no account yet.
+ */
+export function settleInvitations(state: ChatState, mail: string): void {
+  const { invitations, byMail } = state.people;
+  for (const invitation of invitationsFor(state, mail)) {
+    if (invitation.hasSpareUses === true) continue;
+
+    const waiting = addressesOf(invitation).filter((it) => byMail.count(it) === 0).length;
+    if (waiting === 0) invitations.delete(invitation.number);
+    else if (waiting < invitation.uses) invitations.set({ ...invitation, uses: waiting });
+  }
+}
+
+/** The changes that end all invitations whose code was sent to this address, even if others share it. */
+export const revokeInvitationsFor = (state: ChatState, mail: string): readonly Change[] =>
+  invitationsFor(state, mail).map(drop);
+
+const isForOnePerson = (it: Invitation): boolean => it.hasSpareUses !== true && addressesOf(it).length === 1;
+
+/** The changes that end a person's invitations once they use one. They may never confirm the address. */
+export function revokeDuplicatesOf(state: ChatState, used: Invitation): readonly Change[] {
+  if (!isForOnePerson(used)) return [];
+
+  const invitations = addressesOf(used).flatMap((mail) => invitationsFor(state, mail));
+  return invitations.filter(isForOnePerson).map(drop);
+}
+
+/** The changes that drop the expired and used-up invitations, so that their addresses are not kept. */
+export function dropStaleInvitations({ rules, people, atMs }: ChatState): readonly Change[] {
+  if (rules < VERSION_WITH.endedInvitations) return [];
+  return [...people.invitations.values()].filter((it) => it.uses === 0 || it.untilMs < atMs).map(drop);
+}

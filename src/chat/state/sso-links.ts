@@ -1,0 +1,66 @@
+/*
+ * The links between accounts and their identities at the provider of single sign-on.
+ *
+ * An unlinked account keeps its `ssoIdentity`, which then no longer opens it. All that restricts a linked
+ * account thus goes on: its logins expire, `sso require` refuses its password, and it gets no password link.
+ *
+ * Each link belongs to a "generation", and only those of the current one are valid. Starting the next
+ * generation therefore unlinks all accounts at once, however many there are.
+ */
+
+import { VERSION_WITH } from '../version-table.ts';
+import type { Change } from './changes/change.ts';
+import type { ChatState } from './chat-state.ts';
+import { configOf } from './login-and-mail.ts';
+import { mailKey, type Person } from './people.ts';
+
+/** The names of two settings: the current generation, and the issuer of its links if that was replaced. */
+const GENERATION = 'login.generation';
+const FORMER_ISSUER = 'login.formerIssuer';
+
+export const currentGeneration = ({ settings }: ChatState): number =>
+  Number(settings.get(GENERATION)?.value ?? 0);
+
+/** Whether the user's identity opens their account. */
+export const isLinked = (state: ChatState, person: Person): boolean =>
+  person.ssoIdentity !== '' && !person.isSsoUnlinked && person.ssoGeneration === currentGeneration(state);
+
+/** Whether an operator has unlinked the account, and it has had neither a new link nor a reset since. */
+export const awaitsLink = (state: ChatState, person: Person): boolean =>
+  person.ssoIdentity !== '' && !isLinked(state, person);
+
+export const linkCount = (state: ChatState): number =>
+  state.people.bySsoGeneration.count(currentGeneration(state));
+
+/** Whether a new identity with the account's address gets the account, as long as that is not linked. */
+export function isFoundByAddress({ people }: ChatState, person: Person): boolean {
+  if (person.ssoIdentity === '') return person.isMailFromOperator;
+
+  // A provider may have given a former employee's address to a new one, so that two accounts have it.
+  if (people.byMail.count(mailKey(person.mail)) !== 1) return false;
+  if (person.isMailFromOperator) return true;
+
+  // An identity that was unlinked by name may be an intruder's, and may have brought the address along.
+  return !person.isSsoUnlinked && !person.isMailFromUser;
+}
+
+/** The replaced issuer to which accounts are still linked; null if there is none. */
+export const formerIssuerOf = ({ settings }: ChatState): string | null =>
+  settings.get(FORMER_ISSUER)?.value ?? null;
+
+export const FORGET_FORMER_ISSUER: Change = { kind: 'dropSetting', name: FORMER_ISSUER };
+
+/** The changes that keep `formerIssuerOf` right when an operator sets up this issuer. */
+export function trackIssuer(state: ChatState, issuer: string): readonly Change[] {
+  if (state.rules < VERSION_WITH.ssoUnlinking) return [];
+
+  const issuerOfLinks = formerIssuerOf(state) ?? configOf(state, 'login')?.issuer ?? issuer;
+  if (issuerOfLinks === issuer || linkCount(state) === 0) return [FORGET_FORMER_ISSUER];
+  return [{ kind: 'setSetting', setting: { name: FORMER_ISSUER, value: issuerOfLinks } }];
+}
+
+/** The changes that unlink all accounts. */
+export const startNextGeneration = (state: ChatState): readonly Change[] => [
+  { kind: 'setSetting', setting: { name: GENERATION, value: `${currentGeneration(state) + 1}` } },
+  FORGET_FORMER_ISSUER,
+];

@@ -1,0 +1,183 @@
+/*
+ * The lines that follow the reply to an operator command, about consequences that an operator could overlook:
+ * settings that it replaced, who can sign in, and what still opens an account.
+ */
+
+import { runView } from '../../../base/run-view.ts';
+import type { OperatorCommand } from '../../../chat/operator/index.ts';
+import { addressedTo } from '../../../chat/state/invited-addresses.ts';
+import type { Provider } from '../../../chat/state/login-and-mail.ts';
+import type { Invitation } from '../../../chat/state/people.ts';
+import { VERSION_WITH } from '../../../chat/version-table.ts';
+import type { PeopleViews } from '../../../chat/views/people-views.ts';
+
+type Lines = readonly string[];
+
+/** Describes the consequences of a command that has succeeded, given the state after it. */
+export type Consequences = (after: PeopleViews) => Lines | Promise<Lines>;
+
+export const NO_CONSEQUENCES: Consequences = () => [];
+
+/** Call this before the command is submitted, because it reads the values that the command replaces. */
+export function watchConsequences(command: OperatorCommand, before: PeopleViews): Consequences {
+  switch (command.kind) {
+    case 'login': {
+      const { storedProvider } = before.access;
+      return (after) => describeSetup(storedProvider, after);
+    }
+    case 'unlink-sso':
+      return (after) => (command.all ? describeMatching(after) : describeUnlinked(command.name, after));
+    case 'reset':
+      return (after) => describeOtherWaysIn(command.name, after);
+    case 'ban': {
+      const invitations = addressedTo(before.invitations, before.byName(command.name)?.mail ?? '');
+      return (after) => describeEndedInvitations(invitations, after);
+    }
+    case 'push-services': {
+      const { pushServices } = before.access;
+      return (after) => describeDroppedServices(pushServices, after.access.pushServices);
+    }
+    default:
+      return NO_CONSEQUENCES;
+  }
+}
+
+async function describeSetup(previous: Provider | null, views: PeopleViews): Promise<Lines> {
+  const { provider } = views;
+  if (provider === null) return [];
+
+  const admitted =
+    provider.only === ''
+      ? `Admitted: EVERYONE with an account at ${provider.issuer}, even while sign-up is closed. To restrict that, repeat the setup with --only CLAIM=VALUE.`
+      : `Admitted: only users with the claim ${provider.only}.`;
+  if (previous === null) return [admitted];
+
+  return [
+    admitted,
+    ...describeReplaced(previous, provider),
+    ...(await describeNewIssuer(previous, provider, views)),
+  ];
+}
+
+const SHOWN_SETTINGS = ['issuer', 'client', 'name', 'only', 'mail', 'days'] as const;
+
+function describeReplaced(previous: Provider, provider: Provider): Lines {
+  const lines = SHOWN_SETTINGS.filter((key) => previous[key] !== provider[key]).map((key) => {
+    const setting = key === 'issuer' ? 'the issuer' : `--${key}`;
+    return `Replaced ${setting}: it was ${previous[key] || 'not set'}, and is now ${provider[key] || 'not set'}.`;
+  });
+  if (previous.secret === provider.secret) return lines;
+
+  const verb = provider.secret === '' ? 'Removed' : 'Replaced';
+  return [
+    ...lines,
+    `${verb} the client secret. To change only the secret: npx --no conclave sso renew-secret --secret-file FILE`,
+  ];
+}
+
+async function describeNewIssuer(
+  previous: Provider,
+  { issuer }: Provider,
+  views: PeopleViews,
+): Promise<Lines> {
+  const { formerIssuer, linkCount } = views.access;
+  const linked = `${linkCount === 1 ? '1 account is' : `${linkCount} accounts are`} linked to single sign-on, and a link works only with the issuer that made it.`;
+
+  // Older rules do not store the issuer of the links, so this setup may also be the way back to it.
+  if (views.rules < VERSION_WITH.ssoUnlinking) {
+    if (previous.issuer === issuer || linkCount === 0) return [];
+    return [
+      linked,
+      `WARNING: users who were linked at ${previous.issuer} now get new, empty accounts, even if they are banned. To undo that, repeat the setup with that issuer.`,
+    ];
+  }
+
+  if (formerIssuer === null) return [];
+  return [
+    linked,
+    `Users who were linked at ${formerIssuer} cannot sign in, and nobody gets a new account, until you finish the move or set up that issuer again.`,
+    ...(await describeUnmatched(views)),
+    'To finish the move: npx --no conclave sso unlink --all',
+  ];
+}
+
+const describeMatching = async (views: PeopleViews): Promise<Lines> => [
+  'Each account is linked again at the next single sign-on with its email address.',
+  ...(await describeUnmatched(views)),
+];
+
+const MAX_NAMED = 100;
+
+/** Lists the accounts that need an address from the operator. Banned ones come first, as they matter most. */
+async function describeUnmatched(views: PeopleViews): Promise<Lines> {
+  const users = await runView(views.access.unmatchedUsers());
+  if (users.length === 0) return [];
+
+  const ordered = [...users.filter((it) => it.ban !== null), ...users.filter((it) => it.ban === null)];
+  const named = ordered.slice(0, MAX_NAMED).flatMap(({ account }) => views.at(account) ?? []);
+  return [
+    'These accounts have no address that identifies them, so their users could get new accounts, even if banned. Give each its address at the provider:',
+    ...named.map(
+      ({ name, ban }) =>
+        `  npx --no conclave users set-email ${name} ADDRESS${ban === null ? '' : '  # banned'}`,
+    ),
+    ...(users.length > MAX_NAMED ? [`  and ${users.length - MAX_NAMED} more`] : []),
+  ];
+}
+
+const revokeAllAdvice = (name: string): string =>
+  `After a break-in, close all ways into the account: npx --no conclave users reset-password ${name} --revoke-all`;
+
+function describeUnlinked(nameOrId: string, views: PeopleViews): Lines {
+  const person = views.byName(nameOrId);
+  if (person === null) return [];
+
+  const { name, mail } = person;
+  return [
+    views.access.isFoundByAddress(person)
+      ? `The next single sign-on with the address ${mail} links the account again.`
+      : `To link it at the user's next single sign-on: npx --no conclave users set-email ${name} ADDRESS`,
+    `To let it use a password instead: npx --no conclave users reset-password ${name}`,
+    revokeAllAdvice(name),
+  ];
+}
+
+/** A service that is off counts too, because the way opens as soon as an operator turns it on. */
+function describeOtherWaysIn(nameOrId: string, views: PeopleViews): Lines {
+  const person = views.byName(nameOrId);
+  if (person === null) return [];
+
+  const { name, mail } = person;
+  const isLinked = views.access.isLinked(person);
+  const ways = [
+    ...(mail === '' ? [] : [`the email address ${mail}`]),
+    ...(isLinked ? ['its link to single sign-on'] : []),
+  ];
+  if (ways.length === 0) return [];
+
+  const summary = `Other ways into the account remain: ${ways.join(', and ')}.`;
+  if (views.rules >= VERSION_WITH.ssoUnlinking) return [summary, revokeAllAdvice(name)];
+
+  // Only a second reset voids a password link that was sent before the address was removed.
+  const addressAdvice = `If the address is an intruder's, remove it, and then reset the password again: npx --no conclave users set-email ${name}`;
+  const linkAdvice = `If the link is an intruder's, disable them at the provider, or ban the account: npx --no conclave users ban ${name}`;
+  return [summary, ...(mail === '' ? [] : [addressAdvice]), ...(isLinked ? [linkAdvice] : [])];
+}
+
+function describeEndedInvitations(before: readonly Invitation[], views: PeopleViews): Lines {
+  const open = new Set(views.invitations.map(({ number }) => number));
+  return before
+    .filter(({ number }) => !open.has(number))
+    .map(
+      ({ number }) =>
+        `Revoked invitation ${number}, whose code this user has. Invite any other recipients again.`,
+    );
+}
+
+function describeDroppedServices(before: Lines, after: Lines): Lines {
+  const dropped = before.filter((it) => !after.includes(it));
+  if (dropped.length === 0) return [];
+  return [
+    `Dropped from the list: ${dropped.join(', ')}. To keep a service, name it together with the new ones.`,
+  ];
+}

@@ -1,0 +1,124 @@
+/* What operators are told about replaced settings and ways into an account, and the renewal of the secret. */
+
+import { describe, expect, it } from 'vitest';
+import { operatedChat } from './operated-chat.ts';
+
+const SETTINGS = {
+  issuer: 'https://old.example',
+  client: 'chat',
+  secret: 'hush',
+  name: 'Acme',
+  only: 'groups=staff',
+  mail: 'trusted',
+  days: 5,
+} as const;
+const SETUP = { kind: 'login', login: 'on', ...SETTINGS } as const;
+
+/** ann and eve have signed in through the provider. Only ann has an address. */
+function startNode(rules: number, newestRules = rules) {
+  const node = operatedChat(rules, newestRules);
+  node.operate(SETUP);
+  for (const [name, mail] of Object.entries({ ann: 'ann@example.com', eve: '' }))
+    node.chat.do(node.chat.connect(), { kind: 'vouch', company: name, name, mail, displayName: '' });
+
+  const post = async (url: string, body = {}): Promise<string> =>
+    (await node.request('POST', url, body)).message;
+  return { ...node, post, people: node.chat.machine.people()! };
+}
+
+describe('the reply to sso setup', () => {
+  it('says who is admitted, and names each replaced value except the secret', async () => {
+    const { post } = startNode(8);
+    expect(await post('/login', SETTINGS)).toMatch(/\nAdmitted: only users with the claim groups=staff.$/);
+
+    const message = await post('/login', { issuer: SETTINGS.issuer, client: 'chat', name: 'Acme' });
+    expect(message.split('\n').slice(2)).toEqual([
+      expect.stringContaining('Admitted: EVERYONE'),
+      'Replaced --only: it was groups=staff, and is now not set.',
+      'Replaced --mail: it was trusted, and is now verified.',
+      'Replaced --days: it was 5, and is now 30.',
+      expect.stringContaining('Removed the client secret.'),
+    ]);
+    expect(message).not.toContain('hush');
+  });
+
+  it('warns of a new issuer under version 8, and advises no unlinking', async () => {
+    const message = await startNode(8).post('/login', { ...SETTINGS, issuer: 'https://new.example' });
+    expect(message).toMatch(/2 accounts are linked.*\n.*even if they are banned/);
+    expect(message).not.toContain('unlink');
+  });
+
+  it('lists the steps of a move to a new issuer', async () => {
+    const { post } = startNode(9);
+    await post('/people/eve/ban');
+
+    const message = await post('/login', { ...SETTINGS, issuer: 'https://new.example' });
+    expect(message).toMatch(/:\n.* set-email eve ADDRESS {2}# banned\n.* sso unlink --all$/);
+    for (const body of [{}, { name: 'ann', all: true }])
+      expect(await post('/login/unlink', body)).toContain('either the name of an account, or --all');
+    expect(await post('/login/unlink', { all: true })).toMatch(/^Unlinked 2 accounts[^]*set-email eve/);
+  });
+});
+
+describe('POST /login/secret', () => {
+  it.each([8, 9])(
+    'changes only the secret under version %i, also while the service is off',
+    async (rules) => {
+      const { post, people } = startNode(rules);
+      const before = people.provider;
+      expect(await post('/login/secret', { secret: '' })).toContain('must not be empty');
+      expect(await post('/login/secret', { secret: 'second' })).toContain('Renewed');
+      expect(people.provider).toEqual({ ...before, secret: 'second' });
+
+      await post('/login', { issuer: 'off' });
+      await post('/login/secret', { secret: 'third' });
+      expect([people.provider, people.access.storedProvider]).toEqual([null, { ...before, secret: 'third' }]);
+    },
+  );
+
+  it.each([8, 9])('is refused before the first setup under version %i', async (rules) => {
+    expect((await operatedChat(rules).request('POST', '/login/secret', { secret: 'new' })).code).toBe(
+      'refused',
+    );
+  });
+
+  it('keeps a setup that the node had not applied yet, and reports a simultaneous one', async () => {
+    const { post, people, overtaking } = startNode(8);
+    overtaking.set('revoke', { ...SETUP, only: 'groups=board' });
+    expect(await post('/login/secret', { secret: 'new' })).toContain('Renewed');
+    expect(people.provider).toMatchObject({ only: 'groups=board', secret: 'new' });
+
+    overtaking.set('login', SETUP);
+    expect(await post('/login/secret', { secret: 'new' })).toContain('at the same moment');
+  });
+});
+
+describe('the reply to a password reset', () => {
+  it('names the other ways in, and offers --revoke-all only once the rules have it', async () => {
+    const { post, chat } = startNode(8, 9);
+    const message = await post('/people/ann/password');
+    expect(message).toContain('the email address ann@example.com, and its link to single sign-on');
+    expect(message).not.toContain('--revoke-all');
+    expect(await post('/people/ann/password', { revokeAll: true })).toContain('conclave upgrade');
+
+    chat.machine.behaviourChanged(9);
+    expect(await post('/people/ann/password')).toContain('reset-password ann --revoke-all');
+    expect(await post('/people/ann/password', { revokeAll: true })).toMatch(/\nNothing else opens .*$/);
+  });
+});
+
+it('a list skips an address that --to has emailed, and a ban names the shared code that it ends', async () => {
+  const { post } = startNode(9);
+  await post('/mail', { server: 'smtp://mail.example', from: 'chat@example.com' });
+  await post('/invitations', { to: 'Eve@example.com, bob@example.com' });
+  expect(await post('/invitations/each', { to: 'eve@example.com' })).toContain('not invited again');
+
+  await post('/people/eve/address', { mail: 'eve@example.com' });
+  expect(await post('/people/eve/ban')).toContain('Revoked invitation 1,');
+});
+
+it('the reply to push services names those that it drops', async () => {
+  const { post } = startNode(8);
+  expect(await post('/push/services', { services: 'a.example:443 b.example:443' })).not.toContain('Dropped');
+  expect(await post('/push/services', { services: 'B.example:443' })).toContain('list: a.example:443.');
+});

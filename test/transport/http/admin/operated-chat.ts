@@ -1,0 +1,40 @@
+/* A real state machine without Raft, behind the operators' routes for accounts. */
+
+import Fastify from 'fastify';
+import { ChatMachine } from '../../../../src/chat/chat-machine.ts';
+import type { CommandBody } from '../../../../src/chat/commands/index.ts';
+import type { OperatorCommand } from '../../../../src/chat/operator/index.ts';
+import { addPeopleRoutes } from '../../../../src/transport/http/admin/people-routes.ts';
+import { Chat, n1 } from '../../../chat/harness.ts';
+import { NEXT, NEXT_RULES } from '../../../support/next-rules.ts';
+
+/** The cluster uses version `rules`, and its release supports up to `newestRules`. */
+export function operatedChat(rules = NEXT, newestRules = rules) {
+  const chat = new Chat({ accounts: 1_000 }, new ChatMachine({ rules: NEXT_RULES }));
+  chat.machine.behaviourChanged(rules);
+  const submit = (body: CommandBody) => chat.do({ node: n1, number: 0 }, body);
+  const operate = (command: OperatorCommand) => submit({ kind: 'operate', operator: 'root', command });
+
+  /** Another operator's commands. Each enters the log just before the routes' next command of that kind. */
+  const overtaking = new Map<OperatorCommand['kind'], OperatorCommand>();
+  const app = Fastify();
+  addPeopleRoutes(
+    app,
+    {
+      newestRules,
+      views: () => chat.machine.people(),
+      conversations: () => chat.machine.conversations(),
+      operate(_operator, command, done) {
+        const other = overtaking.get(command.kind);
+        if (other !== undefined) operate(other);
+        done('done', operate(command));
+      },
+    },
+    { logRequest: () => undefined },
+  );
+
+  /** Returns the body of the reply. */
+  const request = async (method: 'GET' | 'POST' | 'DELETE', url: string, payload?: object) =>
+    (await app.inject({ method, url, ...(payload !== undefined && { payload }) })).json();
+  return { chat, submit, operate, overtaking, request };
+}
