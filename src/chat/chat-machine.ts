@@ -25,6 +25,7 @@ import {
 } from './state/records.ts';
 import type { ChatResult } from './state/result.ts';
 import { NO_MESSAGE, type AccountIndex, type ClientKey, type ConnectionNumber, type NodeId } from './ids.ts';
+import { accountEventsOf } from './account-events.ts';
 import { PeopleViews } from './views/people-views.ts';
 import { FileViews } from './views/file-views.ts';
 import { IntegrationViews } from './views/integration-views.ts';
@@ -43,6 +44,7 @@ import { applyChange } from './state/changes/change.ts';
 import { ChatState, recomputeHash, type FrozenState } from './state/chat-state.ts';
 import {
   ConnectionView,
+  type AccountWatcher,
   type ChatViews,
   type ClientView,
   type CredentialView,
@@ -73,6 +75,7 @@ export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
   #state: ChatState;
   #conversations: ConversationViews | null = null;
   #integrations: IntegrationViews | null = null;
+  readonly #accountWatchers = new Map<NodeId, AccountWatcher>();
   #lastSentMs = 0;
   /** The cluster time (the replicated, monotonic clock) at which the last message was applied. */
   #lastSentClusterMs = 0;
@@ -233,7 +236,14 @@ export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
     state.atMs = clusterTimeMs;
     const decide = this.#rulesOf(state.rules);
     const at = { node, number: decoded.connection };
-    const { result, changes } = decide(state, at, decoded);
+    const decision = decide(state, at, decoded);
+    const { result, changes } = decision;
+
+    // Nearly every command is a message, which changes no account.
+    const watcher = result.kind === 'sent' ? undefined : this.#accountWatchers.get(node);
+    if (watcher?.incarnation === incarnation)
+      for (const event of accountEventsOf(state, decoded.body, decision))
+        watcher.onEvent(event, decoded.connection);
 
     if (refusesWhenFull(state)) {
       const payer = payerOf(state, sourceOf(state, at, null), decoded.body);
@@ -350,6 +360,10 @@ export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
   connection(node: NodeId, number: ConnectionNumber): ConnectionView | undefined {
     const connection = this.#state.connection({ node, number });
     return connection === undefined ? undefined : new ConnectionView(this.#state, connection);
+  }
+
+  watchAccounts(node: NodeId, watcher: AccountWatcher): void {
+    this.#accountWatchers.set(node, watcher);
   }
 
   /** Returns the nodes whose connections may have new output, and clears that set. */

@@ -22,6 +22,8 @@ import type { Greeting } from './pings.ts';
 
 /** The entry point to all read-only views of the chat state. */
 export interface ChatViews {
+  /** Sets who is told of the account events in the commands that this node submits. */
+  watchAccounts(node: NodeId, watcher: AccountWatcher): void;
   /** The cluster's current version of the rules, the code that decides commands. */
   readonly rulesVersion: number;
   /** Returns a connection's state. Undefined if it has never logged in or sent `hello`, or has ended. */
@@ -177,4 +179,23 @@ function clientStatusOf(status: ConnectionStatus): ConnectionView['client'] {
     default:
       return status satisfies never;
   }
+}
+
+/** What happened to an account. It has no credential and no email address. */
+export interface AccountEvent {
+  readonly kind:
+    'login' | 'password-changed' | 'password-removed' | 'email-changed' | 'email-removed' | 'account-deleted';
+  /** The account's name. */
+  readonly name: string;
+  /** What authorized it, such as `password` or `email-link`. */
+  readonly via: string;
+  /** The operator's name, if `via` is `operator`. */
+  readonly operator?: string;
+}
+
+/** Watches the commands of one run of a node. Those of earlier runs, which a start replays, are left out. */
+export interface AccountWatcher {
+  readonly incarnation: number;
+  /** Called while the command is applied, so it must not use the state. */
+  onEvent(event: AccountEvent, connection: ConnectionNumber): void;
 }

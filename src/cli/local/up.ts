@@ -19,7 +19,7 @@ import {
   type Style,
 } from '../output.ts';
 import { onStopSignals, makeTerminalNonBlocking } from '../process-end.ts';
-import { formatLogLine, isRoutine, writeIfRoom } from '../node/node-log.ts';
+import { formatLogLine, isLogin, isRoutine, writeIfRoom } from '../node/node-log.ts';
 import { configToRun, howToStop, preflight, stillRunning, type StartOptions } from '../node/preflight.ts';
 import type { ClusterConfig, NodeConfig } from '../../config/cluster-config.ts';
 import { UP_VARIABLES } from '../../config/started-by-up.ts';
@@ -49,8 +49,9 @@ export async function upCommand(options: StartOptions): Promise<number> {
   const config = configToRun(options, process.cwd());
   await preflight(config, config.nodes);
 
-  // In a terminal, the routine lines of a start would push the summary off the screen.
-  const startupLog = process.stdout.isTTY && config.log.level === 'info' ? 'warnings' : 'all';
+  // In a terminal, the routine lines of a start would push the summary off the screen, and so would logins.
+  const isBrief = process.stdout.isTTY && config.log.level === 'info';
+  const startupLog = isBrief ? 'warnings' : 'all';
 
   // `notices` are remarks about the data folder. The nodes log them as routine lines, and only if the
   // configuration file sets that folder.
@@ -63,6 +64,7 @@ export async function upCommand(options: StartOptions): Promise<number> {
     paint: coloursFor(process.stdout),
     write: (text) => writeIfRoom(process.stdout, rewriteCommands(text)),
     startupLog,
+    hidesLogins: isBrief,
   });
 
   onStopSignals({ stop: () => launched.stop(), stopNow: () => launched.kill() });
@@ -93,6 +95,8 @@ interface LaunchOptions {
    * all.
    */
   readonly startupLog?: 'all' | 'warnings';
+  /** Whether the lines of successful logins are left out. */
+  readonly hidesLogins?: boolean;
   /** A script to run instead of Conclave, for tests. */
   readonly program?: string;
 }
@@ -138,7 +142,9 @@ class TerminalCluster implements LaunchedCluster {
 
     this.#cluster = new LocalCluster({
       config: options.config,
-      onLine: (node, line) => this.#output.nodeLine(node, line),
+      onLine: (node, line) => {
+        if (options.hidesLogins !== true || !isLogin(line)) this.#output.nodeLine(node, line);
+      },
       onExit: (process, exit) => this.#onExit(process, exit),
       variables: UP_VARIABLES,
       ...(options.program === undefined ? {} : { program: options.program }),

@@ -84,6 +84,9 @@ export function formatLogLine(line: string, paint: Colours): string {
 /** Whether a log line's level is below `warn`. */
 export const isRoutine = (line: string): boolean => Number(parseRecord(line)?.['level']) < LEVEL.warn;
 
+/** Whether a log line records a successful login. */
+export const isLogin = (line: string): boolean => parseRecord(line)?.['event'] === 'login';
+
 function parseRecord(line: string): Readonly<Record<string, unknown>> | null {
   if (!line.startsWith('{')) return null;
   try {

@@ -4,18 +4,16 @@
  * - `PeerLog` and `UnreachedPeers` report on the connections to other nodes.
  * - `RaftLogLines` and `logRecovered` turn Raft's events, and what was found on disk at startup, into log
  *   lines.
- * - `reportTo` logs failed logins and refused clients.
  */
 
 import type { Logger } from 'pino';
 import type { NodeId } from '../../base/ordered-log.ts';
 import type { DiskAlarm } from '../../raft/runtime/raft-folder.ts';
-import type { Problem, Reporter } from '../../transport/pipe/abuse-limits.ts';
+import type { Problem } from '../../transport/pipe/abuse-limits.ts';
 import type { PeerLinkEvent } from '../../transport/peers/peer-links.ts';
 import type { RaftEvent } from '../../raft/driver/node-status.ts';
 import type { Doubt } from '../../raft/storage/folder-identity.ts';
 import type { RecoveredLog } from '../../raft/storage/stores.ts';
-import { quoteInput } from '../../chat/text/visible-text.ts';
 
 /** The warning for each problem with clients. `strangers` is the configuration's section for abuse limits. */
 const CLIENT_WARNINGS: Readonly<Record<Problem, string>> = {
@@ -532,32 +530,3 @@ function roleSentence({ role, term, leader, reason }: Extract<RaftEvent, { kind:
   if (role === 'follower' && leader !== null) return `following ${leader} in term ${term}`;
   return `${role} in term ${term}: ${reason.replaceAll('-', ' ')}`;
 }
-
-/**
- * Logs failed logins and refused connections, one line each. Tools that ban addresses can use the fields
- * `event` and `address`. The field `unwritten` counts the reports that were suppressed before this one.
- */
-export const reportTo =
-  (logger: Logger): Reporter =>
-  (report, suppressedCount) => {
-    const extraFields = suppressedCount === 0 ? {} : { unwritten: suppressedCount };
-
-    switch (report.kind) {
-      case 'login-failed': {
-        const { kind: event, address, failures } = report;
-        const account = report.account === null ? null : quoteInput(report.account);
-        logger.warn(
-          { event, address, account, failures, ...extraFields },
-          `a login as ${account ?? 'an unknown account'} from ${address} failed`,
-        );
-        return;
-      }
-      case 'connection-refused': {
-        const { kind: event, address, why } = report;
-        logger.warn({ event, address, ...extraFields }, `a connection from ${address} was refused: ${why}`);
-        return;
-      }
-      default:
-        report satisfies never;
-    }
-  };

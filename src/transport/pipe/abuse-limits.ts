@@ -1,13 +1,12 @@
 /*
  * Abuse protection for client connections. In this order: per-address quotas, the throttling of password
- * guesses, counts of recent problems for warnings, and reports for the log.
+ * guesses, and counts of recent problems for warnings.
  */
 
 import { BoundedCache } from '../../base/caches.ts';
 import { MIB, MINUTE_MS } from '../../base/units.ts';
 import { isOwnMachine } from '../../config/ip-address.ts';
 import { TokenBucket, type RateLimit } from '../rate-limits.ts';
-import type { Connection } from './connection.ts';
 import type { PipeOptions } from './pipe-context.ts';
 
 const SECONDS_PER_HOUR = 3_600;
@@ -163,60 +162,5 @@ export class Problems {
     this.#previousWindow = windows === 1 ? this.#currentWindow : new Map();
     this.#currentWindow = new Map();
     this.#windowStartMs += windows * WINDOW_MS;
-  }
-}
-
-/** Events that an operator, or a program that bans addresses, should find in the log. */
-export type Report =
-  /**
-   * `account` is the ID, or null if no such account exists, because the typed text may have been a password.
-   * `failures` counts consecutive failures for this account and address.
-   */
-  | {
-      readonly kind: 'login-failed';
-      readonly address: string;
-      readonly account: string | null;
-      readonly failures: number;
-    }
-  | { readonly kind: 'connection-refused'; readonly address: string; readonly why: string };
-
-/** `unwritten` is the number of reports suppressed since the last one. */
-export type Reporter = (report: Report, unwritten: number) => void;
-
-/** Above this rate, reports are counted but not written, so that attackers cannot fill the disk. */
-const REPORTS_PER_SECOND = 20;
-
-/** Passes reports on, at a limited rate. */
-export class Reports {
-  readonly #reporter: Reporter;
-  #second = Number.NEGATIVE_INFINITY;
-  #written = 0;
-  #suppressed = 0;
-
-  constructor(reporter: Reporter) {
-    this.#reporter = reporter;
-  }
-
-  loginFailed({ address }: Connection, account: string | null, failures: number, nowMs: number): void {
-    this.#report({ kind: 'login-failed', address, account, failures }, nowMs);
-  }
-
-  connectionRefused(address: string, why: string, nowMs: number): void {
-    this.#report({ kind: 'connection-refused', address, why }, nowMs);
-  }
-
-  #report(report: Report, nowMs: number): void {
-    const second = Math.floor(nowMs / 1_000);
-    if (second !== this.#second) this.#written = 0;
-    this.#second = second;
-
-    if (this.#written >= REPORTS_PER_SECOND) {
-      this.#suppressed += 1;
-      return;
-    }
-
-    this.#written += 1;
-    this.#reporter(report, this.#suppressed);
-    this.#suppressed = 0;
   }
 }

@@ -9,7 +9,7 @@ import type { ClusterConfig } from '../../config/cluster-config.ts';
 import { LimitsSchema, AbuseLimitsSchema, TimingsSchema } from '../../config/limits-schema.ts';
 import type { NodeId, OrderedLog } from '../../base/ordered-log.ts';
 import type { FileService } from './files.ts';
-import type { Reporter } from './abuse-limits.ts';
+import type { Reporter } from './reports.ts';
 import type { ReachableNode } from './redirect.ts';
 import type { AccountMail } from '../mail/mail.ts';
 import type { RequestExceptions } from '../request-exceptions.ts';
@@ -77,7 +77,7 @@ export interface PipeContext {
   readonly mayPushTo?: (address: string, added: readonly string[]) => boolean;
   /** Called for each chat message that was submitted through this node, once it is applied. */
   readonly onMessage?: (id: MessageId) => void;
-  /** Called with reports of abuse, such as failed logins, for the node's log. */
+  /** Called with the events of the security log, such as logins. */
   readonly report?: Reporter;
   /** Gets the exceptions of requests. By default, they are only counted. */
   readonly exceptions?: RequestExceptions;

@@ -12,7 +12,8 @@ import { Writes } from './outbox.ts';
 import { PasswordRequests } from './passwords/passwords.ts';
 import type { PasswordAnswer, PasswordJobId, PipeContext, PipeListener, SocketId } from './pipe-context.ts';
 import { ChangeNotices, Pushes } from './pushes.ts';
-import { Problems, Reports, type Problem } from './abuse-limits.ts';
+import { Problems, type Problem } from './abuse-limits.ts';
+import { Reports } from './reports.ts';
 import { KnownNodes, Redirect, type ReachableNode } from './redirect.ts';
 import { RequestFlow, type Turn } from './request-flow.ts';
 import { RequestRunner } from './request-runner.ts';
@@ -412,11 +413,17 @@ export class PipeService implements LogListener<ChatResult> {
     this.reads.readFailed(id);
   }
 
-  incarnationBegan(_incarnation: Incarnation): void {
+  incarnationBegan(incarnation: Incarnation): void {
     // Connection numbers are not reset. The log numbers the commands that were submitted meanwhile.
     this.redirect.incarnation('began');
     this.pushes.incarnationBegan();
     this.nodeCommands.incarnationBegan();
+
+    const { views, node, clock } = this.context;
+    views.watchAccounts(node, {
+      incarnation,
+      onEvent: (event, number) => this.reports.accountEvent(event, this.#byNumber.get(number), clock.nowMs()),
+    });
   }
 
   /** The cluster has ended this node's incarnation, and forgotten its connections. Closes them all. */

@@ -7,10 +7,11 @@ import pino from 'pino';
 import { describe, expect, it } from 'vitest';
 import { writeIfRoom } from '../../../src/cli/node/node-log.ts';
 import { alignTable } from '../../../src/cli/output.ts';
-import { Alarms, PeerLog, reportTo } from '../../../src/node/monitoring/operator-log.ts';
+import { Alarms, PeerLog } from '../../../src/node/monitoring/operator-log.ts';
+import { reportTo } from '../../../src/node/monitoring/security-log.ts';
 import { RecentEvents } from '../../../src/node/monitoring/event-stream.ts';
 import { nodeId } from '../../../src/base/ordered-log.ts';
-import { Reports } from '../../../src/transport/pipe/abuse-limits.ts';
+import { Reports } from '../../../src/transport/pipe/reports.ts';
 
 interface Line {
   readonly level: number;

@@ -304,6 +304,7 @@ describe('login-failed report', () => {
 
     const failed = { kind: 'login-failed', address: '192.0.2.7', failures: 1 };
     expect(reports).toEqual([
+      expect.objectContaining({ kind: 'login', via: 'sign-up' }),
       { ...failed, account: null },
       { ...failed, account: null },
       { ...failed, account: 'ann123' },
@@ -320,6 +321,6 @@ describe('login-failed report', () => {
     chat.n2.log.run();
     chat.settle();
     expect(ann.read()).toEqual(['user : ann is now logged in']);
-    expect(reports).toEqual([]);
+    expect(reports).toMatchObject([{ kind: 'login' }, { kind: 'login' }]);
   });
 });

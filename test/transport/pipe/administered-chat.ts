@@ -2,6 +2,7 @@ import type { OperatorCommand } from '../../../src/chat/operator/index.ts';
 import type { ChatResult } from '../../../src/chat/state/result.ts';
 import { RULES, type Rules } from '../../../src/chat/versions.ts';
 import { AccountMail, type Email, type MailParts } from '../../../src/transport/mail/mail.ts';
+import type { Reporter } from '../../../src/transport/pipe/reports.ts';
 import { PipeHarness } from './pipe-harness.ts';
 
 export const APP_PASSWORD = 'a-code-that-nobody-can-guess';
@@ -17,7 +18,7 @@ export class AdministeredChat {
   readonly accountMail: AccountMail;
   readonly #connections = new Map<string, ReturnType<PipeHarness['connect']>>();
 
-  constructor(names: readonly string[], rules: readonly Rules[] = RULES) {
+  constructor(names: readonly string[], rules: readonly Rules[] = RULES, report?: Reporter) {
     this.accountMail = this.newAccountMail();
 
     const sso = {
@@ -30,7 +31,7 @@ export class AdministeredChat {
     };
 
     const extras = { accountMail: this.accountMail, sso };
-    this.harness = new PipeHarness({ freeGuesses: Infinity }, {}, rules, undefined, undefined, extras);
+    this.harness = new PipeHarness({ freeGuesses: Infinity }, {}, rules, report, undefined, extras);
     for (const name of names) this.open(name, `1|${name}|secret`);
   }
 

@@ -15,7 +15,7 @@ import {
   type PipeOutput,
   type SocketId,
 } from '../../../src/transport/pipe/pipe-context.ts';
-import type { Report } from '../../../src/transport/pipe/abuse-limits.ts';
+import type { Reporter } from '../../../src/transport/pipe/reports.ts';
 import type { ReachableNode } from '../../../src/transport/pipe/redirect.ts';
 import { PipeService } from '../../../src/transport/pipe/pipe-service.ts';
 import { LocalCluster, type LocalLog } from '../../support/local-log.ts';
@@ -131,7 +131,7 @@ export class HarnessNode {
       options,
       output: this.output,
       clock: { nowMs: () => harness.nowMs, wallTimeMs: () => WALL_TIME_MS },
-      report: (report) => harness.report(report),
+      report: (report, unwritten) => harness.report(report, unwritten),
       ...harness.externalServices,
     });
     this.log.attach(this.service, incarnation);
@@ -295,8 +295,8 @@ export class PipeHarness {
   readonly stuck = new Set<SocketId>();
   /** Sockets whose bytes the kernel accepts, but never delivers. */
   readonly unreachable = new Set<SocketId>();
-  /** Receives reports of abuse, such as failed logins. */
-  readonly report: (report: Report) => void;
+  /** Receives the events of the security log. */
+  readonly report: Reporter;
   readonly configured: readonly ReachableNode[];
   /** Stand-ins for external services. */
   readonly externalServices: Pick<PipeContext, 'sso' | 'accountMail' | 'mayPushTo' | 'files'>;
@@ -312,7 +312,7 @@ export class PipeHarness {
     options: Partial<PipeOptions> = {},
     limits: Partial<ChatLimits> = {},
     rules: readonly Rules[] = RULES,
-    report: (report: Report) => void = () => undefined,
+    report: Reporter = () => undefined,
     configured: readonly ReachableNode[] = [],
     externalServices: Pick<PipeContext, 'sso' | 'accountMail' | 'mayPushTo' | 'files'> = {},
     cold?: ColdStore,

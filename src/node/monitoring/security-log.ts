@@ -1,0 +1,49 @@
+/* The lines that a node logs about logins, changes of accounts, and refused connections. */
+
+import type { Logger } from 'pino';
+import { idOfName } from '../../chat/text/account-ids.ts';
+import { quoteInput } from '../../chat/text/visible-text.ts';
+import type { AccountEvent } from '../../chat/views/chat-views.ts';
+import type { Reporter } from '../../transport/pipe/reports.ts';
+
+const SENTENCES: Readonly<Record<AccountEvent['kind'], (name: string) => string>> = {
+  login: (name) => `${name} logged in`,
+  'password-changed': (name) => `the password of ${name} was changed`,
+  'password-removed': (name) => `the password of ${name} was removed`,
+  'email-changed': (name) => `the email address of ${name} was changed`,
+  'email-removed': (name) => `the email address of ${name} was removed`,
+  'account-deleted': (name) => `the account ${name} was deleted`,
+};
+
+/**
+ * Logs each report in one line. Tools that ban addresses can use the fields
+ * `event` and `address`. The field `unwritten` counts the reports that were suppressed before this one.
+ */
+export const reportTo =
+  (logger: Logger): Reporter =>
+  (report, suppressedCount) => {
+    const extraFields = suppressedCount === 0 ? {} : { unwritten: suppressedCount };
+
+    switch (report.kind) {
+      case 'login-failed': {
+        const { kind: event, address, failures } = report;
+        const account = report.account === null ? null : quoteInput(report.account);
+        logger.warn(
+          { event, address, account, failures, ...extraFields },
+          `a login as ${account ?? 'an unknown account'} from ${address} failed`,
+        );
+        return;
+      }
+      case 'connection-refused': {
+        const { kind: event, address, why } = report;
+        logger.warn({ event, address, ...extraFields }, `a connection from ${address} was refused: ${why}`);
+        return;
+      }
+      default: {
+        const { kind: event, address, name, via, operator, isIrc } = report;
+        // `account` is the ID, as for a failed login, so that one search finds both.
+        const fields = { event, address: address ?? undefined, account: idOfName(name), via, operator };
+        logger.info({ ...fields, ...(isIrc && { irc: true }), ...extraFields }, SENTENCES[event](name));
+      }
+    }
+  };
