@@ -6,6 +6,7 @@ import { build } from 'esbuild';
 const BUILD_INPUTS = [
   'bin/build.js',
   'bin/build/bundle.js',
+  'bin/build/common-passwords.js',
   'bin/build/declare.js',
   'bin/build/emoji.js',
   'bin/build/web.js',

@@ -225,7 +225,7 @@ describe('chat page in Chromium (needs Chromium)', () => {
 
   it('signs a second tab in to the same account without the password', async () => {
     const gina = await Person.open(cluster, 'n1', 'gina', browser);
-    await gina.createAccount('secret');
+    await gina.createAccount('plum-harbour-7');
     const second = await Person.open(cluster, 'n1', 'gina', gina.page.context());
     await second.page.getByRole('navigation').waitFor();
     for (const tab of [gina, second]) await tab.openConversation('gina');
@@ -306,28 +306,28 @@ describe('chat page in Chromium (needs Chromium)', () => {
 
   it("prompts for a new password after an operator's reset, and shows the reason for a ban", async () => {
     const jan = await Person.open(cluster, 'n1', 'jan', browser);
-    await jan.createAccount('forgotten');
+    await jan.createAccount('long forgotten');
 
     const [oneTimePassword = ''] = /\w{4}-\w{4}-\w{4}/.exec(await adminRequest('/people/jan/password')) ?? [];
     await jan.page.getByText('An operator has signed you out.').waitFor();
 
     await jan.page.getByLabel('Password').fill(oneTimePassword);
     await jan.page.getByRole('button', { name: 'Sign in' }).last().click();
-    await jan.page.getByLabel('New password').fill('my|own');
+    await jan.page.getByLabel('New password').fill('my|very own');
     await jan.page.getByRole('button', { name: 'Save and sign in' }).click();
 
     // The new password works as the current one, although it contains the protocol's field separator.
     await jan.openSettings('Account');
     await jan.page.getByText('Change your password').click();
-    await jan.page.getByLabel('Current password').fill('my|own');
-    await jan.page.getByLabel('New password').fill('newer');
+    await jan.page.getByLabel('Current password').first().fill('my|very own');
+    await jan.page.getByLabel('New password').fill('a newer one');
     await jan.page.getByRole('button', { name: 'Change password' }).click();
     const outcome = jan.page.locator('.passwords [role=status]').filter({ hasText: /./ });
     expect(await outcome.innerText()).toContain('Your password was changed.');
 
     await adminRequest('/people/jan/ban', { reason: 'Too many jokes' });
     await jan.page.getByText('An operator has signed you out.').waitFor();
-    await jan.page.getByLabel('Password').fill('newer');
+    await jan.page.getByLabel('Password').fill('a newer one');
     await jan.page.getByRole('button', { name: 'Sign in' }).last().click();
     await jan.page.getByText('This account is deactivated. Too many jokes').waitFor();
     expect(jan.errors).toEqual([]);

@@ -206,6 +206,7 @@ describe('single sign-on and password reset in the browser', () => {
     await openAccount(bobsPage);
     await bobsPage.getByText('Email address').first().click();
     await bobsPage.getByLabel('Email address').fill('bob@example.com');
+    await bobsPage.getByLabel('Current password').filter({ visible: true }).fill('forgotten');
     await button('Save', bobsPage).click();
     await bobsPage.getByText('Open the link that was sent to bob@example.com').waitFor();
     const confirmationPage = await bobsPage.context().newPage();
@@ -227,6 +228,9 @@ describe('single sign-on and password reset in the browser', () => {
 
     // Open the link in a browser where another user is signed in.
     await page.goto(link);
+    await page.getByLabel('New password').fill('password1');
+    await button('Save and sign in').click();
+    await page.getByText('This password is too easy to guess.').waitFor();
     await page.getByLabel('New password').fill('a new one');
     await button('Save and sign in').click();
     await page.getByRole('button', { name: /^Your account.*bob/ }).waitFor();
@@ -252,5 +256,18 @@ describe('single sign-on and password reset in the browser', () => {
     await openAccount();
     await page.getByText('Change your password').click();
     await page.getByText('a new password won’t work either').waitFor();
+  });
+
+  it('changes the email address without a password under required single sign-on', async () => {
+    await page.getByText('Email address').first().click();
+    await page.getByLabel('Email address').fill('robert@example.com');
+    await button('Save').click();
+    await page.getByText('Open the link that was sent to robert@example.com').waitFor();
+  });
+
+  it('focuses the sign-in card after a failed single sign-on', async () => {
+    const other = await (await browser.newContext()).newPage();
+    await other.goto(`${site}/#entry=not.valid`);
+    await other.locator('.sign-in .card :focus').waitFor();
   });
 });

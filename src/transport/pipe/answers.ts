@@ -26,7 +26,7 @@ import {
   type Pieces,
   type Reply,
 } from '../../chat/protocol/replies.ts';
-import { compilePattern, type NamePattern } from '../../chat/protocol/names-and-passwords.ts';
+import { compilePattern, type NamePattern } from '../../chat/protocol/typed-names.ts';
 import type { ConversationQuery } from '../../chat/protocol/requests.ts';
 import { refused } from '../../chat/state/result.ts';
 import { LIST_ALL_PREFIX, LIST_MATCHED_PREFIX } from '../../chat/text/read-replies.ts';

@@ -12,7 +12,7 @@ import {
   type Reply,
 } from '../../chat/protocol/replies.ts';
 import type { Request } from '../../chat/protocol/requests.ts';
-import { endsInServ, isService, looksOfficial } from '../../chat/protocol/names-and-passwords.ts';
+import { endsInServ, isService, looksOfficial } from '../../chat/protocol/typed-names.ts';
 import { lookKeys, looksAlike } from '../../chat/text/look-alikes.ts';
 import { ambiguityText, ambiguousName } from '../../chat/text/names.ts';
 import { inBrackets } from '../../chat/text/read-replies.ts';

@@ -6,7 +6,7 @@
  */
 
 import { createHash } from 'node:crypto';
-import { looksOfficial } from '../../chat/protocol/names-and-passwords.ts';
+import { looksOfficial } from '../../chat/protocol/typed-names.ts';
 import { type Provider } from '../../chat/state/login-and-mail.ts';
 import { asciiAddress, isMailAddress } from '../../chat/text/mail-addresses.ts';
 import { accountName, normalText, profileFault } from '../../chat/text/visible-text.ts';

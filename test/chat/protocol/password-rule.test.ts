@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { passwordFault } from '../../../src/chat/protocol/names-and-passwords.ts';
+import { passwordFault } from '../../../src/chat/text/weak-passwords.ts';
 
 describe('passwordFault', () => {
   it.each([

@@ -9,7 +9,7 @@
 
 import { parseWhole } from '../../../base/whole-number.ts';
 import type { Pausing } from '../../../base/cold-store.ts';
-import { isService } from '../../../chat/protocol/names-and-passwords.ts';
+import { isService } from '../../../chat/protocol/typed-names.ts';
 import { escapeText } from '../../../chat/text/visible-text.ts';
 import { awayText, profileOf, conversationLines } from '../conversation-lines.ts';
 import { timeTag } from '../irc-context.ts';

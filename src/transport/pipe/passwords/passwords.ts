@@ -23,7 +23,7 @@ import {
   type Reply,
   type ShortResult,
 } from '../../../chat/protocol/replies.ts';
-import { passwordFault } from '../../../chat/protocol/names-and-passwords.ts';
+import { passwordFault } from '../../../chat/text/weak-passwords.ts';
 import { refused, type Refusal } from '../../../chat/state/result.ts';
 import { idOfName, nameOfId } from '../../../chat/text/account-ids.ts';
 import type { CredentialView } from '../../../chat/views/chat-views.ts';

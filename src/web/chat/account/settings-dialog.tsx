@@ -20,6 +20,7 @@ import { chooseTheme, chosenTheme, type Theme } from '../session/theme.ts';
 import { ConfirmButton, Sections, type Section } from '../ui/dialog-parts.tsx';
 import { Avatar, Dialog, Problem, InputField } from '../ui/elements.tsx';
 import { LoginSettings } from './account-settings.tsx';
+import { DeleteAccount } from './delete-account.tsx';
 import { PictureSettings } from './picture-settings.tsx';
 import { ProfileForm } from './profile-form.tsx';
 import { QuietHoursSettings, expiryText } from './schedules.tsx';
@@ -153,6 +154,7 @@ function AccountSettings({ state, session, drafts, onSignOut }: AccountSettingsP
   return (
     <>
       <LoginSettings state={state} session={session} />
+      <DeleteAccount state={state} session={session} onDeleted={onSignOut} />
       <h3>{say('servers')}</h3>
       <p class="soft">
         {connection.kind === 'connected'

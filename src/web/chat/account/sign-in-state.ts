@@ -16,6 +16,7 @@ import { completeSsoLogin } from '../session/sso-login.ts';
 import { useStore } from '../session/store.ts';
 import type { Tab } from '../session/tab.ts';
 import { confirmAddress } from './address-reminder.tsx';
+import { refuseWeakPassword } from './new-password.ts';
 
 /**
  * The form that the card shows.
@@ -85,7 +86,9 @@ export function useSignIn(tab: Tab): SignInState {
   const type = (change: Partial<Typed>): void => setTyped((now) => ({ ...now, ...change }));
 
   const [isBusy, setIsBusy] = useState(false);
-  const isSlow = useHasLastedLong(isBusy);
+  // A slow request can be aborted, but none is sent while the page still checks a new password.
+  const [isChecking, setIsChecking] = useState(false);
+  const isSlow = useHasLastedLong(isBusy && !isChecking);
   const [problem, setProblem] = useState('');
 
   const [registration, setRegistration] = useState(() => asRegistration(pageSetting('registration')));
@@ -157,6 +160,15 @@ export function useSignIn(tab: Tab): SignInState {
     return outcome;
   };
 
+  const checkNewPassword = async (): Promise<SignInOutcome | null> => {
+    if (mode === 'reset-password') return refuseWeakPassword(typed.newPassword, reset?.name ?? '');
+    if (mode === 'replace-password') return refuseWeakPassword(typed.newPassword, parsedName.account);
+
+    // The node decides whether a new account may have no password.
+    const setsPassword = mode === 'create' && typed.password !== '';
+    return setsPassword ? refuseWeakPassword(typed.password, newName.account) : null;
+  };
+
   /** To set a new password while signing in, the password that is sent is `OLD|NEW` or `RESET_TOKEN|NEW`. */
   const sendForm = (): Promise<SignInOutcome> => {
     const { password, newPassword } = typed;
@@ -166,10 +178,18 @@ export function useSignIn(tab: Tab): SignInState {
     if (mode === 'replace-password') return session.signIn(parsedName.account, `${password}|${newPassword}`);
     return session.signIn(parsedName.account, password);
   };
+
+  const checkAndSend = async (): Promise<SignInOutcome> => {
+    setIsChecking(true);
+    const refusal = await checkNewPassword();
+    setIsChecking(false);
+    return refusal ?? sendForm();
+  };
+
   const submit = (event: Event): void => {
     event.preventDefault();
     const nameProblem = mode === 'reset-password' ? null : problemWithName(typed.name, newName.account);
-    if (nameProblem === null) void attempt(sendForm);
+    if (nameProblem === null) void attempt(checkAndSend);
     else setProblem(nameProblem);
   };
 

@@ -131,10 +131,11 @@ async function fetchNodes(): Promise<void> {
 export async function fetchJsonFromAnyNode(
   address: string,
   isWanted: (found: unknown) => boolean = () => true,
+  timeoutMs: number = TIMEOUT_MS,
 ): Promise<unknown> {
   for (const url of new Set([location.origin, ...siteNodes().map((node) => node.url)])) {
     try {
-      const response = await fetch(url + address, { signal: AbortSignal.timeout(TIMEOUT_MS) });
+      const response = await fetch(url + address, { signal: AbortSignal.timeout(timeoutMs) });
       const found: unknown = response.ok ? await response.json() : null;
       if (found !== null && isWanted(found)) return found;
     } catch {

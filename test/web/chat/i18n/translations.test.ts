@@ -7,7 +7,7 @@
 import { readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it, vi } from 'vitest';
-import { passwordFault } from '../../../../src/chat/protocol/names-and-passwords.ts';
+import { passwordFault } from '../../../../src/chat/text/weak-passwords.ts';
 import { invalidReply } from '../../../../src/chat/protocol/replies.ts';
 import { REFUSALS, refusalText } from '../../../../src/chat/text/refusals.ts';
 import { refusalSentence } from '../../../../src/web/chat/model/conversation.ts';

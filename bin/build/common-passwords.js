@@ -1,0 +1,22 @@
+import { createHash } from 'node:crypto';
+import { createRequire } from 'node:module';
+
+const require = createRequire(import.meta.url);
+
+/** The page refuses shorter passwords without the list. */
+export const MIN_PASSWORD_LENGTH = 8;
+
+/** Builds the list that `src/web/chat/account/new-password.ts` reads. Sorted, it compresses better. */
+export function commonPasswordsFile() {
+  const passwords = require('@zxcvbn-ts/language-common/src/passwords.json')
+    .filter((password) => password.length >= MIN_PASSWORD_LENGTH)
+    .map((password) => password.toLowerCase());
+
+  const bytes = Buffer.from(JSON.stringify(passwords.toSorted()));
+  return {
+    name: `common-passwords-${createHash('sha256').update(bytes).digest('hex').slice(0, 8)}.json`,
+    bytes,
+    /** The file that the data came from. Its package's notice must be shipped. */
+    source: 'node_modules/@zxcvbn-ts/language-common/src/passwords.json',
+  };
+}
