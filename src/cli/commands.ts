@@ -450,9 +450,13 @@ function addKeysCommands(program: Command, finish: Finish): void {
     .description("revoke an operator's key")
     .argument('<name>', "the operator's name")
     .option(...CONFIG_OPTION)
-    .action(async (name: string, options: SecretOptions) =>
-      finish(loadKeysModule().then(({ revokeKey }) => revokeKey(name, options))),
-    );
+    .option('--everywhere', 'copy the secret file with ssh, and fail while any node may accept the key')
+    .action(async (name: string, options: SecretOptions & { readonly everywhere?: true }) => {
+      const revoke = options.everywhere
+        ? (await import('./admin/revoke-everywhere.ts')).revokeEverywhere
+        : (await loadKeysModule()).revokeKey;
+      return finish(revoke(name, options));
+    });
 }
 
 function ownVersion(): string {

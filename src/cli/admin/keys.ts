@@ -62,7 +62,7 @@ export async function addKey(name: string, options: SecretOptions): Promise<numb
   const { config, keys } = local;
   if (keys.operators.some((operator) => operator.name === name))
     throw new CliError(
-      `${name} already has a key. To replace it, revoke it first: npx --no conclave keys revoke ${name}`,
+      `${name} already has a key. To replace it, revoke it first: npx --no conclave keys revoke ${name} --everywhere`,
     );
 
   // The key is derived from the newest secret and this record, so the secret file needs only the record.
@@ -89,12 +89,14 @@ export async function addKey(name: string, options: SecretOptions): Promise<numb
   return EXIT.ok;
 }
 
+export const noSuchKey = (name: string): CliError =>
+  new CliError(`${name} has no key. To list the keys: npx --no conclave keys`);
+
 /** `conclave keys revoke NAME`: removes the operator's key from the secret file. */
 export async function revokeKey(name: string, options: SecretOptions): Promise<number> {
   const local = loadLocalKeys(options.config);
   const others = local.keys.operators.filter((operator) => operator.name !== name);
-  if (others.length === local.keys.operators.length)
-    throw new CliError(`${name} has no key. To list the keys: npx --no conclave keys`);
+  if (others.length === local.keys.operators.length) throw noSuchKey(name);
 
   const addresses = await memberAddresses(local.config);
   saveOperators(local, addresses, others, `Revoked ${name}'s key on this machine.`);
@@ -369,7 +371,7 @@ const isDirectlyIn = (folder: string, file: string): boolean => existsSync(file)
  * Loads the configuration and its secret file.
  * @throws {CliError} if the cluster has no secret, {ConfigError} if its file cannot be used.
  */
-function loadLocalKeys(option: string | undefined): LocalKeys {
+export function loadLocalKeys(option: string | undefined): LocalKeys {
   const config = loadLocalConfig(option);
   const { secretFile = null } = config;
   if (secretFile === null)
@@ -389,7 +391,7 @@ const UNKNOWN_ADDRESS = { host: '', port: 0 } as const;
  * Returns the members' addresses. It prefers the running cluster's list, because the configuration may list a
  * replaced machine. Call it before changing the secret file, from which the query takes its credentials.
  */
-async function memberAddresses(config: ClusterConfig): Promise<readonly MemberAddresses[]> {
+export async function memberAddresses(config: ClusterConfig): Promise<readonly MemberAddresses[]> {
   const { members } = await queryCluster({ config: config.file });
   if (members.length === 0) return config.nodes;
   return members.flatMap(({ id, ...member }) => {

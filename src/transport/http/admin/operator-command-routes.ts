@@ -179,7 +179,7 @@ class CommandCall {
 }
 
 const revokeKeyAdvice = (key: string): string =>
-  `\nThe operator key ${key} still works. If it is this user's, run on a machine of the cluster: npx --no conclave keys revoke ${key}`;
+  `\nThe operator key ${key} still works. If it is this user's, run on a machine of the cluster: npx --no conclave keys revoke ${key} --everywhere`;
 
 /**
  * Returns the hash of a password, invitation code or webhook code, which is all that the cluster stores.
