@@ -74,8 +74,35 @@ export async function restartCommand(
 
   const hasStarted = await systemctl('restart', unit);
   await returnPermit(id, cluster);
-  if (!hasStarted) printError(`conclave: ${id} did not restart. ${failureOf(unit)}`);
-  return hasStarted ? EXIT.ok : EXIT.failed;
+  if (!hasStarted) {
+    printError(`conclave: ${id} did not restart. ${failureOf(unit)}`);
+    return EXIT.failed;
+  }
+
+  // systemd also reports success for a node that has given up waiting for the others.
+  const warning = notVotingWarning(id, await cluster.queryNodes());
+  if (warning !== null) printError(`warning: ${warning}`);
+  return EXIT.ok;
+}
+
+/** Returns a warning if the restarted node does not count toward the majority; otherwise null. */
+export function notVotingWarning(id: string, answers: readonly NodeAnswer[]): string | null {
+  const reason = notVotingReason(answers.find(({ node }) => node === id));
+  if (reason === null) return null;
+  return `${id} has restarted, but does not vote yet, because ${reason}. Do not stop another machine until it does. To check: npx --no conclave status`;
+}
+
+function notVotingReason(answer: NodeAnswer | undefined): string | null {
+  if (answer?.kind !== 'up') return 'it does not respond';
+
+  const { node, standing, leader, incarnation, members, diskFull } = answer.status;
+  if (standing === 'starting') return 'it has not joined a cluster';
+  if (leader === null) return 'it knows no leader';
+  if (diskFull) return 'its disk is full';
+
+  // A node gets its incarnation when it has applied the log up to its own start.
+  const isVoter = members.some(({ id, role }) => id === node && role === 'voter');
+  return standing === 'voting' && isVoter && incarnation !== null ? null : 'it has not caught up';
 }
 
 /**

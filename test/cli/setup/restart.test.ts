@@ -7,7 +7,12 @@ import { afterEach, describe, expect, it, vi } from 'vitest';
 import { nodeId } from '../../../src/base/ordered-log.ts';
 import type { NodeAnswer } from '../../../src/cli/api/query-node.ts';
 import { MAX_INDEX_WAIT_MS } from '../../../src/cli/setup/index-wait.ts';
-import { tryGetRestartPermit, waitForPermit, type RestartCluster } from '../../../src/cli/setup/restart.ts';
+import {
+  notVotingWarning,
+  tryGetRestartPermit,
+  waitForPermit,
+  type RestartCluster,
+} from '../../../src/cli/setup/restart.ts';
 import { DO_NOT_RESTART } from '../../../src/node/settings/start-check.ts';
 import { buildHttpApp } from '../../../src/transport/http/http-server.ts';
 import type { HistoryStatus, NodeStatus } from '../../../src/status/node-status.ts';
@@ -300,5 +305,22 @@ describe('conclave restart and the index of Activity', () => {
     cluster.down.add('n2');
     cluster.changes.set('n3', lacking(900_000));
     expect(await cluster.requestPermit('n2')).toBeNull();
+  });
+});
+
+describe('the check after a restart', () => {
+  it.each<[Partial<NodeStatus>, string]>([
+    [{ standing: 'starting' }, 'has not joined'],
+    [{ standing: 'recovering' }, 'has not caught up'],
+    [{ incarnation: null }, 'has not caught up'],
+    [{ leader: null }, 'knows no leader'],
+    [{ diskFull: true }, 'disk is full'],
+  ])('warns of a node with %o, and not of the others', async (change, reason) => {
+    const cluster = new FakeCluster();
+    cluster.changes.set('n2', change);
+    const answers = await cluster.queryNodes();
+
+    expect(notVotingWarning('n2', answers)).toContain(reason);
+    expect(notVotingWarning('n3', answers)).toBeNull();
   });
 });
