@@ -20,6 +20,8 @@ import type { NodeCommands } from '../transport/pipe/submissions.ts';
 
 /** The retry interval. Retries are likely, because a new cluster has only just elected its first leader. */
 const RETRY_MS = 200;
+/** An upgrade that takes longer is held up by a node that is down or outdated, and needs an operator. */
+const EXPECTED_WITHIN_MS = 30_000;
 
 export interface InitialUpgradeParts {
   readonly node: Pick<ClusterNode<unknown>, 'core' | 'administer' | 'status'>;
@@ -39,6 +41,8 @@ export class InitialUpgrade {
   /** Infinity while a step is in progress. */
   #nextStepAtMs = 0;
   #isFirstStart = false;
+  /** The time of the first poll that found a note. */
+  #beganAtMs: number | null = null;
 
   constructor(parts: InitialUpgradeParts) {
     this.#parts = parts;
@@ -57,9 +61,15 @@ export class InitialUpgrade {
     });
   }
 
+  /** Whether steps remain, and can be expected at any moment. */
+  isUnderWay(nowMs: number): boolean {
+    return this.#note !== null && nowMs - (this.#beganAtMs ?? nowMs) < EXPECTED_WITHIN_MS;
+  }
+
   /** Call this whenever the node is active. */
   poll(nowMs: number): void {
     if (this.#note === null || nowMs < this.#nextStepAtMs) return;
+    this.#beganAtMs ??= nowMs;
     const { node } = this.#parts;
 
     // Until a restarted node has caught up, which sets `incarnation`, it may miss steps that are long done.

@@ -366,6 +366,14 @@ export class Replication {
     return incarnation !== null && standing === 'voting';
   }
 
+  /** Whether this node may be on older rules only because it, or its cluster, has just started. */
+  get isStarting(): boolean {
+    if (this.#initialUpgrade.isUnderWay(performance.now())) return true;
+
+    const hasOlderRules = this.machine.rulesVersion < this.#parts.release.rules.length;
+    return hasOlderRules && this.node.status().incarnation === null;
+  }
+
   /** Starts the ticks. */
   begin(): void {
     const { tickMs } = this.#parts.settings.inForce.timings;

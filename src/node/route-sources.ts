@@ -50,6 +50,7 @@ export function adminSource(parts: NodeParts, folder: RaftFolder, backupNotes: B
     administer: (request, done) => replication.membershipChanges.administer(request, done),
     // The recent inputs of this node's Raft core, for `conclave replay`.
     recording: () => node.recording,
+    isStarting: () => replication.isStarting,
     replayPage: () => replayPage(config),
     httpAddressOf: (id) => httpAddressOf(id, node.status().members, config),
 

@@ -6,6 +6,7 @@
  * change.
  */
 
+import { ownHeap } from './settings/heap.ts';
 import { randomBytes } from 'node:crypto';
 import { formatAddress, type Address } from '../config/address.ts';
 import { Certificate } from '../secrets/certificate.ts';
@@ -192,6 +193,8 @@ function statusSourceOf(
       nightlyBackup: parts.nightlyReports.report,
       folderIsMountPoint: parts.folderIsMountPoint,
       files: files.status,
+      heap: ownHeap(config),
+      isStarting: replication.isStarting,
       postponedRemovals: replication.membershipChanges.postponedRemovals,
       history: replication.history.status,
     }),

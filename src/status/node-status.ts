@@ -128,6 +128,10 @@ export interface NodeStatus {
   /** Whether a disk is mounted at the node's own folder, where `restore` and `recover` cannot work. */
   readonly folderIsMountPoint?: boolean;
   readonly files?: FilesStatus;
+  /** The process's heap limit, and the largest chat that fits into it. */
+  readonly heap?: { readonly limitBytes: number; readonly maxChatBytes: number };
+  /** Whether `versions` may be about to rise by itself, because the node or its cluster has just started. */
+  readonly isStarting?: boolean;
   /**
    * On the leader, the members that stay until their files are copied. Releases before 0.7.1 omit this, and
    * do not wait for files.

@@ -21,7 +21,7 @@ import {
 import { queryCluster, type ClusterAnswers, type ClusterOptions } from '../api/query-cluster.ts';
 import { checkedNodeId } from '../node/preflight.ts';
 import { CliError, EXIT, printError, printLines } from '../output.ts';
-import { requireRoomFor, requireSafeRemoval } from './membership-checks.ts';
+import { checkHeapOf, requireRoomFor, requireSafeRemoval } from './membership-checks.ts';
 import {
   Progress,
   admissionSummary,
@@ -164,7 +164,7 @@ class Target {
     return sendToCluster(this.cluster, request, this.#credentials);
   }
 
-  /** @throws {CliError} if the node to add runs with the data of another cluster. */
+  /** @throws {CliError} if the node to add runs with the data of another cluster, or cannot hold the chat. */
   async checkNewNode({ id, peer, http }: NewNodeBody): Promise<'running' | 'not-running'> {
     // The leader explains an invalid address.
     const address = parseAddress(http);
@@ -175,6 +175,8 @@ class Target {
     const status = await statusAt({ host, port: address.port }, this.#credentials);
     if (status?.node !== id) return 'not-running';
     if (isForeign(status, this.clusterId)) throw foreignNodeError(id);
+
+    checkHeapOf(status, this.cluster);
     return 'running';
   }
 }

@@ -5,12 +5,13 @@
 
 import { joinWithAnd } from '../../base/join-with-and.ts';
 import { TOO_MANY_NODES, growsTooLarge } from '../../config/cluster-size.ts';
+import { smallHeapWarning } from '../../node/settings/heap.ts';
 import { lastCopyWarning } from '../../status/file-copies.ts';
 import type { MemberStatus, NodeStatus } from '../../status/node-status.ts';
 import { runningNodes } from '../api/one-cluster.ts';
 import type { ClusterAnswers } from '../api/query-cluster.ts';
 import { judgeCluster } from '../diagnose/cluster-health.ts';
-import { CliError } from '../output.ts';
+import { CliError, printError } from '../output.ts';
 
 /** @throws {CliError} if the new node would make the cluster too large. */
 export function requireRoomFor(members: readonly MemberStatus[], id: string, replaces?: string): void {
@@ -21,6 +22,26 @@ export function requireRoomFor(members: readonly MemberStatus[], id: string, rep
 
   if (growsTooLarge(members, [...members, { id, replaces: replaces ?? null }]))
     throw new CliError(TOO_MANY_NODES);
+}
+
+/**
+ * Prints a warning if the chat may outgrow the heap of a new node.
+ * @throws {CliError} if the chat is already larger than that whole heap, and the node is no member yet.
+ */
+export function checkHeapOf({ node, heap }: NodeStatus, cluster: ClusterAnswers): void {
+  const [newest] = runningNodes(cluster).toSorted((a, b) => b.appliedIndex - a.appliedIndex);
+  if (heap === undefined || newest === undefined) return;
+
+  const { usedBytes, limitBytes } = newest.room;
+  const warning = smallHeapWarning(node, heap, limitBytes);
+  if (warning === null) return;
+
+  const isMember = cluster.members.some(({ id }) => id === node);
+  if (usedBytes > heap.limitBytes && !isMember)
+    throw new CliError(
+      `${node} was not added, because its heap is too small already: ${warning}, and restart it. Then run this again.`,
+    );
+  printError(`warning: ${warning}, and restart it.`);
 }
 
 /** The number of the chat's files that the node has. */

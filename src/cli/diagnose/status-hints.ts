@@ -163,8 +163,8 @@ export function upgradeHints(answers: readonly NodeAnswer[]): readonly string[] 
   const up = answers.flatMap((answer) => (answer.kind === 'up' ? [answer.status] : []));
 
   // Skip nodes whose start is not in the log yet (no `incarnation`), because they may not know the data
-  // format.
-  const started = up.filter(({ incarnation }) => incarnation !== null);
+  // format. A new cluster (`isStarting`) switches by itself.
+  const started = up.filter(({ incarnation, isStarting }) => incarnation !== null && isStarting !== true);
   if (started.length === 0) return [];
   const formatInUse = Math.max(...started.map(({ versions }) => versions.writes));
   const newestFormat = Math.max(...up.map(({ versions }) => versions.highestReadable));

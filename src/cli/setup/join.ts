@@ -16,7 +16,7 @@ import { MAX_NODES } from '../../config/cluster-size.ts';
 import { ConfigError, readText } from '../../config/config-error.ts';
 import { configFilePath, loadConfig, resolveConfig } from '../../config/load-config.ts';
 import { makeFolder, replaceFile } from '../../disk/durable-files.ts';
-import { requireRoomFor, requireSafeRemoval } from '../admin/membership-checks.ts';
+import { checkHeapOf, requireRoomFor, requireSafeRemoval } from '../admin/membership-checks.ts';
 import {
   admissionSummary,
   keepBothRunning,
@@ -219,7 +219,11 @@ async function addMember(node: NodeConfig, admission: Admission, options: JoinOp
   let lastError = '';
 
   for (let attempt = 1; ; attempt += 1) {
-    const { answers, members, credentials } = await healthyCluster(options, admission);
+    const cluster = await healthyCluster(options, admission);
+    const own = runningNodes(cluster).find((status) => status.node === id);
+    if (attempt === 1 && own !== undefined) checkHeapOf(own, cluster);
+
+    const { answers, members, credentials } = cluster;
     if (members.some((member) => member.id === id)) return '';
     if (attempt > MAX_ATTEMPTS)
       throw new CliError(`${id} has started, but was not added: ${lastError}\n${RESUME_ADVICE}`);

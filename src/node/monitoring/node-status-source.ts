@@ -4,6 +4,7 @@
  * returns one of them, or an empty list if all is well.
  */
 
+import { smallHeapWarning } from '../settings/heap.ts';
 import { allMeters } from '../../base/caches.ts';
 import { MIB } from '../../base/units.ts';
 import { limitChat } from '../../chat/commands/administration/limits.ts';
@@ -64,6 +65,8 @@ type HealthStatus = Required<
     | 'nightlyBackup'
     | 'folderIsMountPoint'
     | 'files'
+    | 'heap'
+    | 'isStarting'
     | 'postponedRemovals'
     | 'history'
   >
@@ -86,6 +89,7 @@ export function statusSource(parts: StatusParts): StatusSource {
 function statusOf(parts: StatusParts): NodeStatus {
   const raft = parts.raftStatus();
   const { accounts, messages } = parts.views.counts();
+  const health = parts.health?.();
 
   return {
     node: raft.node,
@@ -141,13 +145,13 @@ function statusOf(parts: StatusParts): NodeStatus {
     setAside: parts.folder.aside(),
     keys: parts.keys(),
     ...(parts.views.integrations()?.isPushDecided === false && { pushUndecided: true }),
-    ...parts.health?.(),
+    ...health,
     waitingSettings: parts.settings?.waiting ?? [],
-    alarms: warningsOf(parts, raft),
+    alarms: warningsOf(parts, raft, health?.heap),
   };
 }
 
-function warningsOf(parts: StatusParts, raft: NodeSnapshot): readonly string[] {
+function warningsOf(parts: StatusParts, raft: NodeSnapshot, heap: NodeStatus['heap']): readonly string[] {
   return [
     ...parts.alarms.list,
     ...asList(parts.membershipMonitor.ignoredLimits),
@@ -160,6 +164,7 @@ function warningsOf(parts: StatusParts, raft: NodeSnapshot): readonly string[] {
     ...raft.twins,
     ...fullDiskWarning(raft),
     ...memoryWarning(parts.views, raft),
+    ...asList(smallHeapWarning(raft.node, heap, parts.views.memoryUse().limitBytes)),
     ...suspensionWarning(parts.views),
     ...pauseWarning(parts),
     ...clockWarnings(parts.clock.errors, parts.clock.knownCount),

@@ -356,7 +356,10 @@ export class Registration {
 
   *#requireRooms(): Flow {
     if (this.#session.context.chat.conversations() === null)
-      yield* abort(this.#session, 'this cluster has no rooms yet; ask an operator to run conclave upgrade');
+      yield* abort(
+        this.#session,
+        'this cluster has no rooms yet; unless it has just started, ask an operator to run conclave upgrade',
+      );
   }
 
   #exists(account: string): boolean {

@@ -7,7 +7,9 @@
 
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { nodeId } from '../../../src/base/ordered-log.ts';
+import { MIB } from '../../../src/base/units.ts';
 import {
+  checkHeapOf,
   requireRoomFor,
   requireSafeRemoval,
   warningAboutLastCopy,
@@ -194,5 +196,25 @@ describe('Progress', () => {
 
     // The five minutes of copying do not count as time in which the node was down.
     expect(progress.report(down, 301_000)).toBeNull();
+  });
+});
+
+describe('the heap of a new node', () => {
+  const newNode = statusWith({ node: 'n4', heap: { limitBytes: 100 * MIB, maxChatBytes: 45 * MIB } });
+  const check = (usedMB: number, limitMB: number): void =>
+    checkHeapOf(newNode, clusterOf({ room: { usedBytes: usedMB * MIB, limitBytes: limitMB * MIB } }));
+
+  it('causes a warning only if the chat may outgrow it', () => {
+    const write = vi.spyOn(process.stderr, 'write').mockReturnValue(true);
+    onTestFinished(() => write.mockRestore());
+
+    check(1, 45);
+    expect(write).not.toHaveBeenCalled();
+    check(100, 200);
+    expect(write.mock.calls.join()).toContain('may use 200 MB, but n4 can hold only 45 MB');
+  });
+
+  it('is refused if the chat is already larger than all of it', () => {
+    expect(() => check(101, 200)).toThrow('n4 was not added');
   });
 });

@@ -32,6 +32,8 @@ type Caller =
 
 /** The operator name that is logged for a caller who has no key, but is on the node's own machine. */
 export const LOCAL_OPERATOR_NAME = 'this machine';
+/** The operator name of any other caller without a key. */
+export const NO_OPERATOR = 'nobody';
 
 const NEEDS_KEY =
   'This request needs an operator key. Use the conclave command. On a machine of the cluster, ' +
@@ -86,7 +88,7 @@ export class AdminGuard {
    */
   operatorName(request: FastifyRequest): string {
     const caller = this.#authorize(request, 'own-machine');
-    return caller.kind === 'operator' ? caller.name : 'nobody';
+    return caller.kind === 'operator' ? caller.name : NO_OPERATOR;
   }
 
   #authorize(request: FastifyRequest, who: Exclude<Admits, 'anyone'>): Caller {

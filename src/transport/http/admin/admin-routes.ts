@@ -29,7 +29,8 @@ import { addImportRoutes } from './import-routes.ts';
 import { addLimitsRoutes } from './limits-routes.ts';
 import { addMessageRoutes } from './message-routes.ts';
 import { addPeopleRoutes } from './people-routes.ts';
-import { addSettingsRoute } from './settings-routes.ts';
+import { addSettingsRoutes } from './settings-routes.ts';
+import { holdRequestsWhileStarting } from './starting-node.ts';
 import { addReplayRoutes } from './replay-routes.ts';
 import { markSubmitted, refuseOnException } from '../route-exceptions.ts';
 
@@ -39,8 +40,8 @@ import { markSubmitted, refuseOnException } from '../route-exceptions.ts';
  */
 export function addAdminRoutes(app: FastifyInstance, source: AdminSource): void {
   const requests = new AdminRequests(source);
+  holdRequestsWhileStarting(app, source);
 
-  app.get('/settings', admits('anyone'), () => source.settings());
   app.get('/recording', admits('operators'), (_request, reply) =>
     reply.type('application/json').send(source.recording() ?? 'null'),
   );
@@ -78,7 +79,7 @@ export function addAdminRoutes(app: FastifyInstance, source: AdminSource): void 
   );
 
   addLimitsRoutes(app, source);
-  if (source.sharedSettings !== undefined) addSettingsRoute(app, source);
+  addSettingsRoutes(app, source);
   addBackupRoute(app, source);
   addReplayRoutes(app, source);
   addPeopleRoutes(app, source.people, source);

@@ -28,6 +28,8 @@ export interface AdminSource {
   recording(): string | null;
   /** Renders the HTML page of `conclave replay`. Rejects with a message for the operator. */
   replayPage(): Promise<string>;
+  /** Whether the node has just started, and its version of the rules may be about to rise by itself. */
+  isStarting?(): boolean;
   /** The last lines that the node logged. */
   recentLog?(): readonly string[];
   /** `host:port` of a member's HTTP server; null if it is unknown. */

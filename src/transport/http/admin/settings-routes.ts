@@ -16,6 +16,7 @@ import type { AdminSource } from './admin-source.ts';
 import { send, type AdminReply } from './admin-replies.ts';
 import { admits } from './admin-guard.ts';
 import { PeopleRequests } from './people-requests.ts';
+import { waitWhile } from './starting-node.ts';
 import { refuseOnException } from '../route-exceptions.ts';
 
 const SettingsBody = z.record(z.string().max(100), z.unknown());
@@ -30,16 +31,49 @@ const TEAM_NAME_NEEDS_UPGRADE: AdminReply = {
   message: `${TEAM_NAME} needs version ${VERSION_WITH.teamName} of the chat rules. Once all nodes support it, run npx --no conclave upgrade.`,
 };
 
+const NOT_STORED_YET: AdminReply = {
+  code: 'refused',
+  message:
+    "The leader has not stored the cluster's settings yet. Try again in a moment. If that does not help, read the leader's log.",
+};
+
+/** Adds the routes that read and change settings. */
+export function addSettingsRoutes(app: FastifyInstance, source: AdminSource): void {
+  app.get<{ Querystring: { readonly shared?: unknown } }>(
+    '/settings',
+    admits('anyone'),
+    async (request, reply) => {
+      if (request.query.shared === undefined) return source.settings();
+
+      // With `?shared`, the caller has no use for an answer without the shared settings.
+      await waitWhile(request, () => source.isStarting?.() === true || awaitsFirstCopy(source));
+      const settings = source.settings();
+      return settings['shared'] === undefined ? send(reply, whyNotStored(source)) : settings;
+    },
+  );
+
+  if (source.sharedSettings !== undefined) addChangeRoute(app, source);
+}
+
+/** Whether the rules can store settings, but the leader has not yet copied them from its file to the log. */
+const awaitsFirstCopy = (source: AdminSource): boolean =>
+  source.sharedSettings?.().stored === null &&
+  (source.people.views()?.rules ?? 0) >= VERSION_WITH.sharedSettings;
+
+const whyNotStored = (source: AdminSource): AdminReply =>
+  awaitsFirstCopy(source) ? NOT_STORED_YET : UPGRADE_NEEDED;
+
 /**
  * Adds `POST /settings`, which atomically changes shared settings (those stored in the log for all nodes). A
  * value of null resets one. No shared setting restricts requests with an operator key, so an operator can
  * always undo a change.
  */
-export function addSettingsRoute(app: FastifyInstance, source: AdminSource): void {
+function addChangeRoute(app: FastifyInstance, source: AdminSource): void {
   app.post('/settings', admits('operators'), async (request, reply) => {
     refuseOnException(request);
+    await waitWhile(request, () => awaitsFirstCopy(source));
     const { stored = null, nodes = [] } = source.sharedSettings?.() ?? {};
-    if (stored === null) return send(reply, UPGRADE_NEEDED);
+    if (stored === null) return send(reply, whyNotStored(source));
 
     const changes = Object.entries(SettingsBody.safeParse(request.body).data ?? {});
     const error = errorIn(changes, nodes);
