@@ -177,7 +177,7 @@ export interface Spread {
 export interface FilesStatus {
   readonly count: number;
   readonly bytes: number;
-  /** Files that are not on the disk of this node. */
+  /** Files that are not on the disk of this node, or whose copy there is known to be damaged. */
   readonly missing: number;
   /** The limit for all files together. */
   readonly mostBytes?: number;
@@ -186,7 +186,7 @@ export interface FilesStatus {
    * and the following fields.
    */
   readonly overdue?: number;
-  /** Missing files that every other node has also reported as missing. */
+  /** Missing files of which no other node has an intact copy either. */
   readonly lost?: number;
   /** The files in `count` that were sent within the last minute. */
   readonly recent?: number;

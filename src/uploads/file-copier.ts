@@ -166,6 +166,8 @@ export class FileCopier {
 
   async #repair({ id, name }: ReferencedFile): Promise<void> {
     const { members, self, warn } = this.#options;
+    this.#keeper.markDamaged(id, Date.now());
+
     const withoutCopy: NodeId[] = [];
     for (const { id: from } of members()) {
       // It may have been deleted meanwhile.

@@ -4,7 +4,7 @@
  * lacks such a file fetches it from the others.
  *
  * A file is *referenced* if a message refers to it, *held* if it is complete on this node's disk, and
- * *missing* if it is referenced but not held.
+ * *missing* if it is referenced but not held. A copy that is known to be damaged is both held and missing.
  */
 
 import type { NodeId } from '../base/ordered-log.ts';
@@ -50,8 +50,6 @@ interface Retry {
 
 /** A missing file. It is requested in rounds, each of which tries every other node once. */
 interface MissingFile extends Retry {
-  /** How many nodes reported in this round that they lack the file. */
-  absent: number;
   /** The nodes that had no copy in this round, or a damaged one. */
   withoutCopy: readonly NodeId[];
 }
@@ -68,11 +66,11 @@ export type FetchFailure = 'absent' | 'damaged' | 'interrupted' | 'failed' | 'no
 
 /** Counts of the files that this node lacks. */
 export interface MissingCounts {
-  /** Files that messages refer to, and that are not on this disk. */
+  /** Files that messages refer to, and that are not on this disk or are damaged. */
   readonly missing: number;
   /** Missing files that were sent over a minute ago, and that another node may have. */
   readonly overdue: number;
-  /** Missing files that every other node lacks too. */
+  /** Missing files that no other node has intact either. */
   readonly lost: number;
   /** Files that were sent within the last minute, missing or not. */
   readonly recent: number;
@@ -88,6 +86,8 @@ const DISK_FULL_PAUSE_MS = 2_000;
 export const RECENT_MS = 60_000;
 /** The longest pause between two rounds of fetching a missing file. */
 const MAX_ROUND_PAUSE_MS = 60_000;
+/** The pause between attempts to replace a damaged copy. Each may download other damaged copies. */
+const REPAIR_PAUSE_MS = 300_000;
 /** How long a file without a message is kept, because its message may still come. */
 export const KEEP_UNREFERENCED_MS = DAY_MS;
 /** How long an upload can be attached to a message. Later, a node may have removed it. */
@@ -203,6 +203,16 @@ export class FileKeeper {
     this.#settleIfOnMajority(id);
   }
 
+  /** The copy on this disk is damaged. The caller tries to replace it now, and `tick` again later. */
+  markDamaged(id: string, nowMs: number): void {
+    if (!this.#missing.has(id))
+      this.#missing.set(id, { tries: 0, notBeforeMs: nowMs + MAX_ROUND_PAUSE_MS, withoutCopy: [] });
+  }
+
+  isDamaged(id: string): boolean {
+    return this.#held.has(id) && this.#missing.has(id);
+  }
+
   /** The file has disappeared from this disk. */
   removeHeld(id: string): void {
     this.#held.delete(id);
@@ -305,7 +315,6 @@ export class FileKeeper {
     const missingFile = this.#missing.get(id);
     if (missingFile === undefined) return;
     missingFile.tries += 1;
-    if (reason === 'absent') missingFile.absent += 1;
     if (from !== undefined && (reason === 'absent' || reason === 'damaged'))
       missingFile.withoutCopy = [...missingFile.withoutCopy, from];
 
@@ -320,7 +329,10 @@ export class FileKeeper {
   onNoIntactCopy(id: string, nodes: readonly NodeId[]): void {
     // The members are unknown until the first `setMembers`.
     if (this.#members.length === 0 || !this.#referenced.has(id)) return;
-    if (this.#otherMembers.every((member) => nodes.includes(member.id))) this.#beyondRepair.add(id);
+    if (!this.#otherMembers.every((member) => nodes.includes(member.id))) return;
+
+    this.#beyondRepair.add(id);
+    if (this.#missing.has(id)) this.#lost.add(id);
   }
 
   /**
@@ -333,16 +345,15 @@ export class FileKeeper {
 
   /** Ends a round in which no node provided the file, and schedules the next. */
   #endRound(id: string, missingFile: MissingFile, nodesPerRound: number, nowMs: number): void {
-    // The file is lost only if every node said that it lacks it. One that failed to answer may have it.
-    if (missingFile.absent >= nodesPerRound) this.#lost.add(id);
-    else this.#lost.delete(id);
+    // The file stays lost only if every node has answered again. One that has not may have it.
+    this.#lost.delete(id);
     this.onNoIntactCopy(id, missingFile.withoutCopy);
-    missingFile.absent = 0;
     missingFile.withoutCopy = [];
 
     // The pause is half a second after the first round, and doubles with each further one.
     const rounds = missingFile.tries / nodesPerRound;
-    missingFile.notBeforeMs = nowMs + Math.min(MAX_ROUND_PAUSE_MS, 250 * 2 ** Math.min(rounds, 10));
+    const pauseMs = Math.min(MAX_ROUND_PAUSE_MS, 250 * 2 ** Math.min(rounds, 10));
+    missingFile.notBeforeMs = nowMs + (this.isDamaged(id) ? REPAIR_PAUSE_MS : pauseMs);
 
     // Move the file to the end, so that those which can be fetched now come first.
     this.#urgent.delete(id);
@@ -385,7 +396,7 @@ export class FileKeeper {
   /** Records the file as missing, unless it is on this disk. */
   #markMissing(id: string): void {
     if (!this.#held.has(id) && !this.#missing.has(id))
-      this.#missing.set(id, { tries: 0, notBeforeMs: 0, absent: 0, withoutCopy: [] });
+      this.#missing.set(id, { tries: 0, notBeforeMs: 0, withoutCopy: [] });
   }
 
   #forgetMissing(id: string): void {

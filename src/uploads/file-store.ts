@@ -4,7 +4,6 @@
  * background. A file is *sent* when a chat message with it is posted. An *arrival* is an upload in progress.
  */
 
-import { createReadStream } from 'node:fs';
 import type { Readable } from 'node:stream';
 import type { ConnectionMeter, QueueMeter } from '../base/meters.ts';
 import { DAY_MS, HOUR_MS, MINUTE_MS } from '../base/units.ts';
@@ -32,6 +31,8 @@ import {
   recentUntil,
 } from './file-keeper.ts';
 import type { HeldFile, IncomingFile, OnReadError } from './file-folder.ts';
+import { openCopy } from './open-copy.ts';
+import { RestoredCopies } from './restored-copies.ts';
 import { Scrubber } from './scrubber.ts';
 
 const TOO_MANY_UPLOADS = 'too many uploads are in progress: try again in a moment';
@@ -84,6 +85,11 @@ export class FileStore {
   readonly #uploaders = new Uploaders(() => this.#options.referencedFiles());
   readonly #unsent = new UnsentUploads(this.#uploaders.shareOf);
   readonly #throttle = new Throttle(BYTES_PER_SECOND);
+  readonly #restored = new RestoredCopies({
+    open: async (id) => (this.#state === 'open' ? this.open(id) : null),
+    findReferenced: (id) => this.#findReferenced(id),
+    onIntact: (id) => this.#recordHeld(id, Date.now()),
+  });
   readonly #waiters = new FileWaiters();
   readonly #checks = new WorkLimit(CHECKS_IN_PROGRESS);
   readonly #tickets = new WorkLimit(TICKETS_IN_PROGRESS);
@@ -449,19 +455,8 @@ export class FileStore {
   }
 
   /** Opens a file for another node. Returns null if it is not here. */
-  async open(id: string): Promise<{ readonly upload: Upload; readonly body: Readable } | null> {
-    const { folder } = this.#options;
-    const held = await folder.statFile(id);
-    if (held === null) return null;
-
-    // If the metadata file is lost, use the message's data. It lacks the dimensions and the uploader.
-    const referenced = this.#findReferenced(id);
-    const upload =
-      (await folder.readMetadata(id)) ??
-      (referenced && { ...referenced, width: null, height: null, account: 0 });
-
-    if (upload === null || upload.bytes !== held.bytes) return null;
-    return { upload, body: createReadStream(folder.pathOf(id)) };
+  open(id: string): Promise<{ readonly upload: Upload; readonly body: Readable } | null> {
+    return openCopy(this.#options.folder, id, () => this.#findReferenced(id));
   }
 
   /** Returns the file if a message in the log refers to it, otherwise null. */
@@ -583,9 +578,11 @@ export class FileStore {
 
     for (const { id, bytes, modifiedAtMs } of files) {
       const referenced = this.#findReferenced(id);
-      if (referenced !== null && referenced.bytes !== bytes) this.repair(id);
       if (!this.#keeper.has(id)) this.#recordHeld(id, modifiedAtMs);
+      if (referenced !== null && referenced.bytes !== bytes) this.repair(id);
     }
+
+    this.#inBackground(this.#restored.check(files.filter(({ id }) => this.#keeper.isDamaged(id))));
     return files;
   }
 

@@ -281,6 +281,23 @@ describe('FileStore with a file that a message references', () => {
     expect(stores.warnings.join()).toMatch(/a\.bin was corrupt .* replaced/);
   });
 
+  it.each([1, 2])('counts a file as lost until one of its %i damaged copies is restored', async (size) => {
+    stores = await FileStoreCluster.open(size);
+    const nodes = ['n1', 'n2'].slice(0, size);
+    stores.addReference(await stores.upload('n1', ID, bodyOf(BYTES)));
+    const counts = () => nodes.map((node) => stores.at(node).countMissing());
+
+    for (const node of nodes)
+      writeFileSync(stores.pathAt(node, ID), BYTES.toString().replace('sent', 'sXnt'));
+    for (const node of nodes) await stores.restart(node);
+    await until('it is lost', () => counts().every(({ missing, lost }) => missing === 1 && lost === 1));
+
+    writeFileSync(stores.pathAt('n1', ID), BYTES);
+    vi.useFakeTimers({ toFake: ['Date'], now: Date.now() + 600_000 });
+    await until('no node lacks it', () => counts().every(({ missing }) => missing === 0));
+    for (const node of nodes) expect(readFileSync(stores.pathAt(node, ID))).toEqual(BYTES);
+  });
+
   it('counts the file as lost only once every other node has reported that it lacks it', async () => {
     stores = await FileStoreCluster.open(3);
     const sent = await stores.upload('n1', ID, bodyOf(BYTES));
