@@ -51,6 +51,7 @@ const CONVERSATION_CALLS: Calls<ConversationViews> = {
   activityBacklog: 'getter',
   indexActivity: { exempt: 'It returns nothing.' },
   demandActivityIndex: { exempt: 'It returns whether `activityBacklog` is 0.' },
+  hasSpaceToFree: 'getter',
   takeActivityDemand: { exempt: 'Only the node learns its result.' },
   needsTrimming: 'getter',
   hasDepartures: 'getter',
