@@ -12,6 +12,7 @@ import { TypingUsers } from '../chat/conversations/typing-users.ts';
 import { blocking } from '../chat/views/blocking-views.ts';
 import { importInto } from './import-target.ts';
 import { READ_BYTES, ScratchFolder } from './export-fixtures.ts';
+import { RefusingUsers } from '../chat/conversations/refusing-users.ts';
 
 interface User {
   readonly username: string;
@@ -40,6 +41,20 @@ let exported: ExportSummary;
 let records: readonly BulkRecord[];
 let users: ReadonlyMap<string, User>;
 let posts: readonly Post[];
+
+async function exportOf(driver: TypingUsers, fileName: string) {
+  const zip = join(scratch.folder, fileName);
+  const source = { chat: driver.chat.machine.exportViews(), identity: 'f00d', version: '1', files: '' };
+  const summary = await writeMattermost({ ...source, existingFileIds: new Set() }, zip);
+  const files = await openFiles(zip);
+  const text = await readText(files, 'import.jsonl', READ_BYTES);
+  files.close();
+  const written = text
+    .trim()
+    .split('\n')
+    .map((line) => JSON.parse(line) as BulkRecord);
+  return { summary, written };
+}
 
 beforeAll(async () => {
   const driver = new TypingUsers('Ann', 'system', 'troll', 'quiet', 'spammer', 'j..r');
@@ -90,16 +105,7 @@ beforeAll(async () => {
   driver.do('quiet', { kind: 'delete', id: 'quiet123' });
   driver.asNode({ kind: 'operate', operator: 'root', command: { kind: 'ban', name: 'spammer', note: '' } });
 
-  const zip = join(scratch.folder, 'out.zip');
-  const source = { chat: driver.chat.machine.exportViews(), identity: 'f00d', version: '1', files: '' };
-  exported = await writeMattermost({ ...source, existingFileIds: new Set() }, zip);
-  const files = await openFiles(zip);
-  const text = await readText(files, 'import.jsonl', READ_BYTES);
-  files.close();
-  records = text
-    .trim()
-    .split('\n')
-    .map((line) => JSON.parse(line) as BulkRecord);
+  ({ summary: exported, written: records } = await exportOf(driver, 'out.zip'));
   users = new Map(records.flatMap(({ user }) => (user === undefined ? [] : [[user.username, user]])));
   posts = records.flatMap(({ post }) => post ?? []);
 });
@@ -151,4 +157,16 @@ it('splits long messages, and keeps emoji names and email addresses valid for Ma
   expect(names).toHaveLength(2);
   for (const name of names) expect(name).toMatch(/^[\w+-]{1,64}$/);
   expect(users.get('j..r')?.email).toBe('j++r@conclave.invalid');
+});
+
+it('keeps the right date after a corrected clock, also in an abandoned room', async () => {
+  const driver = new RefusingUsers();
+  const times = [1.9e12, 1.8e12];
+  driver.type('bob', 'join|#hall');
+  for (const wallTimeMs of times) driver.do('bob', { kind: 'send', to: '#hall', text: 'tea', wallTimeMs });
+  for (const name of ['bob', 'ann']) driver.type(name, 'leave|#hall');
+
+  const { written } = await exportOf(driver, 'abandoned.zip');
+  expect(written.flatMap(({ channel }) => channel ?? [])).toMatchObject([{ name: 'hall-1', type: 'P' }]);
+  expect(written.flatMap(({ post }) => post?.create_at ?? [])).toEqual(times);
 });

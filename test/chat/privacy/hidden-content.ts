@@ -90,6 +90,7 @@ export class HiddenContent {
     if (rules >= 6) this.#model.enableVersion6();
     if (rules >= 7) this.#model.enableVersion7();
     if (rules >= 8) this.#model.enableVersion8();
+    if (rules >= 9) this.#model.enableVersion9();
   }
 
   /** Content that the observer could read only before this call counts as hidden. */

@@ -120,6 +120,12 @@ export class ReferenceChat {
     if (conversations !== null) conversations.hasVersion8 = true;
   }
 
+  /** Version 9: corrected clocks. */
+  enableVersion9(): void {
+    const { conversations } = this.state;
+    if (conversations !== null) conversations.hasVersion9 = true;
+  }
+
   /** `atMs` is the cluster time. `machineResult` comes from a real machine that applied the same log. */
   apply(node: string, command: ChatCommand, atMs: number, machineResult: ChatResult): ChatResult {
     const { conversations } = this.state;

@@ -136,6 +136,8 @@ export class ReferenceConversations {
   hasVersion7 = false;
   /** Whether version 8 of the rules is in force. */
   hasVersion8 = false;
+  /** Whether version 9 of the rules is in force. */
+  hasVersion9 = false;
   /** Deleted accounts that are still in rooms; null before version 6. */
   departing: Map<number, RefAccount> | null = null;
   /** By message, the line of its last edit. Kept from version 4 on. */
@@ -225,10 +227,11 @@ export class ReferenceConversations {
     );
   }
 
-  /** The timestamp for a new line, which is always later than the conversation's previous one. */
+  /** The timestamp for a new line, which follows the previous one unless that is over a minute ahead. */
   timeIn(conversation: RefConversation | undefined): number {
     const last = conversation === undefined ? undefined : this.linesOf(conversation).at(-1);
-    return Math.max(this.atMs + this.offsetMs, (last?.wallTimeMs ?? 0) + 1);
+    const [nowMs, lastMs] = [this.atMs + this.offsetMs, last?.wallTimeMs ?? 0];
+    return this.hasVersion9 && lastMs > nowMs + 60_000 ? nowMs : Math.max(nowMs, lastMs + 1);
   }
 
   /** `waitsFor`: the account whose mailbox it belongs in; 0 for none. */

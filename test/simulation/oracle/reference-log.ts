@@ -163,6 +163,7 @@ export class ReferenceLog {
       if (behaviour > 5) this.chat?.enableVersion6();
       if (behaviour > 6) this.chat?.enableVersion7();
       if (behaviour > 7) this.chat?.enableVersion8();
+      if (behaviour > 8) this.chat?.enableVersion9();
     }
     this.#machine.behaviourChanged(behaviour);
     const { index } = entry;
