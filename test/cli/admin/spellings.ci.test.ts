@@ -13,7 +13,6 @@ import { OPERATOR_COMMANDS } from '../../../src/chat/operator/index.ts';
 import { buildProgram } from '../../../src/cli/commands.ts';
 import { THIS_RELEASE, type Release } from '../../../src/node/release.ts';
 import { RULES } from '../../../src/chat/versions.ts';
-import { NEXT_RULES } from '../../support/next-rules.ts';
 
 const calls = vi.hoisted((): unknown[][] => []);
 
