@@ -248,6 +248,7 @@ async function openHttpServer(
       views: () => replication.machine.integrations(),
       isCurrentWithin: (ms) => replication.isCurrentWithin(ms),
       nodeCommands: service.nodeCommands,
+      warn: (event, sentence) => parts.logger.warn({ event }, sentence),
       files: {
         ...uploads,
         service: files,

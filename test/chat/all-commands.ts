@@ -387,7 +387,7 @@ export class AllCommands {
           { setting: 'topics', to: pick('all', 'operators') },
         ),
       }),
-      hook: () => ({ ...hook(), key: this.#key() }),
+      hook: () => ({ ...hook(), key: this.#key(), isStrict: pick(undefined, undefined, true) }),
       unhook: hook,
       welcome: none,
 
@@ -521,7 +521,7 @@ export class AllCommands {
       'invite-team': () => ({ invitees: this.#invitees(), ...forMs(), note: '' }),
       revoke: () => ({ invitation: pick(1, 2, 3) }),
       welcome: () => ({ rooms: pick('', '#general', '#hall #nook') }),
-      hook: () => ({ ...hook(), key: this.#key() }),
+      hook: () => ({ ...hook(), key: this.#key(), isStrict: pick(undefined, undefined, true) }),
       unhook: hook,
       push: () => ({ push: pick('on', 'on', 'off'), contact: 'mailto:root@example.com' }),
       'push-services': () => ({ services: pick('', 'push.example:443') }),

@@ -1,11 +1,12 @@
 import { refuse } from '../rules/command.ts';
 import { CLUSTER_OPERATOR, makeHook } from '../rules/hooks.ts';
 import { findRoom } from '../rules/rooms.ts';
-import { digest, text } from '../schema/field.ts';
+import { digest, flag, text } from '../schema/field.ts';
+import { added } from '../schema/group.ts';
 import { isBeingImported } from '../state/conversation.ts';
 import { hookOf } from '../state/settings-and-hooks.ts';
 import { VERSION_WITH } from '../version-table.ts';
-import { toOperatorOutcome, defineOperatorCommand, requiredText } from './operator-command.ts';
+import { toOperatorOutcome, defineOperatorCommand, optionalFlag, requiredText } from './operator-command.ts';
 
 /**
  * The operator command that creates a webhook in any room, or replaces the secret code in an existing
@@ -13,12 +14,17 @@ import { toOperatorOutcome, defineOperatorCommand, requiredText } from './operat
  */
 export const hook = defineOperatorCommand('hook', {
   sinceVersion: VERSION_WITH.webhooks,
-  fields: { room: text, name: text, key: digest },
-  decide(state, { room: roomName, name, key }, _source, operator) {
+  fields: { room: text, name: text, key: digest, isStrict: added(flag) },
+  decide(state, { room: roomName, name, key, isStrict }, _source, operator) {
     const room = findRoom(state, roomName);
     if (room === null || isBeingImported(room)) return refuse('no-room', roomName);
 
-    const decision = makeHook(state, room, { index: CLUSTER_OPERATOR, name: operator }, { name, key });
+    const decision = makeHook(
+      state,
+      room,
+      { index: CLUSTER_OPERATOR, name: operator },
+      { name, key, isStrict },
+    );
     return toOperatorOutcome(decision, room.name, name);
   },
 
@@ -35,9 +41,18 @@ export const hook = defineOperatorCommand('hook', {
       description:
         "an existing code or URL: one from Mattermost, or this webhook's own, to add the room to it",
     },
+    strict: {
+      ...optionalFlag('refuse posts for a room that the webhook does not have'),
+      sinceVersion: VERSION_WITH.strictWebhooks,
+    },
   },
   secret: 'hook',
-  toFields: ({ room, name }, key) => ({ room: withRoomPrefix(room), name: hookOf(name), key }),
+  toFields: ({ room, name, strict }, key) => ({
+    room: withRoomPrefix(room),
+    name: hookOf(name),
+    key,
+    ...(strict && { isStrict: true }),
+  }),
   formatReply: ({ subject, secret, page }, { name }) =>
     `To post to ${subject} as ${hookOf(name)}-bot, use ${page ?? 'the http address of any node'}/hooks/${secret}`,
 });

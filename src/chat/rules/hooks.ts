@@ -47,6 +47,8 @@ interface HookRequest {
   readonly name: string;
   /** The digest of the secret code in the webhook's URL. */
   readonly key: string;
+  /** Whether the webhook becomes strict. One that is strict stays so. */
+  readonly isStrict?: boolean | undefined;
 }
 
 interface FoundHook {
@@ -76,7 +78,7 @@ export function makeHook(
 
   const isFromAnotherRoom = inThisRoom === null && named?.hook.key === key;
   if (isFromAnotherRoom && state.rules >= VERSION_WITH.multiRoomWebhooks)
-    return refuseUnlessCreator(caller, named.hook, name) ?? addRoom(state, room, named.bot);
+    return refuseUnlessCreator(caller, named.hook, name) ?? addRoom(state, room, named, request);
 
   // A post finds its webhook by the code alone, so no other webhook may have the code.
   const [withSameCode] = state.hooksByKey.of(key);
@@ -91,7 +93,7 @@ function createHook(
   state: ChatState,
   room: Readonly<Room>,
   caller: HookActor,
-  { name, key }: HookRequest,
+  { name, key, isStrict }: HookRequest,
 ): Decision<'hook-made'> {
   const bot = { index: state.nextAccount, name: botOf(name) };
   const refusal = refuseNewBot(state, room, bot.name);
@@ -106,7 +108,7 @@ function createHook(
     { kind: 'setPerson', person },
     addMember(state, room.index, bot.index),
     // The webhook precedes the line, which counts against its creator.
-    { kind: 'setHook', hook },
+    { kind: 'setHook', hook: isStrict ? asStrict(hook) : hook },
     roomLine(room.index, bot, 'joined', ''),
     ...claim,
   ]);
@@ -122,16 +124,18 @@ function claimNewAccount(state: ChatState, { index }: HookActor): readonly Chang
   return [{ kind: 'countNewWebhook', creator: index }];
 }
 
-/** Gives a webhook of this room a new code. The caller counts as its creator from then on. */
+/** Gives a webhook of this room a new code, whose creator the caller then is, or makes it strict. */
 function replaceCode(
   state: ChatState,
   room: Readonly<Room>,
   caller: HookActor,
   { hook, bot }: FoundHook,
-  { name, key }: HookRequest,
+  { name, key, isStrict }: HookRequest,
 ): Decision<'hook-made' | 'hook-replaced'> {
   // A command that is repeated changes nothing.
-  if (hook.key === key) return doneInRoom(state, NO_LINE_MS, 'hook-made', room.name, bot.name, []);
+  const becomesStrict = isStrict === true && hook.strictRoom === undefined;
+  if (hook.key === key && !becomesStrict)
+    return doneInRoom(state, NO_LINE_MS, 'hook-made', room.name, bot.name, []);
 
   // The code is valid in all the webhook's rooms, so a new one would let an operator of one room post to the
   // others.
@@ -139,10 +143,17 @@ function replaceCode(
   const refusal = isShared ? refuseUnlessCreator(caller, hook, name) : null;
   if (refusal !== null) return refusal;
 
+  const changed = becomesStrict ? asStrict(hook) : hook;
+  if (hook.key === key)
+    return doneInRoom(state, NO_LINE_MS, 'hook-made', room.name, bot.name, [
+      { kind: 'setHook', hook: changed },
+    ]);
   return doneInRoom(state, NO_LINE_MS, 'hook-replaced', room.name, bot.name, [
-    { kind: 'setHook', hook: { ...hook, ...codeFields(state, caller, key) } },
+    { kind: 'setHook', hook: { ...changed, ...codeFields(state, caller, key) } },
   ]);
 }
+
+const asStrict = (hook: Hook): Hook => ({ ...hook, strictRoom: hook.strictRoom ?? hook.room });
 
 /**
  * The fields of a webhook that hold its code, and record who chose that and when. `maker` is the account
@@ -165,7 +176,12 @@ const refuseUnlessCreator = ({ index }: HookActor, { maker }: Hook, name: string
   index === CLUSTER_OPERATOR || index === maker ? null : refuse('hook-of-another', name);
 
 /** Lets an existing webhook post to this room too. */
-function addRoom(state: ChatState, room: Readonly<Room>, bot: Readonly<Account>): Decision<'hook-made'> {
+function addRoom(
+  state: ChatState,
+  room: Readonly<Room>,
+  { hook, bot }: FoundHook,
+  { isStrict }: HookRequest,
+): Decision<'hook-made'> {
   // The first room is stored in the webhook itself, and only the further ones in `hookRoomsOf`.
   const roomCount = 1 + state.hookRoomsOf.count(bot.index);
   if (roomCount >= MAX_HOOK_ROOMS) return refuse('too-many-hook-rooms', '', MAX_HOOK_ROOMS);
@@ -177,6 +193,7 @@ function addRoom(state: ChatState, room: Readonly<Room>, bot: Readonly<Account>)
     addMember(state, room.index, bot.index),
     roomLine(room.index, bot, 'joined', ''),
     { kind: 'setHookRoom', hookRoom },
+    ...(isStrict ? [{ kind: 'setHook', hook: asStrict(hook) } as const] : []),
   ]);
 }
 

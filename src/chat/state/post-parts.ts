@@ -6,6 +6,7 @@
  */
 
 import { NO_MESSAGE, type MessageId } from '../ids.ts';
+import { VERSION_WITH } from '../version-table.ts';
 import type { ChatState } from './chat-state.ts';
 import { memberOf } from './conversation.ts';
 import { MessageMetadata, setMetadata } from './message-metadata.ts';
@@ -27,12 +28,30 @@ export function laterPartsOf(
   return parts.filter((id) => messages.lineHead(id)?.kind === 'notice');
 }
 
+/** Stands for the bans of a deleted account. No account has as many. */
+const CREATOR_IS_DELETED = 2 ** 30;
+
+/**
+ * How often the webhook's creator has been banned. Each further ban ends the edits of earlier posts, and so
+ * does deleting the account. Comparing this count spares a ban from visiting each of the user's webhooks.
+ */
+export function creatorBansOf({ rules, accounts, people }: ChatState, { maker }: Hook): number {
+  const isOfOperator = maker === 0;
+  if (isOfOperator || rules < VERSION_WITH.bansEndPostEdits) return 0;
+  if (accounts.get(maker) === undefined) return CREATOR_IS_DELETED;
+
+  const { ban, liftedBans } = people.personOf(maker);
+  return liftedBans + (ban === null ? 0 : 1);
+}
+
 /**
  * Finds the first part of a post that was made with the webhook's present code, in a room that the webhook
  * has served ever since. Returns undefined for any other line, and for a deleted post. The code is the secret
  * that authorizes posts, and `hook.firstPost` is the first post that was made with the present one.
  */
 export function findOwnPost(state: ChatState, hook: Hook, id: MessageId): LineHead | undefined {
+  if (hook.creatorBans !== creatorBansOf(state, hook)) return undefined;
+
   // IDs order a post and a change of the code exactly, whereas their times can be equal.
   const isOfPresentCode = hook.firstPost !== NO_MESSAGE && id >= hook.firstPost;
   const head = isOfPresentCode ? state.messages.lineHead(id) : undefined;

@@ -16,7 +16,7 @@ import {
   whole,
   type ValueOf,
 } from '../schema/field.ts';
-import { addedWithDefault } from '../schema/group.ts';
+import { added, addedWithDefault } from '../schema/group.ts';
 import { initially, record } from '../schema/record.ts';
 import { NO_MESSAGE, type AccountIndex } from '../ids.ts';
 import { VERSION_WITH } from '../version-table.ts';
@@ -155,6 +155,13 @@ export const Hook = record(
      * The code can edit no earlier one.
      */
     firstPost: addedWithDefault(NO_MESSAGE, messageOrNone),
+    /** The creator's bans at the time of `firstPost`, as `post-parts.ts` counts them. */
+    creatorBans: addedWithDefault(0, whole),
+    /**
+     * Set if the webhook is strict, and so refuses posts for a room that it does not have. A post that names
+     * no room is for this one. Unlike `room`, it stays when the webhook is deleted there.
+     */
+    strictRoom: added(conversation),
   },
 );
 

@@ -1,7 +1,7 @@
 import { NO_MESSAGE, messageId, type AccountIndex, type ConversationIndex, type MessageId } from '../ids.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { isText } from '../state/messages/message-codec.ts';
-import type { Hook } from '../state/settings-and-hooks.ts';
+import { servesRoom, type Hook } from '../state/settings-and-hooks.ts';
 import type { SlackNames } from '../text/slack/dialects.ts';
 import { VERSION_WITH } from '../version-table.ts';
 import { hookNames } from './hook-names.ts';
@@ -21,7 +21,12 @@ export interface HookView {
   /** Whether the cluster's rules accept a post with a room, a thread or files. */
   readonly hasRichPosts: boolean;
   readonly posts: HookPostsView;
+  /** Whether it refuses every post for a room that it does not have. */
+  readonly isStrict: boolean;
+  /** The room for posts that name none. */
   readonly firstRoom: ConversationIndex;
+  /** False if the webhook is strict, and was deleted in that room. */
+  readonly hasFirstRoom: boolean;
   readonly hasSeveralRooms: boolean;
   /** The webhook's rooms, beginning with the first. */
   ownRooms(): readonly OwnRoom[];
@@ -43,7 +48,9 @@ export const hookView = (state: ChatState, hook: Hook): HookView => ({
   ban: state.people.personOf(hook.account).ban,
   hasRichPosts: state.rules >= VERSION_WITH.richPosts,
   posts: hookPostsView(state, hook),
-  firstRoom: hook.room,
+  isStrict: hook.strictRoom !== undefined,
+  firstRoom: hook.strictRoom ?? hook.room,
+  hasFirstRoom: servesRoom(state, hook, hook.strictRoom ?? hook.room),
   hasSeveralRooms: state.hookRoomsOf.count(hook.account) > 0,
   ownRooms: () => listOwnRooms(state, hook),
   findRoom: (name, index, team = '') => findOwnRoom(state, hook, name, index, team),

@@ -63,6 +63,8 @@ export interface WebhookSummary extends HookSummary {
    * it.
    */
   readonly madeBy: 'operator' | 'member' | 'nobody-there';
+  /** Set if it refuses posts for a room that it does not have. */
+  readonly strict?: true;
   /** The reason for the ban, if its bot is banned. */
   readonly ban?: string;
 }
@@ -220,7 +222,14 @@ export class PeopleViews {
 
         const madeBy = makerStatus(this.#state, hook, room);
         const { ban } = people.personOf(hook.account);
-        return [{ ...hookSummary(this.#state, hook), room: room.name, madeBy, ...(ban !== null && { ban }) }];
+        const summary = { ...hookSummary(this.#state, hook), room: room.name, madeBy };
+        return [
+          {
+            ...summary,
+            ...(hook.strictRoom !== undefined && { strict: true }),
+            ...(ban !== null && { ban }),
+          },
+        ];
       })
       .sort((a, b) => (`${a.room} ${a.name}` < `${b.room} ${b.name}` ? -1 : 1));
   }

@@ -177,13 +177,13 @@ export async function showHooks(options: ListOptions): Promise<number> {
   }
 
   const formatDay = (ms: number): string => (ms === 0 ? 'never' : new Date(ms).toISOString().slice(0, 10));
-  const rows = webhooks.map(({ room, name, by: creator, createdMs, usedMs, madeBy: creatorRole, ban }) => [
+  const rows = webhooks.map(({ room, name, by: creator, createdMs, usedMs, madeBy, ban, strict }) => [
     room,
     name,
     visibleText(creator),
     formatDay(createdMs),
     formatDay(usedMs),
-    [...(ban === undefined ? [] : [`disabled: ${visibleText(ban)}`]), CREATOR_NOTES[creatorRole]]
+    [ban === undefined ? '' : `disabled: ${visibleText(ban)}`, CREATOR_NOTES[madeBy], strict ? 'strict' : '']
       .filter((note) => note !== '')
       .join('; '),
   ]);
@@ -253,10 +253,12 @@ const isTurnedOffWithAll = ({ ban }: WebhookSummary): boolean => ban === RESTORE
  * @returns the exit code.
  */
 export async function setWebhooksEnabled(state: 'on' | 'off', options: ClusterOptions): Promise<number> {
-  const { webhooks } = await readAsOperator<{ readonly webhooks: readonly WebhookSummary[] }>(
+  const listing = await readAsOperator<{ readonly webhooks: readonly WebhookSummary[] }>(
     options,
     '/webhooks',
   );
+  // The listing has a webhook once for each of its rooms.
+  const webhooks = [...new Map(listing.webhooks.map((webhook) => [webhook.name, webhook])).values()];
 
   // `off` also bans the webhooks that a restore has turned off, so that they no longer await a decision.
   const toChange =

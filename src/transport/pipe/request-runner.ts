@@ -255,8 +255,8 @@ export class RequestRunner {
         this.#runHandler(pending, administer(this.#service, pending, request));
         return;
       case 'hook': {
-        const { kind, room, name, code } = request;
-        this.submit(connection, pending, { kind, room, name, key: hookKeyOf(code) });
+        const { code, ...fields } = request;
+        this.submit(connection, pending, { ...fields, key: hookKeyOf(code) });
         return;
       }
 

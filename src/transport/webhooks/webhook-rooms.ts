@@ -4,7 +4,7 @@ import type { ConversationIndex } from '../../chat/ids.ts';
 import { roomIndexIn, type OwnRoom } from '../../chat/views/hook-rooms.ts';
 import { isMention, looksLikePerson } from './webhook-channels.ts';
 import { HookError, unreachable } from './webhook-errors.ts';
-import type { HookSenders, Sender } from './webhook-senders.ts';
+import type { HookSenders, HookSource, Sender } from './webhook-senders.ts';
 
 /** The fields of a request that choose the room for its post. */
 export interface RoomChoice {
@@ -12,7 +12,7 @@ export interface RoomChoice {
   readonly channel: string;
   /** Every channel that the request names anywhere. The post is refused if one of them is a person. */
   readonly namedChannels: readonly string[];
-  /** Whether an unknown `channel` means the first room even if the webhook has several. */
+  /** Whether an unknown `channel` means the first room even among several, unless the webhook is strict. */
   readonly isLenient?: true;
 }
 
@@ -22,11 +22,23 @@ const directMessageError = (): HookError =>
     'Nothing was posted: a webhook cannot send a direct message. To post to its room, remove "channel".',
   );
 
+const unknownRoomError = (): HookError =>
+  new HookError(
+    'no-room',
+    'Nothing was posted: this webhook does not post to that room. Send the name of one of its rooms.',
+  );
+
+/** Users can replace codes without limit, so one run of a node warns of only this many. */
+const MAX_FALLBACK_WARNINGS = 1_000;
+
 export class HookRooms {
   readonly #senders: HookSenders;
+  readonly #warn: HookSource['warn'];
+  readonly #warnedKeys = new Set<string>();
 
-  constructor(senders: HookSenders) {
+  constructor(senders: HookSenders, warn?: HookSource['warn']) {
     this.#senders = senders;
+    this.#warn = warn;
   }
 
   /** The webhook's rooms, beginning with the first. */
@@ -54,7 +66,20 @@ export class HookRooms {
 
   async choose(sender: Sender, choice: RoomChoice): Promise<ConversationIndex> {
     await this.#checkNotForPerson(sender, choice);
-    return this.#roomOf(sender, choice);
+    const room = await this.#roomOf(sender, choice);
+    if (this.#senders.current(sender).isStrict) this.#checkNoOtherRoom(sender, choice, room);
+    return room;
+  }
+
+  /** Refuses a post that names another room where that has no effect, as in the query or in broken JSON. */
+  #checkNoOtherRoom(sender: Sender, { namedChannels }: RoomChoice, room: ConversationIndex): void {
+    const names = [...new Set(namedChannels.map((channel) => channel.trim()))];
+    if (names.every((name) => name === '' || this.#findRoom(sender, name) === room)) return;
+
+    throw new HookError(
+      'no-room',
+      'Nothing was posted: the room is unclear. Name one room, in "channel" of a valid body, or in "channel_id" where the API has that.',
+    );
   }
 
   /**
@@ -80,7 +105,7 @@ export class HookRooms {
   /** Chooses the room for a post. An unknown name falls back to the webhook's first room, or is refused. */
   async #roomOf(sender: Sender, { channel, isLenient }: RoomChoice): Promise<ConversationIndex> {
     const name = channel.trim();
-    if (name === '') return this.#senders.current(sender).firstRoom;
+    if (name === '') return this.#firstRoom(sender);
 
     const find = () => this.#findRoom(sender, name);
     // An unknown room may have been added a moment ago, so catch up with the cluster and look again.
@@ -89,16 +114,38 @@ export class HookRooms {
     if (room !== undefined) return room;
 
     // The room is unknown. Many lenient senders name an arbitrary room and never retry. With only one room,
-    // their post must not fail just because this node cannot catch up during an election.
-    const { firstRoom, hasSeveralRooms } = this.#senders.current(sender);
-    if (isLenient && !hasSeveralRooms) return firstRoom;
+    // their post must not fail just because this node cannot catch up during an election. Otherwise only a
+    // node that has caught up may conclude that the webhook lacks the room.
+    const { firstRoom, hasSeveralRooms, isStrict } = this.#senders.current(sender);
+    const alwaysFallsBack = isLenient && !hasSeveralRooms && !isStrict;
+    if (!isConclusive && !alwaysFallsBack) throw unreachable();
+    if (isStrict || (hasSeveralRooms && !isLenient)) throw unknownRoomError();
 
-    // Otherwise only a node that has caught up may conclude that the webhook lacks the room.
-    if (!isConclusive) throw unreachable();
-    if (isLenient || !hasSeveralRooms) return firstRoom;
+    this.#warnOfFallback(sender);
+    return firstRoom;
+  }
+
+  async #firstRoom(sender: Sender): Promise<ConversationIndex> {
+    const room = await this.#senders.lookUp(sender.request, () => {
+      const { firstRoom, hasFirstRoom } = this.#senders.current(sender);
+      return hasFirstRoom ? firstRoom : undefined;
+    });
+    if (room !== undefined) return room;
+
     throw new HookError(
       'no-room',
-      'Nothing was posted: this webhook does not post to that room. Send the name of one of its rooms.',
+      'Nothing was posted: this webhook was deleted in its first room. Send one of its rooms as "channel".',
+    );
+  }
+
+  /** Warns once for each code. It leaves out the channel, which a broken script may fill with any text. */
+  #warnOfFallback({ key, bot }: Sender): void {
+    if (this.#warnedKeys.has(key) || this.#warnedKeys.size >= MAX_FALLBACK_WARNINGS) return;
+
+    this.#warnedKeys.add(key);
+    this.#warn?.(
+      'webhook-fallback',
+      `${bot.name} names a room that its webhook does not have, so those posts go to its first room. Correct the sender's channel, or add that room to the webhook`,
     );
   }
 }

@@ -35,6 +35,8 @@ export interface HookSource {
    */
   readonly isCurrentWithin: (ms: number) => Promise<boolean>;
   readonly nodeCommands: Pick<NodeCommands, 'submit'>;
+  /** Writes a warning to the node's log. */
+  readonly warn?: (event: string, sentence: string) => void;
   readonly files?: UploadSource & {
     readonly service: Pick<FileService, 'makeKey' | 'issueUploadTicket'>;
     /** This node's `publicUrl`, if it has one. */

@@ -133,7 +133,6 @@ const OTHER_VIEWS = {
   },
   writtenBy: ({ machine, name }) => machine.people()!.writtenBy({ name, room: '', sinceMs: 1 }),
   takeChangedConnections: ({ machine }) => machine.takeChangedConnections(n1),
-  watchAccounts: ({ machine }) => machine.watchAccounts(n1, { incarnation: -1, onEvent: () => undefined }),
 } satisfies Record<string, Entry>;
 
 const ENTRIES = { ...CONVERSATION_VIEWS, ...INTEGRATION_VIEWS, ...OTHER_VIEWS };

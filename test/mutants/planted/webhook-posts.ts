@@ -2,6 +2,7 @@ import { plantedByUs, type Mutant } from '../mutant.ts';
 
 const POSTS = 'test/chat/conversations/whole-posts.test.ts';
 const EDITS = 'test/chat/conversations/post-edits.test.ts';
+const VERSION_9 = 'test/chat/conversations/webhooks-version-9.test.ts';
 const POSTER = 'test/transport/webhooks/webhook-poster.test.ts';
 
 const bug = (
@@ -23,6 +24,22 @@ const bug = (
 
 /** Planted bugs in the long posts, retries and edits of webhooks. */
 export const webhookPostBugs: readonly Mutant[] = [
+  bug(
+    'longer-edit-counts-as-unchanged',
+    'An edit that only adds a part is acknowledged, but not stored.',
+    'chat/commands/webhooks/edit-post.ts',
+    'parts.length === texts.length && ',
+    '',
+    VERSION_9,
+  ),
+  bug(
+    'unban-revives-edits',
+    "Lifting a creator's ban lets the code edit earlier posts again.",
+    'chat/state/post-parts.ts',
+    'return liftedBans + ',
+    'return ',
+    VERSION_9,
+  ),
   bug(
     'long-post-counts-once',
     'A long post counts as one message against the rate limit.',

@@ -52,7 +52,7 @@ export function webhookLine(
   return stream.pick([`remove|${name}|${hook}-bot`, `rank|${name}|${hook}-bot|banned`]);
 }
 
-/** An operator command on a webhook or on its bot. */
+/** An operator command on a webhook, its bot or its creator. */
 export function webhookCommand(stream: Stream, state: ReferenceState): OperatorCommand {
   const [name, code] = nameAndCode(stream, state);
   const room = stream.pick(ROOMS);
@@ -60,6 +60,10 @@ export function webhookCommand(stream: Stream, state: ReferenceState): OperatorC
   if (roll < 0.5) return { kind: 'hook', room, name, key: hookKeyOf(code) };
   if (roll < 0.7) return { kind: 'unhook', room, name };
   if (roll < 0.73) return { kind: 'ban', name: `${name}-bot`, note: 'spam' };
+
+  const creator = state.accounts.get(state.conversations?.hooks.hooks[0]?.creator ?? 0)?.name;
+  if (creator !== undefined && roll < 0.77) return { kind: 'ban', name: creator, note: 'left' };
+  if (creator !== undefined && roll < 0.85) return { kind: 'unban', name: creator };
   return { kind: roll < 0.95 ? 'unban' : 'delete', name: `${name}-bot` };
 }
 
@@ -104,6 +108,7 @@ export function richPost(
 
 /** What a program does with a webhook from version 8 of the rules on. */
 export class WebhookSender {
+  #lastEdit: ExternalCommand | null = null;
   /** The last posts that had a pending ID. Their outcome is ignored, as if the response had been lost. */
   #retriable: readonly ExternalCommand[] = [];
 
@@ -120,13 +125,16 @@ export class WebhookSender {
     if (roll < 0.75 && own.length > 0) {
       // Other lines are later parts, further files, events, and messages of users or of other codes.
       const targets = stream.chance(0.7) ? own.slice(-3) : [...own.slice(0, 1), ...lines.keys()].slice(-20);
-      return {
+      // A polling script repeats its last edit.
+      if (this.#lastEdit !== null && roll < 0.52) return this.#lastEdit;
+      this.#lastEdit = {
         kind: 'edit-post',
         key,
         message: messageId(stream.pick(targets)),
         text: texts.next(),
         moreTexts,
       };
+      return this.#lastEdit;
     }
 
     const longPost = { ...post, moreTexts, pendingId: texts.next() };

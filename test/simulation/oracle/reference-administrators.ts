@@ -64,10 +64,13 @@ export function changeRights(
     case 'ban':
       account.isAdministrator = false;
       account.bannedBy = by;
+      if (bannedBy === null) conversations.hooks.lockOut(index);
       voidInvitations(conversations, index);
       return null;
     case 'unban':
       account.bannedBy = null;
+      // Earlier rules keep no trace of a lifted ban.
+      if (!conversations.hasVersion7) conversations.hooks.everLockedOut.delete(index);
       return null;
     case 'owner': {
       const room = conversations.roomCalled(command.room);

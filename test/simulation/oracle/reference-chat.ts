@@ -120,10 +120,12 @@ export class ReferenceChat {
     if (conversations !== null) conversations.hasVersion8 = true;
   }
 
-  /** Version 9: corrected clocks. */
+  /** Version 9: corrected clocks, and fewer edits by webhooks. */
   enableVersion9(): void {
     const { conversations } = this.state;
-    if (conversations !== null) conversations.hasVersion9 = true;
+    if (conversations === null || conversations.hasVersion9) return;
+    conversations.hasVersion9 = true;
+    conversations.hooks.endEditsOfLockedOut();
   }
 
   /** `atMs` is the cluster time. `machineResult` comes from a real machine that applied the same log. */

@@ -1,3 +1,5 @@
+import { isDeepStrictEqual } from 'node:util';
+import { NO_MESSAGE } from '../../../src/chat/ids.ts';
 import { plainText } from '../../../src/chat/bytes/byte-writer.ts';
 import type { CommandBody } from '../../../src/chat/commands/index.ts';
 import type { ChatResult } from '../../../src/chat/state/result.ts';
@@ -38,6 +40,8 @@ export class ReferenceHooks {
   /** The ID of the first file of each post that has files. */
   readonly #fileIds = new Map<number, string>();
   hooks: RefHook[] = [];
+  /** The accounts that have been banned or deleted. */
+  readonly everLockedOut = new Set<number>();
 
   constructor(state: ReferenceState, conversations: ReferenceConversations) {
     this.#state = state;
@@ -71,9 +75,22 @@ export class ReferenceHooks {
     this.#state.removeAccount(hook.bot.index);
   }
 
-  /** Forgets the webhook of a deleted bot account. */
+  /** Handles a deleted account, which may be a webhook's bot or its creator. */
   forget(account: number): void {
     this.hooks = this.hooks.filter(({ bot }) => bot.index !== account);
+    this.lockOut(account);
+  }
+
+  /** From version 9 on, banning or deleting a creator ends the edits of earlier posts. */
+  lockOut(account: number): void {
+    this.everLockedOut.add(account);
+    if (!this.#conversations.hasVersion9) return;
+    for (const { creator, posts } of this.hooks) if (creator === account) posts.clear();
+  }
+
+  /** The upgrade to version 9 does the same for earlier bans and deletions. */
+  endEditsOfLockedOut(): void {
+    for (const { creator, posts } of this.hooks) if (this.everLockedOut.has(creator)) posts.clear();
   }
 
   /** Creates, changes or deletes a webhook in one room. */
@@ -191,10 +208,18 @@ export class ReferenceHooks {
     const oldText = conversations.lines.get(message)!.text;
     const addressAt = oldText.lastIndexOf(`/files/${this.#fileIds.get(message)}/`);
     const firstText = addressAt === -1 ? text : `${text} ${oldText.slice(addressAt)}`;
+    const oldParts = post.later.filter(isLive);
+
+    const before = [message, ...oldParts].map((id) => conversations.lines.get(id)!.text);
+    const isUnchanged = isDeepStrictEqual(before, [firstText, ...moreTexts.map((part) => part.text)]);
+    if (isUnchanged && conversations.hasVersion9)
+      return machineResult.kind === 'done'
+        ? { ...machineResult, id: NO_MESSAGE }
+        : done('edited', `${message}`, '', null);
+
     const event = this.#rewrite(hook, post.room, message, firstText);
 
     // Each further text takes the next old part, or else becomes a reply. The remaining old parts go.
-    const oldParts = post.later.filter(isLive);
     post.later = moreTexts.map((part) => {
       const id = oldParts.shift();
       if (id === undefined) return this.#addLine(hook, post.room, 'notice', message, part.text).id;

@@ -37,6 +37,7 @@ const TWO_ROOMS: HookView = {
  */
 function createNode(hook: HookView | null, current = hook) {
   const posts: { roomIndex: number; text: string }[] = [];
+  const warnings: string[] = [];
   let knownHook = hook;
   let catchUps = 0;
 
@@ -51,6 +52,7 @@ function createNode(hook: HookView | null, current = hook) {
         knownHook = current;
         return true;
       },
+      warn: (_event, sentence) => warnings.push(sentence),
       nodeCommands: {
         submit(command, done) {
           posts.push(command as never);
@@ -65,7 +67,7 @@ function createNode(hook: HookView | null, current = hook) {
 
   const post = (url: string, payload: string | object, token = CODE) =>
     app.inject({ method: 'POST', url, payload, headers: { authorization: `Bearer ${token}` } });
-  return { post, posts, catchUps: () => catchUps };
+  return { post, posts, warnings, catchUps: () => catchUps };
 }
 
 const HOOK = `/hooks/${CODE}`;
@@ -285,4 +287,44 @@ describe("a webhook's JSON with values of the wrong type", () => {
   ])('causes no server error in %s', async (_, url, body) => {
     expect((await createNode(ONE_ROOM).post(url, body)).statusCode).toBeLessThan(500);
   });
+});
+
+describe('a strict webhook', () => {
+  const STRICT = { ...TWO_ROOMS, isStrict: true };
+
+  it.each([true, false])(
+    'refuses an unknown room wherever it is named (several rooms: %s)',
+    async (hasSeveralRooms) => {
+      const node = createNode({ ...STRICT, hasSeveralRooms });
+      for (const [url, body] of [...requestsFor('#hr'), ...oddRequestsFor('#hr')])
+        expect((await node.post(url, body)).body).toMatch(/Nothing was posted|channel_not_found/);
+      expect(node.posts).toEqual([]);
+    },
+  );
+
+  it('posts to its own rooms on all routes', async () => {
+    const node = createNode(STRICT);
+    const requests = requestsFor('#dev');
+    for (const [url, body] of requests) await node.post(url, body);
+    await node.post(HOOK, 'hi');
+    expect(node.posts.map(({ roomIndex }) => roomIndex)).toEqual([
+      ...requests.map(() => OTHER_ROOM),
+      FIRST_ROOM,
+    ]);
+  });
+
+  it('refuses a post without a room after it was deleted in its first room', async () => {
+    const node = createNode({ ...STRICT, hasFirstRoom: false });
+    expect((await node.post(HOOK, 'hi')).body).toContain('deleted in its first room');
+    expect(node.posts).toEqual([]);
+  });
+});
+
+it('a node warns once of a code whose posts fall back to the first room', async () => {
+  const node = createNode(TWO_ROOMS);
+  await node.post(HOOK, { channel: '#dev', text: 'hi' });
+  expect(node.warnings).toEqual([]);
+
+  for (const channel of ['#hr', '#hrr']) await node.post(HOOK, { channel, text: 'hi' });
+  expect(node.warnings).toEqual([expect.stringContaining('build-bot')]);
 });

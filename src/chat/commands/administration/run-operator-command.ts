@@ -58,5 +58,10 @@ export const runOperatorCommand = defineInternalCommand('operate', {
       isUsedBy: ({ command }) => command.kind === 'reset' && command.revokesAll !== undefined,
       ifUnsupported: 'a reset cannot close the other ways into an account yet',
     },
+    {
+      sinceVersion: VERSION_WITH.strictWebhooks,
+      isUsedBy: ({ command }) => command.kind === 'hook' && command.isStrict !== undefined,
+      ifUnsupported: 'a webhook cannot be strict yet',
+    },
   ],
 });

@@ -15,6 +15,7 @@ import { digest, message, text } from '../../schema/field.ts';
 import type { Change } from '../../state/changes/change.ts';
 import { timeOfLine } from '../../state/changes/lines.ts';
 import type { ChatState } from '../../state/chat-state.ts';
+import { wallTimeNow } from '../../state/conversation-tables.ts';
 import { MessageMetadata, isPinned } from '../../state/message-metadata.ts';
 import { FLAG } from '../../state/messages/message-codec.ts';
 import { findOwnPost, laterPartsOf } from '../../state/post-parts.ts';
@@ -22,7 +23,7 @@ import { VERSION_WITH } from '../../version-table.ts';
 
 /**
  * Replaces the text of a webhook's post, in all its parts (`state/post-parts.ts`). Clients get the same
- * events as for a user's edits and deletions. The result has the ID and time of the first event.
+ * events as for a user's edits and deletions. The result has the ID and time of the first event, if any.
  */
 export const editPost = defineInternalCommand('edit-post', {
   code: 102,
@@ -46,11 +47,17 @@ export const editPost = defineInternalCommand('edit-post', {
     if (head === undefined) return refuse('no-message', `${first}`);
     const poster = findPoster(state, hook, head.conversation);
     if (isRefusal(poster)) return poster;
+
+    // A polling script sends the same text again and again. That needs no space, and is no news to anybody.
+    const oldParts = laterPartsOf(state, first);
+    const newTexts = [withFileOf(state, first, firstText), ...moreTexts.map((part) => part.text)];
+    if (state.rules >= VERSION_WITH.unchangedEdits && hasTexts(state, [first, ...oldParts], newTexts))
+      return withSharedReply(done('edited', { subject: `${first}`, wallTimeMs: wallTimeNow(state) }, []));
+
     const rateLimitChanges = claimParts(state, poster, 1 + moreTexts.length);
     if (isRefusal(rateLimitChanges)) return rateLimitChanges;
 
     // The new texts fill the parts that exist. That leaves either parts or texts over.
-    const oldParts = laterPartsOf(state, first);
     const keptParts = oldParts.slice(0, moreTexts.length);
     const surplusParts = oldParts.slice(moreTexts.length);
     const extraTexts = moreTexts.slice(oldParts.length);
@@ -58,7 +65,6 @@ export const editPost = defineInternalCommand('edit-post', {
     // Each edited part gets an event. The extra texts follow these events as new parts. Other messages may
     // stand between them and the post, so they are replies to its first part.
     const edited = [first, ...keptParts];
-    const newTexts = [withFileOf(state, first, firstText), ...moreTexts.map((part) => part.text)];
     const newParts = idsFrom(state.nextMessage + edited.length, extraTexts.length);
     const flags = head.flags & FLAG.thread;
     const changes: Change[] = [
@@ -75,6 +81,9 @@ export const editPost = defineInternalCommand('edit-post', {
     return withSharedReply(withTrim(state, decision));
   },
 });
+
+const hasTexts = ({ messages }: ChatState, parts: readonly MessageId[], texts: readonly string[]): boolean =>
+  parts.length === texts.length && parts.every((id, at) => messages.line(id)?.text === texts[at]);
 
 /** Appends the address of the line's file, if it still has one. That address ends the stored text. */
 function withFileOf({ messageMetadata, messages }: ChatState, id: MessageId, caption: string): string {

@@ -1,7 +1,8 @@
 import { defineCommand, isRefusal, refuse } from '../../rules/command.ts';
 import { makeHook } from '../../rules/hooks.ts';
 import { roomOfOperator } from '../../rules/rooms.ts';
-import { digest, text } from '../../schema/field.ts';
+import { digest, flag, text } from '../../schema/field.ts';
+import { added } from '../../schema/group.ts';
 import { fault, isFault, lineReader } from '../../schema/line.ts';
 import { HOOK_CODE, hookOf, isHookName } from '../../state/settings-and-hooks.ts';
 import { refusalText } from '../../text/refusals.ts';
@@ -16,7 +17,7 @@ const parseHook = lineReader('hook|#room|name');
 export const hook = defineCommand('hook', {
   code: 60,
   /** `key`: a digest of the code. */
-  fields: { room: text, name: text, key: digest },
+  fields: { room: text, name: text, key: digest, isStrict: added(flag) },
   sender: 'account',
   sinceVersion: VERSION_WITH.webhooks,
   needsSpaceFor: 'line',
@@ -26,6 +27,12 @@ export const hook = defineCommand('hook', {
     return state.people.registration === 'closed'
       ? refuse('hooks-by-operators', '')
       : makeHook(state, room, caller, body);
+  },
+  extensions: {
+    sinceVersion: VERSION_WITH.strictWebhooks,
+    isUsedBy: ({ isStrict }) => isStrict !== undefined,
+    ifUnsupported: 'webhooks of this cluster cannot be strict yet, leave out |strict',
+    helpRow: { line: 'hook|#room|name|code|strict', help: 'the same, and refuse posts for other rooms' },
   },
 
   syntax: 'hook|#room|name|code',
@@ -37,9 +44,11 @@ export const hook = defineCommand('hook', {
     const name = hookOf(String(parsed['name']));
     if (!isHookName(name)) return fault(refusalText('bad-hook-name'));
 
-    const code = rest?.split('|').slice(2).join('|').trim() ?? '';
+    const fields = rest?.split('|').slice(2) ?? [];
+    const isStrict = fields.at(-1)?.trim() === 'strict';
+    const code = (isStrict ? fields.slice(0, -1) : fields).join('|').trim();
     return HOOK_CODE.test(code)
-      ? { room: String(parsed['room']), name, code }
+      ? { room: String(parsed['room']), name, code, ...(isStrict && { isStrict }) }
       : fault(
           'a webhook takes a code of your own that nobody can guess, of 16 to 128 letters, digits, _ and -',
         );

@@ -17,6 +17,7 @@ import type { Change } from '../../state/changes/change.ts';
 import { timeOfLine } from '../../state/changes/lines.ts';
 import type { ChatState } from '../../state/chat-state.ts';
 import { FLAG } from '../../state/messages/message-codec.ts';
+import { creatorBansOf } from '../../state/post-parts.ts';
 import type { Hook } from '../../state/settings-and-hooks.ts';
 import { VERSION_WITH } from '../../version-table.ts';
 import { claimFiles } from '../files/file.ts';
@@ -138,12 +139,15 @@ function decideNewPost(state: ChatState, hook: Hook, body: Post): Decision {
 }
 
 /**
- * Returns the webhook with the next line as its `firstPost`, if its code has none yet. A code may edit only
- * the posts from that one on.
+ * Returns the webhook with the next line as its `firstPost`, if its code has none yet, or its creator has
+ * been banned since. A code may edit only the posts from that one on.
  */
-function withFirstPost({ rules, nextMessage }: ChatState, hook: Hook): Hook {
-  const isFirst = rules >= VERSION_WITH.postEdits && hook.firstPost === NO_MESSAGE;
-  return isFirst ? { ...hook, firstPost: nextMessage } : hook;
+function withFirstPost(state: ChatState, hook: Hook): Hook {
+  if (state.rules < VERSION_WITH.postEdits) return hook;
+
+  const creatorBans = creatorBansOf(state, hook);
+  const isFirst = hook.firstPost === NO_MESSAGE || hook.creatorBans !== creatorBans;
+  return isFirst ? { ...hook, firstPost: state.nextMessage, creatorBans } : hook;
 }
 
 /** The changes that link the parts of a new post. They must follow the changes that add its lines. */
