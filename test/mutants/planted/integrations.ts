@@ -34,7 +34,7 @@ export const integrationBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks: 'Undoing a partial import does not delete a room without members, so the empty room stays.',
     file: 'src/chat/state/changes/imported.ts',
-    find: '  if (accounts.length === 0) endConversation(state, index);\n',
+    find: 'endConversation(state, index);',
     replace: '',
   },
   {

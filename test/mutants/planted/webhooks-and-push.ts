@@ -28,8 +28,8 @@ export const webhookAndPushBugs: readonly Mutant[] = [
     breaks:
       "A webhook's bot counts as a remaining member, so a room that all users have left is never deleted.",
     file: 'src/chat/rules/rooms.ts',
-    find: 'if (bots.length === remainingMembers)',
-    replace: 'if (bots.length === room.members)',
+    find: 'changes.push(...bots.map(removalOf));',
+    replace: '',
     heldBy: WEBHOOKS_AND_PUSH_TEST,
   },
   {

@@ -181,6 +181,12 @@ export class World {
     return this.plan.everyday === true && this.checker.reference.behaviour > 7;
   }
 
+  /** In runs with retention and version 9, all wall clocks are an hour ahead for a third of the time. */
+  get clockErrorMs(): number {
+    if (this.plan.retention !== true || this.checker.reference.behaviour < 9) return 0;
+    return Math.floor(this.nowUs / (400 * MS)) % 3 === 1 ? 3_600_000 : 0;
+  }
+
   /** The guided workload, once it runs. It begins under version 6, to prepare state for the upgrade. */
   get guided(): Plan['guided'] {
     return this.hasVersion6 ? this.plan.guided : undefined;
