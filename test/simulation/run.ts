@@ -64,6 +64,7 @@ function runInto(eventLog: EventLog, plan: Plan): Outcome {
       executed: checker.reference.ordinal,
       rulesVersion: checker.reference.behaviour,
       trimmedWebhookLines: checker.reference.chat?.state.conversations?.trimmedWebhookLines ?? 0,
+      spaceRefusals: checker.reference.spaceRefusals,
       terms: checker.history.leaderOfTerm.size,
       leaderChanges: Math.max(0, checker.history.leaderOfTerm.size - 1),
       lost: world.hosts.filter(({ health }) => health.lost !== null || health.isForeign).length,

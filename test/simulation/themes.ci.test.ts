@@ -53,6 +53,7 @@ const SITUATIONS_OF_THEME: Readonly<Record<string, readonly string[]>> = {
   webhooks: ['post-parts'],
   'webhook floods': ['trimmedWebhookLines'],
   retention: ['shownToDevices', 'installed'],
+  'full chats': ['spaceRefusals', 'installed'],
 };
 
 describe('simulated cluster with the faults of one theme', () => {

@@ -58,6 +58,7 @@ import { transferBugs } from './transfer.ts';
 import { uploadBugs } from './uploads.ts';
 import { versionBugs } from './versions.ts';
 import { webhookAndPushBugs } from './webhooks-and-push.ts';
+import { whenFullBugs } from './when-full.ts';
 
 /** All planted bugs, in the order in which `npm run mutants` lists and runs them. */
 export const MUTANTS: readonly Mutant[] = [
@@ -95,6 +96,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...connectionBugs,
   ...rankBugs,
   ...chatBoundBugs,
+  ...whenFullBugs,
   ...addedMemberBugs,
   ...moderationAndImportBugs,
   ...threadRoomAndProfileBugs,

@@ -151,8 +151,9 @@ function withTheme(drawn: Plan, theme: Theme, dice: Dice): Plan {
     people: theme.people ?? plan.people,
     ...(theme.devices === undefined ? {} : { devices: stream.pick(theme.devices), everyday: true as const }),
     ...(theme.devices !== undefined && theme.guided === undefined && { outside: true }),
-    ...(theme.devices !== undefined && drawLateUpgrade(dice.of('version 6'), plan.forMs)),
+    ...(theme.devices !== undefined && !theme.refuses && drawLateUpgrade(dice.of('version 6'), plan.forMs)),
     ...(theme.retention && { retention: true }),
+    ...(theme.refuses && { refuses: true }),
     ...(theme.departures && { departures: true, wildClients: 2 }),
     ...(theme.guided && { guided: theme.guided, wildClients: 5, certainClients: 1 }),
     weather: { ...CALM, clockRates: plan.weather.clockRates, ...theme.weather },
@@ -168,7 +169,9 @@ function withTheme(drawn: Plan, theme: Theme, dice: Dice): Plan {
         : {
             chat: {
               ...plan.settings.chat,
-              storedMessages: stream.pick(theme.retention ? [100] : [150, 1_000_000]),
+              storedMessages: stream.pick(
+                theme.storedMessages ?? (theme.retention ? [100] : [150, 1_000_000]),
+              ),
             },
             pipe: { ...plan.settings.pipe, maxLinesBehind: stream.pick([6, 1_000]) },
           }),

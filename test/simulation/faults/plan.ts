@@ -347,6 +347,8 @@ export interface Plan {
   readonly lateUpgrade?: { readonly fromVersion: number; readonly afterMs: number };
   /** Whether history is small, and devices often send and pin messages with several files. */
   readonly retention?: true;
+  /** Whether the operator sets `whenFull=refuse`, and now and then switches back for a moment. */
+  readonly refuses?: true;
   /** Whether devices also reply, react, pin, and change rooms and profiles. */
   readonly everyday?: true;
   /** Whether an operator imports another chat and undoes that, and users get emails about missed messages. */

@@ -87,6 +87,10 @@ export interface Theme {
   readonly guided?: Plan['guided'];
   /** See `Plan.retention`. Needs `devices`. */
   readonly retention?: true;
+  /** See `Plan.refuses`. Needs `retention`. */
+  readonly refuses?: true;
+  /** The choices for the chat's limit. Needs `devices`. */
+  readonly storedMessages?: readonly number[];
   /** The number of machines that may join. */
   readonly spares?: number;
   /**
@@ -467,6 +471,18 @@ export const THEMES: readonly Theme[] = [
     thinkMs: BUSY,
     devices: [3],
     retention: true,
+    inRuns: 0.01,
+  },
+  {
+    name: 'full chats',
+    kinds: [leaderDies, gone],
+    weather: {},
+    snapshots: often,
+    thinkMs: BUSY,
+    devices: [3],
+    retention: true,
+    refuses: true,
+    storedMessages: [16, 32],
     inRuns: 0.01,
   },
   ...DRIVER_THEMES,

@@ -52,6 +52,8 @@ export class ReferenceQuotas {
     const fromSender = this.unread(sender.index, recipient.index);
     if (fromSender > 0 && fromSender >= (2 * left ** 2) / limits.mailboxMessages)
       return refused('unread-by', recipient.name, fromSender);
+    if (this.#state.conversations?.refuses === true) return null;
+
     const all = this.unread(sender.index);
     const room = limits.storedMessages - stored.size;
     return all > 0 && all >= room ** 2 / 4 / limits.storedMessages ? refused('unread-in-all', '', all) : null;

@@ -5,6 +5,7 @@ import type { ChatLimits } from '../../../src/chat/state/records.ts';
 import type { ChatResult, Mail } from '../../../src/chat/state/result.ts';
 import type { MessageId } from '../../../src/chat/ids.ts';
 import { mailOf } from '../../chat/mail-of.ts';
+import { isSpaceRefusal } from './full-chat-checks.ts';
 import { isKnown, isNodeCommand, isSupportedBy, type NodeCommandBody } from './known-commands.ts';
 import { importLines, importPeople, revokeImported, undoImport } from './reference-import.ts';
 import { arrive, deliver, devicesOf, forget, pushMailbox, receive } from './reference-mailboxes.ts';
@@ -135,6 +136,8 @@ export class ReferenceChat {
     this.#machineResult = machineResult;
     if (conversations !== null) conversations.atMs = atMs;
 
+    if (body.kind === 'when-full' && machineResult.kind === 'noted') conversations?.setWhenFull(body.mode);
+
     // Connection 0 stands for the node itself. Its commands that the model lacks get the machine's result.
     if (isKnown(body)) {
       if (!isSupportedBy(this.#version, body)) return { kind: 'unreadable' };
@@ -165,6 +168,8 @@ export class ReferenceChat {
   #applyNodeCommand(conversations: ReferenceConversations, body: NodeCommandBody): ChatResult {
     const { state } = this;
     const machineResult = this.#machineResult;
+    if (isSpaceRefusal(machineResult)) return machineResult;
+
     switch (body.kind) {
       case 'operate':
         return applyOperatorCommand(state, conversations, body, machineResult);
@@ -358,7 +363,7 @@ export class ReferenceChat {
 
   #carryOut(node: string, number: number, body: CommandBody, request: number | null): ChatResult {
     const { state } = this;
-    if (!isKnown(body)) return this.#machineResult;
+    if (!isKnown(body) || isSpaceRefusal(this.#machineResult)) return this.#machineResult;
     if (isNodeCommand(body)) throw new Error(`nobody on a connection can ${body.kind}`);
     const here = state.connections.get(`${node}/${number}`);
     switch (body.kind) {

@@ -5,6 +5,7 @@
 
 import type { ConversationLimits } from '../../../src/chat/state/conversation.ts';
 import type { MessageId } from '../../../src/chat/ids.ts';
+import type { WhenFull } from '../../../src/chat/state/when-full.ts';
 import { ReferenceHooks } from './reference-hooks.ts';
 import { markOpened } from './reference-opening.ts';
 import type { RefAccount, ReferenceState } from './reference-state.ts';
@@ -33,8 +34,8 @@ interface Common {
   shownFrom?: number;
   /** The time of the last line that was imported after local messages. */
   lateMs?: number;
-  /** `ended`: it is unreadable, and its remaining lines are being trimmed. */
-  status: 'living' | 'ended' | 'gone';
+  /** `ended`: it is unreadable, and its remaining lines are being trimmed. `abandoned`: they stay. */
+  status: 'living' | 'abandoned' | 'ended' | 'gone';
 }
 
 export interface RefPair extends Common {
@@ -102,6 +103,8 @@ export interface RefBlock {
  * edited.
  */
 const TRIM_LIMITS = { looks: 256, drops: 64, dropsAboveItsShare: 4, dropsOfALine: 2 };
+/** A longer room is kept without members, whoever wrote there. */
+const MAX_CHECKED_LINES = 100;
 const HOUR_MS = 3_600_000;
 const CLOCK_TOLERANCE_MS = 5_000;
 
@@ -138,6 +141,10 @@ export class ReferenceConversations {
   hasVersion8 = false;
   /** Whether version 9 of the rules is in force. */
   hasVersion9 = false;
+  /** Whether `whenFull` is `refuse`. */
+  refuses = false;
+  /** Set for a command that deletes something in a nearly full chat, and adds no line about that. */
+  omitsLines = false;
   /** Deleted accounts that are still in rooms; null before version 6. */
   departing: Map<number, RefAccount> | null = null;
   /** By message, the line of its last edit. Kept from version 4 on. */
@@ -241,6 +248,8 @@ export class ReferenceConversations {
     waitsFor = 0,
     atMs = this.timeIn(conversation),
   ): RefLine {
+    if (this.omitsLines && ['deletion', 'left', 'clearing'].includes(line.kind))
+      return { ...line, id: 0 as MessageId, conversation, wallTimeMs: 0, share: 0 };
     if (!isImported && ['text', 'notice'].includes(line.kind)) markOpened(conversation, line.sender);
 
     const id = (this.#state.messages.length + 1) as MessageId;
@@ -341,6 +350,15 @@ export class ReferenceConversations {
     conversation.status = this.linesOf(conversation).length === 0 ? 'gone' : 'ended';
   }
 
+  /** Closes a room without members. `lastUser` has just left it, and `lineCount` is its length before that. */
+  close(room: RefRoom, lastUser: number, lineCount: number): void {
+    this.end(room);
+    const hasOthers = this.linesOf(room).some(
+      ({ kind, sender }) => sender !== lastUser && ['text', 'edited', 'notice'].includes(kind),
+    );
+    if (this.refuses && (hasOthers || lineCount > MAX_CHECKED_LINES)) room.status = 'abandoned';
+  }
+
   /** Removes the message as if it had never been sent. */
   remove(id: number): void {
     this.#drop(id);
@@ -385,7 +403,23 @@ export class ReferenceConversations {
 
   configure(limits: ConversationLimits): void {
     if (limits.historyLines < this.limits.historyLines) this.#thinning = 1;
+    if (this.refuses && limits.historyDays > this.limits.historyDays) this.#restartExpiry();
     this.limits = limits;
+  }
+
+  setWhenFull(mode: WhenFull): void {
+    if (this.refuses === (mode === 'refuse')) return;
+    this.refuses = !this.refuses;
+    if (this.refuses) this.#restartExpiry();
+    else this.#thinning = 1;
+  }
+
+  /** The lines that trimming has passed get the age of the oldest that it has not. */
+  #restartExpiry(): void {
+    const hour = this.#hours.get(this.#forgottenTo + 1) ?? this.#hours.get(this.#forgottenTo) ?? 0;
+    for (let id = this.first; id <= this.#forgottenTo; id += 1) this.#hours.set(id, hour);
+    this.#forgottenTo = this.first - 1;
+    this.#floodsForgottenTo.clear();
   }
 
   /** Whether any lines are due for trimming. */
@@ -469,6 +503,7 @@ export class ReferenceConversations {
 
   /** Whether history must shrink: it takes more than half of the store, or the store is nearly full. */
   #isCrowded(): boolean {
+    if (this.refuses) return false;
     const { history } = this;
     return history > 0 && (history > this.#state.limits.storedMessages / 2 || this.#isNearlyFull());
   }
@@ -514,6 +549,7 @@ export class ReferenceConversations {
 
   /** Drops the oldest lines beyond the length limit. Returns `longer` if `maxDrops` was not enough. */
   #shorten(conversation: RefConversation, maxDrops: number): 'longer' | 'short-enough' {
+    if (this.refuses) return 'short-enough';
     const lines = this.linesOf(conversation).filter(({ id }) => !this.#isPinned(id));
     const tooMany = lines.slice(0, Math.max(0, lines.length - this.limits.historyLines));
     for (const [at, { id }] of tooMany.entries()) {

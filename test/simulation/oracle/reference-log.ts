@@ -12,6 +12,7 @@ import { decodeVersions } from '../../../src/raft/driver/versions.ts';
 import { plainly } from '../../support/plain-command.ts';
 import { BrokenInvariant } from '../invariants/invariant.ts';
 import { ALL_FORMATS, byRulesOf, NEXT_RELEASE, RELEASE_WITH_ROOMS } from '../world/releases.ts';
+import { checkNothingIsLost, isSpaceRefusal } from './full-chat-checks.ts';
 import { ReferenceChat } from './reference-chat.ts';
 import { ImportAndEmailChecks } from './import-and-email-checks.ts';
 import { firstTextOf } from './reference-reply.ts';
@@ -89,6 +90,7 @@ export class ReferenceLog {
   ];
   chat: ReferenceChat | null = null;
   behaviour = 1;
+  spaceRefusals = 0;
   /** By pending ID, the webhooks that have stored a post with it. */
   readonly #postingHooks = new Map<string, readonly unknown[]>();
   readonly #sessions = new Map<string, RefNodeSession>();
@@ -233,7 +235,12 @@ export class ReferenceLog {
     const { index, node, clusterTimeMs } = committed;
     const checkResult =
       command?.connection === 0 ? this.importAndEmail.before(command.body, this.ordinal + 1) : null;
+    const { nextMessageId } = this.#machine;
     const machineResult = this.#machine.apply(committed);
+    const model = this.chat?.state.conversations;
+    if (model) model.omitsLines = model.refuses && this.#machine.nextMessageId === nextMessageId;
+    if (isSpaceRefusal(machineResult)) this.spaceRefusals += 1;
+
     const expected = this.#applyToModel(node, command, clusterTimeMs, machineResult);
     checkResult?.(machineResult);
     if (this.chat !== null) this.importAndEmail.afterCommand(this.chat.state);
@@ -244,6 +251,7 @@ export class ReferenceLog {
         'Results Equal The Reference Model',
         `entry ${index}: ${JSON.stringify(command?.body)} of ${node} came to ${JSON.stringify(machineResult)}, and the model says ${JSON.stringify(expected)}`,
       );
+    if (model?.refuses === true) checkNothingIsLost(model, this.#machine);
     return expected;
   }
 

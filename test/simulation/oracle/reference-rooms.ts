@@ -28,6 +28,8 @@ export function storeFullRefusal(
   { limits }: ReferenceState,
   conversations: ReferenceConversations,
 ): ChatResult | null {
+  if (conversations.refuses) return null;
+
   const limit = limits.storedMessages;
   // While there is history that trimming can drop, the store may exceed its limit by a sixteenth.
   const maxCount = conversations.history > 0 ? (limit * 17) / 16 : limit;
@@ -361,6 +363,7 @@ export function leaveRoom(
   membership: RefMembership | null,
   removedBy: string,
 ): RefLine {
+  const lineCount = conversations.linesOf(room).length;
   const line = addRoomLine(conversations, room, who, 'left', removedBy);
   if (membership === null) room.memberships.delete(who.index);
   else room.memberships.set(who.index, membership);
@@ -375,7 +378,7 @@ export function leaveRoom(
   const heir = active.find(({ rank }) => rank === 'operator') ?? active[0] ?? users[0] ?? byAge[0];
   if (heir === undefined) {
     for (const hook of bots) if (hook.bot !== who) conversations.hooks.leave(hook, room);
-    conversations.end(room);
+    conversations.close(room, who.index, lineCount);
   } else if (room.owner === who.index) room.owner = heir.account;
   return line;
 }

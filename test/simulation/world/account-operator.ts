@@ -81,6 +81,7 @@ export class AccountOperator {
     if (running.length === 0 || !this.#world.hasVersion3) return;
 
     const host = this.#stream.pick(running);
+    if (this.#world.plan.refuses === true) this.#switchWhenFull(host);
     if (this.#world.guided !== undefined && this.#stream.chance(0.99)) return this.#actGuided(host);
     if (this.#world.hasVersion7 && this.#stream.chance(0.04)) return this.#deleteOld(host);
     if (this.#world.hasVersion5 && this.#stream.chance(0.1)) return this.#purge(host);
@@ -135,6 +136,16 @@ export class AccountOperator {
       service.nodeCommands.submit(importBatch(part, accounts), (_outcome, result) => {
         if (result?.kind === 'done') this.#importedUpToMs = result.wallTimeMs;
       });
+    });
+  }
+
+  /** Sets `refuse` as soon as the rules have it. A moment of `delete-oldest` leaves unfinished trimming. */
+  #switchWhenFull(host: NodeHost): void {
+    const mode = this.#stream.chance(0.03) ? 'delete-oldest' : 'refuse';
+    host.act(({ machine, service }) => {
+      if (machine.whenFull === null || machine.whenFull === mode) return;
+      this.#world.record({ kind: 'operator', what: `sets whenFull at ${host.id} to ${mode}` });
+      service.nodeCommands.submit({ kind: 'when-full', mode }, () => undefined);
     });
   }
 

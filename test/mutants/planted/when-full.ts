@@ -1,0 +1,68 @@
+import { plantedByUs, type Mutant } from '../mutant.ts';
+
+/** Planted bugs in `whenFull=refuse`. */
+export const whenFullBugs: readonly Mutant[] = [
+  {
+    name: 'refusing-chat-trims-history',
+    origin: plantedByUs,
+    breaks: 'History above half of a limit is deleted.',
+    file: 'src/chat/state/retention.ts',
+    find: 'messages === 0 || refusesWhenFull(state)',
+    replace: 'messages === 0',
+    heldBy: 'test/chat/retention/when-full.test.ts',
+  },
+  {
+    name: 'refusing-chat-shortens-rooms',
+    origin: plantedByUs,
+    breaks: 'A room loses its lines beyond historyLines.',
+    file: 'src/chat/state/changes/lines.ts',
+    find: '<= limit || refusesWhenFull(state)',
+    replace: '<= limit',
+    heldBy: 'test/chat/retention/when-full-properties.ci.test.ts',
+  },
+  {
+    name: 'switch-keeps-trimming-marks',
+    origin: plantedByUs,
+    breaks: 'Unpinning deletes a message that earlier trimming had passed.',
+    file: 'src/chat/state/retention.ts',
+    find: 'conversations.floodMarks = undefined;',
+    replace: '',
+    heldBy: 'test/chat/retention/when-full.test.ts',
+  },
+  {
+    name: 'webhook-has-own-allowance',
+    origin: plantedByUs,
+    breaks: 'Each webhook gives its creator another allowance.',
+    file: 'src/chat/rules/charges.ts',
+    find: 'accountOfShare(shareOfNewLine(state, sender))',
+    replace: 'sender',
+    heldBy: 'test/chat/retention/when-full.test.ts',
+  },
+  {
+    name: 'charges-never-end',
+    origin: plantedByUs,
+    breaks: 'A user stays refused when the chat is nearly full the next time.',
+    file: 'src/chat/rules/charges.ts',
+    find: '  endSettledCharges(state);',
+    replace: '',
+    heldBy: 'test/chat/retention/when-full.test.ts',
+  },
+  {
+    name: 'deletion-takes-space',
+    origin: plantedByUs,
+    breaks: 'A flooder fills the chat by deleting messages.',
+    file: 'src/chat/space-check.ts',
+    find: 'return withoutAnnouncements(state, decision);',
+    replace: 'return decision;',
+    heldBy: 'test/chat/retention/when-full-properties.ci.test.ts',
+  },
+  {
+    name: 'results-fill-the-rest',
+    origin: plantedByUs,
+    breaks: "One client's stored results fill the memory.",
+    file: 'src/chat/rules/client-space.ts',
+    find: 'hasAllowance && !isReserveUsedUp(state)',
+    replace: '!isReserveUsedUp(state)',
+    heldBy: 'test/chat/retention/when-full.test.ts',
+  },
+];
