@@ -114,6 +114,15 @@ groups:
           summary: 'The nightly backup on the machine of {{ $labels.instance }} was skipped, failed, is dated in the future, or has not run for two days.'
           description: 'Run "conclave doctor" to see the cause and its fix. Then run "systemctl start conclave-backup" on that machine.'
 
+      - alert: ConclaveLimitNearlyReached
+        expr: max by (job, limit) (conclave_limit_used_ratio) >= 0.8
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: '{{ $labels.job }} uses {{ $value | humanizePercentage }} of the space that {{ $labels.limit }} allows.'
+          description: 'Run "conclave doctor" to see whether the chat will refuse new data or delete old data, and how to raise the limit.'
+
       - alert: ConclaveChatMemoryNearLimit
         expr: max by (job) (conclave_chat_memory_used_bytes) / max by (job) (conclave_chat_memory_limit_bytes) > 0.85
         for: 15m
@@ -130,7 +139,7 @@ groups:
           severity: warning
         annotations:
           summary: 'The history of {{ $labels.job }} fills more than 90 % of its space.'
-          description: 'At the limit, the oldest messages are deleted. "conclave status" shows how many more lines fit. Raise the limit ("conclave limits history=keep", then "memoryMB=…"), or keep less history.'
+          description: 'At the limit, the oldest messages are deleted, or new ones are refused if whenFull is refuse. "conclave status" shows how many more lines fit. Raise the limit ("conclave limits history=keep", then "memoryMB=…"), or keep less history.'
 
       - alert: ConclaveFrequentElections
         expr: sum by (job) (increase(conclave_raft_elections_total[30m])) > 5

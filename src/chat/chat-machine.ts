@@ -37,6 +37,7 @@ import { suspendIntegrations } from './state/settings-and-hooks.ts';
 import { setClock } from './state/conversation-tables.ts';
 import { snapshotPieces } from './snapshot/encode-snapshot.ts';
 import { SnapshotRestore } from './snapshot/snapshot-restore.ts';
+import { withoutYielding } from '../base/work.ts';
 import type { ColdStore } from '../base/cold-store.ts';
 import { VERSION_WITH } from './version-table.ts';
 import type { ColdMessages } from './state/messages/cold-messages.ts';
@@ -52,6 +53,7 @@ import {
 } from './views/chat-views.ts';
 import { USAGE_BY_LIMIT, type ChatLimitName } from './commands/administration/limits.ts';
 import type { WhenFull } from './state/when-full.ts';
+import { usageOf, type Usage } from './views/limit-usage.ts';
 import { isPing, type Greeting } from './views/pings.ts';
 import { currentClient, markReadersDirty } from './state/presence.ts';
 import { accountWithId } from './state/people.ts';
@@ -102,6 +104,11 @@ export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
   /** Estimates what a limit would delete at this value. The count is the sum of the yielded numbers. */
   deletionsByLimit(name: string, limit: number, mode?: WhenFull): Iterable<number> {
     return deletionsByLimit(this.#state, name, limit, mode);
+  }
+
+  /** How much of each limit is in use. The work grows with the number of senders who have files. */
+  usage(): Usage {
+    return withoutYielding(usageOf(this.#state));
   }
 
   /** The lowest value that an operator can give this limit now. */

@@ -27,7 +27,7 @@ import { TopicSetters } from '../transport/irc/topic-setters.ts';
 import { SocketSlots } from '../transport/socket-slots.ts';
 import { MAX_HANDSHAKES, openTlsListeners } from './listeners.ts';
 import { knownMembers, otherMembers } from './members.ts';
-import { NodeMetrics } from './monitoring/metrics.ts';
+import { NodeMetrics } from './monitoring/node-metrics.ts';
 import { readMeters, type NodeMeters } from './monitoring/node-meters.ts';
 import { statusSource } from './monitoring/node-status-source.ts';
 import { ownUnit } from './monitoring/process-and-disk.ts';
@@ -197,6 +197,8 @@ function statusSourceOf(
       isStarting: replication.isStarting,
       postponedRemovals: replication.membershipChanges.postponedRemovals,
       history: replication.history.status,
+      whenFull: replication.machine.whenFull,
+      limitUsage: replication.history.limitUsage,
     }),
   });
 }

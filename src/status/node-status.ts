@@ -4,6 +4,8 @@
  */
 
 import type { HistoryStats } from '../chat/views/history-stats.ts';
+import type { LimitUsage } from '../chat/views/limit-usage.ts';
+import type { WhenFull } from '../chat/state/when-full.ts';
 import type { FilesStatus } from './cluster-events.ts';
 import type { NightlyBackupStatus } from './nightly-backup.ts';
 
@@ -139,6 +141,10 @@ export interface NodeStatus {
   readonly postponedRemovals?: readonly PostponedRemoval[];
   /** Null before the cluster has conversations. */
   readonly history?: HistoryStatus | null;
+  /** What a full chat does. Null or absent before version 9 of the rules, when it always deletes. */
+  readonly whenFull?: WhenFull | null;
+  /** How much of each limit is in use. Earlier releases omit this. */
+  readonly limitUsage?: readonly LimitUsage[];
   /** Settings in the configuration file that take effect at the next restart. Earlier releases omit this. */
   readonly waitingSettings?: readonly WaitingSetting[];
   /** Warnings for the operator, one sentence each. */

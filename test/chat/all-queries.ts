@@ -91,11 +91,21 @@ export class AllQueries {
           '2',
           this.#maybe(2, () => `${name().slice(0, 1)}.*`),
         ),
+      quota: () => 'quota',
       apps: () => 'apps',
       administration: () =>
         line(
           'administration',
-          this.#pick('', 'people', 'invitations', 'webhooks', 'rooms', 'audit', `members|${room()}`),
+          this.#pick(
+            '',
+            'people',
+            'invitations',
+            'webhooks',
+            'rooms',
+            'audit',
+            'limits',
+            `members|${room()}`,
+          ),
         ),
       rooms: () => 'rooms',
       members: () => line('members', room()),

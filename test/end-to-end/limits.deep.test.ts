@@ -57,6 +57,22 @@ describe('conclave limits', () => {
     expect(await currentLimits()).toMatch(/rooms=1000\n[^]*historyLines=1000000\n/);
   });
 
+  it('with --dry-run, reports what the change would do, and neither asks nor changes anything', async () => {
+    const before = await currentLimits();
+    expect(await limits('historyLines=10', '--dry-run', '--yes')).toMatchObject({
+      code: 0,
+      stdout: expect.stringMatching(/deletes about 190 messages[^?]*Nothing was changed/),
+    });
+    expect((await onTerminal('y\n', 'rooms=5', '--dry-run')).stdout).toContain(
+      'rooms from 1000 to 5, and deletes nothing',
+    );
+    expect(await limits('storedMessages=10', '--dry-run')).toMatchObject({
+      code: 1,
+      stderr: expect.stringContaining('in use'),
+    });
+    expect(await currentLimits()).toBe(before);
+  });
+
   it('applies the change after a yes, and explains which messages historyDays keeps', async () => {
     const { code, stdout } = await onTerminal('y\n', 'historyDays=30');
     expect(code).toBe(0);

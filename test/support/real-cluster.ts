@@ -48,7 +48,7 @@ export interface RealClusterOptions {
   /** The number of nodes. The default is three. */
   readonly nodes?: number;
   readonly timings?: Readonly<Record<string, number>>;
-  readonly limits?: Readonly<Record<string, number>>;
+  readonly limits?: Readonly<Record<string, number | string>>;
   /** The abuse limits, under their key in the configuration. */
   readonly strangers?: Readonly<Record<string, number | readonly string[]>>;
   readonly storage?: Readonly<Record<string, number>>;

@@ -17,7 +17,7 @@ import { plainText } from '../bytes/byte-writer.ts';
 import type { Request } from './requests.ts';
 import { safeLine, visibleText } from '../text/visible-text.ts';
 import { COMMANDS } from '../commands/index.ts';
-import type { ConversationLimits } from '../state/conversation.ts';
+import { MAX_LIMITS } from '../commands/administration/limits.ts';
 import type { ChatMarks, MessageReactions, PinnedMessages } from '../views/conversation-types.ts';
 import { reactionFields } from '../views/format-lines.ts';
 import type { StaleRange } from '../views/stale-range.ts';
@@ -370,9 +370,11 @@ export const queuePositionNotice = (position: number, seconds: number): string =
 
 /** Reports to a device that the lines between these IDs were skipped. */
 export const gapNotice = (after: number, upTo: number): string => `!gap|${after}|${upTo}\n`;
-/** Reports the retention limits of conversations to a device. */
-export const historyNotice = ({ historyDays, historyLines }: ConversationLimits): string =>
-  `!history|days=${historyDays};lines=${historyLines}\n`;
+/** Reports retention to a device. If `historyLines` has no effect, it reports the most that a chat stores. */
+export function historyNotice({ limits, whenFull }: ConversationViews): string {
+  const lines = whenFull === 'refuse' ? MAX_LIMITS.storedMessages : limits.historyLines;
+  return `!history|days=${limits.historyDays};lines=${lines}\n`;
+}
 /**
  * Reports the version of the rules, the team's name and the state of Activity (see below) to a device, from
  * version 6 on. Sent at login, and when the device may have missed a change.

@@ -376,6 +376,11 @@ export class FileIndex {
     return this.#byId.get(id);
   }
 
+  /** The shares that have files. Their order differs between replicas. */
+  shares(): Iterable<Share> {
+    return this.#byShare.keys();
+  }
+
   bytesOf(share: Share): number {
     return this.#byShare.get(share)?.bytes ?? 0;
   }

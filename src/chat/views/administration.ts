@@ -17,9 +17,11 @@ import type { AuditEntry, Invitation } from '../state/people.ts';
 import type { Refusal } from '../state/result.ts';
 import { inEachRoom, type Hook } from '../state/settings-and-hooks.ts';
 import { emailStatusOf } from '../rules/team-invitations.ts';
+import { NEAR_LIMIT_PERCENT } from '../text/near-limit.ts';
 import { shownAuditEntry } from './audit-entries.ts';
 import { displayField, fieldIf, hookLine, isoTime, singleLineText } from './format-lines.ts';
 import { mapInSteps, sortInSteps } from './in-steps.ts';
+import { usageOf } from './limit-usage.ts';
 import { hookSummary } from './room-views.ts';
 
 export const ADMINISTRATION_LISTS = [
@@ -29,6 +31,7 @@ export const ADMINISTRATION_LISTS = [
   'rooms',
   'members',
   'audit',
+  'limits',
 ] as const;
 
 export interface AdministrationQuery {
@@ -62,6 +65,8 @@ export function* administrationList(
       return yield* ownerCandidates(state, room);
     case 'audit':
       return yield* sorted(people.auditLog.values(), auditLine, newestFirst);
+    case 'limits':
+      return yield* nearLimitLines(state);
     default:
       return list satisfies never;
   }
@@ -162,6 +167,23 @@ function webhookLine(state: ChatState, hook: Hook): string | null {
   // A webhook is disabled by a ban of its bot.
   const disabled = state.people.personOf(hook.account).ban === null ? undefined : 'yes';
   return `${room.name}|${hookLine(hookSummary(state, hook), 'program')}${fieldIf('disabled', disabled)}`;
+}
+
+/** `filesMB|limit=10240;percent=85;whenFull=refuse` for each limit, or sender, that is nearly full. */
+function* nearLimitLines(state: ChatState): Pausing<readonly string[]> {
+  const { limits, senders } = yield* usageOf(state);
+  const isNear = ({ percent }: { readonly percent: number }): boolean => percent >= NEAR_LIMIT_PERCENT;
+
+  return limits.filter(isNear).flatMap(({ name, limit, percent }) => {
+    const whenFull = name === 'accounts' || name === 'rooms' ? 'refuse' : state.conversations.whenFull;
+    const lineWith = (used: number): string => `${name}|limit=${limit};percent=${used};whenFull=${whenFull}`;
+    if (name !== 'filesOfSenderMB') return lineWith(percent);
+
+    return senders
+      .filter(isNear)
+      .map((it) => `${lineWith(it.percent)};${it.isWebhooks ? 'webhooksOf' : 'account'}=${it.account}`)
+      .sort();
+  });
 }
 
 /** The notes of other actions can hold email addresses and settings. */

@@ -9,6 +9,7 @@ import {
 } from '../state/conversation.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { totalSpace, usedSpace, type Space } from '../state/space.ts';
+import { fileLimits } from '../state/message-metadata.ts';
 import { teamNameOf } from '../state/team-name.ts';
 import type { WhenFull } from '../state/when-full.ts';
 import { findConversation, isRoomVisible } from '../state/conversation-tables.ts';
@@ -128,6 +129,11 @@ export class ConversationViews {
   /** The usage and the size of each limit on shared space. */
   get space(): { readonly used: Space; readonly total: Space } {
     return { used: usedSpace(this.#state), total: totalSpace(this.#state) };
+  }
+
+  /** The size of an account's own files, and their limit. */
+  fileQuota(account: AccountIndex): { readonly bytes: number; readonly limitBytes: number } {
+    return { bytes: this.#state.files.bytesOf(account), limitBytes: fileLimits(this.#state).ofSender };
   }
 
   get limits(): ConversationLimits {

@@ -23,7 +23,9 @@ import {
   settingsOfNodes,
   type SettingsReport,
 } from './compare-settings.ts';
-import { historyFull, historyRetention, historySize } from './history.ts';
+import { historyFull, historyRetention, historySize, whenFullAdvice } from './history.ts';
+import { nearLimits } from './near-limits.ts';
+import type { SenderUsage } from '../../chat/views/limit-usage.ts';
 import { readAsOperator } from '../admin/people.ts';
 import { requestHttp, type NodeAnswer } from '../api/query-node.ts';
 import type { DiskStatus, MemberStatus, NodeStatus } from '../../status/node-status.ts';
@@ -79,8 +81,13 @@ export async function diagnose(options: DoctorOptions, scope: 'all' | 'nodes-onl
   const settings = [...localSettings, ...(await settingsOfNodes(cluster, config))];
 
   const webhooks = scope === 'all' ? await fetchWebhooks(quietOptions) : [];
-  const { wrong: externalProblems, notes } =
-    scope === 'all' ? await checkExternalServices(cluster, options.mailTo ?? '') : { wrong: [], notes: [] };
+  const {
+    wrong: externalProblems,
+    notes,
+    senders,
+  } = scope === 'all'
+    ? await checkExternalServices(cluster, options.mailTo ?? '')
+    : { wrong: [], notes: [], senders: [] };
 
   const examined = examine({
     ...cluster,
@@ -88,6 +95,7 @@ export async function diagnose(options: DoctorOptions, scope: 'all' | 'nodes-onl
     settings,
     webhooks,
     externalProblems,
+    senders,
     nowMs: Date.now(),
   });
 
@@ -125,20 +133,26 @@ async function checkExternalServices(
     try {
       const path = `/checks?mailTo=${encodeURIComponent(mailTo)}`;
       const reply = await requestHttp(http, path, { timeoutMs: EXTERNAL_TIMEOUT_MS, credentials });
-      const { wrong = [], notes = [] } = reply.json() as Partial<Checks>;
+      const { wrong = [], notes = [], senders = [] } = reply.json() as Partial<Checks>;
       const withNodeName = (what: string): string => `${node}: ${what}`;
-      return [{ wrong: wrong.map(withNodeName), notes: notes.map(withNodeName) }];
+      return [{ wrong: wrong.map(withNodeName), notes: notes.map(withNodeName), senders }];
     } catch {
       return [];
     }
   });
 
   const all = (await Promise.all(requests)).flat();
-  return { wrong: all.flatMap((it) => it.wrong), notes: all.flatMap((it) => it.notes) };
+  return {
+    wrong: all.flatMap((it) => it.wrong),
+    notes: all.flatMap((it) => it.notes),
+    senders: all[0]?.senders ?? [],
+  };
 }
 
 /** A node's response to `/checks`. `wrong` lists the problems, and `notes` plain information. */
-type Checks = Readonly<Record<'wrong' | 'notes', readonly string[]>>;
+interface Checks extends Readonly<Record<'wrong' | 'notes', readonly string[]>> {
+  readonly senders: readonly SenderUsage[];
+}
 
 /** Loads the local configuration; null if the cluster is found through an address or an operator key. */
 function localConfig(
@@ -200,6 +214,8 @@ export interface Examination {
   readonly webhooks?: readonly WebhookSummary[];
   /** Problems with the external services that nodes call, one sentence each. */
   readonly externalProblems?: readonly string[];
+  /** The senders whose files are nearest to their limit. */
+  readonly senders?: readonly SenderUsage[];
   readonly nowMs: number;
 }
 
@@ -250,6 +266,7 @@ export function examine(examination: Examination): Findings {
     ...historySize(up),
     // Retention is reported as information, because some organizations must delete messages.
     ...historyRetention(up),
+    ...whenFullAdvice(up),
     // All nodes must report it, because a lagging node may not have applied the operator's decision yet.
     ...(up.length > 0 && up.every(({ pushUndecided }) => pushUndecided) ? [PUSH_UNDECIDED] : []),
     // This is only information, because the exit code must not change with the date.
@@ -281,6 +298,7 @@ export function examine(examination: Examination): Findings {
       ),
       ...sections.flatMap(({ toDo }) => toDo),
       ...historyFull(up),
+      ...nearLimits(up, examination.senders ?? []),
       ...abandonedWebhooks(examination.webhooks ?? []),
       ...(examination.externalProblems ?? []),
     ],
@@ -445,9 +463,10 @@ function checkFiles(up: readonly NodeStatus[], { copies, spare, healthy }: Verdi
   const fullest = fileStatuses.reduce((one, other) => (other.count > one.count ? other : one), first);
   // `mostBytes` is the limit for all uploaded files. Older versions do not report it.
   const remainingBytes = (fullest.mostBytes ?? fullest.bytes) - fullest.bytes;
+  const effect = up.some(({ whenFull }) => whenFull === 'refuse') ? 'are refused' : 'replace the oldest';
   const allowanceText =
     remainingBytes <= 0
-      ? 'The limit is reached, so new files replace the oldest'
+      ? `The limit is reached, so new files ${effect}`
       : `The limit allows ${formatSize(remainingBytes)} more`;
 
   const caution = spare === 0 ? 'Do not stop another node' : 'Do not replace another disk or machine';
@@ -467,7 +486,7 @@ function checkFiles(up: readonly NodeStatus[], { copies, spare, healthy }: Verdi
 }
 
 /** Warns if the disk will be full before the limit for files is reached. */
-function diskTooSmall({ files: fileStatus, disk }: NodeStatus): readonly string[] {
+function diskTooSmall({ files: fileStatus, disk, whenFull }: NodeStatus): readonly string[] {
   if (fileStatus?.mostBytes === undefined || !disk) return [];
   // `mostBytes` is the limit for all uploaded files, and `bytes` their present size.
   const remainingBytes = fileStatus.mostBytes * (1 + OVERSHOOT) - fileStatus.bytes;
@@ -477,10 +496,11 @@ function diskTooSmall({ files: fileStatus, disk }: NodeStatus): readonly string[
   // leaves room for the overshoot within that, and is rounded down to a multiple of 100 MB.
   const fitsMB =
     100 * Math.floor((fileStatus.bytes + disk.freeBytes - MIN_FREE_BYTES) / (1 + OVERSHOOT) / MIB / 100);
+  const effect = whenFull === 'refuse' ? 'refuse all new files' : 'delete the oldest files';
   const fix =
     fitsMB * MIB > fileStatus.bytes
       ? `, or lower the limit: npx --no conclave limits filesMB=${fitsMB}`
-      : ' or free up space. A limit that fits this disk would delete the oldest files';
+      : ` or free up space. A limit that fits this disk would ${effect}`;
   return [
     `the disk has ${formatSize(disk.freeBytes)} free, but the file limit allows ${formatSize(remainingBytes)} more. Use a larger disk${fix}`,
   ];

@@ -1,7 +1,8 @@
 /*
  * The sentences that `status`, `doctor` and `upgrade` print about the chat's history, which is counted in
  * lines (messages and events). Old lines are deleted for two reasons: retention (the limits `historyDays` and
- * `historyLines`), and lack of space (`storedMessages` and `memoryMB`).
+ * `historyLines`), and lack of space (`storedMessages` and `memoryMB`). With `whenFull=refuse`, only
+ * `historyDays` deletes.
  * `KEEP_HISTORY` has the values of the limits that keep everything. `up` is the status of each node that
  * responded. All functions are pure.
  */
@@ -13,9 +14,11 @@ import type { HistoryStatus, NodeStatus } from '../../status/node-status.ts';
 import type { NodeAnswer } from '../api/query-node.ts';
 import { formatSize } from '../output.ts';
 
-/** `doctor` warns this many days before the oldest lines are deleted for lack of space. */
+/** `doctor` warns this many days before history runs out of space. */
 const WARN_DAYS = 56;
 const KEEP_COMMAND = 'npx --no conclave limits history=keep';
+
+type StatusWithHistory = NodeStatus & { readonly history: HistoryStatus };
 
 const formatCount = (value: number): string => value.toLocaleString('en');
 const approximate = (value: number): string => formatCount(Number(value.toPrecision(2)));
@@ -24,9 +27,7 @@ const approximate = (value: number): string => formatCount(Number(value.toPrecis
  * Returns the status with the highest applied index. Undefined if all nodes run a release that does not
  * report history.
  */
-function mostUpToDate(
-  up: readonly NodeStatus[],
-): (NodeStatus & { readonly history: HistoryStatus }) | undefined {
+export function mostUpToDate(up: readonly NodeStatus[]): StatusWithHistory | undefined {
   return up
     .flatMap((status) => (status.history ? [{ ...status, history: status.history }] : []))
     .sort((a, b) => b.appliedIndex - a.appliedIndex)[0];
@@ -54,17 +55,17 @@ export function historySize(up: readonly NodeStatus[]): readonly string[] {
  * What `historyDays` and `historyLines` delete, and the command that stops it. Empty if they keep everything.
  */
 export function historyRetention(up: readonly NodeStatus[]): readonly string[] {
-  const history = mostUpToDate(up)?.history;
-  if (history === undefined) return [];
+  const status = mostUpToDate(up);
+  if (status === undefined) return [];
 
-  const { historyDays, historyLines, fullConversations, deletedPerDay } = history;
+  const { historyDays, historyLines, fullConversations, deletedPerDay } = status.history;
   const hasAgeLimit = historyDays < KEEP_HISTORY.historyDays;
   const hasLineLimit = historyLines < KEEP_HISTORY.historyLines;
 
   const rules: string[] = [];
   if (hasAgeLimit) rules.push(`after ${formatCount(historyDays)} ${historyDays === 1 ? 'day' : 'days'}`);
   // `fullConversations` counts the conversations that have reached `historyLines`.
-  if (hasLineLimit || fullConversations > 0) {
+  if (status.whenFull !== 'refuse' && (hasLineLimit || fullConversations > 0)) {
     const reachedText = fullConversations === 0 ? '' : ` (reached by ${formatCount(fullConversations)})`;
     rules.push(`beyond ${formatCount(historyLines)} lines in a conversation${reachedText}`);
   }
@@ -80,13 +81,21 @@ export function historyRetention(up: readonly NodeStatus[]): readonly string[] {
 }
 
 /** Says how to raise the limit that history reaches first, or that it cannot be raised. */
-function adviceForSpace({ lines, linesLeft, limitedBy }: HistoryStatus, memoryLimitBytes: number): string {
+function adviceForSpace({ history, room: memory, whenFull, limitUsage }: StatusWithHistory): string {
+  const { lines, linesLeft, limitedBy } = history;
   if (limitedBy === 'memoryMB') {
-    const twiceMB = Math.ceil((2 * memoryLimitBytes) / MIB);
+    const twiceMB = Math.ceil((2 * memory.limitBytes) / MIB);
     return `Give the nodes more heap, and raise the limit: npx --no conclave limits memoryMB=${twiceMB}`;
   }
 
-  // History may fill `HISTORY_SHARE` of `storedMessages`. The status lacks that limit, so it is inferred from
+  if (whenFull === 'refuse') {
+    const { limit = 0 } = limitUsage?.find(({ name }) => name === limitedBy) ?? {};
+    return limit < KEEP_HISTORY.storedMessages
+      ? `Raise the limit: npx --no conclave limits storedMessages=${KEEP_HISTORY.storedMessages}`
+      : 'This limit is at its maximum. To make space: npx --no conclave messages delete --before DATE';
+  }
+
+  // History may fill `HISTORY_SHARE` of `storedMessages`. Older nodes omit that limit, so it is inferred from
   // the lines that fit. `linesLeft` is an estimate, hence the margin of 1%.
   const isAtMaximum = lines + linesLeft >= 0.99 * HISTORY_SHARE * KEEP_HISTORY.storedMessages;
   return isAtMaximum
@@ -95,17 +104,19 @@ function adviceForSpace({ lines, linesLeft, limitedBy }: HistoryStatus, memoryLi
 }
 
 /**
- * Returns a warning if the oldest lines are deleted for lack of space, or will be within `withinDays`. With
- * 0, it warns only if that already happens.
+ * Returns a warning if history has no space left, or will have none within `withinDays`. With 0, it warns
+ * only if that has happened.
  */
 export function historyFull(up: readonly NodeStatus[], withinDays = WARN_DAYS): readonly string[] {
   const status = mostUpToDate(up);
   if (status === undefined || status.history.lines === 0) return [];
   // `linesLeft` more lines fit until the limit that `limitedBy` names is reached.
   const { linesLeft, limitedBy, addedPerDay, deletedPerDay } = status.history;
-  // The status calls the chat's memory `room`.
-  const fix = adviceForSpace(status.history, status.room.limitBytes);
+  const refuses = status.whenFull === 'refuse';
+  const fix = adviceForSpace(status);
 
+  if (linesLeft === 0 && refuses)
+    return [`The chat has reached ${limitedBy} or is close to it, so new messages can be refused. ${fix}`];
   if (linesLeft === 0)
     return [
       `History has reached ${limitedBy}, so the oldest messages are deleted: about ${approximate(deletedPerDay)} a day. ${fix}`,
@@ -114,20 +125,31 @@ export function historyFull(up: readonly NodeStatus[], withinDays = WARN_DAYS): 
   // Infinity if history is not growing.
   const daysLeft = linesLeft / Math.max(0, (addedPerDay ?? 0) - deletedPerDay);
   if (daysLeft >= withinDays) return [];
+  const effect = refuses ? 'new messages can then be refused' : 'the oldest messages will then be deleted';
   return [
-    `History will reach ${limitedBy} in about ${formatCount(Math.ceil(daysLeft))} ${daysLeft <= 1 ? 'day' : 'days'}, and the oldest messages will then be deleted. ${fix}`,
+    `History will reach ${limitedBy} in about ${formatCount(Math.ceil(daysLeft))} ${daysLeft <= 1 ? 'day' : 'days'}, and ${effect}. ${fix}`,
+  ];
+}
+
+/** Names the command that stops a full chat from deleting, once the cluster accepts it. */
+export function whenFullAdvice(up: readonly NodeStatus[]): readonly string[] {
+  if (mostUpToDate(up)?.whenFull !== 'delete-oldest') return [];
+  return [
+    'At a limit, this chat deletes its oldest messages and files. To refuse new ones instead: npx --no conclave limits whenFull=refuse',
   ];
 }
 
 /**
- * Returns the lines about history that `status` prints. `upgrade` passes `deletions`, which omits the size.
+ * Returns the lines about history that `status` prints. `upgrade` passes `deletions`, which omits the size,
+ * and adds the advice on `whenFull`.
  */
 export function historyReport(
   answers: readonly NodeAnswer[],
   detail: 'with-size' | 'deletions' = 'with-size',
 ): readonly string[] {
   const up = answers.flatMap((answer) => (answer.kind === 'up' ? [answer.status] : []));
-  return [...(detail === 'with-size' ? historySize(up) : []), ...historyRetention(up), ...historyFull(up, 0)];
+  const deletions = [...historyRetention(up), ...historyFull(up, 0)];
+  return detail === 'with-size' ? [...historySize(up), ...deletions] : [...deletions, ...whenFullAdvice(up)];
 }
 
 /**

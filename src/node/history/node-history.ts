@@ -10,6 +10,7 @@ import { HOUR_MS, MIB } from '../../base/units.ts';
 import type { ChatMachine } from '../../chat/chat-machine.ts';
 import { NO_MESSAGE } from '../../chat/ids.ts';
 import type { PrepareSearch } from '../../chat/state/messages/cold-messages.ts';
+import type { LimitUsage } from '../../chat/views/limit-usage.ts';
 import type { HistoryStats } from '../../chat/views/history-stats.ts';
 import type { HistoryStatus } from '../../status/node-status.ts';
 import { diskSpace } from '../../disk/disk-space.ts';
@@ -61,6 +62,13 @@ interface NodeHistoryParts {
   readonly halt: (error: Error) => void;
 }
 
+/** The parts of the status whose cost grows with the chat. `key` says when they are out of date. */
+interface Figures {
+  readonly key: string;
+  readonly stats: HistoryStats | null;
+  readonly limitUsage: readonly LimitUsage[];
+}
+
 /**
  * The history file of a running node, which stores old messages, with its background work and the thread that
  * prepares searches.
@@ -75,7 +83,7 @@ export class NodeHistory {
   #hasFailed = false;
   /** The number of the chat's newest message at the last poll. */
   #lastMessageNumber = NO_MESSAGE;
-  #cachedStats: { readonly key: string; readonly value: HistoryStats | null } | null = null;
+  #cachedStats: Figures | null = null;
 
   constructor(parts: NodeHistoryParts) {
     this.#parts = parts;
@@ -90,7 +98,7 @@ export class NodeHistory {
     });
   }
 
-  get status(): HistoryStatus | null {
+  get #figures(): Figures {
     const machine = this.#parts.machine();
 
     // Any client can request the status, so the statistics of a large chat are recomputed only once a second,
@@ -98,13 +106,28 @@ export class NodeHistory {
     const { messages } = machine.counts();
     const cachePeriod =
       messages < LARGE_CHAT_MESSAGES ? performance.now() : Math.floor(performance.now() / SECOND_MS);
-    const key = JSON.stringify([cachePeriod, machine.limits, machine.conversations()?.limits]);
-    if (this.#cachedStats?.key !== key) this.#cachedStats = { key, value: machine.historyFigures() };
+    const key = JSON.stringify([
+      cachePeriod,
+      machine.limits,
+      machine.conversations()?.limits,
+      machine.files()?.limits,
+      machine.whenFull,
+    ]);
+    if (this.#cachedStats?.key !== key)
+      this.#cachedStats = { key, stats: machine.historyFigures(), limitUsage: machine.usage().limits };
+    return this.#cachedStats;
+  }
 
+  get limitUsage(): readonly LimitUsage[] {
+    return this.#figures.limitUsage;
+  }
+
+  get status(): HistoryStatus | null {
+    const machine = this.#parts.machine();
     const { fileBytes, unwrittenBytes, reads, blockingReads } = this.file.status;
     const { unpreparedBytes } = machine.coldMessages;
     const unindexedLines = machine.conversations()?.activityBacklog ?? 0;
-    const { value: stats } = this.#cachedStats;
+    const { stats } = this.#figures;
     return (
       stats && { ...stats, fileBytes, unwrittenBytes, unpreparedBytes, unindexedLines, reads, blockingReads }
     );

@@ -10,10 +10,9 @@ import type { PipeCounts } from '../../transport/pipe/pipe-service.ts';
 import type { BucketCounts, RaftCounts } from './counts.ts';
 import type { DiskStatus, NodeStatus } from '../../status/node-status.ts';
 import type { IrcCounts } from '../../transport/irc/irc-counts.ts';
-import { processUsage, type DiskWatch, type ProcessUsage } from './process-and-disk.ts';
+import type { ProcessUsage } from './process-and-disk.ts';
 import type { NodeMeters } from './node-meters.ts';
 import { quorumOf } from '../../status/verdict.ts';
-import type { MetricsSource } from '../../transport/http/http-server.ts';
 
 /** Renders the current values of these metrics in Prometheus' text format. */
 export async function renderMetrics(
@@ -272,6 +271,13 @@ const CHAT: readonly Definition[] = [
     // metric is omitted then.
     ({ status }) => status.room.limitBytes || null,
   ),
+  {
+    kind: 'labelled-gauge',
+    name: 'conclave_limit_used_ratio',
+    help: 'Used part of the space that each limit allows. For filesOfSenderMB, that of the fullest sender.',
+    label: 'limit',
+    read: ({ status: { limitUsage = [] } }) => new Map(limitUsage.map((it) => [it.name, it.percent / 100])),
+  },
   gauge(
     'conclave_caches_used_bytes',
     'Memory of indexes and caches.',
@@ -285,7 +291,7 @@ const CHAT: readonly Definition[] = [
   ...(
     [
       [gauge, 'lines', 'lines', 'Stored lines of history.'],
-      [gauge, 'lines_left', 'linesLeft', 'Lines that fit before the oldest are deleted for lack of space.'],
+      [gauge, 'lines_left', 'linesLeft', 'Lines that fit before the chat deletes or refuses messages.'],
       [gauge, 'deleted_per_day', 'deletedPerDay', 'Lines that the limits delete in a day.'],
       [gauge, 'file_bytes', 'fileBytes', 'Size of the history file.'],
       [gauge, 'unwritten_bytes', 'unwrittenBytes', 'Old messages in memory that wait for the disk.'],
@@ -522,41 +528,3 @@ export const METRICS: readonly Definition[] = [
   ...NODE,
   ...PROCESS,
 ];
-
-type Counts = Pick<MetricInputs, 'raft' | 'pipe' | 'exceptions' | 'irc' | 'passwordHashes'>;
-
-interface NodeMetricsParts extends Counts {
-  readonly status: () => NodeStatus;
-  readonly meters: () => NodeMeters;
-  readonly disk: Pick<DiskWatch, 'status' | 'folderBytes'>;
-}
-
-/** Serves a node's `/metrics`. Between scrapes it only counts requests. */
-export class NodeMetrics implements MetricsSource {
-  readonly #parts: NodeMetricsParts;
-  readonly #http = new Map<string, number>();
-
-  constructor(parts: NodeMetricsParts) {
-    this.#parts = parts;
-  }
-
-  async scrape(): Promise<{ readonly type: string; readonly text: string }> {
-    const { status, meters, disk, ...counts } = this.#parts;
-    const [process, folderBytes] = await Promise.all([processUsage(), disk.folderBytes()]);
-    const inputs = {
-      ...counts,
-      status: status(),
-      http: this.#http,
-      disk: disk.status,
-      folderBytes,
-      process,
-      meters: meters(),
-    };
-    return renderMetrics(METRICS, inputs);
-  }
-
-  countResponse(status: number): void {
-    const code = `${Math.floor(status / 100)}xx`;
-    this.#http.set(code, (this.#http.get(code) ?? 0) + 1);
-  }
-}

@@ -69,6 +69,8 @@ type HealthStatus = Required<
     | 'isStarting'
     | 'postponedRemovals'
     | 'history'
+    | 'whenFull'
+    | 'limitUsage'
   >
 >;
 

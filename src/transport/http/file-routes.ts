@@ -23,6 +23,8 @@ import {
   type Upload,
   type UploadFault,
 } from '../../uploads/upload.ts';
+import { conversationReply } from '../../chat/protocol/replies.ts';
+import { withoutBrackets } from '../../chat/text/read-replies.ts';
 import { SENDABLE_FOR_MS } from '../../uploads/file-keeper.ts';
 import type { FileStore } from '../../uploads/file-store.ts';
 import { TooManyPartsError, createFormParser, declaredBoundary, parseForm } from './form-parser.ts';
@@ -52,7 +54,7 @@ export interface FileRouteSource {
   readonly isFromUs: (request: FastifyRequest) => boolean;
 }
 
-export type UploadSource = Pick<FileRouteSource, 'store' | 'views' | 'mayUpload'>;
+export type UploadSource = Pick<FileRouteSource, 'store' | 'views' | 'mayUpload' | 'untilCurrent'>;
 
 /** The idle timeout of a transfer. It is long because phones lose their network for a while. */
 export const IDLE_TIMEOUT_MS = 60_000;
@@ -114,6 +116,12 @@ const STATUS_BY_FAULT: Readonly<Record<UploadFault | FileFolderFault, number>> =
 /** The allowance for multipart overhead. */
 const MAX_FORM_BYTES = 16 * 1_024;
 
+/** The least that the files in a request have, by its declared length. 0 if it declares none. */
+function declaredFileBytes({ raw }: FastifyRequest): number {
+  const bodyBytes = Number(raw.headers['content-length']) || 0;
+  return isForm(raw) ? Math.max(0, bodyBytes - MAX_FORM_BYTES) : bodyBytes;
+}
+
 /** `POST /files?ticket=…&name=photo.jpg` uploads a file, and `GET /files/ID/photo.jpg` downloads it. */
 export function addFileRoutes(app: FastifyInstance, source: FileRouteSource): void {
   const untilCurrent = coalesced(source.untilCurrent ?? (() => Promise.resolve()));
@@ -130,7 +138,7 @@ export function addFileRoutes(app: FastifyInstance, source: FileRouteSource): vo
     uploads.post('/files', admits('anyone'), async (request, reply) => {
       setUploadCors(request, reply, source);
       refuseOnException(request);
-      return receiveUpload(request, reply, source);
+      return receiveUpload(request, reply, { ...source, untilCurrent });
     });
     done();
   });
@@ -372,6 +380,10 @@ export async function storeUpload(
   const maxBytes = maxUploadBytes(views.limits);
   if (expectedBytes > maxBytes + MAX_FORM_BYTES) throw UploadRefusal.tooLarge(maxBytes);
 
+  // A ticket is not bound to a size, and the chat may have filled since. Those of imports have no
+  // `clusterMs`, and are exempt because an import checks its own space.
+  if (permit.clusterMs !== undefined) await requireSpace(source, permit.account, declaredFileBytes(request));
+
   const { socket } = request.raw;
   const { server } = request.server;
   let resumeBodyTimeout: (() => void) | undefined;
@@ -406,6 +418,19 @@ export async function storeUpload(
     resumeBodyTimeout?.();
     server.emit(TRANSFER_ENDED, socket);
   }
+}
+
+/** @throws {UploadRefusal} if the chat would refuse a message with a file of this size. */
+async function requireSpace(source: UploadSource, account: number, bytes: number): Promise<void> {
+  const findRefusal = () => source.views()?.refusalOfUpload(account, bytes) ?? null;
+  if (findRefusal() === null) return;
+
+  // This node may not know yet of a raised limit, or of deleted files.
+  await source.untilCurrent?.();
+  const refusal = findRefusal();
+  if (refusal === null) return;
+  const reason = withoutBrackets(conversationReply(refusal).text);
+  throw new UploadRefusal(STATUS_BY_FAULT.full, 'limit-reached', `Nothing was uploaded: ${reason}.`);
 }
 
 /** Converts an error of the file store. Any other error is returned unchanged. */

@@ -382,6 +382,8 @@ export class Answers {
       const limitMib = Math.floor(limit / MIB);
       return pending.answer(conversationReply(refused('file-too-large', '', limitMib)));
     }
+    const noSpace = views.files()?.refusalOfUpload(account, bytes) ?? null;
+    if (noSpace !== null) return pending.answer(conversationReply(noSpace));
     if (files === undefined) return pending.answer(nothingDone('this node keeps no files'));
 
     pending.progress = { kind: 'preparing' };

@@ -138,10 +138,7 @@ export class Feeds {
     if (feed?.account !== account.index) {
       feed = newFeed(account.index, receivedUpTo, !connection.wantsAllLines);
       connection.feed = feed;
-      this.#service.writes.write(
-        connection,
-        historyNotice(views.limits) + statusNotices(account.index, views),
-      );
+      this.#service.writes.write(connection, historyNotice(views) + statusNotices(account.index, views));
     }
 
     // A new feed first decides whether it has a gap, and then passes that gap.

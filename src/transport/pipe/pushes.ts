@@ -516,7 +516,7 @@ const isListening = ({ watchesPeople, isDevice, feed }: Connection): boolean =>
  * `CHANGED_NOTICE` tells the device to fetch its list of conversations again.
  */
 function* noticesFor(account: AccountIndex, changes: ChangeSet, views: ConversationViews): Generator<string> {
-  if (changes.history) yield historyNotice(views.limits);
+  if (changes.history) yield historyNotice(views);
   if (changes.history || changes.everything) yield statusNotices(account, views);
   else if (changes.activityMarks.has(account)) yield activityMarksNotice(views.activityMarks(account));
 

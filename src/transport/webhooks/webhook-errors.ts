@@ -26,6 +26,7 @@ const FAULTS = {
   invalid: [400, 400, 'invalid_arguments', 'api.context.invalid_body_param.app_error'],
   'text-too-large': [413, 413, 'msg_too_long', 'api.context.request_body_too_large.app_error'],
   'file-too-large': [413, 413, 'file_upload_size_restricted', 'api.file.upload_file.too_large.app_error'],
+  full: [507, 507, 'storage_limit_reached', 'api.file.upload_file.storage.app_error'],
   'no-files': [415, 501, 'file_uploads_disabled', 'api.file.attachments.disabled.app_error'],
   unsupported: [404, 501, 'unknown_method', 'api.context.not_implemented.app_error'],
   bug: [400, 400, 'internal_error', 'api.context.invalid_body_param.app_error'],
@@ -84,6 +85,11 @@ const FAULT_BY_REFUSAL: Readonly<Record<string, HookFault>> = {
   'hook-busy': 'rate-limited',
   'file-too-large': 'file-too-large',
   'no-upload': 'no-upload',
+  'chat-full': 'full',
+  'allowance-used': 'full',
+  'file-space-full': 'full',
+  'file-allowance-used': 'full',
+  'own-files-full': 'full',
 };
 
 /** The error for a post that the chat refused. */

@@ -95,6 +95,17 @@ export class HookUploads {
     );
   }
 
+  /** Throws if the chat would refuse a post with files of this size. */
+  async #requireSpace({ bot, request }: Sender, bytes: number): Promise<void> {
+    const findRefusal = () => this.#source.files?.views()?.refusalOfUpload(bot.index, bytes) ?? null;
+    if (findRefusal() === null) return;
+
+    // This node may not know yet of a raised limit, or of deleted files.
+    if (!(await this.#senders.catchUp(request))) throw unreachable();
+    const refusal = findRefusal();
+    if (refusal !== null) throw refusalError(refusal);
+  }
+
   /** Issues a ticket for `POST /files`. */
   async issueTicket(sender: Sender, bytes: number): Promise<string> {
     const { views, service } = await this.#filesOf(sender);
@@ -103,6 +114,7 @@ export class HookUploads {
     const maxBytes = maxUploadBytes(views()?.limits);
     if (bytes > maxBytes) throw new HookError('file-too-large', UploadRefusal.tooLarge(maxBytes).message);
     this.#creators.checkUpload(sender, bytes);
+    await this.#requireSpace(sender, bytes);
 
     // A cluster to which no client has connected has no key for tickets yet.
     if (views()?.uploadKey === null)
@@ -144,11 +156,16 @@ export class HookUploads {
 
           // The size of a file is not known before it is read, which 0 stands for.
           const ticket = await this.issueTicket(sender, 0);
-          return storeUpload(request, await this.#filesOf(sender), {
-            ticket,
-            expectedBytes: 0,
-            readFile: () => file,
-          });
+          const untilCurrent = () => this.#senders.catchUp(request);
+          return storeUpload(
+            request,
+            { ...(await this.#filesOf(sender)), untilCurrent },
+            {
+              ticket,
+              expectedBytes: 0,
+              readFile: () => file,
+            },
+          );
         },
       });
     } catch (error) {
@@ -162,6 +179,7 @@ export class HookUploads {
 
 function hookErrorOf({ status, code, message }: UploadRefusal): HookError {
   if (status === 413) return new HookError('file-too-large', message);
+  if (code === 'limit-reached') return new HookError('full', message);
   if (code === 'too-many') return new HookError('rate-limited', message);
   if (code === 'revoked') return new HookError('unknown-code', message);
   return new HookError(status === 400 ? 'invalid' : 'unavailable', message);

@@ -92,6 +92,7 @@ const CONVERSATION_VIEWS = {
   isOnline: ({ views, other }) => views.isOnline(other),
   rooms: 'in a query',
   members: 'in a query',
+  fileQuota: 'in a query',
   outsiders: 'in a query',
   hooks: 'in a query',
   apps: 'in a query',

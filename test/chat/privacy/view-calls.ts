@@ -131,6 +131,7 @@ const CONVERSATION_CALLS: Calls<ConversationViews> = {
   marks: (views, { account, indexes, finish }) =>
     [...indexes, ...views.conversationsOf(account)].map((it) => finish(views.marks(account, it))),
   members: (views, { account, room, finish }) => finish(views.members(account, room)),
+  fileQuota: (views, { account }) => views.fileQuota(account),
   outsiders: (views, { account, room, finish }) => finish(views.outsiders(account, room)),
   leftRooms: (views, { account, finish }) => finish(views.leftRooms(account)),
   blocked: (views, { account, finish }) => finish(views.blocked(account)),

@@ -59,6 +59,7 @@ export const QUERY_WEIGHTS: Weights<QueryKind> = {
   outsiders: 1,
   hooks: 1,
   upload: 1,
+  quota: 1,
   blocked: 1,
   who: 1,
   people: 1,

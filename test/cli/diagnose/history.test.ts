@@ -10,7 +10,9 @@ import {
   historyRetention,
   historySize,
   keepChanges,
+  whenFullAdvice,
 } from '../../../src/cli/diagnose/history.ts';
+import { nearLimits } from '../../../src/cli/diagnose/near-limits.ts';
 import { KEEP_HISTORY } from '../../../src/config/limits-schema.ts';
 import type { HistoryStatus, NodeStatus } from '../../../src/status/node-status.ts';
 import { up } from './node-answers.ts';
@@ -35,9 +37,12 @@ const HISTORY: HistoryStatus = {
  * The status of a one-node cluster, with these overrides of `HISTORY`. With null, the node reports no history
  * at all.
  */
-function statusesWith(history: Partial<HistoryStatus> | null): readonly NodeStatus[] {
+function statusesWith(
+  history: Partial<HistoryStatus> | null,
+  rest: Partial<NodeStatus> = {},
+): readonly NodeStatus[] {
   const room = { usedBytes: 90 * 2 ** 20, limitBytes: 360 * 2 ** 20 };
-  const answer = up('n1', { room, ...(history && { history: { ...HISTORY, ...history } }) });
+  const answer = up('n1', { room, ...rest, ...(history && { history: { ...HISTORY, ...history } }) });
   return answer.kind === 'up' ? [answer.status] : [];
 }
 
@@ -105,5 +110,52 @@ describe('limits history=keep', () => {
       historyDays: 36_500,
       historyLines: 3e6,
     });
+  });
+});
+
+describe('the advice on whenFull', () => {
+  it('names the command only where it is accepted, and changes something', () => {
+    const modes = [null, 'refuse', 'delete-oldest'] as const;
+    expect(modes.map((whenFull) => whenFullAdvice(statusesWith({}, { whenFull })))).toEqual([
+      [],
+      [],
+      [expect.stringMatching(/limits whenFull=refuse$/)],
+    ]);
+  });
+
+  it.each([0, 100])('mentions no deletion in a chat that refuses, with space for %i lines', (linesLeft) => {
+    const statuses = statusesWith(
+      { linesLeft, historyLines: 5, fullConversations: 1 },
+      { whenFull: 'refuse' },
+    );
+    expect(historyRetention(statuses)).toEqual([]);
+    expect(historyFull(statuses)).toEqual([expect.stringContaining('be refused')]);
+  });
+});
+
+describe("doctor's warning about a limit", () => {
+  it.each([
+    [null, 'the oldest files are deleted'],
+    ['refuse', 'new files are refused'],
+  ] as const)('begins at 80 percent, and with whenFull=%s says that %s', (whenFull, effect) => {
+    const limitUsage = [
+      { name: 'filesMB', limit: 10, percent: 80 },
+      { name: 'rooms', limit: 100, percent: 79 },
+    ] as const;
+    expect(nearLimits(statusesWith({}, { whenFull, limitUsage }), [])).toEqual([
+      `The chat uses 80% of the space that filesMB=10 allows. When it runs out, ${effect}. Raise the limit: npx --no conclave limits filesMB=20`,
+    ]);
+  });
+
+  it('names the senders who are near it, and suggests a limit above their use', () => {
+    const limitUsage = [{ name: 'filesOfSenderMB', limit: 10, percent: 300 }] as const;
+    const senders = [
+      { account: 'ann', isWebhooks: false, percent: 300 },
+      { account: 'ben', isWebhooks: true, percent: 80 },
+      { account: 'eve', isWebhooks: false, percent: 79 },
+    ];
+    expect(nearLimits(statusesWith({}, { limitUsage }), senders)[0]).toMatch(
+      /^The files of ann and the webhooks of ben use up to 300%.*filesOfSenderMB=60$/,
+    );
   });
 });

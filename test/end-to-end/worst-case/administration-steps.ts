@@ -81,7 +81,7 @@ export const FIRST_ADMINISTRATION_STEPS: Readonly<Record<string, Step>> = {
 export const ADMINISTRATION_STEPS: Readonly<Record<string, Step>> = {
   administration: withoutOwner(
     asAdministrator(() =>
-      ['', '|invitations', '|webhooks', '|rooms', '|audit', '|members|#big'].map(
+      ['', '|invitations', '|webhooks', '|rooms', '|audit', '|limits', '|members|#big'].map(
         (it) => `administration${it}`,
       ),
     ),

@@ -68,6 +68,7 @@ describe('file routes', () => {
     const views = {
       limits: { file: MAX_BYTES, inAll: 1e9, ofSender: 1e9 },
       uploadKey: KEY,
+      refusalOfUpload: () => null,
       find: (id: string) => sent.get(id) ?? null,
     } as unknown as FileViews;
     server = await startHttpServer({

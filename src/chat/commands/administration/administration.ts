@@ -19,13 +19,13 @@ export const administration = defineQuery<'administration', AdministrationQuery>
     const hasRightFields = list === 'members' ? room !== null : room === null;
     if (list === undefined || !hasRightFields)
       return fault(
-        'administration takes nothing, or people, invitations, webhooks, rooms, members|#room or audit',
+        'administration takes nothing, or people, invitations, webhooks, rooms, members|#room, limits or audit',
       );
 
     return { list, room: room === null ? '' : withRoomPrefix(room.trim()) };
   },
   sinceVersion: VERSION_WITH.administrators,
-  help: 'list the administrators; for them also people, invitations, webhooks, rooms, members|#room and audit',
+  help: 'list the administrators; for them also people, invitations, webhooks, rooms, members|#room, limits and audit',
   slashCommand: null,
   *answer({ views, account, appPassword = '' }, query) {
     const usesAppPassword = appPassword !== '';

@@ -75,6 +75,7 @@ export function addAdminRoutes(app: FastifyInstance, source: AdminSource): void 
       // connection's idle timeout.
       wrong: await withKeepAlive(reply, () => source.checkExternalServices(String(mailTo))),
       notes: source.signInProblems?.() ?? [],
+      senders: source.fullestSenders(),
     }),
   );
 

@@ -14,6 +14,7 @@ import { readAccount, withAccounts } from './accounts.ts';
 import { AuditLog } from './audit-log.tsx';
 import { Invitations } from './invitations.tsx';
 import { KeptState } from './kept.tsx';
+import { NearLimits } from './near-limits.tsx';
 import { OwnerlessRooms } from './ownerless-rooms.tsx';
 import { useList } from './parts.tsx';
 import { People } from './people.tsx';
@@ -43,6 +44,7 @@ export function AdministrationDialog(props: ChatProps & { readonly onClose: () =
   return (
     <Dialog title={say('administration')} onClose={onClose}>
       <div class="administration">
+        <NearLimits session={session} />
         <KeptState>
           <Sections
             sections={[

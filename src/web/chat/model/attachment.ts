@@ -26,8 +26,8 @@ export interface Attachment {
   readonly preview: string | null;
   readonly state:
     | { readonly kind: 'being-prepared' }
-    /** The file is attached to the message that is being written. */
-    | { readonly kind: 'ready' }
+    /** The file is attached to the message that is being written. `noSpace` says why it does not fit now. */
+    | { readonly kind: 'ready'; readonly noSpace?: string }
     /** Its message has been sent, and the upload is queued. */
     | { readonly kind: 'waiting' }
     /** The file is being uploaded. `part` is the progress, from 0 to 1. */

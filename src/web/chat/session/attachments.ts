@@ -15,7 +15,7 @@ import { removePhotoLocation } from '../../../client/location-metadata/photo.ts'
 import { withoutVideoLocation } from '../../../client/location-metadata/video.ts';
 import { say } from '../i18n/say.ts';
 import { contentOf, isAttached, type ReplyTarget, type Attachment } from '../model/attachment.ts';
-import { keyOf } from '../model/conversation.ts';
+import { keyOf, refusalSentence } from '../model/conversation.ts';
 import type { Feature } from '../model/features.ts';
 import { webNodes } from './connection.ts';
 import type { Drafts, HeldText } from './drafts.ts';
@@ -276,8 +276,12 @@ export class Attachments {
     // The reply counts only if the user has not sent the file, or chosen its other version, in the meantime.
     const { code, text } = await this.#session.request(`upload|${contentOf(file).size}`);
     const current = this.#find(key)[1];
-    if (code !== 'ok' && current?.state.kind === 'ready' && current.version === file.version)
-      this.#failPermanently(key, this.#session.explain(text));
+    if (code === 'ok' || current?.state.kind !== 'ready' || current.version !== file.version) return;
+
+    // Space can be freed, so a file that lacks it stays part of the message.
+    const reason = this.#session.explain(text);
+    if (code === 'full') this.#change(key, { state: { kind: 'ready', noSpace: reason } });
+    else this.#failPermanently(key, reason);
   }
 
   /** Marks a file as permanently failed, and returns its caption to the composer. */
@@ -440,6 +444,7 @@ export class UploadFailure extends Error {
 interface UploadResponse {
   readonly id?: string;
   readonly code?: string;
+  readonly message?: string;
 }
 
 /** The keys of the error texts, by the code of the node's response. */
@@ -518,8 +523,11 @@ function postFile(
     request.addEventListener('error', () => fail(say('connectionLost'), false));
     request.addEventListener('abort', () => fail(say('cancelled'), true));
     request.addEventListener('load', () => {
-      const { id, code = '' } = (request.response ?? {}) as UploadResponse;
+      const { id, code = '', message = '' } = (request.response ?? {}) as UploadResponse;
       if (request.status === 200 && id !== undefined) resolve(id);
+      // The chat's refusal stands between "Nothing was uploaded: " and a full stop.
+      else if (code === 'limit-reached')
+        fail(refusalSentence(message.slice(message.indexOf(': ') + 2, -1)), true);
       // A 5xx status is not final, because another node may not be full, or may reach a majority of the
       // cluster.
       else fail(say(UPLOAD_REFUSALS.get(code) ?? 'serverRefused'), request.status < 500);

@@ -6,6 +6,7 @@ const REFUSING: Partial<AdminSource> = {
   conversationLimits: () => null,
   fileLimits: () => null,
   chatLimits: () => null,
+  fullestSenders: () => [],
   whenFull: () => null,
   openBackup: async () => 'Nothing to save.',
   recordBackup: () => undefined,
