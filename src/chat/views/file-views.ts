@@ -77,11 +77,6 @@ export class FileViews {
     return refusalOfUpload(this.#state, accountIndex(account), bytes);
   }
 
-  /** The bytes that count against `filesOfSenderMB` for this user or bot. */
-  bytesOf(account: number): number {
-    return this.#state.files.bytesOf(shareOfNewLine(this.#state, accountIndex(account)));
-  }
-
   /** The file of a message, if this account has sent it within the last day. */
   sentBy(sender: AccountIndex, id: string): StoredFile | null {
     return this.#state.spentUploads.has(sender, id) ? this.find(id) : null;

@@ -11,7 +11,6 @@ import { HISTORY_SHARE, MAX_EXEMPT_FACTOR, NEARLY_FULL } from '../state/retentio
 import { webhookShareOf } from '../state/shares.ts';
 import type { WhenFull } from '../state/when-full.ts';
 import { VERSION_WITH } from '../version-table.ts';
-import { refusesWhenFull } from '../state/when-full.ts';
 
 /**
  * Estimates what the limit `name` would delete at the value `limit`: lines of history, or files for
@@ -31,8 +30,6 @@ export function* deletionsByLimit(
   // A full chat can use a little more than the limit that is in force.
   const lowestMessages = Math.min(state.messages.live, state.limits.storedMessages);
   const lowestMemoryMB = Math.min(state.limitedBytes / MIB, Math.floor(state.limits.stateBytes / MIB));
-
-  if (refusesWhenFull(state) && name !== 'historyDays') return;
 
   switch (name) {
     case 'historyDays':

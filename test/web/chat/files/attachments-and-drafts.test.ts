@@ -43,7 +43,7 @@ class FakeComposer {
     {
       request: async (line) => {
         const bytes = Number(/^upload\|(\d+)/.exec(line)?.[1] ?? 0);
-        if (bytes > this.maxBytes) return reply(line, 'full', '[nothing can be uploaded: it is too large]');
+        if (bytes > this.maxBytes) return reply(line, 'invalid', '[the file is too large]');
         if (line.startsWith('upload|')) return reply(line, 'ok', 'http://n1/files?ticket=t');
         this.posted.push(line);
         return this.refusal === '' ? reply(line, 'ok') : reply(line, 'denied', this.refusal);
