@@ -1,6 +1,6 @@
 /*
- * The one check of space under `whenFull=refuse`. It looks at the changes of each decided command, so a user's
- * new command is covered unless it is listed here. `rules/space.ts` has the amounts.
+ * The one check of space under `whenFull=refuse`. It looks at the changes of each decided command, so a
+ * user's new command is covered unless it is listed here. `rules/space.ts` has the amounts.
  */
 
 import type { CommandBody } from './commands/index.ts';

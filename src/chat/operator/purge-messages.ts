@@ -1,4 +1,5 @@
 import { changeNothing, refuse } from '../rules/command.ts';
+import { purgeResults } from '../rules/full-purges.ts';
 import { findRoom } from '../rules/rooms.ts';
 import { text, whole } from '../schema/field.ts';
 import { isoTime } from '../text/search-terms.ts';
@@ -54,9 +55,9 @@ export const purgeMessages = defineOperatorCommand('unsay', {
 });
 
 /**
- * The operator command for a full purge (`rules/full-purges.ts`). It only writes the audit entry, and the
- * node then submits the steps. The account may be deleted, so the node looks it up, and passes in `accounts`
- * how many it has found.
+ * The operator command for a full purge (`rules/full-purges.ts`). It writes the audit entry, and frees the
+ * results of clients. The node then submits the steps. The account may be deleted, so the node looks it up,
+ * and passes in `accounts` how many it has found.
  */
 export const purgeAll = defineOperatorCommand('purge', {
   sinceVersion: VERSION_WITH.fullPurges,
@@ -65,7 +66,12 @@ export const purgeAll = defineOperatorCommand('purge', {
     if (accounts === 0) return refuse('no-person', name);
 
     const note = sinceMs === 0 ? '' : `since ${isoTime(sinceMs)}`;
-    return { subject: findAccount(state, name)?.name ?? name, note, changes: [] };
+    const account = findAccount(state, name);
+    return {
+      subject: account?.name ?? name,
+      note,
+      changes: sinceMs === 0 ? purgeResults(state, account) : [],
+    };
   },
 
   method: 'POST',

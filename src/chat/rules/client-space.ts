@@ -30,7 +30,7 @@ export function maxOutstanding(state: ChatState, { boundTo }: Readonly<Client>):
 
 /** No valid name is as long as this. */
 const MAX_QUOTED_LENGTH = 256;
-const MAX_RESULTS_OF_VISITOR = 32;
+export const MAX_RESULTS_OF_VISITOR = 32;
 
 /**
  * Whether the decision is a failure whose result takes too much memory to store. The command has done
@@ -43,7 +43,7 @@ export function isUnstoredFailure(
 ): boolean {
   if (!refusesWhenFull(state) || changes.length > 0 || result.kind === 'done') return false;
 
-  // Visitors need no invitation, and no operator can delete their results.
+  // Visitors need no invitation, so they must not be able to store much.
   const isBusyVisitor = client.boundTo === null && client.results.size >= MAX_RESULTS_OF_VISITOR;
   return isShortOfMemory(state) || isBusyVisitor || quotesLongInput(result);
 }
@@ -51,7 +51,7 @@ export function isUnstoredFailure(
 const quotesLongInput = (result: ChatResult): boolean =>
   Object.values(result).some((it) => typeof it === 'string' && it.length > MAX_QUOTED_LENGTH);
 
-/** While memory is short, a client without an account may be added for each such part of the limit. */
+/** A client takes about 1 kB. While memory is short, those without an account get 1/128 of the limit. */
 const LIMIT_BYTES_PER_VISITOR = 128 * 1_024;
 const MIN_VISITORS = 8;
 
@@ -64,7 +64,7 @@ export function maxUnboundClients(state: ChatState): number {
   return Math.min(clientsWithoutAccount, Math.max(affordable, state.unboundClients.size));
 }
 
-/** How many clients are kept for an account that has `count` now. Beyond the reserve, it gains only a first. */
+/** How many clients are kept for an account that has `count` now. Beyond the reserve, that stops growing. */
 export function maxClientsOfAccount(state: ChatState, count: number): number {
   const { clientsPerAccount } = state.limits;
   if (!refusesWhenFull(state) || !isReserveUsedUp(state)) return clientsPerAccount;

@@ -4,11 +4,16 @@
  */
 
 import type { AccountIndex } from '../ids.ts';
+import type { Change } from '../state/changes/change.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { isAbandoned, type Room } from '../state/conversation.ts';
 import type { Reaction } from '../state/message-metadata.ts';
 import type { LineHead } from '../state/messages/message-codec.ts';
+import type { Account } from '../state/records.ts';
 import { accountOfShare } from '../state/shares.ts';
+import { refusesWhenFull } from '../state/when-full.ts';
+import { MAX_RESULTS_OF_VISITOR } from './client-space.ts';
+import { evictUnboundClients } from './logins.ts';
 
 /**
  * Whether the line is the account's, or its webhooks', or one that it caused in another user's name. A line
@@ -33,4 +38,26 @@ export function isImposedBy({ hooks }: ChatState, room: Readonly<Room>, account:
     if (it.addition !== 'unopened' || it.invitedBy !== account) return false;
   }
   return true;
+}
+
+/** The default of `clientsPerAccount`. It bounds the work, because each client can have 1,024 results. */
+const MAX_PURGED_CLIENTS = 8;
+
+/**
+ * The changes that expire those of the account's clients that have many stored results. A deleted account's
+ * clients are among those without an account. Under `refuse`, their results tell them from those of visitors.
+ */
+export function purgeResults(state: ChatState, account: Readonly<Account> | undefined): readonly Change[] {
+  if (!refusesWhenFull(state)) return [];
+
+  const expiries = [...(account?.clients ?? state.unboundClients)]
+    .flatMap((key) => state.clients.get(key) ?? [])
+    .filter(({ results }) => results.size > MAX_RESULTS_OF_VISITOR)
+    .sort((a, b) => b.results.size - a.results.size || a.lastUse - b.lastUse)
+    .slice(0, MAX_PURGED_CLIENTS)
+    .map(({ key }): Change => ({ kind: 'expireClient', client: key }));
+  if (account === undefined || expiries.length === 0) return expiries;
+
+  // An expired client counts as one without an account.
+  return [...evictUnboundClients(state, expiries.length, null), ...expiries];
 }

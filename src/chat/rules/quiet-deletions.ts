@@ -1,7 +1,7 @@
 /*
  * Deleting something usually adds a line that announces it: `deletion` for a message, `left` for an account
- * or a webhook, and `clearing` for a purge. In a nearly full chat, deleting must not take more space. So these
- * lines are left out there, and devices are told to reload instead.
+ * or a webhook, and `clearing` for a purge. In a nearly full chat, deleting must not take more space. So
+ * these lines are left out there, and devices are told to reload instead.
  */
 
 import { NO_MESSAGE } from '../ids.ts';

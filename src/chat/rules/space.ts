@@ -2,8 +2,8 @@
  * Decides whether there is space for something under `whenFull=refuse`.
  *
  * Up to 7/8 of a limit, anybody may store. Of the "rest", each payer (`state/space.ts`) may take an
- * "allowance" of 1/32 of the limit. With `storedMessages=3200`, eve can flood the chat up to 2,900 lines. Three
- * other users can then add 100 each, before everybody is refused.
+ * "allowance" of 1/32 of the limit. With `storedMessages=3200`, eve can flood the chat up to 2,900 lines.
+ * Three other users can then add 100 each, before everybody is refused.
  */
 
 import { MIB } from '../../base/units.ts';
@@ -40,7 +40,7 @@ interface Bounds {
 export const USUAL_BOUNDS: Bounds = { allowance: ALLOWANCE, ceiling: 1 };
 export const WIDER_BOUNDS: Bounds = { allowance: 1.5 * ALLOWANCE, ceiling: 1 + RESERVE };
 
-/** The refusal if these changes take too much space; null if they fit. Without a payer, no allowance applies. */
+/** The refusal if these changes take too much space. Without a payer, no allowance applies. */
 export function refusalOfChanges(
   state: ChatState,
   changes: readonly Change[],

@@ -87,7 +87,7 @@ function chargeFor(state: ChatState, counter: Counter, payer: Payer): Charge {
   return mustShare ? chargeFor(state, counter, VISITORS) : { counter, payer, amount: 0 };
 }
 
-/** How much the payer has taken of a rest. After a purge or a higher limit, it is at most what all have taken. */
+/** How much the payer has taken of a rest. A purge or a higher limit can make the record too high. */
 export const chargedTo = (state: ChatState, counter: Counter, payer: Payer): number =>
   Math.min(chargeFor(state, counter, payer).amount, takenOfRest(state, limitOf(counter)));
 

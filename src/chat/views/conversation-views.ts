@@ -8,7 +8,6 @@ import {
   type ConversationLimits,
 } from '../state/conversation.ts';
 import type { ChatState } from '../state/chat-state.ts';
-import { totalSpace, usedSpace, type Space } from '../state/space.ts';
 import { fileLimits } from '../state/message-metadata.ts';
 import { teamNameOf } from '../state/team-name.ts';
 import type { WhenFull } from '../state/when-full.ts';
@@ -124,11 +123,6 @@ export class ConversationViews {
 
   get whenFull(): WhenFull {
     return this.#state.conversations.whenFull;
-  }
-
-  /** The usage and the size of each limit on shared space. */
-  get space(): { readonly used: Space; readonly total: Space } {
-    return { used: usedSpace(this.#state), total: totalSpace(this.#state) };
   }
 
   /** The size of an account's own files, and their limit. */

@@ -30,7 +30,7 @@ interface Arguments extends Omit<ViewArguments, 'message'> {
 type Calls<Views> = {
   readonly [Method in keyof Views]: Views[Method] extends (...args: never[]) => unknown
     ? ((views: Views, args: Arguments) => unknown) | { readonly exempt: string }
-    : 'getter' | { readonly exempt: string };
+    : 'getter';
 };
 
 const late = (): boolean => true;
@@ -48,7 +48,6 @@ const CONVERSATION_CALLS: Calls<ConversationViews> = {
   rules: 'getter',
   teamName: 'getter',
   whenFull: 'getter',
-  space: { exempt: 'Only operators and administrators see the totals.' },
   limits: 'getter',
   activityBacklog: 'getter',
   indexActivity: { exempt: 'It returns nothing.' },

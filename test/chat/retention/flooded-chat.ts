@@ -98,7 +98,7 @@ export class FloodedChat {
     return this.do(name, { kind: 'file', to, text: 'a', file });
   }
 
-  /** Stores what counts against the small limit, until its last eighth is near or until the user is refused. */
+  /** Stores what counts against the small limit, until its last eighth is near or the user is refused. */
   fill(name: string, until: 'near' | 'refused'): void {
     const { state, limit } = this;
     const isNear = (): boolean => takenOfRest(state, limit, sizeOf(state, limit) / 32) > 0;

@@ -1,4 +1,4 @@
-/* Follows every message and file of a chat. Under `whenFull=refuse`, it demands a reason for each that goes. */
+/* Follows every message and file of a chat. Under `whenFull=refuse`, it demands a reason for each loss. */
 
 import { DAY_MS } from '../../../src/base/units.ts';
 import type { CommandBody } from '../../../src/chat/commands/index.ts';

@@ -29,7 +29,12 @@ class SmallChat extends RetentionChat {
   }
 
   get used() {
-    return this.views.space.used;
+    const { machine } = this;
+    return {
+      memoryMB: machine.memoryUse().usedBytes,
+      storedMessages: machine.counts().messages,
+      filesMB: machine.files()!.bytes,
+    };
   }
 
   switchTo(mode: WhenFull): void {
@@ -322,3 +327,22 @@ it("whenFull=refuse stores few of a visitor's failures, and none that quotes a l
     users.chat.doNumbered(client, number, login('x'.repeat(number < 9 ? 4_000 : 9)), 'f');
   expect(users.used.memoryMB - before).toBeLessThan(10_000);
 });
+
+it.each(['ban', 'delete'] as const)(
+  "a purge after users %s frees the results of the flooder's client",
+  (kind) => {
+    const users = new SmallChat();
+    const client = users.chat.connectClient('phone');
+    const before = users.used.memoryMB;
+    for (let number = 1; number < 200; number += 1) users.chat.doNumbered(client, number, login('eve123'));
+    expect(users.used.memoryMB - before).toBeGreaterThan(30_000);
+
+    const commands = [
+      { kind, name: 'eve', note: '' },
+      { kind: 'purge', name: 'eve', sinceMs: 0, accounts: 1 },
+    ] as const;
+    for (const command of commands) users.asNode({ kind: 'operate', operator: 'root', command });
+    expect(users.used.memoryMB - before).toBeLessThan(2_000);
+    users.restore();
+  },
+);

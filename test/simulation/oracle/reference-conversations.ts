@@ -350,7 +350,7 @@ export class ReferenceConversations {
     conversation.status = this.linesOf(conversation).length === 0 ? 'gone' : 'ended';
   }
 
-  /** Closes a room without members. `lastUser` has just left it, and `lineCount` is its length before that. */
+  /** Closes a room without members. `lastUser` has just left it, when it had `lineCount` lines. */
   close(room: RefRoom, lastUser: number, lineCount: number): void {
     this.end(room);
     const hasOthers = this.linesOf(room).some(
