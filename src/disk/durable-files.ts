@@ -109,16 +109,17 @@ function withFile(path: string, flags: string, work: (file: number) => void): vo
  * Creates a folder and its missing parents, each durably before the next. Throws a `DiskError` that names the
  * folder that failed. Node's `recursive` option is avoided because it hangs where nothing can be created,
  * such as in `/proc`.
+ * @param mode the permissions of the new folders, before the umask.
  */
-export function makeFolder(path: string): void {
+export function makeFolder(path: string, mode = 0o777): void {
   const missing: string[] = [];
   for (let folder = resolve(path); !isFolder(folder); folder = dirname(folder)) missing.push(folder);
-  for (const folder of missing.toReversed()) makeOneFolder(folder);
+  for (const folder of missing.toReversed()) makeOneFolder(folder, mode);
 }
 
-function makeOneFolder(folder: string): void {
+function makeOneFolder(folder: string, mode: number): void {
   try {
-    mkdirSync(folder);
+    mkdirSync(folder, { mode });
     adoptPath(folder);
     syncFolder(dirname(folder));
   } catch (cause) {

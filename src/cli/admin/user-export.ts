@@ -1,6 +1,6 @@
 /* The output of `conclave users export`: one JSON object per line, and with `--files` a folder of files. */
 
-import { chmodSync, closeSync, existsSync, openSync, rmSync, writeFileSync } from 'node:fs';
+import { closeSync, openSync, rmSync, writeFileSync } from 'node:fs';
 import { extname, join } from 'node:path';
 import { Writable } from 'node:stream';
 import { fileUrlPath, sanitizeFileName } from '../../chat/text/file-address.ts';
@@ -74,10 +74,7 @@ export class UserFiles {
     this.#folder = folder;
     this.#nodes = nodes;
     this.#credentials = credentials;
-
-    if (existsSync(folder)) return;
-    makeFolder(folder);
-    chmodSync(folder, 0o700);
+    makeFolder(folder, 0o700);
   }
 
   get hasAll(): boolean {
