@@ -3,7 +3,7 @@
 import { getActiveResourcesInfo } from 'node:process';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { ChatMachine } from '../../../src/chat/chat-machine.ts';
-import type { AccountIndex, MessageId } from '../../../src/chat/ids.ts';
+import { messageId, type AccountIndex, type MessageId } from '../../../src/chat/ids.ts';
 import { exportPage } from '../../../src/transport/http/admin/person-export.ts';
 import { MissedMail } from '../../../src/transport/mail/missed-mail.ts';
 import { PushNotices } from '../../../src/transport/push-notices.ts';
@@ -88,16 +88,22 @@ export class OfflineOutput {
     }
   }
 
-  export(): void {
+  export({ isOfOwnRooms }: { readonly isOfOwnRooms?: true }): void {
     const { machine, disk, observer, record } = this.#parts;
     const people = machine.people()!;
     const person = people.at(observer);
     if (person === null) return;
 
+    // A message has its own ID, and a reaction or a file that of its message.
+    const isCompared = ({ id, message = id }: { id?: unknown; message?: unknown }): boolean =>
+      !isOfOwnRooms ||
+      typeof message !== 'number' ||
+      machine.conversations()!.seesLine(observer, messageId(message));
+
     for (let after: number | null = 0; after !== null;) {
       const view = exportPage(person, machine.conversations()!, people.webhooksBy(person.name), after);
       const { records, next }: { records: readonly object[]; next: number | null } = disk.finish(view);
-      record('export', [...records.map((it) => JSON.stringify(it)), `next ${next}`]);
+      record('export', [...records.filter(isCompared).map((it) => JSON.stringify(it)), `next ${next}`]);
       after = next;
     }
   }

@@ -114,7 +114,9 @@ export type Step =
   | ({ readonly kind: 'http' } & HttpRequest)
   | ({ readonly kind: 'views'; readonly by: string } & ViewArguments)
   /** The node sends the push notifications that are due, or an email, or builds the user's export. */
-  | { readonly kind: 'notifications' | 'email' | 'export' }
+  | { readonly kind: 'notifications' | 'email' }
+  /** `isOfOwnRooms` leaves out what the observer wrote elsewhere, which shows that a room still exists. */
+  | { readonly kind: 'export'; readonly isOfOwnRooms?: true }
   /** The node prepares the history file for searches, or replaces its state with a snapshot. */
   | { readonly kind: 'idle' | 'snapshot' }
   | { readonly kind: 'upgrade' }

@@ -214,7 +214,7 @@ export class Twin {
         this.#disconnect(step.by);
         break;
       case 'export':
-        this.#offline?.export();
+        this.#offline?.export(step);
         break;
       case 'idle':
         this.#disk.idle(this.machine);

@@ -146,7 +146,7 @@ export class Script {
     const { observer } = stage;
     if (observer.kind === 'holder') return;
     if (dice.oneIn(3)) yield { kind: 'notifications' };
-    if (dice.oneIn(6)) yield { kind: 'export' };
+    if (dice.oneIn(6)) yield { kind: 'export', isOfOwnRooms: true };
     if (dice.oneIn(6)) yield { kind: 'repeat', by: OBSERVER, client: observer.client };
     if (observer.isAdministrator && dice.oneIn(6)) {
       yield stage.operate({ kind: 'revoke-admin', name: OBSERVER });

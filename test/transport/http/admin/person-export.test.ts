@@ -2,12 +2,18 @@
 
 import { beforeEach, describe, expect, it } from 'vitest';
 import { withoutYielding } from '../../../../src/base/work.ts';
+import { isAbandoned } from '../../../../src/chat/state/conversation.ts';
 import { exportPage, type ExportPage } from '../../../../src/transport/http/admin/person-export.ts';
 import { TypingUsers } from '../../../chat/conversations/typing-users.ts';
+import { NEXT } from '../../../support/next-rules.ts';
+
+class UsersOnNextRules extends TypingUsers {
+  static override readonly version = NEXT;
+}
 
 let users: TypingUsers;
 beforeEach(() => {
-  users = new TypingUsers('ann', 'ben');
+  users = new UsersOnNextRules('ann', 'ben');
   users.type('ben', 'create|#den|invited');
   admitAnn();
 });
@@ -45,6 +51,15 @@ describe("a user's export", () => {
     );
     expect(exported()).toContainEqual({ kind: 'reaction', message, conversation: '#den', emoji: '👍' });
     expect(JSON.stringify(exported())).not.toMatch(/hidden|🎉/);
+  });
+
+  it('has their messages in an abandoned room', () => {
+    users.asNode({ kind: 'when-full', mode: 'refuse' });
+    users.typeAll('ann', '3|#den|mine', 'leave|#den');
+    users.typeAll('ben', '3|#den|hidden', 'leave|#den');
+
+    expect(users.chat.machine.exportViews().rooms().filter(isAbandoned)).toHaveLength(1);
+    expect(exportedTexts()).toEqual(['mine']);
   });
 
   it('hides the name that a private room got after they left', () => {
