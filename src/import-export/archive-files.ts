@@ -223,7 +223,7 @@ async function openZip(path: string): Promise<ZipFile> {
 
 const damagedZipError = (path: string, cause: unknown): ArchiveError =>
   new ArchiveError(
-    `${path} is not a zip file, or is damaged: ${(cause as Error).message}. If it was downloaded, compare its size with the original, and download it again.`,
+    `${path} is not a zip file, or is damaged: ${(cause as Error).message.replace(/\.$/, '')}. If it was downloaded, compare its size with the original, and download it again.`,
     { cause },
   );
 

@@ -295,7 +295,7 @@ function* historyExcesses(
   const capacity = Math.floor(limits.storedMessages * HISTORY_SHARE);
   const existingLines = countLinesFromOtherSources(archive.origin, facts);
   const totalLines = lines.size + existingLines;
-  if (totalLines > capacity / NEARLY_FULL) {
+  if (totalLines > (facts.refusesWhenFull ? capacity : capacity / NEARLY_FULL)) {
     const effect =
       totalLines > capacity ? 'The oldest are skipped.' : 'New messages will soon displace the oldest ones.';
     const problem = `The export has ${countWithNoun(lines.size, 'message')}, and the cluster has space for ${formatCount(capacity - existingLines)}. ${effect}`;
@@ -397,9 +397,10 @@ function* fileExcesses(archive: Archive, survey: Survey, facts: ImportFacts): Ge
       largestFile > limits.filesOfSender
         ? ' A larger file stops the import, unless fileMB or filesMB already excludes it.'
         : '';
-    const problem = `One person has ${fileSizeText(senderBytes)} of files, but the limit is ${fileSizeText(limits.filesOfSender)}. Their next upload deletes the oldest.${stop}`;
+    const problem = `One person has ${fileSizeText(senderBytes)} of files, but the limit is ${fileSizeText(limits.filesOfSender)}. Their next upload ${facts.refusesWhenFull ? 'is refused' : 'deletes the oldest'}.${stop}`;
     const needed = (HEADROOM * senderBytes) / MIB;
-    yield excess(problem, 'filesOfSenderMB', { current: limits.filesOfSender / MIB, needed });
+    const found = excess(problem, 'filesOfSenderMB', { current: limits.filesOfSender / MIB, needed });
+    yield { ...found, isOnlyWarning: facts.refusesWhenFull === true && largestFile <= limits.filesOfSender };
   }
 }
 

@@ -15,7 +15,14 @@ import type { ImportResult } from '../../src/import-export/import-run.ts';
 import { writeMattermost } from '../../src/import-export/mattermost-writer.ts';
 import { originOf } from '../../src/import-export/plan.ts';
 import { accountIndex } from '../../src/chat/ids.ts';
-import { n1, chatWithNewestRules, send, type Chat, type TestConnection } from '../chat/harness.ts';
+import {
+  chatWithNextRules,
+  n1,
+  chatWithNewestRules,
+  send,
+  type Chat,
+  type TestConnection,
+} from '../chat/harness.ts';
 import { blocking } from '../chat/views/blocking-views.ts';
 import { chatOfVersion5, importInto, type ImportChoices } from './import-target.ts';
 import { SLACK_PEOPLE, ScratchFolder, slackWith, type Contents } from './export-fixtures.ts';
@@ -368,6 +375,21 @@ describe('ImportRun with files', () => {
     expect(await runImport(path)).toMatchObject({ missingFiles: 2 });
     expect(storedFiles()).toEqual(['a', 'b']);
     expect(uploaded).toHaveLength(2);
+  });
+
+  it("imports more than one sender's allowance under whenFull=refuse", async () => {
+    chat = chatWithNextRules();
+    for (const command of [
+      { kind: 'clock', wallTimeMs: 1_700_000_000_000 },
+      { kind: 'when-full', mode: 'refuse' },
+    ] as const)
+      chat.do({ node: n1, number: 0 }, command);
+
+    await runImport(
+      await exportWith([['a'], ['b']], chat.machine.exportViews().facts().limits.filesOfSender),
+      { maxBatches: 9 },
+    );
+    expect(storedFiles()).toEqual(['a', 'b']);
   });
 
   it('sends the message of a large file before it uploads the next', async () => {

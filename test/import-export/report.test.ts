@@ -7,7 +7,7 @@ import { afterEach, beforeEach, expect, it } from 'vitest';
 import { planFor } from '../../src/import-export/plan.ts';
 import { dryRunReport } from '../../src/import-export/report.ts';
 import { openArchive, survey, type Survey } from '../../src/import-export/survey.ts';
-import { chatWithNewestRules } from '../chat/harness.ts';
+import { chatWithNewestRules, chatWithNextRules, n1 } from '../chat/harness.ts';
 import { READ_BYTES, ScratchFolder, slackWith } from './export-fixtures.ts';
 
 let scratch: ScratchFolder;
@@ -20,9 +20,13 @@ afterEach(() => scratch.remove());
  * The import report for an export with two messages, on a cluster with the given limit. `size` overrides the
  * measured size of the export.
  */
-async function reportFor(storedMessages: number, size: Partial<Survey> = {}): Promise<string> {
+async function reportFor(
+  storedMessages: number,
+  size: Partial<Survey> = {},
+  chat = chatWithNewestRules({ storedMessages }),
+): Promise<string> {
   const archive = await openArchive(await scratch.zip('a.zip', slackWith()), READ_BYTES);
-  const facts = chatWithNewestRules({ storedMessages }).machine.exportViews().facts();
+  const facts = chat.machine.exportViews().facts();
   const plan = planFor(archive, facts, { samePersonNames: null, takeNames: false });
   const surveyed = await survey(archive, plan, () => undefined);
   const lines = dryRunReport(archive, { ...surveyed, ...size }, plan, facts, 0);
@@ -71,4 +75,13 @@ it('measures texts in bytes', async () => {
   const { lines, textBytes } = await survey(archive, { person: String, room: String }, () => undefined);
   lines.close();
   expect(textBytes).toBe(9);
+});
+
+it('predicts no deletions under whenFull=refuse, and ignores historyLines', async () => {
+  const chat = chatWithNextRules({ storedMessages: 4 });
+  chat.do({ node: n1, number: 0 }, { kind: 'when-full', mode: 'refuse' });
+
+  const report = await reportFor(4, { linesPerRoom: [10 ** 9], largestSenderBytes: 2 ** 31 }, chat);
+  expect(report).toContain('Their next upload is refused.');
+  expect(report).not.toMatch(/displace|historyLines/);
 });

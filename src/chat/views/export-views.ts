@@ -78,6 +78,10 @@ export interface ImportFacts {
   readonly takesUpdates?: true;
   /** Present if the cluster stores the name that each room has in the export. */
   readonly takesOldNames?: true;
+  /** Present under `whenFull=refuse`, where no limit on size deletes anything. */
+  readonly refusesWhenFull?: true;
+  /** Present while the lines and files of deleted conversations still take space. */
+  readonly isDeleting?: true;
   readonly people: readonly KnownPerson[];
   readonly rooms: readonly KnownRoom[];
   /** The URL of the chat page. It does not come from the state. */
@@ -329,6 +333,8 @@ export class ExportViews {
       ...(this.#state.rules >= VERSION_WITH.historyOnDisk && { isTextExempt: true }),
       ...(this.supportsImportUpdates && { takesUpdates: true }),
       ...(this.supportsOldNames && { takesOldNames: true }),
+      ...(refusesWhenFull(this.#state) && { refusesWhenFull: true }),
+      ...(conversations.ended.length > 0 && { isDeleting: true }),
       history: conversations.history.messages,
       fileBytes: this.#state.files.bytes,
       limits: {

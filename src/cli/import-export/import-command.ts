@@ -381,9 +381,9 @@ async function runImport(
       );
 
     if (!(error instanceof HistoryFullError)) throw error;
-    const detail = error.message === '' ? '' : ` (${error.message.replace(/\.$/, '')})`;
+    const detail = error.message === '' ? '' : ` ${error.message}`;
     throw new CliError(
-      `the cluster has no space for more history${detail}. Nothing imported so far is lost. Raise the limits that "${commands.cluster('limits')}" shows, then run the same command to resume.`,
+      `the cluster has no space for more history.${detail} Nothing imported so far is lost. Raise the limits that "${commands.cluster('limits')}" shows, then run the same command to resume.`,
       { cause: error },
     );
   } finally {

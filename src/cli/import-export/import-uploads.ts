@@ -73,6 +73,7 @@ export async function uploadFile(
   const causesByNode = new Map<string, string>();
   const fullNodes = new Set<string>();
   let readFailures = 0;
+  let storeFailures = 0;
   let id = preferredId;
 
   for (;;) {
@@ -108,7 +109,11 @@ export async function uploadFile(
     // A majority must store the file, so retries are futile once half of the nodes are full.
     causesByNode.set(node, `${node}: ${attempt.cause}`);
     if (attempt.status === DISK_FULL) fullNodes.add(node);
-    if (fullNodes.size >= context.nodeCount / 2 || performance.now() > deadlineMs) {
+
+    // One slow upload can use up the time, so each node gets a try in any case.
+    storeFailures += 1;
+    const isOutOfTime = storeFailures >= context.nodeCount && performance.now() > deadlineMs;
+    if (fullNodes.size >= context.nodeCount / 2 || isOutOfTime) {
       const problem = `the cluster cannot store it (${[...causesByNode.values()].join('; ')})`;
       const fix = fullNodes.size > 0 ? 'Free up disk space there' : 'Check "npx --no conclave status"';
       throw stopAtFile(file, problem, fix);

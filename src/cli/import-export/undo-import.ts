@@ -4,6 +4,7 @@
  */
 
 import { existsSync } from 'node:fs';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { workspaceOf } from '../../chat/state/origins.ts';
 import { withEarlierOrigin } from '../../import-export/earlier-import.ts';
 import { countWithNoun, section, truncatedList, type CommandFormatter } from '../../import-export/report.ts';
@@ -45,6 +46,7 @@ export async function undoImport(
     }
 
     const count = await removeAll(cluster, chatOrigin, toRemove);
+    await untilSpaceIsFree(cluster);
     printLines(
       `Removed ${countWithNoun(count, 'imported conversation')}.`,
       ...describeKept(toKeep).map((text) => `Kept ${text}`),
@@ -112,6 +114,25 @@ async function removeAll(
     previousLines = remainingLines;
   }
   return count;
+}
+
+const POLL_EVERY_MS = 250;
+const MAX_POLLS_WITHOUT_PROGRESS = 40;
+
+/**
+ * Waits while the cluster deletes the last lines and files in the background. An import that followed at once
+ * would count them against the limits, and skip what then seems not to fit.
+ */
+async function untilSpaceIsFree(cluster: ImportCluster): Promise<void> {
+  let fewestLines = Infinity;
+  for (let idlePolls = 0; idlePolls < MAX_POLLS_WITHOUT_PROGRESS;) {
+    const { isDeleting, history } = await cluster.readFacts();
+    if (isDeleting !== true) return;
+
+    idlePolls = history < fewestLines ? 0 : idlePolls + 1;
+    fewestLines = Math.min(fewestLines, history);
+    await sleep(POLL_EVERY_MS);
+  }
 }
 
 interface ImportedRooms {

@@ -209,7 +209,7 @@ const NO_SIGNING_KEY = {
 } as const;
 const NODE_BEHIND = {
   code: 'no-leader',
-  message: 'This node cannot reach the other nodes, so its data may be out of date. Try again in a moment.',
+  message: 'This node cannot reach a majority, so its data may be out of date. Try again in a moment.',
 } as const;
 const NO_SPACE_FOR_FILES: ImportAnswer = {
   code: 'refused',
@@ -246,7 +246,13 @@ export function addImportRoutes(
   app.get('/import', options, (_request, reply) => requests.sendContext(reply));
   app.get('/import/lines', options, (request, reply) => requests.sendLines(request, reply));
 
-  const withBody = { ...options, bodyLimit: MAX_BODY_BYTES };
+  // A node that has just restarted would judge a request by the rules and limits at the start of its log.
+  const preHandler = async (_request: FastifyRequest, reply: FastifyReply): Promise<unknown> => {
+    if (await source.isCurrentWithin(CATCH_UP_TIMEOUT_MS)) return undefined;
+    send(reply, NODE_BEHIND);
+    return reply;
+  };
+  const withBody = { ...options, bodyLimit: MAX_BODY_BYTES, preHandler };
   app.post('/import', withBody, (request, reply) => requests.importLines(request, reply));
   app.post('/import/people', withBody, (request, reply) => requests.importPeople(request, reply));
   app.post('/import/undo', withBody, (request, reply) => requests.undo(request, reply));
@@ -410,9 +416,14 @@ function answerOf(result: ChatResult): ImportAnswer {
   switch (result.kind) {
     case 'done':
       return { code: 'done', message: 'The lines are imported.', lastMs: result.wallTimeMs };
-    case 'full':
-      return { code: 'refused', message: 'There is no space for more history.', why: 'full' };
+    case 'full': {
+      const limit = result.what === 'bytes' ? 'memoryMB' : 'storedMessages or historyLines';
+      return { code: 'refused', message: `The lines do not fit the limit ${limit}.`, why: 'full' };
+    }
     case 'refused': {
+      if (result.why === 'chat-full' || result.why === 'file-space-full')
+        return { code: 'refused', message: `The limit ${result.subject} is reached.`, why: 'full' };
+
       const why = result.why === 'room-taken' ? 'taken' : 'other';
       return { code: 'refused', message: `Nothing was imported: ${result.why}.`, why };
     }

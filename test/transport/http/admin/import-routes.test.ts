@@ -16,6 +16,7 @@ import {
 } from '../../../../src/secrets/cluster-keys.ts';
 import { startHttpServer } from '../../../../src/transport/http/http-server.ts';
 import { addImportRoutes } from '../../../../src/transport/http/admin/import-routes.ts';
+import { chatWithNewestRules } from '../../../chat/harness.ts';
 import { adminSourceWith } from './stub-admin-source.ts';
 import { statusWith } from '../stub-status.ts';
 
@@ -50,6 +51,44 @@ const BATCH = {
   lines: [],
   opening: null,
 };
+
+it('POST /import answers 503 on a node that has not applied its log yet', async () => {
+  const app = fastify();
+  const source = adminSourceWith();
+  const exportViews = () => new ChatMachine().exportViews();
+  addImportRoutes(app, { ...source.imports, exportViews, isCurrentWithin: async () => false }, source);
+
+  expect((await app.inject({ method: 'POST', url: '/import', body: BATCH })).statusCode).toBe(503);
+  await app.close();
+});
+
+it('POST /import?files=required refuses a batch whose file the rules would drop', async () => {
+  const app = fastify();
+  const source = adminSourceWith();
+  const views = chatWithNewestRules().machine.exportViews();
+  addImportRoutes(app, { ...source.imports, exportViews: () => views }, source);
+
+  const file = {
+    id: 'a'.repeat(32),
+    name: 'a',
+    type: '',
+    bytes: views.facts().limits.files + 1,
+    checksum: '',
+  };
+  const line = {
+    by: 0,
+    laterMs: 1,
+    answersBeforeMs: 0,
+    kind: 'text',
+    text: '',
+    reactions: [],
+    isPinned: false,
+  };
+  const body = { ...BATCH, lines: [{ ...line, file }] };
+  const answer = await app.inject({ method: 'POST', url: '/import?files=required', body });
+  await app.close();
+  expect(answer.json()).toMatchObject({ why: 'full', message: expect.stringContaining('filesMB') });
+});
 
 it('POST /import validates a batch in a later event loop turn than it parses it', async () => {
   const app = fastify();
