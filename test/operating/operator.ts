@@ -44,6 +44,8 @@ const STEPS_OF: Readonly<Record<InterruptionKind, readonly Step[]>> = {
   'disk-error': ['write', 'rename', 'change'],
   'command-killed': ['write', 'rename', 'change', 'request', 'program', 'pause', 'output'],
   'node-killed': ['request', 'program', 'pause'],
+  'output-stalls': ['output'],
+  'output-fills': ['output'],
   traffic: ['request', 'pause'],
 };
 
@@ -220,7 +222,8 @@ export class Operator {
 
     // The round of any command may take a backup on the way.
     this.hasBackedUp ||= task.args[0] === 'backup';
-    const command = task.args[0] === 'backup' ? 'backup' : this.#round.command;
+    const isPlainBackup = task.args[0] === 'backup' && !task.args.includes('--nightly');
+    const command = isPlainBackup ? 'backup' : this.#round.command;
     if (struckBy !== null) world.reached.add(`${command} meets ${struckBy}`);
     if (outcome.code !== null) world.reached.add(`${command} ${outcome.code === 0 ? 'succeeds' : 'fails'}`);
     return { verdict, hasStruck: strike !== undefined };
@@ -248,6 +251,12 @@ export class Operator {
         return {};
       case 'node-killed':
         return this.#killNode(node);
+      case 'output-stalls':
+        command.reader = 'stalled';
+        return {};
+      case 'output-fills':
+        command.reader = 'full';
+        return { cause: /cannot write the output/ };
       case 'traffic': {
         const action = this.world.user.act(traffic);
         command.delay = Promise.race([action, sleep(MAX_DELAY_MS)]);

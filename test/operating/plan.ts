@@ -38,6 +38,7 @@ export interface BackupDamage {
  * - `last-copy-unapplied`: like `unreadable-copy`, on a follower that commits entries but applies none.
  * - `running-snapshot`: all nodes are writing a snapshot, which lacks the latest message.
  * - `foreign-node`: at a member's address runs a node that has founded its own cluster.
+ * - `clock-ahead`, `clock-behind`: a machine's clock jumps by a year, and jumps back when the trouble ends.
  * - `no-ssh`: no machine can log in to another.
  * - `mistyped-folder`: a node's configuration names another data folder than the one in use.
  */
@@ -57,6 +58,8 @@ export type TroubleKind =
   | 'last-copy-unapplied'
   | 'running-snapshot'
   | 'foreign-node'
+  | 'clock-ahead'
+  | 'clock-behind'
   | 'no-ssh'
   | 'mistyped-folder';
 
@@ -77,10 +80,18 @@ export interface Trouble {
  * - `disk-error`: this change on the disk fails.
  * - `command-killed`: the command gets SIGKILL.
  * - `node-killed`: a node gets SIGKILL, and systemd restarts it.
+ * - `output-stalls`, `output-fills`: the reader of the standard output pauses, or its disk is full.
  * - `traffic`: a user acts before the command goes on.
  */
 export type InterruptionKind =
-  'disk-fills' | 'no-room' | 'disk-error' | 'command-killed' | 'node-killed' | 'traffic';
+  | 'disk-fills'
+  | 'no-room'
+  | 'disk-error'
+  | 'command-killed'
+  | 'node-killed'
+  | 'output-stalls'
+  | 'output-fills'
+  | 'traffic';
 
 /** Each interruption has an attempt of its own. `gap` decides at which step it strikes; see `Operator`. */
 export interface Interruption {
@@ -108,6 +119,7 @@ const listOf = <Item>(item: fc.Arbitrary<Item>, minLength: number, maxLength: nu
 const CHOICES = {
   backup: fc.record({ name: backupName, asks: fc.boolean(), damages: listOf(backupDamage, 0, 3) }),
   'backup --verify': fc.record({ name: backupName, damages: listOf(backupDamage, 8, 16) }),
+  'backup --nightly': fc.record({ jumpDays: fc.constantFrom(365, 8, -365) }),
   restore: fc.record({ name: backupName, namesNode: fc.boolean(), damages: listOf(backupDamage, 0, 2) }),
   recover: fc.record({
     namesNode: fc.boolean(),
@@ -129,6 +141,9 @@ const CHOICES = {
   'members remove': fc.record({ asks: fc.boolean() }),
   restart: fc.record({ isEverywhere: fc.boolean() }),
   snapshot: fc.constant<object>({}),
+  import: fc.record({ isComplete: fc.boolean(), damage: fc.constantFrom('none', 'text', 'file', 'end') }),
+  export: fc.record({ name: backupName, damages: listOf(backupDamage, 0, 2) }),
+  'users export': fc.record({ savesFiles: fc.constantFrom(true, true, false) }),
 } as const;
 
 export type CommandName = keyof typeof CHOICES;
@@ -147,6 +162,8 @@ interface Hazards {
 const ON_DISK = ['disk-fills', 'no-room', 'disk-error', 'command-killed'] as const;
 const ON_NETWORK = ['command-killed', 'node-killed', 'traffic'] as const;
 const ON_BOTH = [...new Set([...ON_DISK, ...ON_NETWORK])];
+const ON_OUTPUT = ['output-stalls', 'output-fills'] as const;
+const OF_CLOCKS = ['clock-ahead', 'clock-behind'] as const;
 const PARTITIONS = ['node-cut-off', 'leader-deposed', 'machine-cut-off'] as const;
 const OF_NODES = [
   'node-down',
@@ -171,6 +188,12 @@ export const HAZARDS: Readonly<Record<CommandName, Hazards>> = {
     interruptions: [],
     maxInterruptions: 0,
     maxGap: 0,
+  },
+  'backup --nightly': {
+    troubles: ['node-down', 'last-copy-down'],
+    interruptions: ON_DISK,
+    maxInterruptions: 2,
+    maxGap: 25,
   },
   restore: {
     troubles: ['damaged-copies', 'leader-deposed'],
@@ -221,6 +244,40 @@ export const HAZARDS: Readonly<Record<CommandName, Hazards>> = {
     interruptions: ['node-killed', 'traffic'],
     maxInterruptions: 1,
     maxGap: 2,
+  },
+  import: {
+    troubles: [
+      'node-down',
+      'node-behind',
+      'node-cut-off',
+      'low-disk',
+      'full-disk',
+      'slow-disk',
+      ...OF_CLOCKS,
+    ],
+    interruptions: [...ON_BOTH, ...ON_OUTPUT],
+    maxInterruptions: 4,
+    maxGap: 6,
+  },
+  export: {
+    troubles: ['damaged-copies'],
+    interruptions: [...ON_DISK, ...ON_OUTPUT],
+    maxInterruptions: 6,
+    maxGap: 4,
+  },
+  'users export': {
+    troubles: [
+      'node-down',
+      'node-behind',
+      'node-cut-off',
+      'damaged-copies',
+      'unreadable-copy',
+      'last-copy-down',
+      ...OF_CLOCKS,
+    ],
+    interruptions: [...ON_BOTH, ...ON_OUTPUT],
+    maxInterruptions: 3,
+    maxGap: 4,
   },
 };
 

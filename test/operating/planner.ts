@@ -5,6 +5,7 @@
  */
 
 import fc from 'fast-check';
+import { IS_DEEP } from '../support/test-depth.ts';
 import {
   COMMAND_NAMES,
   SHARED_LAYOUTS,
@@ -24,6 +25,8 @@ const MISSING_WEIGHT = 4;
 const LAYOUTS: readonly Layout[] = ['aaa', 'abc', 'a', 'aba'];
 /** These commands change the layout. In this order, each finds at least three nodes. */
 const CHANGING_MEMBERS: readonly CommandName[] = ['members replace', 'join', 'members remove'];
+/** These commands care little where the nodes run. To save time, only a deep run has them in every layout. */
+const ON_ONE_MACHINE: readonly CommandName[] = ['backup --nightly', 'import', 'export', 'users export'];
 
 export class Planner {
   readonly #seeds: Iterator<number>;
@@ -84,8 +87,9 @@ export class Planner {
 
 /** A second backup meets the first. On a shared machine, `recover` has many ways to choose wrongly. */
 function allCommands(layout: Layout): readonly CommandName[] {
-  if (SHARED_LAYOUTS.includes(layout)) return [...COMMAND_NAMES, 'backup', 'recover', 'recover'];
-  return [...COMMAND_NAMES, 'backup'];
+  const hasOneMachine = new Set(layout).size === 1;
+  const names = COMMAND_NAMES.filter((name) => IS_DEEP || hasOneMachine || !ON_ONE_MACHINE.includes(name));
+  return SHARED_LAYOUTS.includes(layout) ? [...names, 'backup', 'recover', 'recover'] : [...names, 'backup'];
 }
 
 /** A hazard is several features, so the first choice goes to one that no command has met yet. */

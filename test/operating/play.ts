@@ -5,13 +5,17 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Violation, check, contentOf } from './claims.ts';
 import { seedChance } from './host/chance.ts';
+import { clockErrors } from './host/clock.ts';
 import { disks } from './host/disks.ts';
 import { programsByHost } from './host/programs.ts';
 import { namesOf } from './ledger.ts';
 import { Operator } from './operator.ts';
 import type { Choices, CommandName, Plan, Round } from './plan.ts';
 import { backUp, backupTimes, snapshot, verify } from './procedures/backups.ts';
+import { exportChat, exportUser } from './procedures/exports.ts';
+import { importChat } from './procedures/import.ts';
 import { join as joinCluster, remove, replace } from './procedures/membership.ts';
+import { backUpNightly } from './procedures/nightly.ts';
 import { recover } from './procedures/recover.ts';
 import { restart } from './procedures/restart.ts';
 import { restore } from './procedures/restore.ts';
@@ -31,6 +35,7 @@ type Procedures = {
 const PROCEDURES: Procedures = {
   backup: backUp,
   'backup --verify': verify,
+  'backup --nightly': backUpNightly,
   restore,
   recover,
   join: joinCluster,
@@ -38,6 +43,9 @@ const PROCEDURES: Procedures = {
   'members remove': remove,
   restart,
   snapshot,
+  import: importChat,
+  export: exportChat,
+  'users export': exportUser,
 };
 
 /** The chat has at least this many files at the start of each round. */
@@ -56,6 +64,8 @@ export async function play(
   seedChance(plan.seed);
   const folder = mkdtempSync(join(parent, 'run-'));
   const world = new World(folder, ports);
+  process.chdir(world.site.desk);
+  process.env['TMPDIR'] = world.site.desk;
 
   let failure: string | null = null;
   try {
@@ -68,7 +78,8 @@ export async function play(
   // The files of the killed processes are closed before the next timer fires.
   world.end();
   await sleep(2);
-  for (const faults of [...Object.values(disks), programsByHost]) faults.clear();
+  for (const faults of [...Object.values(disks), programsByHost, clockErrors]) faults.clear();
+  process.chdir(parent);
   rmSync(folder, { recursive: true, force: true, maxRetries: 5 });
   return { failure, reached: [...world.reached] };
 }

@@ -28,6 +28,8 @@ export class Site {
   readonly folder: string;
   /** The folder of the backups, which is a disk of its own that all machines can use. */
   readonly backups: string;
+  /** Another such disk. It is the current folder of all commands, and has their temporary files. */
+  readonly desk: string;
   /** All nodes that ever existed. */
   readonly nodes: SiteNode[] = [];
   /** The nodes that should be members. */
@@ -46,6 +48,8 @@ export class Site {
     this.#ports = ports;
     this.backups = join(folder, 'backups');
     mkdirSync(this.backups);
+    this.desk = join(folder, 'desk');
+    mkdirSync(this.desk);
   }
 
   /** Adds an empty machine for a node. The node is to get an ID that was never used. */

@@ -19,17 +19,26 @@ export const ANY_COMMAND = 'any command';
 const UNUSED_OPTIONS: Readonly<Record<string, string>> = {
   '--config': 'every command gets it',
   '--data': 'it only replaces dataDir',
-  'backup --nightly': 'it saves as backup does, and its rotation and reserve have tests of their own',
   'backup --prune': 'it contacts no node, and has tests of its own',
   'backup --copied-elsewhere': 'it only changes a warning of doctor',
   'join --tls-name': 'the nodes have no certificates',
   'snapshot --ask': 'it finds the nodes as for backup',
+  'users --ask': 'it finds the nodes as for backup',
+  'import --ask': 'it finds the nodes as for backup',
+  'import --same': 'it only changes the plan, which test/import-export covers',
+  'import --guests': 'it only changes the plan',
+  'import --take-names': 'it only changes the plan',
+  'import --keep-access': 'the exports revoke nothing',
+  'import --restrict': 'the exports revoke nothing',
+  'import --no-files': 'the exports have no links',
+  'import --read-mb': 'the exports are small',
 };
 
 /** Each option of the generated commands, as in `join --replace`, according to the command line's grammar. */
 async function declaredOptions(): Promise<readonly string[]> {
   const { buildProgram } = await import('../../src/cli/commands.ts');
-  const program = buildProgram(async () => undefined, []);
+  const { exportPerson } = await import('../../src/chat/operator/export.ts');
+  const program = buildProgram(async () => undefined, [exportPerson]);
 
   return COMMAND_NAMES.flatMap((name) => {
     const [first = '', second] = name.split(' ');
@@ -87,6 +96,32 @@ const RECIPES: Readonly<Record<string, Recipe>> = {
     layouts: ['abc', ...SHARED_LAYOUTS],
     troubles: ['last-copy-down'],
   },
+  'backup --nightly follows a jump forward': {
+    layouts: ['a', 'aaa'],
+    troubles: [],
+    choices: { jumpDays: 365 },
+  },
+  'backup --nightly follows a jump back': {
+    layouts: ['a', 'abc'],
+    troubles: [],
+    choices: { jumpDays: -365 },
+  },
+  'import finds a damaged file': {
+    layouts: ['aaa', 'aba'],
+    troubles: ['node-down'],
+    choices: { damage: 'file', isComplete: true },
+  },
+  'import finds a damaged text': { layouts: ['a'], troubles: ['low-disk'], choices: { damage: 'text' } },
+  'export finds a damaged file': {
+    layouts: ['a', 'abc'],
+    troubles: [],
+    choices: { damages: [{ part: 'file', file: 0, damage: 'changed' }] },
+  },
+  'users export finds a damaged file': {
+    layouts: ['a', 'aba'],
+    troubles: ['damaged-copies'],
+    choices: { savesFiles: true },
+  },
 };
 
 const OTHER_SITUATIONS = [
@@ -100,13 +135,17 @@ const OTHER_SITUATIONS = [
   'restart takes all nodes in turn',
 ];
 
+/** The last match is the longest, such as `backup --verify` after `backup`. */
+const commandAtStart = (situation: string): CommandName | undefined =>
+  COMMAND_NAMES.findLast((name) => situation.startsWith(name));
+
 /** Returns the first of these situations that has a recipe for this command and layout. */
 export const firstWithRecipe = (
   situations: readonly string[],
   command: CommandName,
   layout: Layout,
 ): string | undefined =>
-  situations.find((it) => it.startsWith(command) && RECIPES[it]?.layouts.includes(layout));
+  situations.find((it) => commandAtStart(it) === command && RECIPES[it]?.layouts.includes(layout));
 
 /** Gives a round the troubles and choices of a situation's recipe. The rest stays random. */
 export function aimAt(situation: string, round: Round): Round {
@@ -146,7 +185,7 @@ export async function requiredSituations(): Promise<readonly string[]> {
 /** The commands whose rounds can reach these situations. */
 export function commandsFor(situations: readonly string[]): readonly CommandName[] {
   const commandOf = (situation: string): CommandName | undefined =>
-    COMMAND_NAMES.findLast((name) => situation.startsWith(name)) ??
+    commandAtStart(situation) ??
     COMMAND_NAMES.find((name) => {
       const { troubles, interruptions } = HAZARDS[name];
       return [...troubles, ...interruptions].some((kind) => situation.endsWith(` meets ${kind}`));

@@ -3,7 +3,9 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { DAY_MS } from '../../src/base/units.ts';
 import { damageFile, eventually, majorityOf, picked } from './claims.ts';
+import { clockErrors } from './host/clock.ts';
 import { disks, type DiskSpace } from './host/disks.ts';
 import type { UploadedFile } from './ledger.ts';
 import type { SiteNode } from './site-node.ts';
@@ -200,6 +202,9 @@ export const TROUBLES: Readonly<Record<TroubleKind, Begin>> = {
     return { cause, end: () => node.kill() };
   },
 
+  'clock-ahead': (world, trouble, targets) => jumpClock(world, memberFor(world, trouble, targets), 365),
+  'clock-behind': (world, trouble, targets) => jumpClock(world, memberFor(world, trouble, targets), -365),
+
   async 'no-ssh'(world, _trouble, { newcomer }) {
     world.note('(ssh fails)');
     newcomer!.machine.canUseSsh = false;
@@ -272,6 +277,16 @@ async function limitSpace(world: World, node: SiteNode, space: DiskSpace): Promi
   // The node then misses this file, if the others can store it.
   await world.user.act({ kind: 'file', bytes: 1_000 });
   return { cause: FULL_DISK, end: () => disks.space.delete(node.machine.root) };
+}
+
+async function jumpClock(
+  world: World,
+  { machine: { host } }: SiteNode,
+  days: number,
+): Promise<ActiveTrouble> {
+  world.note(`(the clock of ${host} jumps by ${days} days)`);
+  clockErrors.set(host, days * DAY_MS);
+  return { end: () => clockErrors.delete(host) };
 }
 
 function damageCopies(

@@ -1,5 +1,6 @@
 /* Everything that one run consists of, and how it runs a command. */
 
+import { withCheckedOutput } from '../../src/cli/checked-output.ts';
 import { run } from '../../src/cli/main.ts';
 import { BackupShelf } from './backup-shelf.ts';
 import { check, checkNone } from './claims.ts';
@@ -19,7 +20,7 @@ export interface Outcome {
 }
 
 /** Longer than a command takes to give up when files or nodes make no progress. */
-const ENDLESS_MS = 120_000;
+const ENDLESS_MS = 180_000;
 
 export class World {
   readonly site: Site;
@@ -56,12 +57,14 @@ export class World {
     prepare(command);
 
     this.note(`${node.machine.host}$ conclave ${args.join(' ')}`);
-    const code = await this.#untilEnd(command, [...args, '--config', node.machine.configFile]);
+    const config = args[0] === 'export' ? [] : ['--config', node.machine.configFile];
+    const code = await this.#untilEnd(command, [...args, ...config]);
     const { stdout, stderr } = command;
     this.note(`${stdout}${stderr}[${code === null ? 'killed' : `exit code ${code}`}]`.replace(/^/gm, '    '));
 
     check(code !== 'endless', 'the command never ends');
     check(!stderr.includes('unexpected error'), 'the command prints a stack trace instead of a message');
+    check(code !== 0 || !command.hasLostOutput, 'the command succeeded, but its output was not written');
     if (code === 0) checkNone(unsynced.list(), 'the command succeeded, but a power cut could still lose');
     for (const option of args.filter((word) => word.startsWith('--')))
       this.reached.add(`${args[0]} ${option}`);
@@ -76,7 +79,10 @@ export class World {
       return await new Promise((resolve, reject) => {
         timer = setTimeout(() => resolve('endless'), ENDLESS_MS);
         command.atEnd(() => resolve(null));
-        runAs(command, () => run(['node', 'conclave', ...args])).then(resolve, reject);
+        runAs(command, () => withCheckedOutput(() => run(['node', 'conclave', ...args]))).then(
+          resolve,
+          reject,
+        );
       });
     } finally {
       clearTimeout(timer);

@@ -276,6 +276,22 @@ const bugs: readonly Mutant[] = [
     find: 'appliedIndex = 0 }',
     replace: 'commitIndex: appliedIndex = 0 }',
   },
+  {
+    name: 'export-copies-a-damaged-file',
+    origin: shippedBy('Conclave', '0.8.1'),
+    breaks: 'An export includes a file that does not match its checksum.',
+    file: 'src/cli/import-export/export-command.ts',
+    find: 'checked.intact.map(',
+    replace: '[...checked.intact, ...checked.damaged].map(',
+  },
+  {
+    name: 'complete-import-skips-a-file',
+    origin: plantedByUs,
+    breaks: 'With --complete, an import stores a message without its damaged file.',
+    file: 'src/import-export/import-run.ts',
+    find: 'this.#mustBeComplete && skip.remedy !== null',
+    replace: 'false',
+  },
 ];
 
 /** Planted bugs in the operator's commands for backups and machines. The generated runs catch all of them. */

@@ -23,6 +23,9 @@ const MINUTE_MS = 60_000;
 /** The further milliseconds that an impatient process counts for each one that passes. */
 const IMPATIENCE = 100;
 
+/** By how many milliseconds the wall clock of a machine is ahead, by its name. Tests change it at will. */
+export const clockErrors = new Map<string, number>();
+
 const pendingTimers = new Set<Timer>();
 let nowMs = MINUTE_MS;
 /** The wall-clock time at which `nowMs` was 0. */
@@ -121,7 +124,8 @@ export function installClock(): void {
   const realClear = clearTimeout;
   const clear = (timer?: Timer | NodeJS.Timeout): void =>
     timer instanceof Timer ? void pendingTimers.delete(timer) : realClear(timer);
-  const wallMs = (): number => Math.floor(originMs + nowMs);
+  const wallMs = (): number =>
+    Math.floor(originMs + nowMs) + (clockErrors.get(currentProcess()?.host ?? '') ?? 0);
 
   performance.now = processTimeMs;
   performance.eventLoopUtilization = () => ({ idle: nowMs, active: 0, utilization: 0 });

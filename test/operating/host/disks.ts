@@ -204,7 +204,7 @@ class Call {
   }
 }
 
-function systemError(code: DiskFault, name: FunctionName, path: string): Error {
+export function systemError(code: DiskFault, name: FunctionName, path: string): Error {
   const syscall = name === 'writeFile' ? 'write' : name.toLowerCase();
   const reason = code === 'ENOSPC' ? 'no space left on device' : 'i/o error';
   // Node names the path only if the function was given one.

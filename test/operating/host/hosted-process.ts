@@ -37,6 +37,9 @@ export class HostedProcess {
   readonly nodeId: string | null;
   stdout = '';
   stderr = '';
+  /** What happens to the next write to `stdout`; see `output.ts`. */
+  reader: 'ready' | 'stalled' | 'full' = 'ready';
+  hasLostOutput = false;
   /** Called before each step. It may end the process, or return the error with which the step fails. */
   onStep: (step: Step) => DiskFault | null = () => null;
   /** New connections wait for this, so that something else can happen first. */
@@ -74,20 +77,5 @@ export class HostedProcess {
     this.#hasEnded = true;
     for (const release of this.#releases) runAs(this, release);
     this.#releases.clear();
-  }
-}
-
-/** Sends what a process prints to its own `stdout` and `stderr`. */
-export function captureOutput(): void {
-  for (const name of ['stdout', 'stderr'] as const) {
-    const write = process[name].write.bind(process[name]);
-    process[name].write = (text: string): boolean => {
-      const writer = currentProcess();
-      if (writer === undefined) return write(text);
-
-      writer.step('output');
-      writer[name] += text;
-      return true;
-    };
   }
 }

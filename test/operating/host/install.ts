@@ -7,12 +7,12 @@ import { syncBuiltinESMExports } from 'node:module';
 import { installChance } from './chance.ts';
 import { installClock } from './clock.ts';
 import { installDisks } from './disks.ts';
-import { captureOutput } from './hosted-process.ts';
 import { installNetwork } from './network.ts';
+import { installOutput } from './output.ts';
 import { installPrograms } from './programs.ts';
 import { installThreadPool } from './thread-pool.ts';
 
-captureOutput();
+installOutput();
 installChance();
 installClock();
 installDisks();

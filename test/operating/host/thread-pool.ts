@@ -3,9 +3,12 @@
  * an order that depends on the machine's load, and the clock cannot see that they are busy.
  */
 
+import crypto from 'node:crypto';
 import { EventEmitter } from 'node:events';
 import fs from 'node:fs';
+import { Transform } from 'node:stream';
 import threads from 'node:worker_threads';
+import zlib from 'node:zlib';
 import { inspectBytes } from '../../../src/uploads/file-look.ts';
 import { delayOf } from './disks.ts';
 import { currentProcess } from './hosted-process.ts';
@@ -83,7 +86,29 @@ class Inspector extends EventEmitter {
   }
 }
 
-/** Replaces the asynchronous functions of `node:fs`, and `Worker`. */
+/** Takes the place of a stream of `node:zlib`. It converts all its input at the end. */
+function convertingAtEnd(convert: (input: Buffer) => Buffer): Transform {
+  const chunks: Buffer[] = [];
+  return new Transform({
+    transform(chunk: Buffer, _encoding, done) {
+      chunks.push(chunk);
+      done();
+    },
+    flush: (done) => done(null, convert(Buffer.concat(chunks))),
+  });
+}
+
+/** The writer of zip files calls this with `new`. */
+function DeflateRaw(): Transform {
+  return convertingAtEnd(zlib.deflateRawSync);
+}
+
+/** Hashes a password at the lowest cost, because the real one would take longer than an import. */
+function scrypt(password: string, salt: Buffer, bytes: number, _options: object, done: Done): void {
+  setImmediate(() => done(null, crypto.scryptSync(password, salt, bytes, { N: 2 })));
+}
+
+/** Replaces the asynchronous functions of `node:fs`, the compression of zip files, `scrypt` and `Worker`. */
 export function installThreadPool(): void {
   const hasTwin = (name: string): boolean => `${name}Sync` in fs && !WITHOUT_TWIN.has(name);
   for (const name of Object.keys(fs).filter(hasTwin)) Reflect.set(fs, name, withCallback(name));
@@ -94,4 +119,9 @@ export function installThreadPool(): void {
     handleOf((await withPromise('open')(...args)) as number);
   Object.assign(fs.promises, { open });
   Object.assign(threads, { Worker: Inspector });
+  Object.assign(crypto, { scrypt });
+  Object.defineProperties(zlib, {
+    DeflateRaw: { value: DeflateRaw },
+    createInflateRaw: { value: () => convertingAtEnd(zlib.inflateRawSync) },
+  });
 }
