@@ -182,6 +182,11 @@ export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
     this.#state.presence.flush(this.#state);
   }
 
+  /** Discards the state, to free its memory. Call it only on a state outside any cluster. */
+  discardState(): void {
+    this.#state = new ChatState(this.#cold);
+  }
+
   get nextMessageId(): number {
     return this.#state.nextMessage;
   }

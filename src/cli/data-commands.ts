@@ -1,15 +1,22 @@
 /* The grammar of the subcommands that copy the chat's data in or out. `commands.ts` declares the others. */
 
-import { type Command, Option } from 'commander';
+import { type Command, InvalidArgumentError, Option } from 'commander';
+import { parsePositive } from '../base/whole-number.ts';
 import type { Finish } from './admin/people-commands.ts';
 import type { BackupOptions } from './admin/backup.ts';
 import type { NightlyOptions } from './admin/nightly-backup.ts';
-import type { RecoverOptions } from './admin/restore.ts';
+import type { RecoverOptions } from './admin/recover.ts';
 import type { ImportOptions } from './import-export/import-command.ts';
 import type { StartOptions } from './node/preflight.ts';
 import { ASK_OPTION, CONFIG_OPTION, DATA_OPTION, NODES_DATA_OPTION, wholeNumber } from './shared-options.ts';
 
 type AllBackupOptions = BackupOptions & NightlyOptions & { nightly?: boolean; prune?: boolean };
+
+function entryIndex(text: string): number {
+  const index = parsePositive(text);
+  if (index === null) throw new InvalidArgumentError('It must be the number of a log entry, such as 5120.');
+  return index;
+}
 
 /** Adds `backup`, `restore` and `recover`. */
 export function addBackupCommands(program: Command, finish: Finish): void {
@@ -60,10 +67,15 @@ export function addBackupCommands(program: Command, finish: Finish): void {
   program
     .command('recover')
     .description(
-      'create a new cluster from one surviving node, after a majority has permanently lost its data',
+      'create a new cluster from one surviving node, after a majority has permanently lost its data or a log entry stops every node',
     )
     .argument('[id]', 'the node whose data to use (default: the most up-to-date one on this machine)')
     .option('--yes', 'recover; without this flag, only show what might be lost')
+    .option(
+      '--before <index>',
+      'drop this log entry and all later ones; a node names the entry that it cannot apply',
+      entryIndex,
+    )
     .option(
       '--without <ids>',
       'abandon these unreachable nodes, even though they may still have data (comma-separated)',
@@ -71,7 +83,7 @@ export function addBackupCommands(program: Command, finish: Finish): void {
     .option(...CONFIG_OPTION)
     .option(...DATA_OPTION)
     .action(async (id: string | undefined, options: RecoverOptions) =>
-      finish((await import('./admin/restore.ts')).recoverCommand(id, options)),
+      finish((await import('./admin/recover.ts')).recoverCommand(id, options)),
     );
 }
 

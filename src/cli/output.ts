@@ -15,6 +15,7 @@ import { PROGRAM_FOLDER, isWithin } from '../config/folders.ts';
 import { configFilePath } from '../config/load-config.ts';
 import { diskErrorCode, systemCode } from '../disk/disk.ts';
 import type { SavedChat } from '../node/backups/saved-chat.ts';
+import { bugSiteOf } from '../node/bug-site.ts';
 import type { NodeStatus } from '../status/node-status.ts';
 
 /** An expected failure of a command. The message is written for the user. */
@@ -63,6 +64,14 @@ export function explainError(error: unknown): Explanation {
   const diskProblem = error instanceof Error ? describeDiskProblem(error) : null;
   if (diskProblem !== null) return { sentence: diskProblem, exitCode: EXIT.failed };
 
+  // A node and `recover` explain the snapshot of a data folder themselves, so this one is a backup.
+  if (bugSiteOf(error)?.kind === 'snapshot')
+    return {
+      sentence:
+        'the backup cannot be loaded, because of a bug. Use an older backup, or a corrected version of Conclave.',
+      exitCode: EXIT.failed,
+    };
+
   const trace = error instanceof Error ? (error.stack ?? error.message) : String(error);
   return { sentence: `unexpected error: ${trace}`, exitCode: EXIT.failed };
 }
@@ -110,6 +119,11 @@ export function configArgument(config: ClusterConfig, folder: string): string {
 
   return isDefaultHere && isDefaultElsewhere ? '' : ` --config ${shellPath(config.file, folder)}`;
 }
+
+/** Returns the `--config` and `--data` arguments that a later command needs to find this cluster. */
+export const locationArguments = (config: ClusterConfig, { data }: { readonly data?: string }): string =>
+  configArgument(config, currentFolder()) +
+  (data === undefined ? '' : ` --data ${shellPath(config.dataDir, currentFolder())}`);
 
 /**
  * The command as messages write it. Without `--no`, npx downloads an unrelated package wherever Conclave is
@@ -308,5 +322,5 @@ export function describeChat({ machine, atMs }: SavedChat): string {
   return atMs === null ? counts : `${counts}, as of ${formatTime(atMs)}`;
 }
 
-const pluralize = (count: number, noun: string): string =>
+export const pluralize = (count: number, noun: string): string =>
   `${count.toLocaleString('en')} ${noun}${count === 1 ? '' : 's'}`;

@@ -86,7 +86,7 @@ export class RequestExceptions {
 }
 
 /** Returns an error's class, code and frames. The message is left out, because it may quote a user. */
-function stackWithoutMessage(error: unknown): string {
+export function stackWithoutMessage(error: unknown): string {
   if (!(error instanceof Error)) return `a thrown ${typeof error}`;
   const { name, message, stack = '', code = '' } = error as NodeJS.ErrnoException;
 

@@ -21,6 +21,7 @@ const UNUSED_OPTIONS: Readonly<Record<string, string>> = {
   '--data': 'it only replaces dataDir',
   'backup --prune': 'it contacts no node, and has tests of its own',
   'backup --copied-elsewhere': 'it only changes a warning of doctor',
+  'recover --before': 'it needs a bug in the rules, which its own tests plant',
   'join --tls-name': 'the nodes have no certificates',
   'snapshot --ask': 'it finds the nodes as for backup',
   'users --ask': 'it finds the nodes as for backup',

@@ -17,10 +17,11 @@ import { abandonedFolder, lastValidConfig, savedConfig } from '../../config/last
 import { movedKeyFileError } from '../../node/settings/start-check.ts';
 import { loadJoined } from '../../config/load-config.ts';
 import { nodeId, type NodeId } from '../../base/ordered-log.ts';
-import { CliError, EXIT, NotYetError, printError, explainError } from '../output.ts';
+import { CliError, EXIT, NotYetError, printError, explainError, locationArguments } from '../output.ts';
 import { STOP_TIMEOUT_MS, onStopSignals, stopInTime, makeTerminalNonBlocking } from '../process-end.ts';
 import { operatorCredentials } from '../api/credentials.ts';
 import { createSecretIfMissing, writeAddressFile } from './container.ts';
+import { explainBug } from './explain-bug.ts';
 import { joinCluster, type AddressOptions } from './join-cluster.ts';
 import { NetworkCable } from './network-cable.ts';
 import { checkedNodeId, configToRun, configToStart, preflight, withConfigKey } from './preflight.ts';
@@ -69,7 +70,8 @@ export async function nodeCommand(
     const logger = openNodeLog(config, node.id, isPretty ? 'lines' : 'json', recentLog);
     for (const sentence of startupMessages) logger.info(sentence);
     if (secretMessage !== null) logger.info(secretMessage);
-    return await runNode({ config, node, logger, recent: recentLog, release }, parent);
+    const location = locationArguments(config, options);
+    return await runNode({ config, node, logger, recent: recentLog, release, location }, parent);
   } catch (error) {
     return reportError(error, parent);
   }
@@ -186,6 +188,8 @@ interface RunContext {
   readonly logger: Logger;
   readonly recent: RecentLog;
   readonly release: Release;
+  /** The arguments with which a suggested command finds this cluster. */
+  readonly location: string;
 }
 
 /** Starts the node, and resolves with the exit code once it has been stopped or has failed. */
@@ -229,7 +233,8 @@ async function runNode(context: RunContext, parent: ParentChannel | null): Promi
       () => undefined,
     );
 
-    const failure = await running.failed;
+    const error = await running.failed;
+    const failure = explainBug(error, context.node.id, context.location) ?? error;
     logger.fatal({ err: failure }, 'the node stopped because of an error');
     await reportFailure(failure.message, EXIT.failed, parent);
     return EXIT.failed;
@@ -256,12 +261,13 @@ async function startConfiguredNode({
   logger,
   recent: recentLog,
   release,
+  location,
 }: RunContext): Promise<RunningNode> {
   const { startNode } = await import('../../node/start-node.ts');
   try {
     return await startNode({ config, nodeId: node.id, logger, release, recentLog: recentLog.lines });
   } catch (error) {
-    throw withConfigKey(error, config, node);
+    throw explainBug(error, node.id, location) ?? withConfigKey(error, config, node);
   }
 }
 

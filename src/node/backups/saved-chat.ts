@@ -5,6 +5,7 @@
 import { stat } from 'node:fs/promises';
 import { basename, dirname, resolve } from 'node:path';
 import type { NodeId } from '../../base/ordered-log.ts';
+import { countDropped, type DroppedEntries } from './dropped-entries.ts';
 import { firstMessageId } from './first-message-id.ts';
 import { ChatMachine } from '../../chat/chat-machine.ts';
 import { nodeDataDir, type ClusterConfig } from '../../config/cluster-config.ts';
@@ -14,6 +15,7 @@ import { decodeMembers, type ClusterMember } from '../../raft/driver/members-pay
 import { bootstrapFromState, replay, type SavedState } from '../../raft/runtime/raft-folder.ts';
 import { lastEntryPosition, readFolder } from '../../raft/storage/open-folder.ts';
 import { readSnapshotFile, resemblesSnapshot } from '../../raft/storage/snapshot-file.ts';
+import { bugSiteOf } from '../bug-site.ts';
 import { memberAddresses } from '../members.ts';
 import { THIS_RELEASE } from '../release.ts';
 
@@ -40,6 +42,8 @@ export interface FolderChat extends SavedChat {
   readonly members: readonly ClusterMember[];
   /** Describes damage to the log, after which all entries are lost. Null if the log is intact. */
   readonly problem: string | null;
+  /** The contents of the entries that were left out on request. */
+  readonly dropped: DroppedEntries;
 }
 
 /**
@@ -49,6 +53,8 @@ export interface FolderChat extends SavedChat {
 export interface FolderEnd {
   readonly term: number;
   readonly index: number;
+  /** The last entry that the folder's snapshot includes; 0 if it has none. */
+  readonly snapshotIndex: number;
 }
 
 /**
@@ -61,27 +67,32 @@ export async function endOfFolder(path: string): Promise<FolderEnd | null> {
     if (contents === null) return Promise.resolve(null);
 
     const { term, index } = lastEntryPosition(contents);
-    return Promise.resolve(index === 0 ? null : { term, index });
+    const snapshotIndex = contents.snapshot?.stored.meta.index ?? 0;
+    return Promise.resolve(index === 0 ? null : { term, index, snapshotIndex });
   });
 }
 
 /**
  * Loads the chat from a data folder, or returns null if it is empty. Read-only. Throws the errors of
  * `readFolder` and `replay`.
+ * @param before the first entry to leave out. It must come after the folder's snapshot.
  */
-export async function readNodeFolder(path: string): Promise<FolderChat | null> {
+export async function readNodeFolder(path: string, before = Infinity): Promise<FolderChat | null> {
   return withDisk(path, async (disk) => {
     const contents = readFolder(disk);
     if (contents === null) return null;
     if (lastEntryPosition(contents).index === 0) return null;
 
-    // The latest membership entry in the log wins. Without one, the snapshot has the members.
+    // The latest membership entry in the log wins, even one that is left out, because its members may have
+    // data. Without one, the snapshot has the members.
     const { entries, snapshot, problem } = contents;
     const payload =
       entries.findLast(({ kind }) => kind === 'members')?.payload ?? snapshot?.stored.meta.members;
     const members = payload === undefined ? [] : decodeMembers(payload).members;
 
-    return { ...(await load(contents)), members, problem: problem?.summary ?? null };
+    const chat = await load({ ...contents, entries: entries.filter(({ index }) => index < before) });
+    const dropped = countDropped(entries.filter(({ index }) => index >= before));
+    return { ...chat, members, problem: problem?.summary ?? null, dropped };
   });
 }
 
@@ -152,8 +163,9 @@ export async function createClusterFrom(
     nodes: config.nodes.map(memberAddresses),
     segmentBytes: config.storage.segmentBytes,
   }).catch((error: Error) => {
-    // An error with a code explains itself. The others come from writing the snapshot or the log.
-    if ('code' in error) throw error;
+    // An error with a code explains itself, and free space cures no bug. The other errors come from writing
+    // the snapshot or the log.
+    if ('code' in error || bugSiteOf(error) !== null) throw error;
     const advice = 'Check the free space on its disk, and run the command again';
     throw new BackupError(`${path} cannot be created (${error.message}). ${advice}.`, { cause: error });
   });

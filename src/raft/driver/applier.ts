@@ -12,6 +12,7 @@ import type { Entry } from '../core/entry.ts';
 import { NO_INDEX, NO_TERM, logIndex, type LogIndex } from '../core/ids.ts';
 import type { SnapshotMeta } from '../core/snapshot-meta.ts';
 import { forEachCommand } from './command-batch.ts';
+import { withFailureSite } from './failure-site.ts';
 import { decodeIncarnation, type Nonce } from './incarnation-payload.ts';
 import { decodeMembers } from './members-payload.ts';
 import {
@@ -151,6 +152,14 @@ export class Applier<Result> {
       );
     }
 
+    try {
+      this.#applyNext(entry, visitor, time);
+    } catch (error) {
+      throw withFailureSite(error, { kind: 'entry', index: entry.index });
+    }
+  }
+
+  #applyNext(entry: Entry, visitor: ApplyVisitor<Result>, time: Budget | null): void {
     let { members } = this.#lastApplied;
     switch (entry.kind) {
       case 'noop':

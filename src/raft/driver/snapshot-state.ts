@@ -12,6 +12,7 @@ import type { SnapshotReader, SnapshotStore, SnapshotWriter, StoredSnapshot } fr
 import type { TurnTime } from './turn-time.ts';
 import type { NodeId, StateMachine, StateRestore } from '../../base/ordered-log.ts';
 import { CodecError, getU64, putU64, viewOf } from '../codec/bytes.ts';
+import { withFailureSite } from './failure-site.ts';
 import type { Nonce } from './incarnation-payload.ts';
 import { assertReadable, type SupportedVersions, type Versions } from './versions.ts';
 import { MAX_PIECE_BYTES } from '../storage/snapshot-file.ts';
@@ -218,7 +219,7 @@ export class SnapshotLoader<Result> {
     const loading: Loading = {
       stored,
       reader: this.#parts.store.read(stored),
-      restore: this.#parts.machine.beginRestore(),
+      restore: whileLoading(stored, () => this.#parts.machine.beginRestore()),
       startedMs: this.#parts.nowMs(),
       headReader: new SnapshotHeadReader(),
       joiner: new PieceJoiner(),
@@ -246,7 +247,10 @@ export class SnapshotLoader<Result> {
       if (error !== null) throw error;
 
       // At the end of the file, the state machine may need some more turns.
-      if (pieces === null) return this.#derive(loading) === 'done' ? this.#finish(loading) : null;
+      if (pieces === null)
+        return whileLoading(loading.stored, () =>
+          this.#derive(loading) === 'done' ? this.#finish(loading) : null,
+        );
 
       // Take these pieces, and read the next ones while they are processed.
       loading.readAhead = null;
@@ -254,7 +258,7 @@ export class SnapshotLoader<Result> {
       this.#readNext(loading);
     }
 
-    this.#processPieces(loading);
+    whileLoading(loading.stored, () => this.#processPieces(loading));
     if (loading.waiting.length > 0 || loading.readAhead !== null) this.#parts.schedule();
     return null;
   }
@@ -314,7 +318,17 @@ export class SnapshotLoader<Result> {
     this.#loading = null;
 
     if (head === null) throw new CodecError('a snapshot ends before its first pieces do');
-    return { stored, head, tookMs: this.#parts.nowMs() - startedMs, swap: () => restore.finish() };
+    const swap = (): void => whileLoading(stored, () => restore.finish());
+    return { stored, head, tookMs: this.#parts.nowMs() - startedMs, swap };
+  }
+}
+
+/** Runs a step that interprets a snapshot's contents, and records that snapshot as the site of any error. */
+function whileLoading<Value>({ meta }: StoredSnapshot, step: () => Value): Value {
+  try {
+    return step();
+  } catch (error) {
+    throw withFailureSite(error, { kind: 'snapshot', index: meta.index });
   }
 }
 

@@ -6,7 +6,7 @@
  */
 
 import { describe, expect, it } from 'vitest';
-import { possibleSurvivors } from '../../../src/cli/admin/restore.ts';
+import { possibleSurvivors } from '../../../src/cli/admin/recover.ts';
 import { nodeId } from '../../../src/base/ordered-log.ts';
 import { initialMember, type ClusterMember } from '../../../src/raft/driver/members-payload.ts';
 import { down, keyRejected, up } from '../diagnose/node-answers.ts';

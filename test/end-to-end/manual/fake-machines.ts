@@ -60,10 +60,12 @@ export class Machine {
   readonly host: string;
   readonly root: string;
   readonly configFile: string;
+  readonly #program: string;
   readonly #variables: Readonly<Record<string, string>>;
   readonly #units = new Map<string, Command>();
 
-  constructor(id: string, host: string, site: string, systemdUrl: string) {
+  constructor(id: string, host: string, site: string, systemdUrl: string, program: string) {
+    this.#program = program;
     this.id = id;
     this.host = host;
     this.root = join(site, host);
@@ -76,7 +78,7 @@ export class Machine {
       CONCLAVE_CONFIG: this.configFile,
       CONCLAVE_COMMAND: 'conclave',
       CONCLAVE_UNIT: 'conclave@',
-      PROGRAM: BIN,
+      PROGRAM: program,
       ROOT: this.root,
       SITE: site,
       SYSTEMD_URL: systemdUrl,
@@ -116,6 +118,12 @@ export class Machine {
     return checkReady({ host: '127.0.0.1', port: this.#node().http.port });
   }
 
+  /** What its node printed in its last run, or undefined while it runs. */
+  get exitLog(): string | undefined {
+    const unit = this.#units.get(this.id);
+    return unit?.isOver === true ? unit.stdout + unit.stderr : undefined;
+  }
+
   /** Its node, as the machine's own configuration lists it. */
   #node(): NodeConfig {
     return loadConfig(this.configFile).nodes.find(({ client }) => client.host === this.host)!;
@@ -139,7 +147,10 @@ export class Machine {
   async #start(id: string): Promise<void> {
     const ready = join(this.root, `${id}.ready`);
     rmSync(ready, { force: true });
-    const unit = new Command(['node', id], this.root, BIN, { ...this.#variables, NOTIFY_SOCKET: ready });
+    const unit = new Command(['node', id], this.root, this.#program, {
+      ...this.#variables,
+      NOTIFY_SOCKET: ready,
+    });
     this.#units.set(id, unit);
     await until(`${id} has started`, () => {
       if (unit.isOver) throw new Error(`${id} has ended:\n${unit.stdout}${unit.stderr}`);
@@ -187,9 +198,10 @@ export class Site {
     return site;
   }
 
-  addMachine(id: string): Machine {
+  /** `program` is the entry point of the Conclave that is installed on it. */
+  addMachine(id: string, program: string = BIN): Machine {
     const url = `http://127.0.0.1:${(this.#systemd.address() as AddressInfo).port}/`;
-    const machine = new Machine(id, `m${this.#machines.length + 1}.localhost`, this.folder, url);
+    const machine = new Machine(id, `m${this.#machines.length + 1}.localhost`, this.folder, url, program);
     this.#machines.push(machine);
     return machine;
   }

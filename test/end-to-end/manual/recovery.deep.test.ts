@@ -1,17 +1,21 @@
 /*
- * Rehearses the manual's two procedures for lost data. The commands come from its text, so a wrong step fails
- * here. A `Site` is a set of simulated machines on this computer, each with its own folder and host name.
+ * Rehearses the manual's procedures for lost or unusable data. The commands come from its text, so a wrong
+ * step fails here. A `Site` is a set of simulated machines, each with its own folder and host name.
  */
 
 import { existsSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { buildProgram } from '../../support/build-program.ts';
+import { FAILS_TO_APPLY, FAILS_TO_LOAD } from '../../support/planted-bugs.ts';
 import { until } from '../../support/until.ts';
 import { Site, type Machine } from './fake-machines.ts';
 import { sectionOf, stepsOf, type Step } from './manual-steps.ts';
 
 const IDS = ['n1', 'n2', 'n3'] as const;
 const RECOVERY = 'troubleshooting.md#most-nodes-have-lost-their-data';
+const BAD_ENTRY = 'troubleshooting.md#a-log-entry-stops-every-node';
+const BAD_SNAPSHOT = 'troubleshooting.md#a-snapshot-cannot-be-loaded';
 const RESTORE = 'operations.md#restoring-a-backup';
 /**
  * The configuration files set this abuse limit to 7, and `conclave settings` then overrides it with
@@ -19,6 +23,13 @@ const RESTORE = 'operations.md#restoring-a-backup';
  */
 const FILE_SETTINGS = { strangers: { wrongPasswords: 7 } };
 const OVERRIDE = 'strangers.wrongPasswords=4';
+
+const PROGRAM_WITH_BUGS = `
+  import { main } from './src/cli/main.ts';
+  import { plantBugs } from './test/support/planted-bugs.ts';
+  plantBugs();
+  await main(process.argv);
+`;
 
 let site: Site;
 /** The current machines of n1, n2 and n3, which the manual calls 192.0.2.11 to 192.0.2.13. */
@@ -96,15 +107,17 @@ interface Situation {
   /** The machine at which the operator works, unless a step names others. */
   readonly here: Machine;
   /** Matches the steps whose condition does not hold. */
-  readonly skip: RegExp;
-  /** The machines that a step means by "new machine" or "old machine". */
+  readonly skip?: RegExp;
+  /** The machines that a step means by "new machine", "old machine" or "other machine". */
   readonly others?: readonly Machine[];
+  /** The entry that a node has named, which the manual calls 5120. */
+  readonly entry?: string;
 }
 
 /** Follows the steps of a section, and resolves with all that its commands printed. */
 async function followSection(link: string, situation: Situation): Promise<string> {
   let printed = '';
-  for (const step of stepsOf(link).filter(({ prose }) => !situation.skip.test(prose))) {
+  for (const step of stepsOf(link).filter(({ prose }) => situation.skip?.test(prose) !== true)) {
     const output = await followStep(step, situation, printed);
     // Counts and times differ from the manual's example.
     const maskNumbers = (text: string): string => text.replace(/\b\d[\d,]*/g, '0');
@@ -119,8 +132,13 @@ async function followSection(link: string, situation: Situation): Promise<string
  * Runs one step of the manual on the machines that its prose names, and returns the output. The manual's node
  * IDs, addresses and paths are replaced by those of the test. `printed` is the output of the earlier steps.
  */
-async function followStep(step: Step, { here, others = [] }: Situation, printed: string): Promise<string> {
-  const { prose, commands } = step;
+async function followStep(
+  step: Step,
+  { here, others = [], entry = '' }: Situation,
+  printed: string,
+): Promise<string> {
+  const prose = step.prose.replaceAll('5120', entry);
+  const commands = step.commands.map((command) => command.replaceAll('5120', entry));
 
   // One step tells the operator to edit the addresses by hand. The nodes' first hosts are
   // m1.localhost to m3.localhost.
@@ -134,7 +152,7 @@ async function followStep(step: Step, { here, others = [] }: Situation, printed:
   // The prose says where the commands run. Null means only on the operator's machine.
   const targets = /(every|each) machine/.test(prose)
     ? machines
-    : /[Oo]n (each|the) (new|old) machine/.test(prose)
+    : /[Oo]n (each|the) (new|old|other) machine/.test(prose)
       ? others
       : null;
 
@@ -150,7 +168,7 @@ async function followStep(step: Step, { here, others = [] }: Situation, printed:
       const outside = command.replaceAll(site.folder, 'SITE').match(/ \/\S*|\d+(\.\d+){3}/g);
       expect(outside, 'paths and addresses outside the test').toBeNull();
       // A dry run exits with 1.
-      output += await machine.run(command, command === 'conclave recover' ? 1 : 0);
+      output += await machine.run(command, /^conclave recover(?!.* --yes)/.test(command) ? 1 : 0);
       if (command.startsWith('conclave init')) await copyNewFiles(output);
     }
   return output;
@@ -172,7 +190,8 @@ async function expectWorkingChat(): Promise<void> {
 describe('recovery procedures in the manual', () => {
   beforeEach(async () => {
     site = await Site.open();
-    machines = IDS.map((id) => site.addMachine(id));
+    const program = await buildProgram(join(site.folder, 'program'), PROGRAM_WITH_BUGS);
+    machines = IDS.map((id) => site.addMachine(id, program));
     const first = machines[0]!;
     await copyNewFiles(
       await first.run(`conclave init ${machines.map((machine) => machine.host).join(' ')}`),
@@ -214,6 +233,53 @@ describe('recovery procedures in the manual', () => {
       await followSection(RECOVERY, { here: machines[2]!, others, skip: /new machine/ });
       await expectWorkingChat();
       await untilAllHave('after the backup');
+    });
+  });
+
+  describe('A log entry stops every node', () => {
+    it('recovers everything before the entry that the node names', async () => {
+      // The leader is the first to apply an entry, and the manual's example is n3.
+      const here = machines[2]!;
+      await untilDone('conclave transfer n3');
+      await expect(asAnn(here, `3|#lobby|${FAILS_TO_APPLY}`)).rejects.toThrow('the connection ended');
+
+      const log = await until('n3 exits', () => here.exitLog);
+      const [, entry = ''] = /^conclave: n3 cannot apply entry (\d+) of its log/m.exec(log) ?? [];
+      expect(log).toContain(`: conclave recover --before ${entry}\n`);
+      expect(log).not.toContain(FAILS_TO_APPLY);
+
+      await followSection(BAD_ENTRY, { here, others: machines.slice(0, 2), entry });
+      await expectWorkingChat();
+      await untilAllHave('after the backup');
+    });
+  });
+
+  describe('A snapshot cannot be loaded', () => {
+    /** Has these nodes write a snapshot that triggers the bug, and restarts them. */
+    async function breakSnapshots(broken: readonly Machine[]): Promise<void> {
+      await post(FAILS_TO_LOAD);
+      await untilDone(`conclave snapshot ${broken.map(({ id }) => id).join(' ')}`);
+
+      for (const machine of broken) {
+        await machine.systemctl(['stop', `conclave@${machine.id}`]);
+        await machine.attempt(`systemctl start conclave@${machine.id}`);
+        const log = await until(`${machine.id} exits`, () => machine.exitLog);
+        expect(log).toContain(`conclave: ${machine.id} cannot load its snapshot`);
+        expect(log).not.toContain(FAILS_TO_LOAD);
+      }
+    }
+
+    it('lets one node copy the chat from the others', async () => {
+      await breakSnapshots(machines.slice(2));
+      await followStep(stepsOf(BAD_SNAPSHOT)[0]!, { here: machines[2]! }, '');
+      await expectWorkingChat();
+      await untilAllHave(FAILS_TO_LOAD);
+    });
+
+    it('restores a backup if no node starts', async () => {
+      await breakSnapshots(machines);
+      await followSection(BAD_SNAPSHOT, { here: machines[0]!, skip: /still works|If the machines are new/ });
+      await expectWorkingChat();
     });
   });
 

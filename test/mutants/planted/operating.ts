@@ -5,6 +5,7 @@ const BACKUP_SOURCE = 'src/cli/admin/backup.ts';
 const DRAFT_SOURCE = 'src/cli/admin/backup-draft.ts';
 const DOWNLOADS_SOURCE = 'src/cli/admin/backup-downloads.ts';
 const RESTORE_SOURCE = 'src/cli/admin/restore.ts';
+const RECOVER_SOURCE = 'src/cli/admin/recover.ts';
 const JOIN_SOURCE = 'src/cli/setup/join.ts';
 const RESTART_SOURCE = 'src/cli/setup/restart.ts';
 const PERMIT_SOURCE = 'src/transport/http/admin/restart-routes.ts';
@@ -120,7 +121,7 @@ const bugs: readonly Mutant[] = [
     name: 'recover-ignores-survivors',
     origin: plantedByUs,
     breaks: 'A recovery goes ahead although a node that may still have data was not abandoned.',
-    file: RESTORE_SOURCE,
+    file: RECOVER_SOURCE,
     find: ' || !areAllAbandoned(survivors, options.without))',
     replace: ')',
   },
@@ -128,7 +129,7 @@ const bugs: readonly Mutant[] = [
     name: 'recover-prefers-the-longer-log',
     origin: plantedByUs,
     breaks: 'A recovery chooses the folder of a deposed leader, which lacks acknowledged messages.',
-    file: RESTORE_SOURCE,
+    file: RECOVER_SOURCE,
     find: 'a.term === b.term ? a.index < b.index : a.term < b.term',
     replace: 'a.index < b.index',
   },
@@ -136,7 +137,7 @@ const bugs: readonly Mutant[] = [
     name: 'recover-hides-newer-folder',
     origin: shippedBy('Conclave', '0.8.0'),
     breaks: 'A recovery from a named node calls a newer folder on the same machine just as recent.',
-    file: RESTORE_SOURCE,
+    file: RECOVER_SOURCE,
     find: "isBefore(chosen, other) ? 'newer' : 'just as recent'",
     replace: "'just as recent'",
   },
@@ -144,7 +145,7 @@ const bugs: readonly Mutant[] = [
     name: 'recover-ignores-files-of-neighbors',
     origin: shippedBy('Conclave', '0.8.0'),
     breaks: 'A recovery leaves out a file that another node on the same machine has.',
-    file: RESTORE_SOURCE,
+    file: RECOVER_SOURCE,
     find: 'otherFolders.map(filesFolder)',
     replace: '[]',
   },
