@@ -8,6 +8,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import {
   SettingsSchema,
+  comparedSettings,
   joinedFilePath,
   saveJoined,
   loadJoined,
@@ -37,6 +38,12 @@ describe('saveJoined and loadJoined', () => {
     expect(saved.timings.tickMs).toBe(5);
     expect(loadJoined(dataDir, n4)).toEqual(saved);
     expect(settingsOf(saved)).toEqual(settings);
+  });
+
+  it('passes no whenFull on to joining nodes, because earlier releases reject it', () => {
+    const settings = SettingsSchema.parse({ limits: { whenFull: 'refuse' } });
+    const config = saveJoined({ dataDir, self: n4, nodes, settings });
+    expect(comparedSettings(config).limits).not.toHaveProperty('whenFull');
   });
 
   it('returns null before the node has joined', () => {

@@ -3,6 +3,7 @@
  * `historyLines` deletes messages, so the command asks first.
  */
 
+import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
@@ -115,6 +116,23 @@ describe('conclave limits', () => {
 });
 
 describe('the limits of a new cluster', () => {
+  it("include the file's whenFull although all nodes die while the cluster is created", async () => {
+    cluster = await RealCluster.prepare({ nextRules: true, limits: { whenFull: 'refuse' } });
+    onTestFinished(() => cluster.remove());
+    const hasNote = (id: string): boolean =>
+      existsSync(join(cluster.config.dataDir, id, 'notes', 'new-cluster.json'));
+    const refuses = async (): Promise<boolean> => (await cluster.status('n1'))?.whenFull === 'refuse';
+
+    // The notes exist only for a moment, which a slow test process may miss.
+    cluster.startAll();
+    await until('the cluster exists', () => cluster.ids.every(hasNote) || refuses());
+    await Promise.all(cluster.ids.map((id) => cluster.kill(id, 'SIGKILL')));
+
+    cluster.startAll();
+    await until('the chat refuses', refuses);
+    await until('the notes are gone', () => !cluster.ids.some(hasNote));
+  });
+
   it("keep the operator's values when another initial node becomes the leader", async () => {
     cluster = await RealCluster.launch();
     onTestFinished(() => cluster.remove());

@@ -110,11 +110,11 @@ describe('a cluster in which one node supports newer rules', () => {
     const history = await ann.askAll('history|#hall');
     expect(history.filter((line) => line.includes('buy'))).toEqual([]);
 
-    // The memory limit can be raised to the next whole megabyte.
+    // The memory limit can be raised to the next whole megabyte, which is just over the advised share.
     const limitBytes = (await cluster.status('n1'))?.room.limitBytes ?? 0;
     const megabytes = Math.floor(limitBytes / MEGABYTE) + 1;
-    expect(await conclave('limits', `memoryMB=${megabytes}`, 'accounts=300000')).toBe(
-      `Set memoryMB to ${megabytes}, accounts to 300000.\n`,
+    expect(await conclave('limits', `memoryMB=${megabytes}`, 'accounts=300000')).toContain(
+      `Set memoryMB to ${megabytes}, accounts to 300000. Warning: this memoryMB is over 35%`,
     );
     expect(await conclave('limits')).toContain(`memoryMB=${megabytes}\n`);
 

@@ -346,3 +346,33 @@ it.each(['ban', 'delete'] as const)(
     users.restore();
   },
 );
+
+describe('the figures for operators', () => {
+  const percentOf = (chat: SmallChat, limit: string) =>
+    chat.machine.usage().limits.find(({ name }) => name === limit)?.percent;
+
+  it.each([
+    ['refuse', 256],
+    ['delete-oldest', 128],
+  ] as const)('with %s, reach 80 percent at %i lines, before any is refused or deleted', (mode, lines) => {
+    const chat = new SmallChat(mode);
+    for (let count = chat.used.storedMessages; count < lines; count++) chat.say('eve', '#hall');
+    expect(percentOf(chat, 'storedMessages')).toBe(80);
+  });
+
+  it('measure all files, and rank their senders', () => {
+    const chat = new SmallChat('delete-oldest');
+    chat.limitFiles(20, 10);
+    chat.upload('ann', 2);
+    chat.upload('bob', 9);
+    expect([percentOf(chat, 'filesMB'), percentOf(chat, 'filesOfSenderMB')]).toEqual([55, 90]);
+    expect(chat.machine.usage().senders.map(({ account }) => account)).toEqual(['bob', 'ann']);
+  });
+
+  it('count what a switch back would delete from a full chat', () => {
+    const chat = new SmallChat();
+    chat.fill();
+    expect([...chat.machine.deletionsByLimit('storedMessages', 320)]).toEqual([]);
+    expect([...chat.machine.deletionsByLimit('storedMessages', 320, 'delete-oldest')]).toEqual([160]);
+  });
+});

@@ -66,7 +66,7 @@ export const file = defineCommand('file', {
           'upload the file first: upload|81234 says how. Its answer has the ID, as in file|#lobby|ID|caption',
         );
   },
-  help: 'send a file that you have uploaded; upload|81234 says how to do that',
+  help: 'send a file that you have uploaded; upload|81234 says how to do that, and quota shows your space',
   slashCommand: {
     usage: '/send PATH',
     line: 'file|WITH|PATH',
