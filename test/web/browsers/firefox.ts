@@ -60,6 +60,8 @@ export async function startFirefox(file: string): Promise<BrowserDriver> {
     stdio: ['ignore', 'ignore', 'pipe'],
     env: {
       ...process.env,
+      // Firefox refuses to run as root in another user's home folder, which is what GitHub's containers have.
+      HOME: profile,
       MOZ_CRASHREPORTER_DISABLE: '1',
       MOZ_HEADLESS_WIDTH: '1280',
       MOZ_HEADLESS_HEIGHT: '900',
