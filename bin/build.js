@@ -1,8 +1,8 @@
 #!/usr/bin/env node
 /*
  * Builds `dist/`: the program and each library entry in `exports` of package.json, bundled with their
- * dependencies, plus types, web pages and licences. `src/raft/index.ts` becomes `dist/raft/index.js`, and so
- * on. A build that is current is left as it is.
+ * dependencies, plus types, web pages, licenses and an SBOM. `src/raft/index.ts` becomes
+ * `dist/raft/index.js`, and so on. A build that is current is left as it is.
  *
  * npm runs this file after `npm ci` and around `npm pack`. The hook is `postprepare`, because npm reports a
  * `prepare` script to everybody who installs the package. Processes may start during a build: shared chunks
@@ -83,23 +83,42 @@ async function step(description, work) {
   }
 }
 
+/** The license list and the SBOM of the packages that these files belong to. */
+async function describePackages(manifest, files) {
+  const { packagesOf } = await import('./build/packages.js');
+  const { licenseList } = await import('./build/licenses.js');
+  const { sbomOf } = await import('./build/sbom.js');
+
+  const packages = packagesOf(root, files);
+  return { licenses: licenseList(packages), sbom: sbomOf(manifest, packages) };
+}
+
 async function make() {
   const { bundle } = await import('./build/bundle.js');
   const { declare } = await import('./build/declare.js');
-  const { bundleWeb } = await import('./build/web.js');
-  const { exports } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));
-  const library = Object.values(exports)
+  const { LICENSES, bundleWeb } = await import('./build/web.js');
+  const manifest = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));
+  const library = Object.values(manifest.exports)
     .filter((path) => path.startsWith('./dist/'))
     .map((path) => path.replace('./dist/', 'src/').replace(/\.js$/, '.ts'));
 
   const web = await step('bundle the web pages', () => bundleWeb(root, 'small'));
-  const program = await step('bundle the program', () =>
-    bundle(root, [SOURCE, ...THREADS, ...library], web.inputs),
-  );
+  const program = await step('bundle the program', () => bundle(root, [SOURCE, ...THREADS, ...library]));
   const types = await step('generate the types', () => declare(root, library));
 
+  const { licenses, sbom } = await step('list the bundled packages', () =>
+    describePackages(manifest, [...program.inputs, ...web.inputs]),
+  );
+  // The pages' own list lacks the program's packages.
+  web.files.set(LICENSES, licenses);
+
   const sources = new Map([...program.sources, ...web.sources]);
-  const outputs = new Map([...program.outputs, ...siteOf(web)]);
+  const outputs = new Map([
+    ...program.outputs,
+    ['dist/LICENSES.txt', licenses],
+    ['dist/sbom.cdx.json', sbom],
+    ...siteOf(web),
+  ]);
   const files = new Map([...types, ...outputs]);
   await step('write dist/', () => files.forEach((bytes, name) => writeAtomically(name, bytes)));
 

@@ -1,6 +1,7 @@
-import { readFileSync, readdirSync } from 'node:fs';
-import { join, relative, resolve, sep } from 'node:path';
+import { readFileSync } from 'node:fs';
+import { join, relative, sep } from 'node:path';
 import { build } from 'esbuild';
+import { bundledFiles } from './packages.js';
 
 /** The build also depends on these: the build scripts and the versions of the dependencies. */
 const BUILD_INPUTS = [
@@ -9,6 +10,10 @@ const BUILD_INPUTS = [
   'bin/build/common-passwords.js',
   'bin/build/declare.js',
   'bin/build/emoji.js',
+  'bin/build/licenses.js',
+  'bin/build/mit-terms.txt',
+  'bin/build/packages.js',
+  'bin/build/sbom.js',
   'bin/build/web.js',
   'bin/build/words.js',
   'package.json',
@@ -47,11 +52,10 @@ const REQUIRE =
 
 /**
  * Bundles entry files of `src/` with all their imports and dependencies, so the package needs no other.
- * @param alsoInside further files that ship in the package, whose licences must be listed too.
- * @returns the outputs, and the sources as they were read, so that a file changed during the build is not
- * taken as built.
+ * @returns `outputs`, `inputs` (the files whose code they contain), and `sources` as they were read, so that
+ * a file changed during the build is not taken as built.
  */
-export async function bundle(root, entries, alsoInside) {
+export async function bundle(root, entries) {
   const sources = new Map(BUILD_INPUTS.map((name) => [name, readFileSync(join(root, name))]));
   const recordSources = {
     name: 'remembering',
@@ -93,27 +97,5 @@ export async function bundle(root, entries, alsoInside) {
       Buffer.from(text.includes('typeof require') ? REQUIRE + text : text),
     ]),
   );
-  outputs.set(
-    'dist/LICENSES.txt',
-    Buffer.from(licencesOf(root, [...Object.keys(metafile.inputs), ...alsoInside])),
-  );
-  return { outputs, sources };
-}
-
-/** Lists the packages that these files belong to, with their versions, followed by their licence texts. */
-function licencesOf(root, inputs) {
-  const folders = inputs.flatMap(
-    (input) => /^.*\/node_modules\/(@[^/]+\/)?[^/]+/.exec(resolve(root, input))?.[0] ?? [],
-  );
-  const licences = [...new Set(folders)]
-    .sort((a, b) => (a < b ? -1 : 1))
-    .map((folder) => {
-      const { name, version, license } = JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8'));
-      const files = readdirSync(folder).filter((file) => /^(licen[cs]e|notice)/i.test(file));
-      const texts = files.map((file) => readFileSync(join(folder, file), 'utf8').trim());
-      return { title: `${name} ${version} (${license})`, texts };
-    });
-  const list = licences.map(({ title }) => `  ${title}`).join('\n');
-  const sections = licences.map(({ title, texts }) => [title, ...texts].join('\n\n'));
-  return `${[`Conclave contains these packages:\n\n${list}`, ...sections].join(`\n\n${'-'.repeat(72)}\n\n`)}\n`;
+  return { outputs, sources, inputs: bundledFiles(metafile) };
 }

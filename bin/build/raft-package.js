@@ -10,6 +10,7 @@ import { fileURLToPath } from 'node:url';
 import { parseSync } from 'oxc-parser';
 import { bundle } from './bundle.js';
 import { declare } from './declare.js';
+import { packagesOf } from './packages.js';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
 const read = (name) => readFileSync(join(root, name), 'utf8');
@@ -64,9 +65,12 @@ function withoutDocComments(name, text) {
   return parts.join('') + text.slice(comments.at(-1)?.end ?? 0);
 }
 
-const { outputs } = await bundle(root, entries, []);
-// The library contains no other package.
-outputs.delete('dist/LICENSES.txt');
+const { outputs, inputs } = await bundle(root, entries);
+// This package has no license list or SBOM.
+const [dependency] = packagesOf(root, inputs);
+if (dependency !== undefined)
+  throw new Error(`The Raft library must contain no other package. Remove the import of ${dependency.name}.`);
+
 for (const [name, script] of outputs) outputs.set(name, withoutDocComments(name, script.toString()));
 const files = new Map([
   ...reachable(declare(root, entries)),
