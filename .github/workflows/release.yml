@@ -31,8 +31,27 @@ jobs:
       - name: Install the program that strips Node.js for arm64
         run: sudo apt-get update && sudo apt-get install -y binutils-aarch64-linux-gnu
       - run: npm ci
-      - run: .ci/release --tag "$GITHUB_REF_NAME" "$RUNNER_TEMP/release"
-      - uses: actions/upload-artifact@v4
+      - name: Download the release keys of Node.js
+        run: |
+          curl -fsSLo "$RUNNER_TEMP/nodejs.kbx" \
+            https://github.com/nodejs/release-keys/raw/HEAD/gpg-only-active-keys/pubring.kbx
+      - run: .ci/release --keyring "$RUNNER_TEMP/nodejs.kbx" --tag "$GITHUB_REF_NAME" "$RUNNER_TEMP/release"
+      - name: Start a cluster from the image's archive, and back it up
+        working-directory: deploy
+        run: |
+          image=conclave:${GITHUB_REF_NAME#v}
+          docker image rm "$image"
+          docker load --input "$RUNNER_TEMP"/release/conclave-image_*.tar
+          docker tag "$image" conclave
+
+          trap 'docker compose logs --tail 100' ERR
+          docker compose up --no-build --detach
+          timeout 120 sh -c 'until docker compose exec -T n1 conclave status | grep "can lose 1 more"; do sleep 2; done'
+
+          docker compose exec -T n1 conclave backup /var/backups/conclave/release.backup
+          docker compose exec -T n2 conclave backup --verify /var/backups/conclave/release.backup
+          docker compose down --volumes
+      - uses: actions/upload-artifact@v7
         with:
           name: release
           path: ${{ runner.temp }}/release
@@ -46,7 +65,7 @@ jobs:
     permissions:
       contents: write
     steps:
-      - uses: actions/download-artifact@v5
+      - uses: actions/download-artifact@v8
         with:
           name: release
       - run: sha256sum --check SHA256SUMS

@@ -11,6 +11,7 @@ gpg --list-secret-keys "$key" > /dev/null
 mkdir -p "$folder"
 for file; do
   # Earlier versions stay, so that a machine can go back.
+  # shellcheck disable=SC2016 # dpkg-deb expands these fields.
   name=$(dpkg-deb --show --showformat '${Package}_${Version}_${Architecture}.deb' "$file")
   install -m 644 "$file" "$folder/$name"
 done

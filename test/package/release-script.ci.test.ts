@@ -29,6 +29,14 @@ describe.runIf(hasDpkg && process.platform === 'linux')('.ci/release', () => {
     expect(readdirSync(folder)).toEqual([]);
   });
 
+  it('builds nothing without a keyring for Node.js', () => {
+    const { status, stderr } = release(`v${version}`);
+
+    expect(stderr).toContain('Add --keyring FILE');
+    expect(status).toBe(1);
+    expect(readdirSync(folder)).toEqual([]);
+  });
+
   it('refuses a folder with files, which would become part of the release', () => {
     writeFileSync(join(folder, 'conclave-0.1.0.tgz'), '');
 
