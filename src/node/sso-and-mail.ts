@@ -61,6 +61,7 @@ export class SsoAndMail {
     this.#mailer = new Mailer(undefined, site, () => views.people()?.teamName ?? '');
     this.logins = new SingleSignOn({
       provider: () => views.people()?.provider ?? null,
+      pastIssuers: () => views.people()?.access.pastIssuers ?? [],
       key: signingKey,
       site,
       client: new ProviderClient(undefined, undefined, wallTimeMs),

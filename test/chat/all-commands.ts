@@ -306,6 +306,7 @@ export class AllCommands {
         ...named(),
         mail: pick('', this.#address()),
         displayName: 'Anna',
+        ...(this.#chat.machine.people()?.access.pastIssuers.length ? { pastIdentities: [this.#key()] } : {}),
       }),
       'choose-password': () => ({ ...this.#login(), passwordHash: 'chosen' }),
       'change-password': () => ({ proof: this.#login().proof, passwordHash: 'changed' }),

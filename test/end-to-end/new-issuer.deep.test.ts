@@ -57,10 +57,10 @@ function commandsIn(heading: string, { issuer }: CertifiedProvider): readonly st
 async function signOn(
   provider: CertifiedProvider,
   name: string,
-  { isVerified = true } = {},
+  { isVerified = true, sub = name } = {},
 ): Promise<string> {
   provider.currentUser = {
-    sub: name,
+    sub,
     email: `${name}@example.com`,
     email_verified: isVerified,
     groups: ['chat'],
@@ -85,10 +85,10 @@ test("the guide's commands renew the secret, and move accounts and bans to a new
   writeFileSync(join(cluster.folder, 'secret.txt'), CLIENT.secret);
   await conclave(renew);
 
-  // bob's account gets no address.
-  for (const name of ['ann', 'bob', 'eve'])
-    expect(await signOn(oldProvider, name, { isVerified: name !== 'bob' })).toContain(`${name}123`);
-  await conclave('users ban eve spam');
+  // The accounts of bob and mal get no address.
+  for (const [name, isVerified] of Object.entries({ ann: true, bob: false, eve: true, mal: false }))
+    expect(await signOn(oldProvider, name, { isVerified })).toContain(`${name}123`);
+  for (const name of ['eve', 'mal']) await conclave(`users ban ${name} spam`);
 
   const [setup = '', ...laterSteps] = commandsIn('Moving to a new issuer', newProvider);
   expect(await conclave(setup)).toContain('users set-email bob ADDRESS');
@@ -101,6 +101,8 @@ test("the guide's commands renew the secret, and move accounts and bans to a new
   for (const name of ['ann', 'bob'])
     expect(await signOn(newProvider, name)).toMatch(new RegExp(`\\b${name}\\b`));
   expect(await signOn(newProvider, 'eve')).toContain('spam');
+  expect(await signOn(newProvider, 'renamed', { sub: 'mal' })).toContain('you may have an account already');
+  expect(await signOn(newProvider, 'zoe')).toContain('zoe123');
 
   // Once unlinked by name, an identity no longer gets its account.
   await conclave('sso unlink ann');

@@ -33,7 +33,7 @@ export const ban = defineOperatorCommand('ban', {
       changes: [
         { kind: 'setPerson', person },
         ...revokedInvitations,
-        ...revokeInvitationsFor(state, person.mail),
+        ...revokeInvitationsFor(state, person),
         ...endLogins(account, 'operator', null),
       ],
       note,

@@ -9,7 +9,7 @@ import { digest, list, text, type ValueOf } from '../schema/field.ts';
 import { group } from '../schema/group.ts';
 import type { Change } from '../state/changes/change.ts';
 import type { ChatState } from '../state/chat-state.ts';
-import { addressedTo } from '../state/invited-addresses.ts';
+import { addressedTo, isBannedInvitee } from '../state/invited-addresses.ts';
 import { MAX_INVITATIONS, mailKey, type Invitation } from '../state/people.ts';
 import { MAX_INVITEES, isMailAddress } from '../text/mail-addresses.ts';
 import { changeNothing, refuse, type Decision } from './command.ts';
@@ -55,6 +55,7 @@ export function inviteAll(state: ChatState, listed: Invitees, terms: Terms): Inv
     (it) =>
       !emailed.has(addressOf(it)) &&
       addressedTo(emailedByInvite, it.mail).length === 0 &&
+      !isBannedInvitee(state, it.mail) &&
       people.byMail.of(addressOf(it)).length === 0,
   );
 

@@ -5,11 +5,12 @@
  * It can have a thousand addresses, and this form can be searched without splitting it.
  */
 
+import { FactDigest } from '../schema/state-hash.ts';
 import { isMailAddress } from '../text/mail-addresses.ts';
 import { VERSION_WITH } from '../version-table.ts';
 import type { Change } from './changes/change.ts';
 import type { ChatState } from './chat-state.ts';
-import { mailKey, type Invitation } from './people.ts';
+import { mailKey, type Invitation, type Person } from './people.ts';
 
 /** Bounds the `recipients` of all invitations together, and so the search for an address. */
 export const MAX_RECIPIENT_CHARACTERS = 300_000;
@@ -57,10 +58,6 @@ export function settleInvitations(state: ChatState, mail: string): void {
   }
 }
 
-/** The changes that end all invitations whose code was sent to this address, even if others share it. */
-export const revokeInvitationsFor = (state: ChatState, mail: string): readonly Change[] =>
-  invitationsFor(state, mail).map(drop);
-
 const isForOnePerson = (it: Invitation): boolean => it.hasSpareUses !== true && addressesOf(it).length === 1;
 
 /** The changes that end a person's invitations once they use one. They may never confirm the address. */
@@ -70,6 +67,38 @@ export function revokeDuplicatesOf(state: ChatState, used: Invitation): readonly
   const invitations = addressesOf(used).flatMap((mail) => invitationsFor(state, mail));
   return invitations.filter(isForOnePerson).map(drop);
 }
+
+/** A number above 0 that recognizes an address without storing it. */
+const checksumOf = (mail: string): number => 1 + (new FactDigest().begin(0, 0).text(mailKey(mail)).low >>> 0);
+
+/** What a new account records of its invitation, so that a ban works even without a confirmed address. */
+export function inviteeFields({ rules }: ChatState, used: Invitation): Partial<Person> {
+  if (rules < VERSION_WITH.endedInvitations) return {};
+
+  const [address = ''] = addressesOf(used);
+  return { usedInvitation: used.number, invitedAs: isForOnePerson(used) ? checksumOf(address) : 0 };
+}
+
+/** Whether a banned user signed up with an invitation for this address. */
+export const isBannedInvitee = ({ people }: ChatState, mail: string): boolean =>
+  people.bannedInvitees.count(checksumOf(mail)) > 0;
+
+/** The invitations whose code was sent to this user, even if others share it. */
+export function invitationsSentTo({ rules, people }: ChatState, person: Person): readonly Invitation[] {
+  if (rules < VERSION_WITH.endedInvitations) return [];
+
+  const confirmed = mailKey(person.mail);
+  const isTheirs = (address: string): boolean =>
+    address === confirmed || checksumOf(address) === person.invitedAs;
+  return people.invitations.ascending().filter((it) => {
+    const addresses = addressesOf(it);
+    // A code without recipients may be published, and one ban must not end it for everybody.
+    return it.number === person.usedInvitation ? addresses.length > 0 : addresses.some(isTheirs);
+  });
+}
+
+export const revokeInvitationsFor = (state: ChatState, person: Person): readonly Change[] =>
+  invitationsSentTo(state, person).map(drop);
 
 /** The changes that drop the expired and used-up invitations, so that their addresses are not kept. */
 export function dropStaleInvitations({ rules, people, atMs }: ChatState): readonly Change[] {

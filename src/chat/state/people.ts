@@ -135,8 +135,12 @@ export const Person = record(
     ssoGeneration: addedWithDefault(0, whole),
     /** Whether an operator has unlinked this one account from `ssoIdentity`. */
     isSsoUnlinked: addedWithDefault(false, flag),
-    /** Whether the user entered `mail`, and the provider never reported it. Recorded from version 9 on. */
-    isMailFromUser: addedWithDefault(false, flag),
+    /** Whether `mail` is the address that the provider last reported. Recorded from version 9 on. */
+    isMailFromProvider: addedWithDefault(false, flag),
+    /** The number of the invitation with which the user signed up; 0: none, or before version 9. */
+    usedInvitation: addedWithDefault(0, whole),
+    /** The checksum of that invitation's address (`invited-addresses.ts`); 0 unless it was for one person. */
+    invitedAs: addedWithDefault(0, whole),
   },
 );
 
@@ -314,6 +318,8 @@ export class PeopleTables implements PeopleScalars {
   readonly bySsoGeneration;
   /** People by the `mailKey` of their email address, if they have one. */
   readonly byMail;
+  /** Banned people by their `invitedAs`, if they have one. */
+  readonly bannedInvitees;
   /** People who were imported from Slack, by their ID there. */
   readonly bySlackId;
   /** The administrators, all under the key 0. */
@@ -339,6 +345,9 @@ export class PeopleTables implements PeopleScalars {
       it.ssoIdentity === '' || it.isSsoUnlinked ? null : it.ssoGeneration,
     );
     this.byMail = this.persons.indexedBy((it) => (it.mail === '' ? null : mailKey(it.mail)));
+    this.bannedInvitees = this.persons.indexedBy((it) =>
+      it.ban === null || it.invitedAs === 0 ? null : it.invitedAs,
+    );
     this.bySlackId = this.persons.indexedBy((it) => slackIdOf(it.origin));
     this.administrators = this.persons.indexedBy((it) => (it.isAdministrator ? 0 : null));
 

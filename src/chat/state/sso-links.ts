@@ -14,9 +14,12 @@ import type { ChatState } from './chat-state.ts';
 import { configOf } from './login-and-mail.ts';
 import { mailKey, type Person } from './people.ts';
 
-/** The names of two settings: the current generation, and the issuer of its links if that was replaced. */
+// The names of the settings behind `currentGeneration`, `formerIssuerOf` and `pastIssuers`.
 const GENERATION = 'login.generation';
 const FORMER_ISSUER = 'login.formerIssuer';
+const PAST_ISSUERS = 'login.pastIssuers';
+
+const MAX_PAST_ISSUERS = 8;
 
 export const currentGeneration = ({ settings }: ChatState): number =>
   Number(settings.get(GENERATION)?.value ?? 0);
@@ -41,7 +44,7 @@ export function isFoundByAddress({ people }: ChatState, person: Person): boolean
   if (person.isMailFromOperator) return true;
 
   // An identity that was unlinked by name may be an intruder's, and may have brought the address along.
-  return !person.isSsoUnlinked && !person.isMailFromUser;
+  return !person.isSsoUnlinked && person.isMailFromProvider;
 }
 
 /** The replaced issuer to which accounts are still linked; null if there is none. */
@@ -50,17 +53,33 @@ export const formerIssuerOf = ({ settings }: ChatState): string | null =>
 
 export const FORGET_FORMER_ISSUER: Change = { kind: 'dropSetting', name: FORMER_ISSUER };
 
-/** The changes that keep `formerIssuerOf` right when an operator sets up this issuer. */
+/** The latest issuers that were replaced, newest first. Unlinked accounts may have identities of these. */
+export const pastIssuers = ({ settings }: ChatState): readonly string[] =>
+  settings.get(PAST_ISSUERS)?.value.split(' ') ?? [];
+
+/** Removes the endings with which a URL still leads to the same issuer. */
+const bareIssuer = (url: string): string => url.replace(/\/(?:\.well-known\/openid-configuration)?$/, '');
+
+export const isSameIssuer = (one: string, other: string): boolean => bareIssuer(one) === bareIssuer(other);
+
+const setTo = (name: string, value: string): Change => ({ kind: 'setSetting', setting: { name, value } });
+
+/** The changes that keep `formerIssuerOf` and `pastIssuers` right when an operator sets up this issuer. */
 export function trackIssuer(state: ChatState, issuer: string): readonly Change[] {
   if (state.rules < VERSION_WITH.ssoUnlinking) return [];
 
   const issuerOfLinks = formerIssuerOf(state) ?? configOf(state, 'login')?.issuer ?? issuer;
-  if (issuerOfLinks === issuer || linkCount(state) === 0) return [FORGET_FORMER_ISSUER];
-  return [{ kind: 'setSetting', setting: { name: FORMER_ISSUER, value: issuerOfLinks } }];
+  if (isSameIssuer(issuerOfLinks, issuer)) return [FORGET_FORMER_ISSUER];
+
+  const past = new Set([bareIssuer(issuerOfLinks), ...pastIssuers(state)]);
+  return [
+    setTo(PAST_ISSUERS, [...past].slice(0, MAX_PAST_ISSUERS).join(' ')),
+    linkCount(state) === 0 ? FORGET_FORMER_ISSUER : setTo(FORMER_ISSUER, issuerOfLinks),
+  ];
 }
 
 /** The changes that unlink all accounts. */
 export const startNextGeneration = (state: ChatState): readonly Change[] => [
-  { kind: 'setSetting', setting: { name: GENERATION, value: `${currentGeneration(state) + 1}` } },
+  setTo(GENERATION, `${currentGeneration(state) + 1}`),
   FORGET_FORMER_ISSUER,
 ];

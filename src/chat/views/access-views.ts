@@ -4,10 +4,11 @@ import type { Pausing } from '../../base/cold-store.ts';
 import { accountIndex } from '../ids.ts';
 import { Turn } from '../state/budgets.ts';
 import type { ChatState } from '../state/chat-state.ts';
+import { invitationsSentTo, isBannedInvitee } from '../state/invited-addresses.ts';
 import { configOf, type Provider } from '../state/login-and-mail.ts';
-import type { Person } from '../state/people.ts';
+import type { Invitation, Person } from '../state/people.ts';
 import { pushServices } from '../state/settings-and-hooks.ts';
-import { formerIssuerOf, isFoundByAddress, isLinked, linkCount } from '../state/sso-links.ts';
+import { formerIssuerOf, isFoundByAddress, isLinked, linkCount, pastIssuers } from '../state/sso-links.ts';
 
 /** Use the results before the next command is applied. `state/sso-links.ts` explains links. */
 export class AccessViews {
@@ -26,6 +27,10 @@ export class AccessViews {
     return formerIssuerOf(this.#state);
   }
 
+  get pastIssuers(): readonly string[] {
+    return pastIssuers(this.#state);
+  }
+
   get linkCount(): number {
     return linkCount(this.#state);
   }
@@ -41,6 +46,14 @@ export class AccessViews {
 
   isFoundByAddress(person: Person): boolean {
     return isFoundByAddress(this.#state, person);
+  }
+
+  isBannedInvitee(mail: string): boolean {
+    return isBannedInvitee(this.#state, mail);
+  }
+
+  invitationsSentTo(person: Person): readonly Invitation[] {
+    return invitationsSentTo(this.#state, person);
   }
 
   /** The users of single sign-on whom no address identifies. Yields about every millisecond. */

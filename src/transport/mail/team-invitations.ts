@@ -70,7 +70,8 @@ export function emailInvitees(
 
     // The address has no open invitation with this list's code.
     if (invitation?.key !== invitationKeyOf(code)) {
-      if (people.withMail(mail) !== null) return { mail, outcome: 'member', code: '' };
+      const hasAccount = people.withMail(mail) !== null || people.access.isBannedInvitee(mail);
+      if (hasAccount) return { mail, outcome: 'member', code: '' };
       const isInvited = addressedTo(invitations, mail).length > 0;
       return { mail, outcome: isInvited ? 'already-invited' : 'gone', code: '' };
     }

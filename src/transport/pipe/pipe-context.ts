@@ -4,6 +4,7 @@
  */
 
 import type { AccountIndex, MessageId } from '../../chat/ids.ts';
+import type { VerifiedIdentity } from '../../chat/rules/sso-matching.ts';
 import type { ChatViews } from '../../chat/views/chat-views.ts';
 import type { ClusterConfig } from '../../config/cluster-config.ts';
 import { LimitsSchema, AbuseLimitsSchema, TimingsSchema } from '../../config/limits-schema.ts';
@@ -29,15 +30,7 @@ interface SsoService {
    * user's ID at the identity provider. Null if the ticket is invalid, has expired, or was issued to a
    * browser page with another secret `code`.
    */
-  verifyLoginTicket(
-    ticket: string,
-    code: string,
-  ): {
-    readonly company: string;
-    readonly mail: string;
-    readonly name: string;
-    readonly displayName: string;
-  } | null;
+  verifyLoginTicket(ticket: string, code: string): VerifiedIdentity | null;
 }
 
 /**

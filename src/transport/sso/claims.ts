@@ -22,6 +22,8 @@ export interface SsoUser {
    * `company` is fixed, because login tickets and the log store it.
    */
   readonly company: string;
+  /** The provider's own ID for the user. */
+  readonly subject: string;
   /** Empty unless the address is verified or trusted. */
   readonly mail: string;
   /** The name to use if a new account is created. */
@@ -31,6 +33,8 @@ export interface SsoUser {
 
 const MAX_CLAIM_CHARACTERS = 1_000;
 const MAX_NAME_CHARACTERS = 64;
+/** OpenID Connect allows no longer subject. */
+const MAX_SUBJECT_CHARACTERS = 255;
 const FALLBACK_NAME = 'member';
 
 function textIn(claims: Claims, name: string): string {
@@ -125,6 +129,15 @@ const usernameIn = (claims: Claims): string =>
 export const userLabel = (claims: Claims): string =>
   firstNonEmpty([textIn(claims, 'email'), usernameIn(claims), textIn(claims, 'sub')]).slice(0, 100);
 
+const identityOf = (issuer: string, subject: string): string =>
+  createHash('sha256').update(`${issuer} ${subject}`).digest('hex').slice(0, 32);
+
+/** The identities that a subject can have at the issuers with these URLs. */
+export const identitiesAt = (issuers: readonly string[], subject: string): readonly string[] =>
+  issuers.flatMap((url) =>
+    DIFFERENCES.issuerSuffix.variants.map((suffix) => identityOf(url + suffix, subject)),
+  );
+
 /**
  * Builds the chat user from the claims. A display name loses any `|`, which separates fields in the chat's
  * protocol.
@@ -145,9 +158,10 @@ export function ssoUserFrom(provider: Provider, claims: Claims): SsoUser {
     .slice(0, MAX_NAME_CHARACTERS)
     .join('');
 
-  const subject = `${String(claims['iss'])} ${String(claims['sub'])}`;
+  const subject = String(claims['sub']);
   return {
-    company: createHash('sha256').update(subject).digest('hex').slice(0, 32),
+    company: identityOf(String(claims['iss']), subject),
+    subject: subject.slice(0, MAX_SUBJECT_CHARACTERS),
     mail: isAddressAccepted(provider, claims) && isMailAddress(email) ? email : '',
     name: chooseAccountName([usernameIn(claims), email, fullName]),
     displayName: profileFault('name', displayName) === null ? displayName : '',

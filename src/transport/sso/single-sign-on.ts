@@ -23,8 +23,10 @@ import {
 import { DAY_MS, MINUTE_MS } from '../../base/units.ts';
 import { WorkLimit } from '../../base/work-limit.ts';
 import type { QueueMeter } from '../../base/meters.ts';
+import type { VerifiedIdentity } from '../../chat/rules/sso-matching.ts';
 import type { Provider } from '../../chat/state/login-and-mail.ts';
 import { visibleText } from '../../chat/text/visible-text.ts';
+import { identitiesAt } from './claims.ts';
 import {
   ProviderError,
   type AuthorizationRequest,
@@ -37,6 +39,8 @@ import {
 export interface LoginParts {
   /** Null if single sign-on is off. */
   readonly provider: () => Provider | null;
+  /** The issuers that it has replaced. There are none before version 9 of the rules. */
+  readonly pastIssuers?: () => readonly string[];
   /** The secret key that all nodes share, for tokens; null until a node has created it. */
   readonly key: () => string | null;
   /** This node's `publicUrl`. It is never taken from a request's headers. */
@@ -99,7 +103,7 @@ interface PendingSignIn extends AuthorizationRequest {
  * log in. `for` is the hash of that code.
  */
 interface LoginTicket extends SsoUser {
-  /** Nodes of release 0.8 leave it out. */
+  /** Nodes of release 0.8 leave this out, and `subject` too. */
   readonly issuer?: string;
   readonly for: string;
   readonly untilMs: number;
@@ -259,7 +263,7 @@ export class SingleSignOn {
    * Returns the user in a login ticket; null if the ticket is invalid, expired, or for a page with another
    * code. `company` is the user's identity at the provider.
    */
-  verifyLoginTicket(ticket: string, code: string): SsoUser | null {
+  verifyLoginTicket(ticket: string, code: string): VerifiedIdentity | null {
     const key = this.#parts.key();
     if (key === null) return null;
 
@@ -276,7 +280,8 @@ export class SingleSignOn {
     if (issuer !== undefined && (payload.issuer ?? issuer) !== issuer) return null;
 
     const { company, mail, name, displayName } = payload;
-    return { company, mail, name, displayName };
+    const pastIdentities = identitiesAt(this.#parts.pastIssuers?.() ?? [], payload.subject);
+    return { company, mail, name, displayName, ...(pastIdentities.length > 0 && { pastIdentities }) };
   }
 
   /** Tests the provider and the redirect URI. Throws a `ProviderError` that describes the problem. */

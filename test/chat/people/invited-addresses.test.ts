@@ -112,6 +112,38 @@ describe('the invitations of an address', () => {
   });
 });
 
+describe('the ban of a user who never confirmed her address', () => {
+  const signUp = () =>
+    chat.do(chat.connect(), { kind: 'register', invitation: 'code', name: 'eva', passwordHash: 'x' });
+
+  it('ends later invitations to that address, which a list then skips until the ban is lifted', () => {
+    invite('Eve@example.com');
+    signUp();
+    inviteEach(EVE);
+    invite('steve@example.com');
+    ban('eva');
+    expect(chat.machine.people()?.invitations).toMatchObject([{ number: 3 }]);
+    expect(inviteEach(EVE)).toMatchObject({ count: 0 });
+
+    operate({ kind: 'unban', name: 'eva' });
+    expect(inviteEach(EVE)).toMatchObject({ count: 1 });
+  });
+
+  it('ends the shared code that she used, if it was emailed', () => {
+    invite(`${EVE},bob@example.com`, 2);
+    signUp();
+    ban('eva');
+    expect(usesLeft()).toEqual([]);
+  });
+
+  it('leaves a code without recipients, which may be published', () => {
+    operate({ kind: 'invite', key: 'code', uses: 10, ...TERMS });
+    signUp();
+    ban('eva');
+    expect(usesLeft()).toEqual([9]);
+  });
+});
+
 it('the recipients of all invitations together are bounded', () => {
   const to = Array.from({ length: 1_000 }, (_, n) => `${n}${'x'.repeat(60)}@${'y'.repeat(30)}.com`).join();
   expect([1, 2, 3, 4].map(() => invite(to).kind)).toEqual(['ordered', 'ordered', 'ordered', 'refused']);

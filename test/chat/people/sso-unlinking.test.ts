@@ -2,10 +2,11 @@
 
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { DAY_MS } from '../../../src/base/units.ts';
+import { ChatMachine } from '../../../src/chat/chat-machine.ts';
 import type { CommandBody } from '../../../src/chat/commands/index.ts';
 import type { OperatorCommand } from '../../../src/chat/operator/index.ts';
 import { NEXT_RULES } from '../../support/next-rules.ts';
-import { checkedLogin, chatWithNextRules, n1, type Chat, type TestConnection } from '../harness.ts';
+import { checkedLogin, chatWithNextRules, n1, Chat, type TestConnection } from '../harness.ts';
 import { copyOf } from '../snapshot/snapshot-helpers.ts';
 
 let chat: Chat;
@@ -39,6 +40,9 @@ function enter(body: CommandBody, connection = chat.connect()): string {
 /** A single sign-on. A new account is named after its identity. */
 const signOn = (identity: string, mail = '', connection?: TestConnection): string =>
   enter({ kind: 'vouch', company: identity, name: identity, mail, displayName: '' }, connection);
+/** A single sign-on at a new issuer, whose subject had the identity `past` at the old one. */
+const signOnWithSubjectOf = (past: string, mail = ''): string =>
+  enter({ kind: 'vouch', company: 'moved', name: 'moved', mail, displayName: '', pastIdentities: [past] });
 const usePassword = (): string => enter(checkedLogin(chat, 'ann123', true));
 
 function useOneTimePassword(): string {
@@ -93,6 +97,17 @@ describe.each([
     reset();
     expect([signOn('old-ann'), signOn('new-ann', ANN)]).toEqual(['banned', 'banned']);
   });
+
+  it('keeps its ban without an address, for its identity, its subject and its name', () => {
+    operate({ kind: 'address', name: 'ann', mail: '' });
+    ban('ann');
+    unlinkAnn();
+    expect(signOn('old-ann', ANN)).toBe('banned');
+
+    // A stranger may have her subject or her name, and must not learn the ban's reason.
+    setUp('new.example');
+    expect([signOnWithSubjectOf('old-ann', ANN), signOn('ann', ANN)]).toEqual(['awaits-link', 'awaits-link']);
+  });
 });
 
 it('an identity that was unlinked by name cannot return by the address that it brought', () => {
@@ -131,6 +146,31 @@ describe('a move to a new issuer', () => {
     expect([signOn('old-ann'), signOn('zoe')]).toEqual(['ann', 'zoe']);
   });
 
+  it.each(['/', '/.well-known/openid-configuration'])('does not begin if the URL only gains %s', (suffix) => {
+    setUp(`old.example${suffix}`);
+    expect(signOn('zoe')).toBe('zoe');
+  });
+
+  it('gives no account for a subject alone, until an operator sets an address', () => {
+    unlinkAll();
+    expect(signOnWithSubjectOf('old-ann', 'zoe@example.com')).toBe('awaits-link');
+
+    chat.createUser('zoe', n1, 'hash');
+    operate({ kind: 'address', name: 'zoe', mail: 'zoe@example.com' });
+    expect(signOnWithSubjectOf('old-ann', 'zoe@example.com')).toBe('zoe');
+  });
+
+  it('admits a namesake who has another address', () => {
+    unlinkAll();
+    expect(signOn('ann', 'ann.other@example.com')).toBe('ann2');
+  });
+
+  it('does not match an address that the old provider has since replaced', () => {
+    signOn('old-ann', 'married@example.com');
+    unlinkAll();
+    expect(signOn('successor', ANN)).toBe('awaits-link');
+  });
+
   it('ends when the last account is unlinked by name', () => {
     setUp('new.example');
     unlink('ann');
@@ -154,6 +194,28 @@ describe('a move to a new issuer', () => {
     signOn('successor', ANN);
     unlinkAll();
     expect(signOn('new-successor', ANN)).toBe('awaits-link');
+  });
+});
+
+describe('an address from before version 9, which the user may have entered', () => {
+  beforeEach(() => {
+    chat = new Chat({}, new ChatMachine({ rules: NEXT_RULES }));
+    chat.machine.behaviourChanged(8);
+    setUp('old.example');
+    signOn('ann');
+    confirm('ann', ANN);
+    chat.machine.behaviourChanged(9);
+  });
+
+  it('matches only together with the subject', () => {
+    unlinkAll();
+    expect([signOn('other', ANN), signOnWithSubjectOf('ann', ANN)]).toEqual(['awaits-link', 'ann']);
+  });
+
+  it('matches alone once the old provider has reported it', () => {
+    signOn('ann', ANN);
+    unlinkAll();
+    expect(signOn('new-ann', ANN)).toBe('ann');
   });
 });
 

@@ -22,7 +22,7 @@ import { digest, optional, text } from '../../schema/field.ts';
 import { fault, firstField } from '../../schema/line.ts';
 import type { Change } from '../../state/changes/change.ts';
 import type { ChatState } from '../../state/chat-state.ts';
-import { revokeDuplicatesOf } from '../../state/invited-addresses.ts';
+import { inviteeFields, revokeDuplicatesOf } from '../../state/invited-addresses.ts';
 import type { Invitation } from '../../state/people.ts';
 import { nameFault } from '../../text/visible-text.ts';
 import { VERSION_WITH } from '../../version-table.ts';
@@ -45,7 +45,7 @@ function decideRegister(state: ChatState, source: CommandSource, body: Register)
 
   // The account does not get the email address that the invitation was sent to. The inviter knows the code
   // too, so using it does not prove that one owns the address.
-  const person = { ...newPerson(state), invitedBy: invitation.inviter };
+  const person = { ...newPerson(state), invitedBy: invitation.inviter, ...inviteeFields(state, invitation) };
   return {
     result: { kind: 'created', name },
     changes: [

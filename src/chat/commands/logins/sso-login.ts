@@ -28,7 +28,14 @@ import {
   refuseNewAccount,
   signUpChanges,
 } from '../../rules/new-accounts.ts';
-import { digest, text } from '../../schema/field.ts';
+import {
+  personByMail,
+  refuseIfAnyBanned,
+  refuseSecondAccount,
+  type VerifiedIdentity,
+} from '../../rules/sso-matching.ts';
+import { digest, list, text } from '../../schema/field.ts';
+import { added } from '../../schema/group.ts';
 import { fault, firstField } from '../../schema/line.ts';
 import type { ChatState } from '../../state/chat-state.ts';
 import { isSsoExpired, providerOf } from '../../state/login-and-mail.ts';
@@ -37,25 +44,8 @@ import type { Account } from '../../state/records.ts';
 import { NO_PASSWORD } from '../../state/settings-and-hooks.ts';
 import type { Change } from '../../state/changes/change.ts';
 import { operatorResult } from '../../state/result.ts';
-import {
-  awaitsLink,
-  currentGeneration,
-  formerIssuerOf,
-  isFoundByAddress,
-  isLinked,
-} from '../../state/sso-links.ts';
+import { currentGeneration, formerIssuerOf, isLinked } from '../../state/sso-links.ts';
 import { VERSION_WITH } from '../../version-table.ts';
-
-/** A user's identity, as the node received it from the single sign-on provider. */
-interface VerifiedIdentity {
-  /** A digest of the user's identity at the provider. The name is that of the field in the login ticket. */
-  readonly company: string;
-  /** The email address from the provider, or empty if it cannot be trusted. */
-  readonly mail: string;
-  /** The name for a new account. It is valid, but may be taken. */
-  readonly name: string;
-  readonly displayName: string;
-}
 
 /**
  * Logs in to the account that is linked to the identity. An identity that is not linked yet is linked to the
@@ -63,7 +53,7 @@ interface VerifiedIdentity {
  */
 export const ssoLogin = defineCommand('vouch', {
   code: 77,
-  fields: { company: digest, mail: text, name: text, displayName: text },
+  fields: { company: digest, mail: text, name: text, displayName: text, pastIdentities: added(list(digest)) },
   sender: 'anyone',
   sinceVersion: VERSION_WITH.loginSettings,
   decide(state, source, identity) {
@@ -84,11 +74,16 @@ export const ssoLogin = defineCommand('vouch', {
       return refusal ?? logInAs(state, source, currentAccount, identity);
     }
 
-    const owner = linked ?? personByMail(state, identity.mail);
+    const owner = linked ?? personByMail(state, identity);
     const account = owner === undefined ? undefined : accounts.get(owner.account);
     if (account === undefined)
       return refuseSecondAccount(state, identity) ?? createForIdentity(state, source, identity);
     return logInAs(state, source, account, identity);
+  },
+  extensions: {
+    sinceVersion: VERSION_WITH.ssoUnlinking,
+    isUsedBy: ({ pastIdentities }) => pastIdentities !== undefined,
+    ifUnsupported: 'single sign-on knows no past issuers yet',
   },
 
   syntax: 'vouch|ticket|code',
@@ -124,31 +119,10 @@ function refuseOtherIdentity(
   return refuseIfAppPassword(source);
 }
 
-/** Finds the account that a new identity with this address gets. There must be only one such account. */
-function personByMail(state: ChatState, mail: string): Person | undefined {
-  const owners = mail === '' ? [] : state.people.byMail.of(mailKey(mail));
-  const [only, ...others] = owners.filter((it) => !isLinked(state, it) && isFoundByAddress(state, it));
-  return others.length === 0 ? only : undefined;
-}
-
-/** Refuses to create an account for a user who may have one already, which only an operator can tell. */
-function refuseSecondAccount(state: ChatState, { company, mail }: VerifiedIdentity): Decision<never> | null {
-  // Under a new issuer, every user has a new identity, including the banned ones.
-  if (formerIssuerOf(state) !== null) return refuse('issuer-changed', '');
-
-  // An identity that was unlinked by name did not belong to that account, so it may get one of its own.
-  const { byMail, bySsoIdentity } = state.people;
-  const candidates = [
-    ...byMail.of(mailKey(mail)).filter((it) => awaitsLink(state, it)),
-    ...bySsoIdentity.of(company).filter((it) => !it.isSsoUnlinked),
-  ];
-  if (candidates.length === 0) return null;
-  return refuseIfAnyBanned(candidates) ?? refuse('awaits-link', '');
-}
-
-function refuseIfAnyBanned(people: readonly Person[]): Decision<never> | null {
-  const [reason] = people.flatMap(({ ban }) => ban ?? []);
-  return reason === undefined ? null : refuse('banned', reason);
+/** Records whether the user's address is the one that the provider reports, if it reports one. */
+function withReportedMail({ rules }: ChatState, person: Person, reported: string): Person {
+  if (rules < VERSION_WITH.ssoUnlinking || reported === '') return person;
+  return { ...person, isMailFromProvider: mailKey(person.mail) === mailKey(reported) };
 }
 
 /** Logs in to an existing account, and links the identity to it. */
@@ -178,13 +152,12 @@ function logInAs(
     ssoGeneration: currentGeneration(state),
     isSsoUnlinked: false,
     mail: person.mail === '' ? mail : person.mail,
-    isMailFromUser: person.isMailFromUser && person.mail !== '' && mailKey(person.mail) !== mailKey(mail),
     oneTimePasswordUntilMs: null,
   };
   changes.push(
     ...loginChanges(state, source, index),
     ...recordAppPassword(source, index, NO_APP_PASSWORD),
-    recordLogin(state, linkedPerson),
+    recordLogin(state, withReportedMail(state, linkedPerson, mail)),
   );
   return { result: { kind: 'logged-in', name }, changes };
 }
@@ -209,7 +182,7 @@ function createForIdentity(
   };
   return {
     result: { kind: 'created', name: account.name },
-    changes: signUpChanges(state, source, account, person),
+    changes: signUpChanges(state, source, account, withReportedMail(state, person, mail)),
   };
 }
 

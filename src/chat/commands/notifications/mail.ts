@@ -95,7 +95,7 @@ export const setMail = defineInternalCommand('set-mail', {
     const changed = {
       mail,
       isMailFromOperator: false,
-      isMailFromUser: hasUnlinking,
+      isMailFromProvider: false,
       isUnsubscribed: false,
       mailedUpTo: NO_MESSAGE,
     } as const;

@@ -5,11 +5,10 @@
 
 import { runView } from '../../../base/run-view.ts';
 import type { OperatorCommand } from '../../../chat/operator/index.ts';
-import { addressedTo } from '../../../chat/state/invited-addresses.ts';
 import type { Provider } from '../../../chat/state/login-and-mail.ts';
-import type { Invitation } from '../../../chat/state/people.ts';
+import { isSameIssuer } from '../../../chat/state/sso-links.ts';
 import { VERSION_WITH } from '../../../chat/version-table.ts';
-import type { PeopleViews } from '../../../chat/views/people-views.ts';
+import type { PeopleViews, PersonSummary } from '../../../chat/views/people-views.ts';
 
 type Lines = readonly string[];
 
@@ -30,8 +29,8 @@ export function watchConsequences(command: OperatorCommand, before: PeopleViews)
     case 'reset':
       return (after) => describeOtherWaysIn(command.name, after);
     case 'ban': {
-      const invitations = addressedTo(before.invitations, before.byName(command.name)?.mail ?? '');
-      return (after) => describeEndedInvitations(invitations, after);
+      const lines = describeInvitations(command.name, before);
+      return () => lines;
     }
     case 'push-services': {
       const { pushServices } = before.access;
@@ -85,7 +84,7 @@ async function describeNewIssuer(
 
   // Older rules do not store the issuer of the links, so this setup may also be the way back to it.
   if (views.rules < VERSION_WITH.ssoUnlinking) {
-    if (previous.issuer === issuer || linkCount === 0) return [];
+    if (isSameIssuer(previous.issuer, issuer) || linkCount === 0) return [];
     return [
       linked,
       `WARNING: users who were linked at ${previous.issuer} now get new, empty accounts, even if they are banned. To undo that, repeat the setup with that issuer.`,
@@ -116,13 +115,15 @@ async function describeUnmatched(views: PeopleViews): Promise<Lines> {
   const ordered = [...users.filter((it) => it.ban !== null), ...users.filter((it) => it.ban === null)];
   const named = ordered.slice(0, MAX_NAMED).flatMap(({ account }) => views.at(account) ?? []);
   return [
-    'These accounts have no address that identifies them, so their users could get new accounts, even if banned. Give each its address at the provider:',
-    ...named.map(
-      ({ name, ban }) =>
-        `  npx --no conclave users set-email ${name} ADDRESS${ban === null ? '' : '  # banned'}`,
-    ),
+    'These accounts have no address that identifies them, so their users could be refused, or get new accounts even if banned. Give each its address at the provider:',
+    ...named.map((it) => `  npx --no conclave users set-email ${it.name} ADDRESS${commentOn(it)}`),
     ...(users.length > MAX_NAMED ? [`  and ${users.length - MAX_NAMED} more`] : []),
   ];
+}
+
+function commentOn({ ban, mail }: PersonSummary): string {
+  const facts = [...(ban === null ? [] : ['banned']), ...(mail === '' ? [] : [`has ${mail}`])];
+  return facts.length === 0 ? '' : `  # ${facts.join(', ')}`;
 }
 
 const revokeAllAdvice = (name: string): string =>
@@ -164,14 +165,18 @@ function describeOtherWaysIn(nameOrId: string, views: PeopleViews): Lines {
   return [summary, ...(mail === '' ? [] : [addressAdvice]), ...(isLinked ? [linkAdvice] : [])];
 }
 
-function describeEndedInvitations(before: readonly Invitation[], views: PeopleViews): Lines {
-  const open = new Set(views.invitations.map(({ number }) => number));
-  return before
-    .filter(({ number }) => !open.has(number))
-    .map(
-      ({ number }) =>
-        `Revoked invitation ${number}, whose code this user has. Invite any other recipients again.`,
-    );
+/** Names the open invitations whose code a user has, given the state before their ban. */
+function describeInvitations(nameOrId: string, views: PeopleViews): Lines {
+  const person = views.byName(nameOrId);
+  if (person === null) return [];
+
+  const revoked = new Set(views.access.invitationsSentTo(person).map(({ number }) => number));
+  return views.invitations.flatMap(({ number }) => {
+    if (revoked.has(number))
+      return `Revoked invitation ${number}, whose code this user has. Invite any other recipients again.`;
+    if (number !== person.usedInvitation) return [];
+    return `This user can sign up again with invitation ${number}. To end it: npx --no conclave invitations delete ${number}`;
+  });
 }
 
 function describeDroppedServices(before: Lines, after: Lines): Lines {

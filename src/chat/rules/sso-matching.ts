@@ -1,0 +1,73 @@
+/*
+ * Which account a single sign-on gets if its identity is not linked yet. Only an email address opens an
+ * existing account. A "subject", the provider's ID for a user, does not, because two providers can give the
+ * same one to different people. A subject or a name is still reason enough to create no second account.
+ */
+
+import type { ChatState } from '../state/chat-state.ts';
+import { findAccount, mailKey, type Person } from '../state/people.ts';
+import { awaitsLink, formerIssuerOf, isFoundByAddress, isLinked } from '../state/sso-links.ts';
+import { refuse, type Decision } from './command.ts';
+
+/** A user's identity, as the node received it from the single sign-on provider. */
+export interface VerifiedIdentity {
+  /** A digest of the user's identity at the provider. The name is that of the field in the login ticket. */
+  readonly company: string;
+  /** The email address from the provider, or empty if it cannot be trusted. */
+  readonly mail: string;
+  /** The name for a new account. It is valid, but may be taken. */
+  readonly name: string;
+  readonly displayName: string;
+  /** The identities that the same subject has at the past issuers, if there are any. */
+  readonly pastIdentities?: readonly string[] | undefined;
+}
+
+/** Finds the account that a new identity gets by its address. There must be only one such account. */
+export function personByMail(state: ChatState, identity: VerifiedIdentity): Person | undefined {
+  // Together with the subject, even an address that the user has entered is proof enough.
+  const hasSameSubject = (it: Person): boolean =>
+    !it.isSsoUnlinked && identitiesOfSubject(identity).includes(it.ssoIdentity);
+
+  const [only, ...others] = state.people.byMail
+    .of(mailKey(identity.mail))
+    .filter((it) => !isLinked(state, it) && (isFoundByAddress(state, it) || hasSameSubject(it)));
+  return others.length === 0 ? only : undefined;
+}
+
+/** Refuses to create an account for a user who may have one already, which only an operator can tell. */
+export function refuseSecondAccount(state: ChatState, identity: VerifiedIdentity): Decision<never> | null {
+  // Under a new issuer, every user has a new identity, including the banned ones.
+  if (formerIssuerOf(state) !== null) return refuse('issuer-changed', '');
+
+  const { byMail, bySsoIdentity } = state.people;
+  const withAddress = byMail.of(mailKey(identity.mail)).filter((it) => awaitsLink(state, it));
+  if (withAddress.length > 0) return refuseIfAnyBanned(withAddress) ?? refuse('awaits-link', '');
+
+  // Unlinking by name says that an identity was not the account's. Only a ban still holds against it.
+  const mayBeTheirs = (it: Person): boolean =>
+    awaitsLink(state, it) && (!it.isSsoUnlinked || it.ban !== null);
+  const withSubject = identitiesOfSubject(identity).flatMap((it) => bySsoIdentity.of(it));
+  // This may be a stranger, so the refusal reveals no ban.
+  return [...withSubject, ...namesakeOf(state, identity)].some(mayBeTheirs)
+    ? refuse('awaits-link', '')
+    : null;
+}
+
+export function refuseIfAnyBanned(people: readonly Person[]): Decision<never> | null {
+  const [reason] = people.flatMap(({ ban }) => ban ?? []);
+  return reason === undefined ? null : refuse('banned', reason);
+}
+
+const identitiesOfSubject = ({ company, pastIdentities = [] }: VerifiedIdentity): readonly string[] => [
+  company,
+  ...pastIdentities,
+];
+
+/** The user who has the identity's name, unless their addresses tell the two apart. */
+function namesakeOf(state: ChatState, { name, mail }: VerifiedIdentity): readonly Person[] {
+  const account = findAccount(state, name);
+  if (account === undefined) return [];
+
+  const person = state.people.personOf(account.index);
+  return mail !== '' && isFoundByAddress(state, person) ? [] : [person];
+}
