@@ -73,7 +73,7 @@ export function changesLogin(line: string): boolean {
  * them.
  */
 export const holdsPassword = (line: string): boolean =>
-  changesLogin(line) || /^\s*(?:pass(?:word)?|app)\s*(?:\||$)/.test(line);
+  changesLogin(line) || /^\s*(?:pass(?:word)?|app|verify)\s*(?:\||$)/.test(line);
 
 /**
  * Whether the client must confirm its received replies with a `hello` before this command. Messages returned

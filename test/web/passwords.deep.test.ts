@@ -125,7 +125,9 @@ describe('passwords on the chat page (needs Chromium)', () => {
   it('deletes an open account without a password', async () => {
     const cleo = await Person.open(cluster, 'n1', 'cleo', browser);
     await cleo.createAccount();
-    await confirmDeletion(await openSetting(cleo, 'Delete account'));
+    const form = await openSetting(cleo, 'Delete account');
+    await form.getByLabel('Current password').waitFor({ state: 'detached' });
+    await confirmDeletion(form);
     await cluster.untilLogged('n1', 'the account cleo was deleted');
   });
 

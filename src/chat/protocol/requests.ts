@@ -44,6 +44,8 @@ export type Request =
   | { readonly kind: 'credit'; readonly lines: number; readonly all: boolean }
   /** Requests that history lines include their flags field. */
   | { readonly kind: 'flags' }
+  /** Checks the password of the account that is logged in, and changes nothing. */
+  | { readonly kind: 'verify'; readonly password: string | null }
   /**
    * Logs in to the account `id` as one of the devices that the node manages for it, because IRC clients
    * cannot store a client ID of their own.
@@ -214,6 +216,8 @@ const parseConnectionCommand = (word: string, rest: string | null): Request => {
       return rest?.trim() === 'on' ? { kind: 'queue' } : invalid('queue is written queue|on');
     case 'flags':
       return rest?.trim() === 'on' ? { kind: 'flags' } : noCommand(word);
+    case 'verify':
+      return { kind: 'verify', password: rest || null };
     case 'credit': {
       const [, count = '', all] = CREDIT.exec(rest ?? '') ?? [];
       const lines = parseWhole(count, { notation: 'padded' });

@@ -236,6 +236,9 @@ export class RequestRunner {
       case 'attach':
         this.#runHandler(pending, this.#deviceLogins.logIn(pending, request));
         return;
+      case 'verify':
+        this.#runHandler(pending, this.#service.passwords.verify(pending, request.password));
+        return;
       case 'change-password':
         this.#runHandler(pending, this.#service.passwords.change(pending, request.typed));
         return;

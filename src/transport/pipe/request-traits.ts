@@ -35,6 +35,7 @@ const NON_COMMAND_TRAITS: Readonly<Record<Exclude<Request['kind'], ParsedCommand
   list: ALONE,
   query: { ...ALONE, scope: 'conversations' },
   attach: { ...ALONE, bindsConnectionTo: 'login' },
+  verify: ALONE,
   bye: ALONE,
   irc: ALONE,
   help: PIPELINED,

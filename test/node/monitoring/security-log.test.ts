@@ -77,6 +77,11 @@ describe('security log', () => {
     ]);
   });
 
+  it('records a check of the password only if a wrong one was typed', () => {
+    chat.type('ann', 'verify', 'verify|', 'verify|secret', 'verify|wrong');
+    expect(takeEvents()).toEqual(['login-failed ann123 -']);
+  });
+
   it('records who deleted an account', () => {
     chat.type('ann', '5|ann123', '1|ben|secret');
     chat.operate({ kind: 'delete', name: 'ben' });

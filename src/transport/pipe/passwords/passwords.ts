@@ -19,6 +19,7 @@ import {
   oneLine,
   busyReply,
   nothingDone,
+  NOT_LOGGED_IN,
   replyTo,
   type Reply,
   type ShortResult,
@@ -238,6 +239,21 @@ export class PasswordRequests {
     // A one-time password has no spaces, so any around it come from pasting.
     const password = credential.serves === 'once' ? typed.trim() : typed;
     return proofOf(credential, yield* this.#check(pending, { id, password, credential }));
+  }
+
+  /** Checks the caller's password. Unlike a second login, it accepts no app password and changes nothing. */
+  *verify(pending: PendingRequest, typed: string | null): Steps {
+    const { context, reads } = this.#service;
+
+    // No command follows that would notice a changed password, so the replica must be up to date.
+    yield* reads.untilReadable(pending);
+    const account = context.views.connection(context.node, pending.connection.number)?.account ?? null;
+    if (account === null) return NOT_LOGGED_IN;
+
+    const proof = yield* this.prove(pending, idOfName(account.name), typed);
+    if (proof.kind === 'none') return oneLine('ok', '[your account has no password]');
+    if (proof.passwordMatches) return oneLine('ok', '[that is your password]');
+    return conversationReply(refused('wrong-password', ''));
   }
 
   /**

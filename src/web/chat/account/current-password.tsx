@@ -1,11 +1,10 @@
 /*
  * Asks for the user's password before a change that would let somebody at an unlocked screen take the
- * account. The node checks it as a second login to the same account, under the usual limits on guesses.
+ * account. The node checks it under the usual limits on guesses.
  */
 
 import type { JSX } from 'preact';
-import { useState } from 'preact/hooks';
-import { refusalIn } from '../../../chat/text/refusals.ts';
+import { useEffect, useState } from 'preact/hooks';
 import { answerText, say } from '../i18n/say.ts';
 import type { ChatState } from '../model/chat-state.ts';
 import type { ChatProps, Outcome } from '../session/chat-session.ts';
@@ -27,16 +26,23 @@ interface CurrentPassword {
 export function useCurrentPassword({ state, session }: ChatProps): CurrentPassword {
   const [password, setPassword] = useState('');
   const [isBusy, setIsBusy] = useState(false);
-  // An open account counts as `own` too. It logs in with the empty field.
+  const [isOpenAccount, setIsOpenAccount] = useState(false);
   const isNeeded = state.ownAccount.password === 'own' && !mustUseSso(state);
 
-  // An app password passes this check, but the node then refuses the command itself.
+  // An open account counts as `own` too. Only it passes the check without a password.
+  useEffect(() => {
+    if (isNeeded) void session.request('verify').then(({ code }) => setIsOpenAccount(code === 'ok'));
+  }, [session, isNeeded]);
+
   const refuseWrongPassword = async (): Promise<Outcome | null> => {
-    const { code, text } = await session.request(`0|${state.account?.id}${password && `|${password}`}`);
+    const reply = await session.request(`verify|${password}`);
+    // A node of release 0.8 lacks `verify`, and checks a password only at a login.
+    const login = `0|${state.account?.id}${password && `|${password}`}`;
+    const { code, text } = reply.code === 'invalid' ? await session.request(login) : reply;
+    if (code === 'ok') return null;
 
-    // Single sign-on may have become required since the page loaded. Only the right password gets that reply.
-    if (code === 'ok' || refusalIn(text)?.reason === 'sso-required') return null;
-
+    // The user may have set a first password since the form opened.
+    setIsOpenAccount(false);
     const wrongPassword = code === 'not-found' ? answerText('wrong-password', {}) : null;
     return { kind: 'refused', why: wrongPassword ?? session.explain(text) };
   };
@@ -51,7 +57,7 @@ export function useCurrentPassword({ state, session }: ChatProps): CurrentPasswo
     return outcome;
   };
 
-  const field = isNeeded && (
+  const field = isNeeded && !isOpenAccount && (
     <Field
       label={say('currentPassword')}
       type="password"
