@@ -10,6 +10,7 @@ x-node: &node # The service `secret` builds this image.
   logging:
     driver: json-file
     options: { max-size: 20m, max-file: '5' }
+  environment: ['CONCLAVE_SIGN_UP=${CONCLAVE_SIGN_UP:-}']
   ulimits:
     nofile: 65536
   depends_on:

@@ -34,6 +34,7 @@ import { historyStats, type HistoryStats } from './views/history-stats.ts';
 import { deletionsByLimit } from './views/limit-deletions.ts';
 import { ExportViews } from './views/export-views.ts';
 import { suspendIntegrations } from './state/settings-and-hooks.ts';
+import { isFirstInvitation } from './state/first-invitation.ts';
 import { setClock } from './state/conversation-tables.ts';
 import { snapshotPieces } from './snapshot/encode-snapshot.ts';
 import { SnapshotRestore } from './snapshot/snapshot-restore.ts';
@@ -185,6 +186,15 @@ export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
   /** Discards the state, to free its memory. Call it only on a state outside any cluster. */
   discardState(): void {
     this.#state = new ChatState(this.#cold);
+  }
+
+  /**
+   * Revokes the invitation from `conclave init`. A restored backup needs this, because the invitation may
+   * have been used since. Call it only on a state outside any cluster.
+   */
+  revokeFirstInvitation(): void {
+    for (const { number } of this.#state.people.invitations.ascending().filter(isFirstInvitation))
+      applyChange(this.#state, { kind: 'dropInvitation', number });
   }
 
   get nextMessageId(): number {

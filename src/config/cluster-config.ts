@@ -19,6 +19,11 @@ export interface ClusterConfig {
   readonly nodes: readonly NodeConfig[];
   /** Where accounts may be created without a password. */
   readonly openAccounts: ClusterFile['openAccounts'];
+  /** Who may sign up in a new cluster, and the hash of its first invitation's code. */
+  readonly signUp?: ClusterFile['signUp'];
+  readonly firstInvitationHash?: string | undefined;
+  /** Whether the routes that reveal the cluster are refused through a proxy and on the `https` port. */
+  readonly hideCluster?: boolean | undefined;
   readonly timings: Readonly<ClusterFile['timings']>;
   readonly limits: Readonly<ClusterFile['limits']>;
   /** The abuse limits, which apply per client address. `strangers` is their key in the configuration file. */

@@ -62,6 +62,30 @@ export const OpenAccountsSchema = withScope('shared', z.enum(OPEN_ACCOUNTS, oneO
     'Where accounts can be created without a password. loopback: only through ports that listen on a loopback address, and not over HTTP once a publicUrl is set. everywhere: on all nodes. nowhere: on none. The cluster stores this at its first start; after that, use conclave settings.',
   );
 
+export const SIGN_UP_MODES = ['open', 'invited'] as const;
+
+export const SignUpSchema = withScope('new-cluster', z.enum(SIGN_UP_MODES, oneOf(SIGN_UP_MODES)))
+  .optional()
+  .describe(
+    'Who can create an account from the first start on. open: anyone. invited: people with an invitation. Without this key, the variable CONCLAVE_SIGN_UP decides, and otherwise sign-up is open. Applies only to new clusters; after that, use conclave users registration.',
+  );
+
+const hashError = 'must be the 32 hexadecimal digits that conclave init wrote';
+const FirstInvitationSchema = withScope(
+  'new-cluster',
+  z.string({ error: hashError }).regex(/^[0-9a-f]{32}$/, { error: hashError }),
+)
+  .optional()
+  .describe(
+    'The hash of the invitation that conclave init --invite-only printed. It does not reveal the code. Applies only to new clusters whose signUp is invited.',
+  );
+
+export const HideClusterSchema = withScope('reload', z.boolean({ error: 'must be true or false' }))
+  .optional()
+  .describe(
+    'If true, the node refuses /status, /metrics, /settings, /limits, /cluster and /events through a proxy and on its https port. Direct requests to its http port still work. conclave init sets it.',
+  );
+
 const nodeIdError = 'must be 1 to 16 of the characters a-z, 0-9 and -';
 const nodesError = `must be a list of 1 to ${MAX_NODES} nodes`;
 const dataDirError = 'must be the path of a folder';
@@ -154,6 +178,9 @@ export const ClusterFileSchema = z
         "The initial nodes: 1 to 7, preferably an odd number. A cluster of 3 or 4 tolerates one failure, and a cluster of 5 tolerates two. After the first start, the log defines membership (conclave members), and this list locates the cluster and gives the nodes' addresses. A change to a node's own addresses needs its restart.",
       ),
     openAccounts: OpenAccountsSchema,
+    signUp: SignUpSchema,
+    firstInvitationHash: FirstInvitationSchema,
+    hideCluster: HideClusterSchema,
     timings: TimingsSchema.prefault({}),
     limits: LimitsSchema.prefault({}),
     // The abuse limits, which apply per client address.

@@ -14,10 +14,12 @@ import { explainIssues, findContradiction } from './check-cluster.ts';
 import type { ClusterConfig, NodeConfig } from './cluster-config.ts';
 import {
   ClusterFileSchema,
+  HideClusterSchema,
   LogSchema,
   NodeSchema,
   OpenAccountsSchema,
   SecretFileSchema,
+  SignUpSchema,
   StorageSchema,
   TlsSchema,
   type ClusterFile,
@@ -85,6 +87,9 @@ function toClusterConfig(data: ClusterFile, file: string): ClusterConfig {
     notices: folder.notice === null ? [] : [folder.notice],
     nodes: data.nodes.map((node, index) => resolveNode(node, `nodes[${index}]`, file)),
     openAccounts: data.openAccounts,
+    signUp: data.signUp,
+    firstInvitationHash: data.firstInvitationHash,
+    hideCluster: data.hideCluster,
     timings: data.timings,
     limits: data.limits,
     strangers: data.strangers,
@@ -149,6 +154,8 @@ const JOINED_FILE_ADVICE = 'Correct the file, or start this node with --join ADD
  */
 export const SettingsSchema = z.object({
   openAccounts: OpenAccountsSchema,
+  signUp: SignUpSchema,
+  hideCluster: HideClusterSchema,
   timings: TimingsSchema.prefault({}),
   limits: LimitsSchema.prefault({}),
   strangers: AbuseLimitsSchema.prefault({}),
@@ -278,13 +285,19 @@ export function reloadConfig(
 /** The settings that another node may copy from this configuration. */
 export function settingsOf({
   openAccounts,
+  signUp,
+  hideCluster,
   timings,
   limits,
   strangers,
   log,
   storage,
 }: ClusterConfig): NodeSettings {
-  return { openAccounts, timings, limits, strangers, log, storage };
+  const ifSet = {
+    ...(signUp !== undefined && { signUp }),
+    ...(hideCluster !== undefined && { hideCluster }),
+  };
+  return { openAccounts, ...ifSet, timings, limits, strangers, log, storage };
 }
 
 /**

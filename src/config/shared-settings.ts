@@ -235,9 +235,11 @@ export function reportWithShared(settings: object, fileConfig: ClusterConfig, sh
   // The first filter drops single settings such as `openAccounts`, and the second the keys within a group.
   const own = Object.entries(settings)
     .filter(([group]) => !isShared(group))
-    .map(([group, values]: [string, object]) => [
+    .map(([group, values]: [string, object | string | boolean]) => [
       group,
-      Object.fromEntries(Object.entries(values).filter(([key]) => !isShared(`${group}.${key}`))),
+      typeof values !== 'object'
+        ? values
+        : Object.fromEntries(Object.entries(values).filter(([key]) => !isShared(`${group}.${key}`))),
     ]);
   return { ...Object.fromEntries(own), shared, ignored: ignoredSettings(fileConfig, shared) };
 }

@@ -31,6 +31,8 @@ export interface InitialUpgradeParts {
   /** The limits in this node's configuration file. */
   readonly limits: ConversationLimits;
   readonly whenFull: WhenFull;
+  /** Whether `InitialSignUp` has finished. It needs the note until then. */
+  readonly isSignUpSet: () => boolean;
 }
 
 export class InitialUpgrade {
@@ -61,6 +63,10 @@ export class InitialUpgrade {
     });
   }
 
+  get isUnfinished(): boolean {
+    return this.#note !== null;
+  }
+
   /** Whether steps remain, and can be expected at any moment. */
   isUnderWay(nowMs: number): boolean {
     return this.#note !== null && nowMs - (this.#beganAtMs ?? nowMs) < EXPECTED_WITHIN_MS;
@@ -70,12 +76,16 @@ export class InitialUpgrade {
   poll(nowMs: number): void {
     if (this.#note === null || nowMs < this.#nextStepAtMs) return;
     this.#beganAtMs ??= nowMs;
-    const { node } = this.#parts;
+    const { node, isSignUpSet } = this.#parts;
 
     // Until a restarted node has caught up, which sets `incarnation`, it may miss steps that are long done.
     const { clusterId, incarnation } = node.status();
     if (clusterId === null || (incarnation === null && !this.#isFirstStart)) return;
-    if (this.#note !== this.#noteFor(clusterId) || this.#areLimitsSet()) return this.#finish();
+    if (this.#note !== this.#noteFor(clusterId)) return this.#finish();
+    if (this.#areLimitsSet()) {
+      if (isSignUpSet()) this.#finish();
+      return;
+    }
     if (node.core?.role !== 'leader') return;
 
     this.#nextStepAtMs = Infinity;

@@ -39,6 +39,8 @@ import { MembershipMonitor, memberAddresses, reachableNodes, streamMembers } fro
 import type { EventLoopWatch } from './monitoring/process-and-disk.ts';
 import { RaftCounts } from './monitoring/counts.ts';
 import { releaseRecoveredLog, type RaftFolder } from '../raft/runtime/raft-folder.ts';
+import { signUpVariable } from '../config/sign-up-variable.ts';
+import { InitialSignUp } from './initial-sign-up.ts';
 import { InitialUpgrade } from './initial-upgrade.ts';
 import { LogPurge } from './history/log-purge.ts';
 import { ActivityBuilder } from './history/activity-builder.ts';
@@ -117,6 +119,7 @@ export class Replication {
   readonly ssoAndMail: SsoAndMail;
   readonly #parts: ReplicationParts;
   /** Raises a newly created cluster to the newest version, and then applies the configured limits. */
+  readonly #initialSignUp: InitialSignUp;
   readonly #initialUpgrade: InitialUpgrade;
   /** Removes deleted text from the Raft log and the snapshot every few days. */
   readonly #purge: LogPurge;
@@ -275,6 +278,15 @@ export class Replication {
       folderPath: parts.folderPath,
       limits: conversationLimits(config),
       whenFull: config.limits.whenFull ?? 'delete-oldest',
+      isSignUpSet: () => this.#initialSignUp.isDone,
+    });
+    this.#initialSignUp = new InitialSignUp({
+      config: { signUp: config.signUp ?? signUpVariable(), firstInvitationHash: config.firstInvitationHash },
+      machine: this.machine,
+      operate: (operator, command, done) => this.#service.nodeCommands.operate(operator, command, done),
+      isLeader: () => this.node.core?.role === 'leader' && !parts.halt.halted,
+      isBeingCreated: () => this.#initialUpgrade.isUnfinished,
+      catchUp: () => this.isCurrentWithin(config.timings.commandTimeoutMs),
     });
     this.membershipMonitor = new MembershipMonitor({
       config,
@@ -306,6 +318,7 @@ export class Replication {
       sso: this.ssoAndMail.logins,
       accountMail: this.ssoAndMail.accountMail,
       mayPushTo,
+      isSignUpPending: () => this.isSignUpPending,
       report: reportTo(logger),
       exceptions: new RequestExceptions({
         log: (message, stack) => logger.error({ stack }, message),
@@ -372,6 +385,11 @@ export class Replication {
 
     const hasOlderRules = this.machine.rulesVersion < this.#parts.release.rules.length;
     return hasOlderRules && this.node.status().incarnation === null;
+  }
+
+  /** Whether sign-up needs an invitation, although this node's state does not say so yet. */
+  get isSignUpPending(): boolean {
+    return this.#initialSignUp.isPending;
   }
 
   /** Starts the ticks. */
@@ -466,6 +484,7 @@ export class Replication {
     const nowMs = performance.now();
     this.#parts.watch.measure();
     this.#initialUpgrade.poll(nowMs);
+    this.#initialSignUp.poll(nowMs);
 
     // At most ten times a second.
     if (nowMs - this.#fastPollAtMs < FAST_POLL_MS) return;

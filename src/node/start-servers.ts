@@ -13,6 +13,7 @@ import { Certificate } from '../secrets/certificate.ts';
 import type { StatusSource } from '../status/node-status.ts';
 import type { UploadSource } from '../transport/http/file-routes.ts';
 import { isStartedByUp } from '../config/started-by-up.ts';
+import { siteNodes } from '../transport/http/http-gate.ts';
 import { startHttpServer, type HttpServer } from '../transport/http/http-server.ts';
 import { CATCH_UP_TIMEOUT_MS } from '../transport/http/timeouts.ts';
 import { GuestList } from '../transport/irc/guest-list.ts';
@@ -266,7 +267,10 @@ async function openHttpServer(
     operatorKeySource: keys === null ? 'folder' : 'secret',
     maxConnections: connectionLimits().http,
     openAccounts: () => config.openAccounts,
+    isSignUpPending: () => replication.isSignUpPending,
+    hidesCluster: () => config.hideCluster === true,
     nodes: nodesOfSite,
+    directNodes: () => siteNodes(knownMembers(node.status().members, config), new Map()),
     isStartedByUp: isStartedByUp(),
     origins: () => [
       ...knownMembers(node.status().members, config).map(({ http }) => `http://${http}`),

@@ -25,12 +25,14 @@ const KEYS_OF_0_3_0 = JSON.parse(
   readFileSync(fromRoot('test/config/keys-of-0.3.0.json'), 'utf8'),
 ) as Readonly<Record<string, readonly string[]>>;
 
+const WITHOUT_DEFAULT = ['$schema', 'nodes', 'signUp', 'firstInvitationHash', 'hideCluster'];
+
 describe('cluster.schema.json', () => {
   it('describes every key, has no defaults for keys newer than 0.3.0, and rejects unknown keys', () => {
     const root = clusterJsonSchema() as JsonSchema;
     for (const [key, schema] of Object.entries(root.properties ?? {})) {
       expect(schema.description, key).toBeTruthy();
-      if (key !== 'nodes' && key !== '$schema') expect(schema.default, key).toBeDefined();
+      expect(schema.default === undefined, key).toBe(WITHOUT_DEFAULT.includes(key));
       for (const [fieldKey, field] of Object.entries(schema.properties ?? {})) {
         expect(field.description, `${key}.${fieldKey}`).toBeTruthy();
         const wasKnown = KEYS_OF_0_3_0[key]?.includes(fieldKey) === true;

@@ -137,7 +137,15 @@ describe('documented proxy configurations', () => {
       });
 
       // The proxy hides the operator's routes. `%73` is an encoded "s".
-      for (const path of ['/status', '/%73tatus?a', '/metrics/targets', '/settings', '/limits'])
+      for (const path of [
+        '/status',
+        '/%73tatus?a',
+        '/metrics/targets',
+        '/settings',
+        '/limits',
+        '/cluster',
+        '/events',
+      ])
         expect((await fetch(site + path)).status, path).toBe(403);
 
       const uploadTicket = signUploadTicket('a key', {

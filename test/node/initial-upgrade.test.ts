@@ -46,7 +46,15 @@ function newCluster() {
       limitConversations: (limits: object, done: () => void) => commit({ limits }, done),
     };
 
-    const parts = { node, machine, commands, folderPath, limits: IN_FILE, whenFull: 'refuse' };
+    const parts = {
+      node,
+      machine,
+      commands,
+      folderPath,
+      limits: IN_FILE,
+      whenFull: 'refuse',
+      isSignUpSet: () => true,
+    };
     const upgrade = new InitialUpgrade(parts as unknown as InitialUpgradeParts);
     if (isFirstStart) upgrade.onBootstrap(clusterId);
     for (const nowMs of [0, 1_000, 2_000]) upgrade.poll(nowMs);

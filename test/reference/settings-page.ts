@@ -30,7 +30,7 @@ function typeText({ type, minimum = 0, maximum = 0, enum: words, anyOf, items }:
   if (anyOf !== undefined) return anyOf.map(typeText).join(' or ');
   if (type === 'integer') return `whole number from ${count(minimum)} to ${count(maximum)}`;
   if (type === 'array') return `list of ${items?.type}s`;
-  if (type === 'string' || type === 'null') return type;
+  if (type === 'string' || type === 'boolean' || type === 'null') return type;
   throw new Error(`settings-page.ts cannot describe the type ${type}. Add it to typeText.`);
 }
 

@@ -109,7 +109,7 @@ export const redundantSettings = (reports: readonly SettingsReport[]): readonly 
   ),
 ];
 
-const sharedSettings = ({ settings }: SettingsReport): SharedValues | undefined =>
+export const sharedSettings = ({ settings }: SettingsReport): SharedValues | undefined =>
   (settings as { readonly shared?: SharedValues }).shared;
 
 /** Lists the settings that an upgrade has moved from the files into the cluster. Pure. */

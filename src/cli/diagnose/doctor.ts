@@ -15,6 +15,7 @@ import { EXIT, coloursFor, commandToStart, printLines, formatSize, type Colours 
 import { queryCluster, type ClusterAnswers, type ClusterOptions } from '../api/query-cluster.ts';
 import { MAX_BACKUP_AGE_MS, isInFuture } from '../../status/nightly-backup.ts';
 import { mountPointAdvice } from '../node/folder-draft.ts';
+import { checkExposure, fetchRegistration } from './exposure.ts';
 import { checkNightlyBackups } from './nightly-backups.ts';
 import { nodeJsAdvice } from './node-js-support.ts';
 import {
@@ -93,6 +94,7 @@ export async function diagnose(options: DoctorOptions, scope: 'all' | 'nodes-onl
     ...cluster,
     config: validConfig,
     settings,
+    registration: scope === 'all' ? await fetchRegistration(quietOptions) : undefined,
     webhooks,
     externalProblems,
     senders,
@@ -212,6 +214,8 @@ export interface Examination {
   readonly settings: readonly SettingsReport[];
   /** All webhooks; missing if the command is not allowed to list them. */
   readonly webhooks?: readonly WebhookSummary[];
+  /** Who may sign up; missing if that is unknown. */
+  readonly registration?: string | undefined;
   /** Problems with the external services that nodes call, one sentence each. */
   readonly externalProblems?: readonly string[];
   /** The senders whose files are nearest to their limit. */
@@ -261,6 +265,7 @@ export function examine(examination: Examination): Findings {
     checkNightlyBackups(up, examination.nowMs),
   ];
   const information = [
+    ...checkExposure(examination),
     ...sections.flatMap((section) => section.known ?? []),
     ...redundantSettings(settings),
     ...historySize(up),

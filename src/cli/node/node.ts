@@ -16,6 +16,7 @@ import { ConfigError, missingNodeError } from '../../config/config-error.ts';
 import { abandonedFolder, lastValidConfig, savedConfig } from '../../config/last-valid.ts';
 import { movedKeyFileError } from '../../node/settings/start-check.ts';
 import { loadJoined } from '../../config/load-config.ts';
+import { signUpVariableFault } from '../../config/sign-up-variable.ts';
 import { nodeId, type NodeId } from '../../base/ordered-log.ts';
 import { CliError, EXIT, NotYetError, printError, explainError, locationArguments } from '../output.ts';
 import { STOP_TIMEOUT_MS, onStopSignals, stopInTime, makeTerminalNonBlocking } from '../process-end.ts';
@@ -60,6 +61,9 @@ export async function nodeCommand(
   const parent = openParentChannel();
   makeTerminalNonBlocking();
   try {
+    const variableFault = signUpVariableFault();
+    if (variableFault !== null) throw new CliError(variableFault);
+
     const { config, node, sentences: startupMessages } = await configFor(id, options, release);
     if (options.join === undefined) refuseMisspelledDataDir(config, node.id);
     const secretMessage = options.createSecret === true ? createSecretIfMissing(config) : null;

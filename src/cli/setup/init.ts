@@ -5,6 +5,7 @@
  */
 
 import { spawnSync } from 'node:child_process';
+import { randomBytes } from 'node:crypto';
 import { existsSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { createInterface } from 'node:readline/promises';
@@ -19,6 +20,9 @@ import { adoptPath, makeFolder } from '../../disk/durable-files.ts';
 import { SECRET_FILE_NAME, writeSecretFile } from '../../secrets/secret-file.ts';
 import { newSecret } from '../../secrets/cluster-keys.ts';
 import { queryCluster } from '../api/query-cluster.ts';
+import { invitationKeyOf } from '../../transport/pipe/secret-hashes.ts';
+import { fetchRegistration } from '../diagnose/exposure.ts';
+import { firstSite, loopbackAdvice, signUpStep } from './first-visit.ts';
 import { NIGHTLY_COMMANDS, NIGHTLY_NOTE, startNightlyBackupsOn } from './nightly-timer.ts';
 import { requireUnit, ssh } from './system.ts';
 import { judgeCluster } from '../diagnose/cluster-health.ts';
@@ -40,9 +44,12 @@ export interface InitOptions {
   readonly key?: string;
   /** Runs the commands instead of printing them. */
   readonly start?: boolean;
+  /** Requires an invitation to sign up, and prints the first one. */
+  readonly inviteOnly?: boolean;
 }
 
 const CONFIG_FILE = 'cluster.config.json';
+const INVITE_ONLY = '--invite-only';
 const SUBFOLDER = 'cluster';
 const NIGHTLY_STEP = 'Turn on nightly backups on each machine:';
 
@@ -72,10 +79,12 @@ export async function initCommand(hosts: readonly string[], options: InitOptions
         `${file} already exists. For a new cluster, move it away or run init in another folder.`,
       );
 
-  const config = configFor(
-    hosts.length > 0 ? hosts : await askForHosts(),
-    isCurrentFolder ? options : withFullPaths(options),
-  );
+  const answer = hosts.length > 0 ? { hosts, inviteOnly: false } : await askForHosts(options);
+  // Other users of the machine can read the code's hash, so the code is too long to be guessed from it.
+  const invitationCode =
+    options.inviteOnly === true || answer.inviteOnly ? randomBytes(16).toString('hex') : null;
+
+  const config = configFor(answer.hosts, isCurrentFolder ? options : withFullPaths(options), invitationCode);
   const text = `${JSON.stringify(config, null, 2)}\n`;
   // Validate before anything is written.
   const { nodes } = resolveConfig(text, configFile);
@@ -86,9 +95,11 @@ export async function initCommand(hosts: readonly string[], options: InitOptions
   writeFileSync(configFile, text, { flag: 'wx' });
   adoptPath(configFile);
 
-  if (options.start === true) return startAll(nodes, [configFile, secretFile]);
+  const advice = [...nodeCountAdvice(nodes.length), ...(await loopbackAdvice(nodes, configFile))];
+  const created = { nodes, folder, configFile, secretFile, invitationCode, advice };
+  if (options.start === true) return startAll(created);
 
-  printNextSteps({ nodes, folder, configFile, secretFile }, options);
+  printNextSteps(created, options);
   return EXIT.ok;
 }
 
@@ -98,11 +109,15 @@ interface CreatedFiles {
   readonly folder: string;
   readonly configFile: string;
   readonly secretFile: string;
+  /** The code of the first invitation; null if sign-up is open. */
+  readonly invitationCode: string | null;
+  /** Warnings about the chosen machines, as lines. */
+  readonly advice: readonly string[];
 }
 
 /** Prints the commands with which the operator copies the files and starts the nodes. */
 function printNextSteps(
-  { nodes, folder, configFile, secretFile }: CreatedFiles,
+  { nodes, folder, configFile, secretFile, invitationCode, advice }: CreatedFiles,
   { cert, key }: InitOptions,
 ): void {
   // Null unless Conclave was installed with a systemd unit, such as `conclave@`.
@@ -114,12 +129,14 @@ function printNextSteps(
 
   const installStep = `Install Conclave on the other machines as it is here${unit === null ? `, in ${process.cwd()}` : ''}.`;
   const toCopy = folder === process.cwd() ? [configFile, secretFile] : [folder];
+  const [signUpText, signUpLine] = signUpStep(nodes, invitationCode);
   const steps = formatSteps([
     [`${installStep} Then copy both files to them:`, copyCommands(nodes, toCopy)],
     ...(cert === undefined || key === undefined ? [] : [certificateStep(cert, key)]),
     ['Start the node on each machine:', nodes.map(({ id, peer }) => `${start(id)}   # on ${peer.host}`)],
     ['Check the cluster from any of the machines:', [inClusterFolder('npx --no conclave status')]],
     ...(unit === null ? [] : [[NIGHTLY_STEP, NIGHTLY_COMMANDS] as const]),
+    [signUpText, [invitationCode === null ? inClusterFolder(signUpLine) : signUpLine]],
     ...LATER_STEPS.map(([text, command]) => [text, [inClusterFolder(command)]] as const),
   ]);
 
@@ -133,13 +150,10 @@ function printNextSteps(
     ...steps,
     '',
     ...(unit === null ? [] : [...NIGHTLY_NOTE, '']),
-    ...nodeCountAdvice(nodes.length),
-    `To chat, open ${nodes.slice(0, 1).map(chatPageUrl).join('')}, or run: npx --no conclave chat --nodes ${clients.join(' ')}`,
+    ...advice,
+    `To chat, open ${firstSite(nodes)}/, or run: npx --no conclave chat --nodes ${clients.join(' ')}`,
   );
 }
-
-const chatPageUrl = ({ http, https }: NodeConfig): string =>
-  https === undefined ? `http://${formatAddress(http)}/` : `https://${formatAddress(https)}/`;
 
 /**
  * Returns the current folder, or a subfolder if it holds the trial cluster of `npm start` (a clone's
@@ -187,37 +201,48 @@ const STARTUP_TIMEOUT_MS = 60_000;
 const POLL_EVERY_MS = 200;
 
 /** Runs the commands that `init` would print, and waits until all nodes follow a leader. */
-async function startAll(nodes: readonly NodeConfig[], files: readonly [string, string]): Promise<number> {
+async function startAll({
+  nodes,
+  configFile,
+  secretFile,
+  invitationCode,
+  advice,
+}: CreatedFiles): Promise<number> {
   const starts = nodes.map(
     ({ id, peer: { host } }) =>
       `${isThisMachine(host) ? '' : `ssh ${host} `}systemctl enable --now ${systemdTemplate()}${id}`,
   );
 
-  const nightlyAdvice = `${NIGHTLY_STEP} ${NIGHTLY_COMMANDS.join(' && ')}`;
+  // The steps are also printed after a failure, because the invitation's code would be lost otherwise.
+  const laterSteps = [signUpStep(nodes, invitationCode), ...LATER_STEPS].map((step) => step.join(' '));
+  const stepsAfterFailure = [`${NIGHTLY_STEP} ${NIGHTLY_COMMANDS.join(' && ')}`, ...laterSteps];
 
-  const commands = [...copyCommands(nodes, files), ...starts];
+  const commands = [...copyCommands(nodes, [configFile, secretFile]), ...starts];
   for (const [index, command] of commands.entries()) {
     printLines(command);
     if (spawnSync('sh', ['-c', command], { stdio: 'inherit' }).status !== 0)
       throw new CliError(
-        `that command failed. Both files were created. Fix the cause, then run:\n${commands.slice(index).join('\n')}\n${nightlyAdvice}`,
+        `that command failed. Both files were created. Fix the cause, then run:\n${commands.slice(index).join('\n')}\n${stepsAfterFailure.join('\n')}`,
       );
   }
 
   const deadlineMs = performance.now() + STARTUP_TIMEOUT_MS;
   for (;;) {
-    const { healthy, followers, line } = judgeCluster((await queryCluster({ config: files[0] })).answers);
+    const { healthy, followers, line } = judgeCluster((await queryCluster({ config: configFile })).answers);
     // `followers` counts the leader too.
-    if (healthy && followers === nodes.length) {
+    const isComplete = healthy && followers === nodes.length;
+    if (
+      isComplete &&
+      (invitationCode === null || (await fetchRegistration({ config: configFile })) === 'invited')
+    ) {
       startNightlyBackupsOn(nodes.map(({ peer }) => peer.host));
-      const page = nodes.slice(0, 1).map(chatPageUrl).join('');
       printLines(
         '',
         `The cluster is running: ${line}`,
-        ...nodeCountAdvice(nodes.length),
+        ...advice,
         ...NIGHTLY_NOTE,
-        ...LATER_STEPS.map((step) => step.join(' ')),
-        `To chat, open ${page}`,
+        ...laterSteps,
+        `To chat, open ${firstSite(nodes)}/`,
       );
       return EXIT.ok;
     }
@@ -225,7 +250,7 @@ async function startAll(nodes: readonly NodeConfig[], files: readonly [string, s
       printError(
         `conclave: the nodes have started, but the cluster is incomplete (${line}).`,
         `Check that ports ${PORTS.peer} and ${PORTS.http} are open between the machines, then run: npx --no conclave status`,
-        nightlyAdvice,
+        ...stepsAfterFailure,
       );
       return EXIT.failed;
     }
@@ -258,18 +283,35 @@ const certificateStep = (cert: string, key: string): readonly [string, readonly 
   [`ls -l ${shellQuote(resolve(cert))} ${shellQuote(resolve(key))}`],
 ];
 
-async function askForHosts(): Promise<readonly string[]> {
+/** Asks one question. Scripts answer it too, so invitations are proposed without a second one. */
+async function askForHosts({
+  inviteOnly = false,
+}: InitOptions): Promise<{ readonly hosts: readonly string[]; readonly inviteOnly: boolean }> {
   const { stdin, stdout } = process;
   if (!stdin.isTTY || !stdout.isTTY)
     throw new CliError(
-      'init needs the addresses of the machines, for example: npx --no conclave init 192.0.2.11 192.0.2.12 192.0.2.13',
+      'init needs the addresses of the machines, for example: npx --no conclave init --invite-only 192.0.2.11 192.0.2.12 192.0.2.13',
     );
+
+  if (!inviteOnly)
+    printLines(
+      'Anybody who reaches the chat will be able to create an account.',
+      `To require an invitation, as most teams should, add ${INVITE_ONLY} to your answer.`,
+      '',
+    );
+
   const terminal = createInterface({ input: stdin, output: stdout });
   try {
     const answer = await terminal.question(
       'Addresses or host names by which the machines reach each other (three are recommended):\n> ',
     );
-    return answer.split(/[\s,]+/).filter((host) => host !== '');
+    const words = answer.split(/[\s,]+/).filter((word) => word !== '');
+    // A misspelled option must not become a machine.
+    const unknown = words.find((word) => /^(-|invite-only$)/.test(word) && word !== INVITE_ONLY);
+    if (unknown !== undefined)
+      throw new CliError(`${unknown}: expected an address, a host name, or ${INVITE_ONLY}.`);
+
+    return { hosts: words.filter((word) => word !== INVITE_ONLY), inviteOnly: words.includes(INVITE_ONLY) };
   } finally {
     terminal.close();
   }
@@ -283,11 +325,13 @@ const LOOPBACK_HOST = /^127(\.\d+){3}$|^\[::1\]$/;
 
 /**
  * Returns the configuration of a new cluster with one node on each of these machines.
+ * @param invitationCode the code of the first invitation; null for open sign-up.
  * @throws {CliError} if a host is invalid or listed twice.
  */
 export function configFor(
   hosts: readonly string[],
   { cert, key, data = './data' }: InitOptions,
+  invitationCode: string | null = null,
 ): Readonly<Record<string, unknown>> {
   if (hosts.length === 0 || hosts.length > MAX_NODES)
     throw new CliError(
@@ -316,6 +360,11 @@ export function configFor(
       // each keeps its own address.
       irc: LOOPBACK_HOST.test(host) ? `${host}:${IRC_PORT}` : `127.0.0.1:${IRC_PORT}`,
     })),
+    ...(invitationCode !== null && {
+      signUp: 'invited',
+      firstInvitationHash: invitationKeyOf(invitationCode),
+    }),
+    hideCluster: true,
     limits: { whenFull: 'refuse' },
     secretFile: './cluster.secret.json',
     ...(cert === undefined ? {} : { tls: { certFile: cert, keyFile: key } }),

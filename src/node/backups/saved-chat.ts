@@ -141,7 +141,8 @@ export async function readBackup(file: string): Promise<SavedChat> {
  * Bootstraps a cluster of the configured nodes from a saved chat. It writes the data folder of
  * `bootstrapNode` to `path`, which must be empty.
  *
- * The old cluster may have kept running after the chat was saved, so two precautions are taken:
+ * The old cluster may have kept running after the chat was saved, so three precautions are taken:
+ * - The invitation from `conclave init` is revoked. Otherwise it could be used a second time.
  * - The sessions of clients are expired. Otherwise a client could resend a command that had already run
  *   there.
  * - Message numbers jump beyond any that the old cluster can have assigned. Otherwise a device that has seen
@@ -153,6 +154,7 @@ export async function createClusterFrom(
   bootstrapNode: NodeId,
   path: string = nodeDataDir(config, bootstrapNode),
 ): Promise<void> {
+  machine.revokeFirstInvitation();
   machine.expireClients();
   const savedId = machine.nextMessageId;
   machine.skipMessageNumbers(firstMessageId(savedId, atMs, Date.now()) - savedId);

@@ -444,7 +444,7 @@ const isOtherNodesKey = (key: string, { nodes }: ClusterConfig, self: NodeId): b
  */
 function flattenSettings(config: ClusterConfig, self: NodeId): ReadonlyMap<string, string> {
   const { dataDir, secretFile, tls, nodes } = config;
-  const { openAccounts, ...groups } = settingsOf(config);
+  const { openAccounts, signUp, hideCluster, ...groups } = settingsOf(config);
 
   // Of the other nodes, only the addresses that the log does not store matter here.
   const nodeSettings = nodes.flatMap((node) => [
@@ -460,6 +460,8 @@ function flattenSettings(config: ClusterConfig, self: NodeId): ReadonlyMap<strin
     ['tls.certFile', tls?.certFile],
     ['tls.keyFile', tls?.keyFile],
     ['openAccounts', openAccounts],
+    ['signUp', signUp],
+    ['hideCluster', hideCluster],
     ...Object.entries(groups).flatMap(([group, settings]) =>
       Object.entries(settings).map(([key, value]) => [`${group}.${key}`, value] as const),
     ),

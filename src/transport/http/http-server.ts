@@ -50,6 +50,7 @@ import {
   type WebSocketQueues,
 } from './web-sockets.ts';
 import { addWebRoutes, createSiteLoader } from './web-routes.ts';
+import { HIDDEN_REFUSAL, isFromOutside, isHidden } from './hidden-routes.ts';
 import { handleExceptions } from './route-exceptions.ts';
 import { RequestExceptions } from '../request-exceptions.ts';
 
@@ -70,6 +71,12 @@ export interface HttpServerOptions {
   readonly events?: EventStream;
   /** Where browsers reach the nodes, this one included. */
   readonly nodes?: () => readonly SiteNode[];
+  /** The nodes at their `http` addresses, even if they have public URLs. */
+  readonly directNodes?: () => readonly SiteNode[];
+  /** The setting `hideCluster`. */
+  readonly hidesCluster?: () => boolean;
+  /** Whether a new cluster requires invitations, although this node's state does not say so yet. */
+  readonly isSignUpPending?: () => boolean;
   /** Whether `conclave up` started this node. */
   readonly isStartedByUp?: boolean;
   /**
@@ -219,7 +226,10 @@ function addWebSockets(
   const gate = createGate(options);
   const queues = openWebSockets(
     server,
-    (request) => gate.webSocketRefusal(request),
+    (request) =>
+      options.hidesCluster?.() === true && isHidden(request)
+        ? [403, HIDDEN_REFUSAL]
+        : gate.webSocketRefusal(request),
     handlers,
     addresses,
     options.exceptions,
@@ -386,6 +396,9 @@ function addRequestChecks(
     if (!request.is404 && !guard.allows(request, reply, request.routeOptions.config.admits ?? 'operators'))
       return reply;
 
+    if (options.hidesCluster?.() === true && isHidden(request.raw, request.routeOptions.url))
+      return reply.code(403).send({ code: 'not-allowed', message: HIDDEN_REFUSAL });
+
     request.operator = guard.operatorName(request);
     return undefined;
   });
@@ -448,15 +461,21 @@ function addServiceRoutes(
 
 /** Adds the web pages. What a page is told about the cluster is read anew for each request. */
 function addPageRoutes(app: FastifyInstance, options: HttpAppOptions): void {
-  const { admin, nodes = () => [], isStartedByUp = false } = options;
+  const { admin, nodes = () => [], directNodes = nodes, isStartedByUp = false } = options;
   addWebRoutes(app, createSiteLoader(), (request) => {
     const people = admin.people?.views();
     const openAccounts = options.openAccounts?.();
     const isLocal = options.reach?.() === 'loopback' && !senderOf(request.raw).isThroughProxy;
+
+    // The cluster page reads each node's events, which a hidden cluster refuses at its public URLs.
+    const hidesCluster = options.hidesCluster?.() === true;
+    const needsDirectNodes = hidesCluster && request.url.split('?')[0] === '/cluster';
+
     return {
-      nodes: nodes(),
+      nodes: needsDirectNodes ? directNodes() : nodes(),
+      isClusterHidden: hidesCluster && isFromOutside(request.raw),
       isStartedByUp,
-      registration: people?.registration ?? 'open',
+      registration: options.isSignUpPending?.() === true ? 'invited' : (people?.registration ?? 'open'),
       mayUsersInvite: people?.mayUsersInvite === true,
       providerName: people?.provider?.name ?? null,
       mail: (people?.mailServer ?? null) === null ? 'none' : 'sent',

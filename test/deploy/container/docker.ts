@@ -18,6 +18,7 @@ const WITH_VALUE = [
   '--restart',
   '--publish',
   '--volume',
+  '--env',
   '--entrypoint',
   '--log-driver',
   '--log-opt',
@@ -63,12 +64,17 @@ export class Docker {
   readonly #services: Readonly<Record<string, Service>>;
   readonly #containers = new Map<string, Container>();
 
-  /** @param folder the folder with compose.yaml, in which the commands are typed. */
-  constructor(engine: Engine, folder: string) {
+  /**
+   * @param folder the folder with compose.yaml, in which the commands are typed.
+   * @param variables what its `.env` would set.
+   */
+  constructor(engine: Engine, folder: string, variables: Readonly<Record<string, string>>) {
     this.#engine = engine;
     this.#folder = folder;
-    // Every `${VARIABLE:-DEFAULT}` gets its default.
-    const compose = readFileSync(join(folder, 'compose.yaml'), 'utf8').replaceAll(/\$\{\w+:-(.*?)\}/g, '$1');
+    const compose = readFileSync(join(folder, 'compose.yaml'), 'utf8').replaceAll(
+      /\$\{(\w+):-(.*?)\}/g,
+      (_, name: string, byDefault: string) => variables[name] ?? byDefault,
+    );
     this.#services = (parse(compose, { merge: true }) as { services: Record<string, Service> }).services;
   }
 
@@ -138,7 +144,11 @@ export class Docker {
 
   async #run(args: Arguments, redirection: Redirection): Promise<string> {
     if (args.words[0] !== 'conclave') throw new Error(`no image ${args.words[0]}`);
-    const options = { volumes: args.options.get('--volume') ?? [], ...overridesOf(args) };
+    const options = {
+      volumes: args.options.get('--volume') ?? [],
+      environment: args.options.get('--env') ?? [],
+      ...overridesOf(args),
+    };
     if (!args.options.has('--detach')) return this.#runOnce(options, redirection);
 
     const [name = ''] = args.options.get('--name') ?? [];

@@ -44,6 +44,8 @@ export interface ContainerOptions {
   readonly hostname?: string;
   readonly entrypoint?: readonly string[];
   readonly command?: readonly string[];
+  /** Each is `NAME=VALUE`. */
+  readonly environment?: readonly string[];
   /** Each is `SOURCE:TARGET` or `SOURCE:TARGET:ro`. The source is an absolute path, or a volume's name. */
   readonly volumes?: readonly string[];
 }
@@ -197,7 +199,7 @@ export class Engine {
       address,
       ...mounts,
     ];
-    const enterImage = this.#enterImage(join(folder, 'root'));
+    const enterImage = [...this.#enterImage(join(folder, 'root')), ...(options.environment ?? [])];
     const main = startRedirected(
       [...unshare, ...setUp, '--', ...enterImage, ...entrypoint, ...command],
       redirection,

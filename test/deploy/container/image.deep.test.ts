@@ -92,6 +92,22 @@ const withClient = (container: string, statements: string): Promise<string> =>
 const createAccount = (container: string, name: string): Promise<string> =>
   withClient(container, `await client.createAccount('${name}', 'a long password')`);
 
+/** Checks that strangers are refused, and makes ann an administrator with the guide's two commands. */
+async function createFirstAccount(
+  container: string,
+  [invite = '', grant = '']: readonly string[],
+): Promise<void> {
+  await expect(createAccount(container, 'eve')).rejects.toThrow('invitation');
+
+  const code = /#invitation=(\S+)/.exec(await docker.type(invite))?.[1];
+  const signUp = `echo 'register|${code}|ann|a long password' | conclave chat`;
+  await docker.container(container).exec(['sh', '-c', signUp]).succeed();
+  await docker.type(grant);
+
+  // The clients of later tests sign up without an invitation.
+  await docker.type(`docker exec ${container} conclave users registration open`);
+}
+
 /** Lists all accounts. It logs in as ann, whom an earlier step must have created. */
 async function accountsOn(container: string): Promise<readonly string[]> {
   const list = `await client.login('ann', 'a long password');
@@ -165,7 +181,7 @@ describe.runIf(skipReason === null)(
       folder = mkdtempSync(join(tmpdir(), 'conclave-image-'));
       await build(join(folder, 'clone'), join(folder, 'built'));
       engine = new Engine(join(folder, 'built'), join(folder, 'engine'));
-      docker = new Docker(engine, join(folder, 'clone/deploy'));
+      docker = new Docker(engine, join(folder, 'clone/deploy'), { CONCLAVE_SIGN_UP: 'invited' });
     });
 
     skipRestAfterFailure(() => process.stderr.write(`${engine.logs()}\n`));
@@ -197,9 +213,9 @@ describe.runIf(skipReason === null)(
     });
 
     it('requires a password, and accepts another host name only once it is the public URL', async () => {
+      await createFirstAccount('conclave', commandsOf('Creating the first account'));
       const withoutPassword = `await client.createAccount('eve').catch((error) => console.log(error.message))`;
       expect(await withClient('conclave', withoutPassword)).toContain('password');
-      await createAccount('conclave', 'ann');
       expect(await httpStatus('conclave', '/', 'localhost:9000')).toBe(200);
       expect(await httpStatus('conclave', '/', 'chat.example.com')).toBe(421);
 
@@ -253,15 +269,16 @@ describe.runIf(skipReason === null)(
     });
 
     it('starts three nodes from compose.yaml, and loses no message when the leader is killed', async () => {
-      const [up = '', status = ''] = commandsOf('Three containers with Compose');
+      const [up = '', status = '', ...firstAccount] = commandsOf('Three containers with Compose');
       await docker.type(up);
       await untilFaultTolerant();
       expect(await docker.type(status)).toMatch(/^ok: /);
+      await createFirstAccount('n1', firstAccount);
 
       const { leader } = await statusOf('n1');
       await whileChatting('kill', async () => {
         await docker.container(String(leader)).stop('SIGKILL');
-        await createAccount(leader === 'n1' ? 'n2' : 'n1', 'ann');
+        await createAccount(leader === 'n1' ? 'n2' : 'n1', 'bob');
       });
 
       await docker.type(`docker compose up --detach ${leader}`);

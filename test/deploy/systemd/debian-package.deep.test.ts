@@ -143,7 +143,7 @@ describe.runIf(skipReason === null)(
     });
 
     const init = (): string =>
-      `conclave init --start --cert ${TLS}/cert.pem --key ${TLS}/key.pem ${m1.address} ${m2.address} ${m3.address}`;
+      `conclave init --start --invite-only --cert ${TLS}/cert.pem --key ${TLS}/key.pem ${m1.address} ${m2.address} ${m3.address}`;
     const install = (machine: Machine): Promise<string> =>
       machine.run(`${INSTALL}/current.deb${certificateFor(machine.address)}`);
 
@@ -163,7 +163,11 @@ describe.runIf(skipReason === null)(
     });
 
     it("init --start starts three nodes that run as their own user, with the package's Node.js", async () => {
-      expect(await m1.run(init())).toContain('can lose 1 more');
+      expect(await m1.run(init())).toMatch(/can lose 1 more.*https:\S+#invitation=/s);
+      expect(await m2.run('conclave users registration')).toBe('registration=invited');
+      // The clients of later tests sign up without an invitation.
+      await m1.run('conclave users registration open');
+
       for (const [machine, node] of nodeMachines()) {
         const process = `/proc/${await unitProperty(machine, node, 'MainPID')}`;
         expect(await machine.run(`stat -c %U ${process}; readlink ${process}/exe`)).toBe(

@@ -73,18 +73,20 @@ let [m1, m2, m3, outside] = [] as unknown as [Machine, Machine, Machine, Machine
 /** A busy machine can cause elections at any time. */
 const withoutLeader = (text: string): string => text.replaceAll(/leader n\d, term \d+/g, 'leader');
 
-/** Runs commands that must succeed, and print what the guide shows. */
-async function type(commands: readonly Command[]): Promise<void> {
+/** Runs commands that must succeed, and print what the guide shows. Resolves with the last output. */
+async function type(commands: readonly Command[]): Promise<string> {
+  let printed = '';
   for (const { line, address, output } of commands) {
     const machine = lab.machines.find((it) => it.address === address);
     if (machine === undefined) throw new Error(`no test machine has the address in: ${line}`);
 
     // The guide's package is for amd64, but the test builds one for its own architecture.
     const typed = line.replace('_amd64.deb', packageName.slice(packageName.lastIndexOf('_')));
-    const printed = await machine.run(`cd /srv/shared\n${typed}`);
+    printed = await machine.run(`cd /srv/shared\n${typed}`);
     const lines = withoutLeader(printed).split('\n');
     for (const shown of output) expect(lines, printed).toContain(withoutLeader(shown));
   }
+  return printed;
 }
 
 /** A command that runs one of this folder's clients with the package's own Node.js and library. */
@@ -128,7 +130,8 @@ describe.runIf(skipReason === null)(`the guide for one machine${skipNote}`, () =
     let files: string;
 
     it('installs a node that requires invitations, and has an administrator', async () => {
-      await type(commandsOf(SECTIONS.install));
+      const code = /#invitation=(\w+)/.exec(await type(commandsOf(SECTIONS.install)))?.[1];
+      await m1.run(`echo 'register|${code}|ann|a long password' | conclave chat`);
       await type(commandsOf(SECTIONS.accounts));
 
       const signUp = await m1.attempt(`echo '1|eve|a long password' | conclave chat`);

@@ -105,7 +105,10 @@ export class PasswordRequests {
    * to the cluster.
    */
   #registrationRefusal(code: string | null): Refusal | null {
-    const people = this.#service.context.views.people();
+    const { views, isSignUpPending } = this.#service.context;
+    if (code === null && isSignUpPending?.() === true) return 'invitation-needed';
+
+    const people = views.people();
     if (people === null) return null;
     if (people.registration === 'closed') return 'registration-closed';
     if (code === null) return people.registration === 'open' ? null : 'invitation-needed';

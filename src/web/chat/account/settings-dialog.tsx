@@ -16,6 +16,7 @@ import { markAllRead } from '../navigation/read-keys.ts';
 import type { ChatSession, ChatProps } from '../session/chat-session.ts';
 import type { Drafts } from '../session/drafts.ts';
 import type { Notifier, PushNotifications, PushState } from '../session/notifications.ts';
+import { pageSetting } from '../session/page-parameters.ts';
 import { chooseTheme, chosenTheme, type Theme } from '../session/theme.ts';
 import { ConfirmButton, Sections, type Section } from '../ui/dialog-parts.tsx';
 import { Avatar, Dialog, Problem, InputField } from '../ui/elements.tsx';
@@ -160,7 +161,7 @@ function AccountSettings({ state, session, drafts, onSignOut }: AccountSettingsP
         {connection.kind === 'connected'
           ? say('connectedTo', { node: connection.node })
           : say('notConnected')}{' '}
-        <a href="/cluster">{say('seeCluster')}</a>
+        {pageSetting('cluster') !== 'hidden' && <a href="/cluster">{say('seeCluster')}</a>}
       </p>
       <h3>{say('signOut')}</h3>
       <p class="soft">

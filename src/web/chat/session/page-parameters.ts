@@ -6,7 +6,15 @@
 import { Store } from './store.ts';
 
 type SettingName =
-  'registration' | 'invitations' | 'company' | 'mail' | 'started-by' | 'team' | 'password' | 'sso';
+  | 'registration'
+  | 'invitations'
+  | 'company'
+  | 'mail'
+  | 'started-by'
+  | 'team'
+  | 'password'
+  | 'sso'
+  | 'cluster';
 
 /**
  * Reads a setting that the server put into a `<meta>` element of the page, or null if it is absent. `company`

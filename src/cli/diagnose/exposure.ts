@@ -1,0 +1,90 @@
+/*
+ * The checks of `conclave doctor` for what the network can reach or read. Their findings are information, and
+ * leave the exit code alone, because an operator may have chosen this.
+ */
+
+import { joinWithAnd } from '../../base/join-with-and.ts';
+import { formatAddress } from '../../config/address.ts';
+import type { ClusterConfig } from '../../config/cluster-config.ts';
+import { isLoopbackHost } from '../../config/ip-address.ts';
+import { ADVERTISED } from '../../config/load-config.ts';
+import { publicUrlIn } from '../../config/shared-settings.ts';
+import type { MemberStatus } from '../../status/node-status.ts';
+import { readAsOperator } from '../admin/people.ts';
+import type { ClusterOptions } from '../api/query-cluster.ts';
+import { sharedSettings, type SettingsReport } from './compare-settings.ts';
+
+interface Exposure {
+  readonly members: readonly Pick<MemberStatus, 'id' | 'client' | 'http'>[];
+  readonly config: Pick<ClusterConfig, 'nodes'> | null;
+  readonly settings: readonly SettingsReport[];
+  /** Who may sign up; missing if that is unknown. */
+  readonly registration?: string | undefined;
+}
+
+type AdvertisedKey = (typeof ADVERTISED)[number];
+
+/** Asks the cluster who may sign up; undefined if it does not say. */
+export const fetchRegistration = (options: ClusterOptions): Promise<string | undefined> =>
+  readAsOperator<{ readonly registration: string }>(options, '/registration').then(
+    ({ registration }) => registration,
+    () => undefined,
+  );
+
+/** Returns one sentence for each finding. Pure. */
+export const checkExposure = (exposure: Exposure): readonly string[] => [
+  ...openSignUp(exposure),
+  ...unencryptedFiles(exposure),
+];
+
+/** Any address but loopback counts as public, because a router may forward to a private one. */
+function openSignUp({ members, config, settings, registration }: Exposure): readonly string[] {
+  if (registration !== 'open') return [];
+
+  const addresses = [
+    ...ADVERTISED.flatMap((key) => settings.flatMap((report) => ownAddress(report, key) ?? [])),
+    ...members.flatMap(({ http, client }) => [http, client]),
+    // Only the file shows IRC's port, and that a node listens on all addresses.
+    ...(config?.nodes ?? [])
+      .flatMap(({ http, client, ircTls = [] }) => [http, client, ircTls].flat())
+      .map(formatAddress),
+  ];
+  const address = addresses.find(isBeyondLoopback);
+  if (address === undefined) return [];
+
+  return [
+    `Sign-up is open, so anybody who reaches ${address} can create an account. To require an invitation: npx --no conclave users registration invited`,
+  ];
+}
+
+/** @param address a URL, or `host:port`. */
+function isBeyondLoopback(address: string): boolean {
+  const url = address.includes('://') ? address : `http://${address}`;
+  return URL.canParse(url) && !isLoopbackHost(new URL(url).hostname);
+}
+
+/** Files go to a node's `publicUrl`, or else to its `https` port, or else to its `http` port. */
+function unencryptedFiles({ config, settings }: Exposure): readonly string[] {
+  const affected = settings.filter((report) => {
+    const ircTls = config?.nodes.find(({ id }) => id === report.of)?.ircTls;
+    const hasTlsClients = ownAddress(report, 'clientTls') !== null || ircTls !== undefined;
+    const publicUrl = ownAddress(report, 'publicUrl');
+    const usesHttps = publicUrl === null ? ownAddress(report, 'https') !== null : /^https:/i.test(publicUrl);
+    return hasTlsClients && !usesHttps;
+  });
+  if (affected.length === 0) return [];
+
+  return [
+    `${joinWithAnd(affected.map((report) => report.of))}: clients connect with TLS, but their files travel unencrypted. ` +
+      'Give each node an https address and no publicUrl, or set an HTTPS URL: npx --no conclave settings publicUrl=https://HOST',
+  ];
+}
+
+/** The address that a node reports for itself. Null if it has none, and for the report of a file. */
+function ownAddress(report: SettingsReport, key: AdvertisedKey): string | null {
+  const shared = sharedSettings(report);
+  if (key === 'publicUrl' && shared !== undefined) return publicUrlIn(shared, report.of) ?? null;
+
+  const address: unknown = Object(report.settings)[key]?.[report.of];
+  return typeof address === 'string' ? address : null;
+}

@@ -1,0 +1,46 @@
+/* What `conclave init` says about reaching the new chat, and about signing up there. */
+
+import { formatAddress } from '../../config/address.ts';
+import type { NodeConfig } from '../../config/cluster-config.ts';
+import { isLoopback, isLoopbackHost } from '../../config/ip-address.ts';
+import { FIRST_INVITATION } from '../../chat/state/first-invitation.ts';
+import { invitationUrl } from '../../chat/text/invitation-link.ts';
+import { hostsToListenOn } from '../../node/listeners.ts';
+
+const siteOf = ({ http, https }: NodeConfig): string =>
+  https === undefined ? `http://${formatAddress(http)}` : `https://${formatAddress(https)}`;
+
+/** The URL of the first node's chat page, without a slash at its end. */
+export const firstSite = (nodes: readonly NodeConfig[]): string => nodes.slice(0, 1).map(siteOf).join('');
+
+/** A text with the first invitation's link or, without a code, with the command that ends open sign-up. */
+export function signUpStep(nodes: readonly NodeConfig[], code: string | null): readonly [string, string] {
+  if (code === null)
+    return [
+      'Anybody who reaches the chat can create an account. To require an invitation:',
+      'npx --no conclave users registration invited',
+    ];
+
+  return [
+    `Create your account with this invitation. It works once, within ${FIRST_INVITATION.days} days, and is not shown again:`,
+    invitationUrl(firstSite(nodes), { code, mail: '', by: '' }),
+  ];
+}
+
+/** Warns if a single node's host name resolves only to loopback. Debian maps a machine's own name so. */
+export async function loopbackAdvice(
+  [node, ...others]: readonly NodeConfig[],
+  configFile: string,
+): Promise<readonly string[]> {
+  if (node === undefined || others.length > 0 || isLoopbackHost(node.http.host)) return [];
+
+  const { host } = node.http;
+  const { hosts } = await hostsToListenOn(host, []);
+  if (!hosts.every(isLoopback)) return [];
+
+  return [
+    `${host} resolves only to loopback here (${hosts.join(' and ')}), so other machines cannot reach the chat.`,
+    `To change that, correct /etc/hosts, or replace the name with this machine's address in ${configFile}. Then restart the node if it is running.`,
+    '',
+  ];
+}

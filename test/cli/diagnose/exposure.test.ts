@@ -1,0 +1,43 @@
+import { describe, expect, it } from 'vitest';
+import { checkExposure } from '../../../src/cli/diagnose/exposure.ts';
+import { comparedSettings, resolveConfig } from '../../../src/config/load-config.ts';
+
+/** The findings for a single node on loopback, whose entry in the configuration has these changes. */
+function findings(changes: object, registration = 'invited'): readonly string[] {
+  const node = { id: 'n1', peer: '127.0.0.1:1', client: '127.0.0.1:2', http: '127.0.0.1:3', ...changes };
+  const hasTls = Object.keys(changes).some((key) => key.endsWith('Tls'));
+  const tls = hasTls ? { certFile: 'cert', keyFile: 'key' } : {};
+  const config = resolveConfig(JSON.stringify({ nodes: [node], tls }), '/c.json');
+  return checkExposure({
+    members: [],
+    config,
+    settings: [{ of: 'n1', settings: comparedSettings(config) }],
+    registration,
+  });
+}
+
+describe('conclave doctor', () => {
+  it.each([{ http: '0.0.0.0:3' }, { client: '[2001:db8::1]:2' }, { publicUrl: 'https://chat.example.com' }])(
+    'mentions sign-up with %j only while it is open',
+    (changes) => {
+      expect(findings(changes, 'open')).toEqual([expect.stringContaining('users registration invited')]);
+      expect(findings(changes)).toEqual([]);
+    },
+  );
+
+  it('does not mention open sign-up on loopback', () => {
+    expect(findings({ publicUrl: 'http://localhost:9000', client: '[::1]:2' }, 'open')).toEqual([]);
+  });
+
+  it.each([
+    { clientTls: 'chat:4' },
+    { ircTls: 'chat:4' },
+    { clientTls: 'chat:4', https: 'chat:5', publicUrl: 'http://chat' },
+  ])('reports unencrypted files with %j', (changes) => {
+    expect(findings(changes)).toEqual([expect.stringMatching(/^n1: .* files travel unencrypted/)]);
+  });
+
+  it.each([{ https: 'chat:5' }, { publicUrl: 'https://chat' }])('accepts TLS clients with %j', (changes) => {
+    expect(findings({ clientTls: 'chat:4', ...changes })).toEqual([]);
+  });
+});

@@ -1,0 +1,175 @@
+/* Runs a node from the files of `conclave init --invite-only`. The tests run in order. */
+
+import { once } from 'node:events';
+import { mkdtempSync, readFileSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import type { IncomingMessage } from 'node:http';
+import { get } from 'node:https';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { afterAll, beforeAll, expect, it } from 'vitest';
+import { WebSocket } from 'ws';
+import { SettingsSchema } from '../../src/config/load-config.ts';
+import { BIN, Command } from '../support/command.ts';
+import { LineClient } from '../support/line-client.ts';
+import { ReservedPorts } from '../support/reserved-ports.ts';
+import { until } from '../support/until.ts';
+
+const PROXIED = { headers: { 'x-forwarded-for': '192.0.2.7' } };
+const pem = (name: string): string =>
+  fileURLToPath(new URL(`../support/certificates/${name}.pem`, import.meta.url));
+
+const folder = mkdtempSync(join(tmpdir(), 'conclave-invite-'));
+const configFile = join(folder, 'cluster.config.json');
+const reserved = new ReservedPorts();
+let ports: { readonly client: number; readonly http: number; readonly https: number };
+let node: Command | undefined;
+let code: string;
+
+async function conclave(...args: string[]): Promise<string> {
+  const result = await Command.run(args, folder);
+  expect(result.code, result.stderr).toBe(0);
+  return result.stdout;
+}
+
+const editConfig = (changes: object): void =>
+  writeFileSync(configFile, JSON.stringify({ ...JSON.parse(readFileSync(configFile, 'utf8')), ...changes }));
+
+/** Sends a line as soon as the node listens. */
+async function ask(line: string): Promise<string> {
+  const client = await until('the node listens', () =>
+    LineClient.connect({ host: '127.0.0.1', port: ports.client }).catch(() => undefined),
+  );
+  return client.ask(line).finally(() => client.destroy());
+}
+
+const request = (path: string, options = {}): Promise<Response> =>
+  fetch(`http://127.0.0.1:${ports.http}${path}`, options);
+
+async function statusOverHttps(path: string): Promise<number | undefined> {
+  const sent = get(`https://127.0.0.1:${ports.https}${path}`, {
+    ca: readFileSync(pem('authority')),
+    agent: false,
+  });
+  const [response] = (await once(sent, 'response')) as [IncomingMessage];
+  return response.resume().statusCode;
+}
+
+const untilInvited = (): Promise<unknown> =>
+  until('invitations are required', async () =>
+    (await Command.run(['users', 'registration'], folder)).stdout.includes('invited'),
+  );
+
+async function killAndWipe(): Promise<void> {
+  node?.kill();
+  await node?.ended;
+  rmSync(join(folder, 'data'), { recursive: true, force: true });
+}
+
+beforeAll(async () => {
+  const printed = await conclave(
+    'init',
+    '--invite-only',
+    '--cert',
+    pem('first'),
+    '--key',
+    pem('first.key'),
+    '127.0.0.1',
+  );
+  code = /https:\/\/127.0.0.1:8443\/#invitation=(\w{32})\n.*grant-admin/s.exec(printed)![1]!;
+
+  const [peer = 0, client = 0, http = 0, https = 0] = await reserved.take(4);
+  ports = { client, http, https };
+  const addresses = Object.entries({ peer, ...ports }).map(([key, port]) => [key, `127.0.0.1:${port}`]);
+  editConfig({ nodes: [{ id: 'n1', ...Object.fromEntries(addresses) }] });
+});
+
+afterAll(async () => {
+  await killAndWipe();
+  reserved.release();
+  rmSync(folder, { recursive: true, force: true });
+});
+
+it('refuses a stranger from the first moment, and admits one account with the printed code', async () => {
+  node = new Command(['node', 'n1'], folder);
+  expect(await ask('1|eve')).toContain('invitation');
+  await untilInvited();
+  await conclave('backup', 'unused.backup');
+
+  expect(await ask(`register|${code}|ann|a long password`)).toContain('Success');
+  expect(await ask(`register|${code}|bob`)).toContain('invitation');
+  await conclave('users', 'grant-admin', 'ann');
+});
+
+it('has the code in no file or log', () => {
+  const paths = readdirSync(folder, { recursive: true, encoding: 'utf8' }).map((name) => join(folder, name));
+  expect(paths.filter((path) => statSync(path).isFile() && readFileSync(path).includes(code))).toEqual([]);
+  expect(node?.stdout).not.toContain(code);
+});
+
+it.each([
+  '/status',
+  '/%73tatus?a',
+  '/metrics',
+  '/metrics/targets',
+  '/settings',
+  '/limits',
+  '/cluster?a',
+  '/events',
+])('serves %s directly, but not through a proxy or on the https port', async (path) => {
+  const direct = await request(path);
+  await direct.body?.cancel();
+  expect([direct.status, (await request(path, PROXIED)).status, await statusOverHttps(path)]).toEqual([
+    200, 403, 403,
+  ]);
+});
+
+it('gives a joining node signUp and hideCluster, but not the hash of the code', async () => {
+  const settings: unknown = await (await request('/settings?shared')).json();
+  expect(SettingsSchema.parse(settings)).toMatchObject({ signUp: 'invited', hideCluster: true });
+  expect(settings).not.toHaveProperty('firstInvitationHash');
+});
+
+it('refuses the WebSocket for events through a proxy', async () => {
+  const socket = new WebSocket(`ws://127.0.0.1:${ports.http}/events`, PROXIED);
+  await expect(once(socket, 'open')).rejects.toThrow('403');
+});
+
+it('serves the chat page and health checks outside, and gives the cluster page direct addresses', async () => {
+  expect(await statusOverHttps('/readyz')).toBe(200);
+  expect(await (await request('/', PROXIED)).text()).toContain('"conclave-cluster" content="hidden"');
+  expect(await (await request('/cluster')).text()).toContain(`http://127.0.0.1:${ports.http}`);
+});
+
+it('shows the cluster through a proxy once hideCluster is false', async () => {
+  editConfig({ hideCluster: false });
+  await until('the edit applies', async () => (await request('/status', PROXIED)).ok);
+  expect(await statusOverHttps('/status')).toBe(200);
+});
+
+it('doctor mentions sign-up at the public URL once an operator opens it', async () => {
+  await conclave('settings', 'publicUrl=https://chat.example.com');
+  await conclave('users', 'registration', 'open');
+  expect((await Command.run(['doctor'], folder)).stdout).toContain(
+    'anybody who reaches https://chat.example.com',
+  );
+});
+
+it('does not revive the invitation by restoring a backup from before its use', async () => {
+  await killAndWipe();
+  await conclave('restore', 'unused.backup');
+  node = new Command(['node', 'n1'], folder);
+  await untilInvited();
+  expect(await ask(`register|${code}|bob`)).toContain('invitation');
+});
+
+it('takes the mode from CONCLAVE_SIGN_UP, and does not start if that is misspelled', async () => {
+  await killAndWipe();
+  editConfig({ signUp: undefined, firstInvitationHash: undefined });
+  const misspelled = await Command.run(['node', 'n1'], folder, '', { CONCLAVE_SIGN_UP: 'invite' });
+  expect([misspelled.code, misspelled.stderr]).toEqual([2, expect.stringContaining('open or invited')]);
+
+  node = new Command(['node', 'n1'], folder, BIN, { CONCLAVE_SIGN_UP: 'invited' });
+  expect(await ask('1|eve')).toContain('invitation');
+  await untilInvited();
+});
