@@ -68,10 +68,7 @@ export class AllCommands {
   readonly #operatorCommands: Makers<OperatorCommand>;
   readonly #nodeKinds: readonly CommandBody['kind'][];
   readonly #userKinds: readonly CommandBody['kind'][];
-  readonly #connections = new Map([
-    [n1, 0],
-    [n2, 0],
-  ]);
+  readonly #connections = new Map([n1, n2].map((node) => [node, 0]));
 
   /** `nodeKinds` are the kinds of commands that nodes submit themselves. */
   constructor(chat: Chat, random: Random, nodeKinds: ReadonlySet<string>, pools: CommandPools = {}) {
