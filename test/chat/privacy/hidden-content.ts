@@ -61,6 +61,8 @@ export class HiddenContent {
   #observer: number | null = null;
   /** The labels that the observer has written, or was allowed to read at some time. */
   readonly #known = new Set<string>();
+  /** The labels that the present account with the observer's name has written. Its export has them. */
+  readonly #ownLabels = new Set<string>();
   /** The lines that the observer was allowed to see at some time. */
   readonly #seenLines = new Set<number>();
   /** By message, the labels of the reactions that the observer has not been allowed to see so far. */
@@ -93,9 +95,10 @@ export class HiddenContent {
     if (rules >= 9) this.#model.enableVersion9();
   }
 
-  /** Content that the observer could read only before this call counts as hidden. */
+  /** Others' content that the observer could read only before this call counts as hidden. */
   observe(account: number): void {
     this.#observer = account;
+    for (const label of this.#ownLabels) this.#known.add(label);
     this.#noteReadable(account);
   }
 
@@ -126,16 +129,23 @@ export class HiddenContent {
     // Older rules cannot read newer commands.
     if (result.kind === 'unreadable' && command.body.kind === 'attach') return;
 
+    // What a predecessor of that name wrote stays hidden.
+    const isNewAccount =
+      result.kind === 'created' && 'name' in command.body && command.body.name === OBSERVER;
+    if (isNewAccount) this.#ownLabels.clear();
+
     // Replace each text with its label. The observer knows the texts that it writes itself.
     const isOwn = step?.by === OBSERVER && this.#observer !== null;
     const body = mapPieces(asModeled(command.body), (piece, number) => {
       const text = labelOf(step?.at ?? -1, number);
+      if (step?.by === OBSERVER) this.#ownLabels.add(text);
       if (isOwn) this.#known.add(text);
       return { ...piece, text };
     });
 
     if ('emoji' in body && step !== null) {
       const label = reactionLabel(step.by, body);
+      if (step.by === OBSERVER) this.#ownLabels.add(label);
       if (isOwn) this.#known.add(label);
       else
         this.#unseenReactions.set(body.message, [...(this.#unseenReactions.get(body.message) ?? []), label]);
@@ -187,6 +197,9 @@ export class HiddenContent {
     for (const undo of undoJoins) undo();
 
     for (const line of unchecked) {
+      // An import can store lines as the observer's own.
+      if (line.sender === account) this.#known.add(line.text);
+
       const roles = this.#roles.get(line.text) ?? new Set();
       if (!this.#known.has(line.text)) this.#roles.set(line.text, roles.add(this.#roleFor(account, line)));
     }
