@@ -261,7 +261,7 @@ async function importAndReport(
   if (options.complete === true) await refuseIfIncomplete(job, cluster, forecast);
 
   // This comes before the import, so that users who lose access cannot read the new messages.
-  const { lost } = expected;
+  const { lost = NOTHING_LOST } = expected;
   const mustRevoke = lost.rooms.length + lost.banned.length > 0;
   if (mustRevoke) await revokeLostRights(lost, archive.format, cluster);
   const differences = mustRevoke
