@@ -10,7 +10,7 @@ import { checkFile } from '../../node/backups/backup-files.ts';
 import type { Credentials } from '../../secrets/cluster-keys.ts';
 import { filesText } from '../../status/file-copies.ts';
 import type { ExportPage, FileRecord } from '../../transport/http/admin/person-export.ts';
-import { RequestError, requestHttp } from '../api/query-node.ts';
+import { RequestError, requestHttp, type HttpReply } from '../api/query-node.ts';
 import { CliError, EXIT, jsonLine, printError } from '../output.ts';
 
 /** Fetches the page after this ID. A refusal has only a message. */
@@ -145,12 +145,12 @@ export class UserFiles {
 
     try {
       // `wait=0` keeps a node that lacks the file from waiting for a copy. The other nodes are asked anyway.
-      const { status } = await requestHttp(node, `${fileUrlPath(file)}?wait=0`, {
+      const reply = await requestHttp(node, `${fileUrlPath(file)}?wait=0`, {
         timeoutMs: FILE_TIMEOUT_MS,
         credentials: this.#credentials,
         openDestination: () => new Writable({ write }),
       });
-      if (status !== 200) return `answers with status ${status}`;
+      if (reply.status !== 200) return refusalOf(reply);
     } catch (error) {
       if (diskError === undefined && error instanceof RequestError) return error.message;
       throw diskError ?? error;
@@ -160,6 +160,14 @@ export class UserFiles {
 
     return (await checkFile(path, file)) === 'intact' ? null : 'has a damaged copy';
   }
+}
+
+function refusalOf(reply: HttpReply): string {
+  const { code } = (reply.json() ?? {}) as { readonly code?: unknown };
+  if (code === 'unreadable') return 'cannot read its copy';
+  return code === 'unavailable' || code === 'not-found'
+    ? 'has no copy'
+    : `answers with status ${reply.status}`;
 }
 
 /** A name such as `17-plan.pdf`. The message's ID makes it unique, and unlike an option. */

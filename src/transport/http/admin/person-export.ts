@@ -6,12 +6,13 @@
 
 import type { Pausing } from '../../../base/cold-store.ts';
 import { BoundedCache } from '../../../base/caches.ts';
+import { countEntries } from '../../../base/work.ts';
 import { NO_MESSAGE } from '../../../chat/ids.ts';
 import { idOfName } from '../../../chat/text/account-ids.ts';
 import type { OwnFile } from '../../../chat/views/contributions.ts';
 import type { Line } from '../../../chat/views/conversation-types.ts';
 import type { ConversationViews } from '../../../chat/views/conversation-views.ts';
-import { sortInSteps } from '../../../chat/views/in-steps.ts';
+import { mapInSteps, sortInSteps } from '../../../chat/views/in-steps.ts';
 import type { PersonSummary, WebhookSummary } from '../../../chat/views/people-views.ts';
 import { streamJsonList } from './json-stream.ts';
 
@@ -94,14 +95,18 @@ export function* exportPage(
   yield;
 
   // An own message that the account can still read is in both.
-  const linesById = new Map([...own.lines, ...received.lines].map((line) => [line.id, line]));
-  const lines = [...linesById.values()].filter(({ id }) => id <= own.upTo).sort((a, b) => a.id - b.id);
+  const linesById = new Map<number, Line>();
+  for (const line of [...own.lines, ...received.lines]) {
+    countEntries(1);
+    if (line.id <= own.upTo) linesById.set(line.id, line);
+  }
+  const lines = yield* sortInSteps([...linesById.values()], (a, b) => a.id - b.id);
 
   const records = [
     ...accountData,
-    ...lines.map(messageRecord),
-    ...own.reactions.map((reaction) => ({ kind: 'reaction', ...reaction })),
-    ...own.files.map((file): FileRecord => ({ kind: 'file', ...file })),
+    ...(yield* mapInSteps(lines, messageRecord)),
+    ...(yield* mapInSteps(own.reactions, (reaction) => ({ kind: 'reaction', ...reaction }))),
+    ...(yield* mapInSteps(own.files, (file): FileRecord => ({ kind: 'file', ...file }))),
   ];
   return { records, next: own.upTo < last ? own.upTo : null, isComplete: true };
 }
