@@ -67,6 +67,9 @@ function exampleWithExtension(
     const bytes = Array.from({ length: 1 + random.below(16) }, () =>
       random.below(2) === 0 ? 0 : random.below(10),
     );
+    // The second byte of `operate` is the code of its operator command, if the operator's name is empty.
+    if (kind === 'operate') bytes.splice(0, 2, 0, random.below(AUDIT_KINDS.length));
+
     // Optional fields come last, each after its code. So also try the endings "field 2 is 1" and "field 3 is
     // the text 'a'".
     for (const ending of [[], [2, 1], [3, 1, 97]]) {

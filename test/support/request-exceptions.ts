@@ -23,15 +23,21 @@ export const takeRequestExceptions = (): readonly unknown[] => unclaimed.splice(
 
 /** Adds the check to the current test file. */
 export function failOnRequestExceptions(): void {
+  // An earlier file of this process that failed to load has not run its `afterAll`.
+  stopListening();
   subscribe('conclave:request-exception', onException);
   subscribe('child_process', onChildProcess);
 
   afterEach(assertNoneUnclaimed);
   afterAll(() => {
-    unsubscribe('conclave:request-exception', onException);
-    unsubscribe('child_process', onChildProcess);
+    stopListening();
     assertNoneUnclaimed();
   });
+}
+
+function stopListening(): void {
+  unsubscribe('conclave:request-exception', onException);
+  unsubscribe('child_process', onChildProcess);
 }
 
 function assertNoneUnclaimed(): void {
