@@ -1,7 +1,7 @@
 /* The checks with which `.ci/release` begins. The packages and the image have tests of their own. */
 
 import { spawnSync } from 'node:child_process';
-import { mkdtempSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdirSync, mkdtempSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -29,12 +29,39 @@ describe.runIf(hasDpkg && process.platform === 'linux')('.ci/release', () => {
     expect(readdirSync(folder)).toEqual([]);
   });
 
-  it('builds nothing without a keyring for Node.js', () => {
-    const { status, stderr } = release(`v${version}`);
+  /** Runs a copy of the script, whose pack.sh prints its arguments and ends the build. */
+  function releaseUntilPack(...options: readonly string[]) {
+    for (const file of ['.ci/release', 'package.json']) cpSync(join(ROOT, file), join(folder, file));
+    mkdirSync(join(folder, 'deploy/debian'), { recursive: true });
+    writeFileSync(join(folder, 'deploy/debian/pack.sh'), '#!/bin/sh\necho "$@"; exit 1', { mode: 0o755 });
 
-    expect(stderr).toContain('Add --keyring FILE');
-    expect(status).toBe(1);
-    expect(readdirSync(folder)).toEqual([]);
+    return spawnSync('.ci/release', [...options, '--engine', 'none', 'out'], {
+      cwd: folder,
+      encoding: 'utf8',
+    });
+  }
+
+  it('packs without a keyring, and warns that Node.js is not verified', () => {
+    expect(releaseUntilPack()).toMatchObject({
+      stdout: 'amd64\n',
+      stderr: expect.stringContaining('NOT VERIFIED'),
+    });
+  });
+
+  it('verifies Node.js with a keyring', () => {
+    expect(releaseUntilPack('--keyring', '/keys.kbx')).toMatchObject({
+      stdout: '--verified --keyring /keys.kbx amd64\n',
+      stderr: '',
+    });
+  });
+
+  it('builds nothing if the name of the keyring is empty', () => {
+    expect(releaseUntilPack('--keyring', '')).toMatchObject({ stdout: '', status: 2 });
+  });
+
+  it('gets a keyring from the release workflow', () => {
+    const workflow = readFileSync(join(ROOT, '.github/workflows/release.yml'), 'utf8');
+    expect(workflow.match(/run: \.ci\/release.*/g)).toEqual([expect.stringContaining(' --keyring ')]);
   });
 
   it('refuses a folder with files, which would become part of the release', () => {
