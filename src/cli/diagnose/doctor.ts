@@ -24,7 +24,7 @@ import {
   settingsOfNodes,
   type SettingsReport,
 } from './compare-settings.ts';
-import { historyFull, historyRetention, historySize, whenFullAdvice } from './history.ts';
+import { historyFull, historyRetention, historySize, mostUpToDate, whenFullAdvice } from './history.ts';
 import { nearLimits } from './near-limits.ts';
 import type { SenderUsage } from '../../chat/views/limit-usage.ts';
 import { readAsOperator } from '../admin/people.ts';
@@ -229,6 +229,8 @@ export interface Examination {
  */
 export interface Findings {
   readonly toDo: readonly string[];
+  /** They stand out like problems, but leave the exit code alone. */
+  readonly warnings?: readonly string[];
   readonly unknown: readonly string[];
   readonly known?: readonly string[];
 }
@@ -278,6 +280,10 @@ export function examine(examination: Examination): Findings {
     ...groupByMessage(up, ({ nodeJs = '' }) => nodeJsAdvice(nodeJs, examination.nowMs)),
   ];
 
+  // A chat that deletes its oldest data stays near its limits by design, so there it is only a warning.
+  const near = nearLimits(up, examination.senders ?? []);
+  const refusesWhenFull = mostUpToDate(up)?.whenFull === 'refuse';
+
   return {
     toDo: [
       ...unreachableNodes(examination),
@@ -303,7 +309,7 @@ export function examine(examination: Examination): Findings {
       ),
       ...sections.flatMap(({ toDo }) => toDo),
       ...historyFull(up),
-      ...nearLimits(up, examination.senders ?? []),
+      ...(refusesWhenFull ? near : []),
       ...abandonedWebhooks(examination.webhooks ?? []),
       ...(examination.externalProblems ?? []),
     ],
@@ -314,6 +320,7 @@ export function examine(examination: Examination): Findings {
         certificateDoubt === null ? [] : [certificateDoubt],
       ).map((doubt) => `whether all clients accept the certificate. ${doubt}`),
     ],
+    ...(refusesWhenFull || near.length === 0 ? {} : { warnings: near }),
     ...(information.length === 0 ? {} : { known: information }),
   };
 }
@@ -588,7 +595,7 @@ const abandonedWebhooks = (webhooks: readonly WebhookSummary[]): readonly string
 
 /** Formats the findings, one per line. Pure. */
 export function report(
-  { toDo, unknown, known = [] }: Findings,
+  { toDo, warnings = [], unknown, known = [] }: Findings,
   answers: readonly NodeAnswer[],
   paint: Colours,
 ): string {
@@ -596,6 +603,7 @@ export function report(
   return [
     ...toDo.map((sentence) => paint('yellow', sentence)),
     ...(toDo.length === 0 ? [paint('green', healthyText)] : []),
+    ...warnings.map((sentence) => paint('yellow', `Warning: ${sentence}`)),
     ...unknown.map((what) => paint('dim', `Not known yet: ${what}.`)),
     ...known.map((sentence) => paint('dim', `${sentence}.`)),
   ].join('\n');

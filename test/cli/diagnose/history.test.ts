@@ -12,6 +12,7 @@ import {
   keepChanges,
   whenFullAdvice,
 } from '../../../src/cli/diagnose/history.ts';
+import { examine, report } from '../../../src/cli/diagnose/doctor.ts';
 import { nearLimits } from '../../../src/cli/diagnose/near-limits.ts';
 import { KEEP_HISTORY } from '../../../src/config/limits-schema.ts';
 import type { HistoryStatus, NodeStatus } from '../../../src/status/node-status.ts';
@@ -145,6 +146,20 @@ describe("doctor's warning about a limit", () => {
     expect(nearLimits(statusesWith({}, { whenFull, limitUsage }), [])).toEqual([
       `The chat uses 80% of the space that filesMB=10 allows. When it runs out, ${effect}. Raise the limit: npx --no conclave limits filesMB=20`,
     ]);
+  });
+
+  it.each([
+    [null, 0],
+    ['delete-oldest', 0],
+    ['refuse', 1],
+  ] as const)('is printed with whenFull=%s, and counts as %i problems', (whenFull, problems) => {
+    const limitUsage = [{ name: 'filesMB', limit: 10, percent: 99 }] as const;
+    const answers = [up('n1', { whenFull, limitUsage, history: HISTORY })];
+
+    const findings = examine({ answers, members: [], config: null, settings: [], nowMs: 0 });
+
+    expect(findings.toDo.filter((sentence) => sentence.includes('99%'))).toHaveLength(problems);
+    expect(report(findings, answers, (_, text) => text).match(/The chat uses 99%/g)).toHaveLength(1);
   });
 
   it('names the senders who are near it, and suggests a limit above their use', () => {
