@@ -190,7 +190,7 @@ describe('a rolling upgrade under load', () => {
       `n2 and n3 run programs that do not read version ${NEXT}: upgrade there first`,
     );
     await expectStatus(
-      `an upgrade is in progress: n1 supports data format ${NEXT}, n2 and n3 do not. Once all nodes support it, run ${BIN} upgrade`,
+      `an upgrade is in progress: n1 supports data format ${NEXT}, n2 and n3 do not. Once all nodes support it, run ${BIN} backup FILE && ${BIN} upgrade`,
     );
 
     await restartWith('n2', nextProgram);
@@ -209,7 +209,7 @@ describe('a rolling upgrade under load', () => {
 
   it('switches all nodes to the new format and rules at the same log entry', async () => {
     await expectStatus(
-      `all nodes support data format ${NEXT}, but still use format ${CURRENT}. To switch, run ${BIN} upgrade`,
+      `all nodes support data format ${NEXT}, but still use format ${CURRENT}. To switch, run ${BIN} backup FILE && ${BIN} upgrade`,
     );
     const probing = Promise.all(probes.map((probe) => probe.writeUntilRedirected()));
     await expectCommandResult(['upgrade'], 0, `the cluster writes version ${NEXT}`);

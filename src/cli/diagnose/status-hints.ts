@@ -154,6 +154,9 @@ function restartReason(waiting: readonly WaitingSetting[], node: string): string
   return clauses.join('; ');
 }
 
+/** An upgrade cannot be undone, so it runs only after a verified backup. */
+const SAFE_UPGRADE = 'npx --no conclave backup FILE && npx --no conclave upgrade';
+
 /**
  * Reports an upgrade's progress and its next step; empty if no node supports a newer format than the one in
  * use. Pure.
@@ -176,14 +179,14 @@ export function upgradeHints(answers: readonly NodeAnswer[]): readonly string[] 
   const down = members.map(({ id }) => id).filter((id) => !up.some(({ node }) => node === id));
   if (behind.length + down.length === 0)
     return [
-      `all nodes support data format ${newestFormat}, but still use format ${formatInUse}. To switch, run npx --no conclave upgrade`,
+      `all nodes support data format ${newestFormat}, but still use format ${formatInUse}. To switch, run ${SAFE_UPGRADE}`,
     ];
 
   const progress = [`${withVerb(upgraded, 'supports', 'support')} data format ${newestFormat}`];
   if (behind.length > 0) progress.push(`${withVerb(behind, 'does', 'do')} not`);
   if (down.length > 0) progress.push(`${withVerb(down, 'is', 'are')} down`);
   return [
-    `an upgrade is in progress: ${progress.join(', ')}. Once all nodes support it, run npx --no conclave upgrade`,
+    `an upgrade is in progress: ${progress.join(', ')}. Once all nodes support it, run ${SAFE_UPGRADE}`,
   ];
 }
 

@@ -33,7 +33,8 @@ describe('status hints for a rolling upgrade', () => {
   });
 
   it('list which nodes support the new format and which do not, and the next step', () => {
-    const nextStep = 'Once all nodes support it, run npx --no conclave upgrade';
+    const nextStep =
+      'Once all nodes support it, run npx --no conclave backup FILE && npx --no conclave upgrade';
     expect(hints(1, 2, 1)).toEqual([
       `an upgrade is in progress: n2 supports data format 2, n1 and n3 do not. ${nextStep}`,
     ]);
@@ -54,7 +55,7 @@ describe('status hints for a rolling upgrade', () => {
 
   it('suggest "upgrade" once all nodes support a newer format than the one in use', () => {
     expect(hints(2, 2, 2)).toEqual([
-      'all nodes support data format 2, but still use format 1. To switch, run npx --no conclave upgrade',
+      'all nodes support data format 2, but still use format 1. To switch, run npx --no conclave backup FILE && npx --no conclave upgrade',
     ]);
   });
 
