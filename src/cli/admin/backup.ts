@@ -24,6 +24,7 @@ import {
 } from './backup-downloads.ts';
 import { BackupDraft } from './backup-draft.ts';
 import { describeFaults, describeLost } from './describe-files.ts';
+import { refuseFolder } from './last-good-backup.ts';
 
 export interface BackupOptions extends ClusterOptions {
   readonly verify?: boolean;
@@ -110,6 +111,7 @@ function report({ path, saved, lost }: BackupDraft, snapshot: SavedSnapshot): vo
  * @throws {CliError} if a file is missing or damaged, unless no node had it.
  */
 async function verify(file: string): Promise<number> {
+  refuseFolder(file);
   const chat = await readBackup(file);
   const files = await checkBackupFiles(chat, file);
   for (const sentence of describeLost(files.lost)) printWarning(sentence);

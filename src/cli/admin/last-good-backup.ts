@@ -10,7 +10,7 @@ import { readBackup, verifyBackup } from '../../node/backups/saved-chat.ts';
 import { isInFuture } from '../../status/nightly-backup.ts';
 import { CliError, describeChat, printLines, shellPath } from '../output.ts';
 import { describeFaults } from './describe-files.ts';
-import { backupsByCluster, type NightlyBackup } from './nightly-rotation.ts';
+import { backupsByCluster, listBackups, type NightlyBackup } from './nightly-rotation.ts';
 
 export interface GoodBackup extends NightlyBackup {
   /** Such as "3 accounts and 20 messages, as of …". */
@@ -77,6 +77,16 @@ export async function backupToRestore(path: string): Promise<string> {
   throw new CliError(
     [`${path} has ${problem}. Repeat the command with the file that you want:`, ...choices].join('\n'),
   );
+}
+
+/** @throws {CliError} if a command that needs one backup was given a folder. */
+export function refuseFolder(path: string): void {
+  if (!isFolder(path)) return;
+
+  const latest = listBackups(path).at(-1);
+  const example =
+    latest === undefined ? '' : `, such as ${shellPath(join(path, latest.name), process.cwd())}`;
+  throw new CliError(`${path} is a folder. Name a backup file${example}.`);
 }
 
 function isFolder(path: string): boolean {

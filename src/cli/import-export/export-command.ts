@@ -7,6 +7,7 @@ import { readBackup } from '../../node/backups/saved-chat.ts';
 import { THIS_RELEASE } from '../../node/release.ts';
 import { backupFilesFolder, checkBackupFiles, type CheckedFiles } from '../../node/backups/backup-files.ts';
 import { describeFaults, describeLost } from '../admin/describe-files.ts';
+import { refuseFolder } from '../admin/last-good-backup.ts';
 import { CliError, EXIT, printError, printLines, shellPath } from '../output.ts';
 
 /**
@@ -19,6 +20,7 @@ export async function exportCommand(backup: string, file: string): Promise<numbe
     throw new CliError(`the folder ${dirname(path)} does not exist. Create it first.`);
   if (existsSync(path)) throw new CliError(`${file} already exists. Choose another file name.`);
 
+  refuseFolder(backup);
   const saved = await readBackup(backup);
   const chat = saved.machine.exportViews();
   const folder = backupFilesFolder(resolve(backup));
@@ -69,6 +71,8 @@ function warnOfMissingFiles(ids: ReadonlySet<string>, checked: CheckedFiles, fol
     `warning: ${countWithNoun(ids.size, 'file is', 'files are')} ${where} ${shellPath(folder, process.cwd())}. Their messages were exported without them.`,
     ...faults,
     ...describeLost(leftOut('lost')),
-    ...(faults.length > 0 ? ['The export is incomplete. Take a new backup, and export that.'] : []),
+    ...(faults.length > 0
+      ? ['The export is incomplete. Copy that folder again from the original backup, or export a new backup.']
+      : []),
   );
 }

@@ -4,6 +4,7 @@ import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSyn
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { refuseFolder } from '../../../src/cli/admin/last-good-backup.ts';
 import { expiredBackups, nightlyName, rotate } from '../../../src/cli/admin/nightly-rotation.ts';
 
 const NOW_MS = Date.parse('2026-12-30T03:12:05Z');
@@ -100,4 +101,12 @@ describe('rotation of nightly backups', () => {
       [recent, `${recent}.files`, `${recent}.missing.json`, ...foreign].toSorted(),
     );
   });
+});
+
+it('suggests the latest backup of a folder that was given in place of a file', () => {
+  const latest = 'nightly-2026-12-30T031205Z-3fa94c01.backup';
+  for (const name of [latest, latest.replace('-30T', '-29T')]) writeFileSync(join(folder, name), '');
+
+  expect(() => refuseFolder(folder)).toThrow(latest);
+  expect(() => refuseFolder(join(folder, latest))).not.toThrow();
 });
