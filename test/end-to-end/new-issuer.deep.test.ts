@@ -48,7 +48,7 @@ async function conclave(line: string, exitCode = 0): Promise<string> {
 /** The commands below a heading of the guide, with this provider's URL. */
 function commandsIn(heading: string, { issuer }: CertifiedProvider): readonly string[] {
   const section = GUIDE.split(/^#+ /m).find((it) => it.startsWith(heading)) ?? '';
-  return Array.from(section.matchAll(/^ +conclave (.*)/gm), ([, line = '']) =>
+  return Array.from(section.matchAll(/^ +conclave (.*?)(?: {3}#.*)?$/gm), ([, line = '']) =>
     line.replace(/https:\S+/, issuer).replace('"Example Ltd"', 'Example'),
   );
 }

@@ -81,7 +81,10 @@ async function type(commands: readonly Command[]): Promise<string> {
     if (machine === undefined) throw new Error(`no test machine has the address in: ${line}`);
 
     // The guide's package is for amd64, but the test builds one for its own architecture.
-    const typed = line.replace('_amd64.deb', packageName.slice(packageName.lastIndexOf('_')));
+    // The machines have no network from which to install cron.
+    const typed = line
+      .replace('_amd64.deb', packageName.slice(packageName.lastIndexOf('_')))
+      .replace(' rsync cron ', ' rsync ');
     printed = await machine.run(`cd /srv/shared\n${typed}`);
     const lines = withoutLeader(printed).split('\n');
     for (const shown of output) expect(lines, printed).toContain(withoutLeader(shown));
@@ -147,6 +150,7 @@ describe.runIf(skipReason === null)(`the guide for one machine${skipNote}`, () =
       await m1.run('systemctl start conclave-backup');
       expect((await m1.attempt('conclave doctor')).output).toContain("share the node's disk");
 
+      await outside.run('mkdir -p /etc/cron.d');
       await type(commandsOf(SECTIONS.copy));
 
       // Doctor rightly complains if the test machine's disk, which is in memory, is too small for the files.
