@@ -249,6 +249,7 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
       client,
       http,
       timings: this.#timings,
+      listedAt: this.#replica?.members.indexIfListed(folderId),
     };
   }
 
@@ -496,7 +497,10 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
     // just started does not know what is committed, but a successor is only promoted after that commit.
     if (!core.membershipCommitted && successor.role !== 'voter') return null;
 
-    const { from } = greeting;
+    // The folder may have rejoined while this node was down, and may even be the only possible leader.
+    const { from, listedAt = 0 } = greeting;
+    if (listedAt > core.membershipIndex) return null;
+
     const why = replacedMachineText(greeting, successor);
     const what = this.#duplicates.recordWarning(from, `two processes run as ${from}: ${why}`);
     if (what !== null) this.#parts.observer({ kind: 'twins-seen', node: from, what });

@@ -53,6 +53,11 @@ export interface Greeting {
    * announced.
    */
   readonly timings?: string | undefined;
+  /**
+   * The log index of the sender's newest membership, if that lists its folder. Undefined otherwise, and from
+   * releases up to 0.8.1.
+   */
+  readonly listedAt?: number | undefined;
 }
 
 /** An inclusive range of versions that a node supports. */
@@ -282,6 +287,12 @@ export class ClusterMembers {
       this.#members = payload === null ? null : decodeMembers(payload);
     }
     return this.#members;
+  }
+
+  /** The index of the membership in force, if it lists this folder. */
+  indexIfListed(folderId: string): number | undefined {
+    const isListed = this.inForce?.members.some((member) => member.folderId === folderId) === true;
+    return isListed ? this.#core.membershipIndex : undefined;
   }
 
   /** The encoded membership from the log, for sending to other nodes. */

@@ -256,6 +256,7 @@ function parseGreeting(fields: Fields): Greeting | null {
     client: parseAddress(fields['client']),
     http: parseAddress(fields['http']),
     timings: typeof fields['timings'] === 'string' ? printable(fields['timings']) : undefined,
+    listedAt: Number.isSafeInteger(fields['listedAt']) ? Number(fields['listedAt']) : undefined,
   };
 }
 

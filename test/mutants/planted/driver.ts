@@ -340,6 +340,16 @@ export const driverBugs: readonly Mutant[] = [
     heldBy: 'test/raft/driver/retired-folders.test.ts',
   },
   {
+    name: 'driver-rejoined-machine-is-refused',
+    origin: plantedByUs,
+    breaks:
+      'A node that missed the return of a replaced machine refuses it, even as the only possible leader.',
+    file: 'src/raft/driver/cluster-node.ts',
+    find: 'listedAt > core.membershipIndex',
+    replace: 'listedAt < 0',
+    heldBy: 'test/raft/driver/retired-folders.test.ts',
+  },
+  {
     name: 'driver-caught-up-as-earlier-member',
     origin: shippedBy('Conclave', '0.7.0'),
     breaks: 'A member that is removed and added again votes at once, even with an empty log.',

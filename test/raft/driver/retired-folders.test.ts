@@ -49,6 +49,40 @@ describe('a replaced machine', () => {
     cluster.runTicks(100);
     expect(recorded()).toMatchObject({ peer: 'n3:1', folderId: third.folderId, role: 'voter' });
   });
+
+  it('forms a majority with a node that missed its return to the cluster', () => {
+    const cluster = startMemoryCluster(5);
+    const [third, absent] = [cluster.at(2), cluster.at(4)];
+    const administer = (request: AdminRequest): void => {
+      cluster.leader!.node.administer(request, () => undefined);
+      cluster.runTicks(50);
+    };
+
+    const oldNodes = third.nodes;
+    third.nodes = oldNodes.with(2, SUCCESSOR);
+    cluster.restart(third, { kind: 'emptied' });
+    cluster.runTicks(200);
+
+    // While n5 is down, the operator gives up the successor, and adds the old machine again.
+    for (const node of [third, absent]) cluster.kill(node);
+    cluster.runTicks(100);
+    administer({ kind: 'remove-member', id: n3 });
+    administer({ kind: 'add-member', member: { ...addressesOf(n3), folderId: null } });
+    third.nodes = oldNodes;
+    cluster.start(third, { kind: 'remounted' });
+    cluster.runTicks(100);
+
+    // Of n3, n4 and n5, only n3 has the whole log. It needs the votes of both others.
+    cluster.kill(cluster.at(3));
+    cluster.runTicks(100);
+    administer({ kind: 'transfer', to: n3 });
+    for (const at of [0, 1]) cluster.kill(cluster.at(at));
+    cluster.runTicks(100);
+    for (const at of [3, 4]) cluster.start(cluster.at(at));
+    cluster.runTicks(300);
+
+    expect(absent.node.core?.leader).toBe(n3);
+  });
 });
 
 const withFolder = (folderId: string): MembersPayload => ({

@@ -16,7 +16,7 @@ const jsonBytes = (value: unknown): Uint8Array => new TextEncoder().encode(JSON.
 describe('encodeOpening and decodeOpening', () => {
   it.each([null, 'ff'.repeat(16)])('round-trips a greeting with the cluster ID %s', (clusterId) => {
     const formerFolderIds = ['ee'.repeat(16)];
-    const greeting = { ...greetingOf('n1', 'n2'), clusterId, formerFolderIds };
+    const greeting = { ...greetingOf('n1', 'n2'), clusterId, formerFolderIds, listedAt: 7 };
     const opening = { kind: 'greeting', greeting } as const;
     expect(decodeOpening(encodeOpening(opening))).toEqual(opening);
   });
