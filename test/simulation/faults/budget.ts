@@ -13,7 +13,7 @@ import type { Damage } from './plan.ts';
 import type { World } from '../world/world.ts';
 
 /** Kinds of damage that leave a folder effectively empty. */
-export const EMPTYING: ReadonlySet<Damage> = new Set(['wipe', 'misplaced', 'flip-identity']);
+export const EMPTYING: ReadonlySet<Damage> = new Set(['wipe', 'replaced', 'misplaced', 'flip-identity']);
 
 /** Nodes whose damaged disks still count against the budget, because they have not rejoined and caught up. */
 const damagedNodes = ({ hosts }: World): readonly NodeId[] =>

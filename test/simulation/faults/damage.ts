@@ -16,6 +16,7 @@ import type { World } from '../world/world.ts';
 import { batchesOf } from './batches.ts';
 import { EMPTYING } from './budget.ts';
 import { foreignFolder } from './foreign-folder.ts';
+import { replaceMachine } from './replaced-machine.ts';
 import type { Fault } from './plan.ts';
 
 /** Roughly the size of one batch. */
@@ -26,6 +27,7 @@ const LAST_BYTES = 150;
  * its data, or claim nothing it cannot know, delete nothing, and be readmitted by the others.
  */
 export function damage(world: World, host: NodeHost, fault: Extract<Fault, { kind: 'damage' }>): void {
+  if (fault.how === 'replaced') replaceMachine(world, host, fault.id);
   host.kill('crashed', { of: 'process', keep: 100 }, null, fault.id);
   host.health.damage = 'damaged';
   host.health.keepsPart = !EMPTYING.has(fault.how) && fault.how !== 'foreign';
@@ -69,6 +71,7 @@ export function damage(world: World, host: NodeHost, fault: Extract<Fault, { kin
       unmark(sim, segments, stream);
       break;
     case 'wipe':
+    case 'replaced':
       empty(sim);
       host.health.isForeign = false;
       break;

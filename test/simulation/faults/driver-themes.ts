@@ -46,7 +46,7 @@ const failedTransfer = kind('leader', 5, (s) => ({
 const wipedNonVoter = kind('damage-non-voter', 4, (s) => ({
   kind: 'damage-non-voter',
   luck: s.below(1_000),
-  how: s.pick(['wipe', 'wipe', 'cut-short', 'flip']),
+  how: s.pick(['wipe', 'replaced', 'cut-short', 'flip']),
   downMs: s.between(1, 40),
 }));
 

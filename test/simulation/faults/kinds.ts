@@ -36,7 +36,7 @@ export const DAMAGES: readonly Damage[] = [
   'cut-short',
   'unmarked',
   'wipe',
-  'wipe',
+  'replaced',
   'foreign',
   'misplaced',
 ];

@@ -78,6 +78,8 @@ export type Damage =
   | 'unmarked'
   /** The folder is empty. */
   | 'wipe'
+  /** The folder is empty, and on another machine (`replaced-machine.ts`). */
+  | 'replaced'
   /** The folder is replaced by that of a node with the same ID in another cluster. */
   | 'foreign'
   /** The folder, or only its log, is replaced by that of another node of this cluster. */

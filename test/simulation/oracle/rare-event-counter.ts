@@ -31,6 +31,7 @@ export class RareEventCounter {
     /** Disks that were rolled back. `forgot` counts the nodes that learned of it from their peers. */
     wentBack: 0,
     forgot: 0,
+    replacedMachinesRefused: 0,
     /** Snapshots received by a node whose log reaches beyond the snapshot but conflicts with it. */
     overConflicts: 0,
     /** Starts on a log so long that all its commands stayed on disk. */

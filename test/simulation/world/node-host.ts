@@ -10,6 +10,7 @@ import { Watched } from '../oracle/driver/driver-check.ts';
 import { DriverChecks } from '../oracle/driver/driver-checks.ts';
 import { SimDisk, SimPowerCut, type KeepSector } from '../../../src/raft/testing/sim-disk.ts';
 import { ArmedCrashes, type ArmedCrash } from './armed-crashes.ts';
+import type { MemberAddresses } from '../../../src/raft/driver/members-payload.ts';
 import { addressesOf } from './addresses.ts';
 import { FileStalls } from './file-stalls.ts';
 import { FolderHealth } from './folder-health.ts';
@@ -48,6 +49,8 @@ export class NodeHost {
   readonly health: FolderHealth;
   readonly clock: HostClock;
   readonly drawRange: DrawRange;
+  /** The addresses that its next process announces. The simulated network finds nodes by their names. */
+  addresses: MemberAddresses;
   process: NodeProcess | null = null;
   /** A running machine without a process refuses connections. One without power does not respond. */
   refusesConnections = false;
@@ -85,6 +88,7 @@ export class NodeHost {
     this.#world = world;
     this.id = id;
     this.index = index;
+    this.addresses = addressesOf(id);
     this.clock = new HostClock(world, id, index, clockRate);
     this.drawRange = drawRangeOf(world.plan, index);
     this.isSpare = origin === 'spare';
@@ -139,7 +143,7 @@ export class NodeHost {
     try {
       this.process = new NodeProcess({
         id: this.id,
-        nodes: configured.map(addressesOf),
+        nodes: configured.map((id) => (id === this.id ? this.addresses : addressesOf(id))),
         joining,
         release: this.release,
         disk: this.disk,

@@ -5,7 +5,6 @@ import { othersHaveIntactMajority } from '../faults/budget.ts';
 import { empty } from '../faults/damage.ts';
 import type { Fault } from '../faults/plan.ts';
 import { isNonVoter } from '../oracle/driver/membership-entries.ts';
-import { addressesOf } from './addresses.ts';
 import type { Stream } from './dice.ts';
 import type { NodeHost } from './node-host.ts';
 import { FIRST_RELEASE, RELEASE_WITH_ROOMS } from './releases.ts';
@@ -354,7 +353,7 @@ export class Operator {
 
     // The operator may name the node's folder. Otherwise the leader learns it when the node connects.
     const folderId = this.#world.plan.namesFolders === true ? host.process?.folder.folderId : null;
-    return { ...addressesOf(host.id), folderId: folderId ?? null };
+    return { ...host.addresses, folderId: folderId ?? null };
   }
 
   get leader(): NodeHost | undefined {

@@ -1,7 +1,8 @@
 /*
- * Checks that a leader has a reason for each membership that it appends. There are four:
+ * Checks that a leader has a reason for each membership that it appends. There are five:
  * - An operator has requested exactly this change.
  * - A member has come back with another folder.
+ * - A member has another address.
  * - A learner that is meant to vote has caught up.
  * - The member that replaces another one votes.
  *
@@ -31,7 +32,7 @@ export const isNonVoter = ({ role, promote }: ClusterMember): boolean => role ==
 const memberOf = (members: Members, id: NodeId): ClusterMember | undefined =>
   members.find((member) => member.id === id);
 
-/** The facts by which memberships are compared. Addresses never change in a run. */
+/** The facts by which memberships are compared, apart from addresses. */
 const describe = (members: Members): string =>
   members
     .map(({ id, folderId, role, promote, replaces }) => {
@@ -77,6 +78,9 @@ export class MembershipEntries implements DriverCheck {
         this.#watched.counts.nonVotersPromoted += 1;
       return;
     }
+
+    const hasMoved = before.some(({ id, peer }) => memberOf(after, id)?.peer !== peer);
+    if (hasMoved && leadsTo(before)) return;
 
     for (const member of before) {
       if (leadsTo(afterReplacement(before, member))) return;
