@@ -164,7 +164,7 @@ class Target {
     return sendToCluster(this.cluster, request, this.#credentials);
   }
 
-  /** @throws {CliError} if the node to add runs with the data of another cluster, or cannot hold the chat. */
+  /** @throws {CliError} if the node to add runs with the data of another cluster. */
   async checkNewNode({ id, peer, http }: NewNodeBody): Promise<'running' | 'not-running'> {
     // The leader explains an invalid address.
     const address = parseAddress(http);

@@ -25,23 +25,15 @@ export function requireRoomFor(members: readonly MemberStatus[], id: string, rep
 }
 
 /**
- * Prints a warning if the chat may outgrow the heap of a new node.
- * @throws {CliError} if the chat is already larger than that whole heap, and the node is no member yet.
+ * Prints a warning if the chat may outgrow the heap of a new node. It never refuses the node, because the
+ * chat's size is an estimate, and includes buffers outside the heap.
  */
 export function checkHeapOf({ node, heap }: NodeStatus, cluster: ClusterAnswers): void {
   const [newest] = runningNodes(cluster).toSorted((a, b) => b.appliedIndex - a.appliedIndex);
   if (heap === undefined || newest === undefined) return;
 
-  const { usedBytes, limitBytes } = newest.room;
-  const warning = smallHeapWarning(node, heap, limitBytes);
-  if (warning === null) return;
-
-  const isMember = cluster.members.some(({ id }) => id === node);
-  if (usedBytes > heap.limitBytes && !isMember)
-    throw new CliError(
-      `${node} was not added, because its heap is too small already: ${warning}, and restart it. Then run this again.`,
-    );
-  printError(`warning: ${warning}, and restart it.`);
+  const warning = smallHeapWarning(node, heap, newest.room.limitBytes);
+  if (warning !== null) printError(`warning: ${warning}, and restart it.`);
 }
 
 /** The number of the chat's files that the node has. */

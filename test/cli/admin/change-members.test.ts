@@ -210,11 +210,7 @@ describe('the heap of a new node', () => {
 
     check(1, 45);
     expect(write).not.toHaveBeenCalled();
-    check(100, 200);
+    check(150, 200);
     expect(write.mock.calls.join()).toContain('may use 200 MB, but n4 can hold only 45 MB');
-  });
-
-  it('is refused if the chat is already larger than all of it', () => {
-    expect(() => check(101, 200)).toThrow('n4 was not added');
   });
 });
