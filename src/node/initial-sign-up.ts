@@ -19,6 +19,9 @@ import type { NodeCommands } from '../transport/pipe/submissions.ts';
 /** The name of these commands' sender in the audit log. */
 const OPERATOR = 'first start';
 const RETRY_MS = 200;
+const STILL_OPEN =
+  'anyone can sign up, because signUp and CONCLAVE_SIGN_UP apply only to new clusters. ' +
+  'To require invitations: npx --no conclave users registration invited ("open" hides this warning)';
 
 export interface InitialSignUpParts {
   readonly config: Pick<ClusterConfig, 'signUp' | 'firstInvitationHash'>;
@@ -57,6 +60,14 @@ export class InitialSignUp {
 
   get isDone(): boolean {
     return !this.isPending && this.#invitationToCreate() === null;
+  }
+
+  /** Warns if the setting has no effect, because the chat is older, or was restored from an open one. */
+  get warnings(): readonly string[] {
+    const { config, machine } = this.#parts;
+    const people = machine.people();
+    if (config.signUp !== 'invited' || people?.registration !== 'open' || this.isPending) return [];
+    return people.auditLog.some(isRegistrationStep) ? [] : [STILL_OPEN];
   }
 
   /** Call this whenever the node is active. */

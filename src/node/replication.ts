@@ -118,8 +118,8 @@ export class Replication {
   /** Single sign-on and email. */
   readonly ssoAndMail: SsoAndMail;
   readonly #parts: ReplicationParts;
-  /** Raises a newly created cluster to the newest version, and then applies the configured limits. */
   readonly #initialSignUp: InitialSignUp;
+  /** Raises a newly created cluster to the newest version, and then applies the configured limits. */
   readonly #initialUpgrade: InitialUpgrade;
   /** Removes deleted text from the Raft log and the snapshot every few days. */
   readonly #purge: LogPurge;
@@ -390,6 +390,10 @@ export class Replication {
   /** Whether sign-up needs an invitation, although this node's state does not say so yet. */
   get isSignUpPending(): boolean {
     return this.#initialSignUp.isPending;
+  }
+
+  get signUpWarnings(): readonly string[] {
+    return this.#initialSignUp.warnings;
   }
 
   /** Starts the ticks. */

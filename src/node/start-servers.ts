@@ -160,7 +160,11 @@ function statusSourceOf(
     ircConnections: () => irc.connections,
     alarms: {
       get list() {
-        return [...alarms.list, ...replication.history.failures.warnings(Date.now())];
+        return [
+          ...alarms.list,
+          ...replication.history.failures.warnings(Date.now()),
+          ...replication.signUpWarnings,
+        ];
       },
     },
     clock: replication.clock,

@@ -36,7 +36,7 @@ async function lead(chat: Chat, { commits = Infinity, isBeingCreated = false } =
     signUp.poll(nowMs);
     await nextTurn();
   }
-  return { isPending: signUp.isPending, deliverLate };
+  return { isPending: signUp.isPending, warnings: signUp.warnings, deliverLate };
 }
 
 const summaryOf = ({ machine }: Chat): string =>
@@ -76,6 +76,17 @@ describe.each([
     chat.createUser('ann');
     expect((await lead(chat, { isBeingCreated })).isPending).toBe(false);
     expect(summaryOf(chat)).toBe(summary);
+  });
+
+  it('warns that an existing chat stays open, until an operator chooses', async () => {
+    const chat = newChat();
+    expect((await lead(chat, { commits: 0 })).warnings).toEqual([]);
+
+    chat.createUser('ann');
+    expect((await lead(chat)).warnings.join()).toContain('conclave users registration invited');
+
+    operate(chat, { kind: 'registration', registration: 'open' });
+    expect((await lead(chat)).warnings).toEqual([]);
   });
 
   it.each([1, MAX_AUDIT_ENTRIES])(
