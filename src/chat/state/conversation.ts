@@ -219,6 +219,8 @@ export const Room = record(
     setbacks: addedWithDefault<readonly MessageId[] | null>(null, setbacksField),
     /** The wall-clock time at which the room was abandoned; 0: it is not. */
     abandonedMs: addedWithDefault(0, whole),
+    /** Whether the room had another name before it was restored, which clears `formerName`. */
+    hadOtherName: addedWithDefault(false, flag),
   },
   // The order in which the fields are hashed, which differs from their order in snapshots.
   [
@@ -241,6 +243,7 @@ export const Room = record(
     'oldName',
     'setbacks',
     'abandonedMs',
+    'hadOtherName',
   ],
 );
 

@@ -106,6 +106,9 @@ function collect(state: ChatState, account: AccountIndex, id: MessageId, found: 
   if (file !== null) found.files.push({ message: id, ...file });
 }
 
+/** `import --take-names` gives a room such an ending, and clears its former name. */
+const RENAMED_BY_IMPORT = /\.old\d*$/;
+
 /**
  * A private room may have got its name after the account left it, so that the name is other people's hidden
  * text. Such a room is called by its number, as in `#~12`.
@@ -114,6 +117,7 @@ function knownName(state: ChatState, account: AccountIndex, conversation: Readon
   if (conversation.kind === 'pair') return nameFor(state, account, conversation);
 
   const isVisible = conversation.entry === 'open' || membershipIn(state, conversation, account) !== undefined;
-  const wasRenamed = conversation.formerName !== '';
-  return isVisible || !wasRenamed ? conversation.name : `#~${conversation.index}`;
+  const { index, name, formerName, hadOtherName } = conversation;
+  const wasRenamed = formerName !== '' || hadOtherName || RENAMED_BY_IMPORT.test(name);
+  return isVisible || !wasRenamed ? name : `#~${index}`;
 }

@@ -43,6 +43,7 @@ interface Restoration {
  */
 export function restoreRoom(state: ChatState, { room, name, displayName, owner }: Restoration): void {
   alterConversation(state, room, (it) => {
+    if (it.kind === 'room') it.hadOtherName ||= it.formerName !== '' || it.name !== name;
     Object.assign(it, { name, displayName, formerName: '', owner, entry: 'invited' });
     Object.assign(it, { groupAccounts: null, createdBy: 0, abandonedMs: 0 });
     state.conversations.index(it);

@@ -72,6 +72,21 @@ describe("a user's export", () => {
     expect(JSON.stringify(exported())).not.toContain('layoffs');
   });
 
+  it.each([
+    ['before it was abandoned', ['room|#den|name|#layoffs'], ''],
+    ['when it was restored', [], '#layoffs'],
+  ])('hides the name that a restored room got %s', (_, lines, newName) => {
+    users.asNode({ kind: 'when-full', mode: 'refuse' });
+    users.typeAll('ann', '3|#den|mine', 'leave|#den');
+    users.typeAll('ben', ...lines, 'leave|#den');
+    const { index: number } = users.chat.machine.exportViews().rooms().find(isAbandoned)!;
+    const command = { kind: 'restore-room', number, name: 'ben', newName } as const;
+    users.asNode({ kind: 'operate', operator: 'root', command });
+
+    expect(users.room('ben', '#layoffs')).toBeDefined();
+    expect(exported()).toContainEqual(expect.objectContaining({ conversation: `#~${number}`, text: 'mine' }));
+  });
+
   it('has each message once and in order, across pages and a second membership', () => {
     const texts = Array.from({ length: 420 }, (_, at) => `text ${at}`);
     for (const text of texts.slice(0, 210)) users.type('ann', `3|#den|${text}`);
