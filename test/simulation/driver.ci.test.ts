@@ -21,7 +21,7 @@ const SITUATIONS_OF_THEME: Readonly<Record<string, readonly Situation[]>> = {
   'returning leaders': ['returnsAfterTruncation', 'returnsBeforeCommit', 'requestsInDoubt'],
   'refused proposals': ['refusedProposals', 'refusedChanges', 'refusal not-leader', 'withdrawnCommands'],
   'full queues': ['fullQueues', 'lostCommands', 'refusal gap', 'cleanStops'],
-  'non-voters': ['nonVotersWithNewFolders', 'nonVotersPromoted'],
+  'non-voters': ['nonVotersWithNewFolders', 'nonVotersPromoted', 'replacedMachinesRefused'],
   'gated members': ['refusedAdditions', 'refusedRemovals', 'postponedRemovals', 'removed'],
   'requested snapshots': [
     'requestsDuringSnapshots',

@@ -46,7 +46,7 @@ const failedTransfer = kind('leader', 5, (s) => ({
 const wipedNonVoter = kind('damage-non-voter', 4, (s) => ({
   kind: 'damage-non-voter',
   luck: s.below(1_000),
-  how: s.pick(['wipe', 'replaced', 'cut-short', 'flip']),
+  how: s.pick(['wipe', 'wipe', 'cut-short', 'flip']),
   downMs: s.between(1, 40),
 }));
 
@@ -177,7 +177,7 @@ export const DRIVER_THEMES: readonly Theme[] = [
     ...SHORT,
     kinds: [
       once(50, { kind: 'members', change: 'add-non-voter', luck: 0 }),
-      once(200, { kind: 'damage-non-voter', luck: 0, how: 'wipe', downMs: 10 }),
+      once(200, { kind: 'damage-non-voter', luck: 0, how: 'replaced', downMs: 10 }),
       once(500, { kind: 'members', change: 'promote', luck: 0 }),
       changes(3, ['add-non-voter', 'promote', 'remove-non-voter']),
       wipedNonVoter,
