@@ -486,7 +486,7 @@ it('the first upload of a new cluster waits until the key for tickets is stored'
     issueUploadTicket: (_bot: number, _bytes: number, done: (answer: object) => void) =>
       done(uploadKey === null ? { why: 'there is no key' } : { ticket: `${FILE}.1.1.signature` }),
   };
-  const files = { views: () => ({ uploadKey, limits: { file: 100 } }), service };
+  const files = { views: () => ({ uploadKey, limits: { file: 100 }, refusalOfUpload: () => null }), service };
   const node = createNode({ hook: RICH, overrides: { files, nodeCommands: { submit } } });
 
   const reply = await node.post('/api/files.getUploadURLExternal', { filename: 'a.txt', length: 1 });
