@@ -252,6 +252,8 @@ export const REFUSALS = {
     'single sign-on is moving to a new provider: ask an operator to finish the move',
   ],
   'awaits-link': ['denied', 'you may have an account already: ask an operator to set its email address'],
+  /** `subject`: the accounts. Only operators get this refusal. */
+  'several-accounts': ['conflict', '{limit} accounts have had this name, so choose one: {subject}'],
 } as const satisfies Readonly<Record<string, readonly [ReplyCode, string, string?]>>;
 
 export type Refusal = keyof typeof REFUSALS;

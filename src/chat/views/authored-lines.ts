@@ -8,6 +8,7 @@ import {
   NO_MESSAGE,
   accountIndex,
   conversationIndex,
+  messageId,
   type ConversationIndex,
   type MessageId,
   type AccountIndex,
@@ -18,6 +19,7 @@ import type { MailboxEntry } from '../state/changes/mailbox.ts';
 import { isPinned } from '../state/message-metadata.ts';
 import { isText, type LineHead } from '../state/messages/message-codec.ts';
 import { findAccount, nameKey } from '../state/people.ts';
+import { formerNameIn } from '../text/former-author.ts';
 import { isAuthoredBy } from './visibility.ts';
 import { runsOf } from '../state/time-runs.ts';
 import { hasReactionBy, isStoredBy } from '../rules/full-purges.ts';
@@ -110,21 +112,48 @@ export function* writtenBy(state: ChatState, query: WrittenQuery): Pausing<reado
   return yield* findLines(state, roomIndex, (id, head) => isAuthoredBy(head, author) && isRecent(id));
 }
 
-/**
- * The account with this name or ID. If there is none, the deleted accounts that had the name. Only their
- * lines still record it, so all lines are scanned.
- */
-export function* authorsNamed(state: ChatState, name: string): Pausing<readonly AccountIndex[]> {
-  const account = findAccount(state, name);
-  if (account !== undefined) return [account.index];
+/** An account that has a certain name, or had it. */
+export interface Author {
+  readonly account: AccountIndex;
+  readonly name: string;
+  readonly isDeleted: boolean;
+  /** How many stored lines it has sent, and the time of the last. */
+  readonly lineCount: number;
+  readonly lastMs: number;
+}
 
-  const deletedNames = new Map<AccountIndex, string>();
+/**
+ * The accounts that have this name or had it, newest first. `eve~17` selects the one with that index. Only
+ * its lines record the name of a deleted account, so all lines are scanned.
+ */
+export function* authorsNamed(state: ChatState, typedName: string): Pausing<readonly Author[]> {
+  const plainName = formerNameIn(typedName) ?? typedName;
+  const current = findAccount(state, plainName);
+
+  const sent = new Map<AccountIndex, { lineCount: number; last: number }>();
+  if (current !== undefined) sent.set(current.index, { lineCount: 0, last: NO_MESSAGE });
   yield* findLines(state, null, (id, { sender }) => {
     const isDeleted = sender !== 0 && state.accounts.get(sender) === undefined;
-    if (isDeleted && !deletedNames.has(sender)) deletedNames.set(sender, state.messages.line(id)?.from ?? '');
+    if (!isDeleted && sender !== current?.index) return false;
+
+    const { lineCount = 0, last = id } = sent.get(sender) ?? {};
+    sent.set(sender, { lineCount: lineCount + 1, last: Math.max(last, id) });
     return false;
   });
-  return [...deletedNames].filter(([, it]) => nameKey(it) === nameKey(name)).map(([sender]) => sender);
+
+  const authors: Author[] = [];
+  const turn = new Turn();
+  for (const [account, { lineCount, last }] of sent) {
+    while (turn.isOver()) yield;
+    if (typedName !== plainName && typedName !== `${plainName}~${account}`) continue;
+
+    const line = last === NO_MESSAGE ? undefined : state.messages.line(messageId(last));
+    const isDeleted = account !== current?.index;
+    const name = (isDeleted ? line?.from : current?.name) ?? '';
+    if (nameKey(name) === nameKey(current?.name ?? plainName))
+      authors.push({ account, name, isDeleted, lineCount, lastMs: line?.wallTimeMs ?? 0 });
+  }
+  return authors.sort((a, b) => b.account - a.account);
 }
 
 /** Scans one room, or all conversations if `roomIndex` is null. */

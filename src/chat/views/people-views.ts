@@ -51,7 +51,13 @@ import { hookSummary } from './room-views.ts';
 import { endOfQuietHours } from '../text/quiet-hours.ts';
 import { foldForSearch } from '../text/search-terms.ts';
 import { VERSION_WITH } from '../version-table.ts';
-import { writtenBy, type AuthoredLines, type WrittenQuery, authorsNamed } from './authored-lines.ts';
+import {
+  writtenBy,
+  type Author,
+  type AuthoredLines,
+  type WrittenQuery,
+  authorsNamed,
+} from './authored-lines.ts';
 import { findAbandonedRoom } from '../rules/abandoned-rooms.ts';
 import { isImposedBy } from '../rules/full-purges.ts';
 
@@ -250,8 +256,8 @@ export class PeopleViews {
     return writtenBy(this.#state, query);
   }
 
-  /** The account with this name, or else the deleted accounts that wrote under it. */
-  authorsNamed(name: string): Pausing<readonly AccountIndex[]> {
+  /** The account with this name, and the deleted accounts that wrote under it. */
+  authorsNamed(name: string): Pausing<readonly Author[]> {
     return authorsNamed(this.#state, name);
   }
 

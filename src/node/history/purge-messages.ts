@@ -22,7 +22,9 @@ import type { Pausing } from '../../base/cold-store.ts';
 import { runView } from '../../base/run-view.ts';
 import type { CommandBody } from '../../chat/commands/index.ts';
 import type { OperatorCommand } from '../../chat/operator/index.ts';
-import { totalOf, type AuthoredLines } from '../../chat/views/authored-lines.ts';
+import { refused } from '../../chat/state/result.ts';
+import { isoTime } from '../../chat/text/search-terms.ts';
+import { totalOf, type Author, type AuthoredLines } from '../../chat/views/authored-lines.ts';
 import type { PeopleViews } from '../../chat/views/people-views.ts';
 import { NO_MESSAGE, messageId, type AccountIndex, type MessageId } from '../../chat/ids.ts';
 import type { NodeCommands, ExternalCommand, TaskDone } from '../../transport/pipe/submissions.ts';
@@ -55,6 +57,7 @@ const MAX_ROUNDS = 3;
 const PAUSE_MS = 500;
 /** How often one command is submitted before the purge is reported as in doubt. */
 const MAX_TRIES = 20;
+const MAX_LISTED_AUTHORS = 10;
 
 type Parts = Pick<Replication, 'isCurrentWithin'> & {
   readonly service: { readonly nodeCommands: Pick<NodeCommands, 'operate' | 'submit'> };
@@ -114,21 +117,36 @@ async function purgeFully(
   purge: FullPurge,
   onSubmitted: () => void,
 ): Promise<Outcome> {
-  const accounts = await find(parts, (views) => views.authorsNamed(purge.name));
+  // A name can pass to another user, whose messages must stay.
+  const authors = await find(parts, (views) => views.authorsNamed(purge.name));
+  if (authors.length > 1) {
+    const choices = authors.slice(0, MAX_LISTED_AUTHORS).map(describeAuthor).join(', ');
+    return ['done', refused('several-accounts', choices, authors.length)];
+  }
+
+  // The rules find an existing account only by its plain name.
+  const [author] = authors;
+  const name = author?.isDeleted === false ? author.name : purge.name;
   const [outcome, result] = await awaitOutcome((done) =>
-    parts.service.nodeCommands.operate(operatorName, { ...purge, accounts: accounts.length }, done),
+    parts.service.nodeCommands.operate(operatorName, { ...purge, name, accounts: authors.length }, done),
   );
   onSubmitted();
-  if (outcome !== 'done' || result?.kind !== 'ordered') return [outcome, result];
+  if (outcome !== 'done' || result?.kind !== 'ordered' || author === undefined) return [outcome, result];
 
+  const { account } = author;
   let count = 0;
-  for (const account of accounts)
-    for await (const part of partsStoredBy(parts, account, purge.sinceMs)) {
-      const removed = await remove(parts, { kind: 'purge-step', account, part });
-      if (removed === null) return ['in-doubt'];
-      count += removed;
-    }
+  for await (const part of partsStoredBy(parts, account, purge.sinceMs)) {
+    const removed = await remove(parts, { kind: 'purge-step', account, part });
+    if (removed === null) return ['in-doubt'];
+    count += removed;
+  }
   return ['done', { ...result, count }];
+}
+
+function describeAuthor({ account, name, isDeleted, lineCount, lastMs }: Author): string {
+  const lines = lineCount === 1 ? '1 line' : `${lineCount} lines`;
+  const until = lineCount === 0 ? '' : ` until ${isoTime(lastMs)}`;
+  return `${name}~${account} (${isDeleted ? 'deleted' : 'current'}, ${lines}${until})`;
 }
 
 /**

@@ -120,6 +120,25 @@ describe('a full purge', () => {
     expect(users.people.webhooks).toHaveLength(1);
   });
 
+  it.each(['exists', 'is deleted'])('asks which account is meant if a namesake %s', async (namesake) => {
+    const users = new RefusingUsers();
+    users.type('eve', 'join|#hall');
+    users.say('eve', '#hall', 'minutes');
+    users.type('eve', '5|eve123');
+    users.do('eve', { kind: 'create', name: 'eve', passwordHash: null });
+    users.type('eve', 'join|#hall');
+    users.say('eve', '#hall', 'buy');
+    if (namesake === 'is deleted') users.type('eve', '5|eve123');
+
+    const subject = expect.stringMatching(/^eve~4 \(.*\), eve~3 \(deleted, 3 lines until 1970-/);
+    expect(await purge(users)).toMatchObject({ why: 'several-accounts', subject });
+    expect(await purge(users, 'eve~1')).toMatchObject({ why: 'no-person' });
+    expect(users.storedTexts()).toEqual(['minutes', 'buy']);
+
+    await purge(users, 'eve~4');
+    expect(users.storedTexts()).toEqual(['minutes']);
+  });
+
   it('refuses a name that nobody had', async () => {
     expect(await purge(new RefusingUsers(), 'zoe')).toMatchObject({ why: 'no-person' });
   });
