@@ -7,6 +7,7 @@
 
 import { idOfName } from '../../chat/text/account-ids.ts';
 import { readNotice } from '../../client/notices.ts';
+import { redactQuietDeletions } from './quiet-deletions.ts';
 import type { IrcSession } from './session.ts';
 
 /** Receives the output of the pipe service on one connection. */
@@ -323,6 +324,9 @@ export function handlePush(session: IrcSession, push: ChatPush): void {
     // The service has skipped lines, because the client is far behind.
     case 'gap':
       session.feed.onGap(notice);
+      return;
+    case 'reload':
+      redactQuietDeletions(session, notice);
       return;
     // The account's list of conversations may have changed.
     case 'chats':

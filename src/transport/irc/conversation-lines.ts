@@ -155,7 +155,7 @@ export const nickOf = ({ from, kind, isAuthorGone }: Line): string =>
   isAuthorGone && kind !== 'left' && kind !== 'joined' ? `${from}[gone]` : from;
 
 /** The IRC target of a line, which is a room or the recipient's nick. */
-const targetOf = (session: IrcSession, { conversation, from }: Line): string =>
+export const targetOf = (session: IrcSession, { conversation, from }: Line): string =>
   conversation.startsWith('#') || session.isMe(from) ? conversation : session.nick;
 
 /** The most characters quoted from a message. */
