@@ -3,11 +3,14 @@
  * a full purge, and abandoned rooms. The commands themselves run in this process.
  */
 
+import { readdirSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
 import { run } from '../../src/cli/main.ts';
 import { THIS_RELEASE } from '../../src/node/release.ts';
 import { NEXT_RULES } from '../support/next-rules.ts';
 import { RealCluster } from '../support/real-cluster.ts';
+import { until } from '../support/until.ts';
 
 let cluster: RealCluster;
 
@@ -23,8 +26,9 @@ afterAll(() => cluster?.remove());
 async function conclave(line: string, exitCode = 0): Promise<string> {
   let output = '';
   const spies = [process.stdout, process.stderr].map((stream) =>
-    vi.spyOn(stream, 'write').mockImplementation((text) => {
+    vi.spyOn(stream, 'write').mockImplementation((text, ...rest) => {
       output += String(text);
+      rest.find((argument) => typeof argument === 'function')?.();
       return true;
     }),
   );
@@ -76,4 +80,30 @@ it('an operator lists, restores and deletes an abandoned room', async () => {
 
   expect(await conclave('rooms list --abandoned --json')).toBe('');
   expect(await conclave('audit')).toMatch(/rooms restore +#old-sales.*rooms delete +#misc/s);
+});
+
+it("an abandoned room's file is served to operators, but its link works only after the room is restored", async () => {
+  await asNewUser('gus', 'create|#legal');
+  const hal = await cluster.connect('n1');
+  await hal.askAll('1|hal');
+  let uploadUrl = '';
+  await until('the node has a key for upload tickets', async () => {
+    uploadUrl = /http:[^&]+/.exec(await hal.ask('upload|5'))?.[0] ?? '';
+    return uploadUrl !== '';
+  });
+  const response = await fetch(`${uploadUrl}&name=terms.txt`, { method: 'POST', body: 'terms' });
+  const { id, path } = (await response.json()) as { id: string; path: string };
+  for (const line of ['join|#legal', `file|#legal|${id}|`, 'leave|#legal']) await hal.askAll(line);
+  hal.destroy();
+  const download = () => fetch(new URL(path, uploadUrl));
+
+  const [advice] = /rooms restore \d+/.exec(await conclave('users delete gus')) ?? [];
+  expect((await download()).status).toBe(404);
+
+  const folder = join(dirname(cluster.config.file), 'hal-files');
+  await conclave(`users export hal --files ${folder}`);
+  expect(readdirSync(folder)).toEqual([expect.stringContaining('terms.txt')]);
+
+  await conclave(`${advice} hal`);
+  expect(await (await download()).text()).toBe('terms');
 });

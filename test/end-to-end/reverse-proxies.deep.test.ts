@@ -89,7 +89,12 @@ describe('documented proxy configurations', () => {
         return sleep(REPLICATION_DELAY_MS, { ...file, bytes, width: null, height: null, account: 1 });
       },
     } as unknown as FileStore;
-    const views = { limits: { file: UPLOAD.length }, uploadKey: 'a key', find: () => file };
+    const views = {
+      limits: { file: UPLOAD.length },
+      uploadKey: 'a key',
+      find: () => file,
+      isInAbandonedRoom: () => false,
+    };
     node = await startHttpServer({
       address: { host: '127.0.0.1', port: 0 },
       source: { status: () => statusWith({}), ready: () => ({ ready: true, why: '' }) },

@@ -2,6 +2,7 @@ import { accountIndex, type AccountIndex } from '../ids.ts';
 import { refusalOfUpload } from '../rules/space.ts';
 import { fileWithId } from '../state/activity-marks-and-pictures.ts';
 import type { ChatState } from '../state/chat-state.ts';
+import { isAbandoned } from '../state/conversation.ts';
 import {
   UPLOAD_KEY,
   fileLimits,
@@ -93,6 +94,15 @@ export class FileViews {
   /** Returns a file by ID, or null if no message or profile picture currently uses it. */
   find(id: string): StoredFile | null {
     return fileWithId(this.#state, id);
+  }
+
+  /** Whether the file's message is in a room that has lost its last member, and is kept for operators. */
+  isInAbandonedRoom(id: string): boolean {
+    const { files, messages, conversations } = this.#state;
+    const message = files.messageWith(id);
+    const head = message === undefined ? undefined : messages.lineHead(message);
+    const conversation = head && conversations.table.get(head.conversation);
+    return conversation !== undefined && isAbandoned(conversation);
   }
 
   *all(): Iterable<StoredFile> {

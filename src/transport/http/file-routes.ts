@@ -52,6 +52,7 @@ export interface FileRouteSource {
   readonly untilCurrent?: () => Promise<unknown>;
   /** Whether the request comes from one of this cluster's pages, or not from a web page at all. */
   readonly isFromUs: (request: FastifyRequest) => boolean;
+  readonly isFromOperator: (request: FastifyRequest) => boolean;
 }
 
 export type UploadSource = Pick<FileRouteSource, 'store' | 'views' | 'mayUpload' | 'untilCurrent'>;
@@ -165,7 +166,7 @@ async function serveDownload(
 ): Promise<FastifyReply> {
   // The name must match, so that a link cannot rename the file.
   const { id, name } = request.params;
-  const file = await findFile(source.views, untilCurrent, id);
+  const file = await findFile(request, source, untilCurrent);
   if (file === null || file.name !== name)
     return refuse(reply, 404, 'not-found', 'There is no such file, or not any more.');
 
@@ -212,15 +213,22 @@ async function serveDownload(
  * message yet.
  */
 async function findFile(
-  views: FileRouteSource['views'],
+  request: FastifyRequest<FileInPath>,
+  { views, isFromOperator }: FileRouteSource,
   untilCurrent: () => Promise<unknown>,
-  id: string,
 ): Promise<StoredFile | null> {
-  const file = views()?.find(id) ?? null;
+  const { id } = request.params;
+  const lookUp = (): StoredFile | null => {
+    // To clients, an abandoned room is gone with its files. A backup still needs them.
+    if (views()?.isInAbandonedRoom(id) === true && !isFromOperator(request)) return null;
+    return views()?.find(id) ?? null;
+  };
+
+  const file = lookUp();
   if (file !== null || !isFileId(id)) return file;
 
   await untilCurrent();
-  return views()?.find(id) ?? null;
+  return lookUp();
 }
 
 /**

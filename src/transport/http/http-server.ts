@@ -114,7 +114,7 @@ export interface HttpServerOptions {
   /** The confirmation and unsubscribe links in emails. */
   readonly mail?: MailSource;
   /** Uploads and downloads. */
-  readonly files?: Omit<FileRouteSource, 'isFromUs'> | undefined;
+  readonly files?: Omit<FileRouteSource, 'isFromUs' | 'isFromOperator'> | undefined;
   /** The chat's line protocol (its fields are separated by pipes) over WebSocket, for web pages. */
   readonly pipe?: PipeServer;
   /** IRC over WebSocket, for IRC clients in browsers. */
@@ -301,7 +301,7 @@ export function buildHttpApp(options: HttpAppOptions, queues = createQueues(opti
   addMonitoringRoutes(app, options, guard);
   addAdminRoutes(app, options.admin);
   addRestartRoutes(app, options.source, options.admin);
-  addServiceRoutes(app, options, gate, queues.lanes);
+  addServiceRoutes(app, options, gate, guard, queues.lanes);
   addPageRoutes(app, options);
   return app;
 }
@@ -448,6 +448,7 @@ function addServiceRoutes(
   app: FastifyInstance,
   options: HttpAppOptions,
   gate: HttpGate,
+  guard: AdminGuard,
   lanes: BodyLanes,
 ): void {
   const { events, hooks, logins, mail, files, proxies } = options;
@@ -456,7 +457,11 @@ function addServiceRoutes(
   if (logins !== undefined) addLoginRoutes(app, logins, new ClientAddresses(proxies));
   if (mail !== undefined) addMailRoutes(app, mail);
   if (files !== undefined)
-    addFileRoutes(app, { ...files, isFromUs: (request) => gate.hasAllowedOrigin(request.raw) });
+    addFileRoutes(app, {
+      ...files,
+      isFromUs: (request) => gate.hasAllowedOrigin(request.raw),
+      isFromOperator: (request) => guard.isOperator(request),
+    });
 }
 
 /** Adds the web pages. What a page is told about the cluster is read anew for each request. */

@@ -69,6 +69,7 @@ describe('file routes', () => {
       limits: { file: MAX_BYTES, inAll: 1e9, ofSender: 1e9 },
       uploadKey: KEY,
       refusalOfUpload: () => null,
+      isInAbandonedRoom: () => false,
       find: (id: string) => sent.get(id) ?? null,
     } as unknown as FileViews;
     server = await startHttpServer({

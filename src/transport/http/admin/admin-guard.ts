@@ -82,6 +82,11 @@ export class AdminGuard {
     return this.#authorize(request, 'own-machine').kind === 'operator';
   }
 
+  /** Whether the caller has a valid key. */
+  isOperator(request: FastifyRequest): boolean {
+    return this.#authorize(request, 'operators').kind === 'operator';
+  }
+
   /**
    * Returns the operator's name for logs and the audit log. It is the name of the key, if the request has
    * one.
