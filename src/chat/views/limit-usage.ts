@@ -3,6 +3,7 @@
 import type { Pausing } from '../../base/cold-store.ts';
 import { MIB } from '../../base/units.ts';
 import { countEntries } from '../../base/work.ts';
+import { conversationIndex } from '../ids.ts';
 import { Turn } from '../state/budgets.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { fileLimits } from '../state/message-metadata.ts';
@@ -13,7 +14,7 @@ import { refusesWhenFull } from '../state/when-full.ts';
 import { percentOf } from '../text/near-limit.ts';
 
 export interface LimitUsage {
-  readonly name: SpaceLimit | 'filesOfSenderMB' | 'accounts' | 'rooms';
+  readonly name: SpaceLimit | 'filesOfSenderMB' | 'accounts' | 'rooms' | 'historyLines';
   /** The value that `conclave limits` shows. */
   readonly limit: number;
   /** At 100, the limit refuses or deletes. For `filesOfSenderMB`, it is that of the fullest sender. */
@@ -38,6 +39,7 @@ const MAX_SENDERS = 10;
 
 export function* usageOf(state: ChatState): Pausing<Usage> {
   const senders = yield* fullestSenders(state);
+  const lineLimits = refusesWhenFull(state) ? [] : [yield* usageOfHistoryLines(state)];
   const { accounts, conversations, limits } = state;
   const { rooms } = conversations.limits;
   const total = totalSpace(state);
@@ -55,6 +57,7 @@ export function* usageOf(state: ChatState): Pausing<Usage> {
       },
       { name: 'accounts', limit: limits.accounts, percent: percentOf(accounts.size, limits.accounts) },
       { name: 'rooms', limit: rooms, percent: percentOf(conversations.rooms, rooms) },
+      ...lineLimits,
     ],
     senders,
   };
@@ -83,6 +86,20 @@ function spacePercents(state: ChatState): Readonly<Record<SpaceLimit, number>> {
     ),
     filesMB: percentOf(used.filesMB, total.filesMB),
   };
+}
+
+/** Measures the longest conversation. */
+function* usageOfHistoryLines({ conversations }: ChatState): Pausing<LimitUsage> {
+  const turn = new Turn();
+  let longest = 0;
+  for (let index = 1; index <= conversations.createdCount; index++) {
+    while (turn.isOver()) yield;
+    countEntries(1);
+    longest = Math.max(longest, conversations.lines.size(conversationIndex(index)));
+  }
+
+  const limit = conversations.limits.historyLines;
+  return { name: 'historyLines', limit, percent: percentOf(longest, limit) };
 }
 
 function* fullestSenders(state: ChatState): Pausing<readonly SenderUsage[]> {

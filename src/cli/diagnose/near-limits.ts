@@ -16,6 +16,7 @@ const MESSAGE_EFFECTS = {
 const EFFECTS = {
   memoryMB: MESSAGE_EFFECTS,
   storedMessages: MESSAGE_EFFECTS,
+  historyLines: MESSAGE_EFFECTS,
   filesMB: { refuse: 'new files are refused', 'delete-oldest': 'the oldest files are deleted' },
   filesOfSenderMB: {
     refuse: 'their new files are refused',
@@ -37,13 +38,16 @@ export function nearLimits(up: readonly NodeStatus[], senders: readonly SenderUs
     .filter((usage) => isNear(usage) && usage.name !== warnedAlready)
     .map((usage) => {
       const { name, limit, percent } = usage;
-      const subject = name === 'filesOfSenderMB' ? sendersSubject(senders.filter(isNear)) : 'The chat uses';
+      const subject = subjectOf(name, senders.filter(isNear));
       const effect = EFFECTS[name][status.whenFull ?? 'delete-oldest'];
       return `${subject} ${percent}% of the space that ${name}=${limit} allows. When it runs out, ${effect}. ${remedy(usage)}`;
     });
 }
 
-function sendersSubject(senders: readonly SenderUsage[]): string {
+function subjectOf(limit: LimitUsage['name'], senders: readonly SenderUsage[]): string {
+  if (limit === 'historyLines') return 'The longest conversation uses';
+  if (limit !== 'filesOfSenderMB') return 'The chat uses';
+
   const names = senders.map(({ account, isWebhooks }) =>
     isWebhooks ? `the webhooks of ${account || 'a deleted user'}` : account,
   );
