@@ -13,7 +13,7 @@ import type { CommittedCommand, IncarnationChange, StateMachine, StateRestore } 
 import { decodeCommand, decodeGenesis } from './command-codec.ts';
 import { applyAndCharge } from './rules/charges.ts';
 import { sourceOf, type ClientRequest } from './rules/command.ts';
-import { payerOf } from './space-check.ts';
+import { needsAccounting, payerOf } from './space-check.ts';
 import { replayResult, RULES, UnknownRulesError, type Rules } from './versions.ts';
 import { sharedSettingChange } from './operator/settings.ts';
 import {
@@ -58,7 +58,6 @@ import { usageOf, type Usage } from './views/limit-usage.ts';
 import { isPing, type Greeting } from './views/pings.ts';
 import { currentClient, markReadersDirty } from './state/presence.ts';
 import { accountWithId } from './state/people.ts';
-import { refusesWhenFull } from './state/when-full.ts';
 
 interface ChatMachineOptions {
   /** Every version of the rules, oldest first. */
@@ -107,7 +106,7 @@ export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
     return deletionsByLimit(this.#state, name, limit, mode);
   }
 
-  /** How much of each limit is in use. The work grows with the number of senders who have files. */
+  /** How much of each limit is in use. The work grows with the number of conversations and senders. */
   usage(): Usage {
     return withoutYielding(usageOf(this.#state));
   }
@@ -267,7 +266,7 @@ export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
       for (const event of accountEventsOf(state, decoded.body, decision))
         watcher.onEvent(event, decoded.connection);
 
-    if (refusesWhenFull(state)) {
+    if (needsAccounting(state, decoded.body)) {
       const payer = payerOf(state, sourceOf(state, at, null), decoded.body);
       applyAndCharge(state, payer, changes);
     } else {

@@ -3,13 +3,15 @@
  * user's new command is covered unless it is listed here. `rules/space.ts` has the amounts.
  */
 
+import { MIB } from '../base/units.ts';
 import type { CommandBody } from './commands/index.ts';
 import { payerOfSender } from './rules/charges.ts';
 import { changeNothing, type CommandSource, type Decision } from './rules/command.ts';
+import { bytesOfLine } from './rules/demand.ts';
 import { withoutAnnouncements } from './rules/quiet-deletions.ts';
 import { USUAL_BOUNDS, WIDER_BOUNDS, refusalOfChanges } from './rules/space.ts';
 import type { ChatState } from './state/chat-state.ts';
-import { VISITORS, type Payer } from './state/space.ts';
+import { VISITORS, takenOfRest, type Payer } from './state/space.ts';
 import { refusesWhenFull } from './state/when-full.ts';
 
 /** Logging in, reading and deleting always work. Repeating these commands does not make the state grow. */
@@ -77,6 +79,21 @@ export function payerOf(state: ChatState, source: CommandSource, body: CommandBo
   return isFromNode(source) ? null : (source.login ?? VISITORS);
 }
 
+/** Far more than a message stores besides its text, even with a new conversation and page of the index. */
+const MAX_MESSAGE_OVERHEAD = MIB;
+
+/**
+ * Whether the command must be checked and charged. Nearly every command is a message far below the limits.
+ * Neither step would do anything for it, so it skips both.
+ */
+export function needsAccounting(state: ChatState, body: CommandBody): boolean {
+  if (!refusesWhenFull(state)) return false;
+  if (body.kind !== 'send' || state.charges.size > 0) return true;
+
+  const maxBytes = bytesOfLine(body) + MAX_MESSAGE_OVERHEAD;
+  return takenOfRest(state, 'storedMessages', 1) > 0 || takenOfRest(state, 'memoryMB', maxBytes) > 0;
+}
+
 /** Returns the decision if there is space for its changes, and otherwise a refusal. */
 export function withinSpace(
   state: ChatState,
@@ -85,7 +102,7 @@ export function withinSpace(
   decision: Decision,
 ): Decision {
   const { changes } = decision;
-  if (!refusesWhenFull(state) || changes.length === 0) return decision;
+  if (!needsAccounting(state, body) || changes.length === 0) return decision;
 
   // A first single sign-on creates an account, and so do some commands of operators. That always needs space.
   if (isExempt(source, body) && !changes.some(({ kind }) => kind === 'createAccount'))

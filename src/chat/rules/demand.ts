@@ -63,5 +63,5 @@ export function demandOf(state: ChatState, changes: readonly Change[]): Demand {
   return { memoryMB: memoryBytes, storedMessages: lines, filesMB: fileBytes, fileShare };
 }
 
-const bytesOfLine = ({ text }: Pick<NewLine, 'text'>): number =>
+export const bytesOfLine = ({ text }: Pick<NewLine, 'text'>): number =>
   messageFactBytes(typeof text === 'string' ? Buffer.byteLength(text) : text.end - text.start);
