@@ -271,10 +271,9 @@ export class ConnectionBuilder {
         at: ref,
       });
 
-    const { nodes, hash } = this.#state;
-    nodes.get(ref.node)?.connections.add(ref.number, connection);
-    hash.add(Connection.fact(connection));
-    hash.add(ordinalFact(connection));
+    this.#state.nodes.get(ref.node)?.connections.add(ref.number, connection);
+    this.#state.addConnectionFact(Connection.fact(connection));
+    this.#state.addConnectionFact(ordinalFact(connection));
 
     // The snapshot may have new messages for the connection. Marking it makes its node look for them.
     this.#state.markConnectionDirty(ref);
@@ -302,7 +301,7 @@ export class ConnectionBuilder {
     this.#messages.addReference(entry.message);
     connection.inFlight.add(entry);
     owner.outstanding += 1;
-    this.#state.hash.add(inFlightFact(connection.ref, entry));
+    this.#state.addConnectionFact(inFlightFact(connection.ref, entry));
   }
 
   #newRef(number: ConnectionNumber): ConnectionRef {

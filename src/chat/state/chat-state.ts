@@ -67,7 +67,8 @@ import { SpentUploads } from './spent-uploads.ts';
 import { Hook, HookRoom, Setting, Subscription, hookRoomKey } from './settings-and-hooks.ts';
 import { Level, blockFact, conversationFact, levelKey, membershipFact } from './conversation.ts';
 import { MessageStore, type FrozenMessages } from './messages/message-store.ts';
-import { StateHash } from '../schema/state-hash.ts';
+import { StateHash, type Fact } from '../schema/state-hash.ts';
+import { refusesWhenFull } from './when-full.ts';
 import type { ColdStore } from '../../base/cold-store.ts';
 import { asBytes } from '../bytes/byte-writer.ts';
 import { VERSION_WITH } from '../version-table.ts';
@@ -175,6 +176,8 @@ export class ChatState {
   readonly presence = new Presence();
   /** Derived: how many devices are logged in, all accounts together. */
   deviceLogins = 0;
+  /** Derived: the part of `bytes` that the records of open connections take. */
+  connectionBytes = 0;
   /** The changes that nodes still have to push to their connections. A hint, not part of the state. */
   readonly pendingChanges = new PendingChanges();
   /** The cluster time of the entry that is being applied. Not part of the state. */
@@ -242,10 +245,21 @@ export class ChatState {
   alterConnection(ref: ConnectionRef, alter: (connection: Connection) => void): void {
     const connection = this.writeConnection(ref) ?? this.#createConnection(ref);
     if (connection === undefined) return;
-    this.hash.remove(Connection.fact(connection));
+    this.removeConnectionFact(Connection.fact(connection));
     alter(connection);
-    this.hash.add(Connection.fact(connection));
+    this.addConnectionFact(Connection.fact(connection));
     this.markConnectionDirty(ref);
+  }
+
+  /** Adds a fact that ends with its connection to the hash. */
+  addConnectionFact(fact: Fact): void {
+    this.connectionBytes += fact.bytes;
+    this.hash.add(fact);
+  }
+
+  removeConnectionFact(fact: Fact): void {
+    this.connectionBytes -= fact.bytes;
+    this.hash.remove(fact);
   }
 
   /**
@@ -279,9 +293,12 @@ export class ChatState {
     return Math.min(this.conversations.history.lineBytes, MAX_EXEMPT_FACTOR * this.limits.stateBytes);
   }
 
-  /** The bytes that count against `limits.stateBytes`. */
+  /**
+   * The bytes that count against `limits.stateBytes`. Under `whenFull=refuse`, connections do not. Logging in
+   * is never refused there, so one user's connections could fill the chat. Each node limits their number.
+   */
   get limitedBytes(): number {
-    return this.bytes - this.exemptBytes;
+    return this.bytes - this.exemptBytes - (refusesWhenFull(this) ? this.connectionBytes : 0);
   }
 
   /** An immutable view of the present state. Later changes copy what they touch. */
@@ -311,8 +328,8 @@ export class ChatState {
     if (connections === undefined) return undefined;
     const connection = Connection.create({ ref });
     connections.add(ref.number, connection);
-    this.hash.add(Connection.fact(connection));
-    this.hash.add(ordinalFact(connection));
+    this.addConnectionFact(Connection.fact(connection));
+    this.addConnectionFact(ordinalFact(connection));
     return connection;
   }
 }
@@ -398,7 +415,10 @@ export function recomputeBytes(state: FrozenState): number {
   for (const { id, start, end } of messages.records())
     if (id >= conversations.firstLine && !messages.isWaiting(id))
       historyBytes += messageFactBytes(end - start);
-  return bytes - Math.min(historyBytes, MAX_EXEMPT_FACTOR * state.limits.stateBytes);
+
+  const connections = new StateHash();
+  if (conversations.whenFull === 'refuse') addConnectionFacts(connections, state);
+  return bytes - connections.bytes - Math.min(historyBytes, MAX_EXEMPT_FACTOR * state.limits.stateBytes);
 }
 
 function sumOfFacts(state: FrozenState): StateHash {
@@ -420,16 +440,19 @@ function sumOfFacts(state: FrozenState): StateHash {
   addConversationFacts(sum, state.conversations);
   for (const table of state.tables) table.addToHash(sum);
 
-  for (const { node, incarnation, connections } of state.nodes) {
-    sum.add(nodeFact(node, incarnation));
+  for (const { node, incarnation } of state.nodes) sum.add(nodeFact(node, incarnation));
+  addConnectionFacts(sum, state);
+  return sum;
+}
+
+function addConnectionFacts(sum: StateHash, { nodes }: FrozenState): void {
+  for (const { connections } of nodes) {
     for (const connection of connections.values()) {
       sum.add(Connection.fact(connection));
       sum.add(ordinalFact(connection));
       for (const entry of connection.inFlight) sum.add(inFlightFact(connection.ref, entry));
     }
   }
-
-  return sum;
 }
 
 function addConversationFacts(sum: StateHash, it: FrozenConversations): void {

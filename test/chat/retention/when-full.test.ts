@@ -12,8 +12,11 @@ import type { ChatResult } from '../../../src/chat/state/result.ts';
 import type { WhenFull } from '../../../src/chat/state/when-full.ts';
 import { VERSION_WITH } from '../../../src/chat/version-table.ts';
 import { withTicket } from '../../support/with-ticket.ts';
-import { hello, login, send } from '../harness.ts';
-import { isSuccess } from '../inspected-chat.ts';
+import { recomputeBytes } from '../../../src/chat/state/chat-state.ts';
+import { NEXT_RULES } from '../../support/next-rules.ts';
+import { copyOf } from '../snapshot/snapshot-helpers.ts';
+import { chatWithNextRules, hello, login, send } from '../harness.ts';
+import { NODE, isSuccess } from '../inspected-chat.ts';
 import { DAY_MS, RetentionChat } from './retention-chat.ts';
 
 const UNCHANGED = { memoryMB: null, storedMessages: null, accounts: null, mailboxMessages: null };
@@ -347,6 +350,21 @@ it.each(['ban', 'delete'] as const)(
   },
 );
 
+describe('open connections', () => {
+  it('of one user leave the memory to the others', () => {
+    const chat = chatWithNextRules({ stateBytes: MIB / 8 });
+    chat.do(NODE, { kind: 'when-full', mode: 'refuse' });
+    const ann = chat.createUser('ann');
+    chat.createUser('eve');
+
+    for (let count = 0; count < 400; count++) chat.do(chat.connect(), login('eve123'));
+
+    expect(chat.do(ann, send('eve', 'stop')).kind).toBe('sent');
+    expect(chat.machine.memoryUse().usedBytes).toBe(recomputeBytes(chat.machine.freeze()));
+    expect(copyOf(chat.machine, NEXT_RULES).memoryUse()).toEqual(chat.machine.memoryUse());
+  });
+});
+
 describe('the figures for operators', () => {
   const percentOf = (chat: SmallChat, limit: string) =>
     chat.machine.usage().limits.find(({ name }) => name === limit)?.percent;
@@ -358,6 +376,16 @@ describe('the figures for operators', () => {
     const chat = new SmallChat(mode);
     for (let count = chat.used.storedMessages; count < lines; count++) chat.say('eve', '#hall');
     expect(percentOf(chat, 'storedMessages')).toBe(80);
+  });
+
+  it('measure the longest conversation while historyLines deletes', () => {
+    const chat = new SmallChat('delete-oldest');
+    const { limits } = chat.machine.conversations()!;
+    chat.asNode({ kind: 'configure', limits: { ...limits, historyLines: 5 } });
+    expect(percentOf(chat, 'historyLines')).toBe(80);
+
+    chat.switchTo('refuse');
+    expect(percentOf(chat, 'historyLines')).toBeUndefined();
   });
 
   it('measure all files, and rank their senders', () => {

@@ -73,8 +73,10 @@ export const chooseWhenFull = defineInternalCommand('when-full', {
  * The lowest limit that the state fits into without a deletion. It can differ from the present usage, because
  * the amount of text that is exempt from the limit is a multiple of it.
  */
-const smallestMemoryLimit = ({ bytes, conversations }: ChatState): number =>
-  Math.max(bytes - conversations.history.lineBytes, bytes / (1 + MAX_EXEMPT_FACTOR));
+function smallestMemoryLimit(state: ChatState): number {
+  const bytes = state.bytes - state.connectionBytes;
+  return Math.max(bytes - state.conversations.history.lineBytes, bytes / (1 + MAX_EXEMPT_FACTOR));
+}
 
 /** The current usage for each limit. */
 export const USAGE_BY_LIMIT = {

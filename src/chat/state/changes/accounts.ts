@@ -244,8 +244,8 @@ function removeConnection(state: ChatState, at: ConnectionRef): void {
   const node = state.nodes.get(at.node);
   const connection = node?.connections.get(at.number);
   if (node === undefined || connection === undefined) return;
-  state.hash.remove(Connection.fact(connection));
-  state.hash.remove(ordinalFact(connection));
+  state.removeConnectionFact(Connection.fact(connection));
+  state.removeConnectionFact(ordinalFact(connection));
   node.connections.remove(at.number);
   node.dirtyConnections.delete(at.number);
 }

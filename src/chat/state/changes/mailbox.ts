@@ -165,7 +165,7 @@ function returnEntries(state: ChatState, at: ConnectionRef, filter: (entry: InFl
 
   const byAccount = new Map<AccountIndex, MessageId[]>();
   for (const entry of connection.inFlight.extract(filter)) {
-    state.hash.remove(inFlightFact(at, entry));
+    state.removeConnectionFact(inFlightFact(at, entry));
     const ids = byAccount.get(entry.account);
     if (ids === undefined) byAccount.set(entry.account, [entry.message]);
     else ids.push(entry.message);
@@ -216,9 +216,9 @@ function putInFlight(
   if (connection === undefined || owner === undefined || ids.length === 0) return;
 
   owner.outstanding += ids.length;
-  state.hash.remove(ordinalFact(connection));
+  state.removeConnectionFact(ordinalFact(connection));
   for (const message of ids) putOneInFlight(state, connection, { account, message, by });
-  state.hash.add(ordinalFact(connection));
+  state.addConnectionFact(ordinalFact(connection));
   state.markConnectionDirty(to);
 }
 
@@ -230,7 +230,7 @@ function putOneInFlight(
   connection.lastOrdinal += 1;
   const entry: InFlightEntry = { ordinal: connection.lastOrdinal, by, message, account };
   connection.inFlight.add(entry);
-  state.hash.add(inFlightFact(connection.ref, entry));
+  state.addConnectionFact(inFlightFact(connection.ref, entry));
 }
 
 function takeHeld(state: ChatState, client: ClientKey, number: number) {
@@ -244,7 +244,7 @@ function takeHeld(state: ChatState, client: ClientKey, number: number) {
 
 /** Completes the delivery of an in-flight message that has reached its connection's socket or client. */
 function completeDelivery(state: ChatState, at: ConnectionRef, entry: InFlightEntry): void {
-  state.hash.remove(inFlightFact(at, entry));
+  state.removeConnectionFact(inFlightFact(at, entry));
   receiveOutstanding(state, entry.account, entry.message);
 }
 
