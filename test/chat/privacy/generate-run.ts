@@ -18,7 +18,7 @@ import { blocking } from '../views/blocking-views.ts';
 import { WORDS, drawFile, drawText, mapPieces, withFile } from './content.ts';
 import { Dice } from './dice.ts';
 import { drawIrcLine } from './irc-lines.ts';
-import { locksOutObserver, withKnownPassword, withinModel } from './playable-commands.ts';
+import { PostLengths, locksOutObserver, withKnownPassword, withinModel } from './playable-commands.ts';
 import { parsed } from './queries.ts';
 import {
   ANONYMOUS,
@@ -96,6 +96,7 @@ class Script {
   readonly #isAdministrator: boolean;
   readonly #hasSlowDeletions: boolean;
   readonly #steps: Step[] = [];
+  readonly #postLengths = new PostLengths();
   /** The sender and the kind of the command that is being drawn. */
   #sender: string = NODE;
   #kind: Kind = 'send';
@@ -252,7 +253,8 @@ class Script {
   /** Adds a command, with a new upload for each of its files. */
   #command(by: string, drawn: CommandBody, isInBurst = false): void {
     if (this.#isObserved && locksOutObserver(drawn)) return;
-    const body = mapPieces(withinModel(withKnownPassword(drawn)), (piece) =>
+    const playable = this.#postLengths.withDistinctEdit(withinModel(withKnownPassword(drawn)));
+    const body = mapPieces(playable, (piece) =>
       piece.file === null ? piece : withFile(piece.text, drawFile(this.#dice, (this.#files += 1))),
     );
     if ('message' in body) this.#referenced.push(body.message);

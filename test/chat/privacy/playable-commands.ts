@@ -41,3 +41,22 @@ export function withinModel(body: CommandBody): CommandBody {
     },
   };
 }
+
+/**
+ * An unchanged edit of a webhook's post stores no line. Twins replace a hidden text by another of the same
+ * length, so an edit of that length could be unchanged in only one twin. Each edit thus gets a new length.
+ */
+export class PostLengths {
+  readonly #used = new Set<number>();
+
+  withDistinctEdit(body: CommandBody): CommandBody {
+    if (body.kind === 'post')
+      for (const { text } of [body, ...(body.parts ?? [])]) this.#used.add(Buffer.byteLength(text));
+    if (body.kind !== 'edit-post') return body;
+
+    let { text } = body;
+    while (this.#used.has(Buffer.byteLength(text))) text += '!';
+    this.#used.add(Buffer.byteLength(text));
+    return { ...body, text };
+  }
+}
