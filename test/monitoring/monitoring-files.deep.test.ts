@@ -79,6 +79,7 @@ describe('Prometheus and Grafana files', () => {
       'DiskFullSoon',
       'NoBackup',
       'NightlyBackupFailed',
+      'LimitNearlyReached',
       'ChatMemoryNearLimit',
       'HistoryNearLimit',
       'FrequentElections',

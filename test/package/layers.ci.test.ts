@@ -155,6 +155,7 @@ describe('the rules of the linter around the message store', () => {
     'file-views',
     'history-stats',
     'limit-deletions',
+    'limit-usage',
   ].map((name) => `src/chat/views/${name}.ts`);
   const VIEW_BYPASSES = [
     'export const a = (state) => state.messages.line(1);',

@@ -10,7 +10,7 @@ import { isAuthenticated, isThroughProxy } from './admin/admin-guard.ts';
 const REVEALING_PATH = /^\/(status|metrics|settings|limits|events|cluster)([/?]|$)/;
 
 export const HIDDEN_REFUSAL =
-  "This cluster's details are hidden here. Use a node's http address, or set hideCluster to false in its configuration.";
+  "This cluster's details are hidden here. Use a node's http address with HTTP/1.1, or set hideCluster to false in its configuration.";
 
 /** Whether a request has no operator key, and came through a proxy or the `https` port. */
 export const isFromOutside = (request: IncomingMessage): boolean =>

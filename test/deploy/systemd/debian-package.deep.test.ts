@@ -69,7 +69,7 @@ const untilLogged = (machine: Machine, options: string, text: string): Promise<b
  * up.
  */
 const statusCommand = ({ address }: Machine): string =>
-  `exec 3<> /dev/tcp/${address}/8001; printf 'GET /status HTTP/1.0\\r\\nHost: ${address}:8001\\r\\n\\r\\n' >&3; tail -n 1 <&3`;
+  `exec 3<> /dev/tcp/${address}/8001; printf 'GET /status HTTP/1.1\\r\\nConnection: close\\r\\nHost: ${address}:8001\\r\\n\\r\\n' >&3; tail -n 1 <&3`;
 const statusOf = async (machine: Machine): Promise<NodeStatus> =>
   JSON.parse(await machine.run(statusCommand(machine))) as NodeStatus;
 

@@ -123,7 +123,7 @@ export const EXTERNAL_SERVICE_STEPS: Readonly<Record<string, Step>> = {
     ...CLIENT,
     only: 'groups=chat',
   })),
-  'renewing the client secret': operatorCommand('/login/secret', () => ({ secret: CLIENT.secret })),
+  'POST /login/secret': operatorCommand('/login/secret', () => ({ secret: CLIENT.secret })),
   'single sign-on to a new account': {
     run: (attempt) => singleSignOn(attempt, `new${attempt.number}@example.com`),
     expects: /^ok\|/,

@@ -203,7 +203,7 @@ describe('HTTP idle timeout', () => {
         requestHttp(serverAddress, '/checks', { timeoutMs: 30_000 }),
       ]);
       expect([backup.status, readFileSync(saved, 'utf8')]).toEqual([200, 'the whole chat']);
-      expect(checks.json()).toEqual({ wrong: ['no mail goes out'], notes: [] });
+      expect(checks.json()).toEqual({ wrong: ['no mail goes out'], notes: [], senders: [] });
       expect([picture.status, await picture.text()]).toEqual([200, 'the whole chat']);
     } finally {
       await server.close();
