@@ -1,4 +1,4 @@
-// Prints the npm package's SBOM with Node.js added, which makes it that of the Debian package.
+// Prints the Debian package's SBOM, which is the npm package's with Node.js added.
 // Usage: node add-node-to-sbom.js SBOM NODE_VERSION NODE_ORIGIN
 import { readFileSync } from 'node:fs';
 import process from 'node:process';

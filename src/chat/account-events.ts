@@ -52,7 +52,7 @@ function eventOfChange(state: ChatState, change: Change): Pick<AccountEvent, 'ki
   if (change.kind !== 'deleteAccount' && change.kind !== 'setPassword' && change.kind !== 'setPerson')
     return null;
 
-  // The first values of a new account are no changes.
+  // The first values of a new account do not count as changes.
   const account = state.accounts.get(change.kind === 'setPerson' ? change.person.account : change.account);
   if (account === undefined) return null;
   const { index, name } = account;

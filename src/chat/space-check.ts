@@ -1,6 +1,6 @@
 /*
  * The one check of space under `whenFull=refuse`. It looks at the changes of each decided command, so a
- * user's new command is covered unless it is listed here. `rules/space.ts` has the amounts.
+ * new command for users is covered unless it is listed here. `rules/space.ts` has the amounts.
  */
 
 import { MIB } from '../base/units.ts';
@@ -69,7 +69,7 @@ function isExempt(source: CommandSource, body: CommandBody): boolean {
   return EXEMPT.has(body.kind);
 }
 
-/** Who pays for a command. Null for that of an operator, and for a node's upkeep. */
+/** Who pays for a command. Null for an operator command, and for a node's upkeep. */
 export function payerOf(state: ChatState, source: CommandSource, body: CommandBody): Payer | null {
   if (body.kind === 'post' || body.kind === 'edit-post') {
     const [hook] = state.hooksByKey.of(body.key);

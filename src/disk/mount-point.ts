@@ -12,7 +12,8 @@ export function isMountPoint(path: string): boolean {
     if (!folder.isDirectory()) return false;
     if (process.platform !== 'linux') return folder.dev !== statSync(dirname(path)).dev;
 
-    // On Linux, the device proves nothing. A bind mount can have its parent's, and a Btrfs subvolume has not.
+    // On Linux, the device number proves nothing. A bind mount can share its parent's number, and a Btrfs
+    // subvolume has its own without being mounted.
     const realPath = realpathSync(path);
     return readFileSync('/proc/self/mountinfo', 'utf8')
       .split('\n')

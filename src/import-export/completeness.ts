@@ -1,7 +1,7 @@
 /*
  * Decides whether an import is complete. History can only be appended to, so what one run skips, no later
  * run adds. `obstacles` lists beforehand what would be lost although a remedy exists, and `--complete` stops
- * there. `closingLines` says afterwards what is missing.
+ * there. `closingLines` reports afterwards what is missing.
  *
  * Content that Conclave has no place for, such as canvases, does not count as lost.
  */

@@ -1,4 +1,4 @@
-/* Recognizes bugs that stored data triggers. They strike every process that reads the same data. */
+/* Recognizes bugs that stored data triggers. They affect every process that reads the same data. */
 
 import { failureSiteOf, type FailureSite } from '../raft/driver/failure-site.ts';
 

@@ -66,7 +66,7 @@ export const restoreRoom = defineOperatorCommand('restore-room', {
     `Restored ${subject} as a private room. ${name} owns it, and can invite others or open it.`,
 });
 
-/** The refusal if the account cannot own a further room; null if it can. */
+/** The refusal if the account cannot own another room; null if it can. */
 function refuseOwner(state: ChatState, owner: Readonly<Account>, room: string): Decision<never> | null {
   const { rooms, limits } = state.conversations;
   if (rooms >= limits.rooms) return refuse('too-many-rooms', room, limits.rooms);

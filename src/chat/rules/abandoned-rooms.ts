@@ -5,10 +5,10 @@ import type { ChatState } from '../state/chat-state.ts';
 import { isAbandoned, type Room } from '../state/conversation.ts';
 import { isText } from '../state/messages/message-codec.ts';
 
-/** The most lines of a room that a command reads to find out who wrote there. They may be on the disk. */
+/** How many lines of a room a command may read to find their authors. The lines may be on disk. */
 export const MAX_CHECKED_LINES = 100;
 
-/** False only if all of the room's messages are by this account. A longer room is not read, and counts. */
+/** False only if all of the room's messages are by this account. Always true above `MAX_CHECKED_LINES`. */
 export function mayHaveMessagesOfOthers(
   { conversations, messages }: ChatState,
   { index }: Readonly<Room>,

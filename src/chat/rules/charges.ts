@@ -62,7 +62,7 @@ export function applyAndCharge(state: ChatState, payer: Payer | null, changes: r
   endSettledCharges(state);
 }
 
-/** Charges the part of a change in usage that was within the limit's rest. `growth` may be negative. */
+/** Charges the part of a change in usage that lies in the limit's last eighth. `growth` may be negative. */
 function chargeGrowth(
   state: ChatState,
   payer: Payer,

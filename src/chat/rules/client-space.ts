@@ -16,8 +16,8 @@ import { ALLOWANCE } from './space.ts';
 const MIN_OUTSTANDING = 4;
 
 /**
- * How many request numbers the client may use from its floor on. A client that needs more raises its floor,
- * which frees its results.
+ * How many request numbers the client may use from its "floor", the lowest that it may still retry. A client
+ * that needs more raises its floor, which frees the results below it.
  */
 export function maxOutstanding(state: ChatState, { boundTo }: Readonly<Client>): number {
   const { outstandingPerClient, stateBytes } = state.limits;
@@ -33,8 +33,8 @@ const MAX_QUOTED_LENGTH = 256;
 export const MAX_RESULTS_OF_VISITOR = 32;
 
 /**
- * Whether the decision is a failure whose result takes too much memory to store. The command has done
- * nothing, so its number can stay free.
+ * Whether the decision is a failure whose result is not stored, to save memory. The command has changed
+ * nothing, so its request number can stay free.
  */
 export function isUnstoredFailure(
   state: ChatState,
@@ -43,7 +43,7 @@ export function isUnstoredFailure(
 ): boolean {
   if (!refusesWhenFull(state) || changes.length > 0 || result.kind === 'done') return false;
 
-  // Visitors need no invitation, so they must not be able to store much.
+  // Anyone can connect without an account, so such a client must not be able to store much.
   const isBusyVisitor = client.boundTo === null && client.results.size >= MAX_RESULTS_OF_VISITOR;
   return isShortOfMemory(state) || isBusyVisitor || quotesLongInput(result);
 }

@@ -57,7 +57,7 @@ export function demandOf(state: ChatState, changes: readonly Change[]): Demand {
     }
   }
 
-  // The text of history counts against memory only beyond its exemption.
+  // The text of history counts against memory only beyond its exemption (`state/retention.ts`).
   const exemptionLeft = MAX_EXEMPT_FACTOR * state.limits.stateBytes - state.exemptBytes;
   memoryBytes += Math.max(0, historyBytes - exemptionLeft);
   return { memoryMB: memoryBytes, storedMessages: lines, filesMB: fileBytes, fileShare };

@@ -1,5 +1,5 @@
 /*
- * What a "full purge" deletes: all that one user has stored in bulk. The node uses these tests to find it,
+ * What a "full purge" deletes: all that one user has stored in bulk. The node uses these checks to find it,
  * and the rules repeat them, because the node's replica may be out of date.
  */
 
@@ -45,7 +45,8 @@ const MAX_PURGED_CLIENTS = 8;
 
 /**
  * The changes that expire those of the account's clients that have many stored results. A deleted account's
- * clients are among those without an account. Under `refuse`, their results tell them from those of visitors.
+ * clients are among those without an account. Under `refuse`, a visitor never has that many results, so
+ * visitors are spared.
  */
 export function purgeResults(state: ChatState, account: Readonly<Account> | undefined): readonly Change[] {
   if (!refusesWhenFull(state)) return [];

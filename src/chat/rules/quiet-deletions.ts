@@ -11,14 +11,14 @@ import { takenOfRest } from '../state/space.ts';
 import type { Decision } from './command.ts';
 import { demandOf } from './demand.ts';
 
-/** Replaces the decision's announcements, if they would take from the rest of a limit (`state/space.ts`). */
+/** Replaces the decision's announcements, if they would use the last eighth of a limit. */
 export function withoutAnnouncements(state: ChatState, decision: Decision): Decision {
   const { storedMessages: lineCount, memoryMB: bytes } = demandOf(state, decision.changes);
   if (lineCount === 0) return decision;
   if (takenOfRest(state, 'storedMessages', lineCount) === 0 && takenOfRest(state, 'memoryMB', bytes) === 0)
     return decision;
 
-  // A command that also adds other lines is no mere deletion, and may have computed their IDs.
+  // A command that also adds other lines does more than delete, and may have computed their IDs.
   const changes = decision.changes.flatMap(replaceAnnouncement);
   if (demandOf(state, changes).storedMessages > 0) return decision;
 
@@ -28,10 +28,10 @@ export function withoutAnnouncements(state: ChatState, decision: Decision): Deci
 }
 
 function replaceAnnouncement(change: Change): readonly Change[] {
-  // Devices are told of every removed line anyway.
+  // Devices are notified of every removed line anyway.
   if (change.kind === 'addClearingLine') return [];
 
-  // The text is erased already. Erasing it in this way also reports that.
+  // The text is already erased. `eraseTexts` is used only because it makes devices reload the message.
   if ('line' in change && change.line.kind === 'deletion' && change.line.about !== NO_MESSAGE)
     return [{ kind: 'eraseTexts', messages: [change.line.about] }];
 

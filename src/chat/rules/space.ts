@@ -1,9 +1,11 @@
 /*
  * Decides whether there is space for something under `whenFull=refuse`.
  *
- * Up to 7/8 of a limit, anybody may store. Of the "rest", each payer (`state/space.ts`) may take an
- * "allowance" of 1/32 of the limit. With `storedMessages=3200`, eve can flood the chat up to 2,900 lines.
- * Three other users can then add 100 each, before everybody is refused.
+ * Up to 7/8 of a limit, anybody may store. The last eighth is the "rest". Each payer (`state/space.ts`) may
+ * take an "allowance" from it, which is 1/32 of the limit.
+ *
+ * With `storedMessages=3200`, eve can flood the chat up to 2,900 lines. Three other users can then add 100
+ * each, before everybody is refused.
  */
 
 import { MIB } from '../../base/units.ts';
@@ -29,10 +31,10 @@ import { payerOfSender } from './charges.ts';
 import { RECORD_BYTES, demandOf } from './demand.ts';
 import { RESERVE } from './limits.ts';
 
-/** The part of a limit that one payer may take of its rest. */
+/** How much of the rest one payer may take, as a fraction of the whole limit. */
 export const ALLOWANCE = 1 / 32;
 
-/** How far a command may go, as parts of a limit: for its payer, and for the whole chat. */
+/** How far a command may go, as fractions of a limit: `allowance` for its payer, `ceiling` for the chat. */
 interface Bounds {
   readonly allowance: number;
   readonly ceiling: number;
@@ -114,7 +116,7 @@ function isWithinAllowance(
   const newCharge = takenOfRest(state, limit, amount) - takenOfRest(state, limit);
   if (charged + newCharge <= allowance) return true;
 
-  // Under a small limit, one usual file can exceed the allowance, and a flood would then stop all uploads. So
+  // Under a small limit, one ordinary file can exceed the allowance, and a flood would stop all uploads. So
   // a payer's first charge may be larger, if it leaves as much to the others.
   const left = sizeOf(state, limit) - usageOf(state, limit) - amount;
   return charged === 0 && newCharge <= left;

@@ -43,11 +43,11 @@ export function refuseSecondAccount(state: ChatState, identity: VerifiedIdentity
   const withAddress = byMail.of(mailKey(identity.mail)).filter((it) => awaitsLink(state, it));
   if (withAddress.length > 0) return refuseIfAnyBanned(withAddress) ?? refuse('awaits-link', '');
 
-  // Unlinking by name says that an identity was not the account's. Only a ban still holds against it.
+  // `sso unlink NAME` means that the identity was not the owner's. Such an account counts only if banned.
   const mayBeTheirs = (it: Person): boolean =>
     awaitsLink(state, it) && (!it.isSsoUnlinked || it.ban !== null);
   const withSubject = identitiesOfSubject(identity).flatMap((it) => bySsoIdentity.of(it));
-  // This may be a stranger, so the refusal reveals no ban.
+  // This may be a different person, so the refusal reveals no ban.
   return [...withSubject, ...namesakeOf(state, identity)].some(mayBeTheirs)
     ? refuse('awaits-link', '')
     : null;

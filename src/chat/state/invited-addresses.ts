@@ -25,7 +25,7 @@ function addressesOf(invitation: Invitation): readonly string[] {
   return isMailAddress(address) ? [address] : [];
 }
 
-/** For an invitation without `recipients`. The note of an administrator's may be its recipient. */
+/** The address of an invitation without `recipients`. Unless an operator created it, that may be its note. */
 const onlyAddressOf = ({ mail, inviter, note }: Invitation): string =>
   mailKey(mail ?? (inviter === 0 ? '' : note));
 
@@ -68,7 +68,7 @@ export function revokeDuplicatesOf(state: ChatState, used: Invitation): readonly
   return invitations.filter(isForOnePerson).map(drop);
 }
 
-/** A number above 0 that recognizes an address without storing it. */
+/** A number above 0 by which an address can be recognized without being stored. */
 const checksumOf = (mail: string): number => 1 + (new FactDigest().begin(0, 0).text(mailKey(mail)).low >>> 0);
 
 /** What a new account records of its invitation, so that a ban works even without a confirmed address. */

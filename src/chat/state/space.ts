@@ -45,7 +45,7 @@ export const totalSpace = measured(sizeOf);
 export const takenOfRest = (state: ChatState, limit: SpaceLimit, added = 0): number =>
   Math.max(0, usageOf(state, limit) + added - Math.floor(sizeOf(state, limit) * NEARLY_FULL));
 
-/** Whether the chat refuses when it is full, and has begun on the rest of its memory. */
+/** Whether the chat refuses when it is full, and uses over 7/8 of its memory. */
 export const isShortOfMemory = (state: ChatState): boolean =>
   refusesWhenFull(state) && takenOfRest(state, 'memoryMB') > 0;
 

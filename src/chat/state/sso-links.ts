@@ -1,8 +1,8 @@
 /*
  * The links between accounts and their identities at the provider of single sign-on.
  *
- * An unlinked account keeps its `ssoIdentity`, which then no longer opens it. All that restricts a linked
- * account thus goes on: its logins expire, `sso require` refuses its password, and it gets no password link.
+ * An unlinked account keeps its `ssoIdentity`, which then no longer opens it. So it keeps a linked account's
+ * restrictions: its logins expire, `sso require` refuses its password, and it gets no password link.
  *
  * Each link belongs to a "generation", and only those of the current one are valid. Starting the next
  * generation therefore unlinks all accounts at once, however many there are.
@@ -43,7 +43,7 @@ export function isFoundByAddress({ people }: ChatState, person: Person): boolean
   if (people.byMail.count(mailKey(person.mail)) !== 1) return false;
   if (person.isMailFromOperator) return true;
 
-  // An identity that was unlinked by name may be an intruder's, and may have brought the address along.
+  // An identity that was unlinked by name may be an intruder's, and the address may have come from it.
   return !person.isSsoUnlinked && person.isMailFromProvider;
 }
 

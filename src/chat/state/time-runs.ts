@@ -19,7 +19,7 @@ export const MAX_LEAD_MS = MINUTE_MS;
 /** A conversation records this many setbacks. A search by date can miss lines around older ones. */
 export const MAX_SETBACKS = 32;
 
-/** The IDs from `first` up to, but without, `below`. */
+/** The IDs from `first` up to, but excluding, `below`. */
 export interface Run {
   readonly first: number;
   readonly below: number;

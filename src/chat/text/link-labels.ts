@@ -1,6 +1,6 @@
 /* Detects a link whose label names one site, while its URL leads to another. */
 
-/** Endings that readers take for a file's, although a few are also top-level domains. */
+/** Common file extensions. A few are also top-level domains. */
 const FILE_ENDING =
   /\.(?:md|txt|log|pdf|csv|json|ya?ml|xml|html|css|[jt]sx?|py|go|java|png|jpe?g|gif|svg|docx|xlsx)$/;
 

@@ -1,4 +1,4 @@
-/* The nodes' check of a new password. The chat page makes it too, and adds stricter ones. */
+/* The nodes' check of a new password. The chat page runs it too, and adds stricter ones. */
 
 import { refusalText } from './refusals.ts';
 

@@ -1,6 +1,6 @@
 /*
- * Finds a cluster's last good backup among the nightly ones in a folder. That is the one with the latest chat
- * of those that `backup --verify` accepts.
+ * Finds a cluster's last good backup among the nightly ones in a folder. Of those that `backup --verify`
+ * accepts, it is the one with the highest log index.
  */
 
 import { statSync } from 'node:fs';
@@ -28,8 +28,8 @@ export async function findLastGood(
     if (snapshot?.kind === 'intact') intact.push({ ...backup, index: snapshot.index });
   }
 
-  // The index in the cluster's log decides, because a wrong clock may have named a backup. Backups with the
-  // same index hold the same chat.
+  // The index in the cluster's log decides, because the date in a name may come from a wrong clock. Backups
+  // with the same index hold the same chat.
   const credibleMs = ({ atMs }: NightlyBackup): number => (isInFuture(atMs, Date.now()) ? 0 : atMs);
   const latestFirst = intact.toSorted((a, b) => b.index - a.index || credibleMs(b) - credibleMs(a));
 

@@ -60,7 +60,7 @@ export async function replaceFolders(
   const oldFolders = localNodeFolders(config).map((folder) => folder.path);
   const oldPaths = publishDraft(path, oldFolders);
 
-  // An earlier attempt may have chosen another node, which its draft would keep from starting.
+  // An earlier attempt may have chosen another node. A leftover draft would keep that node from starting.
   for (const { id } of config.nodes) removeDrafts(nodeDataDir(config, id));
   return { files, oldPaths };
 }

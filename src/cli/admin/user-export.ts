@@ -65,7 +65,7 @@ const isFile = (record: object): record is FileRecord => 'kind' in record && rec
 export class UserFiles {
   readonly #folder: string;
   readonly #credentials: readonly Credentials[];
-  /** Their addresses, beginning with the one that delivered last. */
+  /** The nodes' addresses, beginning with the one that delivered last. */
   #nodes: readonly string[];
   #savedCount = 0;
   #missingCount = 0;
@@ -129,7 +129,7 @@ export class UserFiles {
 
   /** Returns null on success, or else the end of a sentence about the node. Throws a disk's error. */
   async #download(node: string, file: FileRecord, path: string): Promise<string | null> {
-    // A leftover of a killed run is replaced, so that the new file is private, and is no link.
+    // A leftover of a killed run is replaced, so that the new file is private, and not a link.
     rmSync(path, { force: true });
     const descriptor = openSync(path, 'wx', 0o600);
 
@@ -170,7 +170,7 @@ function refusalOf(reply: HttpReply): string {
     : `answers with status ${reply.status}`;
 }
 
-/** A name such as `17-plan.pdf`. The message's ID makes it unique, and unlike an option. */
+/** A name such as `17-plan.pdf`. The message's ID makes it unique, and keeps it from starting with `-`. */
 function localName({ message, name }: FileRecord): string {
   const safeName = sanitizeFileName(name);
   const extension = extname(safeName).length > MAX_EXTENSION_LENGTH ? '' : extname(safeName);

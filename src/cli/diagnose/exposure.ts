@@ -24,7 +24,7 @@ interface Exposure {
 
 type AdvertisedKey = (typeof ADVERTISED)[number];
 
-/** Asks the cluster who may sign up; undefined if it does not say. */
+/** Fetches the cluster's mode of sign-up; undefined if the request fails. */
 export const fetchRegistration = (options: ClusterOptions): Promise<string | undefined> =>
   readAsOperator<{ readonly registration: string }>(options, '/registration').then(
     ({ registration }) => registration,

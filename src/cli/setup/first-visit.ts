@@ -1,4 +1,4 @@
-/* What `conclave init` says about reaching the new chat, and about signing up there. */
+/* What `conclave init` prints about reaching the new chat, and about signing up there. */
 
 import { formatAddress } from '../../config/address.ts';
 import type { NodeConfig } from '../../config/cluster-config.ts';
@@ -27,7 +27,7 @@ export function signUpStep(nodes: readonly NodeConfig[], code: string | null): r
   ];
 }
 
-/** Warns if a single node's host name resolves only to loopback. Debian maps a machine's own name so. */
+/** Warns if a single node's host name resolves only to loopback. On Debian, a machine's own name does. */
 export async function loopbackAdvice(
   [node, ...others]: readonly NodeConfig[],
   configFile: string,

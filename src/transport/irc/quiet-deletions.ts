@@ -1,5 +1,5 @@
 /*
- * A nearly full chat announces a deleted message with no line (`chat/rules/quiet-deletions.ts`), only with a
+ * A nearly full chat adds no line for a deleted message (`chat/rules/quiet-deletions.ts`), and only sends a
  * range to reload. An IRC client cannot reload, so it gets a REDACT for the deleted messages in that range.
  */
 
@@ -10,7 +10,7 @@ import { readView, type IrcJob } from './commands/command.ts';
 import { targetOf } from './conversation-lines.ts';
 import type { IrcSession } from './session.ts';
 
-/** A range is usually one message. Of a longer one, this many lines are checked, and its last. */
+/** A range is usually one message. In a longer one, this many lines are checked, plus the last line. */
 const MAX_CHECKED = 100;
 
 export function redactQuietDeletions(session: IrcSession, range: StaleRange): void {

@@ -57,7 +57,7 @@ function purgeWebhook(state: ChatState, purged: AccountIndex, bot: AccountIndex)
   return { ...NOTHING, changes };
 }
 
-/** Removes those of the lines that the account stored, and its reactions from the others. */
+/** Removes each of these lines if the account stored it, and otherwise the account's reactions to it. */
 function purgeLines(state: ChatState, purged: AccountIndex, ids: readonly MessageId[]): Decision<never> {
   const own: MessageId[] = [];
   const changes: Change[] = [];
@@ -80,7 +80,7 @@ function purgeLines(state: ChatState, purged: AccountIndex, ids: readonly Messag
   return { result: operatorResult('', found.count), changes };
 }
 
-/** Deletes a room that the account has imposed on its members, unless one of them has written there. */
+/** Deletes a room that only this account chose to have, unless it has webhooks or others' messages. */
 function purgeRoom(state: ChatState, purged: AccountIndex, index: ConversationIndex): Decision<never> {
   const room = state.conversations.table.get(index);
   if (room?.kind !== 'room' || !isImposedBy(state, room, purged)) return NOTHING;

@@ -88,7 +88,7 @@ export const shownFileLimits = (limits: FileLimits | null): Readonly<Record<stri
     : Object.fromEntries(FILE_LIMIT_NAMES.map(([name, limit]) => [name, limits[limit] / MIB]));
 
 /*
- * The limits form three groups, each with a command of its own: those of the whole chat (such as `memoryMB`),
+ * The numeric limits form three groups, each with one command: those of the whole chat (such as `memoryMB`),
  * those of files, and those of conversations, which are all others.
  */
 const isChatLimit = (name: string): name is ChatLimitName =>

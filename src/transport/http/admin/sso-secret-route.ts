@@ -2,7 +2,7 @@
  * The route behind `conclave sso renew-secret`, which replaces the client secret and nothing else.
  *
  * Before version 9 of the rules, no command does only that. The node then repeats the setup with the settings
- * in its replica. It first brings that up to date, or it could bring back settings that were replaced.
+ * in its replica. It first catches up with the log, or it could restore settings that were replaced.
  */
 
 import type { FastifyInstance, FastifyRequest } from 'fastify';

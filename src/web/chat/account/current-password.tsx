@@ -29,7 +29,7 @@ export function useCurrentPassword({ state, session }: ChatProps): CurrentPasswo
   const [isOpenAccount, setIsOpenAccount] = useState(false);
   const isNeeded = state.ownAccount.password === 'own' && !mustUseSso(state);
 
-  // An open account counts as `own` too. Only it passes the check without a password.
+  // An account without a password counts as `own` too. Only such an account passes an empty `verify`.
   useEffect(() => {
     if (isNeeded) void session.request('verify').then(({ code }) => setIsOpenAccount(code === 'ok'));
   }, [session, isNeeded]);
