@@ -8,6 +8,7 @@ import { account, conversation, list, whole, withMemoryCost, type ValueOf } from
 import { record } from '../schema/record.ts';
 import type { AccountIndex, ConversationIndex } from '../ids.ts';
 import type { ChatState } from './chat-state.ts';
+import { isAbandoned } from './conversation.ts';
 
 /** The most rooms that one record lists. */
 export const MAX_LEFT_ROOMS = 256;
@@ -47,15 +48,15 @@ export function addLeftRoom(
 ): void {
   if (state.accounts.get(account) === undefined || mayHaveLeft(state, account, room)) return;
 
-  // No other room ever gets the index of one that has ended.
-  const hasMembers = (index: ConversationIndex): boolean => {
+  // No other room ever gets the index of one that has ended. An abandoned one may be restored.
+  const exists = (index: ConversationIndex): boolean => {
     const it = state.conversations.table.get(index);
-    return it?.kind === 'room' && it.members > 0;
+    return it?.kind === 'room' && (it.members > 0 || isAbandoned(it));
   };
-  if (!hasMembers(room)) return;
+  if (!exists(room)) return;
 
   const before = state.leftRooms.get(account) ?? { allUpTo: 0, rooms: [] };
-  const rooms = [...before.rooms.filter(hasMembers), room].sort((a, b) => a - b);
+  const rooms = [...before.rooms.filter(exists), room].sort((a, b) => a - b);
   const dropped = rooms.length > MAX_LEFT_ROOMS ? rooms.shift() : undefined;
   state.leftRooms.set({ account, allUpTo: dropped ?? before.allUpTo, rooms });
 }

@@ -84,6 +84,17 @@ describe('an abandoned room', () => {
     expect(restore(users, '#old')).not.toBe('ordered');
   });
 
+  it('remembers who has left it, so that its new owner can only invite them', () => {
+    const users = withAbandonedHall();
+    users.type('eve', 'create|#den');
+    users.typeAll('bob', 'join|#den', 'leave|#den');
+    restore(users);
+
+    users.typeAll('eve', 'add|#hall|ann', 'add|#hall|bob');
+
+    expect(['ann', 'bob'].map((name) => users.room(name, '#hall')?.role)).toEqual(['invited', 'invited']);
+  });
+
   it('is restored as a private room, whose owner reads all history', () => {
     const users = withAbandonedHall();
 
