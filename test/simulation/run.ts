@@ -3,6 +3,7 @@ import { BrokenInvariant } from './invariants/invariant.ts';
 import { EventLog, type Listener, type RecordedEvent } from './report/event-log.ts';
 import { expectEventually, settle } from './settle.ts';
 import { AccountOperator } from './world/account-operator.ts';
+import { CleanupOperator } from './world/cleanup-operator.ts';
 import { EmailAndSsoJobs } from './world/email-and-sso-jobs.ts';
 import { MS } from './world/settings.ts';
 import { World } from './world/world.ts';
@@ -70,6 +71,7 @@ function runInto(eventLog: EventLog, plan: Plan): Outcome {
       lost: world.hosts.filter(({ health }) => health.lost !== null || health.isForeign).length,
       voters: world.operator.voterIds.length,
       ...checker.census.counts,
+      ...checker.reference.chat?.state.cleanup?.counts,
       ...(plan.outside === true ? checker.reference.importAndEmail.counts : {}),
       ...checker.reference.accountRecords.counts,
     },
@@ -99,6 +101,7 @@ function simulate(world: World): void {
     world.operator.limitHistory();
     new AccountOperator(world).begin();
   }
+  if (world.plan.refuses === true) new CleanupOperator(world).begin();
   if (world.plan.outside === true) {
     world.importer.begin();
     new EmailAndSsoJobs(world).begin();

@@ -53,7 +53,16 @@ const SITUATIONS_OF_THEME: Readonly<Record<string, readonly string[]>> = {
   webhooks: ['post-parts'],
   'webhook floods': ['trimmedWebhookLines'],
   retention: ['shownToDevices', 'installed'],
-  'full chats': ['spaceRefusals', 'installed'],
+  'full chats': [
+    'spaceRefusals',
+    'installed',
+    'restoredRooms',
+    'deletedRooms',
+    'fullPurges',
+    'purgedLines',
+    'purgedWebhooks',
+    'purgedRooms',
+  ],
 };
 
 describe('simulated cluster with the faults of one theme', () => {

@@ -2,7 +2,6 @@
 
 import type { CommandBody } from '../../../src/chat/commands/index.ts';
 import { OBSERVER, PASSWORD_HASH, PUSH_KEY } from './run.ts';
-import { accountIndex } from '../../../src/chat/ids.ts';
 
 /** Whether the observer could not log in again. The property in `omissions` covers such commands. */
 export function locksOutObserver(body: CommandBody): boolean {
@@ -19,10 +18,6 @@ export const withKnownPassword = (body: CommandBody): CommandBody =>
 /** Removes the options of imports that the reference model lacks, and gives `sign-push` a valid key. */
 export function withinModel(body: CommandBody): CommandBody {
   if (body.kind === 'sign-push') return { ...body, key: PUSH_KEY };
-  // The model has no full purges, and neither restores nor deletes abandoned rooms. Index 0 has no effect.
-  if (body.kind === 'purge-step') return { ...body, account: accountIndex(0) };
-  if (body.kind === 'operate' && 'number' in body.command)
-    return { ...body, command: { ...body.command, number: 0 } };
   if (body.kind === 'revoke-imported')
     return { ...body, archives: false, members: body.members.map((it) => ({ ...it, rank: 'none' })) };
   if (body.kind !== 'bring') return body;

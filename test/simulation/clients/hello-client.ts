@@ -15,6 +15,7 @@ import type { Stream } from '../world/dice.ts';
 import { MS } from '../world/settings.ts';
 import type { ClientSocket } from '../world/sockets.ts';
 import type { World } from '../world/world.ts';
+import { abandoningLines } from './abandoning-workload.ts';
 import { administrationLine } from './administration-workload.ts';
 import { floodLine, floodPost } from './webhook-flood.ts';
 import { richPost, WebhookSender, webhookLine } from './webhook-workload.ts';
@@ -67,6 +68,7 @@ export class HelloClient {
   readonly #inputs: ClientInput[] = [];
   readonly #pendingById = new Map<number, Invocation>();
   readonly #pendingByLine = new Map<string, Invocation>();
+  #abandoningLines: Iterator<string, never> | null = null;
   #lastRequestId = 0;
   #startCount = 0;
   #wakeAtMs = Infinity;
@@ -193,6 +195,15 @@ export class HelloClient {
     if (this.kind === 'device' && this.#world.hasVersion4 && this.#stream.chance(0.05)) this.#post();
 
     // The special workloads of the plan come first, as far as the version of the rules allows them.
+    if (
+      this.kind === 'device' &&
+      plan.refuses === true &&
+      this.#world.hasVersion8 &&
+      this.#stream.chance(0.5)
+    ) {
+      this.#abandoningLines ??= abandoningLines(texts);
+      return this.#send(this.#abandoningLines.next().value, null);
+    }
     if (
       this.kind === 'device' &&
       plan.outside === true &&

@@ -349,7 +349,10 @@ export interface Plan {
   readonly lateUpgrade?: { readonly fromVersion: number; readonly afterMs: number };
   /** Whether history is small, and devices often send and pin messages with several files. */
   readonly retention?: true;
-  /** Whether the operator sets `whenFull=refuse`, and now and then switches back for a moment. */
+  /**
+   * Whether the operator sets `whenFull=refuse`, and now and then switches back for a moment. Such a run also
+   * has a `CleanupOperator`.
+   */
   readonly refuses?: true;
   /** Whether devices also reply, react, pin, and change rooms and profiles. */
   readonly everyday?: true;

@@ -29,6 +29,7 @@ const SINCE_VERSION = {
   ...introducedIn(6, ['comment', 'files', 'depart', 'revoke-imported']),
   ...introducedIn(7, ['administer', 'delete-before']),
   ...introducedIn(8, ['add', 'edit-post']),
+  ...introducedIn(9, ['purge-step']),
 };
 type Known = Extract<CommandBody, { readonly kind: keyof typeof SINCE_VERSION }>;
 
@@ -39,6 +40,7 @@ const NODE_COMMANDS = [
   'edit-post',
   'unsay',
   'delete-before',
+  'purge-step',
   'limit-chat',
   'bring',
   'bring-people',

@@ -75,7 +75,7 @@ export class ReferenceQuotas {
 }
 
 /**
- * Applies an operator command as far as it affects messages. The real machine decides whether it succeeds.
+ * Applies an operator command as far as it affects messages. For most, the real machine decides on success.
  */
 export function applyOperatorCommand(
   state: ReferenceState,
@@ -84,6 +84,9 @@ export function applyOperatorCommand(
   machineResult: ChatResult,
   by: 'operator' | 'administrator' = 'operator',
 ): ChatResult {
+  const cleanupResult = state.cleanup?.operate(command, machineResult) ?? null;
+  if (cleanupResult !== null) return cleanupResult;
+
   if (command.kind === 'hook' || command.kind === 'unhook')
     return conversations.hooks.change({ index: 0, name: operator }, command, machineResult);
   if (machineResult.kind !== 'ordered') return machineResult;

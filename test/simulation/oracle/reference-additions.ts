@@ -30,7 +30,7 @@ export function add(
     additions.length >= roomsOfAccount;
   if (mustAccept) return invite(conversations, room, sender, person);
 
-  const joined = enter(conversations, room, person);
+  const joined = enter(conversations, room, person, sender);
   Object.assign(room.memberships.get(person.index)!, { addition: { by: sender.index, isOpened: false } });
   addRoomLine(conversations, room, sender, 'room', `added ${person.name} to the room`);
   return done('added', room.name, person.name, joined);

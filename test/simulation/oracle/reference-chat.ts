@@ -19,6 +19,7 @@ import {
   purgeMessages,
 } from './reference-accounts.ts';
 import { administratorRefusal, passwordRefusal } from './reference-administrators.ts';
+import { ReferenceCleanup } from './reference-cleanup.ts';
 import { changeApps, logInWithoutPassword, expireSsoLogins } from './reference-logins.ts';
 import { executeMessageCommand } from './reference-message-commands.ts';
 import { noteReaders } from './reference-reading.ts';
@@ -121,12 +122,13 @@ export class ReferenceChat {
     if (conversations !== null) conversations.hasVersion8 = true;
   }
 
-  /** Version 9: corrected clocks, and fewer edits by webhooks. */
+  /** Version 9: corrected clocks, fewer edits by webhooks, abandoned rooms and full purges. */
   enableVersion9(): void {
     const { conversations } = this.state;
     if (conversations === null || conversations.hasVersion9) return;
     conversations.hasVersion9 = true;
     conversations.hooks.endEditsOfLockedOut();
+    this.state.cleanup = new ReferenceCleanup(this.state, conversations);
   }
 
   /** `atMs` is the cluster time. `machineResult` comes from a real machine that applied the same log. */
@@ -173,6 +175,8 @@ export class ReferenceChat {
     switch (body.kind) {
       case 'operate':
         return applyOperatorCommand(state, conversations, body, machineResult);
+      case 'purge-step':
+        return state.cleanup!.purgeStep(body);
       case 'unsay':
         return purgeMessages(state, conversations, body);
       case 'delete-before':
@@ -219,6 +223,7 @@ export class ReferenceChat {
     const { conversations, quotas } = this.state;
     if (conversations === null) return 1;
     if (quotas === null) return 2;
+    if (conversations.hasVersion9) return 9;
     if (conversations.hasVersion8) return 8;
     if (conversations.hasVersion7) return 7;
     if (conversations.departing !== null) return 6;

@@ -20,7 +20,7 @@ export interface RefLine {
   readonly kind: string;
   readonly about: number;
   readonly text: string;
-  /** What it counts against in a flood: its sender, or the negated creator of a user's webhook. */
+  /** What it counts against in a flood: its sender, or the negated user whose webhook or command added it. */
   readonly share: number;
 }
 
@@ -63,6 +63,8 @@ export interface RefRoom extends Common {
   topics: 'all' | 'operators';
   /** The participants of a group conversation; null for a named room. */
   readonly of: readonly number[] | null;
+  /** The account that began a group conversation. */
+  begunBy?: number;
   readonly memberships: Map<number, RefMembership>;
   /**
    * The senders of void invitations, by invitee. These grant nothing, but a deleted invitee needs a step to
@@ -111,7 +113,10 @@ const CLOCK_TOLERANCE_MS = 5_000;
 /** Names fold only the letters A to Z. */
 const folded = (name: string): string => name.replaceAll(/[A-Z]/g, (it) => it.toLowerCase());
 
-export type NewRefLine = Pick<RefLine, 'sender' | 'from' | 'kind' | 'about' | 'text'>;
+export type NewRefLine = Pick<RefLine, 'sender' | 'from' | 'kind' | 'about' | 'text'> & {
+  /** The user whose command adds the line, if that is not its sender. */
+  readonly causedBy?: number;
+};
 
 export const wordingOf = ({ kind, text }: { readonly kind: string; readonly text: string }): string =>
   `${kind} ${text}`;
@@ -244,7 +249,7 @@ export class ReferenceConversations {
   /** `waitsFor`: the account whose mailbox it belongs in; 0 for none. */
   add(
     conversation: RefConversation,
-    { isImported = false, ...line }: NewRefLine & { readonly isImported?: boolean },
+    { isImported = false, causedBy, ...line }: NewRefLine & { readonly isImported?: boolean },
     waitsFor = 0,
     atMs = this.timeIn(conversation),
   ): RefLine {
@@ -253,9 +258,8 @@ export class ReferenceConversations {
     if (!isImported && ['text', 'notice'].includes(line.kind)) markOpened(conversation, line.sender);
 
     const id = (this.#state.messages.length + 1) as MessageId;
-    // The line that announces a deletion counts against the same share as its message.
-    const deleted = line.kind === 'deletion' ? this.lines.get(line.about) : undefined;
-    const share = deleted?.share ?? this.hooks.shareOf(line.sender);
+    const isCaused = this.hasVersion8 && causedBy !== undefined && causedBy !== line.sender;
+    const share = isCaused ? -causedBy : this.hooks.shareOf(line.sender);
     const added = { ...line, id, conversation, wallTimeMs: atMs, share };
     const { from, wallTimeMs, text } = added;
     this.#state.messages.push({ id, from, wallTimeMs, text, account: waitsFor });
@@ -353,10 +357,15 @@ export class ReferenceConversations {
   /** Closes a room without members. `lastUser` has just left it, when it had `lineCount` lines. */
   close(room: RefRoom, lastUser: number, lineCount: number): void {
     this.end(room);
+    if (this.refuses && this.isWorthKeeping(room, lastUser, lineCount)) room.status = 'abandoned';
+  }
+
+  /** Whether the room has messages of others than this user, or is too long to tell. */
+  isWorthKeeping(room: RefRoom, user: number, lineCount = this.linesOf(room).length): boolean {
     const hasOthers = this.linesOf(room).some(
-      ({ kind, sender }) => sender !== lastUser && ['text', 'edited', 'notice'].includes(kind),
+      ({ kind, sender }) => sender !== user && ['text', 'edited', 'notice'].includes(kind),
     );
-    if (this.refuses && (hasOthers || lineCount > MAX_CHECKED_LINES)) room.status = 'abandoned';
+    return hasOthers || lineCount > MAX_CHECKED_LINES;
   }
 
   /** Removes the message as if it had never been sent. */

@@ -251,7 +251,8 @@ function openGroupConversation(
   const called = people.map(({ name }) => name).sort();
   const name = `#${called.join('-')}~${number}`;
   const room = known ?? newRoom(conversations, { name, entry: 'invited', shows: 'all', owner: 0, of });
-  const lines = missing.map((person) => enter(conversations, room, person));
+  room.begunBy ??= sender.index;
+  const lines = missing.map((person) => enter(conversations, room, person, sender));
   // All participants are members from the first line on.
   for (const { index } of missing) {
     const membership = room.memberships.get(index);

@@ -264,6 +264,7 @@ export function roomsFor(
         entry,
         shows,
         members,
+        hooks: (conversations.hasVersion8 && conversations.hooks.in(it).length) || undefined,
         topic,
         role: roleIn(it, account),
         rank: rankIn(it, account),

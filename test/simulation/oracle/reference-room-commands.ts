@@ -72,7 +72,7 @@ export function executeRoomCommand(
         return done('declined', room.name, '', null);
       }
       return inRoom(conversations, sender, body.room, (room) =>
-        done('left', room.name, '', leaveRoom(conversations, room, sender, null, '')),
+        done('left', room.name, '', leaveRoom(conversations, room, sender, null, null)),
       );
     }
     case 'topic':
@@ -221,7 +221,8 @@ function deleteAsRoomOperator(
   if (isOperatorOf(room, sender) && room.owner !== operator.index) return refused('not-the-owner', room.name);
   conversations.rewrite(old, 'deleted', '');
   conversations.lastEdits.delete(id);
-  const line = conversations.add(room, { sender, from, kind: 'deletion', about: id, text: operator.name });
+  const event = { sender, from, kind: 'deletion', about: id, text: operator.name };
+  const line = conversations.add(room, { ...event, causedBy: operator.index });
   conversations.unpin(id);
   return done('deleted', `${id}`, '', line);
 }

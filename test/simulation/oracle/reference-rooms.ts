@@ -72,7 +72,7 @@ export function leaveAllRooms(conversations: ReferenceConversations, who: RefAcc
       ? Infinity
       : Math.min(100, Math.ceil(conversations.limits.roomsOfAccount / 5));
   for (const room of rooms.slice(0, maxCount)) {
-    if (room.memberships.get(who.index)?.kind === 'member') leaveRoom(conversations, room, who, null, '');
+    if (room.memberships.get(who.index)?.kind === 'member') leaveRoom(conversations, room, who, null, null);
     else room.memberships.delete(who.index);
     room.voided.delete(who.index);
   }
@@ -156,7 +156,7 @@ export function removeMember(
     return line;
   }
   withdrawInvitations(conversations, room, person.index);
-  const left = leaveRoom(conversations, room, person, membership, sender.name);
+  const left = leaveRoom(conversations, room, person, membership, sender);
   notifyRemoved(conversations, room, sender, person);
   return left;
 }
@@ -251,7 +251,9 @@ export const addRoomLine = (
   sender: RefAccount,
   kind: string,
   text: string,
-): RefLine => conversations.add(room, { sender: sender.index, from: sender.name, kind, about: 0, text });
+  causedBy = sender.index,
+): RefLine =>
+  conversations.add(room, { sender: sender.index, from: sender.name, kind, about: 0, text, causedBy });
 
 function tooManyRooms(
   conversations: ReferenceConversations,
@@ -317,8 +319,13 @@ export function newRoom(
   return room;
 }
 
-export function enter(conversations: ReferenceConversations, room: RefRoom, who: RefAccount): RefLine {
-  const line = addRoomLine(conversations, room, who, 'joined', '');
+export function enter(
+  conversations: ReferenceConversations,
+  room: RefRoom,
+  who: RefAccount,
+  addedBy = who,
+): RefLine {
+  const line = addRoomLine(conversations, room, who, 'joined', '', addedBy.index);
   const from = room.shows === 'all' ? room.opened : line.id;
   const membership = {
     since: line.id,
@@ -361,10 +368,10 @@ export function leaveRoom(
   room: RefRoom,
   who: RefAccount,
   membership: RefMembership | null,
-  removedBy: string,
+  removedBy: RefAccount | null,
 ): RefLine {
   const lineCount = conversations.linesOf(room).length;
-  const line = addRoomLine(conversations, room, who, 'left', removedBy);
+  const line = addRoomLine(conversations, room, who, 'left', removedBy?.name ?? '', removedBy?.index);
   if (membership === null) room.memberships.delete(who.index);
   else room.memberships.set(who.index, membership);
   noteLeaver(conversations, room, who.index);

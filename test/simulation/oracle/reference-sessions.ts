@@ -100,12 +100,21 @@ function bind(state: ReferenceState, client: RefClient, account: number): void {
       state.limits.clientsPerAccount,
     )) {
       evictClients(state, (it) => it.boundTo === null && it !== client, state.limits.clientsWithoutAccount);
-      state.uses += 1;
-      state.clients.set(key, { ...newClient(key), isExpired: true, lastUse: state.uses });
+      rememberAsExpired(state, key);
     }
   }
   client.boundTo = account;
   client.account = account;
+}
+
+export function expireClient(state: ReferenceState, client: RefClient): void {
+  forgetClient(state, client);
+  rememberAsExpired(state, client.key);
+}
+
+function rememberAsExpired(state: ReferenceState, key: string): void {
+  state.uses += 1;
+  state.clients.set(key, { ...newClient(key), isExpired: true, lastUse: state.uses });
 }
 
 export const newClient = (key: string): RefClient => ({

@@ -1,6 +1,7 @@
 import type { ChatLimits } from '../../../src/chat/state/records.ts';
 import type { ChatResult, Message } from '../../../src/chat/state/result.ts';
 import type { ReferenceQuotas } from './reference-accounts.ts';
+import type { ReferenceCleanup } from './reference-cleanup.ts';
 import type { ReferenceConversations } from './reference-conversations.ts';
 
 /**
@@ -98,6 +99,8 @@ export class ReferenceState {
   conversations: ReferenceConversations | null = null;
   /** Per-user quotas; null before version 3 of the rules. */
   quotas: ReferenceQuotas | null = null;
+  /** Full purges and abandoned rooms; null before version 9 of the rules. */
+  cleanup: ReferenceCleanup | null = null;
   /** Whether single sign-on is enabled, and for how many days a login is valid. */
   provider = { isOn: false, days: Infinity };
   /** Whether accounts that use single sign-on may not log in with a password. */
