@@ -6,10 +6,13 @@ const require = createRequire(import.meta.url);
 /** The page refuses shorter passwords without the list. */
 export const MIN_PASSWORD_LENGTH = 8;
 
+/** A short password can be padded, as in `Summer2024!`. The list has the most common of those. */
+const MAX_RANK_IF_SHORT = 5_000;
+
 /** Builds the list that `src/web/chat/account/new-password.ts` reads. Sorted, it compresses better. */
 export function commonPasswordsFile() {
   const passwords = require('@zxcvbn-ts/language-common/src/passwords.json')
-    .filter((password) => password.length >= MIN_PASSWORD_LENGTH)
+    .filter((password, rank) => password.length >= MIN_PASSWORD_LENGTH || rank < MAX_RANK_IF_SHORT)
     .map((password) => password.toLowerCase());
 
   const bytes = Buffer.from(JSON.stringify(passwords.toSorted()));

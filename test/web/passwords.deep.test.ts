@@ -66,7 +66,7 @@ describe('passwords on the chat page (needs Chromium)', () => {
   });
 
   it('refuses short and common passwords at sign-up', async () => {
-    for (const common of ['password1', 'ILoveYou', 'Sunshine2024!', 'abcabcabc']) {
+    for (const common of ['password1', 'ILoveYou', 'Sunshine2024!', 'Summer2024!', 'abcabcabc']) {
       await submit('Password', 'x7#kq2z');
       await shows('A password needs at least 8 characters.');
       await submit('Password', common);
