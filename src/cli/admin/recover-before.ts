@@ -45,7 +45,7 @@ export async function warnUnlessFailsAt(
   }
 
   return [
-    `Warning: no entry in the log of ${node} fails. If the bug is corrected, start the nodes instead. Otherwise, use a node that named entry ${before}, because ${node} may lack earlier messages.`,
+    `Warning: no entry in the log of ${node} fails. If the bug is corrected, start the nodes instead. Otherwise, continue only if ${node} named entry ${before} when it stopped, because any other node may lack earlier messages.`,
   ];
 }
 

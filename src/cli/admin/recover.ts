@@ -87,6 +87,9 @@ export async function recoverCommand(id: string | undefined, options: RecoverOpt
   const survivors = possibleSurvivors(chat.members, answers, localNodes);
   for (const survivor of survivors) printLines(`${survivor.node} ${survivor.what}.`);
 
+  // A dry run has now reported the data, and must not advise a command that would be refused.
+  for (const local of localFolders) refuseMountPoint(local.path);
+
   if (options.yes !== true || !areAllAbandoned(survivors, options.without)) {
     const condition =
       options.before === undefined
@@ -101,8 +104,6 @@ export async function recoverCommand(id: string | undefined, options: RecoverOpt
     );
     return EXIT.failed;
   }
-
-  for (const local of localFolders) refuseMountPoint(local.path);
 
   // The newest log may refer to files that only another node of this machine has. An interrupted attempt may
   // already have renamed that node's folder.
