@@ -47,6 +47,15 @@ export async function revokeEverywhere(name: string, options: SecretOptions): Pr
       `The file was not copied, because the secret on ${joinWithAnd(withOtherSecret)} differs, and may be newer. For the next step: npx --no conclave status`,
     ]);
 
+  // A node reports only its file's fingerprint, so the lists cannot be merged.
+  const withOtherKeys = answers
+    .filter((answer) => answer.kind === 'up' && !hasLoaded(answer, oldKeys) && !hasLoaded(answer, keys))
+    .map(({ node }) => node);
+  if (withOtherKeys.length > 0)
+    printLines(
+      `Warning: this machine's keys replace a different list on ${joinWithAnd(withOtherKeys)}. If you revoked another key only there, revoke it again with --everywhere.`,
+    );
+
   // A failed copy prints its own error, and must not keep the file from the remaining machines.
   for (const command of copyCommands(await memberAddresses(config), [file])) {
     printLines(command);
