@@ -24,6 +24,10 @@ case $1 in
     # The backups may have moved to another disk. As in systemd, the last assignment counts.
     folder=$(sed -n 's/^ *BACKUP_FOLDER *= *//p' "$etc/backup.env" 2> /dev/null | tail -n 1 | tr -d "\"'\r")
     source=$1:${folder:-/var/backups/conclave}
+
+    # One folder for each change of the configuration is enough.
+    previous=$(find . -maxdepth 1 -name 'etc-*' ! -name "$etc" | sort | tail -n 1)
+    if diff -r --no-dereference "$previous" "$etc" > /dev/null 2>&1; then rm -rf "$etc"; fi
     ;;
 esac
 

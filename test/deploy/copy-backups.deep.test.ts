@@ -104,6 +104,11 @@ describe('copy-backups.sh', () => {
     expect(statSync(join(root, 'copy/backups', today)).mode & 0o077).toBe(0);
   });
 
+  it('saves an unchanged configuration only once', () => {
+    shell(`${COPY}; mv copy/etc-* copy/etc-2020; ${COPY}`);
+    expect(shell('ls -d copy/etc-*').stdout.trim()).toBe('copy/etc-2020');
+  });
+
   it('keeps the lost chat and its secret after a reinstall, and restore asks which chat is meant', () => {
     shell(`echo old > etc/conclave/secret && ${COPY}`);
     shell('echo new > etc/conclave/secret && rm -r var/backups/conclave/*');

@@ -81,10 +81,10 @@ async function type(commands: readonly Command[]): Promise<string> {
     if (machine === undefined) throw new Error(`no test machine has the address in: ${line}`);
 
     // The guide's package is for amd64, but the test builds one for its own architecture.
-    // The machines have no network from which to install cron.
+    // The machines have no network from which to install cron, and nobody to answer apt's question.
     const typed = line
       .replace('_amd64.deb', packageName.slice(packageName.lastIndexOf('_')))
-      .replace(' rsync cron ', ' rsync ');
+      .replace(' rsync cron ', ' rsync --yes ');
     printed = await machine.run(`cd /srv/shared\n${typed}`);
     const lines = withoutLeader(printed).split('\n');
     for (const shown of output) expect(lines, printed).toContain(withoutLeader(shown));
