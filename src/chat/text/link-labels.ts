@@ -1,8 +1,8 @@
 /* Detects a link whose label names one site, while its URL leads to another. */
 
-/** Common file extensions. A few are also top-level domains. */
-const FILE_ENDING =
-  /\.(?:md|txt|log|pdf|csv|json|ya?ml|xml|html|css|[jt]sx?|py|go|java|png|jpe?g|gif|svg|docx|xlsx)$/;
+/** A name with one common file extension. A few of these are also top-level domains. */
+const FILE_NAME =
+  /^[^.]+\.(?:md|txt|log|pdf|csv|json|ya?ml|xml|html|css|[jt]sx?|py|go|java|png|jpe?g|gif|svg|docx|xlsx)$/;
 
 /**
  * Whether the label has a name such as `bank.com` that is neither the URL's host, nor a domain above it. It
@@ -22,7 +22,7 @@ export function namesOtherSite(label: string, url: string): boolean {
   const path = (pathname + search + hash).toLowerCase();
   const beginsWithOwnSite = isOwnSite(firstName);
   const repeatsPath = (name: string): boolean =>
-    (beginsWithOwnSite || FILE_ENDING.test(name)) && path.includes(name);
+    (beginsWithOwnSite || FILE_NAME.test(name)) && path.includes(name);
 
   return names.some((name) => !isOwnSite(name) && !repeatsPath(name));
 }
