@@ -54,7 +54,7 @@ import {
 } from './views/chat-views.ts';
 import { USAGE_BY_LIMIT, type ChatLimitName } from './commands/administration/limits.ts';
 import type { WhenFull } from './state/when-full.ts';
-import { usageOf, type Usage } from './views/limit-usage.ts';
+import { usageReport, type Usage } from './views/limit-usage.ts';
 import { isPing, type Greeting } from './views/pings.ts';
 import { currentClient, markReadersDirty } from './state/presence.ts';
 import { accountWithId } from './state/people.ts';
@@ -108,7 +108,7 @@ export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
 
   /** How much of each limit is in use. The work grows with the number of conversations and senders. */
   usage(): Usage {
-    return withoutYielding(usageOf(this.#state));
+    return withoutYielding(usageReport(this.#state));
   }
 
   /** The lowest value that an operator can give this limit now. */

@@ -21,7 +21,7 @@ import { NEAR_LIMIT_PERCENT } from '../text/near-limit.ts';
 import { shownAuditEntry } from './audit-entries.ts';
 import { displayField, fieldIf, hookLine, isoTime, singleLineText } from './format-lines.ts';
 import { mapInSteps, sortInSteps } from './in-steps.ts';
-import { usageOf } from './limit-usage.ts';
+import { usageReport } from './limit-usage.ts';
 import { hookSummary } from './room-views.ts';
 
 export const ADMINISTRATION_LISTS = [
@@ -171,7 +171,7 @@ function webhookLine(state: ChatState, hook: Hook): string | null {
 
 /** `filesMB|limit=10240;percent=85;whenFull=refuse` for each limit, or sender, that is nearly full. */
 function* nearLimitLines(state: ChatState): Pausing<readonly string[]> {
-  const { limits, senders } = yield* usageOf(state);
+  const { limits, senders } = yield* usageReport(state);
   const isNear = ({ percent }: { readonly percent: number }): boolean => percent >= NEAR_LIMIT_PERCENT;
 
   return limits.filter(isNear).flatMap(({ name, limit, percent }) => {

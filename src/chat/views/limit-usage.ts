@@ -37,7 +37,7 @@ export interface Usage {
 
 const MAX_SENDERS = 10;
 
-export function* usageOf(state: ChatState): Pausing<Usage> {
+export function* usageReport(state: ChatState): Pausing<Usage> {
   const senders = yield* fullestSenders(state);
   const lineLimits = refusesWhenFull(state) ? [] : [yield* usageOfHistoryLines(state)];
   const { accounts, conversations, limits } = state;
