@@ -1,5 +1,6 @@
 /* Restricts generated commands to those that the twins can play, and that the reference model knows. */
 
+import { plainText } from '../../../src/chat/bytes/byte-writer.ts';
 import type { CommandBody } from '../../../src/chat/commands/index.ts';
 import { OBSERVER, PASSWORD_HASH, PUSH_KEY } from './run.ts';
 
@@ -46,7 +47,8 @@ export class PostLengths {
 
   withDistinctEdit(body: CommandBody): CommandBody {
     if (body.kind === 'post')
-      for (const { text } of [body, ...(body.parts ?? [])]) this.#used.add(Buffer.byteLength(text));
+      for (const { text } of [body, ...(body.parts ?? [])])
+        this.#used.add(Buffer.byteLength(plainText(text)));
     if (body.kind !== 'edit-post') return body;
 
     let { text } = body;

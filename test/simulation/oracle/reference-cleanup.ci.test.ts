@@ -48,7 +48,7 @@ function userCommand(dice: Dice, { rooms, lines }: ReferenceConversations): Comm
   if (dice.oneIn(4)) return send(dice.oneIn(6) ? name : room, 'x');
   if (dice.oneIn(8) && message !== undefined) return { kind: dice.pick('erase', 'pin'), message };
 
-  return dice.pick<CommandBody>(
+  return dice.pick<CommandBody[]>(
     { kind: 'found', room: dice.pick('#hall', '#den'), entry: 'open', shows: dice.pick('all', 'joining') },
     { kind: 'join', room },
     { kind: 'add', room, name },
@@ -66,7 +66,7 @@ function nodeCommand(dice: Dice, { all, lines, hooks }: ReferenceConversations):
   const messages = Array.from(lines.values(), ({ id }) => id);
   if (dice.oneIn(20)) return operate({ kind: 'delete', name });
 
-  return dice.pick<CommandBody>(
+  return dice.pick<CommandBody[]>(
     operate({ kind: 'restore-room', number, name, newName: '' }),
     operate({ kind: 'restore-room', number, name, newName: dice.pick('#den', '#attic') }),
     operate({ kind: 'delete-room', number }),
