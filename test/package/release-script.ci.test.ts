@@ -35,7 +35,7 @@ describe.runIf(hasDpkg && process.platform === 'linux')('.ci/release', () => {
     mkdirSync(join(folder, 'deploy/debian'), { recursive: true });
     writeFileSync(join(folder, 'deploy/debian/pack.sh'), '#!/bin/sh\necho "$@"; exit 1', { mode: 0o755 });
 
-    return spawnSync('.ci/release', [...options, '--engine', 'none', 'out'], {
+    return spawnSync(join(folder, '.ci/release'), [...options, '--engine', 'none', 'out'], {
       cwd: folder,
       encoding: 'utf8',
     });
