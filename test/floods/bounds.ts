@@ -38,6 +38,8 @@ const MAX_TURN_UNITS = 50 * UNITS_PER_MS;
 const LINES_UNITS = 2_048 * 25;
 /** A node reports up to 20 failed logins or refused connections in a second. */
 const MAX_LOG_LINES = 120;
+/** Logins and changes of accounts have the same rate, after a burst for a whole team. */
+const MAX_ACCOUNT_EVENT_LINES = 2_000 + MAX_LOG_LINES;
 /** The chat keeps a closed connection until its logout is applied. It has no more than this many in all. */
 const CLOSING_CONNECTIONS = 300;
 /** An entry takes at least this much memory with what it refers to, so a meter must charge that. */
@@ -145,6 +147,7 @@ export function violationsAt(now: Reading, flood: Flood): string[] {
     ...meterViolations(now),
     ...atMost(maxTurn, now.longestTurn, 'units of work in one turn'),
     ...(isLogged ? [] : atMost(MAX_LOG_LINES, now.logLines, 'lines in the log')),
+    ...atMost(MAX_ACCOUNT_EVENT_LINES, now.accountEventLines, 'account events in the log'),
   ];
 }
 

@@ -57,13 +57,17 @@ const noEvents = () => ({
   accepted: [] as string[],
   maxUnanswered: {} as Record<string, number>,
   logLines: 0,
+  accountEventLines: 0,
 });
 let events = noEvents();
 
 const LOG_LEVEL_OF_ERRORS = pino.levels.values['error']!;
+const ACCOUNT_EVENT = /"event":"(login|(password|email)-(changed|removed)|account-deleted)"/;
 
 function onLogLine(line: string): void {
-  events.logLines += 1;
+  if (ACCOUNT_EVENT.test(line)) events.accountEventLines += 1;
+  else events.logLines += 1;
+
   // An alarm is advice for the operator, such as about a proxy's headers.
   const { level, alarm } = JSON.parse(line) as { readonly level: number; readonly alarm?: string };
   if (level >= LOG_LEVEL_OF_ERRORS && alarm === undefined) events.errors.push(`the node logged ${line}`);

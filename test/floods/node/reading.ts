@@ -37,5 +37,7 @@ export interface Reading extends NodeMeters {
   readonly accepted: readonly string[];
   /** By entry point, the most HTTP requests that have waited for a response at the same time. */
   readonly maxUnanswered: Readonly<Record<string, number>>;
+  /** The log's lines about successful logins and changes of accounts. `logLines` counts all others. */
+  readonly accountEventLines: number;
   readonly logLines: number;
 }
