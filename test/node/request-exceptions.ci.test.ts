@@ -11,6 +11,7 @@ import { nodeId } from '../../src/base/ordered-log.ts';
 import { ChatMachine } from '../../src/chat/chat-machine.ts';
 import { LOGGED_COMMANDS } from '../../src/chat/commands/index.ts';
 import { revoke } from '../../src/chat/operator/revoke.ts';
+import type { Codec } from '../../src/chat/schema/field.ts';
 import { NEWEST } from '../../src/chat/version-table.ts';
 import { ConversationViews } from '../../src/chat/views/conversation-views.ts';
 import { operatorCredentials } from '../../src/cli/api/credentials.ts';
@@ -113,9 +114,19 @@ async function joinOverIrc(): Promise<IrcClient> {
 const uploadAddress = (): Promise<string> =>
   until('the node accepts files', async () => /^ok\|.*(\/files.*)/.exec(await ask('upload|2'))?.[1]);
 
-function plantInEncoder(kind: string): void {
-  const { codec } = LOGGED_COMMANDS.find((command) => command.kind === kind)!;
-  vi.spyOn(codec as { write(...args: never[]): void }, 'write').mockImplementationOnce(throwing(BUG));
+/**
+ * Throws when the next command of this kind is encoded that contains `word`. The word tells the test's
+ * command from the node's own, such as the operator command with which a new leader stores its settings.
+ */
+function plantInEncoder(kind: string, word: string): void {
+  const codec = LOGGED_COMMANDS.find((command) => command.kind === kind)!.codec as Codec<unknown>;
+  const { write } = codec;
+
+  const spy = vi.spyOn(codec, 'write').mockImplementation((writer, body) => {
+    if (!JSON.stringify(body).includes(`"${word}"`)) return write(writer, body);
+    spy.mockRestore();
+    throw BUG;
+  });
 }
 
 /** Expects that the node has counted and logged one exception, and still takes messages. */
@@ -134,7 +145,7 @@ describe('an exception before submission', () => {
   it('refuses a line over a WebSocket', async () => {
     const socket = new WebSocket(`ws://${httpAddress()}/pipe`);
     await once(socket, 'message');
-    plantInEncoder('create');
+    plantInEncoder('create', 'bob');
     socket.send('#1|1|bob');
 
     expect(String(await once(socket, 'message'))).toMatch(/^#1\|invalid\|/);
@@ -176,7 +187,7 @@ describe('an exception before submission', () => {
   });
 
   it('refuses an operator command with 400', async () => {
-    plantInEncoder('operate');
+    plantInEncoder('operate', 'ban');
     expect((await operate('POST', '/people/ann/ban')).status).toBe(400);
     await expectContained('POST /people/:name/ban');
   });
@@ -188,13 +199,13 @@ describe('an exception before submission', () => {
   });
 
   it("refuses a webhook's post with 400", async () => {
-    plantInEncoder('post');
+    plantInEncoder('post', 'hi');
     expect((await postAsWebhook(`/hooks/${HOOK_CODE}`)).status).toBe(400);
     await expectContained('POST /hooks/:code');
   });
 
   it("refuses a post to Slack's API in that API's form", async () => {
-    plantInEncoder('post');
+    plantInEncoder('post', 'hi');
     const response = await postAsWebhook('/api/chat.postMessage');
     expect([response.status, await response.json()]).toMatchObject([200, { error: 'internal_error' }]);
     await expectContained('POST /api/:method');
