@@ -5,7 +5,7 @@
  */
 
 import { once } from 'node:events';
-import { readFileSync, readdirSync, statSync, writeFileSync } from 'node:fs';
+import { readFileSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { Socket, createServer, type AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
@@ -197,7 +197,7 @@ describe('files', () => {
     expect([folder, join(folder, saved)].map((it) => statSync(it).mode & 0o077)).toEqual([0, 0]);
   });
 
-  it('are left out of an export, and named, if the backup has a damaged copy', async () => {
+  it('fail an export if their copy is damaged, and only cause a warning if it is absent', async () => {
     await importCompletely(
       0,
       workspace('rot', [withFile('F012AB', 'rot.txt')], { '__uploads/F012AB/a': 'fresh' }),
@@ -207,7 +207,11 @@ describe('files', () => {
     await conclave(0, 'backup', backup);
     writeFileSync(join(`${backup}.files`, id), 'stale');
 
-    expect(await conclave(0, 'export', backup, zip)).toContain('Damaged files: rot.txt.');
+    expect(await conclave(1, 'export', backup, zip)).toContain('Damaged files: rot.txt.');
     expect(readFileSync(zip).includes('stale')).toBe(false);
+
+    rmSync(zip);
+    rmSync(join(`${backup}.files`, id));
+    expect(await conclave(0, 'export', backup, zip)).toContain('Missing files: rot.txt.');
   });
 });

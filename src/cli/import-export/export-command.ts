@@ -12,6 +12,7 @@ import { CliError, EXIT, printError, printLines, shellPath } from '../output.ts'
 
 /**
  * `conclave export BACKUP FILE`: converts a backup to Mattermost's bulk import format. It contacts no node.
+ * It fails if it had to leave out a damaged file, although it writes the rest.
  * @throws {CliError} or {BackupError} if nothing was written.
  */
 export async function exportCommand(backup: string, file: string): Promise<number> {
@@ -58,7 +59,9 @@ export async function exportCommand(backup: string, file: string): Promise<numbe
   ] as const;
   for (const [roomNames, effect] of lostRestrictions)
     if (roomNames.length > 0) printError(`warning: ${truncatedList(roomNames)}: ${effect}.`);
-  return EXIT.ok;
+
+  // Absent files are no failure, because a script may export a backup without its folder of files.
+  return checked.damaged.some(({ id }) => missing.has(id)) ? EXIT.failed : EXIT.ok;
 }
 
 /** Names the files that the export lacks. `checked` also has profile pictures, which no export includes. */

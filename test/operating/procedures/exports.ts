@@ -34,18 +34,28 @@ export async function exportChat(operator: Operator, { name, damages }: Choices<
   const prepare: Task['prepare'] = async () => {
     rmSync(zip, { force: true });
     return async (attempt) => {
-      check(attempt.code !== 0 || existsSync(zip), 'there is no export');
+      check(!hasFinished(attempt) || existsSync(zip), 'there is no export');
       if (existsSync(zip)) await checkZip(world, name, zip, attempt);
-      if (attempt.code === 0)
+      if (hasFinished(attempt))
         checkNone(
           readdirSync(folder).filter((it) => it !== 'chat.zip'),
           'the command has left',
         );
-      return attempt.code === 0 ? 'again' : 'not-done';
+      return hasFinished(attempt) ? 'again' : 'not-done';
     };
   };
-  await operator.persist({ node: subject, args, disk: folder, prepare }, () => site.startMembers());
+  const ownCause = (): RegExp | null => (hasDamagedFile(world, name) ? DAMAGED_FILES : null);
+  await operator.persist({ node: subject, args, disk: folder, prepare, ownCause }, () => site.startMembers());
 }
+
+const DAMAGED_FILES = /Damaged files: /;
+
+const hasDamagedFile = ({ shelf }: World, backup: string): boolean =>
+  shelf.inspect(backup).faulty.some(({ id }) => existsSync(join(`${shelf.pathOf(backup)}.files`, id)));
+
+/** Whether `export` has written all that it could, and has printed its report. */
+const hasFinished = ({ code, stderr, interruption }: Attempt): boolean =>
+  code === 0 || (code === 1 && DAMAGED_FILES.test(stderr) && interruption !== 'output-fills');
 
 /** A zip file with its final name must have the backup's posts, and exactly its intact files. */
 async function checkZip(world: World, backup: string, zip: string, attempt: Attempt): Promise<void> {
@@ -67,15 +77,17 @@ async function checkZip(world: World, backup: string, zip: string, attempt: Atte
     'the export has damaged copies of',
   );
   check(isPrivate(zip), 'other users of the machine can read the export');
-  if (attempt.code !== 0) return;
+  if (!hasFinished(attempt)) return;
 
   check(attempt.stdout.includes(`, ${intact.length} file`), `the export has ${intact.length} files`);
   checkNone(
     leftOut.filter((name) => !attempt.stderr.includes(name)),
     'the command does not name the missing files',
   );
-  if (faulty.some(({ id }) => existsSync(join(`${world.shelf.pathOf(backup)}.files`, id))))
-    world.reached.add('export finds a damaged file');
+  if (!hasDamagedFile(world, backup)) return;
+
+  check(attempt.code !== 0, 'the command succeeds although a file is damaged');
+  world.reached.add('export finds a damaged file');
 }
 
 /** The fields of a user's export that the checks read. */
