@@ -9,6 +9,7 @@ import { IMPORT_SHARE, MAX_EXEMPT_FACTOR } from '../chat/state/retention.ts';
 import { HISTORY_SHARE, countLinesFromOtherSources } from './import-run.ts';
 import { hasNoLocalPosts, importedUpToMs } from './imported-times.ts';
 import { originOf, type Plan } from './plan.ts';
+import { MAX_NAMES } from './skipped-files.ts';
 import type { Survey } from './survey.ts';
 
 /*
@@ -33,8 +34,6 @@ const DEFAULT_COMMANDS: Pick<CommandFormatter, 'cluster'> = {
 };
 
 const TITLE_WIDTH = 16;
-/** How many names one sentence lists. */
-const MAX_NAMES = 12;
 /** The approximate memory that a line needs besides its text. */
 const LINE_BYTES = 120;
 /** The total memory that a line needs if the cluster keeps its text on disk. */

@@ -42,7 +42,8 @@ export interface SkippedGroup extends Skip {
   readonly names: readonly string[];
 }
 
-const MAX_NAMES = 12;
+/** How many names one sentence of a report lists. A group stores only that many. */
+export const MAX_NAMES = 12;
 
 /** Counts skipped files by their cause. */
 export class SkippedFiles {

@@ -1,7 +1,7 @@
 /* How much of each limit is in use, for the warnings of `doctor`, the metrics and Administration. */
 
 import type { Pausing } from '../../base/cold-store.ts';
-import { MIB } from '../../base/units.ts';
+import { wholeMB } from '../../base/units.ts';
 import { countEntries } from '../../base/work.ts';
 import { conversationIndex } from '../ids.ts';
 import { Turn } from '../state/budgets.ts';
@@ -63,8 +63,6 @@ export function* usageReport(state: ChatState): Pausing<Usage> {
   };
 }
 
-const wholeMB = (bytes: number): number => Math.floor(bytes / MIB);
-
 /** A limit has several bounds (`state/retention.ts`). The one that is nearest counts. */
 function spacePercents(state: ChatState): Readonly<Record<SpaceLimit, number>> {
   const used = usedSpace(state);
@@ -114,7 +112,7 @@ function* fullestSenders(state: ChatState): Pausing<readonly SenderUsage[]> {
     const percentToBeat = fullest[MAX_SENDERS - 1]?.percent ?? 0;
     if (percent <= percentToBeat) continue;
 
-    // A deleted account sends no more files, but its webhooks can.
+    // A deleted account cannot send files, but its webhooks can.
     const account = state.accounts.get(accountOfShare(share))?.name ?? '';
     const isWebhooks = isWebhookShare(share);
     if (account === '' && !isWebhooks) continue;

@@ -6,7 +6,7 @@
 
 import { smallHeapWarning } from '../settings/heap.ts';
 import { allMeters } from '../../base/caches.ts';
-import { MIB } from '../../base/units.ts';
+import { wholeMB } from '../../base/units.ts';
 import { limitChat } from '../../chat/commands/administration/limits.ts';
 import { suspendedWarning } from '../../chat/state/settings-and-hooks.ts';
 import type { ChatViews } from '../../chat/views/chat-views.ts';
@@ -236,8 +236,6 @@ function memoryWarning(views: ChatViews, { versions }: NodeSnapshot): readonly s
       : `To raise the limit of ${wholeMB(limitBytes)} MB: npx --no conclave limits memoryMB=${wholeMB(1.5 * limitBytes)}`;
   return [`the chat uses ${percent}% of its memory limit; at 100%, new messages are rejected. ${advice}`];
 }
-
-const wholeMB = (bytes: number): number => Math.floor(bytes / MIB);
 
 /**
  * Warns while push notifications, webhooks, single sign-on or email are suspended. A restore from a backup
