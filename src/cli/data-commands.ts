@@ -8,7 +8,7 @@ import type { NightlyOptions } from './admin/nightly-backup.ts';
 import type { RecoverOptions } from './admin/recover.ts';
 import type { ImportOptions } from './import-export/import-command.ts';
 import type { StartOptions } from './node/preflight.ts';
-import { ASK_OPTION, CONFIG_OPTION, DATA_OPTION, NODES_DATA_OPTION, wholeNumber } from './shared-options.ts';
+import { CONFIG_OPTION, DATA_OPTION, wholeNumber, withAdminOptions } from './shared-options.ts';
 
 type AllBackupOptions = BackupOptions & NightlyOptions & { nightly?: boolean; prune?: boolean };
 
@@ -20,7 +20,13 @@ function entryIndex(text: string): number {
 
 /** Adds `backup`, `restore` and `recover`. */
 export function addBackupCommands(program: Command, finish: Finish): void {
-  program
+  addBackup(program, finish);
+  addRestore(program, finish);
+  addRecover(program, finish);
+}
+
+function addBackup(program: Command, finish: Finish): void {
+  const backup = program
     .command('backup')
     .description('back up the chat of a running cluster to a file')
     .argument('<file>', 'the file to write, or the folder for --nightly or --prune')
@@ -40,19 +46,18 @@ export function addBackupCommands(program: Command, finish: Finish): void {
     .option(
       '--copied-elsewhere',
       "with --nightly: you copy the folder off the machine, so it may share the node's disk",
-    )
-    .option(...CONFIG_OPTION)
-    .option(...NODES_DATA_OPTION)
-    .option(...ASK_OPTION)
-    .action(async (file: string, options: AllBackupOptions, command: Command) => {
-      if (options.nightly === true)
-        return finish((await import('./admin/nightly-backup.ts')).nightlyBackupCommand(file, options));
-      if (options.copiedElsewhere === true) command.error('error: --copied-elsewhere needs --nightly');
-      if (options.prune === true)
-        return finish((await import('./admin/prune-backups.ts')).pruneCommand(file));
-      return finish((await import('./admin/backup.ts')).backupCommand(file, options));
-    });
+    );
 
+  withAdminOptions(backup).action(async (file: string, options: AllBackupOptions, command: Command) => {
+    if (options.nightly === true)
+      return finish((await import('./admin/nightly-backup.ts')).nightlyBackupCommand(file, options));
+    if (options.copiedElsewhere === true) command.error('error: --copied-elsewhere needs --nightly');
+    if (options.prune === true) return finish((await import('./admin/prune-backups.ts')).pruneCommand(file));
+    return finish((await import('./admin/backup.ts')).backupCommand(file, options));
+  });
+}
+
+function addRestore(program: Command, finish: Finish): void {
   program
     .command('restore')
     .description('create a new cluster from a backup; stop the nodes first')
@@ -63,7 +68,9 @@ export function addBackupCommands(program: Command, finish: Finish): void {
     .action(async (file: string, options: StartOptions & { node?: string }) =>
       finish((await import('./admin/restore.ts')).restoreCommand(file, options)),
     );
+}
 
+function addRecover(program: Command, finish: Finish): void {
   program
     .command('recover')
     .description(
@@ -110,14 +117,13 @@ export function addImportExport(program: Command, finish: Finish): void {
       'close imported rooms and remove their members as the export says, comma-separated; acts without --yes',
     )
     .option('--undo', 'remove the rooms of an earlier import (a dry run without --yes)')
-    .option('--read-mb <n>', 'size limit for one JSON file or line of the export, in MB', wholeNumber, 100)
-    .option(...CONFIG_OPTION)
-    .option(...NODES_DATA_OPTION)
-    .option(...ASK_OPTION)
+    .option('--read-mb <n>', 'size limit for one JSON file or line of the export, in MB', wholeNumber, 100);
+
+  withAdminOptions(importing)
+    .option('--keep-access', 'do not take away rights that people have lost since an earlier import')
     .action(async (file: string, options: ImportOptions) =>
       finish((await import('./import-export/import-command.ts')).importCommand(file, options)),
     );
-  importing.option('--keep-access', 'do not take away rights that people have lost since an earlier import');
 
   program
     .command('export')

@@ -164,6 +164,7 @@ export function addLimitsRoutes(app: FastifyInstance, source: AdminSource): void
       const note = limitsAuditEntry(request.operator, applied.map((change) => change.join('=')).join(' '));
       await withKeepAlive(reply, () => writeAuditEntry(source, note));
     }
+
     const summary = applied.map(([name, value]) => `${name} to ${value}`).join(', ');
     const retention = whenFull === undefined ? '' : ` ${retentionText(source)}`;
     return send(reply, { code: 'done', message: `Set ${summary}.${warning}${retention}` });
@@ -283,6 +284,7 @@ function commandsFor(source: AdminSource, changes: readonly Change[]): readonly 
     const selected = changes.filter(([name]) => matches(name));
     return selected.length === 0 ? null : Object.fromEntries(selected);
   };
+
   const chatValues = selectChanges(isChatLimit);
   const fileValues = selectChanges(isFileLimit);
   const conversationValues = selectChanges((name) => !isChatLimit(name) && !isFileLimit(name));
