@@ -67,7 +67,7 @@ export async function revokeEverywhere(name: string, options: SecretOptions): Pr
 
   rmSync(unfinishedMarker, { force: true });
   const remaining = joinWithAnd(keys.operators.map((operator) => operator.name)) || 'none';
-  printLines(`No node accepts a key of ${name} any more. Remaining keys: ${remaining}.`);
+  printLines(`All nodes now reject the keys of ${name}. Remaining keys: ${remaining}.`);
   return EXIT.ok;
 }
 

@@ -150,7 +150,7 @@ function describeAuthor({ account, name, isDeleted, lineCount, lastMs }: Author)
 }
 
 /**
- * Yields what a full purge removes. Webhooks go first, so that they post no more. Rooms go last, because only
+ * Yields what a full purge removes. Webhooks go first, so that they stop posting. Rooms go last, because only
  * a short room is checked for the messages of others.
  */
 async function* partsStoredBy(

@@ -117,7 +117,7 @@ describe('the allowance under whenFull=refuse', () => {
     expect(chat.used.storedMessages).toBe(320);
   });
 
-  it('starts anew once the usage has been below 7/8', () => {
+  it('resets once the usage has been below 7/8', () => {
     const chat = new SmallChat();
     chat.flood('eve');
     chat.asNode({ kind: 'limit-chat', ...UNCHANGED, storedMessages: 640 });
