@@ -60,9 +60,13 @@ const untilInvited = (): Promise<unknown> =>
     (await Command.run(['users', 'registration'], folder)).stdout.includes('invited'),
   );
 
-async function killAndWipe(): Promise<void> {
+async function killNode(): Promise<void> {
   node?.kill();
   await node?.ended;
+}
+
+async function killAndWipe(): Promise<void> {
+  await killNode();
   rmSync(join(folder, 'data'), { recursive: true, force: true });
 }
 
@@ -99,12 +103,6 @@ it('refuses a stranger from the first moment, and admits one account with the pr
   expect(await ask(`register|${code}|ann|a long password`)).toContain('Success');
   expect(await ask(`register|${code}|bob`)).toContain('invitation');
   await conclave('users', 'grant-admin', 'ann');
-});
-
-it('has the code in no file or log', () => {
-  const paths = readdirSync(folder, { recursive: true, encoding: 'utf8' }).map((name) => join(folder, name));
-  expect(paths.filter((path) => statSync(path).isFile() && readFileSync(path).includes(code))).toEqual([]);
-  expect(node?.stdout).not.toContain(code);
 });
 
 it.each([
@@ -153,6 +151,15 @@ it('doctor mentions sign-up at the public URL once an operator opens it', async 
   expect((await Command.run(['doctor'], folder)).stdout).toContain(
     'anybody who reaches https://chat.example.com',
   );
+});
+
+it('has the code in no file or log', async () => {
+  // A running node could rename a temporary file between the listing and the read.
+  await killNode();
+
+  const paths = readdirSync(folder, { recursive: true, encoding: 'utf8' }).map((name) => join(folder, name));
+  expect(paths.filter((path) => statSync(path).isFile() && readFileSync(path).includes(code))).toEqual([]);
+  expect(node?.stdout).not.toContain(code);
 });
 
 it('does not revive the invitation by restoring a backup from before its use', async () => {
