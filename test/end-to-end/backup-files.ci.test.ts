@@ -68,7 +68,6 @@ async function post(name: string): Promise<void> {
 
 beforeAll(async () => {
   cluster = await RealCluster.launch();
-  await cluster.untilNewestRules();
   ann = await cluster.connect('n1');
   await ann.ask('1|ann');
   await ann.ask('0|ann123');

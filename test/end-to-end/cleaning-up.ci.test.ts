@@ -16,7 +16,6 @@ let cluster: RealCluster;
 
 beforeAll(async () => {
   cluster = await RealCluster.launch({ nodes: 1, nextRules: true });
-  await cluster.untilNewestRules();
   await conclave('limits whenFull=refuse');
 });
 

@@ -10,7 +10,6 @@ describe('upload tickets on real nodes', () => {
 
   beforeAll(async () => {
     cluster = await RealCluster.launch();
-    await cluster.untilNewestRules();
   }, 180_000);
   afterAll(() => cluster.remove());
 

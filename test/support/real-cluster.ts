@@ -150,12 +150,13 @@ export class RealCluster {
     return new RealCluster(folder, loadConfig(file), reserved, flags, nextProgram);
   }
 
-  /** Prepares a cluster, starts all nodes, and waits until they are ready. */
+  /** Prepares a cluster, starts all nodes, and waits until they are ready and use the newest rules. */
   static async launch(options: RealClusterOptions = {}): Promise<RealCluster> {
     const cluster = await RealCluster.prepare(options);
     try {
       cluster.startAll();
       await cluster.untilReady();
+      await cluster.untilNewestRules();
     } catch (error) {
       const logs = cluster.ids.flatMap((id) => cluster.linesOf(id).map((line) => `${id} | ${line}`));
       await cluster.remove();

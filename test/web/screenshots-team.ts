@@ -36,7 +36,6 @@ export async function takeTeamChat(
   const team: Team = { ben: connect(), carla: connect(), dev: connect(), zoe: connect() };
 
   try {
-    await cluster.untilNewestRules();
     const options = { ...screen, locale: 'en-US', timezoneId: zoneWithHour(LOCAL_HOUR) };
     const ann = await Person.open(cluster, 'n1', 'Ann Miller', browser, options);
 
