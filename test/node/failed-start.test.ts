@@ -4,7 +4,6 @@ import { join } from 'node:path';
 import { setImmediate as aTurn } from 'node:timers/promises';
 import pino from 'pino';
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { findFreePorts } from '../../src/cli/node/preflight.ts';
 import { resolveConfig } from '../../src/config/load-config.ts';
 import { TEMP_SUFFIX } from '../../src/disk/durable-files.ts';
 import { NodeDisk } from '../../src/disk/node-disk.ts';
@@ -12,6 +11,7 @@ import { THIS_RELEASE } from '../../src/node/release.ts';
 import { startNode } from '../../src/node/start-node.ts';
 import { nodeId } from '../../src/base/ordered-log.ts';
 import { writeIdentity } from '../../src/raft/storage/folder-identity.ts';
+import { portsForTest } from '../support/ports-for-test.ts';
 import { until } from '../support/until.ts';
 
 const n1 = nodeId('n1');
@@ -26,7 +26,7 @@ afterEach(() => rmSync(folder, { recursive: true }));
 /** Starts a single-node cluster in this process, always on the same data folder. */
 async function start() {
   const anyPort = '127.0.0.1:0';
-  const [peerPort] = await findFreePorts(1);
+  const [peerPort] = await portsForTest(1);
   const nodes = [{ id: n1, client: anyPort, http: anyPort, peer: `127.0.0.1:${peerPort}` }];
   const config = resolveConfig(
     JSON.stringify({ nodes, dataDir: folder }),

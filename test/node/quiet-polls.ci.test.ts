@@ -6,7 +6,6 @@ import { join } from 'node:path';
 import pino from 'pino';
 import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest';
 import { nodeId } from '../../src/base/ordered-log.ts';
-import { findFreePorts } from '../../src/cli/node/preflight.ts';
 import { resolveConfig } from '../../src/config/load-config.ts';
 import { NodeFiles } from '../../src/node/node-files.ts';
 import { THIS_RELEASE } from '../../src/node/release.ts';
@@ -14,18 +13,20 @@ import { SharedSettings } from '../../src/node/settings/shared-settings.ts';
 import { startNode, type RunningNode } from '../../src/node/start-node.ts';
 import { NodeCommands } from '../../src/transport/pipe/submissions.ts';
 import { FileKeeper } from '../../src/uploads/file-keeper.ts';
+import { ReservedPorts } from '../support/reserved-ports.ts';
 import { until } from '../support/until.ts';
 
 /** More polls than a node makes in a second. */
 const MANY_POLLS = 12;
 
+const reserved = new ReservedPorts();
 let folder: string;
 let node: RunningNode;
 
 beforeAll(async () => {
   folder = mkdtempSync(join(tmpdir(), 'conclave-polls-'));
   const anyPort = '127.0.0.1:0';
-  const [peerPort] = await findFreePorts(1);
+  const [peerPort] = await reserved.take(1);
   const nodes = [{ id: 'n1', client: anyPort, http: anyPort, peer: `127.0.0.1:${peerPort}` }];
   const config = resolveConfig(JSON.stringify({ nodes }), join(folder, 'cluster.config.json'));
   const logger = pino({ level: 'silent' });
@@ -34,6 +35,7 @@ beforeAll(async () => {
 afterEach(() => vi.restoreAllMocks());
 afterAll(async () => {
   await node.stop();
+  reserved.release();
   rmSync(folder, { recursive: true });
 });
 

@@ -6,16 +6,16 @@ import { join } from 'node:path';
 import pino from 'pino';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { nodeId } from '../../src/base/ordered-log.ts';
-import { findFreePorts } from '../../src/cli/node/preflight.ts';
 import { resolveConfig } from '../../src/config/load-config.ts';
 import { THIS_RELEASE } from '../../src/node/release.ts';
 import { startNode, type RunningNode } from '../../src/node/start-node.ts';
 import { RecurringCommands } from '../../src/transport/pipe/recurring-commands.ts';
+import { portsForTest } from '../support/ports-for-test.ts';
 
 /** Starts a single-node cluster in this process. */
 async function startIn(folder: string): Promise<RunningNode> {
   const anyPort = '127.0.0.1:0';
-  const [peerPort] = await findFreePorts(1);
+  const [peerPort] = await portsForTest(1);
   const nodes = [{ id: 'n1', client: anyPort, http: anyPort, peer: `127.0.0.1:${peerPort}` }];
   const config = resolveConfig(JSON.stringify({ nodes }), join(folder, 'cluster.config.json'));
   return startNode({

@@ -16,7 +16,6 @@ import { NEWEST } from '../../src/chat/version-table.ts';
 import { ConversationViews } from '../../src/chat/views/conversation-views.ts';
 import { operatorCredentials } from '../../src/cli/api/credentials.ts';
 import { requestHttp, type HttpReply } from '../../src/cli/api/query-node.ts';
-import { findFreePorts } from '../../src/cli/node/preflight.ts';
 import { formatAddress } from '../../src/config/address.ts';
 import { loadConfig } from '../../src/config/load-config.ts';
 import { HistoryReadError } from '../../src/disk/history-file.ts';
@@ -31,6 +30,7 @@ import { PostSubmitter } from '../../src/transport/webhooks/post-submitter.ts';
 import { Feed } from '../../src/transport/irc/feed.ts';
 import { FileStore } from '../../src/uploads/file-store.ts';
 import { LineClient } from '../support/line-client.ts';
+import { portsForTest } from '../support/ports-for-test.ts';
 import { takeRequestExceptions } from '../support/request-exceptions.ts';
 import { until, within } from '../support/until.ts';
 import { IrcClient } from '../transport/irc/irc-harness.ts';
@@ -53,7 +53,7 @@ const httpAddress = (): string => formatAddress(node.addresses.http);
 beforeEach(async () => {
   folder = mkdtempSync(join(tmpdir(), 'conclave-exceptions-'));
   const anyPort = '127.0.0.1:0';
-  const [peerPort] = await findFreePorts(1);
+  const [peerPort] = await portsForTest(1);
   const nodes = [{ id: 'n1', client: anyPort, http: anyPort, irc: anyPort, peer: `127.0.0.1:${peerPort}` }];
   writeFileSync(
     configFile(),

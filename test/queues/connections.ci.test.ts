@@ -19,11 +19,11 @@ import pino from 'pino';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { nodeId } from '../../src/base/ordered-log.ts';
 import { GREETING } from '../../src/chat/protocol/replies.ts';
-import { findFreePorts } from '../../src/cli/node/preflight.ts';
 import { resolveConfig } from '../../src/config/load-config.ts';
 import type { ConnectionLimitName } from '../../src/node/monitoring/node-meters.ts';
 import { THIS_RELEASE } from '../../src/node/release.ts';
 import { startNode, type RunningNode } from '../../src/node/start-node.ts';
+import { ReservedPorts } from '../support/reserved-ports.ts';
 import { IS_DEEP } from '../support/test-depth.ts';
 import { until } from '../support/until.ts';
 import { UPGRADE_HEADERS } from './memory-socket.ts';
@@ -101,6 +101,7 @@ const ALL_KINDS = Object.entries(KINDS)
   .flatMap(([limit, kinds]) => Object.entries(kinds).map(([name, kind]) => ({ name, limit, kind })))
   .filter(({ kind }) => IS_DEEP || !kind.usesTls);
 
+const reserved = new ReservedPorts();
 let node: RunningNode;
 let folder: string;
 let ports: Record<PortName, number>;
@@ -120,7 +121,7 @@ function onAccepted(message: unknown): void {
 }
 
 beforeAll(async () => {
-  const free = await findFreePorts(PORT_NAMES.length);
+  const free = await reserved.take(PORT_NAMES.length);
   ports = Object.fromEntries(PORT_NAMES.map((name, at) => [name, free[at]])) as typeof ports;
   const addresses = Object.fromEntries(PORT_NAMES.map((name) => [name, `127.0.0.1:${ports[name]}`]));
   const certificate = (name: string) =>
@@ -148,6 +149,7 @@ afterAll(async () => {
   unsubscribe('net.server.socket', onAccepted);
   for (const socket of clients) socket.destroy();
   await node?.stop();
+  reserved.release();
   rmSync(folder, { recursive: true, force: true });
 });
 

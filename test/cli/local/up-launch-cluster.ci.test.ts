@@ -13,10 +13,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { findFreePorts } from '../../../src/cli/node/preflight.ts';
 import { withoutColours } from '../../../src/cli/output.ts';
 import { launchCluster, type LaunchedCluster } from '../../../src/cli/local/up.ts';
 import { loadConfig } from '../../../src/config/load-config.ts';
+import { portsForTest } from '../../support/ports-for-test.ts';
 import { within } from '../../support/until.ts';
 
 const program = fileURLToPath(new URL('../fake-node.js', import.meta.url));
@@ -45,7 +45,7 @@ async function launch(
   behaviour: Readonly<Record<string, string>> = {},
   startupLog: 'all' | 'warnings' = 'all',
 ): Promise<LaunchedCluster> {
-  const ports = await findFreePorts(9);
+  const ports = await portsForTest(9);
   const addressAt = (index: number): string => `127.0.0.1:${ports[index]}`;
   const nodes = ['n1', 'n2', 'n3'].map((id, n) => ({
     id,

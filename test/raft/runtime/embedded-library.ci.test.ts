@@ -9,7 +9,6 @@ import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { findFreePorts } from '../../../src/cli/node/preflight.ts';
 import {
   AdminError,
   bodyOf,
@@ -21,6 +20,7 @@ import {
   type RunningReplica,
 } from '../../../src/raft/index.ts';
 import { tcpNetwork } from '../../../src/transport/peers/index.ts';
+import { portsForTest } from '../../support/ports-for-test.ts';
 import { until, within } from '../../support/until.ts';
 
 /** A list of strings. Its snapshot is a single piece of any size, as in a naive application. */
@@ -172,7 +172,7 @@ describe('backpressure on a replica that cannot commit', () => {
 
 describe('a cluster of replicas over TCP', () => {
   it('adds a member, transfers leadership, removes a member and recovers from one folder', async () => {
-    const [port1, port2, port3] = await findFreePorts(3);
+    const [port1, port2, port3] = await portsForTest(3);
     const addresses = { n1: `127.0.0.1:${port1}`, n2: `127.0.0.1:${port2}`, n3: `127.0.0.1:${port3}` };
     const pair = { n1: addresses.n1, n2: addresses.n2 };
     const first = { nodes: ['n1', 'n2'], network: tcpNetwork(pair) };

@@ -9,7 +9,6 @@ import { connect } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { findFreePorts } from '../../../src/cli/node/preflight.ts';
 import { startReplica, type RunningReplica } from '../../../src/raft/index.ts';
 import {
   ListenError,
@@ -18,6 +17,7 @@ import {
   type TcpNetworkOptions,
 } from '../../../src/transport/peers/index.ts';
 import { RecordingMachine } from '../../raft/driver/support/recording-machine.ts';
+import { portsForTest } from '../../support/ports-for-test.ts';
 import { until, within } from '../../support/until.ts';
 
 let folder: string;
@@ -26,7 +26,7 @@ let replicas: RunningReplica<number>[];
 
 beforeEach(async () => {
   folder = mkdtempSync(join(tmpdir(), 'conclave-tcp-'));
-  const ports = await findFreePorts(3);
+  const ports = await portsForTest(3);
   addresses = Object.fromEntries(ports.map((port, index) => [`n${index + 1}`, `127.0.0.1:${port}`]));
   replicas = [];
 });
@@ -147,7 +147,7 @@ describe('tcpNetwork', () => {
   it('shows the address of an initial member and of an added one in the status', async () => {
     const replica = await start('n1', ['n1']);
     await within('n1 commits a command', replica.propose(Uint8Array.of(1)));
-    const [port] = await findFreePorts(1);
+    const [port] = await portsForTest(1);
     await replica.addMember('n9', `127.0.0.1:${port}`);
     const shown = replica.status().members.map(({ address }) => address);
     expect(shown).toEqual([addresses['n1'], `127.0.0.1:${port}`]);
