@@ -38,8 +38,7 @@ import { isFirstInvitation } from './state/first-invitation.ts';
 import { setClock } from './state/conversation-tables.ts';
 import { snapshotPieces } from './snapshot/encode-snapshot.ts';
 import { SnapshotRestore } from './snapshot/snapshot-restore.ts';
-import { withoutYielding } from '../base/work.ts';
-import type { ColdStore } from '../base/cold-store.ts';
+import type { ColdStore, Pausing } from '../base/cold-store.ts';
 import { VERSION_WITH } from './version-table.ts';
 import type { ColdMessages } from './state/messages/cold-messages.ts';
 import { applyChange } from './state/changes/change.ts';
@@ -107,8 +106,8 @@ export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
   }
 
   /** How much of each limit is in use. The work grows with the number of conversations and senders. */
-  usage(): Usage {
-    return withoutYielding(usageReport(this.#state));
+  usage(): Pausing<Usage> {
+    return usageReport(this.#state);
   }
 
   /** The lowest value that an operator can give this limit now. */

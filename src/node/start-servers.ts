@@ -203,7 +203,7 @@ function statusSourceOf(
       postponedRemovals: replication.membershipChanges.postponedRemovals,
       history: replication.history.status,
       whenFull: replication.machine.whenFull,
-      limitUsage: replication.history.limitUsage,
+      limitUsage: replication.history.usage.read().limits,
     }),
   });
 }

@@ -10,7 +10,6 @@ import { HOUR_MS, MIB } from '../../base/units.ts';
 import type { ChatMachine } from '../../chat/chat-machine.ts';
 import { NO_MESSAGE } from '../../chat/ids.ts';
 import type { PrepareSearch } from '../../chat/state/messages/cold-messages.ts';
-import type { LimitUsage } from '../../chat/views/limit-usage.ts';
 import type { HistoryStats } from '../../chat/views/history-stats.ts';
 import type { HistoryStatus } from '../../status/node-status.ts';
 import { diskSpace } from '../../disk/disk-space.ts';
@@ -18,6 +17,7 @@ import { HistoryFile, type HistoryReadError } from '../../disk/history-file.ts';
 import { UnnamedFile } from '../../disk/unnamed-file.ts';
 import { HistoryFailures } from './history-failures.ts';
 import { HistoryKeeper } from './history-keeper.ts';
+import { UsageMeter } from './usage-meter.ts';
 import { startThread } from '../start-thread.ts';
 import type { Alarms } from '../monitoring/operator-log.ts';
 
@@ -62,13 +62,6 @@ interface NodeHistoryParts {
   readonly halt: (error: Error) => void;
 }
 
-/** The parts of the status whose cost grows with the chat. `key` says when they are out of date. */
-interface Figures {
-  readonly key: string;
-  readonly stats: HistoryStats | null;
-  readonly limitUsage: readonly LimitUsage[];
-}
-
 /**
  * The history file of a running node, which stores old messages, with its background work and the thread that
  * prepares searches.
@@ -77,18 +70,20 @@ export class NodeHistory {
   readonly file: HistoryFile;
   /** The record of failed reads, which later starts warn about. */
   readonly failures: HistoryFailures;
+  readonly usage: UsageMeter;
   readonly #parts: NodeHistoryParts;
   readonly #keeper: HistoryKeeper;
   readonly #thread = new SearchThread();
   #hasFailed = false;
   /** The number of the chat's newest message at the last poll. */
   #lastMessageNumber = NO_MESSAGE;
-  #cachedStats: Figures | null = null;
+  #cachedStats: { readonly key: string; readonly stats: HistoryStats | null } | null = null;
 
   constructor(parts: NodeHistoryParts) {
     this.#parts = parts;
     this.failures = new HistoryFailures(parts.folderPath);
     this.file = openHistoryFile(parts.folderPath, (error) => this.#fail(error));
+    this.usage = new UsageMeter(() => parts.machine().usage());
     this.#keeper = new HistoryKeeper({
       file: this.file,
       messages: () => parts.machine().coldMessages,
@@ -98,7 +93,7 @@ export class NodeHistory {
     });
   }
 
-  get #figures(): Figures {
+  get #stats(): HistoryStats | null {
     const machine = this.#parts.machine();
 
     // Any client can request the status, so the statistics of a large chat are recomputed only once a second,
@@ -110,16 +105,10 @@ export class NodeHistory {
       cachePeriod,
       machine.limits,
       machine.conversations()?.limits,
-      machine.files()?.limits,
       machine.whenFull,
     ]);
-    if (this.#cachedStats?.key !== key)
-      this.#cachedStats = { key, stats: machine.historyFigures(), limitUsage: machine.usage().limits };
-    return this.#cachedStats;
-  }
-
-  get limitUsage(): readonly LimitUsage[] {
-    return this.#figures.limitUsage;
+    if (this.#cachedStats?.key !== key) this.#cachedStats = { key, stats: machine.historyFigures() };
+    return this.#cachedStats.stats;
   }
 
   get status(): HistoryStatus | null {
@@ -127,7 +116,7 @@ export class NodeHistory {
     const { fileBytes, unwrittenBytes, reads, blockingReads } = this.file.status;
     const { unpreparedBytes } = machine.coldMessages;
     const unindexedLines = machine.conversations()?.activityBacklog ?? 0;
-    const { stats } = this.#figures;
+    const stats = this.#stats;
     return (
       stats && { ...stats, fileBytes, unwrittenBytes, unpreparedBytes, unindexedLines, reads, blockingReads }
     );
@@ -140,6 +129,7 @@ export class NodeHistory {
     const isBusy = lastNumber - this.#lastMessageNumber > BUSY_MESSAGES;
     this.#keeper.poll(nowMs, isBusy ? 'busy' : 'idle');
     this.#lastMessageNumber = lastNumber;
+    this.usage.poll(nowMs);
 
     const { writeError } = this.file.status;
     alarms.setHistoryAlarm(
@@ -150,6 +140,7 @@ export class NodeHistory {
   }
 
   async close(): Promise<void> {
+    this.usage.close();
     await this.file.close();
     await this.#thread.close();
   }

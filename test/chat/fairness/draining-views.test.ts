@@ -38,19 +38,13 @@ const BOUNDED_CALLS = [
   'transport/irc/feed.ts: readTimeOf',
 ];
 
-/**
- * A node's status is built in one turn, and a large chat's figures are cached for a second
- * (`node/history/node-history.ts`). This call reads one number for each sender who has files.
- */
-const STATUS_CALL = 'chat/chat-machine.ts: usage';
-
 describe('the code that serves clients', () => {
-  it('drains no view of unbounded size, except for the status', () => {
+  it('drains no view of unbounded size', () => {
     const paths = readdirSync(SOURCE, { recursive: true, encoding: 'utf8' }).map((it) =>
       it.replaceAll('\\', '/'),
     );
 
     const calls = paths.filter((path) => SERVING.test(path)).flatMap(drainingCalls);
-    expect(calls.toSorted()).toEqual([STATUS_CALL, ...BOUNDED_CALLS]);
+    expect(calls.toSorted()).toEqual(BOUNDED_CALLS);
   });
 });

@@ -5,6 +5,7 @@
 
 import { describe, expect, it } from 'vitest';
 import { MIB } from '../../../src/base/units.ts';
+import { withoutYielding } from '../../../src/base/work.ts';
 import type { CommandBody } from '../../../src/chat/commands/index.ts';
 import { messageId } from '../../../src/chat/ids.ts';
 import type { ChatLimits } from '../../../src/chat/state/records.ts';
@@ -367,7 +368,7 @@ describe('open connections', () => {
 
 describe('the figures for operators', () => {
   const percentOf = (chat: SmallChat, limit: string) =>
-    chat.machine.usage().limits.find(({ name }) => name === limit)?.percent;
+    withoutYielding(chat.machine.usage()).limits.find(({ name }) => name === limit)?.percent;
 
   it.each([
     ['refuse', 256],
@@ -394,7 +395,10 @@ describe('the figures for operators', () => {
     chat.upload('ann', 2);
     chat.upload('bob', 9);
     expect([percentOf(chat, 'filesMB'), percentOf(chat, 'filesOfSenderMB')]).toEqual([55, 90]);
-    expect(chat.machine.usage().senders.map(({ account }) => account)).toEqual(['bob', 'ann']);
+    expect(withoutYielding(chat.machine.usage()).senders.map(({ account }) => account)).toEqual([
+      'bob',
+      'ann',
+    ]);
   });
 
   it('count what a switch back would delete from a full chat', () => {
