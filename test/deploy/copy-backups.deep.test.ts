@@ -60,7 +60,6 @@ const copied = (): readonly string[] =>
 
 beforeAll(async () => {
   cluster = await RealCluster.launch({ nodes: 1 });
-  await cluster.untilNewestRules();
   for (const command of [
     'backup 0.backup',
     'users create ann',

@@ -16,7 +16,6 @@ let cluster: RealCluster;
 
 beforeAll(async () => {
   cluster = await RealCluster.launch();
-  await cluster.untilNewestRules();
 });
 
 afterAll(() => cluster?.remove());

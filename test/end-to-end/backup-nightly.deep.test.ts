@@ -59,7 +59,6 @@ async function holdLock(): Promise<void> {
 
 beforeAll(async () => {
   cluster = await RealCluster.launch({ nodes: 1 });
-  await cluster.untilNewestRules();
   const ann = await cluster.connect('n1');
   for (const line of ['1|ann', '0|ann123', 'create|#hall']) await ann.ask(line);
 

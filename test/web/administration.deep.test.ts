@@ -49,7 +49,6 @@ describe('Administration (needs Chromium)', () => {
       }),
       startChromium(),
     ]);
-    await cluster.untilNewestRules();
 
     site = `http://${formatAddress(cluster.node('n1').http)}`;
     await operator('POST', '/mail', { server: mail.address, from: 'chat@example.com' });

@@ -28,7 +28,6 @@ describe("a bot's posts on the chat page (needs Chromium)", () => {
   beforeAll(async () => {
     scratch = new ScratchFolder();
     [cluster, browser] = await Promise.all([RealCluster.launch({ nodes: 1 }), startChromium()]);
-    await cluster.untilNewestRules();
     ben = await cluster.connect('n1');
     await ben.askAll('1|ben');
 

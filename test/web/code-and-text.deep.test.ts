@@ -42,7 +42,6 @@ describe('code and text on the chat page (needs Chromium)', () => {
 
   beforeAll(async () => {
     [cluster, browser] = await Promise.all([RealCluster.launch({ nodes: 3 }), startChromium()]);
-    await cluster.untilNewestRules();
     carla = await cluster.connect('n2');
     for (const line of ['1|carla.gomez', 'profile|name|Carla Gomez']) await carla.ask(line);
 

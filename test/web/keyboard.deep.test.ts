@@ -41,7 +41,6 @@ describe('the chat page by keyboard (needs Chromium)', () => {
   let ben: LineClient;
   beforeAll(async () => {
     [cluster, browser] = await Promise.all([RealCluster.launch({ nodes: 1 }), startChromium()]);
-    await cluster.untilNewestRules();
     ben = await cluster.connect('n1');
     for (const line of ['1|carla', '1|ben', 'welcome', 'create|#zoo|all', '3|#zoo|the pelican is back'])
       await ben.askAll(line);

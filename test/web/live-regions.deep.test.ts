@@ -32,7 +32,6 @@ describe('the live regions of the chat page (needs Chromium)', () => {
   let browser: Browser;
   beforeAll(async () => {
     [cluster, browser] = await Promise.all([RealCluster.launch({ nodes: 1 }), startChromium()]);
-    await cluster.untilNewestRules();
   });
   afterAll(async () => {
     await browser?.close();

@@ -20,7 +20,6 @@ describe('chat page in Chromium (needs Chromium)', () => {
   let browser: Browser;
   beforeAll(async () => {
     [cluster, browser] = await Promise.all([RealCluster.launch(), startChromium()]);
-    await cluster.untilNewestRules();
     await fillRoom(cluster, { room: '#big', members: 500, lines: 10_000 });
   });
   afterAll(async () => {

@@ -39,7 +39,6 @@ describe("the team's name and invitations (needs Chromium)", () => {
       RealCluster.launch({ nodes: 1, secret: 'one-secret-for-all-nodes-and-operators' }),
       startChromium(),
     ]);
-    await cluster.untilNewestRules();
 
     mia = await Person.open(cluster, 'n1', 'Mia Müller', browser);
     await mia.createAccount(PASSWORD);
