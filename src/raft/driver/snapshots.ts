@@ -349,7 +349,7 @@ export class Snapshots<Result> {
 
   /** Starts taking a snapshot if one is possible, useful and due. */
   #beginIfDue(): void {
-    const { applier, snapshots } = this.#parts;
+    const { applier, core, snapshots } = this.#parts;
 
     // Only one snapshot is handled at a time. And within an entry, the state belongs to no log index.
     const isOtherSnapshotActive = this.#taker.isBusy || this.#receiver.isBusy || this.#loader.isBusy;
@@ -358,7 +358,9 @@ export class Snapshots<Result> {
     // If an intact snapshot covers all that is applied, a new one would be the same.
     const newestIndex = snapshots.newest?.meta.index ?? NO_INDEX;
     if (applier.appliedIndex <= newestIndex && this.damagedAt === null) {
-      this.#completeRequests(newestIndex, 'there is nothing new since the last snapshot');
+      // A restarted node applies its log only once it learns what is committed.
+      const unapplied = core.log.lastIndex > newestIndex ? ', except entries that are not applied yet' : '';
+      this.#completeRequests(newestIndex, `there is nothing new since the last snapshot${unapplied}`);
       return;
     }
 

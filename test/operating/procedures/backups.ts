@@ -265,19 +265,30 @@ async function checkVerify(world: World, node: SiteNode, name: string): Promise<
 /** Matches the message for a backup whose snapshot is damaged or gone. */
 export const BAD_SNAPSHOT = /is damaged|no such file/;
 
-/** After `conclave snapshot`, each node that ran must have a snapshot of all that it had applied. */
+/**
+ * After `conclave snapshot`, each node that ran must have a snapshot of all that it had applied. A node that
+ * restarts meanwhile has to apply its log again. Its reply must then show that the snapshot ends earlier.
+ */
 export async function snapshot(operator: Operator): Promise<void> {
   const { site } = operator.world;
   await operator.beginTroubles();
 
   const prepare: Task['prepare'] = async () => {
-    const applied = site.running.map((member) => ({ member, index: member.status()!.appliedIndex }));
-    return ({ code }) => {
+    const applied = site.running.map((member) => ({
+      member,
+      index: member.status()!.appliedIndex,
+      starts: member.starts,
+    }));
+    return ({ code, stdout }) => {
       if (code !== 0) return 'not-done';
 
-      const behind = applied.filter(({ member, index }) => {
+      const behind = applied.filter(({ member, index, starts }) => {
         const status = member.status();
-        return status !== null && (status.snapshot?.index ?? 0) < index;
+        const end = status?.snapshot?.index ?? 0;
+        if (status === null || end >= index) return false;
+
+        const admission = new RegExp(`^${member.id}: .*(not applied yet|up to entry ${end})$`, 'm');
+        return member.starts === starts || !admission.test(stdout);
       });
       const ids = behind.map(({ member }) => member.id);
       checkNone(ids, 'the snapshot lacks entries that were applied before the command, on');
