@@ -60,7 +60,6 @@ type RollbackSteps = (() => unknown)[];
 const POLL_EVERY_MS = 500;
 const LEADER_TIMEOUT_MS = 15_000;
 const MAX_ATTEMPTS = 3;
-const RESUME_ADVICE = 'To continue, run the same command again.';
 
 /**
  * `conclave join HOST [--replace ID]`: makes this machine a voter of a running cluster. The node starts
@@ -86,7 +85,7 @@ export async function joinCommand(hostArgument: string, options: JoinOptions): P
   const outcome = await untilAdmitted(admission, () => queryCluster(options, credentials));
   if (outcome.kind === 'stuck') {
     const keep = replacedId === undefined ? '' : ` ${keepBothRunning(replacedId, node.id)}`;
-    printError(`conclave: ${outcome.why}.${keep} ${node.id} keeps trying. ${RESUME_ADVICE}`);
+    printError(`conclave: ${outcome.why}.${keep} ${node.id} keeps trying. ${resumeAdvice(node.id, options)}`);
     return EXIT.failed;
   }
 
@@ -118,6 +117,12 @@ export async function joinCommand(hostArgument: string, options: JoinOptions): P
     'If you use a proxy, update its list of nodes.',
   );
   return EXIT.ok;
+}
+
+/** A node that has its predecessor's ID resumes only with `--id` (see `requireReplaceable`). */
+function resumeAdvice(id: string, options: JoinOptions): string {
+  const needsId = options.replace === id && options.id === undefined;
+  return `To continue, run the same command again${needsId ? ` with --id ${id}` : ''}.`;
 }
 
 /** Runs all steps, even if one fails. A full disk, for example, allows deleting but not rewriting a file. */
@@ -190,6 +195,8 @@ async function startNode(host: string, unitTemplate: string, options: JoinOption
 async function healthyCluster(options: JoinOptions, admission?: Admission): Promise<ClusterAnswers> {
   const credentials = operatorCredentials(options);
   const deadlineMs = performance.now() + LEADER_TIMEOUT_MS;
+  const resume = admission === undefined ? '' : `\n${resumeAdvice(admission.id, options)}`;
+
   for (;;) {
     const answers = await queryCluster(options, credentials);
     const clusterId = admission?.clusterId ?? clusterIdOf(answers);
@@ -201,7 +208,7 @@ async function healthyCluster(options: JoinOptions, admission?: Admission): Prom
     if (healthy) return cluster;
     if (performance.now() > deadlineMs)
       throw new CliError(
-        `the cluster cannot accept a node now (${summary}). Start its nodes first. If most have lost their data, run npx --no conclave recover on a machine that still has it.`,
+        `the cluster cannot accept a node now (${summary}). Start its nodes first. If most have lost their data, run npx --no conclave recover on a machine that still has it.${resume}`,
       );
     await sleep(POLL_EVERY_MS);
   }
@@ -226,7 +233,7 @@ async function addMember(node: NodeConfig, admission: Admission, options: JoinOp
     const { answers, members, credentials } = cluster;
     if (members.some((member) => member.id === id)) return '';
     if (attempt > MAX_ATTEMPTS)
-      throw new CliError(`${id} has started, but was not added: ${lastError}\n${RESUME_ADVICE}`);
+      throw new CliError(`${id} has started, but was not added: ${lastError}\n${resumeAdvice(id, options)}`);
 
     const request = { method: 'POST', path, body: { id, peer, client, http } } as const;
     const reply = await sendAdminRequest(pickNodeAddress(answers, members) ?? '', request, credentials).catch(

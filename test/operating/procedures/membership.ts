@@ -65,6 +65,13 @@ export async function join(operator: Operator, choices: Choices<'join'>): Promis
         return 'done';
       }
 
+      // Once a node with its predecessor's ID runs, only `--id` resumes the join.
+      if (purpose === 'reinstall' && newcomer.isActive && !args.includes('--id')) {
+        const isAdviceWrong = attempt.stderr.includes('run the same command again.');
+        check(!isAdviceWrong, 'the advice to repeat the command lacks --id');
+        args.push('--id', newcomer.id);
+      }
+
       // Until its node has started, the command undoes what it has done. A failing disk may prevent that.
       const isWarned = attempt.stderr.includes('could not be undone');
       const canUndo = attempt.code !== null && attempt.interruption !== 'disk-error' && !isWarned;
