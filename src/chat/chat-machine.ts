@@ -152,8 +152,8 @@ export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
   }
 
   /**
-   * Converts a cluster time to wall-clock time. The result is never earlier than the newest message, and is
-   * null if no message is stored. It is only used to report the age of a state.
+   * Converts a cluster time to wall-clock time. The result is null if no message is stored. It is only used
+   * to report the age of a state.
    */
   wallTimeAt(clusterTimeMs: number): number | null {
     const newestMs = this.#newestTimeMs();
@@ -161,8 +161,9 @@ export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
 
     const { offsetMs } = this.#state.conversations;
     // `offsetMs` is wall-clock time minus cluster time, as the nodes reported it; 0: none has yet. Prefer it,
-    // because cluster time stops while the cluster is down, and only this offset includes that gap.
-    if (offsetMs !== 0) return Math.max(newestMs, Math.floor(clusterTimeMs + offsetMs));
+    // because cluster time stops while the cluster is down, and only this offset includes that gap. It also
+    // follows a corrected clock, whereas messages keep the dates that a wrong one gave them.
+    if (offsetMs !== 0) return Math.floor(clusterTimeMs + offsetMs);
 
     // Without an offset, start from the last message applied here, and add the cluster time since.
     const estimatedWallMs =

@@ -227,4 +227,15 @@ describe('ChatMachine.wallTimeAt', () => {
     setClock(NOON + 3_000 * MINUTE_MS);
     expect(minutesAfterNoon(chat)).toBe(3_000);
   });
+
+  it('follows a corrected clock, although the newest message is dated later', () => {
+    const chat = new Chat();
+    chat.machine.behaviourChanged(RULES.length);
+    const ann = chat.createUser('ann');
+    chat.do(ann, { ...send('ann', 'a note'), wallTimeMs: NOON + 500 * MINUTE_MS } as CommandBody);
+    expect(minutesAfterNoon(chat)).toBe(500);
+
+    chat.do({ node: n1, number: 0 }, { kind: 'clock', wallTimeMs: NOON });
+    expect(minutesAfterNoon(chat)).toBe(0);
+  });
 });

@@ -205,8 +205,13 @@ function describeAge(other: FolderEnd, chosen: FolderEnd): string {
 function describeLoss({ atMs, problem }: FolderChat, { timings }: ClusterConfig): readonly string[] {
   const lost = problem === null ? [] : [`Anything later is lost from its disk: ${problem}`];
   if (atMs === null) return lost;
-  const completeUntil = formatTime(atMs - 2 * timings.electionTimeoutMs);
-  return [`All messages sent before ${completeUntil} are there. Later ones may be missing.`, ...lost];
+
+  const completeUntilMs = atMs - 2 * timings.electionTimeoutMs;
+  const completeness =
+    completeUntilMs > Date.now()
+      ? 'That time is in the future, so a clock is or was wrong. It is unknown from when messages may be missing.'
+      : `All messages sent before ${formatTime(completeUntilMs)} are there. Later ones may be missing.`;
+  return [completeness, ...lost];
 }
 
 /** Whether `--without` names every node that could continue the old cluster. */

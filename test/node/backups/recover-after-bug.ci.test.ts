@@ -13,6 +13,7 @@ import { createClient } from '../../../src/client/index.ts';
 import type { ClusterConfig } from '../../../src/config/cluster-config.ts';
 import { loadConfig } from '../../../src/config/load-config.ts';
 import { HistoryReadError } from '../../../src/disk/history-file.ts';
+import { DAY_MS } from '../../../src/base/units.ts';
 import { ChatMachine } from '../../../src/chat/chat-machine.ts';
 import { readNodeFolder } from '../../../src/node/backups/saved-chat.ts';
 import { THIS_RELEASE } from '../../../src/node/release.ts';
@@ -165,6 +166,17 @@ describe('recover after a bug in apply', () => {
     });
     ann.send('3|#tea|hi');
     expect(await untilFailed()).toBeUndefined();
+  });
+});
+
+describe('recover after a clock was ahead', () => {
+  it('promises no messages up to a time in the future', async () => {
+    await node.stop();
+    vi.spyOn(Date, 'now').mockReturnValue(Date.now() - DAY_MS);
+
+    const { output } = await conclave('recover');
+    expect(output).toContain('That time is in the future');
+    expect(output).not.toContain('All messages sent before');
   });
 });
 

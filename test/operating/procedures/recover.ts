@@ -276,6 +276,10 @@ function checkPosts(world: World, candidates: readonly History[], posts: readonl
 
 /** Checks the sentence "All messages sent before … are there". */
 function checkCompleteUntil({ ledger }: World, { stdout }: Outcome, posts: readonly string[]): void {
+  // The log can end before the nodes have reported a corrected clock.
+  const endsAtMs = Date.parse(`${/as of (.+) UTC/.exec(stdout)?.[1]}Z`);
+  if (endsAtMs > Date.now() && stdout.includes('That time is in the future')) return;
+
   const time = /All messages sent before (.+) UTC are there/.exec(stdout)?.[1];
   check(time !== undefined, 'the dry run does not say up to when the data is complete');
 
