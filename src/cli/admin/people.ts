@@ -7,7 +7,7 @@
 
 import { parseWhole } from '../../base/whole-number.ts';
 import { CliError, EXIT, alignTable, printError, jsonLine, printLines } from '../output.ts';
-import { queryCluster, type ClusterOptions } from '../api/query-cluster.ts';
+import { queryCluster, type ClusterAnswers, type ClusterOptions } from '../api/query-cluster.ts';
 import { operatorCredentials } from '../api/credentials.ts';
 import { sendAdminRequest, pickNodeAddress, type AdminRequest } from '../api/admin-request.ts';
 import { visibleText } from '../../chat/text/visible-text.ts';
@@ -19,6 +19,7 @@ import type { DeclaredOperatorCommand, Parameter } from '../../chat/operator/ope
 import type { AdminReply } from '../../transport/http/admin/admin-replies.ts';
 import type { Credentials } from '../../secrets/cluster-keys.ts';
 import { requestHttp } from '../api/query-node.ts';
+import type { FileSources } from './user-export.ts';
 import { auditedCommand } from './spellings.ts';
 
 /** Returns the HTTP path of an account. */
@@ -416,6 +417,15 @@ async function showRegistration(options: ClusterOptions): Promise<number> {
   return EXIT.ok;
 }
 
+async function fileSources(
+  options: ClusterOptions,
+  credentials: readonly Credentials[],
+): Promise<FileSources> {
+  const cluster = await queryCluster(options, credentials);
+  const down = cluster.answers.filter(({ kind }) => kind === 'down').map(({ node }) => node);
+  return { addresses: reachableAmong(cluster), down };
+}
+
 /** `conclave users export`. */
 async function exportUser(
   name: string,
@@ -426,7 +436,7 @@ async function exportUser(
   const files =
     options.files === undefined
       ? null
-      : new UserFiles(options.files, await reachableNodes(options, credentials), credentials);
+      : new UserFiles(options.files, await fileSources(options, credentials), credentials);
 
   const path = `${accountPath(name)}/export`;
   return printUserData(
@@ -442,7 +452,10 @@ export async function reachableNodes(
   options: ClusterOptions,
   credentials: readonly Credentials[],
 ): Promise<readonly string[]> {
-  const { answers, members } = await queryCluster(options, credentials);
+  return reachableAmong(await queryCluster(options, credentials));
+}
+
+function reachableAmong({ answers, members }: ClusterAnswers): readonly string[] {
   const first = pickNodeAddress(answers, members);
   const others = answers.flatMap(({ kind, node }) => {
     const http = members.find(({ id }) => id === node)?.http;

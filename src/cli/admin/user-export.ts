@@ -61,18 +61,27 @@ export async function printUserData(fetchPage: FetchPage, files: UserFiles | nul
 
 const isFile = (record: object): record is FileRecord => 'kind' in record && record.kind === 'file';
 
+export interface FileSources {
+  /** The HTTP addresses of the nodes that respond. */
+  readonly addresses: readonly string[];
+  /** The IDs of the other nodes. They are not asked, because each file would cost a timeout. */
+  readonly down: readonly string[];
+}
+
 /** Saves a user's files in a folder. A file gets its name only after it has matched its checksum. */
 export class UserFiles {
   readonly #folder: string;
   readonly #credentials: readonly Credentials[];
+  readonly #down: readonly string[];
   /** The nodes' addresses, beginning with the one that delivered last. */
   #nodes: readonly string[];
   #savedCount = 0;
   #missingCount = 0;
 
-  constructor(folder: string, nodes: readonly string[], credentials: readonly Credentials[]) {
+  constructor(folder: string, { addresses, down }: FileSources, credentials: readonly Credentials[]) {
     this.#folder = folder;
-    this.#nodes = nodes;
+    this.#nodes = addresses;
+    this.#down = down;
     this.#credentials = credentials;
     makeFolder(folder, 0o700);
   }
@@ -123,6 +132,7 @@ export class UserFiles {
       }
     }
 
+    failures.push(...this.#down.map((id) => `${id} is down, and may have it`));
     printError(`warning: no node sent the file ${visibleText(file.name)} (${failures.join('; ')}).`);
     return false;
   }
