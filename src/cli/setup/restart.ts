@@ -5,6 +5,8 @@
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';
+import { joinWithAnd } from '../../base/join-with-and.ts';
+import { findLeader } from '../../status/verdict.ts';
 import { DO_NOT_RESTART } from '../../node/settings/start-check.ts';
 import { sendAdminRequest, pickNodeAddress, type AdminRequest } from '../api/admin-request.ts';
 import { queryCluster } from '../api/query-cluster.ts';
@@ -215,6 +217,13 @@ export async function tryGetRestartPermit(
     return obstacleNow;
   }
   if (term !== judgeCluster(before).term) return 'The leader has changed.';
+
+  const stall = stallReason(id, before, after);
+  if (stall !== null) {
+    // A restart may be what the stalled node needs.
+    await returnPermit(id, cluster);
+    return stall;
+  }
   if (leader !== id) return null;
 
   // This node leads, so it hands over first, and a later attempt asks the new leader for the permit. But the
@@ -243,12 +252,29 @@ function neededReason(id: string, answers: readonly NodeAnswer[]): string | null
   // Only votes count here. A node that restarts keeps its disk, so it cannot lose a file's last copy.
   const { spare, line } = judgeCluster(answers.map(withoutFileCounts));
 
-  const withoutNode = answers.map((answer): NodeAnswer =>
-    answer.node === id ? { kind: 'down', node: answer.node, why: '' } : answer,
-  );
+  const withoutNode = answers.map((answer) => (answer.node === id ? asDown(answer) : answer));
   // A cluster that can lose no further node can still do without one that is down or lagging already.
   return spare > 0 || judgeCluster(withoutNode).healthy ? null : `The cluster needs it (${line}).`;
 }
+
+/**
+ * Returns why the node must wait for stalled nodes, or null. Such a node lacks committed entries, and has
+ * stored none between two queries. It can still name its leader, if it was just cut off or its disk hangs.
+ */
+function stallReason(id: string, before: readonly NodeAnswer[], after: readonly NodeAnswer[]): string | null {
+  const earlier = before.flatMap((answer) => (answer.kind === 'up' ? [answer.status] : []));
+  const committed = findLeader(earlier)?.commitIndex ?? 0;
+  const stalled = after.filter((answer) => {
+    const stored = earlier.find(({ node }) => node === answer.node)?.durableIndex;
+    return answer.kind === 'up' && answer.status.durableIndex === stored && stored < committed;
+  });
+
+  const withoutStalled = after.map((answer) => (stalled.includes(answer) ? asDown(answer) : answer));
+  if (neededReason(id, withoutStalled) === null) return null;
+  return `The cluster needs it, because ${joinWithAnd(stalled.map(({ node }) => node))} must catch up first.`;
+}
+
+const asDown = ({ node }: NodeAnswer): NodeAnswer => ({ kind: 'down', node, why: '' });
 
 function withoutFileCounts(answer: NodeAnswer): NodeAnswer {
   if (answer.kind === 'down') return answer;

@@ -112,6 +112,19 @@ describe('the restart permit', () => {
     expect(await cluster.requestPermit('n3')).toBeNull();
   });
 
+  it('is refused while a needed follower lags without progress, except to that follower', async () => {
+    const cluster = new FakeCluster();
+    for (const id of ['n1', 'n2']) cluster.changes.set(id, { commitIndex: 9, durableIndex: 9 });
+    cluster.changes.set('n3', { commitIndex: 5, durableIndex: 5 });
+
+    expect(await cluster.requestPermit('n2')).toBe('The cluster needs it, because n3 must catch up first.');
+    expect(await cluster.requestPermit('n3')).toBeNull();
+    await cluster.release('n3');
+
+    cluster.afterResponse = () => cluster.changes.set('n3', { commitIndex: 6, durableIndex: 6 });
+    expect(await cluster.requestPermit('n2')).toBeNull();
+  });
+
   it('expires if its holder never returns it', async () => {
     vi.useFakeTimers({ toFake: ['performance'] });
     const cluster = new FakeCluster();
