@@ -57,6 +57,18 @@ describe('BackupNotes', () => {
     expect(await reload()).toEqual({ since, lastAt: notes.lastAt });
   });
 
+  it('repeats a failed write when it is closed', async () => {
+    const obstacle = join(folder, 'notes');
+    writeFileSync(obstacle, '');
+    const notes = new BackupNotes(folder);
+    notes.add();
+    await notes.close();
+
+    rmSync(obstacle);
+    await notes.close();
+    expect((await reload()).lastAt).toBe(notes.lastAt);
+  });
+
   it('starts empty if its file is corrupt', async () => {
     mkdirSync(join(folder, 'notes'));
     writeFileSync(join(folder, 'notes/backups.json'), '{"since":"yesterday"}');

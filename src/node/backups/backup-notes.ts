@@ -17,6 +17,7 @@ export class BackupNotes {
   readonly #folder: string;
   #notes: z.output<typeof Notes>;
   #pendingWrites: Promise<void>;
+  #hasWriteFailed = false;
 
   /** @param dataFolder the node's data folder, which must exist. */
   constructor(dataFolder: string) {
@@ -42,9 +43,10 @@ export class BackupNotes {
     this.#pendingWrites = this.#pendingWrites.then(() => this.#write());
   }
 
-  /** Waits for pending writes, whether or not they succeed. */
-  close(): Promise<void> {
-    return this.#pendingWrites;
+  /** Waits for pending writes, and repeats the last one if it failed. Never throws. */
+  async close(): Promise<void> {
+    await this.#pendingWrites;
+    if (this.#hasWriteFailed) await this.#write();
   }
 
   async #write(): Promise<void> {
@@ -63,8 +65,10 @@ export class BackupNotes {
       });
       adoptPath(`${file}${TEMP_SUFFIX}`);
       await rename(`${file}${TEMP_SUFFIX}`, file);
+      this.#hasWriteFailed = false;
     } catch {
       // A failing disk has its own warning. The value stays in memory.
+      this.#hasWriteFailed = true;
     }
   }
 }
