@@ -233,7 +233,9 @@ async function addMember(node: NodeConfig, admission: Admission, options: JoinOp
     const { answers, members, credentials } = cluster;
     if (members.some((member) => member.id === id)) return '';
     if (attempt > MAX_ATTEMPTS)
-      throw new CliError(`${id} has started, but was not added: ${lastError}\n${resumeAdvice(node.id, options)}`);
+      throw new CliError(
+        `${id} has started, but was not added: ${lastError}\n${resumeAdvice(node.id, options)}`,
+      );
 
     const request = { method: 'POST', path, body: { id, peer, client, http } } as const;
     const reply = await sendAdminRequest(pickNodeAddress(answers, members) ?? '', request, credentials).catch(

@@ -6,9 +6,11 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { joinWithAnd } from '../../base/join-with-and.ts';
+import type { NodeStatus } from '../../status/node-status.ts';
 import { findLeader } from '../../status/verdict.ts';
 import { DO_NOT_RESTART } from '../../node/settings/start-check.ts';
 import { sendAdminRequest, pickNodeAddress, type AdminRequest } from '../api/admin-request.ts';
+import { isForeign, runningNodes } from '../api/one-cluster.ts';
 import { queryCluster } from '../api/query-cluster.ts';
 import { membersOf, type NodeAnswer } from '../api/query-node.ts';
 import { operatorCredentials } from '../api/credentials.ts';
@@ -69,7 +71,7 @@ export async function restartCommand(
     return EXIT.failed;
   }
 
-  const answers = await cluster.queryNodes();
+  const answers = await queryOwnCluster(id, cluster);
   const interruptsChat = judgeCluster(answers).healthy && neededReason(id, answers) !== null;
   if (interruptsChat && canNeverSpareVoter(answers))
     printLines(`The chat pauses until ${id} is back, because fewer than three nodes vote.`);
@@ -145,7 +147,7 @@ export async function waitForPermit(
 /** Lets the next node restart. Nothing happens unless this node holds the permit. */
 async function returnPermit(id: string, cluster: RestartCluster): Promise<void> {
   const request = { method: 'DELETE', path: `/members/${id}/restart` } as const;
-  await cluster.sendToLeader(await cluster.queryNodes(), request);
+  await cluster.sendToLeader(await queryOwnCluster(id, cluster), request);
 }
 
 async function ownId(options: RestartOptions): Promise<string> {
@@ -186,7 +188,7 @@ export async function tryGetRestartPermit(
   waitedMs: number,
   indexWait = new IndexWait(),
 ): Promise<string | null> {
-  const before = await cluster.queryNodes();
+  const before = await queryOwnCluster(id, cluster);
   const own = before.find(({ node }) => node === id);
   if (own === undefined)
     throw new CliError(`unknown node ${id} (nodes: ${before.map(({ node }) => node).join(', ')}).`);
@@ -208,7 +210,7 @@ export async function tryGetRestartPermit(
   if (permit.code !== 'done') return permit.message;
 
   // Check again, because the permit's previous holder may have restarted in the meantime.
-  const after = await cluster.queryNodes();
+  const after = await queryOwnCluster(id, cluster);
   const { leader, term } = judgeCluster(after);
   const obstacleNow = neededReason(id, after) ?? indexWait.reason(id, after);
   if (obstacleNow !== null) {
@@ -238,6 +240,20 @@ export async function tryGetRestartPermit(
   return transfer.code === 'done' ? TRANSFERRED : transfer.message;
 }
 
+/**
+ * Queries the nodes, and counts those of an unrelated cluster as down. A node that has founded its own would
+ * otherwise look like a healthy cluster that does not need the node `id`.
+ */
+async function queryOwnCluster(id: string, cluster: RestartCluster): Promise<readonly NodeAnswer[]> {
+  const answers = await cluster.queryNodes();
+  const clusterId = runningNodes({ answers }).find(({ node }) => node === id)?.clusterId ?? null;
+
+  // After a restore, the new cluster lists a node that still has its old folder.
+  const isUnrelated = (status: NodeStatus): boolean =>
+    isForeign(status, clusterId) && status.members.every((member) => member.id !== id);
+  return answers.map((it) => (it.kind === 'up' && isUnrelated(it.status) ? asDown(it) : it));
+}
+
 /** Whether the cluster has too few voters ever to spare one. A cluster that has not started has none. */
 function canNeverSpareVoter(answers: readonly NodeAnswer[]): boolean {
   // If no node responds, only the configuration tells the size, and there is an answer for each of its nodes.
@@ -262,7 +278,7 @@ function neededReason(id: string, answers: readonly NodeAnswer[]): string | null
  * stored none between two queries. It can still name its leader, if it was just cut off or its disk hangs.
  */
 function stallReason(id: string, before: readonly NodeAnswer[], after: readonly NodeAnswer[]): string | null {
-  const earlier = before.flatMap((answer) => (answer.kind === 'up' ? [answer.status] : []));
+  const earlier = runningNodes({ answers: before });
   const committed = findLeader(earlier)?.commitIndex ?? 0;
   const stalled = after.filter((answer) => {
     const stored = earlier.find(({ node }) => node === answer.node)?.durableIndex;

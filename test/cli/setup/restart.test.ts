@@ -5,7 +5,7 @@
 
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { nodeId } from '../../../src/base/ordered-log.ts';
-import type { NodeAnswer } from '../../../src/cli/api/query-node.ts';
+import { membersOf, type NodeAnswer } from '../../../src/cli/api/query-node.ts';
 import { MAX_INDEX_WAIT_MS } from '../../../src/cli/setup/index-wait.ts';
 import {
   notVotingWarning,
@@ -123,6 +123,15 @@ describe('the restart permit', () => {
 
     cluster.afterResponse = () => cluster.changes.set('n3', { commitIndex: 6, durableIndex: 6 });
     expect(await cluster.requestPermit('n2')).toBeNull();
+  });
+
+  it('is refused while another member leads a cluster of its own', async () => {
+    const cluster = new FakeCluster();
+    const members = membersOf(await cluster.queryNodes()).slice(2);
+    cluster.changes.set('n3', { clusterId: 'other', role: 'leader', leader: 'n3', term: 9, members });
+
+    for (const id of ['n1', 'n2'])
+      expect(await cluster.requestPermit(id)).toContain('cannot lose another node');
   });
 
   it('expires if its holder never returns it', async () => {
