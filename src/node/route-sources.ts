@@ -51,6 +51,7 @@ export function adminSource(parts: NodeParts, folder: RaftFolder, backupNotes: B
     // The recent inputs of this node's Raft core, for `conclave replay`.
     recording: () => node.recording,
     isStarting: () => replication.isStarting,
+    isCurrentWithin: (ms) => replication.isCurrentWithin(ms),
     replayPage: () => replayPage(config),
     httpAddressOf: (id) => httpAddressOf(id, node.status().members, config),
 

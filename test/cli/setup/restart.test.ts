@@ -27,6 +27,7 @@ import { statusWith } from '../../transport/http/stub-status.ts';
 class FakeCluster implements RestartCluster {
   leader = 'n1';
   term = 1;
+  isLeaderCutOff = false;
   readonly down = new Set<string>();
   readonly changes = new Map<string, Partial<NodeStatus>>();
   /** Runs after each response of the leader. */
@@ -64,6 +65,7 @@ class FakeCluster implements RestartCluster {
         address: { host: '127.0.0.1', port: 0 },
         source: { status: () => this.#status(node), ready: () => ({ ready: true, why: '' }) },
         admin: adminSourceWith({
+          isCurrentWithin: async () => !this.isLeaderCutOff,
           administer: (_transfer, done) => {
             [this.leader, this.term] = ['n2', this.term + 1];
             done({ kind: 'done', what: '' });
@@ -132,6 +134,12 @@ describe('the restart permit', () => {
 
     for (const id of ['n1', 'n2'])
       expect(await cluster.requestPermit(id)).toContain('cannot lose another node');
+  });
+
+  it('is refused by a leader that was just cut off', async () => {
+    const cluster = new FakeCluster();
+    cluster.isLeaderCutOff = true;
+    expect(await cluster.requestPermit('n2')).toBe('The leader cannot confirm its majority.');
   });
 
   it('expires if its holder never returns it', async () => {

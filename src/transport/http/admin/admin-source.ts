@@ -76,6 +76,8 @@ export interface AdminSource {
   checkExternalServices(mailTo: string): Promise<readonly string[]>;
   /** Recent sign-ins that failed on this node, with what the provider sent. */
   signInProblems?(): readonly string[];
+  /** Whether a linearizable read succeeds within the timeout, for which a majority must respond. */
+  isCurrentWithin(ms: number): Promise<boolean>;
   /** Accounts and registration. */
   readonly people: PeopleSource;
   readonly imports: ImportSource;

@@ -4,6 +4,7 @@ import type { AdminSource } from './admin-source.ts';
 import { NodeName, badRequest } from './admin-bodies.ts';
 import { send, type AdminReply } from './admin-replies.ts';
 import { admits } from './admin-guard.ts';
+import { CATCH_UP_TIMEOUT_MS } from '../timeouts.ts';
 import type { StatusSource } from '../../../status/node-status.ts';
 
 /**
@@ -31,7 +32,7 @@ interface Permit {
 export function addRestartRoutes(
   app: FastifyInstance,
   source: StatusSource,
-  admin: Pick<AdminSource, 'logRequest'>,
+  admin: Pick<AdminSource, 'logRequest' | 'isCurrentWithin'>,
 ): void {
   let permit: Permit | null = null;
 
@@ -48,7 +49,11 @@ export function addRestartRoutes(
     return nowMs < permit.endsAtMs ? permit.node : null;
   };
 
-  const acquire = (node: string, body: unknown): AdminReply => {
+  const acquire = async (node: string, body: unknown): Promise<AdminReply> => {
+    // A leader that was just cut off does not know it yet, and neither do its followers.
+    if (source.status().role === 'leader' && !(await admin.isCurrentWithin(CATCH_UP_TIMEOUT_MS)))
+      return { code: 'refused', message: 'The leader cannot confirm its majority.' };
+
     const { role, term, leader } = source.status();
     if (role === 'follower' && node === leader && ReservationBody.safeParse(body).success)
       return reserve(node);
@@ -74,11 +79,11 @@ export function addRestartRoutes(
     app[method]<{ Params: { id: string } }>(
       '/members/:id/restart',
       admits('own-machine'),
-      (request, reply) => {
+      async (request, reply) => {
         const id = NodeName.safeParse(request.params.id);
-        const answer = id.success ? handle(id.data, request.body) : badRequest(id.error);
+        const answer = id.success ? await handle(id.data, request.body) : badRequest(id.error);
         if (answer.code === 'done') admin.logRequest(request.operator, `${request.method} ${request.url}`);
-        send(reply, answer);
+        return send(reply, answer);
       },
     );
 }

@@ -24,6 +24,7 @@ const REFUSING: Partial<AdminSource> = {
     uploadTicket: () => null,
     page: () => null,
   },
+  isCurrentWithin: async () => true,
   httpAddressOf: () => null,
   logRequest: () => undefined,
   settings: () => ({}),
