@@ -66,6 +66,7 @@ describe('a conversation whose times went back', () => {
         const page = withoutYielding(views.searchByTime(ann, query));
         if (typeof page === 'string') throw new Error(page);
         found.push(...page.found);
+        expect(found.length).toBeLessThanOrEqual(matches.length);
         before = page.next;
       } while (before !== null);
 
