@@ -209,7 +209,7 @@ function describeLoss({ atMs, problem }: FolderChat, { timings }: ClusterConfig)
   const completeUntilMs = atMs - 2 * timings.electionTimeoutMs;
   const completeness =
     completeUntilMs > Date.now()
-      ? 'That time is in the future, so a clock is or was wrong. It is unknown from when messages may be missing.'
+      ? 'That time is in the future, so a clock is or was wrong. Recent messages may be missing.'
       : `All messages sent before ${formatTime(completeUntilMs)} are there. Later ones may be missing.`;
   return [completeness, ...lost];
 }
