@@ -11,6 +11,7 @@ import { LineCredit } from './line-credit.ts';
 import { attemptOf, dueAtMs, type Link, type ReadyLink } from './link-state.ts';
 import { FailedNodes, NodeRotation, parseNodesNotice } from './nodes.ts';
 import { LineDecoder, shouldFailOver, parseServerLine, type ServerLine } from './server-line.ts';
+import type { HelloState } from './query-pipelining.ts';
 import type { SavedState } from './saved-state.ts';
 
 /**
@@ -85,6 +86,11 @@ export class ClientMachine {
     return this.#session.outbox.unanswered;
   }
 
+  /** Whether a command that was temporarily refused still has no final reply. */
+  get isRetrying(): boolean {
+    return this.#session.outbox.isRetrying;
+  }
+
   /** Whether the connection is ready for commands. */
   get isConnected(): boolean {
     return this.#link.kind === 'ready';
@@ -98,12 +104,13 @@ export class ClientMachine {
   /** The state that a later run needs to resume. Contains secrets. */
   savedState(): SavedState {
     const { outbox, shown } = this.#session;
+    const isKept = ({ line }: { readonly line: string }): boolean => !this.#session.isPipelinedQuery(line);
     return {
       version: 1,
       clientId: this.#clientId,
       nextNumber: outbox.nextNumber,
-      unanswered: outbox.numbered.map(({ number, line }) => ({ number, line })),
-      waiting: outbox.waiting.map(({ line }) => line),
+      unanswered: outbox.numbered.filter(isKept).map(({ number, line }) => ({ number, line })),
+      waiting: outbox.waiting.filter(isKept).map(({ line }) => line),
       shown: [...shown.remembered],
       login: shown.login,
       ...(this.#clientKind === 'device' ? { device: true } : {}),
@@ -223,6 +230,9 @@ export class ClientMachine {
   }
 
   #onLine(line: ServerLine): void {
+    // Such a reply is for a command behind a rejected `hello`. That command is sent again.
+    if (this.#link.kind === 'greeting' && (line.kind === 'reply-line' || line.kind === 'reply-end')) return;
+
     switch (line.kind) {
       case 'reply-line':
         this.#resetReplyTimeout();
@@ -267,6 +277,7 @@ export class ClientMachine {
     const fallback = fallbackKind(code, this.#clientKind, this.#options.as);
     if (fallback !== null) {
       this.#clientKind = fallback;
+      this.#session.outbox.connectionLost();
       return this.#sendHello(link.attempt, this.#session.confirmReplies());
     }
     if (code !== 'ok') return this.#failOver(text === '' ? `it answered hello with ${code}` : text, 'close');
@@ -430,24 +441,35 @@ export class ClientMachine {
    * Commands wait while a `hello` is unanswered. The cluster assigns a client to the connection of its latest
    * `hello`, so one that arrives late on an abandoned connection takes the client back there. Commands sent
    * behind that `hello` would then run before older ones that the node had refused.
+   * That cannot happen with only one write in flight, so a client that pipelines only queries does not wait.
    */
   #send(): void {
     const link = this.#link;
+    const waitsForHello = this.#options.pipelining !== 'queries';
+
+    // Only a client that the cluster knows may use up numbers, or its next floor would mark it as expired.
+    if (link.kind === 'greeting' && !waitsForHello && this.login !== null)
+      this.#sendCommands(link.attempt, 'pending');
     if (link.kind !== 'ready') return;
 
     // While nothing is outstanding, keep moving the start of the reply timeout forward.
     const isIdle = !this.#awaitsReply(link);
     if (isIdle) link.silentSinceMs = this.#nowMs;
 
-    if (link.helloPending === 'yes') return;
-    if (this.#session.helloIsDue(this.#nowMs))
-      return this.#sendHelloAgain(link, this.#session.confirmReplies());
-    if (isIdle && this.#nowMs >= link.lastReplyMs + this.#options.pingMs)
-      return this.#sendHelloAgain(link, this.#session.pingFloor);
+    if (link.helloPending === 'no') {
+      if (this.#session.helloIsDue(this.#nowMs)) this.#sendHelloAgain(link, this.#session.confirmReplies());
+      else if (isIdle && this.#nowMs >= link.lastReplyMs + this.#options.pingMs)
+        this.#sendHelloAgain(link, this.#session.pingFloor);
+    }
 
-    const commands = this.#session.linesToSend(this.#nowMs).map((line) => `${line}\n`);
+    if (link.helloPending === 'no') this.#sendCommands(link.attempt, 'answered');
+    else if (!waitsForHello) this.#sendCommands(link.attempt, 'pending');
+  }
+
+  #sendCommands(attempt: number, hello: HelloState): void {
+    const commands = this.#session.linesToSend(hello, this.#nowMs).map((line) => `${line}\n`);
     const text = commands.join('') + (this.#usesCredit ? this.#credit.renew() : '');
-    if (text !== '') this.#networkEffects.push({ kind: 'write', attempt: link.attempt, text });
+    if (text !== '') this.#networkEffects.push({ kind: 'write', attempt, text });
   }
 
   #sendHelloAgain(link: ReadyLink, floor: number): void {

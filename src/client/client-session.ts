@@ -17,6 +17,7 @@ import {
   type NumberedCommand,
   type WaitingCommand,
 } from './outbox.ts';
+import { isQuery, nextQuery, nextWrite, unansweredWrite, type HelloState } from './query-pipelining.ts';
 import { isConversationLine, type PushedMessage, verdictOf } from './server-line.ts';
 import { ShownMessages, type LoginOutcome } from './shown-messages.ts';
 
@@ -40,6 +41,12 @@ export type LinkAction =
  * the first reply, the next ping raises the floor to 2.
  */
 const FLOOR_OF_USED_CLIENT = 2;
+
+/**
+ * What the reply to a pipelined query counts towards `helloAfterReplies`. The cluster does not store it, but
+ * accepts only writes whose number is within 1,024 of the floor.
+ */
+const QUERY_REPLY_WEIGHT = 1 / 8;
 
 const NO_ACTION: LinkAction = { kind: 'none' };
 const GAVE_UP_NOT_RUN = 'Gave up: the service is unavailable. The command did not run.';
@@ -158,14 +165,21 @@ export class ClientSession {
   }
 
   /** Returns the lines that may be sent now, in order, and marks them as sent. */
-  linesToSend(nowMs: number): readonly string[] {
+  linesToSend(hello: HelloState, nowMs: number): readonly string[] {
+    const takeNext = (): NumberedCommand | undefined =>
+      this.#options.pipelining === 'queries' ? this.#nextWriteOrQuery(hello, nowMs) : this.#nextToSend(nowMs);
+
     const lines: string[] = [];
-    for (let next = this.#nextToSend(nowMs); next !== undefined; next = this.#nextToSend(nowMs)) {
+    for (let next = takeNext(); next !== undefined; next = takeNext()) {
       this.#outbox.markSent(next);
       if (changesLogin(next.line)) this.#shown.loginBecomesUncertain();
       lines.push(`#${next.number}|${next.line}`);
     }
     return lines;
+  }
+
+  isPipelinedQuery(line: string): boolean {
+    return this.#options.pipelining === 'queries' && isQuery(line);
   }
 
   onReplyLine(number: number, text: string): LinkAction {
@@ -269,7 +283,7 @@ export class ClientSession {
    * overdue work is waiting for the connection or a reply.
    */
   wakeAtMs(nowMs: number): number {
-    const times = [this.#firstDeadlineMs, this.#acknowledgeAtMs, this.#outbox.retryAtMs ?? Infinity];
+    const times = [this.#firstDeadlineMs, this.#acknowledgeAtMs, this.#outbox.nextRetryMs(nowMs)];
     return Math.min(...times.filter((atMs) => atMs > nowMs));
   }
 
@@ -283,16 +297,34 @@ export class ClientSession {
     const resend = this.#outbox.nextToResend(nowMs);
     if (resend.kind === 'blocked') return undefined;
     if (resend.kind === 'command') return this.#maySend(resend.command.line) ? resend.command : undefined;
-    return this.#nextNew(nowMs);
+
+    const first = this.#outbox.waiting[0];
+    const acknowledgement = this.#nextAcknowledgement(first, nowMs);
+    if (acknowledgement !== undefined) return acknowledgement;
+    return first !== undefined && this.#maySend(first.line) ? this.#outbox.number(first) : undefined;
   }
 
-  /**
-   * Numbers and returns the next new command, which is an acknowledgement if one is due, or else the user's
-   * first waiting command.
-   */
-  #nextNew(nowMs: number): NumberedCommand | undefined {
-    const first = this.#outbox.waiting[0];
+  /** Returns the next command that a client with `pipelining: 'queries'` may send. */
+  #nextWriteOrQuery(hello: HelloState, nowMs: number): NumberedCommand | undefined {
+    const outbox = this.#outbox;
+    const withNumber = (command: NumberedCommand | WaitingCommand): NumberedCommand =>
+      'number' in command ? command : outbox.number(command);
 
+    // An acknowledgement is a write too.
+    if (hello === 'answered' && unansweredWrite(outbox) === undefined) {
+      const acknowledgement = this.#nextAcknowledgement(outbox.waiting[0], nowMs);
+      if (acknowledgement !== undefined) return acknowledgement;
+    }
+
+    const write = nextWrite(outbox, hello, nowMs);
+    if (write !== undefined && this.#maySend(write.line)) return withNumber(write);
+
+    const query = outbox.inFlight < this.#options.maxInFlight ? nextQuery(outbox, nowMs) : undefined;
+    return query && withNumber(query);
+  }
+
+  /** Numbers and returns an acknowledgement, if one is due before the `first` waiting command. */
+  #nextAcknowledgement(first: WaitingCommand | undefined, nowMs: number): NumberedCommand | undefined {
     // Acknowledge shown messages before the login may change, because that is impossible afterwards.
     const acknowledgeFirst =
       first !== undefined &&
@@ -304,8 +336,7 @@ export class ClientSession {
       const acknowledgement = this.#shown.acknowledgement();
       if (acknowledgement !== null) return this.#outbox.numberAcknowledgement(acknowledgement);
     }
-
-    return first !== undefined && this.#maySend(first.line) ? this.#outbox.numberFirst() : undefined;
+    return undefined;
   }
 
   /**
@@ -357,7 +388,7 @@ export class ClientSession {
   }
 
   #onFinalReply(command: NumberedCommand, code: string, text: string, nowMs: number): LinkAction {
-    this.#repliesSinceHello += 1;
+    this.#repliesSinceHello += this.isPipelinedQuery(command.line) ? QUERY_REPLY_WEIGHT : 1;
     this.#outbox.settle(command);
     if (readsMailbox(command.line)) this.#confirmSoon(command);
 

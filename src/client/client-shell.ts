@@ -64,6 +64,7 @@ export interface ShellOptions {
   readonly begin?: 'anywhere' | 'with-the-first';
   readonly passwords?: ClientMachineOptions['passwords'];
   readonly catchUp?: ClientMachineOptions['catchUp'];
+  readonly pipelining?: ClientMachineOptions['pipelining'];
   readonly flags?: boolean | undefined;
 }
 
@@ -129,6 +130,7 @@ export class ClientShell {
       begin: options.begin ?? 'anywhere',
       passwords: options.passwords ?? 'again-and-again',
       catchUp: options.catchUp ?? 'with-gap',
+      pipelining: options.pipelining ?? 'all',
       flags: options.flags ?? false,
     });
   }
@@ -153,6 +155,11 @@ export class ClientShell {
   /** The ID of the account that the client is logged in as, if any. */
   get login(): string | null {
     return this.#machine.login;
+  }
+
+  /** Whether a command that was temporarily refused still has no final reply. */
+  get isRetrying(): boolean {
+    return this.#machine.isRetrying;
   }
 
   /** A readable reason why no node is serving this client; null if one is, or if that is not known yet. */

@@ -60,6 +60,11 @@ export interface ClientMachineOptions extends ClientLimits {
   readonly catchUp?: 'all' | 'with-gap';
   /** Whether received lines have flags such as `isComment`, which marks a reply that stays in its thread. */
   readonly flags?: boolean;
+  /**
+   * Which commands are sent without waiting for earlier replies. By default, `all` are, in their order. For
+   * `queries`, see query-pipelining.ts. `maxInFlight` then holds back only queries, and those are not saved.
+   */
+  readonly pipelining?: 'all' | 'queries';
   /** The saved state of an earlier run; null for a new client. */
   readonly saved: SavedState | null;
   /**

@@ -208,6 +208,11 @@ export class Outbox {
     return this.#someNumbered((command) => changesLogin(command.line));
   }
 
+  /** Whether a user command that was temporarily refused still has no final reply. */
+  get isRetrying(): boolean {
+    return this.#someNumbered(({ refusedTries, purpose }) => refusedTries > 0 && purpose.kind === 'user');
+  }
+
   get(number: number): NumberedCommand | undefined {
     return this.#numbered.get(number);
   }
@@ -218,10 +223,10 @@ export class Outbox {
     return 'added';
   }
 
-  /** Gives the first waiting command its number. */
-  numberFirst(): NumberedCommand | undefined {
-    const command = this.#waiting.shift();
-    return command === undefined ? undefined : this.#assignNumber(command.line, { kind: 'user', command });
+  /** Gives a waiting command its number. */
+  number(command: WaitingCommand): NumberedCommand {
+    this.#waiting.splice(this.#waiting.indexOf(command), 1);
+    return this.#assignNumber(command.line, { kind: 'user', command });
   }
 
   numberAcknowledgement(what: Acknowledgement): NumberedCommand {
@@ -245,11 +250,12 @@ export class Outbox {
     return { kind: 'none' };
   }
 
-  /** When the first retry is due; null if there is none. */
-  get retryAtMs(): number | null {
+  /** When the next retry is due after `nowMs`; Infinity if none is. */
+  nextRetryMs(nowMs: number): number {
+    let nextMs = Infinity;
     for (const { sendState } of this.#numbered.values())
-      if (sendState.kind === 'to-retry') return sendState.atMs;
-    return null;
+      if (sendState.kind === 'to-retry' && sendState.atMs > nowMs) nextMs = Math.min(nextMs, sendState.atMs);
+    return nextMs;
   }
 
   markSent(command: NumberedCommand): void {

@@ -21,6 +21,7 @@ import { assertCovering } from '../support/assert-covering.ts';
  */
 type Step =
   | { readonly kind: 'send' }
+  | { readonly kind: 'query' }
   | { readonly kind: 'login'; readonly id: string }
   | { readonly kind: 'incoming'; readonly id: string }
   | { readonly kind: 'to-node'; readonly characters: number }
@@ -59,6 +60,7 @@ const traffic: fc.Arbitrary<Step>[] = [
 
 const logins = fc.record({ kind: fc.constant('login' as const), id: account });
 const readings = fc.constantFrom<Step>({ kind: 'read-on' }, { kind: 'answer' });
+const queries = fc.constant<Step>({ kind: 'query' });
 const restarts = fc.constant<Step>({ kind: 'restart' });
 const refusals = fc.record({
   kind: fc.constant('next-outcome' as const),
@@ -125,11 +127,13 @@ function run(
   schedule: readonly Step[],
   maxInFlight: number,
   acknowledge: ClientMachineOptions['acknowledge'] = 'when-shown',
+  pipelining: ClientMachineOptions['pipelining'] = 'all',
 ): Run {
   const cluster = new FakeCluster();
   const client = new DrivenClient(cluster, {
     ...clientOptions({ maxInFlight, helloAfterReplies: 3, ackAfterMessages: 3 }),
     acknowledge,
+    pipelining,
   });
   const sent: string[] = [];
   let login = 'ann123';
@@ -142,6 +146,9 @@ function run(
       case 'send':
         sent.push(`${login}: text ${textCount}`);
         client.command(`3|zoe|text ${textCount++}`);
+        break;
+      case 'query':
+        client.command(`history|${login}|${sent.length}`);
         break;
       case 'login':
         login = step.id;
@@ -236,6 +243,22 @@ describe('exactly-once delivery under node and network faults', () => {
       // A later command can overtake a refused one, so the order is not checked.
       expect(outcome.cluster.sends.toSorted()).toEqual(outcome.sent.toSorted());
       expectEachMessageShownOnce(outcome);
+    });
+  });
+
+  it('keeps writes in order, and runs each query after the earlier writes, if it pipelines queries', () => {
+    assertForSchedules([queries, queries, refusals, logins, restarts], (schedule) => {
+      const outcome = run(schedule, 4, 'when-shown', 'queries');
+      expect(outcome.cluster.sends).toEqual(outcome.sent);
+      expectEachMessageShownOnce(outcome);
+
+      // A query names the login and the number of sends when it was issued, and its reply those when it ran.
+      for (const { line, text } of outcome.client.replies.filter((it) => it.line.startsWith('history|'))) {
+        const [, loginAtRequest, sendsAtRequest] = line.split('|');
+        const [login, sends] = text.split(' ');
+        expect(login).toBe(loginAtRequest);
+        expect(Number(sends)).toBeGreaterThanOrEqual(Number(sendsAtRequest));
+      }
     });
   });
 

@@ -156,7 +156,7 @@ export class FakeCluster {
     if (outcome === 'unknown, not done') return ['unknown|may still be carried out'];
 
     const reply = this.#carryOut(connection, client, command);
-    client.results.set(number, { command, reply });
+    if (!command.startsWith('history|')) client.results.set(number, { command, reply });
     return outcome === 'unknown, done' ? ['unknown|may still be carried out'] : reply.split('\n');
   }
 
@@ -176,6 +176,9 @@ export class FakeCluster {
       }
       case '2':
         return 'ok|Showing all accounts: mason';
+      // A query, whose reply is not stored. It shows for whom it ran, and after how many messages.
+      case 'history':
+        return `ok|${client.login} ${this.sends.length}`;
       case '3':
         if (client.login === null) return 'denied|Please create or login your account first';
         this.sends.push(`${client.login}: ${rest.join('|')}`);

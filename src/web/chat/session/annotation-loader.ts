@@ -13,6 +13,7 @@ import { supports } from '../model/features.ts';
 import { firstId, lastId, type Page } from '../model/history.ts';
 import { readRequest } from '../model/membership.ts';
 import { isWithin } from '../model/reloading.ts';
+import { inBatches } from './scheduling.ts';
 import type { Store } from './store.ts';
 
 /**
@@ -93,7 +94,9 @@ export class AnnotationLoader {
 
     const kept = new Map([...quoted].filter(([id]) => !stale.has(id) || shown.has(id)));
     this.#state.change((state) => ({ ...state, quoted: kept, reloads: reloads + 1 }));
-    for (const id of stale) if (shown.has(id)) await this.#loadQuote(name, id);
+    await inBatches(stale, async (id) => {
+      if (shown.has(id)) await this.#loadQuote(name, id);
+    });
   }
 
   /**
@@ -186,8 +189,9 @@ export class AnnotationLoader {
 
   async #loadQuotes(name: string, pages: readonly Page[]): Promise<void> {
     const lines = pages.flatMap((page) => page.lines);
-    for (const id of unknownQuotes(this.#state.value.quoted, lines))
+    await inBatches(unknownQuotes(this.#state.value.quoted, lines), async (id) => {
       if (!this.#state.value.quoted.has(id)) await this.#loadQuote(name, id);
+    });
   }
 
   async #loadQuote(name: string, id: number): Promise<void> {

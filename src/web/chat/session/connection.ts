@@ -11,6 +11,7 @@ import type {
 } from '../../../client/client-shell.ts';
 import type { ClientNode } from '../../../client/client-types.ts';
 import { openSocket, siteNodes } from '../../shared/connections/open-connection.ts';
+import { MAX_QUERIES } from './scheduling.ts';
 import { Store } from './store.ts';
 
 /**
@@ -20,10 +21,11 @@ import { Store } from './store.ts';
  * - `flags`: lines include `isComment` and `isContinued`.
  * - `learnNodes`: ignore the TCP addresses that nodes announce.
  * - `passwords`: wait in a busy node's login queue, instead of retrying.
+ * - `pipelining`: send queries together, and writes one at a time, so that messages keep their order.
  */
 export const webClientOptions = (): Pick<
   ShellOptions,
-  'nodes' | 'as' | 'begin' | 'flags' | 'learnNodes' | 'limits' | 'passwords'
+  'nodes' | 'as' | 'begin' | 'flags' | 'learnNodes' | 'limits' | 'passwords' | 'pipelining'
 > => ({
   nodes: webNodes().map(({ node }) => node),
   as: 'device',
@@ -31,8 +33,8 @@ export const webClientOptions = (): Pick<
   flags: true,
   learnNodes: 'never',
   passwords: 'in-queue',
-  // Messages keep their order, even if a node refuses one for the moment.
-  limits: { maxInFlight: 1 },
+  pipelining: 'queries',
+  limits: { maxInFlight: MAX_QUERIES },
 });
 
 /** Opens a WebSocket connection to a node for the client library. */
@@ -101,6 +103,9 @@ class WebSocketConnection implements Connection {
   #listener: ConnectionListener | null;
   /** What has arrived behind a reply, and has not been passed on yet. */
   #textAfterReply = '';
+  /** Starts the task that passes that text on. A timer would take up to a minute in a background tab. */
+  readonly #nextTask = new MessageChannel();
+  #hasEnded = false;
 
   /** @param node the URL of the node's web pages, such as `http://127.0.0.1:8001`. */
   constructor(node: string, listener: ConnectionListener) {
@@ -113,27 +118,33 @@ class WebSocketConnection implements Connection {
     });
     this.#socket.addEventListener('message', ({ data }: MessageEvent<string>) => this.#passOn(data));
     this.#socket.addEventListener('close', () => {
+      this.#hasEnded = true;
       this.#passOn('');
-      const previousListener = this.#listener;
-      this.#listener = null;
-      previousListener?.ended(NOT_REACHED);
     });
+    this.#nextTask.port1.addEventListener('message', () => this.#passOn(''));
+    this.#nextTask.port1.start();
   }
 
   /**
    * Passes received text on, up to the end of a reply. The rest follows in a later task, in a call with
-   * empty `data`.
+   * empty `data`. The end of the connection is reported last.
    *
    * That keeps the order, because a reply is handled when its promise resolves, and a pushed line at once.
    * An edit that follows a page of history would otherwise be applied first, and then be overwritten.
    */
   #passOn(data: string): void {
     const text = this.#textAfterReply + data;
+    if (text === '' && this.#hasEnded) {
+      const listener = this.#listener;
+      this.abandon();
+      return listener?.ended(NOT_REACHED);
+    }
+
     const reply = REPLY_END.exec(text);
     const end = reply === null ? text.length : reply.index + reply[0].length;
 
     this.#textAfterReply = text.slice(end);
-    if (this.#textAfterReply !== '') setTimeout(() => this.#passOn(''), 0);
+    if (this.#textAfterReply !== '' || this.#hasEnded) this.#nextTask.port2.postMessage(null);
     if (end > 0) this.#listener?.received(this.#encoder.encode(text.slice(0, end)));
   }
 
@@ -143,6 +154,7 @@ class WebSocketConnection implements Connection {
 
   abandon(): void {
     this.#listener = null;
+    this.#nextTask.port1.close();
     this.#socket.close();
   }
 }

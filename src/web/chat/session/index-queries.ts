@@ -1,6 +1,6 @@
 /*
  * The queries `activity`, `threads` and `chats` need the node's index of Activity, which takes seconds to
- * build after a start. The page has one request in flight, so its messages would wait behind such a query.
+ * build after a start. A node answers in order, so the page's messages would wait behind such a query.
  * It therefore appends `|nowait`. A node whose index is not ready then replies at once, and ends its reply
  * with `indexing`.
  */

@@ -1,4 +1,16 @@
-/* Two ways to run a task again without running it once for each call. */
+/* Decides when the loaders' tasks run: many at a time, or once for many calls. */
+
+/** The most queries in flight. A node answers them one by one, and a new message waits behind them. */
+export const MAX_QUERIES = 64;
+
+/** Loads items in batches that take one round trip each. What the user opens meanwhile waits for one. */
+export async function inBatches<Item>(
+  items: Iterable<Item>,
+  load: (item: Item) => Promise<void>,
+): Promise<void> {
+  const rest = [...items];
+  while (rest.length > 0) await Promise.all(rest.splice(0, MAX_QUERIES).map(load));
+}
 
 /** Runs a task one at a time. All calls during a run share one further run, so that no result is stale. */
 export class QueuedTask {

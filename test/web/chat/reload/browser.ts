@@ -45,12 +45,15 @@ export class Browser {
   readonly notices = new Set<string>();
   readonly #cluster: Cluster;
   readonly #sockets = new Set<Socket>();
+  /** The ports of message channels, once for each message that they have yet to receive. */
+  readonly #postedTo: EventTarget[] = [];
   readonly #preactOptions = { requestAnimationFrame: undefined, ...preactOptions };
   #network: Network = 'up';
 
   constructor(cluster: Cluster, dice: Dice) {
     this.#cluster = cluster;
     const sockets = this.#sockets;
+    const postedTo = this.#postedTo;
     const { host, protocol } = new URL(ORIGIN);
     const globals = {
       WebSocket: class extends Socket {
@@ -58,6 +61,10 @@ export class Browser {
           super();
           sockets.add(this);
         }
+      },
+      MessageChannel: class {
+        port1 = Object.assign(new EventTarget(), { start: doNothing, close: doNothing });
+        port2 = { postMessage: () => postedTo.push(this.port1) };
       },
       BroadcastChannel: class {
         addEventListener = doNothing;
@@ -108,7 +115,7 @@ export class Browser {
   async runTasks(): Promise<void> {
     do {
       await nextTask();
-    } while (this.#runDueTimers());
+    } while (this.#postedTo.shift()?.dispatchEvent(new Event('message')) ?? this.#runDueTimers());
   }
 
   /** Lets the node handle what the pages have sent. Returns whether there was anything. */

@@ -1,0 +1,78 @@
+/*
+ * The order in which a client with `pipelining: 'queries'` sends its commands. A query changes nothing in the
+ * cluster, and every other command is a "write".
+ *
+ * - One write is unanswered at a time, so writes keep their order even if a node refuses one for the moment.
+ * - Queries travel together. One that depends on an earlier write waits for that write's final reply.
+ * - A write goes ahead of the queries that are unsent, or wait for a retry.
+ * - A command that changes the login is sent alone. It overtakes nothing, and nothing overtakes it.
+ */
+
+import {
+  changesLogin,
+  holdsPassword,
+  type NumberedCommand,
+  type Outbox,
+  type WaitingCommand,
+} from './outbox.ts';
+
+/** `2` lists accounts. A test compares this list with the server's. */
+const QUERY =
+  /^(?:2|activity|administration|apps|blocked|chats|find|history|hooks|members|outsiders|people|pins|preview|push-key|quota|reactions|rooms|search|show|thread|threads|upload|who)(?:\||$)/;
+
+const READ_MARK = /^(?:read|activity-read)\|/;
+/** The list of rooms shows which ones the user has never opened. */
+const SHOWS_READ_MARKS = /^(?:activity|chats|rooms|threads)(?:\||$)/;
+
+export const isQuery = (line: string): boolean => QUERY.test(line);
+
+/** Whether a write may change the answer to a query. Only receipts are known not to. */
+function dependsOn(query: string, write: string): boolean {
+  const isAcknowledgement = write.startsWith('6|');
+  if (isAcknowledgement) return false;
+
+  return !READ_MARK.test(write) || SHOWS_READ_MARKS.test(query);
+}
+
+const isDue = ({ sendState }: NumberedCommand, nowMs: number): boolean =>
+  sendState.kind === 'to-send' || (sendState.kind === 'to-retry' && sendState.atMs <= nowMs);
+
+/** The write that has been sent and has no final reply. */
+export const unansweredWrite = ({ numbered }: Outbox): NumberedCommand | undefined =>
+  numbered.find(({ line }) => !isQuery(line));
+
+/** Whether the connection has a `hello` without a reply. */
+export type HelloState = 'pending' | 'answered';
+
+/** Returns the write that may be sent or resent now. */
+export function nextWrite(
+  outbox: Outbox,
+  hello: HelloState,
+  nowMs: number,
+): NumberedCommand | WaitingCommand | undefined {
+  const unanswered = unansweredWrite(outbox);
+  const write = unanswered ?? outbox.waiting.find(({ line }) => !isQuery(line));
+  // A login needs a `hello` that has succeeded, and the queue of password checks is requested only then.
+  if (write === undefined || (hello === 'pending' && holdsPassword(write.line))) return undefined;
+  if (unanswered !== undefined) return isDue(unanswered, nowMs) ? unanswered : undefined;
+
+  const isOldest = outbox.numbered.length === 0 && write === outbox.waiting[0];
+  return isOldest || !changesLogin(write.line) ? write : undefined;
+}
+
+/** Returns the oldest query that may be sent or resent now. */
+export function nextQuery(
+  { numbered, waiting }: Outbox,
+  nowMs: number,
+): NumberedCommand | WaitingCommand | undefined {
+  // A node that has refused a query gets no further ones before that retry.
+  const toResend = numbered.find(({ line, sendState }) => sendState.kind !== 'sent' && isQuery(line));
+  if (toResend !== undefined) return isDue(toResend, nowMs) ? toResend : undefined;
+
+  const writesAhead = numbered.map(({ line }) => line).filter((line) => !isQuery(line));
+  for (const command of waiting) {
+    if (!isQuery(command.line)) writesAhead.push(command.line);
+    else if (!writesAhead.some((write) => dependsOn(command.line, write))) return command;
+  }
+  return undefined;
+}
