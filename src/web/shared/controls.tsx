@@ -6,7 +6,7 @@ interface ButtonProps {
   readonly variant?: Variant;
   readonly type?: 'button' | 'submit';
   readonly disabled?: boolean;
-  readonly onClick?: () => void;
+  readonly onClick?: (event: MouseEvent) => void;
   readonly children: ComponentChildren;
 }
 

@@ -4,7 +4,7 @@
  */
 
 import type { JSX } from 'preact';
-import { useContext, useEffect, useLayoutEffect, useState } from 'preact/hooks';
+import { useContext, useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { ALL_ALIASES } from '../../../chat/text/all-mentions.ts';
 import { MENTION_START } from '../../../chat/text/mentions.ts';
 import { foldForSearch } from '../../../chat/text/search-terms.ts';
@@ -15,10 +15,12 @@ import { findNames, type Mentionable } from '../model/names.ts';
 import { activePeople, isDeactivated } from '../model/roles.ts';
 import { SLASH_COMMANDS } from '../model/slash-commands.ts';
 import type { ChatSession } from '../session/chat-session.ts';
+import { expectsReplies, waitForLists, type Wait } from '../session/waits.ts';
 import { useAsyncEffect, usePeopleSearch } from '../ui/async-effect.ts';
 import { Avatar } from '../ui/elements.tsx';
 import { NamesContext } from '../ui/names-context.ts';
-import { findEmoji, cachedEmoji, loadEmoji, type EmojiCategory } from './emoji.tsx';
+import { postponeKey } from '../ui/type-ahead.ts';
+import { findEmoji, cachedEmoji, loadEmoji, type Emoji, type EmojiCategory } from './emoji.tsx';
 import { typeInto } from './text-editing.ts';
 
 const MAX_SHOWN = 7;
@@ -64,11 +66,13 @@ const DEBOUNCE_MS = 200;
 /** The index of the active option if there is none, so that Enter sends the message. */
 const NO_OPTION = -1;
 
+const LIST_KEYS = ['ArrowDown', 'ArrowUp', 'Tab', 'Enter', 'Escape'];
+
 /** The autocomplete list above the composer for `@name`, `#room`, `:emoji:` and `/command`. */
 export function useCompletion(props: CompletionProps): Completion {
   const { field, text, caret, session } = props;
   const typedWord = partialWordAt(text, caret);
-  const choices = useChoices(typedWord, props);
+  const { choices, waitForChoices } = useChoices(typedWord, props);
   const { activeIndex, isSelectedByUser, select } = useActiveOption(typedWord, choices, session.state.value);
 
   /** The offset of the word for which the user has closed the list. */
@@ -76,10 +80,11 @@ export function useCompletion(props: CompletionProps): Completion {
   useEffect(() => {
     if (typedWord === null) setClosedAt(null);
   }, [typedWord === null]);
-  const isOpen = typedWord !== null && typedWord.start !== closedAt && choices.length > 0;
+  const mayOpen = typedWord !== null && typedWord.start !== closedAt;
+  const isOpen = mayOpen && choices.length > 0;
 
   useAriaAttributes(field, isOpen, activeIndex);
-  if (!isOpen) return { list: null, handleKey: () => false };
+  if (!mayOpen) return { list: null, handleKey: () => false };
 
   const choose = (choice: Choice | undefined): void => {
     if (field.current === null || choice === undefined) return;
@@ -90,7 +95,9 @@ export function useCompletion(props: CompletionProps): Completion {
   };
 
   const handleKey = (event: KeyboardEvent): boolean => {
-    if (isComposerShortcut(event)) return false;
+    if (isComposerShortcut(event) || !LIST_KEYS.includes(event.key)) return false;
+    if (postponeKey(event, () => waitForChoices(event.key))) return true;
+    if (!isOpen) return false;
 
     // If the word is already a whole name, there is nothing to complete, so Enter sends the message.
     const [best] = choices;
@@ -107,7 +114,8 @@ export function useCompletion(props: CompletionProps): Completion {
     return true;
   };
 
-  return { list: <ChoiceList choices={choices} activeIndex={activeIndex} onChoose={choose} />, handleKey };
+  const list = isOpen ? <ChoiceList choices={choices} activeIndex={activeIndex} onChoose={choose} /> : null;
+  return { list, handleKey };
 }
 
 /** Whether a key keeps its usual meaning while the list is open, as Shift+Enter does. */
@@ -189,11 +197,18 @@ function ChoiceList({ choices, activeIndex, onChoose }: ChoiceListProps): JSX.El
   );
 }
 
+interface Choices {
+  readonly choices: readonly Choice[];
+  /** Waits for the replies that may change what a key of the list does. */
+  readonly waitForChoices: (key: string) => Wait;
+}
+
 /** Returns the options for the word that is being typed, and loads the people or emoji that they need. */
 function useChoices(
   typedWord: PartialWord | null,
   { people, conversation, session }: CompletionProps,
-): readonly Choice[] {
+): Choices {
+  const loadingMembers = useRef<Wait>(null);
   const [mentionables, setMentionables] = useState<readonly Mentionable[]>([]);
   const [emoji, setEmoji] = useState<readonly EmojiCategory[]>(cachedEmoji() ?? []);
   const { rooms, title } = useContext(NamesContext);
@@ -202,7 +217,12 @@ function useChoices(
   // `people` is not a dependency. Loading re-renders the page, which may create a new function and load
   // again.
   useAsyncEffect([kind], async (isCurrent) => {
-    if (kind === 'person') await people().then((found) => isCurrent() && setMentionables(found));
+    if (kind === 'person')
+      loadingMembers.current = people().then((found) => {
+        if (!isCurrent()) return;
+        loadingMembers.current = null;
+        setMentionables(found);
+      });
 
     // Loads the emoji, and tries again for as long as the user is typing an emoji's name.
     const loadList = async (): Promise<void> => {
@@ -217,21 +237,40 @@ function useChoices(
   // For `@Ben Ok`, the cluster is searched for `Ben`. A single letter is not searched for.
   const firstWord = wordBeforeSpace(typedWord) || (typedWord?.word ?? '');
   const isSearched = kind === 'person' && firstWord.length >= 2;
-  usePeopleSearch(session, isSearched ? firstWord : '', DEBOUNCE_MS);
+  const searchNow = usePeopleSearch(session, isSearched ? firstWord : '', DEBOUNCE_MS);
 
-  if (typedWord === null) return [];
-  const { word } = typedWord;
-  if (kind === 'command') return commandChoices(word.toLowerCase(), conversation);
-  if (kind === 'person') return personChoices(session.state.value, conversation, mentionables, typedWord);
-  if (kind === 'room') return findNames(rooms, word, MAX_SHOWN).map((room) => roomChoice(room, title));
-  return findEmoji(emoji, word, MAX_SHOWN).map(({ emoji: text, names, label }) => ({
-    text,
-    picture: <span class="emoji">{text}</span>,
-    name: `:${names[0] ?? ''}:`,
-    hint: label.replaceAll(' ', '_') === names[0] ? '' : label,
-    names: [...names, label.toLowerCase()],
-  }));
+  const waitForChoices = (key: string): Wait => {
+    if (kind === 'emoji') return emoji.length > 0 ? null : loadEmoji().then((found) => setEmoji(found ?? []));
+    if (kind === 'room') return waitForLists(session);
+    if (kind !== 'person' || !expectsReplies(session.state.value)) return null;
+
+    // After an account's whole name or `@all`, Enter sends, whoever else is found.
+    const name = keyOf(firstWord);
+    const isComplete = session.state.value.people.has(name) || name === 'all' || ALL_ALIASES.has(name);
+    if (key === 'Enter' && isComplete) return null;
+
+    const search = session.people.isComplete ? null : searchNow();
+    return search === null ? loadingMembers.current : Promise.all([search, loadingMembers.current]);
+  };
+
+  const findChoices = (): readonly Choice[] => {
+    if (typedWord === null) return [];
+    const { word } = typedWord;
+    if (kind === 'command') return commandChoices(word.toLowerCase(), conversation);
+    if (kind === 'person') return personChoices(session.state.value, conversation, mentionables, typedWord);
+    if (kind === 'room') return findNames(rooms, word, MAX_SHOWN).map((room) => roomChoice(room, title));
+    return findEmoji(emoji, word, MAX_SHOWN).map(emojiChoice);
+  };
+  return { choices: findChoices(), waitForChoices };
 }
+
+const emojiChoice = ({ emoji, names, label }: Emoji): Choice => ({
+  text: emoji,
+  picture: <span class="emoji">{emoji}</span>,
+  name: `:${names[0] ?? ''}:`,
+  hint: label.replaceAll(' ', '_') === names[0] ? '' : label,
+  names: [...names, label.toLowerCase()],
+});
 
 /**
  * Lists the members whose name begins with the typed word, then other such people, and then `@all` and its

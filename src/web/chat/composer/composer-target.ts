@@ -8,7 +8,7 @@ import { captionEdits, contentOf } from '../../../chat/text/whole-message.ts';
 import type { ConversationLine } from '../../../client/server-line.ts';
 import { lineInHistory, linesOf, type Conversation } from '../model/conversation.ts';
 import { withShownMentions, type ShownMentions } from '../model/edited-mentions.ts';
-import { loadedMessage } from '../model/rows.ts';
+import { withPendingEdits } from '../model/pending.ts';
 import type { ChatSession, Outcome } from '../session/chat-session.ts';
 import type { Drafts, Edit } from '../session/drafts.ts';
 import { deleteMessage } from '../session/related-lines.ts';
@@ -26,6 +26,8 @@ export type EditedMessage = ConversationLine & {
 /** The composer's target, if any: the message being replied to, or the user's own message being edited. */
 export interface ComposerTarget {
   readonly replyingTo: ConversationLine | null;
+  /** The ID of the message being replied to, even while it is still being loaded; 0 if none. */
+  readonly replyId: number;
   readonly editing: ConversationLine | null;
   /** Whether the user has left an edit unfinished. */
   readonly hasUnfinishedEdit: boolean;
@@ -37,6 +39,8 @@ export interface ComposerTarget {
   readonly stopEditing: (how: 'unfinished' | 'done') => void;
 }
 
+type PausedEdit = Edit & { readonly line: ConversationLine };
+
 /** Tracks the message being replied to or edited in a conversation. Like the draft, it survives a reload. */
 export function useComposerTarget(
   conversation: Conversation,
@@ -44,10 +48,11 @@ export function useComposerTarget(
   drafts: Drafts,
 ): ComposerTarget {
   const { name } = conversation;
-  const { replyingTo, editing, setRepliedTo, setEdited } = useSavedTarget(conversation, session, drafts);
   // The edit in progress is saved with the drafts, which hold one for each conversation. `pausedEdit` is an
   // earlier one that the user has left unfinished.
-  const [pausedEdit, setPausedEdit] = useState<(Edit & { readonly line: ConversationLine }) | null>(null);
+  const [pausedEdit, setPausedEdit] = useState<PausedEdit | null>(null);
+  const saved = useSavedTarget(conversation, session, drafts, setPausedEdit);
+  const { replyingTo, replyId, editing, setRepliedTo, setEdited } = saved;
 
   /** Keeps a changed edit in memory, so that the user can resume it. */
   const pauseEdit = (): void => {
@@ -68,6 +73,7 @@ export function useComposerTarget(
 
   return {
     replyingTo,
+    replyId,
     editing,
     hasUnfinishedEdit: pausedEdit !== null && editing === null,
     replyTo,
@@ -90,7 +96,7 @@ export function useComposerTarget(
   };
 }
 
-interface SavedTarget extends Pick<ComposerTarget, 'replyingTo' | 'editing'> {
+interface SavedTarget extends Pick<ComposerTarget, 'replyingTo' | 'replyId' | 'editing'> {
   readonly setRepliedTo: (line: ConversationLine | null) => void;
   readonly setEdited: (line: ConversationLine | null) => void;
 }
@@ -100,14 +106,20 @@ interface SavedTarget extends Pick<ComposerTarget, 'replyingTo' | 'editing'> {
  * are what the user has chosen, and `replyingTo` and `editing` are null once that message is gone.
  * `replyingTo` has the current text.
  */
-function useSavedTarget(conversation: Conversation, session: ChatSession, drafts: Drafts): SavedTarget {
+function useSavedTarget(
+  conversation: Conversation,
+  session: ChatSession,
+  drafts: Drafts,
+  onLateEdit: (edit: PausedEdit) => void,
+): SavedTarget {
   const { name } = conversation;
-  const [repliedTo, setRepliedTo] = useState<ConversationLine | null>(null);
+  // This is undefined until the saved reply is restored, or the user has chosen otherwise.
+  const [repliedTo, setRepliedTo] = useState<ConversationLine | null | undefined>(undefined);
   const [edited, setEdited] = useState<ConversationLine | null>(null);
 
   // An edit keeps the version from which it began. The current one only shows that the message still exists.
   const editing = useCurrentVersion(edited, session) && edited;
-  const replyingTo = useCurrentVersion(repliedTo, session);
+  const replyingTo = useCurrentVersion(repliedTo ?? null, session);
 
   /** Moves the typed text into the draft when the message being edited is gone. */
   const moveEditToDraft = (): void => {
@@ -123,15 +135,20 @@ function useSavedTarget(conversation: Conversation, session: ChatSession, drafts
     };
 
     // Restores the saved reply. An ID of 0 means that there is none.
-    const replyId = drafts.replyIn(name);
+    const savedId = drafts.replyIn(name);
     const edit = drafts.editIn(name);
-    if (replyId > 0) void find(replyId).then((line) => isCurrent() && setRepliedTo(line));
+    if (savedId === 0) setRepliedTo(null);
+    else void find(savedId).then((line) => setRepliedTo((chosen) => (chosen === undefined ? line : chosen)));
 
     // Restores the saved edit.
     if (edit === null) return;
+    const draftBefore = drafts.of(name);
     const line = await find(edit.id);
-    if (!isCurrent()) return;
+    if (!isCurrent() || drafts.editIn(name)?.id !== edit.id) return;
+
+    // The edit must not take over a field in which the user has begun a new message.
     if (line === null) moveEditToDraft();
+    else if (drafts.of(name) !== draftBefore) onLateEdit({ ...edit, line });
     else setEdited(line);
   });
 
@@ -143,7 +160,8 @@ function useSavedTarget(conversation: Conversation, session: ChatSession, drafts
     moveEditToDraft();
   }, [edited, editing]);
 
-  return { replyingTo, editing, setRepliedTo, setEdited };
+  const replyId = repliedTo === undefined ? drafts.replyIn(name) : (replyingTo?.id ?? 0);
+  return { replyingTo, replyId, editing, setRepliedTo, setEdited };
 }
 
 /** Returns a message as it is now; null if it was deleted or removed, or if there is none. */
@@ -164,7 +182,7 @@ function useCurrentVersion(line: ConversationLine | null, session: ChatSession):
 }
 
 function asEdited(session: ChatSession, line: ConversationLine): EditedMessage {
-  const { caption, files } = contentOf(loadedMessage(session.state.value, line));
+  const { caption, files } = contentOf(withPendingEdits(session.state.value, line));
   return { ...line, ...withShownMentions(caption, session.state.value.people), hasFiles: files.length > 0 };
 }
 
@@ -199,7 +217,7 @@ export function useTargetProps(
 
     // A message with several files is stored as several lines, so a new caption may take several edits. Each
     // is sent like a message that is no reply (`about: 0`), with the edited line's ID in `changes`.
-    const edits = captionEdits(loadedMessage(session.state.value, editing), caption);
+    const edits = captionEdits(withPendingEdits(session.state.value, editing), caption);
     for (const { id, text } of edits) session.send({ to: conversation, text, about: 0, changes: id });
   };
 

@@ -27,6 +27,7 @@ import type { ChatSession } from '../session/chat-session.ts';
 import type { Drafts } from '../session/drafts.ts';
 import type { RecentEmoji } from '../session/recent-emoji.ts';
 import { useStore } from '../session/store.ts';
+import type { Wait } from '../session/waits.ts';
 import { ConfirmButton } from '../ui/dialog-parts.tsx';
 import {
   Icon,
@@ -38,7 +39,7 @@ import {
 } from '../ui/elements.tsx';
 import { useCompletion } from './completion.tsx';
 import type { TargetProps } from './composer-target.ts';
-import { expandTypedEmoji, EmojiPicker } from './emoji.tsx';
+import { EmojiPicker } from './emoji.tsx';
 import { FormatBar, formatByShortcut } from './format-bar.tsx';
 import {
   NotNotified,
@@ -50,6 +51,7 @@ import {
 import { lineBreakInFence } from './open-fence.ts';
 import { useSlashCommands } from './slash-commands.tsx';
 import { hasSlackMarkup, pasteLink, typeInto } from './text-editing.ts';
+import { useTypedEmoji } from './typed-emoji.ts';
 
 /** Bytes of a command besides its text: the command name, the longest conversation name, and a file ID. */
 const OVERHEAD_BYTES = 96;
@@ -84,7 +86,7 @@ interface ComposerProps extends TargetProps {
    * Called for the Up key in an empty field. Edits the user's last message, or the one before the message
    * being edited.
    */
-  readonly onEditPrevious: () => void;
+  readonly onEditPrevious: (event: KeyboardEvent) => void;
   /** Shown below the field. */
   readonly children?: ComponentChildren;
 }
@@ -116,6 +118,8 @@ export function Composer(props: ComposerProps): JSX.Element {
     conversation,
     session,
   });
+  const typedEmoji = useTypedEmoji();
+  const emojiList = typedEmoji.pending.current;
   useSavedText(props, setText, question);
   useFieldFocus(props, field);
   useLayoutEffect(() => fitHeight(field.current), [text]);
@@ -126,6 +130,7 @@ export function Composer(props: ComposerProps): JSX.Element {
     fieldText: restoreMentions(text, props),
     changeText,
     question,
+    emojiList,
   });
   const commands = useSlashCommands({
     text,
@@ -133,7 +138,7 @@ export function Composer(props: ComposerProps): JSX.Element {
     conversation,
     session,
     onPost: post,
-    onPostTo: (to, words) => sendTyped(session, drafts, to, words),
+    onPostTo: (to, words) => sendTyped(session, drafts, to, words, { emojiList }),
     onType: (typed) => {
       changeText(typed);
       setCaret(typed.length);
@@ -190,10 +195,10 @@ export function Composer(props: ComposerProps): JSX.Element {
             aria-label={label}
             placeholder={label}
             value={text}
-            onInput={({ currentTarget }) => {
-              changeText(currentTarget.value);
-              trackCaret(currentTarget);
-              if (!isInFence) expandTypedEmoji(currentTarget);
+            onInput={(event) => {
+              changeText(event.currentTarget.value);
+              trackCaret(event.currentTarget);
+              if (!isInFence) typedEmoji.onInput(event, text);
             }}
             onKeyUp={({ currentTarget }) => trackCaret(currentTarget)}
             onClick={({ currentTarget }) => trackCaret(currentTarget)}
@@ -275,6 +280,7 @@ interface Typing {
   readonly fieldText: string;
   readonly changeText: (text: string) => void;
   readonly question: NameQuestion;
+  readonly emojiList: Wait;
 }
 
 interface Posting {
@@ -287,7 +293,8 @@ interface Posting {
   readonly sent: ResolvedText | null;
 }
 
-function usePosting(props: ComposerProps, { field, fieldText, changeText, question }: Typing): Posting {
+function usePosting(props: ComposerProps, typing: Typing): Posting {
+  const { field, fieldText, changeText, question, emojiList } = typing;
   const { draftKey, session, drafts, editing, onSend, onSaveEdit } = props;
   // A question is tied to the text in the field, and disappears when that changes. So `askAbout` gets that
   // text, and not the message. `choices` are the accounts that the user has picked in reply so far.
@@ -296,8 +303,12 @@ function usePosting(props: ComposerProps, { field, fieldText, changeText, questi
 
   // Resolving the names may load more profiles, so a name can still turn out to be ambiguous.
   const saveEdit = (message: string): void =>
-    withResolvedNames(session, message, choices, (resolved) =>
-      resolved.ambiguous === null ? onSaveEdit(resolved.text) : question.askAbout(fieldText),
+    withResolvedNames(
+      session,
+      message,
+      choices,
+      (resolved) => (resolved.ambiguous === null ? onSaveEdit(resolved.text) : question.askAbout(fieldText)),
+      emojiList,
     );
 
   const sendMessage = (message: string): void => {
@@ -308,7 +319,7 @@ function usePosting(props: ComposerProps, { field, fieldText, changeText, questi
     };
     changeText('');
     question.askAbout(null);
-    sendTyped(session, drafts, draftKey, message, { choices, send });
+    sendTyped(session, drafts, draftKey, message, { choices, emojiList, send });
   };
 
   const post = (typed: string): void => {
@@ -339,7 +350,7 @@ interface KeyActions {
   readonly handleInList: (event: KeyboardEvent) => boolean;
   readonly submit: () => void;
   /** Null while the user has typed something, so that Up moves the caret. */
-  readonly editPrevious: (() => void) | null;
+  readonly editPrevious: ComposerProps['onEditPrevious'] | null;
 }
 
 function handleKey(event: FieldKeyEvent, { handleInList, submit, editPrevious }: KeyActions): void {
@@ -359,9 +370,9 @@ function handleKey(event: FieldKeyEvent, { handleInList, submit, editPrevious }:
     submit();
   } else if (event.key === 'Escape' && !event.shiftKey) {
     onEscape(event);
-  } else if (event.key === 'ArrowUp' && editPrevious !== null) {
+  } else if (event.key === 'ArrowUp' && !event.altKey && editPrevious !== null) {
     event.preventDefault();
-    editPrevious();
+    editPrevious(event);
   }
 }
 

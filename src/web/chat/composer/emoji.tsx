@@ -9,9 +9,10 @@ import { fetchJsonFromAnyNode } from '../../shared/connections/open-connection.t
 import { Button } from '../../shared/controls.tsx';
 import { say, answerText, language, type LanguageCode } from '../i18n/say.ts';
 import type { RecentEmoji } from '../session/recent-emoji.ts';
+import type { Wait } from '../session/waits.ts';
 import { Popup, moveInGrid } from '../ui/dialog-parts.tsx';
 import { hasKeyboard } from '../ui/elements.tsx';
-import { typeInto } from './text-editing.ts';
+import { postponeKey } from '../ui/type-ahead.ts';
 
 const MAX_FOUND = 80;
 
@@ -62,7 +63,9 @@ export function EmojiPicker({ anchor, recentEmoji, onPick, onClose }: EmojiPicke
           value={query}
           onInput={({ currentTarget }) => setQuery(currentTarget.value)}
           onKeyDown={(event) => {
-            if (event.key !== 'Enter' || query === '' || firstEmoji === undefined) return;
+            if (event.key !== 'Enter' || query === '') return;
+            if (postponeKey(event, waitForEmoji) || firstEmoji === undefined) return;
+
             // The key would go on to press the button to which the focus returns.
             event.preventDefault();
             pick(firstEmoji);
@@ -141,6 +144,8 @@ export function loadEmoji(): Promise<readonly EmojiCategory[] | null> {
   });
   return loading;
 }
+
+export const waitForEmoji = (): Wait => (known === null ? loadEmoji() : null);
 
 async function load(): Promise<readonly EmojiCategory[] | null> {
   const found = (await fetchJsonFromAnyNode(EMOJI[language])) as EmojiFile | null;
@@ -248,23 +253,8 @@ export function expandEmojiCodes(text: string, categories: readonly EmojiCategor
     .join('');
 }
 
-/**
- * The emoji for the `:name:` at the end of a text, and the offset of that name; null if `expandEmojiCodes`
- * would leave it as typed.
- */
-export function lastEmoji(
-  text: string,
-  categories: readonly EmojiCategory[],
-): { readonly start: number; readonly emoji: string } | null {
-  const typed = /:[a-z0-9_+-]+:$/i.exec(text)?.[0];
-  if (typed === undefined) return null;
-  // Earlier names may be replaced, too, so offsets in the result differ from those in the text.
-  if (expandEmojiCodes(text, categories).endsWith(typed)) return null;
-  return { start: text.length - typed.length, emoji: expandEmojiCodes(typed, categories) };
-}
-
 /** Matches a code such as `:tada:`, but not the `:30:` in `10:30:15`. */
-const ANY_CODE = /(?<!\w):[\w+-]+:/;
+export const ANY_CODE = /(?<!\w):[\w+-]+:/;
 
 /**
  * Whether a line of the history may contain a code such as `:tada:`. Only lines of the kind `notice`, which
@@ -287,11 +277,4 @@ export function useEmojiCodes(
     if (isNeeded) void loadEmoji().then(() => setIsLoaded(true));
   }, [isNeeded]);
   return (line) => (hasCodes(line) ? expandEmojiCodes(line.text, cachedEmoji() ?? []) : line.text);
-}
-
-/** Replaces `:tada:` with its emoji as soon as the second colon is typed. Undo brings the name back. */
-export function expandTypedEmoji(field: HTMLTextAreaElement): void {
-  const before = field.value.slice(0, field.selectionEnd);
-  const last = lastEmoji(before, cachedEmoji() ?? []);
-  if (last !== null) typeInto(field, last.start, before.length, last.emoji);
 }

@@ -9,6 +9,7 @@ import { say } from '../i18n/say.ts';
 import { conversationAddress } from '../model/conversation.ts';
 import type { ChatSession } from '../session/chat-session.ts';
 import type { Drafts } from '../session/drafts.ts';
+import { useIsMounted } from '../ui/async-effect.ts';
 import { useDraftText } from '../ui/dialog-parts.tsx';
 import { isImeKey, isHardwareKey } from '../ui/elements.tsx';
 import { sendTyped } from './mentioned.tsx';
@@ -49,6 +50,7 @@ export function useFirstMessage(session: ChatSession, drafts: Drafts, onClose: (
   // with Enter. The rest becomes the new conversation's draft.
   const { current: typing } = useRef({ text, sentLength: 0, isBusy: false });
 
+  const isMounted = useIsMounted();
   const open: FirstMessage['open'] = async (prepare) => {
     if (typing.isBusy) return;
     typing.isBusy = true;
@@ -65,6 +67,8 @@ export function useFirstMessage(session: ChatSession, drafts: Drafts, onClose: (
     drafts.restore(conversation, unsubmitted.trimStart());
     if (submitted !== '') sendTyped(session, drafts, conversation, submitted);
     discardDraft();
+    if (!isMounted()) return;
+
     onClose();
     openConversation(conversation);
   };

@@ -16,34 +16,55 @@ import { addOrInvite } from '../rooms/add-people.ts';
 import { sentenceOf } from '../rooms/person-field.tsx';
 import type { ChatSession } from '../session/chat-session.ts';
 import type { Drafts } from '../session/drafts.ts';
+import { MAX_WAIT_MS, waitForPeople, type Wait } from '../session/waits.ts';
 import { useAsyncEffect } from '../ui/async-effect.ts';
 import { NamesContext } from '../ui/names-context.ts';
+import { holdKeys } from '../ui/type-ahead.ts';
+import { cachedEmoji, expandEmojiCodes } from './emoji.tsx';
 
 /** Limits the lookups, because each name takes one request. */
 const MAX_NAMES = 10;
-/** A message waits this long for a node that does not answer a search. */
-const MAX_SEARCH_MS = 2_000;
+
+/** Resolves when the last text that had to wait has been passed on; null if none is waiting. */
+let waitingTexts: Wait = null;
 
 /**
  * Replaces the display names in a text's mentions with account names. In a large chat, the page has only some
- * profiles, and searches for the others first. Otherwise `onResolved` is called at once, so that messages
- * keep their order.
+ * profiles, and searches for the others first. Otherwise `onResolved` is called at once. Texts keep their
+ * order either way.
  * @param choices the accounts that the user has picked for the ambiguous names, in their order.
+ * @param emojiList is set if the text has emoji codes that still wait for their list.
  */
 export function withResolvedNames(
   session: ChatSession,
   text: string,
   choices: readonly string[],
   onResolved: (resolved: ResolvedText) => void,
+  emojiList: Wait = null,
 ): void {
-  const state = session.state.value;
-  const maySearch = state.connection.kind === 'connected' && supports(state, 'profiles');
-  const words = maySearch && !session.people.isComplete ? wordsToSearch(text, state.people) : [];
-  const finish = (): void => onResolved(resolveMentions(text, session.state.value.people, choices));
-  if (words.length === 0) return finish();
+  const finish = (): void => {
+    const expanded = emojiList === null ? text : expandEmojiCodes(text, cachedEmoji() ?? []);
+    onResolved(resolveMentions(expanded, session.state.value.people, choices));
+  };
 
-  const searches = Promise.allSettled(words.slice(0, MAX_NAMES).map((word) => session.people.find(word)));
-  void Promise.race([searches, new Promise((resolve) => setTimeout(resolve, MAX_SEARCH_MS))]).then(finish);
+  const words = session.people.isComplete ? [] : wordsToSearch(text, session.state.value.people);
+  const search = waitForPeople(session, words.slice(0, MAX_NAMES));
+  if (search === null && emojiList === null && waitingTexts === null) return finish();
+
+  const timeout = new Promise((resolve) => setTimeout(resolve, MAX_WAIT_MS));
+  const replies = Promise.race([Promise.all([search, emojiList]), timeout]);
+  const turn = Promise.all([replies, waitingTexts]).then(() => {
+    if (waitingTexts === turn) waitingTexts = null;
+    finish();
+  });
+  waitingTexts = turn;
+  holdKeys(turn);
+}
+
+interface SendOptions {
+  readonly choices?: readonly string[];
+  readonly emojiList?: Wait;
+  readonly send?: (resolved: ResolvedText) => void;
 }
 
 /**
@@ -58,17 +79,19 @@ export function sendTyped(
   text: string,
   {
     choices = [],
+    emojiList,
     send = (resolved) => session.send({ to, text: resolved.text, about: 0 }),
-  }: { readonly choices?: readonly string[]; readonly send?: (resolved: ResolvedText) => void } = {},
+  }: SendOptions = {},
 ): void {
   // During the search, the text is kept in the draft, hidden from the composer, so that a reload cannot lose
   // it.
   const held = drafts.hold(to, text);
-  withResolvedNames(session, text, choices, (resolved) => {
+  const onResolved = (resolved: ResolvedText): void => {
     if (resolved.ambiguous !== null) return held.restore(to);
     held.release();
     send(resolved);
-  });
+  };
+  withResolvedNames(session, text, choices, onResolved, emojiList);
 }
 
 export interface NameQuestion {

@@ -6,14 +6,18 @@
 import type { JSX } from 'preact';
 import { useContext, useState } from 'preact/hooks';
 import { language, say } from '../i18n/say.ts';
-import { keyOf, conversationAddress } from '../model/conversation.ts';
+import { keyOf } from '../model/conversation.ts';
 import { personWordsIn, readSlashCommand, type Effect, type CommandError } from '../model/slash-commands.ts';
 import { resolverFor } from '../model/names.ts';
 import { leaveWarning } from '../rooms/conversation-dialogs.tsx';
 import { loadWebhookBots } from '../rooms/webhook-bots.ts';
 import type { ChatSession } from '../session/chat-session.ts';
+import { waitForLists, waitForPeople } from '../session/waits.ts';
 import { announce } from '../ui/announce.ts';
+import { useIsMounted } from '../ui/async-effect.ts';
 import { NamesContext } from '../ui/names-context.ts';
+import { holdKeys } from '../ui/type-ahead.ts';
+import { openConversation } from './first-message.tsx';
 
 const OR_LIST = new Intl.ListFormat(language, { type: 'disjunction' });
 
@@ -51,6 +55,7 @@ export function useSlashCommands(props: SlashCommandsProps): {
 } {
   const { text, isEdit, conversation, session, onPost, onType } = props;
   const { isPerson } = useContext(NamesContext);
+  const isMounted = useIsMounted();
   const [feedback, setFeedback] = useState<Feedback | null>(null);
 
   const post = (typed: string): void => {
@@ -74,7 +79,11 @@ export function useSlashCommands(props: SlashCommandsProps): {
 
     setFeedback(null);
     onType('');
-    void runCommand({ ...props, isPerson, setFeedback });
+    const running = runCommand({ ...props, isPerson, isMounted, setFeedback });
+
+    // What the user types after `/join #sales` or `/msg ben` is meant for that conversation.
+    const staysHere = command.kind === 'send' && command.open === undefined;
+    if (!staysHere) holdKeys(running);
   };
 
   const isFeedbackShown = feedback !== null && (feedback.forText === undefined || feedback.forText === text);
@@ -99,6 +108,8 @@ export function useSlashCommands(props: SlashCommandsProps): {
 /** What a running command needs. Its `text` is the command as it was submitted. */
 interface Submission extends SlashCommandsProps {
   readonly isPerson: (name: string) => boolean;
+  /** False once the user has left the conversation. */
+  readonly isMounted: () => boolean;
   readonly setFeedback: (feedback: Feedback | null) => void;
 }
 
@@ -108,8 +119,7 @@ async function runCommand(submission: Submission): Promise<void> {
 
   // Looks up the people that the command names, because the page may not have their profiles. Without a
   // working connection, it uses those that it has.
-  const words = session.state.value.connection.kind === 'connected' ? personWordsIn(text) : [];
-  if (words.length > 0) await Promise.all(words.map((word) => session.findPeople(word)));
+  await (waitForPeople(session, personWordsIn(text)) ?? waitForLists(session));
 
   const command = readSlashCommand(text, conversation, session.state.value);
   if (command === null) return;
@@ -120,14 +130,14 @@ async function runCommand(submission: Submission): Promise<void> {
       say('ambiguousName', { name: command.typed, names: OR_LIST.format(command.candidates) }),
     );
   else if (isCommandError(command)) fail(submission, commandErrorText(command));
-  else runEffect(submission, command);
+  else await runEffect(submission, command);
 }
 
-function runEffect(submission: Submission, effect: Effect): void {
+async function runEffect(submission: Submission, effect: Effect): Promise<void> {
   // A lone slash opens the list of commands.
   if (effect.kind === 'help') submission.onType('/');
-  else if (effect.kind === 'send') void sendCommands(submission, effect.lines, effect.open);
-  else if (effect.kind === 'message') void sendDirectMessage(submission, effect.to, effect.text);
+  else if (effect.kind === 'send') await sendCommands(submission, effect.lines, effect.open);
+  else if (effect.kind === 'message') await sendDirectMessage(submission, effect.to, effect.text);
   else if (effect.kind === 'search') search(effect.words);
   else if (effect.kind === 'leave') void confirmLeaving(submission);
 }
@@ -148,7 +158,11 @@ async function sendCommands(submission: Submission, lines: readonly string[], op
   if (lines[0]?.startsWith('profile|') === true) void session.lists.load();
   setFeedback(null);
   announce(say('done'));
-  if (open !== undefined) location.hash = conversationAddress(open);
+  if (open === undefined) return;
+
+  // A room that is newer than the page's list would open without a composer.
+  if (open !== '' && !session.state.value.rooms.has(keyOf(open))) await session.lists.load();
+  if (submission.isMounted()) openConversation(open);
 }
 
 /** Opens the conversation that the user has typed, and sends `words` to it unless they are empty. */
@@ -164,7 +178,7 @@ async function sendDirectMessage(submission: Submission, typed: string, words: s
     return fail(submission, say('noSuchConversation', { name: to }));
 
   if (words !== '') onPostTo(to, words);
-  location.hash = conversationAddress(to);
+  if (submission.isMounted()) openConversation(to);
 }
 
 /** Explains what leaving means, and offers the button that does it. */

@@ -10,7 +10,8 @@ export function typeInto(field: HTMLTextAreaElement, start: number, end: number,
   field.setSelectionRange(start, end);
 
   // `execCommand` is deprecated, but every browser has it, and nothing else preserves the undo history.
-  if (document.execCommand('insertText', false, text)) return;
+  // Behind an open dialog, the field cannot take the focus, and the command would type into the dialog.
+  if (document.activeElement === field && document.execCommand('insertText', false, text)) return;
   field.setRangeText(text, start, end, 'end');
   field.dispatchEvent(new InputEvent('input', { bubbles: true }));
 }

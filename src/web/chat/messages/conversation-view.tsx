@@ -19,6 +19,7 @@ import {
   type TargetProps,
 } from '../composer/composer-target.ts';
 import { Composer } from '../composer/composer.tsx';
+import { editPrevious } from '../composer/edit-previous.ts';
 import { useFiles, type FileField } from '../files/file-field.tsx';
 import { Gallery } from '../files/gallery.tsx';
 import { say } from '../i18n/say.ts';
@@ -39,6 +40,7 @@ import {
 import { supports } from '../model/features.ts';
 import { isMemberOf, isRoomOperator } from '../model/membership.ts';
 import { conversationName } from '../model/names.ts';
+import { withPendingReactions } from '../model/pending.ts';
 import type { VisibleRange } from '../model/reading.ts';
 import { threadDraftKey } from '../model/threads.ts';
 import { FailoverTip } from '../navigation/failover-tip.tsx';
@@ -52,6 +54,7 @@ import type { RecentEmoji } from '../session/recent-emoji.ts';
 import { threadRootOf } from '../session/related-lines.ts';
 import { useAsyncEffect } from '../ui/async-effect.ts';
 import { Problem } from '../ui/elements.tsx';
+import { holdKeys } from '../ui/type-ahead.ts';
 import { ConversationHeader, type DetailsTab } from './conversation-header.tsx';
 import { ConversationIntro } from './conversation-intro.tsx';
 import { useDetailsOfLines } from './line-details.ts';
@@ -89,7 +92,8 @@ interface View extends ConversationViewProps {
 /** The open conversation, with its header, messages and composer. An open thread is shown beside it. */
 export function ConversationView(props: ConversationViewProps): JSX.Element {
   const { name, route, state, session, drafts, recentEmoji } = props;
-  const conversation = state.conversations.get(keyOf(name)) ?? newConversation(name);
+  const stored = state.conversations.get(keyOf(name)) ?? newConversation(name);
+  const conversation = useMemo(() => withPendingReactions(stored, state), [stored, state.pendingCommands]);
   const room = state.rooms.get(keyOf(name));
   const me = state.account?.name ?? '';
   const view: View = { ...props, conversation, me };
@@ -261,7 +265,7 @@ function useSheets(
 ): ReturnType<typeof useMessageSheets> {
   const replyInThread = useCallback(
     (line: ConversationLine): void =>
-      void threadRootOf(session, line).then(({ id }) => thread.open(id, { shouldFocusComposer: true })),
+      holdKeys(threadRootOf(session, line).then(({ id }) => thread.open(id, { shouldFocusComposer: true }))),
     [session],
   );
 
@@ -411,8 +415,8 @@ interface ConversationComposerProps {
 
 /** The composer below the messages, which sends to the conversation itself and not to a thread. */
 function ConversationComposer({ view, target, targetProps, files }: ConversationComposerProps): JSX.Element {
-  const { name, conversation, me, state, session, drafts, recentEmoji } = view;
-  const { replyingTo, editing } = target;
+  const { name, conversation, state, session, drafts, recentEmoji } = view;
+  const { replyId } = target;
   const people = useCallback(() => session.mentionable(name), [session, name]);
 
   const send = (text: string): void => {
@@ -421,22 +425,20 @@ function ConversationComposer({ view, target, targetProps, files }: Conversation
     target.stopEditing('done');
 
     const to = conversation.name;
-    if (files?.hasFiles !== true) return session.send({ to, text, about: replyingTo?.id ?? 0 });
-    if (replyingTo === null) return session.files.send(to, text, null);
-    if (supports(state, 'fileReplies')) return session.files.send(to, text, { id: replyingTo.id, to });
+    if (files?.hasFiles !== true) return session.send({ to, text, about: replyId });
+    if (replyId === 0) return session.files.send(to, text, null);
+    if (supports(state, 'fileReplies')) return session.files.send(to, text, { id: replyId, to });
 
     // An older cluster cannot store a file as a reply. The text is then sent as the reply, and the files
     // follow.
     const hasText = text.trim() !== '';
-    if (hasText) session.send({ to, text, about: replyingTo.id });
+    if (hasText) session.send({ to, text, about: replyId });
     session.files.send(to, hasText ? '' : text);
   };
 
-  /** Starts editing the user's last message, or the one before the message that is being edited. */
-  const editPrevious = (): void => {
-    const mine = linesOf(conversation).filter((line) => isSentBy(me, line));
-    const previous = mine.findLast(({ id }) => id < (editing?.id ?? Infinity));
-    if (previous !== undefined) target.edit(previous);
+  const onEditPrevious = (event: KeyboardEvent): void => {
+    const lines = linesOf(conversation).filter(isCountable);
+    editPrevious(event, { session, conversation: name, draftKey: name, lines, target });
   };
 
   return (
@@ -451,7 +453,7 @@ function ConversationComposer({ view, target, targetProps, files }: Conversation
       files={files}
       {...targetProps}
       onSend={send}
-      onEditPrevious={editPrevious}
+      onEditPrevious={onEditPrevious}
     />
   );
 }

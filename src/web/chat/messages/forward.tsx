@@ -11,8 +11,9 @@ import { findNames, groupInitials, conversationName } from '../model/names.ts';
 import type { WholeLine } from '../model/rows.ts';
 import { activePeople } from '../model/roles.ts';
 import type { ChatSession } from '../session/chat-session.ts';
-import { usePeopleSearch } from '../ui/async-effect.ts';
-import { Avatar, Dialog, Field, InputField } from '../ui/elements.tsx';
+import { useIsMounted, usePeopleSearch } from '../ui/async-effect.ts';
+import { Avatar, Dialog, Field, InputField, isImeKey } from '../ui/elements.tsx';
+import { postponeKey } from '../ui/type-ahead.ts';
 import { Quote } from './message.tsx';
 
 const MAX_SHOWN = 6;
@@ -34,7 +35,7 @@ export function ForwardDialog({ line, state, session, onClose }: ForwardDialogPr
   const [chosen, setChosen] = useState('');
   const [comment, setComment] = useState('');
   const word = typed.trim().replace(/^[@#]/, '');
-  usePeopleSearch(session, word, DEBOUNCE_MS);
+  const searchNow = usePeopleSearch(session, word, DEBOUNCE_MS);
 
   // A person with whom the user has a conversation is in both lists, and the map keeps one entry.
   const names = new Map(
@@ -52,12 +53,15 @@ export function ForwardDialog({ line, state, session, onClose }: ForwardDialogPr
 
   /** Resolving names may wait for the cluster, and a second Enter meanwhile must not send again. */
   const isSent = useRef(false);
+  const isMounted = useIsMounted();
   const forward = (resolvedComment: string): void => {
     if (to === undefined || isSent.current) return;
     isSent.current = true;
 
     for (const text of forwardedTexts(state, line, { to, comment: resolvedComment, origin: location.origin }))
       session.send({ to, text, about: 0 });
+    if (!isMounted()) return;
+
     onClose();
     location.hash = conversationAddress(to);
   };
@@ -71,9 +75,16 @@ export function ForwardDialog({ line, state, session, onClose }: ForwardDialogPr
     );
   };
 
+  // Enter forwards to the first match, which the search may still change.
+  const onKeyDown = (event: KeyboardEvent): void => {
+    const isSubmit = event.key === 'Enter' && event.target instanceof HTMLInputElement && !isImeKey(event);
+    const hasBestMatch = session.people.isComplete && to !== undefined;
+    if (isSubmit && !hasBestMatch) postponeKey(event, searchNow);
+  };
+
   return (
     <Dialog title={say('forward')} onClose={onClose}>
-      <form class="stack forward" onSubmit={submit}>
+      <form class="stack forward" onSubmit={submit} onKeyDown={onKeyDown}>
         <Quote line={{ ...line, text: wholeText(line) }} />
         <Field label={say('forwardTo')} autocomplete="off" value={typed} onInput={setTyped} />
         <div class="targets" role="radiogroup" aria-label={say('conversations')}>

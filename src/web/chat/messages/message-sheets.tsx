@@ -5,7 +5,7 @@
  */
 
 import type { JSX } from 'preact';
-import { useMemo, useState } from 'preact/hooks';
+import { useMemo, useRef, useState } from 'preact/hooks';
 import { partsOf } from '../../../chat/text/whole-message.ts';
 import type { ConversationLine } from '../../../client/server-line.ts';
 import { EmojiPicker } from '../composer/emoji.tsx';
@@ -53,10 +53,13 @@ export function useMessageSheets(props: MessageSheetsProps): {
   const mayReact = supports(state, 'repliesAndReactions') && !mayPreview(state, conversation.name);
   const me = state.account?.name ?? '';
 
-  /** Adds the user's reaction, or removes it. It reads the newest state, because `actions` is memoized. */
+  // `actions` is memoized, so it reads the reactions from here. They include the pending ones.
+  const shownReactions = useRef(conversation.reactions);
+  shownReactions.current = conversation.reactions;
+
+  /** Adds the user's reaction, or removes it. */
   const react = async ({ id }: ConversationLine, emoji: string): Promise<void> => {
-    const reactions =
-      session.state.value.conversations.get(keyOf(conversation.name))?.reactions.get(id) ?? [];
+    const reactions = shownReactions.current.get(id) ?? [];
     const hasOwnReaction = reactions.some((one) => one.emoji === emoji && hasReacted(one, me));
     if (!hasOwnReaction) recentEmoji.use(emoji);
     onOutcome(await session.command(`${hasOwnReaction ? 'unreact' : 'react'}|${id}|${emoji}`));

@@ -1,4 +1,5 @@
 import { useCallback, useEffect, useState } from 'preact/hooks';
+import { useIsMounted } from '../ui/async-effect.ts';
 
 /** Why a thread was opened, if not just for reading. */
 export interface ThreadPurpose {
@@ -46,7 +47,11 @@ export function useOpenThread(): OpenThread {
     return () => removeEventListener('popstate', onPopState);
   }, []);
 
+  const isMounted = useIsMounted();
   const open = useCallback((rootId: number, purpose: ThreadPurpose = {}): void => {
+    // The user may have left the conversation while the thread's first message was being found.
+    if (!isMounted()) return;
+
     // A second thread takes the entry of the first, so that going back once closes it.
     if (currentThread().rootId > 0) history.replaceState({ ...threadEntry(), thread: rootId }, '');
     else history.pushState({ thread: rootId }, '');

@@ -6,6 +6,7 @@ import { formatDateTime, shortTime } from '../i18n/dates.ts';
 import { say } from '../i18n/say.ts';
 import { lineAddress } from '../model/conversation.ts';
 import { plainTextWithNames } from '../model/mentions.ts';
+import { oncePerDoubleClick } from '../ui/dialog-parts.tsx';
 import { Icon, Dialog } from '../ui/elements.tsx';
 import { NamesContext } from '../ui/names-context.ts';
 import { Text } from './text.tsx';
@@ -60,7 +61,7 @@ function PinnedList({ pins, onUnpin, onClose }: PinnedProps & { readonly onClose
                 {say('showInConversation')}
               </a>
               {onUnpin !== null && (
-                <button type="button" onClick={() => onUnpin(line)}>
+                <button type="button" onClick={oncePerDoubleClick(() => onUnpin(line))}>
                   {say('unpin')}
                 </button>
               )}

@@ -10,6 +10,7 @@ import type { ConversationLine } from '../../../client/server-line.ts';
 import { Button } from '../../shared/controls.tsx';
 import { useComposerTarget, useTargetProps } from '../composer/composer-target.ts';
 import { Composer } from '../composer/composer.tsx';
+import { editPrevious } from '../composer/edit-previous.ts';
 import { useFiles } from '../files/file-field.tsx';
 import { Gallery } from '../files/gallery.tsx';
 import { say } from '../i18n/say.ts';
@@ -34,6 +35,8 @@ import type { ChatSession, Outcome } from '../session/chat-session.ts';
 import type { Drafts } from '../session/drafts.ts';
 import type { RecentEmoji } from '../session/recent-emoji.ts';
 import { hasUserFocus } from '../session/tab.ts';
+import { useWaitUntil } from '../ui/async-effect.ts';
+import { oncePerDoubleClick } from '../ui/dialog-parts.tsx';
 import { hasKeyboard, IconButton, Problem } from '../ui/elements.tsx';
 import { NamesContext } from '../ui/names-context.ts';
 import { MessageActionsContext, type MessageActions } from './message-actions.ts';
@@ -106,7 +109,7 @@ export function ThreadView(props: ThreadViewProps): JSX.Element {
   const panel = usePanelFocus(purpose);
 
   const send = (text: string): void => {
-    const about = target.replyingTo?.id ?? rootId;
+    const about = target.replyId || rootId;
     const to = conversation.name;
     const destination = staysInThread && !alsoSendsToRoom ? { to, isComment: true as const } : { to };
     if (files.field?.hasFiles === true) session.files.send(draftKey, text, { ...destination, id: about });
@@ -118,11 +121,9 @@ export function ThreadView(props: ThreadViewProps): JSX.Element {
     scroller.current?.scrollTo({ top: 0, behavior: 'instant' });
   };
 
-  /** Starts editing the user's last message, or the one before the message that is being edited. */
-  const editPrevious = (): void => {
-    const previous = ownMessageBefore(lines, me, target.editing);
-    if (previous !== undefined) target.edit(previous);
-  };
+  const loading = useWaitUntil(thread.isLoaded);
+  const onEditPrevious = (event: KeyboardEvent): void =>
+    editPrevious(event, { session, conversation: conversation.name, draftKey, lines, loading, target });
 
   /** Returns the composer, or what replaces it for a user who cannot write here. */
   const renderFooter = (): JSX.Element => {
@@ -142,7 +143,7 @@ export function ThreadView(props: ThreadViewProps): JSX.Element {
         files={files.field}
         {...targetProps}
         onSend={send}
-        onEditPrevious={editPrevious}
+        onEditPrevious={onEditPrevious}
       >
         {staysInThread && target.editing === null && (
           <AlsoSendToRoom
@@ -188,17 +189,6 @@ export function ThreadView(props: ThreadViewProps): JSX.Element {
   );
 }
 
-/** Finds the user's last message before `line`, or their very last one if that is null. */
-function ownMessageBefore(
-  lines: readonly ConversationLine[],
-  me: string,
-  line: ConversationLine | null,
-): ConversationLine | undefined {
-  // A continued line only holds a further file of the message before it.
-  const mine = lines.filter((one) => isText(one) && !one.isContinued && keyOf(one.from) === keyOf(me));
-  return mine.findLast(({ id }) => id < (line?.id ?? Infinity));
-}
-
 interface ThreadHeaderProps extends ThreadViewProps {
   /** The display name of the first message's author. */
   readonly author: string;
@@ -225,7 +215,7 @@ function ThreadHeader(props: ThreadHeaderProps): JSX.Element {
         </p>
       </div>
       {follow !== null && (
-        <Button onClick={() => void session.command(follow.command).then(onOutcome)}>
+        <Button onClick={oncePerDoubleClick(() => session.command(follow.command).then(onOutcome))}>
           {say(follow.label)}
         </Button>
       )}

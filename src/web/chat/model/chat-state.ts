@@ -110,6 +110,8 @@ export interface ChatState {
   readonly isLoaded: boolean;
   /** The user's messages that the cluster has not confirmed yet. */
   readonly outgoing: readonly Outgoing[];
+  /** The user's other commands that have no reply yet, such as `react|17|👍`, oldest first. */
+  readonly pendingCommands: readonly string[];
   /** The user's messages that the cluster has rejected. */
   readonly refused: readonly Refused[];
   /**
@@ -154,6 +156,7 @@ export const emptyState: ChatState = {
   activity: null,
   isLoaded: false,
   outgoing: [],
+  pendingCommands: [],
   refused: [],
   pushedEarly: new Set(),
   notice: null,

@@ -46,7 +46,7 @@ export interface LayoutProps {
 /** The signed-in view, with the list of conversations and the open one. */
 export function Layout({ tab, state }: LayoutProps): JSX.Element {
   const { session } = tab;
-  useEffect(listenForShortcuts, []);
+  useEffect(() => listenForShortcuts(session), [session]);
   const [showsAccount, setShowsAccount] = useState(false);
   const accountName = state.account?.name ?? '';
   const drafts = useMemo(() => tab.draftsOf(accountName), [tab, accountName]);

@@ -11,6 +11,7 @@ import { resolverFor, shownName } from '../model/names.ts';
 import { PersonField, resolvePerson } from '../rooms/person-field.tsx';
 import type { ChatSession } from '../session/chat-session.ts';
 import { Avatar, Dialog, Problem } from '../ui/elements.tsx';
+import { holdKeys } from '../ui/type-ahead.ts';
 
 interface NewMessageDialogProps {
   readonly state: ChatState;
@@ -37,7 +38,8 @@ export function NewMessageDialog(props: NewMessageDialogProps): JSX.Element {
     // One other person is a direct conversation. If the user is the only recipient, their notes open.
     const others = recipients?.filter((name) => keyOf(name) !== keyOf(me)) ?? [];
     const first = others[0] ?? recipients?.[0];
-    if (first === undefined) return;
+    const isClosed = form.current === null;
+    if (first === undefined || isClosed) return;
 
     // The page behind an open dialog cannot take the focus.
     form.current?.closest('dialog')?.close();
@@ -47,7 +49,7 @@ export function NewMessageDialog(props: NewMessageDialogProps): JSX.Element {
 
   const submit = (event: Event): void => {
     event.preventDefault();
-    void addTyped().then(open);
+    holdKeys(addTyped().then(open));
   };
 
   return (
@@ -65,7 +67,7 @@ export function NewMessageDialog(props: NewMessageDialogProps): JSX.Element {
             session={session}
             exclude={[me, ...chosen]}
             onChoose={({ name }) => add([name])}
-            onEnter={isFieldEmpty ? undefined : () => void addTyped()}
+            onEnter={isFieldEmpty ? undefined : () => holdKeys(addTyped())}
           />
           <Button variant="primary" type="submit" disabled={!hasRecipients}>
             {say('startWriting')}

@@ -2,12 +2,26 @@
 
 import { ACTIVITY, parseRoute } from '../model/conversation.ts';
 import type { ChatSession } from '../session/chat-session.ts';
+import { waitForLists, waitForState, type Wait } from '../session/waits.ts';
 import { isImeKey } from '../ui/elements.tsx';
 
 /** Marks all conversations and Activity as read. */
-export function markAllRead({ state, marks, activity }: ChatSession): void {
-  for (const { name } of state.value.conversations.values()) marks.readAll(name);
-  activity.readAll();
+export function markAllRead(session: ChatSession): void {
+  onceLoaded(waitForLists(session), () => {
+    for (const { name } of session.state.value.conversations.values()) session.marks.readAll(name);
+  });
+  markActivityRead(session);
+}
+
+function markActivityRead(session: ChatSession): void {
+  const entries = waitForState(session, ({ activity }) => activity !== null);
+  onceLoaded(entries, () => session.activity.readAll());
+}
+
+/** Just after a reload, the page does not know yet what is unread. */
+function onceLoaded(wait: Wait, markRead: () => void): void {
+  if (wait === null) markRead();
+  else void wait.then(markRead);
 }
 
 /** Installs the keys. Handlers on elements run first, and call `preventDefault` if they have used the key. */
@@ -15,7 +29,7 @@ export const listenForReadKeys = (session: ChatSession): void =>
   addEventListener('keydown', (event) => onKey(event, session));
 
 function onKey(event: KeyboardEvent, session: ChatSession): void {
-  if (!isUnusedEscape(event)) return;
+  if (!isUnusedEscape(event) || session.state.value.account === null) return;
 
   if (event.shiftKey) {
     // Chromium would open its task manager.
@@ -36,8 +50,9 @@ function onKey(event: KeyboardEvent, session: ChatSession): void {
   if (!isConversationShown) return;
 
   const route = parseRoute(location.hash);
-  if (route === ACTIVITY) session.activity.readAll();
-  else if (route.conversation !== null) session.marks.readAll(route.conversation);
+  const name = route.conversation;
+  if (route === ACTIVITY) markActivityRead(session);
+  else if (name !== null) onceLoaded(waitForLists(session), () => session.marks.readAll(name));
 }
 
 /** Whether this is Esc or Shift+Esc, and neither an element nor a dialog has a use for it. */

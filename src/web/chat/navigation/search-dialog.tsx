@@ -9,6 +9,7 @@ import { keyOf, listedConversations } from '../model/conversation.ts';
 import { conversationName, shownName } from '../model/names.ts';
 import { resolvePerson } from '../rooms/person-field.tsx';
 import type { ChatSession } from '../session/chat-session.ts';
+import { useIsMounted } from '../ui/async-effect.ts';
 import { Dialog, Problem, InputField } from '../ui/elements.tsx';
 import { formatSearch, parseSearch, resolveFilters, type SearchFields } from './search.ts';
 
@@ -44,10 +45,12 @@ export function SearchDialog({
     setProblem('');
   };
 
+  const isMounted = useIsMounted();
   const submit = async (event: Event): Promise<void> => {
     event.preventDefault();
     const typed = fields.from.trim();
     const author = typed === '' ? null : await resolvePerson(session, typed);
+    if (!isMounted()) return;
     if (author?.kind === 'unclear') return setProblem(author.why);
 
     const search = formatSearch({ ...fields, from: author?.name ?? '' });

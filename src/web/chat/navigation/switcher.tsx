@@ -4,18 +4,20 @@
  */
 
 import type { JSX } from 'preact';
-import { useEffect, useId, useRef, useState } from 'preact/hooks';
-import { openConversation } from '../composer/first-message.tsx';
+import { useEffect, useId, useMemo, useRef, useState } from 'preact/hooks';
+import { openAddress, openConversation } from '../composer/first-message.tsx';
 import { say } from '../i18n/say.ts';
 import type { ChatState } from '../model/chat-state.ts';
 import { keyOf, listedConversations } from '../model/conversation.ts';
 import { findNames, groupInitials, conversationName } from '../model/names.ts';
 import { activePeople } from '../model/roles.ts';
 import type { ChatSession } from '../session/chat-session.ts';
+import { waitForLists, type Wait } from '../session/waits.ts';
 import { usePeopleSearch } from '../ui/async-effect.ts';
 import { UnreadCount } from '../ui/badges.tsx';
 import { Avatar, Dialog, Icon, hasKeyboard, isImeKey } from '../ui/elements.tsx';
 import { shortcutKey } from '../ui/shortcut-key.ts';
+import { isCharacter, postponeKey } from '../ui/type-ahead.ts';
 import { conversationsMatching } from './directory.tsx';
 
 const MAX_SHOWN = 8;
@@ -108,9 +110,9 @@ export function Switcher(props: SwitcherProps): JSX.Element {
   useEffect(() => field.current?.focus(), []);
 
   // The list is computed once, so that a new message cannot reorder it just before the user presses Enter.
-  const [recent] = useState(() => recentConversations(state, visited, open));
+  const recent = useMemo(() => recentConversations(state, visited, open), [state.isLoaded]);
   const query = typed.trim();
-  usePeopleSearch(session, query, DEBOUNCE_MS);
+  const searchNow = usePeopleSearch(session, query, DEBOUNCE_MS);
   useEffect(() => list.current?.children[selected]?.scrollIntoView({ block: 'nearest' }), [selected]);
 
   // The options are the conversations, followed by the search once the user has typed something.
@@ -132,12 +134,18 @@ export function Switcher(props: SwitcherProps): JSX.Element {
       openConversation(name);
     } else if (query !== '') onSearch(query);
   };
+
+  // Even a page that has loaded all profiles lacks a new account that has not been online.
+  const hasBestMatch = session.people.isComplete && names.length > 0;
+  const waitForOptions = (): Wait => (hasBestMatch ? null : searchNow()) ?? waitForLists(session);
+
   const onKeyDown = (event: KeyboardEvent): void => {
-    if (isImeKey(event) || optionCount === 0) return;
+    if (isImeKey(event) || !['Enter', 'ArrowDown', 'ArrowUp'].includes(event.key)) return;
+    if (postponeKey(event, waitForOptions) || optionCount === 0) return;
+
     if (event.key === 'Enter') choose(selected);
     else if (event.key === 'ArrowDown') setSelected((selected + 1) % optionCount);
-    else if (event.key === 'ArrowUp') setSelected((selected + optionCount - 1) % optionCount);
-    else return;
+    else setSelected((selected + optionCount - 1) % optionCount);
     event.preventDefault();
   };
 
@@ -248,16 +256,22 @@ export const ShortcutList = ({ onClose }: { readonly onClose: () => void }): JSX
  * Installs the global keys. Typing goes to the composer. Alt+Up and Alt+Down switch conversations, and with
  * Shift only among unread ones. After the last of those, they open Activity if it has new entries.
  */
-export const listenForShortcuts = (): void => addEventListener('keydown', onGlobalKey);
+export function listenForShortcuts(session: ChatSession): () => void {
+  const onKeyDown = (event: KeyboardEvent): void => onGlobalKey(event, session);
+  addEventListener('keydown', onKeyDown);
+  return () => removeEventListener('keydown', onKeyDown);
+}
 
-function onGlobalKey(event: KeyboardEvent): void {
+function onGlobalKey(event: KeyboardEvent, session: ChatSession): void {
   const { key, altKey, shiftKey } = event;
   if (document.querySelector('dialog[open]') !== null) return;
   if (altKey && (key === 'ArrowDown' || key === 'ArrowUp')) {
     event.preventDefault();
+    if (postponeKey(event, () => waitForLists(session))) return;
+
     const direction = key === 'ArrowDown' ? 'down' : 'up';
     const entry = shiftKey ? nextUnreadEntry(direction) : nextEntry(direction);
-    entry?.click();
+    if (entry instanceof HTMLAnchorElement) openAddress(entry.hash);
   } else if (belongsInComposer(event)) {
     const conversation = event.target instanceof Element ? event.target.closest('.conversation') : null;
     (conversation ?? document).querySelector<HTMLElement>('.composer textarea')?.focus();
@@ -269,10 +283,7 @@ function belongsInComposer(event: KeyboardEvent): boolean {
   const { key, altKey, ctrlKey, metaKey, target } = event;
   if (target instanceof Element && target.closest('input, textarea, select') !== null) return false;
   if (ctrlKey || metaKey) return shortcutKey(event) === 'v';
-
-  // Other keys have longer names, such as `Enter`.
-  const isCharacter = Array.from(key).length === 1;
-  return isCharacter && key !== ' ' && !altKey;
+  return isCharacter(key) && key !== ' ' && !altKey;
 }
 
 type Direction = 'up' | 'down';

@@ -20,7 +20,15 @@ import { roomTitle, shownName, conversationName } from '../model/names.ts';
 import { isDeactivated } from '../model/roles.ts';
 import { NewMessageDialog } from '../navigation/new-message.tsx';
 import type { ChatSession } from '../session/chat-session.ts';
-import { FieldForm, ConfirmButton, RadioGroup, Sections, type Section } from '../ui/dialog-parts.tsx';
+import {
+  oncePerDoubleClick,
+  useChoice,
+  FieldForm,
+  ConfirmButton,
+  RadioGroup,
+  Sections,
+  type Section,
+} from '../ui/dialog-parts.tsx';
 import { Avatar, Dialog, Problem } from '../ui/elements.tsx';
 import { RoomNameSettings } from './room-naming.tsx';
 import { RoomPeople } from './room-people.tsx';
@@ -105,9 +113,11 @@ function RoomAbout({ room, conversation, session, state, onClose }: RoomAboutPro
   const { name, topic } = room;
   const [problem, setProblem] = useState('');
   const leave = async (): Promise<void> => {
+    const addressBefore = location.hash;
     const outcome = await session.command(`leave|${name}`);
     if (outcome.kind === 'refused') return setProblem(outcome.why);
-    location.hash = '';
+
+    if (location.hash === addressBefore) location.hash = '';
     onClose();
   };
 
@@ -204,7 +214,7 @@ function RoomSettings({ room, session, hasPostingRights }: RoomSettingsProps): J
           ['invited', say('onlyInvited')],
         ]}
         problem={problem.entry}
-        onChoose={(value) => void change('entry', value)}
+        onChoose={(value) => change('entry', value)}
       />
       <RadioGroup
         legend={say('newMembersCanRead')}
@@ -214,7 +224,7 @@ function RoomSettings({ room, session, hasPostingRights }: RoomSettingsProps): J
           ['joining', say('historyHidden')],
         ]}
         problem={problem.shows}
-        onChoose={(value) => void change('shows', value)}
+        onChoose={(value) => change('shows', value)}
       />
       <p class="soft">{say('hiddenHistoryStaysHidden')}</p>
       {hasPostingRights && (
@@ -228,7 +238,7 @@ function RoomSettings({ room, session, hasPostingRights }: RoomSettingsProps): J
               ['nobody', say('nobodyWrites')],
             ]}
             problem={problem.writes}
-            onChoose={(value) => void change('writes', value)}
+            onChoose={(value) => change('writes', value)}
           />
           <RadioGroup
             legend={say('whoSetsTopic')}
@@ -238,7 +248,7 @@ function RoomSettings({ room, session, hasPostingRights }: RoomSettingsProps): J
               ['operators', say('onlyOperators')],
             ]}
             problem={problem.topics}
-            onChoose={(value) => void change('topics', value)}
+            onChoose={(value) => change('topics', value)}
           />
         </>
       )}
@@ -289,7 +299,7 @@ export function PersonDialog({ conversation, state, session, onClose }: PersonDi
         {say(isBlocked ? 'blockedNow' : 'blockHelp', { name: shown })}
       </p>
       <Problem text={problem} />
-      <button class="as-link" type="button" onClick={() => void toggleBlock()}>
+      <button class="as-link" type="button" onClick={oncePerDoubleClick(toggleBlock)}>
         {say(isBlocked ? 'unblock' : 'block', { name: shown })}
       </button>
     </Dialog>
@@ -299,22 +309,17 @@ export function PersonDialog({ conversation, state, session, onClose }: PersonDi
 /** Sets whether the conversation is a favourite, shown at the top of the list on all devices. */
 function StarChoice({ conversation, session }: NotifyChoiceProps): JSX.Element {
   const [problem, setProblem] = useState('');
-  /** The optimistic value, until the cluster replies. */
-  const [chosen, setChosen] = useState<boolean | null>(null);
-
-  const choose = async (isStarred: boolean): Promise<void> => {
-    setChosen(isStarred);
+  const [isChecked, choose] = useChoice(conversation.isStarred, async (isStarred) => {
     const outcome = await session.command(`star|${conversation.name}|${isStarred ? 'yes' : 'no'}`);
     setProblem(outcome.kind === 'done' ? '' : outcome.why);
-    setChosen(null);
-  };
+  });
 
   return (
     <label class="check">
       <input
         type="checkbox"
-        checked={chosen ?? conversation.isStarred}
-        onChange={({ currentTarget }) => void choose(currentTarget.checked)}
+        checked={isChecked}
+        onChange={({ currentTarget }) => choose(currentTarget.checked)}
       />
       {say('favouriteLabel')}
       <span class="problem" role="alert">
@@ -347,7 +352,7 @@ export function NotifyChoice({ conversation, session }: NotifyChoiceProps): JSX.
         ['none', say('nothing')],
       ]}
       problem={problem}
-      onChoose={(level) => void choose(level)}
+      onChoose={choose}
     />
   );
 }

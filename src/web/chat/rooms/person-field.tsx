@@ -4,21 +4,24 @@
  */
 
 import type { JSX } from 'preact';
-import { useEffect, useId, useRef, useState } from 'preact/hooks';
+import { useId, useRef, useState } from 'preact/hooks';
 import { nameResolver } from '../../../chat/text/names.ts';
 import { Button } from '../../shared/controls.tsx';
 import { say } from '../i18n/say.ts';
 import { findNames, resolverFor, type Mentionable } from '../model/names.ts';
 import { isDeactivated } from '../model/roles.ts';
 import type { ChatSession, Outcome } from '../session/chat-session.ts';
+import { expectsReplies, waitForLists, type Wait } from '../session/waits.ts';
 import { useDebouncedEffect } from '../ui/async-effect.ts';
 import { useDraftText } from '../ui/dialog-parts.tsx';
 import { Avatar, isImeKey } from '../ui/elements.tsx';
+import { holdKeys, postponeKey } from '../ui/type-ahead.ts';
 
 const MAX_SHOWN = 6;
 const DEBOUNCE_MS = 150;
 /** The highlighted index while the arrow keys have selected no suggestion. */
 const NONE = -1;
+const LIST_KEYS = ['ArrowDown', 'ArrowUp', 'Escape'];
 
 interface PersonFieldProps {
   readonly label: string;
@@ -49,7 +52,7 @@ export function PersonField(props: PersonFieldProps): JSX.Element {
   const id = useId();
 
   const word = withoutAtSign(current);
-  const people = useFoundPeople(session, word);
+  const { people, searchNow } = useFoundPeople(session, word);
   const candidates = people.filter(({ name }) => !exclude.includes(name));
   const suggestions = isOpen && word !== '' ? findNames(candidates, word, MAX_SHOWN) : [];
 
@@ -88,6 +91,11 @@ export function PersonField(props: PersonFieldProps): JSX.Element {
 
   const onKeyDown = (event: KeyboardEvent): void => {
     if (isImeKey(event)) return;
+
+    // Without `onEnter`, Enter submits the form, which looks the name up itself.
+    const needsSuggestions = event.key === 'Enter' ? onEnter !== undefined : LIST_KEYS.includes(event.key);
+    if (isOpen && needsSuggestions && postponeKey(event, searchNow)) return;
+
     const isUsed = event.key === 'Enter' ? handleEnter() : handleListKey(event.key);
     if (!isUsed) return;
 
@@ -145,21 +153,31 @@ export function PersonField(props: PersonFieldProps): JSX.Element {
   );
 }
 
+interface FoundPeople {
+  readonly people: readonly Mentionable[];
+  /** Searches at once, unless `people` are the results for the current word. */
+  readonly searchNow: () => Wait;
+}
+
 /** Searches the cluster while the user types. The last results stay until the next ones arrive. */
-function useFoundPeople(session: ChatSession, word: string): readonly Mentionable[] {
-  const [people, setPeople] = useState<readonly Mentionable[]>([]);
-  useEffect(() => {
-    if (word === '') setPeople([]);
-  }, [word]);
-  useDebouncedEffect([word, session], DEBOUNCE_MS, async (isCurrent) => {
-    if (word !== '') await findActivePeople(session, word).then((found) => isCurrent() && setPeople(found));
-  });
-  return people;
+function useFoundPeople(session: ChatSession, word: string): FoundPeople {
+  const [found, setFound] = useState({ word: '', people: [] as readonly Mentionable[] });
+  const search = async (isCurrent = (): boolean => true): Promise<void> => {
+    const people = word === '' ? [] : await findActivePeople(session, word);
+    if (isCurrent()) setFound({ word, people });
+  };
+  useDebouncedEffect([word, session], DEBOUNCE_MS, search);
+
+  const isAwaited = word !== '' && word !== found.word && expectsReplies(session.state.value);
+  return { people: found.people, searchNow: () => (isAwaited ? search() : null) };
 }
 
 /** A deactivated person is not suggested, and is chosen only by a whole name. */
-const findActivePeople = async (session: ChatSession, word: string): Promise<readonly Mentionable[]> =>
-  (await session.findPeople(word)).filter(({ name }) => !isDeactivated(session.state.value.people, name));
+async function findActivePeople(session: ChatSession, word: string): Promise<readonly Mentionable[]> {
+  await waitForLists(session);
+  const found = await session.findPeople(word);
+  return found.filter(({ name }) => !isDeactivated(session.state.value.people, name));
+}
 
 /** Returns the typed text without a leading `@`. */
 const withoutAtSign = (typed: string): string => typed.trim().replace(/^@/, '');
@@ -280,7 +298,7 @@ export function PersonForm(props: PersonFormProps): JSX.Element {
   };
 
   return (
-    <form class="field-form" onSubmit={(event) => void submit(event)}>
+    <form class="field-form" onSubmit={(event) => holdKeys(submit(event))}>
       <PersonField
         label={label}
         typed={typed}

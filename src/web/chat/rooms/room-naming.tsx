@@ -171,10 +171,11 @@ export function RoomNameSettings({ room, session }: RoomNameSettingsProps): JSX.
    * given.
    */
   const rename = async (next: string, oldDisplayName = ''): Promise<Outcome> => {
+    const addressBefore = location.hash;
     const outcome = await session.command(`room|${name}|name|${next}`);
     if (outcome.kind === 'refused') return outcome;
 
-    location.replace(conversationAddress(next));
+    if (location.hash === addressBefore) location.replace(conversationAddress(next));
     return oldDisplayName === '' ? outcome : session.command(`room|${next}|display|${oldDisplayName}`);
   };
 

@@ -7,6 +7,9 @@
  *
  * Each command is an entry in the cluster's log, and every user who watches a room would send one for every
  * line. So the page shows such a mark at once, but "holds" its command, which later marks replace.
+ *
+ * A late mark would undo a marking as unread that another device has made since. A disconnected page does not
+ * learn of those, so its held marks wait until the counts have been loaded again.
  */
 
 import type { ClientReply } from '../../../client/client-types.ts';
@@ -35,7 +38,7 @@ interface HeldMark {
 /** Moves the account's read marks, and keeps the unread counts in step with them. */
 export class ReadMarks {
   readonly #state: Store<ChatState>;
-  readonly #request: (line: string) => Promise<ClientReply>;
+  readonly #request: (line: string, signal?: AbortSignal) => Promise<ClientReply>;
   readonly #loadCounts: () => Promise<void>;
   /**
    * The conversations with a command in flight. The value is the command to send after it, or null if none
@@ -49,23 +52,35 @@ export class ReadMarks {
   #reopened: string | null = null;
   /** There is at most one, because the user watches one conversation at a time. */
   #held: HeldMark | null = null;
+  /** The marks that are no longer held, until the cluster has confirmed them, by conversation. */
+  readonly #lateMarks = new Map<string, number>();
+  /** Aborted from a lost connection until `resume`. That withdraws the commands of the late marks. */
+  #upToDate = new AbortController();
 
   /**
    * @param loadCounts reloads the counts from the cluster, which include messages that are not loaded here.
    */
   constructor(
     state: Store<ChatState>,
-    request: (line: string) => Promise<ClientReply>,
+    request: (line: string, signal?: AbortSignal) => Promise<ClientReply>,
     loadCounts: () => Promise<void>,
   ) {
     this.#state = state;
     this.#request = request;
     this.#loadCounts = loadCounts;
+
+    state.listen(() => this.#onStateChange());
   }
 
-  /** Records which conversation the user has opened; null if the user has left it. */
-  setOpen(conversation: Conversation | null): void {
-    this.#reopened = conversation !== null && conversation.unreadFrom > 0 ? keyOf(conversation.name) : null;
+  /** Records which conversation the user has opened. */
+  setOpen(conversation: Conversation): void {
+    this.#reopened = conversation.unreadFrom > 0 ? keyOf(conversation.name) : null;
+  }
+
+  /** Call it before the user marks a message as unread. Neither the screen nor a late mark may undo that. */
+  beforeUnread(): void {
+    this.#reopened = null;
+    this.resume();
   }
 
   /**
@@ -82,6 +97,10 @@ export class ReadMarks {
 
     if (conversation.unreadFrom === 0) {
       if (canMarkLate(this.#state.value, conversation, last)) return this.#holdMark(conversation, last);
+      if (this.#isCatchingUp) {
+        this.#lateMarks.set(name, last);
+        return this.#showMark(conversation, last, 0);
+      }
       return this.#moveMark(conversation, last, `read|${name}|${last}`);
     }
 
@@ -110,9 +129,14 @@ export class ReadMarks {
    */
   flush(): void {
     const held = this.#release();
-    // The mark would undo a marking as unread that another device has made since.
-    if (held === null || this.#conversation(held.name)?.unreadFrom !== 0) return;
-    this.#enqueue(held.name, `read|${held.name}|${held.upTo}`);
+    if (held !== null) void this.#sendLate(held.name, held.upTo);
+  }
+
+  /** Sends the marks that have waited. Call it once the counts have been loaded again. */
+  resume(): void {
+    if (!this.#upToDate.signal.aborted) return;
+    this.#upToDate = new AbortController();
+    for (const [name, upTo] of this.#lateMarks) void this.#sendLate(name, upTo);
   }
 
   /** Applies a read mark that the cluster has reported. Any device may have moved it. */
@@ -220,6 +244,32 @@ export class ReadMarks {
     this.recount(name);
   }
 
+  #onStateChange(): void {
+    const { account, connection, isLoaded } = this.#state.value;
+    if (isLoaded && (connection.kind === 'moving' || connection.kind === 'alone')) this.#upToDate.abort();
+    if (account !== null) return;
+
+    // The next user who signs in must not inherit any marks.
+    this.#release();
+    this.#lateMarks.clear();
+    this.resume();
+  }
+
+  async #sendLate(name: string, id: number): Promise<void> {
+    const { signal } = this.#upToDate;
+    const upTo = Math.max(id, this.#lateMarks.get(name) ?? 0);
+    this.#lateMarks.set(name, upTo);
+    if (signal.aborted) return;
+
+    // The mark is dropped if the conversation is gone, or has been marked as unread.
+    const isWanted = this.#conversation(name)?.unreadFrom === 0;
+    const reply = isWanted ? await this.#request(`read|${name}|${upTo}`, signal) : null;
+    if (signal.aborted || this.#lateMarks.get(name) !== upTo) return;
+
+    this.#lateMarks.delete(name);
+    this.#checkStoredMark(name, reply?.text ?? '');
+  }
+
   #enqueue(name: string, command: string): void {
     const isInFlight = this.#queuedCommands.has(name);
     this.#queuedCommands.set(name, command);
@@ -239,9 +289,12 @@ export class ReadMarks {
       line = this.#queuedCommands.get(name);
     }
     this.#queuedCommands.delete(name);
+    this.#checkStoredMark(name, replyText);
+  }
 
-    // A held mark is expected to be ahead of the cluster's. The two are compared once it has been sent.
-    if (this.#held?.name === name) return;
+  #checkStoredMark(name: string, replyText: string): void {
+    // An unconfirmed mark is expected to be ahead of the cluster's. The two are compared after its reply.
+    if (this.#held?.name === name || this.#lateMarks.has(name) || this.#queuedCommands.has(name)) return;
 
     // The cluster's mark stops at the conversation's last line, and the lines that were read may be gone.
     // It is then below the page's, and `hasUncertainMark` lets the next list of conversations lower that.
@@ -255,6 +308,11 @@ export class ReadMarks {
   #conversation(name: string): Conversation | undefined {
     const conversation = this.#state.value.conversations.get(keyOf(name));
     return conversation?.isPreview ? undefined : conversation;
+  }
+
+  /** Whether missed lines are arriving on a new connection, ahead of the counts. */
+  get #isCatchingUp(): boolean {
+    return this.#upToDate.signal.aborted && this.#state.value.connection.kind === 'connected';
   }
 
   get #me(): string {

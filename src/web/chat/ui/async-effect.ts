@@ -1,5 +1,6 @@
-import { useEffect, type Inputs } from 'preact/hooks';
+import { useEffect, useLayoutEffect, useRef, useState, type Inputs } from 'preact/hooks';
 import type { ChatSession } from '../session/chat-session.ts';
+import { waitForPeople, type Wait } from '../session/waits.ts';
 
 /**
  * An effect that waits for something. `isCurrent` returns false once the dependencies have changed or the
@@ -28,6 +29,35 @@ export function useDebouncedEffect(dependencies: Inputs, delayMs: number, effect
 /**
  * Searches the cluster for people while the user types, because the page may not have loaded all profiles.
  * The results appear in `state.people`.
+ * @returns a function that searches at once, for a key that needs the results.
  */
-export const usePeopleSearch = (session: ChatSession, typed: string, delayMs: number): void =>
-  useDebouncedEffect([typed, session], delayMs, async () => typed !== '' && session.findPeople(typed));
+export function usePeopleSearch(session: ChatSession, typed: string, delayMs: number): () => Wait {
+  const searched = useRef('');
+  const search = (): Wait => {
+    if (typed === '' || typed === searched.current) return null;
+    return waitForPeople(session, [typed])?.then(() => (searched.current = typed)) ?? null;
+  };
+
+  useDebouncedEffect([typed, session], delayMs, async () => search());
+  return search;
+}
+
+/** Returns a wait that ends when the component first renders with `isDone`. */
+export function useWaitUntil(isDone: boolean): Wait {
+  const end = useRef<() => void>(undefined);
+  const [wait] = useState(() => new Promise<void>((resolve) => (end.current = resolve)));
+  if (!isDone) return wait;
+
+  end.current?.();
+  return null;
+}
+
+/**
+ * Returns a function that tells whether the component is still shown. A late reply must not navigate, or
+ * close a dialog, once the user has moved on.
+ */
+export function useIsMounted(): () => boolean {
+  const isMounted = useRef(true);
+  useLayoutEffect(() => () => void (isMounted.current = false), []);
+  return () => isMounted.current;
+}

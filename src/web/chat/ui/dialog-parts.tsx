@@ -114,14 +114,21 @@ export function FieldForm({
   const [text, setText, discardDraft] = useDraftText(`${scope} ${label}`, value);
   const [outcome, setOutcome] = useState<Outcome | null>(null);
 
+  /** Mutable state, which `submit` reads again after it has waited. */
+  const { current: form } = useRef({ text, submitted: new Set<string>() });
+  form.text = text;
+
   const submit = async (event: Event): Promise<void> => {
     event.preventDefault();
-    if (text.trim() === '' && empty === 'not-sent') return;
+    if ((text.trim() === '' && empty === 'not-sent') || form.submitted.has(text)) return;
 
+    form.submitted.add(text);
     const result = await onSubmit(text.trim());
+    form.submitted.delete(text);
     setOutcome(result);
-    if (result.kind === 'refused') return;
 
+    const hasTypedSince = form.text !== text;
+    if (result.kind === 'refused' || hasTypedSince) return;
     discardDraft();
     if (empty === 'not-sent') setText('');
   };
@@ -205,18 +212,48 @@ export function useDraftText(
   return [text, onType, () => void draftTexts.delete(name)];
 }
 
+/**
+ * Returns the click handler of a toggle whose label changes with the reply. The second click of a double
+ * click would undo the first, but only on a fast network, so it is ignored.
+ */
+export const oncePerDoubleClick =
+  (toggle: () => unknown) =>
+  ({ detail }: MouseEvent): void => {
+    if (detail <= 1) toggle();
+  };
+
+/**
+ * Returns the value that a control shows, and the function that changes it. The user's latest choice is shown
+ * until it is saved or refused, so that the next key or click starts from it.
+ */
+export function useChoice<Value>(
+  saved: Value,
+  save: (value: Value) => unknown,
+): readonly [Value, (value: Value) => void] {
+  const [pending, setPending] = useState<{ readonly value: Value } | null>(null);
+  const choose = async (value: Value): Promise<void> => {
+    const choice = { value };
+    setPending(choice);
+    await save(value);
+    setPending((latest) => (latest === choice ? null : latest));
+  };
+  return [pending?.value ?? saved, (value) => void choose(value)];
+}
+
 interface RadioGroupProps<Value extends string> {
   readonly legend: string;
   readonly chosen: Value;
   readonly options: readonly (readonly [value: Value, label: string])[];
   /** The error from the last attempt to change the value; empty if there was none. */
   readonly problem?: string;
-  readonly onChoose: (value: Value) => void;
+  /** May return a promise that resolves when the choice is saved or refused. */
+  readonly onChoose: (value: Value) => unknown;
 }
 
 /** A group of radio buttons. */
 export function RadioGroup<Value extends string>(props: RadioGroupProps<Value>): JSX.Element {
-  const { legend, chosen, options, problem = '', onChoose } = props;
+  const { legend, options, problem = '' } = props;
+  const [chosen, onChoose] = useChoice(props.chosen, props.onChoose);
   const name = useId();
   return (
     <fieldset class="options">

@@ -3,11 +3,11 @@
 import { expect, it } from 'vitest';
 import {
   findEmoji,
-  lastEmoji,
   readEmoji,
   expandEmojiCodes,
   type EmojiFile,
 } from '../../../../src/web/chat/composer/emoji.tsx';
+import { expandCodesFrom } from '../../../../src/web/chat/composer/typed-emoji.ts';
 
 const { emojiFile } = (await import(new URL('../../../../bin/build/emoji.js', import.meta.url).href)) as {
   readonly emojiFile: (language?: string) => { readonly bytes: Buffer };
@@ -45,13 +45,18 @@ it.each([
 });
 
 it.each([
-  ['ok :+1:', { start: 3, emoji: '👍' }],
-  ['pasted :tada: :+1:', { start: 14, emoji: '👍' }],
+  ['ok :+1:', { start: 3, text: '👍' }],
+  ['pasted :tada: :+1:', { start: 14, text: '👍' }],
   ['pasted :tada: :nothing:', null],
   ['pasted :tada: key:+1:', null],
   ['pasted :tada: ', null],
-])('lastEmoji matches only a known code at the very end of %j', (typed, last) => {
-  expect(lastEmoji(typed, english)).toEqual(last);
+])('typing the last character of %j expands only a known code that it completes', (typed, last) => {
+  expect(expandCodesFrom(typed, typed.length - 1, english)).toEqual(last);
+});
+
+it('inserting a text expands all its codes, except those in code, and no earlier ones', () => {
+  const inserted = expandCodesFrom(':key: then :+1: `:+1:` :tada: ok', ':key: then '.length, english);
+  expect(inserted).toEqual({ start: 11, text: '👍 `:+1:` 🎉 ok' });
 });
 
 it("expandEmojiCodes expands Slack's codes, which webhooks send", () => {

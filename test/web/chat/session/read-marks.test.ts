@@ -149,6 +149,22 @@ describe('the read mark of a room that the user is watching', () => {
     expect(sent).toEqual([]);
   });
 
+  it.each([
+    ['is sent', 0, ['read|#g|30']],
+    ['is dropped, if the room was marked as unread,', 15, []],
+  ])('%s once the counts are loaded after a disconnection', (_, unreadFrom, expected) => {
+    const { marks, state, see, sent } = watch();
+    see(21, 30);
+    state.change((it) => ({ ...it, connection: { kind: 'alone' } }));
+    vi.advanceTimersByTime(HOLD_MARK_MS);
+    state.change((it) => ({ ...it, connection: { kind: 'connected', node: 'n1' } }));
+    expect(sent).toEqual([]);
+
+    state.change((it) => withConversation(it, '#g', (room) => ({ ...room, unreadFrom })));
+    marks.resume();
+    expect(sent).toEqual(expected);
+  });
+
   it.each<[string, Partial<ConversationLine>]>([
     ['a mention', { text: 'hello @ann' }],
     ['@here', { text: '@here lunch' }],

@@ -1,0 +1,127 @@
+/*
+ * Makes keys mean the same whether or not a reply has arrived. Enter after `@be` chooses Ben from a list, but
+ * would send the message while that list is loading. So such a key waits for its reply. The keys that follow
+ * it are held, as in a terminal, and all are then replayed in their order.
+ *
+ * Input that cannot be replayed, such as a click or a paste, cuts the wait short, and so does a timeout. The
+ * key that has waited then acts on what the page knows. The text behind it is typed, but not sent.
+ */
+
+import { options } from 'preact';
+import { MAX_WAIT_MS, type Wait } from '../session/waits.ts';
+import { isImeKey, TEXT_FIELD_SELECTOR } from './elements.tsx';
+
+/** The keys that can be replayed, besides characters. */
+const NAMED_KEYS = ['Enter', 'Tab', 'Backspace', 'Escape', 'ArrowUp', 'ArrowDown'];
+const MODIFIERS = ['Shift', 'Control', 'Alt', 'AltGraph', 'Meta', 'CapsLock'];
+const INTERRUPTIONS = ['pointerdown', 'beforeinput', 'pagehide'];
+
+/** The replayed key that has had its wait, and must act now. */
+let keyAfterWait: Event | null = null;
+
+/**
+ * Postpones a key until a wait is over, and returns whether it did. The handler must then return, and gets
+ * the key again later.
+ */
+export function postponeKey(event: KeyboardEvent, startWait: () => Wait): boolean {
+  const wait = event === keyAfterWait ? null : startWait();
+  if (wait === null) return false;
+
+  consume(event);
+  holdKeys(wait, event);
+  return true;
+}
+
+/** Holds the next keys until a wait is over, because its outcome decides where they go. */
+export function holdKeys(wait: Promise<unknown>, postponed?: KeyboardEvent): void {
+  const held: KeyboardEvent[] = [];
+  const holding = new AbortController();
+
+  const release = (how: 'in-full' | 'cut-short'): void => {
+    if (holding.signal.aborted) return;
+    holding.abort();
+
+    // If the field is gone, its keys would act on another conversation.
+    const field = postponed?.target as Element | undefined;
+    const isFieldGone = field?.isConnected === false;
+    if (postponed !== undefined && !isFieldGone) {
+      keyAfterWait = new KeyboardEvent('keydown', postponed);
+      replay(keyAfterWait as KeyboardEvent, field);
+    }
+
+    for (const event of held) {
+      if (how === 'in-full' && !isFieldGone) replay(new KeyboardEvent('keydown', event));
+      else withRendering(() => typeKey(event));
+    }
+  };
+  const cutShort = (): void => release('cut-short');
+
+  const onKeyDown = (event: KeyboardEvent): void => {
+    if (MODIFIERS.includes(event.key)) return;
+    if (!canReplay(event)) return cutShort();
+    consume(event);
+    held.push(event);
+  };
+
+  const beforeOthers = { capture: true, signal: holding.signal };
+  addEventListener('keydown', onKeyDown, beforeOthers);
+  for (const type of INTERRUPTIONS) addEventListener(type, cutShort, beforeOthers);
+  // A postponed key belongs to the view that the user is leaving.
+  if (postponed !== undefined) addEventListener('popstate', cutShort, beforeOthers);
+
+  setTimeout(cutShort, MAX_WAIT_MS);
+  // The page renders the reply before the next task.
+  void wait.finally(() => setTimeout(() => release('in-full')));
+}
+
+function consume(event: Event): void {
+  event.preventDefault();
+  event.stopImmediatePropagation();
+}
+
+/** Other keys have longer names, such as `Enter`. */
+export const isCharacter = (key: string): boolean => Array.from(key).length === 1;
+
+function canReplay(event: KeyboardEvent): boolean {
+  // Windows reports AltGr as Ctrl+Alt.
+  const isShortcut = event.metaKey || (event.ctrlKey && !event.altKey);
+  if (isImeKey(event) || (isShortcut && event.key !== 'Enter')) return false;
+  if (isCharacter(event.key)) return true;
+
+  // A script cannot replay what a key does on a button, or how Tab moves the focus.
+  const fields = event.key === 'Tab' ? 'textarea' : TEXT_FIELD_SELECTOR;
+  return NAMED_KEYS.includes(event.key) && document.activeElement?.matches(fields) === true;
+}
+
+/** Passes a key to the page's handlers, and then does what the browser does only for a real key. */
+function replay(event: KeyboardEvent, target = document.activeElement): void {
+  withRendering(() => {
+    if (target?.dispatchEvent(event) !== true) return;
+
+    if (event.key === 'Escape') target.closest('dialog')?.close();
+    else if (event.key === 'Enter' && target instanceof HTMLInputElement) target.form?.requestSubmit();
+    else typeKey(event);
+  });
+}
+
+/** Changes the text of the focused field as this key does. */
+function typeKey({ key }: KeyboardEvent): void {
+  const isLineBreak = key === 'Enter' && document.activeElement instanceof HTMLTextAreaElement;
+  if (key === 'Backspace') document.execCommand('delete');
+  else if (isLineBreak) document.execCommand('insertText', false, '\n');
+  else if (isCharacter(key)) document.execCommand('insertText', false, key);
+}
+
+/** Runs an action with all the renders and effects that it causes, so that the next key finds them done. */
+function withRendering(action: () => void): void {
+  const usual = { debounceRendering: undefined, ...options };
+  const tasks = [action];
+  const enqueue = (task: () => void): void => void tasks.push(task);
+
+  Object.assign(options, { debounceRendering: enqueue, requestAnimationFrame: enqueue });
+  try {
+    for (const task of tasks) task();
+  } finally {
+    Object.assign(options, usual);
+  }
+}

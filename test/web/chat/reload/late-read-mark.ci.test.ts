@@ -1,0 +1,53 @@
+/* Ann watches lines arrive in a room, so her page holds their read mark. Then her network fails. */
+
+import { expect, it, onTestFinished } from 'vitest';
+import { readChat } from '../../../../src/client/rooms.ts';
+import { Dice } from '../../../chat/privacy/dice.ts';
+import { Browser } from './browser.ts';
+import { Cluster } from './cluster.ts';
+import { rest } from './compare.ts';
+import { Page } from './page.ts';
+
+it.each([
+  { sent: 'after', isMarked: true, unread: 3 },
+  { sent: 'before', isMarked: true, unread: 3 },
+  { sent: 'after', isMarked: false, unread: 0 },
+  { sent: 'before', isMarked: false, unread: 0 },
+])(
+  'a read mark that is due $sent the page notices a failure leaves $unread unread (marked elsewhere: $isMarked)',
+  async ({ sent, isMarked, unread }) => {
+    const cluster = new Cluster();
+    const browser = new Browser(cluster, new Dice(1));
+    onTestFinished(() => browser.restore());
+    const write = async (): Promise<void> => {
+      cluster.apply('ben', { kind: 'send', to: '#hall', text: 'hello', wallTimeMs: 0 });
+      cluster.endBatch();
+      await browser.exchange();
+    };
+
+    cluster.apply('ben', { kind: 'found', room: '#hall', entry: 'open', shows: 'all' });
+    cluster.apply('ann', { kind: 'join', room: '#hall' });
+    await write();
+    const message = cluster.views.last;
+    const page = await Page.load();
+    void page.session.signIn('ann', '');
+    page.screen.go({ kind: 'conversation', name: '#hall', thread: 0 });
+    await rest(browser);
+    await write();
+    await write();
+
+    if (sent === 'before') page.session.marks.flush();
+    await browser.runTasks();
+    browser.setNetwork('down');
+    page.session.marks.flush();
+    if (isMarked) cluster.apply('ann', { kind: 'unread', message });
+    cluster.endBatch();
+    browser.setNetwork('up');
+    await rest(browser);
+
+    const chats = page.session.request('chats');
+    await browser.exchange();
+    expect((await chats).lines.map(readChat)).toMatchObject([{ unread }]);
+    expect(page.state.conversations.get('#hall')).toMatchObject({ unread });
+  },
+);
