@@ -1,6 +1,8 @@
 /* Vitest runs this file before each test file. */
 
+import process from 'node:process';
 import fc from 'fast-check';
+import { expect } from 'vitest';
 import { SEED } from './seed.ts';
 import { failOnRequestExceptions } from './request-exceptions.ts';
 
@@ -9,5 +11,8 @@ fc.configureGlobal({
   // By default, `maxLength` only lowers fast-check's own limit of about ten elements.
   defaultSizeToMaxWhenMaxSpecified: true,
 });
+
+// For helpers that scripts use too, and that therefore cannot import Vitest.
+process.env['TEST_FILE'] = expect.getState().testPath;
 
 failOnRequestExceptions();

@@ -2,6 +2,7 @@ import type { Browser, BrowserContext, BrowserContextOptions, Page } from 'playw
 import { formatAddress } from '../../src/config/address.ts';
 import type { RealCluster } from '../support/real-cluster.ts';
 import { until } from '../support/until.ts';
+import { addSlowLink } from './slow-link.ts';
 
 /**
  * What Chromium logs by itself when a connection fails. The last is for a line that is sent while its
@@ -11,7 +12,7 @@ const NETWORK_ERROR = /ERR_CONNECTION|WebSocket connection|Failed to load resour
 
 /**
  * A user with the chat page open in Chromium. Collects the page's errors, so that tests can assert that there
- * were none.
+ * were none. In the main tests, the page's replies are delayed (`slow-link.ts`).
  */
 export class Person {
   readonly name: string;
@@ -34,6 +35,7 @@ export class Person {
   ): Promise<Person> {
     const context = 'newContext' in where ? await where.newContext(options) : where;
     const page = await context.newPage();
+    await addSlowLink(page);
     const errors: string[] = [];
     page.on('pageerror', (error) => errors.push(String(error.stack)));
     page.on('console', (message) => {

@@ -228,6 +228,11 @@ export const ACTIONS = {
 
   stall: ({ browser }) => browser.setNetwork('stalled'),
 
+  /** The delays last until the next check. */
+  'slow down': ({ browser }, dice) => {
+    browser.delays = { toNodeMs: dice.pick(0, 50, 150), toPageMs: dice.pick(50, 100, 300) };
+  },
+
   reconnect: (world) => world.reconnect(),
 
   /** The page loads everything, while a change overtakes each reply or follows directly behind it. */

@@ -9,6 +9,7 @@ import { vi } from 'vitest';
 import type { Dice } from '../../../chat/privacy/dice.ts';
 import type { SimulatedConnection } from '../../../transport/pipe/pipe-harness.ts';
 import { START_MS, type Cluster } from './cluster.ts';
+import { InTransit } from './in-transit.ts';
 
 const ORIGIN = 'http://localhost:8001';
 /** A page that still has traffic after this many round trips is in a loop. */
@@ -16,11 +17,18 @@ const MAX_ROUND_TRIPS = 3_000;
 /** A page without a connection tries again within this time. */
 const MAX_RETRY_MS = 30_000;
 const RETRY_STEP_MS = 1_000;
+const TICK_MS = 50;
 
 const doNothing = (): void => undefined;
 
 /** `stalled` connections stay open, but the page receives nothing. */
 export type Network = 'up' | 'stalled' | 'down';
+
+/** The time that text takes in each direction. */
+interface Delays {
+  readonly toNodeMs: number;
+  readonly toPageMs: number;
+}
 
 /** A page's WebSocket. */
 class Socket extends EventTarget {
@@ -28,6 +36,8 @@ class Socket extends EventTarget {
   connection: SimulatedConnection | null = null;
   unsent = '';
   isClosedByPage = false;
+  readonly toNode = new InTransit();
+  readonly toPage = new InTransit();
 
   send(text: string): void {
     this.unsent += text;
@@ -41,6 +51,8 @@ class Socket extends EventTarget {
 /** Replaces the globals until `restore` is called. */
 export class Browser {
   hasFocus = true;
+  /** Null on a fast network. Only `tick` observes the delays, and the other methods deliver everything. */
+  delays: Delays | null = null;
   /** The names of the notices that a page has received. */
   readonly notices = new Set<string>();
   readonly #cluster: Cluster;
@@ -119,13 +131,16 @@ export class Browser {
   }
 
   /** Lets the node handle what the pages have sent. Returns whether there was anything. */
-  send(work: 'fully' | 'briefly' = 'fully'): boolean {
+  send(work: 'fully' | 'briefly' = 'fully', dueByMs = Infinity): boolean {
     let hasSent = false;
     for (const socket of this.#sockets) {
-      if (socket.isClosedByPage) this.#end(socket);
-      else if (socket.unsent !== '') socket.connection?.sendRaw(socket.unsent);
-      hasSent ||= socket.unsent !== '';
+      socket.toNode.add(socket.unsent, this.delays?.toNodeMs ?? 0);
       socket.unsent = '';
+
+      const text = socket.toNode.take(dueByMs);
+      if (socket.isClosedByPage) this.#end(socket);
+      else if (text !== '') socket.connection?.sendRaw(text);
+      hasSent ||= text !== '';
     }
     if (work === 'fully') this.#cluster.pipe.settle();
     else this.#cluster.workBriefly();
@@ -133,11 +148,27 @@ export class Browser {
   }
 
   /** Gives each page all that the node has written, in one message. Returns whether there was anything. */
-  async receive(): Promise<boolean> {
+  async receive(dueByMs = Infinity): Promise<boolean> {
     let hasReceived = false;
-    for (const socket of this.#sockets) hasReceived = this.#deliver(socket) || hasReceived;
+    for (const socket of this.#sockets) hasReceived = this.#deliver(socket, dueByMs) || hasReceived;
     await this.runTasks();
     return hasReceived;
+  }
+
+  /** Lets a moment pass, and delivers only what has had its delay. */
+  async tick(work: 'fully' | 'briefly'): Promise<void> {
+    await this.pass(TICK_MS);
+    this.send(work, Date.now());
+    await this.receive(Date.now());
+  }
+
+  /** What the delays are holding up. Requests and replies begin with a number, such as `#7|`. */
+  get underWay(): readonly string[] {
+    const isNumbered = ({ text }: InTransit): boolean => /^#\d/m.test(text);
+    return [...this.#sockets].flatMap(({ toNode, toPage }) => [
+      ...(isNumbered(toNode) ? ['a request'] : []),
+      ...(isNumbered(toPage) ? ['a reply'] : []),
+    ]);
   }
 
   /** Carries bytes both ways until there are none. Returns whether there were any. */
@@ -173,7 +204,7 @@ export class Browser {
     return vi.getTimerCount() !== before;
   }
 
-  #deliver(socket: Socket): boolean {
+  #deliver(socket: Socket, dueByMs: number): boolean {
     if (this.#network === 'stalled' || socket.isClosedByPage) return false;
     if (this.#network === 'down') {
       this.#end(socket);
@@ -186,10 +217,11 @@ export class Browser {
       return true;
     }
 
-    const data = socket.connection.readRaw();
+    socket.toPage.add(socket.connection.readRaw(), this.delays?.toPageMs ?? 0);
+    const data = socket.toPage.take(dueByMs);
     for (const [notice] of data.matchAll(/^![a-z-]+\|.?/gm)) this.notices.add(noticeName(notice));
     if (data !== '') socket.dispatchEvent(Object.assign(new Event('message'), { data }));
-    if (socket.connection.isClosed) this.#end(socket);
+    if (socket.connection.isClosed && socket.toPage.text === '') this.#end(socket);
     return data !== '';
   }
 

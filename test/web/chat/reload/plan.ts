@@ -95,6 +95,7 @@ const WEIGHTS: Readonly<Partial<Record<StepKind, number>>> = {
 const TURBULENT: readonly StepKind[] = [
   'disconnect',
   'stall',
+  'slow down',
   'reconnect',
   'wait',
   'reload',
@@ -115,6 +116,14 @@ const MAX_CALM_WEIGHT = 5;
 const ROUNDS = 3;
 const CALM_STEPS = 16;
 const OVERLAPPING_STEPS = 24;
+/** How the overlapping steps begin. On a slow network, they may meet a page that is still loading. */
+const BUSY_STARTS: readonly (readonly StepKind[])[] = [
+  [],
+  [],
+  ['slow down'],
+  ['slow down', 'reload'],
+  ['slow down', 'disconnect', 'reconnect'],
+];
 /** A run makes one kind in eight this many times as frequent, so that rare kinds meet each other. */
 const FAVOURED = 6;
 
@@ -135,6 +144,7 @@ function drawPlan(seed: number): Plan {
   const drawRound = (): readonly StepKind[] => [
     ...Array.from({ length: CALM_STEPS }, drawCalm).flat(),
     'race with replies',
+    ...dice.among(BUSY_STARTS)!,
     ...Array.from({ length: OVERLAPPING_STEPS }, () => dice.weighted(overlapping)),
     'compare',
   ];

@@ -37,6 +37,11 @@ const NOTICES = [
   'logged-out',
 ].map((name) => `!${name}`);
 
+/** Commands of others, actions of the user and a fault, each of which must meet both kinds of delay. */
+const DELAYED = ['send', 'edit', 'write', 'send a command', 'open a conversation', 'disconnect'].flatMap(
+  (kind) => ['a request', 'a reply'].map((what) => `${kind} while ${what} is under way`),
+);
+
 /** What the comparisons must have seen, as patterns for the texts of `shown.ts`. */
 const SHOWN: Readonly<Record<string, RegExp>> = {
   'an edited message': / edited/,
@@ -77,12 +82,12 @@ function missing(reached: ReadonlySet<string>): readonly string[] {
     text.startsWith('shown: ') ? text.slice('shown: '.length) : [],
   );
   return [
-    ...[...STEP_KINDS, ...NOTICES].filter((situation) => !reached.has(situation)),
+    ...[...STEP_KINDS, ...NOTICES, ...DELAYED].filter((situation) => !reached.has(situation)),
     ...Object.keys(SHOWN).filter((situation) => !shown.some((text) => SHOWN[situation]!.test(text))),
   ];
 }
 
-it('an open page shows what a newly loaded one shows, after any commands and disconnections', async () => {
+it('an open page shows what a newly loaded one shows, after any commands, delays and disconnections', async () => {
   const reached = new Set<string>();
   const property = fc.asyncProperty(plans, (plan) => play(plan, reached));
   // `npm run mutants` needs only the verdict.

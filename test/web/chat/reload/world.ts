@@ -112,6 +112,7 @@ export class World {
   async take({ kind, seed }: Step): Promise<void> {
     const dice = new Dice(seed);
     this.#reached.add(kind);
+    for (const what of this.browser.underWay) this.#reached.add(`${kind} while ${what} is under way`);
 
     if (kind in ACTIONS) {
       await ACTIONS[kind as ActionName](this, dice, this.draw(dice, this.page.user || NAMES[0]));
@@ -195,6 +196,7 @@ export class World {
   /** Lets the cluster and the page come to rest, and checks the page. Returns false if it was signed out. */
   async check(): Promise<boolean> {
     const { cluster, browser } = this;
+    browser.delays = null;
     cluster.finishUpkeep();
     await this.reconnect();
     await rest(browser);
@@ -242,6 +244,8 @@ export class World {
    */
   async #proceed(dice: Dice): Promise<void> {
     const { cluster, browser } = this;
+    if (browser.delays !== null) return this.#proceedSlowly(dice);
+
     const pace = dice.weighted({ 'not at all': 2, partly: 4, fully: 3 });
     if (pace === 'not at all') return;
 
@@ -258,6 +262,14 @@ export class World {
     this.#log.push(
       `    proceed ${pace === 'fully' ? pace : `by ${moves}`}${pausesQuery ? ' and a half' : ''}`,
     );
+  }
+
+  /** Lets less time pass than most round trips take, so that several steps fall within each. */
+  async #proceedSlowly(dice: Dice): Promise<void> {
+    const ticks = dice.below(6);
+    this.cluster.endBatch();
+    for (let left = ticks; left > 0; left -= 1) await this.browser.tick(dice.oneIn(4) ? 'briefly' : 'fully');
+    this.#log.push(`    ${ticks} ticks with ${JSON.stringify(this.browser.delays)}`);
   }
 
   /** Signs in as the first user for whom that works. Without a connection, no attempt would get its reply. */
