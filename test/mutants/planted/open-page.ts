@@ -190,8 +190,8 @@ export const openPageBugs: readonly Mutant[] = [
     name: 'page-keeps-old-text-in-the-composer',
     breaks: 'The composer quotes the old text of an edited message.',
     file: 'src/web/chat/composer/composer-target.ts',
-    find: 'useCurrentVersion(repliedTo, session);',
-    replace: 'useCurrentVersion(repliedTo, session) && repliedTo;',
+    find: 'useCurrentVersion(repliedTo ?? null, session);',
+    replace: 'useCurrentVersion(repliedTo ?? null, session) && repliedTo;',
   }),
   shipped({
     name: 'page-not-told-of-changed-invitations',
