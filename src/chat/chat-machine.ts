@@ -470,6 +470,10 @@ export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
     return this.#state.clients.get(client)?.boundTo === account;
   }
 
+  ownClientsOf(account: AccountIndex): readonly ClientKey[] {
+    return this.#state.accounts.get(account)?.clients ?? [];
+  }
+
   /**
    * The connection that is logged in as the account without a client (without `hello`); null if there is
    * none.

@@ -51,6 +51,8 @@ export interface ChatViews {
   credentialById(id: string): CredentialView | undefined;
   /** Whether this client was last logged in as this account. */
   isOwnClient(client: ClientKey, account: AccountIndex): boolean;
+  /** The clients that last logged in to this account. A change replaces the list, and never edits it. */
+  ownClientsOf(account: AccountIndex): readonly ClientKey[];
   /** Returns the plain connection (one without `hello`) that is logged in as this account, on any node. */
   plainLoginOf(account: AccountIndex): ConnectionRef | null;
   /** Returns the current names of all accounts. Later commands do not change the result. */

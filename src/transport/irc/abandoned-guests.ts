@@ -1,4 +1,4 @@
-import type { AccountIndex } from '../../chat/ids.ts';
+import type { AccountIndex, ClientKey } from '../../chat/ids.ts';
 import { idOfName } from '../../chat/text/account-ids.ts';
 import type { ChatViews } from '../../chat/views/chat-views.ts';
 import { clientKeyOf } from '../pipe/secret-hashes.ts';
@@ -31,11 +31,11 @@ export const POLL_EVERY_MS = 1_000;
 /** The grace period, in which the guest's own node or the next client with this nick may clean up first. */
 const GRACE_PERIOD_MS = 10_000;
 /**
- * One scan examines at most `MAX_NAMES` accounts, and at most `MAX_WITHOUT_PASSWORD` offline ones without a
- * password. Checking whether one of those is a guest takes a millisecond of hashing.
+ * One scan examines at most `MAX_NAMES` accounts, and checks for at most `MAX_CHECKS` whether they are
+ * guests. That check takes a millisecond of hashing.
  */
 const MAX_NAMES = 1_000;
-const MAX_WITHOUT_PASSWORD = 8;
+const MAX_CHECKS = 8;
 /** The most accounts deleted at a time. */
 const MAX_DELETIONS_PER_SCAN = 50;
 
@@ -44,6 +44,8 @@ export class AbandonedGuests {
   readonly #chat: ChatViews;
   /** When each guest's account was first seen without a connection. Another account may take its name. */
   readonly #offlineSince = new Map<string, { readonly account: AccountIndex; readonly sinceMs: number }>();
+  /** The names that proved to be no guests, by their account's list of clients. Entries die with it. */
+  readonly #nonGuests = new WeakMap<readonly ClientKey[], string>();
   #nextNameIndex = 0;
 
   constructor(chat: ChatViews) {
@@ -65,7 +67,7 @@ export class AbandonedGuests {
   #scanNextBatch(nowMs: number): void {
     const names = this.#chat.freezeNames();
     const end = Math.min(names.length, this.#nextNameIndex + MAX_NAMES);
-    let hashesLeft = MAX_WITHOUT_PASSWORD;
+    let hashesLeft = MAX_CHECKS;
 
     for (; this.#nextNameIndex < end && hashesLeft > 0; this.#nextNameIndex += 1) {
       const name = names.at(this.#nextNameIndex);
@@ -73,9 +75,13 @@ export class AbandonedGuests {
       const account = this.#offlineAccountWithoutPassword(name);
       if (account === null) continue;
 
+      // A guest is recognized by its name and its client, so the result holds until one of them changes.
+      const clients = this.#chat.ownClientsOf(account);
+      if (clients.length === 0 || this.#nonGuests.get(clients) === name) continue;
+
       hashesLeft -= 1;
-      if (guestClientKeyOf(this.#chat, name, account) !== null)
-        this.#offlineSince.set(name, { account, sinceMs: nowMs });
+      if (guestClientKeyOf(this.#chat, name, account) === null) this.#nonGuests.set(clients, name);
+      else this.#offlineSince.set(name, { account, sinceMs: nowMs });
     }
 
     if (this.#nextNameIndex >= names.length) this.#nextNameIndex = 0;

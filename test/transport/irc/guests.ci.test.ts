@@ -7,7 +7,7 @@
  * IRC reply numbers: 004 server info, 366 end of member list (JOIN is done).
  */
 
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { RULES } from '../../../src/chat/versions.ts';
 import { ChatLinks, type ChatListener } from '../../../src/transport/irc/chat-link.ts';
 import { AbandonedGuests, guestId } from '../../../src/transport/irc/abandoned-guests.ts';
@@ -149,6 +149,33 @@ test('AbandonedGuests finds only the guest whose node crashed, even during regis
     expect(abandoned.scan(1_000)).toEqual([]);
     expect(abandoned.scan(60_000), `after ${turns} turns`).toEqual(wasCreated ? ['flora'] : []);
   }
+});
+
+test('AbandonedGuests checks an account again only after its clients have changed', () => {
+  const harness = new PipeHarness();
+  harness.n1.service.nodeCommands.submit(SET_SIGNING_KEY, () => undefined);
+  const { machine } = harness.cluster;
+  const abandoned = new AbandonedGuests(machine);
+  const isOwnClient = vi.spyOn(machine, 'isOwnClient');
+  const checksAnybody = (): boolean => {
+    isOwnClient.mockClear();
+    abandoned.scan(0);
+    return isOwnClient.mock.calls.length > 0;
+  };
+
+  // An account without any client needs no check.
+  harness.createUser('mason').drop();
+  expect(checksAnybody()).toBe(false);
+
+  harness.connect().send(`hello|${newId()}|1|device`, '#1|0|mason123', 'bye');
+  expect(checksAnybody()).toBe(true);
+  expect(checksAnybody()).toBe(false);
+
+  harness
+    .connect()
+    .send(`hello|${guestId({ chat: machine, newId }, 'mason')}|1|device`, '#1|0|mason123', 'bye');
+  expect(checksAnybody()).toBe(true);
+  expect(abandoned.scan(60_000)).toEqual(['mason']);
 });
 
 test('an abandoned guest account is deleted although its mailbox is not empty', async () => {
