@@ -58,12 +58,22 @@ const overheadOf = (owner: Owner): number => (owner === null ? 0 : SHARE_BYTES);
 export class BoundedCache<Key, Value> {
   readonly #meter: Meter;
   readonly #bytesOf: (value: Value, key: Key) => number;
+  readonly #onEvicted: ((value: Value) => void) | undefined;
   readonly #shares = new Map<Owner, Share<Key, Value>>();
 
-  /** @param bytesOf the memory of an entry, including its key and about 100 bytes for its slot. */
-  constructor(name: string, limitBytes: number, bytesOf: (value: Value, key: Key) => number) {
+  /**
+   * @param bytesOf the memory of an entry, including its key and about 100 bytes for its slot.
+   * @param onEvicted gets each value that is removed for lack of space.
+   */
+  constructor(
+    name: string,
+    limitBytes: number,
+    bytesOf: (value: Value, key: Key) => number,
+    onEvicted?: (value: Value) => void,
+  ) {
     this.#meter = meterFor(this, name, limitBytes);
     this.#bytesOf = bytesOf;
+    this.#onEvicted = onEvicted;
   }
 
   get(key: Key, owner: Owner = null): Value | undefined {
@@ -112,9 +122,11 @@ export class BoundedCache<Key, Value> {
   }
 
   #evictOldestOf(owner: Owner): void {
-    const [oldest] = this.#shares.get(owner)?.entries.keys() ?? [];
-    this.delete(oldest as Key, owner);
+    const [oldest] = this.#shares.get(owner)?.entries ?? [];
+    const [key, { value }] = oldest!;
+    this.delete(key, owner);
     this.#meter.evicted += 1;
+    this.#onEvicted?.(value);
   }
 
   #charge(share: Share<Key, Value>, bytes: number): void {

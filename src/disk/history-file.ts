@@ -126,6 +126,8 @@ export class HistoryFile implements ColdStore {
   readonly #freeExtents = new Map<number, number[]>();
   /** Cached pages, keyed by their number in the file. */
   readonly #cache: BoundedCache<number, DataView>;
+  /** The page that the cache evicted last, until its memory is reused. */
+  #sparePage: DataView | null = null;
   /** The write queue. An extent without `bytes` has been released, and is overwritten with zeros. */
   readonly #writes = new Set<Extent>();
   readonly #reads: PageRead[] = [];
@@ -154,7 +156,14 @@ export class HistoryFile implements ColdStore {
     this.#pageBytes = sizes.pageBytes;
     // A cached page also takes a few objects on the heap, for which 400 bytes are added.
     const entryBytes = sizes.pageBytes + 400;
-    this.#cache = new BoundedCache('history pages', sizes.cachedPages * entryBytes, () => entryBytes);
+    this.#cache = new BoundedCache(
+      'history pages',
+      sizes.cachedPages * entryBytes,
+      () => entryBytes,
+      (page) => {
+        this.#sparePage = page;
+      },
+    );
   }
 
   get status(): HistoryFileStatus {
@@ -455,7 +464,21 @@ export class HistoryFile implements ColdStore {
   #cachePages(first: number, bytes: Uint8Array): void {
     const size = this.#pageBytes;
     for (let at = 0; at < bytes.length; at += size)
-      this.#cache.set(first + at / size, viewOf(bytes.length <= size ? bytes : bytes.slice(at, at + size)));
+      this.#cache.set(first + at / size, this.#copyOfPage(bytes.subarray(at, at + size)));
+  }
+
+  /**
+   * Copies into the spare page if that fits. A cached page lives long enough to reach V8's old generation, so
+   * evicted ones would pile up until a full collection while the whole history is read. No caller of
+   * `window` still uses the spare page, because a read finishes in a task of its own.
+   */
+  #copyOfPage(bytes: Uint8Array): DataView {
+    const spare = this.#sparePage;
+    if (spare?.byteLength !== bytes.length) return viewOf(bytes.slice());
+
+    this.#sparePage = null;
+    new Uint8Array(spare.buffer).set(bytes);
+    return new DataView(spare.buffer);
   }
 
   /** Returns a buffer for these pages, and their position in the file. An extent's last page may be short. */

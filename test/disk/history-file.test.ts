@@ -71,6 +71,22 @@ describe('HistoryFile', () => {
     expect(freed).toEqual(['unread']);
   });
 
+  it('reuses the memory of evicted pages while a long history is read', () => {
+    // The cache holds four of these fifty pages.
+    const bytes = bytesOf(50 * 128);
+    const { raw, cold } = historyWithBytes(bytes.length);
+
+    const buffers = new Set<ArrayBufferLike>();
+    for (let at = 0; at < bytes.length; at += 128) {
+      cold.prefetch(at, 128, new PendingReads());
+      raw.settle();
+      const page = windowOf(cold, at, 128);
+      expect(page).toEqual(bytes.subarray(at, at + 128));
+      buffers.add(page.buffer);
+    }
+    expect(buffers.size).toBe(5);
+  });
+
   it('reads a prefetched range without blocking', () => {
     const { file, raw, cold } = historyWithBytes(1_000);
     const pending = new PendingReads();
