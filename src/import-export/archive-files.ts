@@ -4,11 +4,12 @@
  * limit.
  */
 
-import { createReadStream } from 'node:fs';
+import { closeSync, createReadStream, openSync, readSync } from 'node:fs';
 import { opendir, stat } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { Readable } from 'node:stream';
-import { crc32 } from 'node:zlib';
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import { crc32, inflateRawSync } from 'node:zlib';
 import type { Entry, ZipFile } from 'yauzl';
 import yauzl from 'yauzl';
 import { MIB } from '../base/units.ts';
@@ -26,6 +27,8 @@ export interface ArchiveFiles {
   /** Returns the size in bytes, or undefined if there is no such file. */
   sizeOf(name: string): number | undefined;
   open(name: string): Promise<Readable>;
+  /** A faster way to read a small file. If it returns null, `open` reads the file or reports its damage. */
+  readSmall?(name: string): Buffer | null;
   close(): void;
 }
 
@@ -176,6 +179,8 @@ async function zipFiles(path: string): Promise<ArchiveFiles> {
     throw error instanceof ArchiveError ? error : damagedZipError(path, error);
   }
 
+  // yauzl keeps its own descriptor to itself.
+  const descriptor = openSync(path, 'r');
   return {
     get names() {
       return locations.keys();
@@ -186,8 +191,45 @@ async function zipFiles(path: string): Promise<ArchiveFiles> {
       if (location === undefined) throw new ArchiveError(`${path} has no file ${name}.`);
       return Readable.from(readEntry(zip, location), { objectMode: false });
     },
-    close: () => zip.close(),
+    readSmall(name) {
+      const location = locations.get(name);
+      return location === undefined || !zip.isOpen ? null : readSmallEntry(descriptor, location);
+    },
+    close() {
+      if (zip.isOpen) closeSync(descriptor);
+      zip.close();
+    },
   };
+}
+
+const SMALL_ENTRY_BYTES = MIB;
+/** An entry's data follows this header, a name and an extra field. The header has the lengths of both. */
+const LOCAL_HEADER = { bytes: 30, nameLengthAt: 26, extraLengthAt: 28 } as const;
+
+/**
+ * Reads an entry without streams or threads, which cost more than inflating a few kilobytes. Slack's export
+ * has such a file for each room and day. Returns null if the entry is large or damaged.
+ */
+function readSmallEntry(descriptor: number, location: EntryLocation): Buffer | null {
+  const { relativeOffsetOfLocalHeader: start, compressedSize, uncompressedSize } = location;
+  if (Math.max(compressedSize, uncompressedSize) > SMALL_ENTRY_BYTES) return null;
+
+  const read = (position: number, length: number): Buffer => {
+    const bytes = Buffer.allocUnsafe(length);
+    return bytes.subarray(0, readSync(descriptor, bytes, 0, length, position));
+  };
+  try {
+    const header = read(start, LOCAL_HEADER.bytes);
+    const nameBytes = header.readUInt16LE(LOCAL_HEADER.nameLengthAt);
+    const extraBytes = header.readUInt16LE(LOCAL_HEADER.extraLengthAt);
+    const data = read(start + LOCAL_HEADER.bytes + nameBytes + extraBytes, compressedSize);
+
+    const isStored = location.compressionMethod === STORED;
+    const content = isStored ? data : inflateRawSync(data, { maxOutputLength: SMALL_ENTRY_BYTES });
+    return content.length === uncompressedSize && crc32(content) === location.crc32 ? content : null;
+  } catch {
+    return null;
+  }
 }
 
 /** Yields an entry's bytes, and then throws unless they match its CRC-32. yauzl checks only the size. */
@@ -289,9 +331,14 @@ export async function readText(files: ArchiveFiles, name: string, maxBytes: numb
   const size = files.sizeOf(name) ?? 0;
   if (size > maxBytes) throw new TooLargeError(size, maxBytes);
 
+  // Reading a small file waits for nothing, so signals and closing connections get their turn first.
+  await nextTurn();
+  const small = files.readSmall?.(name) ?? null;
+  const chunks = small === null ? await files.open(name) : [small];
+
   const parts: Uint8Array[] = [];
   let bytes = 0;
-  for await (const part of utf8Chunks(await files.open(name), name)) {
+  for await (const part of utf8Chunks(chunks, name)) {
     bytes += part.length;
     if (bytes > maxBytes) throw new TooLargeError(bytes, maxBytes);
     parts.push(part);

@@ -11,7 +11,10 @@ import { ArchiveError } from './archive.ts';
 const UTF_32 = /^(?:(?<little>fffe|(?!00)..00)0000|0000(?:feff|00(?!00)..))/;
 
 /** Yields the chunks of a file, with UTF-16 converted to UTF-8. @throws {ArchiveError} for UTF-32. */
-export async function* utf8Chunks(chunks: AsyncIterable<Buffer>, name: string): AsyncGenerator<Buffer> {
+export async function* utf8Chunks(
+  chunks: AsyncIterable<Buffer> | Iterable<Buffer>,
+  name: string,
+): AsyncGenerator<Buffer> {
   let decoder: InstanceType<typeof TextDecoder> | undefined;
   for await (const chunk of chunks) {
     if (decoder === undefined) {

@@ -12,7 +12,10 @@ import { MAX_PART_BYTES, splitText } from '../chat/text/split-text.ts';
 import { NO_LINE, type ArchiveFile, type ArchiveLine, type LineSink } from './archive.ts';
 
 /** A message of an export, with its converted text. */
-interface ArchiveMessage extends Omit<ArchiveLine, 'file'> {
+interface ArchiveMessage extends Pick<
+  ArchiveLine,
+  'atMs' | 'by' | 'from' | 'kind' | 'text' | 'reactions' | 'isPinned' | 'isComment'
+> {
   readonly files: readonly ArchiveFile[];
   /** The kind of the lines with files. */
   readonly fileKind: ArchiveLine['kind'];
@@ -29,7 +32,20 @@ const NEARLY_FULL_BYTES = 6_000;
  * The lines of a message; none if it is empty. Its reactions and its pin belong to the first one, and a
  * single file carries the text that came with it.
  */
-export function linesOfMessage({
+export function linesOfMessage(message: ArchiveMessage): readonly ArchiveLine[] {
+  const { atMs, by, from, kind, reactions, isPinned, isComment, files, lostFiles = [] } = message;
+  const isOneLine =
+    files.length + lostFiles.length === 0 && Buffer.byteLength(message.text) <= NEARLY_FULL_BYTES;
+  if (!isOneLine) return linesOfParts(message);
+
+  // Nearly all messages are a short text, of which every release makes one line.
+  const text = withoutControlCharacters(message.text);
+  if (text.trim() === '') return [];
+  const line = { atMs, by, from, kind, text, reactions, file: null, isPinned };
+  return [isComment === true ? { ...line, isComment } : line];
+}
+
+function linesOfParts({
   text,
   files,
   fileKind,

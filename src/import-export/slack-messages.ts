@@ -23,6 +23,7 @@ import { readList, type ArchiveFiles } from './archive-files.ts';
 import { emojiByName } from './emoji-names.ts';
 import { addMessage, linesOfMessage } from './message-lines.ts';
 import { SLACKBOT } from './slack-people.ts';
+import { plainProseOf } from './slack-prose.ts';
 
 /*
  * Converts the messages of a Slack export to lines of chat history. A line has one text and at most one file.
@@ -36,6 +37,9 @@ const NAMED_MENTION = /<@(\w{1,30})\|@?([^<>\n]{1,100})>/g;
 
 /** Converts the text, blocks and attachments of a message in a Slack export to the chat's markup. */
 export function exportedText(message: Fields, names: NameLookup): string {
+  const plain = plainProseOf(message);
+  if (plain !== null) return plain;
+
   const withEmoji: SlackNames = {
     person: (id) => names.person(id),
     room: (id) => names.room(id),

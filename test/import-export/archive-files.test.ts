@@ -6,7 +6,7 @@
 import { mkdirSync, symlinkSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { linesOf, openFiles } from '../../src/import-export/archive-files.ts';
+import { linesOf, openFiles, readText } from '../../src/import-export/archive-files.ts';
 import { openArchive } from '../../src/import-export/survey.ts';
 import {
   READ_BYTES,
@@ -128,6 +128,21 @@ describe('reading the files of an export', () => {
     writeFileSync(path, zip);
 
     await expect(textsIn(path)).rejects.toThrow(/import\.jsonl cannot be read.*download it again/);
+
+    const files = await openFiles(path);
+    await expect(readText(files, 'import.jsonl', READ_BYTES)).rejects.toThrow(/checksum|bytes|signature/);
+    files.close();
+  });
+
+  it('reads a small file in a zip at once, and streams a large one', async () => {
+    const large = 'x'.repeat(2_000_000);
+    const files = await openFiles(await scratch.zip('sizes.zip', { small: 'grüß dich', empty: '', large }));
+
+    expect(files.readSmall?.('small')?.toString()).toBe('grüß dich');
+    expect(files.readSmall?.('large')).toBeNull();
+    expect(await readText(files, 'empty', Infinity)).toBe('');
+    expect(await readText(files, 'large', Infinity)).toBe(large);
+    files.close();
   });
 
   it('explains how to convert slackdump and Zulip exports', async () => {
