@@ -25,7 +25,7 @@ import { pausesReport } from './pauses/pauses-report.ts';
 import { runPauses } from './pauses/run-pauses.ts';
 import { addPeersCommand } from './peers/command.ts';
 import { addReleaseCommands } from './releases/commands.ts';
-import { releaseIn } from './releases/release.ts';
+import { THIS_CLONE, releaseIn } from './releases/release.ts';
 import { loadPicture } from './report/load-picture.ts';
 import { loadReport } from './report/load-report.ts';
 import { restartReport } from './restart/restart-report.ts';
@@ -107,7 +107,7 @@ interface LoginsFlags extends Omit<LoginsOptions, 'say'> {
   readonly json?: string;
 }
 
-interface MovingFlags extends Omit<ImportOptions, 'say'> {
+interface MovingFlags extends Omit<ImportOptions, 'releases' | 'say'> {
   readonly json?: string;
 }
 
@@ -292,6 +292,8 @@ export async function main(argv: readonly string[]): Promise<void> {
   program
     .command('moving')
     .description('how long an import takes, how much memory it needs, and whether others wait meanwhile')
+    .argument('[folders...]', 'built clones of other releases, to compare')
+    .option('--rounds <n>', 'of all releases', parseCount, 1)
     .option('--messages <list>', 'an import for each', parseCounts, [100_000, 1_000_000])
     .option(
       '--days <n>',
@@ -301,8 +303,9 @@ export async function main(argv: readonly string[]): Promise<void> {
     )
     .option('--most-minutes <n>', 'after which an import is ended', parseCount, 15)
     .option('--json <file>', 'all figures, for machines')
-    .action(async ({ json, ...options }: MovingFlags) => {
-      const results = await runImport({ ...options, say });
+    .action(async (folders: readonly string[], { json, ...options }: MovingFlags) => {
+      const releases = [...folders.map(releaseIn), THIS_CLONE];
+      const results = await runImport({ ...options, releases, say });
       printResult(importReport(results, circumstances()), results, json);
     });
   program

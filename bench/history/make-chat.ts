@@ -49,15 +49,17 @@ export function sampleTexts(random = seededRandom(1)): readonly string[] {
 /**
  * Applies this many lines of the accounts `ann` and `bob` without a cluster, and writes the chat into the
  * folder of n1 as `conclave restore` would. The limits are those of a new cluster with this heap.
+ * @param versions those of an earlier release, for a chat that it can open.
  */
 export async function makeChat(
   { path, config }: BenchFolder,
   lines: number,
   heapBytes: number,
+  versions = THIS_RELEASE.program,
 ): Promise<void> {
   const cold = openHistoryFile(path, () => undefined);
   const machine = new ChatMachine({ cold });
-  const replica = new Replica(machine, THIS_RELEASE.program, chatLimits(config, heapBytes));
+  const replica = new Replica(machine, versions, chatLimits(config, heapBytes));
   const rooms = Array.from({ length: ROOMS }, (_, at) => `#room${at}`);
   const random = seededRandom(1);
   const texts = sampleTexts(random);

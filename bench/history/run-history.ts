@@ -33,8 +33,7 @@ export interface HistoryResult {
  * found, read, edited and replied to after the restore, after a kill, and on a node that joins.
  */
 export async function runHistory(lines: number, say: (line: string) => void): Promise<HistoryResult> {
-  const heapMB = lines <= 5_000_000 ? 512 : Math.ceil(lines / 5_000_000) * 512;
-  process.env['NODE_OPTIONS'] = `--max-old-space-size=${heapMB}`;
+  const heapMB = limitHeapOfNodes(lines);
   const folder = await makeBenchFolder(2);
   const { config } = folder;
   const [n1, n2] = config.nodes as readonly [NodeConfig, NodeConfig];
@@ -78,8 +77,7 @@ export async function runHistory(lines: number, say: (line: string) => void): Pr
       until(async () => (await statusOf(n1))?.history?.unpreparedBytes === 0),
     );
     await useFirstLine(n1, (search) => measure('search', search));
-    const post = { method: 'POST', headers: { 'content-type': 'application/json' }, body: '{}' };
-    await measure('snapshot', () => fetch(`http://${formatAddress(n1.http)}/snapshot`, post));
+    await measure('snapshot', () => takeSnapshot(n1));
     const backup = join(folder.path, 'backup');
     await useFirstLine(n1);
     await measure('backup', () =>
@@ -101,7 +99,25 @@ export async function runHistory(lines: number, say: (line: string) => void): Pr
   }
 }
 
-async function statusOf({ id, http }: NodeConfig): Promise<NodeStatus | null> {
+/** Gives the nodes that start from now on a heap for this many lines. Returns its size in MB. */
+export function limitHeapOfNodes(lines: number): number {
+  const heapMB = Math.ceil(lines / 5_000_000) * 512;
+  process.env['NODE_OPTIONS'] = `--max-old-space-size=${heapMB}`;
+  return heapMB;
+}
+
+export async function takeSnapshot(node: NodeConfig): Promise<void> {
+  const { appliedIndex = 0 } = (await statusOf(node)) ?? {};
+  const post = { method: 'POST', headers: { 'content-type': 'application/json' }, body: '{}' };
+  await fetch(`http://${formatAddress(node.http)}/snapshot`, post);
+
+  // On a slow machine, the request times out while the node goes on writing.
+  const signal = AbortSignal.timeout(WITHIN_MS);
+  while (((await statusOf(node))?.snapshot?.index ?? -1) < appliedIndex)
+    await sleep(100, undefined, { signal });
+}
+
+export async function statusOf({ id, http }: NodeConfig): Promise<NodeStatus | null> {
   const answer = await queryNode(id, http);
   return answer.kind === 'up' ? answer.status : null;
 }
@@ -110,7 +126,7 @@ async function statusOf({ id, http }: NodeConfig): Promise<NodeStatus | null> {
  * Searches for the oldest line, reads it, edits it and replies to it. Throws if one of these fails. Only a
  * timed search covers all rooms.
  */
-async function useFirstLine(
+export async function useFirstLine(
   node: NodeConfig,
   timed?: (search: () => Promise<void>) => Promise<void>,
 ): Promise<void> {

@@ -10,6 +10,7 @@ export function importReport(
   { at, commit, machine, node }: Circumstances,
 ): string {
   const head = [
+    'release',
     'messages',
     'seconds',
     'CPU s of the command',
@@ -23,6 +24,7 @@ export function importReport(
     'cores used by others',
   ];
   const rows = results.map((it) => [
+    it.release,
     it.messages.toLocaleString('en'),
     figure(it.seconds),
     figure(it.commandCpuSeconds),

@@ -2,14 +2,17 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { fileURLToPath } from 'node:url';
 import { BackgroundSender } from '../logins/background-sender.ts';
+import { inTurns, type Release } from '../releases/release.ts';
 import { ClusterSystem } from '../system/cluster-system.ts';
 import { machineTimeUs, peakResidentBytes, processorTimeUs, residentBytes } from '../system/proc-stat.ts';
 import { writeSlackExport } from './synthetic-slack-export.ts';
 
 export interface ImportOptions {
-  /** Message counts. Each gets one import into a new cluster. */
+  /** Each runs both the command and the nodes. */
+  readonly releases: readonly Release[];
+  readonly rounds: number;
+  /** Message counts. Each import goes into a new cluster. */
   readonly messages: readonly number[];
   /** Days with messages. The export has a file for each room and day. */
   readonly days: number;
@@ -19,6 +22,7 @@ export interface ImportOptions {
 }
 
 export interface ImportResult {
+  readonly release: string;
   readonly messages: number;
   readonly seconds: number;
   /** Processor time and peak memory of `conclave import`. */
@@ -36,27 +40,22 @@ export interface ImportResult {
 
 const QUIET_MS = 5_000;
 const POLL_EVERY_MS = 200;
-const PROGRAM = fileURLToPath(new URL('../../bin/conclave.js', import.meta.url));
 
 /** `bench moving`: imports synthetic Slack exports into a cluster, while one user chats on each node. */
-export async function runImport({
-  messages,
-  days,
-  mostMinutes,
-  say,
-}: ImportOptions): Promise<readonly ImportResult[]> {
+export async function runImport(options: ImportOptions): Promise<readonly ImportResult[]> {
   const results: ImportResult[] = [];
-  for (const count of messages) results.push(await measureImport(count, days, mostMinutes * 60_000, say));
+  for (const count of options.messages)
+    for (const release of inTurns(options.releases, options.rounds))
+      results.push(await measureImport(release, count, options));
   return results;
 }
 
 async function measureImport(
+  { name, program }: Release,
   wanted: number,
-  days: number,
-  timeoutMs: number,
-  say: (line: string) => void,
+  { days, mostMinutes, say }: ImportOptions,
 ): Promise<ImportResult> {
-  const system = await ClusterSystem.start();
+  const system = await ClusterSystem.start({ program });
   const senders: BackgroundSender[] = [];
   const takeLatencies = (): readonly number[] => senders.flatMap((sender) => sender.take());
   try {
@@ -71,10 +70,10 @@ async function measureImport(
     const beforeMs = takeLatencies();
     const usedByNodes = (): number => system.pids.reduce((sum, pid) => sum + processorTimeUs(pid), 0);
     const [nodesUs, machineUs, beganMs] = [usedByNodes(), machineTimeUs(), performance.now()];
-    const command = spawn(process.execPath, [PROGRAM, 'import', path, '--yes'], {
+    const command = spawn(process.execPath, [program, 'import', path, '--yes'], {
       cwd: folder,
       stdio: ['ignore', 'pipe', 'pipe'],
-      timeout: timeoutMs,
+      timeout: mostMinutes * 60_000,
     });
     let output = '';
     for (const stream of [command.stdout, command.stderr])
@@ -92,9 +91,10 @@ async function measureImport(
     if (command.exitCode !== 0) throw new Error(`the import of ${messageCount} messages failed:\n${output}`);
     if (!output.includes(`Imported ${messageCount.toLocaleString('en')} messages`))
       throw new Error(`not all ${messageCount} messages came:\n${output}`);
-    say(`${messageCount.toLocaleString('en')} messages came in ${(ms / 1_000).toFixed(1)} s`);
+    say(`${name}: ${messageCount.toLocaleString('en')} messages came in ${(ms / 1_000).toFixed(1)} s`);
     const nodesCpu = usedByNodes() - nodesUs;
     return {
+      release: name,
       messages: messageCount,
       seconds: ms / 1_000,
       commandCpuSeconds: commandUs / 1e6,

@@ -1,6 +1,7 @@
 import type { Command } from 'commander';
 import { parseCount } from '../levels.ts';
 import { releaseIn } from './release.ts';
+import { memoryReport, runMemory, type MemoryOptions } from './run-memory.ts';
 import { runRuntimes, type RuntimesOptions } from './run-runtimes.ts';
 import { runSearch, searchReport, type SearchOptions } from './run-search.ts';
 import { runStarts, startsReport, type StartsOptions } from './run-starts.ts';
@@ -19,6 +20,16 @@ export function addReleaseCommands(program: Command, say: (line: string) => void
     .action(async (folders: readonly string[], flags: Omit<StartsOptions, 'releases' | 'say'>) => {
       const starts = await runStarts({ ...flags, releases: folders.map(releaseIn), say });
       process.stdout.write(`${startsReport(starts)}\n`);
+    });
+  program
+    .command('memory')
+    .description("a node's peak memory with the same long history, for each release")
+    .argument('<folders...>', 'built clones, the oldest first')
+    .option('--lines <n>', 'in 50 rooms', parseCount, 1_000_000)
+    .option('--rounds <n>', 'of all releases', parseCount, 3)
+    .action(async (folders: readonly string[], flags: Omit<MemoryOptions, 'releases' | 'say'>) => {
+      const runs = await runMemory({ ...flags, releases: folders.map(releaseIn), say });
+      process.stdout.write(`${memoryReport(runs)}\n`);
     });
   program
     .command('runtimes')

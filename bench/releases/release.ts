@@ -1,6 +1,8 @@
 import { existsSync } from 'node:fs';
 import { basename, join, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
+import type { THIS_RELEASE } from '../../src/node/release.ts';
+import type { SupportedVersions } from '../../src/raft/driver/versions.ts';
 
 /** A built clone. */
 export interface Release {
@@ -13,6 +15,19 @@ export const releaseIn = (folder: string): Release => ({
   name: basename(resolve(folder)),
   program: join(resolve(folder), 'bin/conclave.js'),
 });
+
+/** The clone that contains the benchmarks. */
+export const THIS_CLONE: Release = { ...releaseIn(join(import.meta.dirname, '../..')), name: 'this' };
+
+/** Imports a source file of a release, by its path in the clone. */
+export const importFrom = <Module>({ program }: Release, path: string): Promise<Module> =>
+  import(pathToFileURL(join(program, '../..', path)).href);
+
+/** The data formats and the rules that a release supports. */
+export async function versionsOf(release: Release): Promise<SupportedVersions> {
+  const source = await importFrom<{ THIS_RELEASE: typeof THIS_RELEASE }>(release, 'src/node/release.ts');
+  return source.THIS_RELEASE.program;
+}
 
 /**
  * The V8 flags with which `conclave up` starts the nodes of this program. They are read from its clone,
