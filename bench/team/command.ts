@@ -29,13 +29,16 @@ export function addTeamCommand(
 ): void {
   program
     .command('team')
-    .description("what a team's open chat pages cost: idle, chatting, and returning in the morning")
+    .description("what a team's open chat pages cost in a day, and how long their users wait")
+    .option('--latency <ms>', 'of a round trip between a page and its node', parseCount)
+    .option('--release <folder>', 'a built clone of 0.8.0 or later, whose page and nodes run instead')
     .option('--pages <n>', 'each of another user, all in one room', parseCount, 50)
     .option('--viewers <n>', 'of the pages show the room in its second phase', parseCount, 10)
     .option('--idle-ms <n>', 'counted while nobody writes', parseCount, 30_000)
     .option('--lines <n>', "in each of the room's two phases", parseCount, LINES)
     .option('--direct <n>', 'direct messages', parseCount, 5)
     .option('--missed <n>', 'lines before the morning; a node pushes at most 1,000', parseCount, 100)
+    .option('--visits <n>', 'of one user with many conversations, after the day', parseCount, 3)
     .option('--pace-ms <n>', 'between two messages', parseCount, 1_000)
     .option('--rest-ms <n>', 'counted at the end of a phase, twice with viewers', parseCount, REST_MS)
     .option(
@@ -51,8 +54,8 @@ export function addTeamCommand(
       const signal = abortOnSignals();
       try {
         const { runTeam } = (await import(RUNNER)) as { readonly runTeam: RunTeam };
-        const phases = await runTeam(options, say, signal);
-        printResult(teamReport(phases, options, circumstances()), { options, phases }, json);
+        const day = await runTeam(options, say, signal);
+        printResult(teamReport(day, options, circumstances()), { options, ...day }, json);
       } catch (error) {
         // The nodes are stopped. Exit at once, because the pages may still have timers.
         if (signal.aborted) process.exit(128 + constants.signals[signal.reason as NodeJS.Signals]);

@@ -4,11 +4,12 @@
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import { options as preactOptions } from 'preact';
-import { WebSocket } from 'ws';
+import type { Options } from 'preact';
 import { formatAddress } from '../../src/config/address.ts';
 import type { NodeConfig } from '../../src/config/cluster-config.ts';
-import { Page } from '../../test/web/chat/reload/page.ts';
+import type { Page } from '../../test/web/chat/reload/page.ts';
+import { importFrom, type Release } from '../releases/release.ts';
+import { DelayedSocket, type Network } from './network.ts';
 import type { Surroundings } from './team.ts';
 
 const POLL_EVERY_MS = 5;
@@ -16,20 +17,27 @@ const GIVE_UP_MS = 120_000;
 
 const doNothing = (): void => undefined;
 
-/** A browser's WebSocket does not throw if nobody listens for errors. `close` follows each one. */
-class BrowserWebSocket extends WebSocket {
-  constructor(url: string) {
-    super(url);
-    this.on('error', doNothing);
-  }
-}
+/**
+ * The pages run the code of `release`. The users are spread evenly over the nodes. All waits reject once
+ * `signal` aborts.
+ */
+export async function realSurroundings(
+  release: Release,
+  nodes: readonly NodeConfig[],
+  network: Network,
+  signal: AbortSignal,
+): Promise<Surroundings> {
+  const pages = await importFrom<{ Page: typeof Page }>(release, 'test/web/chat/reload/page.ts');
+  const preact = await importFrom<{ options: Options }>(release, 'node_modules/preact/dist/preact.mjs');
 
-/** The users are spread evenly over the nodes. All waits reject once `signal` aborts. */
-export function realSurroundings(nodes: readonly NodeConfig[], signal: AbortSignal): Surroundings {
   const siteNodes = nodes.map(({ id, http }) => ({ id, url: `http://${formatAddress(http)}` }));
   const nodesElement = { getAttribute: () => JSON.stringify(siteNodes) };
   setGlobals({
-    WebSocket: BrowserWebSocket,
+    WebSocket: class extends DelayedSocket {
+      constructor(url: string) {
+        super(url, network);
+      }
+    },
     // Each user has a browser of their own, so no page hears another.
     BroadcastChannel: class {
       addEventListener = doNothing;
@@ -48,13 +56,13 @@ export function realSurroundings(nodes: readonly NodeConfig[], signal: AbortSign
     removeEventListener: doNothing,
   });
   // `page.tsx` sets the same option.
-  preactOptions.requestAnimationFrame = queueMicrotask;
+  preact.options.requestAnimationFrame = queueMicrotask;
 
   return {
     load(user, storages) {
       // A page connects to the node that has served it.
       setGlobals({ location: new URL(siteNodes[user % siteNodes.length]!.url) });
-      return Page.load(storages);
+      return pages.Page.load(storages);
     },
 
     pass: (ms) => sleep(ms, undefined, { signal }),

@@ -1,10 +1,14 @@
 /* Plays the day of a team against three real nodes, and counts what each phase costs them. */
 
+import type { NodeConfig } from '../../src/config/cluster-config.ts';
+import { THIS_CLONE, releaseIn } from '../releases/release.ts';
 import { ClusterSystem } from '../system/cluster-system.ts';
+import { Network } from './network.ts';
 import { countedBetween, readCounters, type Counters } from './node-counters.ts';
 import { realSurroundings } from './real-surroundings.ts';
-import type { Phase, RunTeam, TeamOptions } from './team-day.ts';
+import type { Phase, RunTeam, TeamOptions, Visit } from './team-day.ts';
 import { Team, type Surroundings } from './team.ts';
+import { Visitor } from './visitor.ts';
 
 const HOUR_MS = 3_600_000;
 /** A viewer's last read mark comes up to two ping intervals late. */
@@ -14,28 +18,40 @@ const SETTLE_MS = 1_000;
 
 /** Throws unless every page receives every message exactly once. */
 export const runTeam: RunTeam = async (options, say, signal) => {
-  const system = await ClusterSystem.start({ heartbeatMs: options.heartbeatMs, signal });
-  const surroundings = realSurroundings(system.config.nodes, signal);
-  const team = new Team(surroundings);
+  const release = options.release === undefined ? THIS_CLONE : releaseIn(options.release);
+  const system = await ClusterSystem.start({
+    program: release.program,
+    heartbeatMs: options.heartbeatMs,
+    signal,
+  });
   try {
     const { config, pids, folder } = system;
     const nodes = { http: config.nodes.map(({ http }) => http), pids, folder: folder.path };
-    return await playDay(options, { team, surroundings, say, count: () => readCounters(nodes) });
+    const network = new Network();
+    const surroundings = await realSurroundings(release, config.nodes, network, signal);
+    const stage = { network, surroundings, say, count: () => readCounters(nodes) };
+
+    const team = new Team(surroundings);
+    const phases = await playDay(team, options, stage).finally(() => team.close());
+    return { phases, visits: await playVisits(config.nodes[0]!, options, stage) };
   } finally {
-    team.close();
     await system.stop();
   }
 };
 
 interface Stage {
-  readonly team: Team;
+  readonly network: Network;
   readonly surroundings: Surroundings;
   readonly say: (line: string) => void;
   readonly count: () => Promise<Counters>;
 }
 
-async function playDay(options: TeamOptions, { team, surroundings, say, count }: Stage): Promise<Phase[]> {
-  const { pages, viewers, idleMs, lines, direct, missed, paceMs, restMs } = options;
+async function playDay(
+  team: Team,
+  options: TeamOptions,
+  { network, surroundings, say, count }: Stage,
+): Promise<Phase[]> {
+  const { pages, viewers, idleMs, lines, direct, missed, paceMs, restMs, latency = 0 } = options;
   const phases: Phase[] = [];
   const rest = (): Promise<void> => surroundings.pass(restMs);
 
@@ -47,7 +63,7 @@ async function playDay(options: TeamOptions, { team, surroundings, say, count }:
     say(`${label.name}…`);
     const before = await count();
     const beganMs = performance.now();
-    const latenciesMs = await play();
+    const latenciesMs = await network.withLatency(latency, play);
     const seconds = (performance.now() - beganMs) / 1_000;
     const counted = countedBetween(before, await count());
 
@@ -91,4 +107,24 @@ async function playDay(options: TeamOptions, { team, surroundings, say, count }:
     return durationsMs;
   });
   return phases;
+}
+
+async function playVisits(
+  node: NodeConfig,
+  { visits, latency = 0 }: TeamOptions,
+  { network, surroundings, say }: Stage,
+): Promise<Visit[]> {
+  const visitor = new Visitor(surroundings, network, node);
+  try {
+    await visitor.prepare();
+
+    const results: Visit[] = [];
+    for (let number = 1; number <= visits; number += 1) {
+      say(`visit ${number}…`);
+      results.push(await network.withLatency(latency, () => visitor.visit(number)));
+    }
+    return results;
+  } finally {
+    visitor.close();
+  }
 }

@@ -12,8 +12,17 @@ export interface TeamOptions {
   readonly missed: number;
   readonly paceMs: number;
   readonly restMs: number;
+  readonly visits: number;
   readonly heartbeatMs?: number;
+  readonly latency?: number;
+  readonly release?: string;
 }
+
+/** The conversations in which the user of a visit has unread lines. */
+export const VISITED = { rooms: 30, directConversations: 10 } as const;
+
+/** The milliseconds that one user has waited, by what for. */
+export type Visit = Readonly<Record<string, number>>;
 
 /** One part of the day. */
 export interface Phase {
@@ -27,8 +36,13 @@ export interface Phase {
   readonly latenciesMs: readonly number[];
 }
 
+export interface TeamDay {
+  readonly phases: readonly Phase[];
+  readonly visits: readonly Visit[];
+}
+
 export type RunTeam = (
   options: TeamOptions,
   say: (line: string) => void,
   signal: AbortSignal,
-) => Promise<readonly Phase[]>;
+) => Promise<TeamDay>;

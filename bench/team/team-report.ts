@@ -2,14 +2,27 @@ import type { Circumstances } from '../circumstances.ts';
 import { quantile } from '../load/summary.ts';
 import { figure, markdownTable } from '../report/table.ts';
 import type { Counters } from './node-counters.ts';
-import type { Phase, TeamOptions } from './team-day.ts';
+import { VISITED, type TeamDay, type TeamOptions } from './team-day.ts';
 
 const COUNTERS = ['log entries', 'syncs', 'kB to the disk', 'kB dirtied', 'processor ms'];
 
-/** Two tables: what was counted in each phase, and what that is for one hour, line, message or page. */
+/**
+ * Three tables: what was counted in each phase, what that is for one hour, line, message or page, and how
+ * long the user of the visits waited.
+ */
 export function teamReport(
-  phases: readonly Phase[],
-  { pages, lines, direct, missed, paceMs, restMs, heartbeatMs }: TeamOptions,
+  { phases, visits }: TeamDay,
+  {
+    pages,
+    lines,
+    direct,
+    missed,
+    paceMs,
+    restMs,
+    heartbeatMs,
+    latency = 0,
+    release = 'this clone',
+  }: TeamOptions,
   { at, commit, machine, node }: Circumstances,
 ): string {
   const totals = markdownTable(
@@ -24,6 +37,13 @@ export function teamReport(
       ...[0.5, 0.99, 1].map((share) => figure(quantile(latenciesMs, share))),
     ]),
   );
+  const waits = markdownTable(
+    ['one user waits until', 'p50 ms', 'worst ms'],
+    Object.keys(visits[0] ?? {}).map((name) => {
+      const waitsMs = visits.map((visit) => visit[name]!);
+      return [name, figure(quantile(waitsMs, 0.5)), figure(Math.max(...waitsMs))];
+    }),
+  );
 
   const heartbeat = heartbeatMs === undefined ? '' : ` The heartbeat is ${heartbeatMs} ms.`;
   return [
@@ -31,6 +51,10 @@ export function teamReport(
     '',
     shares,
     '',
+    waits,
+    '',
+    `The page and the nodes are those of ${release}. A round trip between them is delayed by ${latency} ms, and connecting takes two.`,
+    `The one user has unread lines in ${VISITED.rooms} rooms and ${VISITED.directConversations} direct conversations. A page rests once it has its last reply.`,
     `${pages} pages on three nodes. A room's phase has ${lines} lines, and there are ${direct} direct messages, one every ${paceMs} ms.${heartbeat}`,
     `Each phase with messages ends with a rest of ${restMs} ms, or two with viewers. Its figures include what idle nodes use in that time and between the messages.`,
     'Syncs, bytes and processor time are sums over the nodes. Every page has received every message exactly once.',

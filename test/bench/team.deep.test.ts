@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { countedBetween, readCounters, type Counters } from '../../bench/team/node-counters.ts';
-import type { Phase } from '../../bench/team/team-day.ts';
+import type { TeamDay } from '../../bench/team/team-day.ts';
 import type { LineClient } from '../support/line-client.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 import { until } from '../support/until.ts';
@@ -60,15 +60,15 @@ describe.runIf(CAN_COUNT_BYTES)('npm run bench -- team', () => {
     onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
     const json = join(folder, 'team.json');
 
-    const sizes = '--pages 4 --viewers 2 --lines 5 --direct 2 --missed 3';
-    const times = '--idle-ms 1 --pace-ms 1 --rest-ms 1 --heartbeat-ms 250';
+    const sizes = '--pages 4 --viewers 2 --lines 5 --direct 2 --missed 3 --visits 1';
+    const times = '--idle-ms 1 --pace-ms 1 --rest-ms 1 --heartbeat-ms 250 --latency 20';
     const { stdout } = await promisify(execFile)(
       process.execPath,
       [BENCH, 'team', ...`${sizes} ${times}`.split(' '), '--json', json],
       { env: { ...process.env, CONCLAVE_BENCH_BUSY: '1' } },
     );
 
-    const { phases } = (JSON.parse(readFileSync(json, 'utf8')) as { data: { phases: Phase[] } }).data;
+    const { phases, visits } = (JSON.parse(readFileSync(json, 'utf8')) as { data: TeamDay }).data;
     expect(phases.map(({ name, latenciesMs }) => [name, latenciesMs.length])).toEqual([
       ['idle', 0],
       ['room', 5 * 3],
@@ -78,5 +78,8 @@ describe.runIf(CAN_COUNT_BYTES)('npm run bench -- team', () => {
     ]);
     for (const { counted } of phases.slice(1)) expect(counted.entries).toBeGreaterThan(0);
     expect(stdout).toContain('| line: room with 2 viewers');
+
+    expect(visits.map((visit) => Object.keys(visit).length)).toEqual([5]);
+    expect(stdout).toContain('| the page rests after a load');
   });
 });
