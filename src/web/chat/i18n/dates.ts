@@ -8,12 +8,22 @@ const WEEKDAY = new Intl.DateTimeFormat(locale, { weekday: 'long' });
 const DAY = new Intl.DateTimeFormat(locale, { weekday: 'long', day: 'numeric', month: 'long' });
 const DAY_AND_YEAR = new Intl.DateTimeFormat(locale, { day: 'numeric', month: 'long', year: 'numeric' });
 const SHORT_DAY = new Intl.DateTimeFormat(locale, { day: 'numeric', month: 'short' });
+const SHORT_DAY_AND_YEAR = new Intl.DateTimeFormat(locale, {
+  day: 'numeric',
+  month: 'short',
+  year: 'numeric',
+});
 const DATE_TIME = new Intl.DateTimeFormat(locale, { dateStyle: 'medium', timeStyle: 'short' });
 
 export const formatTime = (time: string): string => CLOCK.format(new Date(time));
 
 export const formatDateTime = (time: string): string => DATE_TIME.format(new Date(time));
-export const shortDay = (time: string): string => SHORT_DAY.format(new Date(time));
+
+const isSameYear = (time: string, now: Date): boolean => new Date(time).getFullYear() === now.getFullYear();
+
+/** Returns a day such as `Mar 29`, with its year unless that is the current one. */
+export const shortDay = (time: string, now = new Date()): string =>
+  (isSameYear(time, now) ? SHORT_DAY : SHORT_DAY_AND_YEAR).format(new Date(time));
 
 /** Returns the number of calendar days between a time and now, in the user's time zone. */
 export const daysAgo = (time: string, now: Date): number =>
@@ -30,7 +40,7 @@ export function dayName(time: string, now = new Date()): string {
   const ago = daysAgo(time, now);
   if (ago === 0) return say('today');
   if (ago === 1) return say('yesterday');
-  return (ago < 300 ? DAY : DAY_AND_YEAR).format(new Date(time));
+  return (isSameYear(time, now) ? DAY : DAY_AND_YEAR).format(new Date(time));
 }
 
 /** Returns the sidebar's timestamp, which is the time for today, and otherwise the day. */

@@ -2,7 +2,7 @@ import type { JSX } from 'preact';
 import { useContext, useState } from 'preact/hooks';
 import type { ConversationLine } from '../../../client/server-line.ts';
 import { useEmojiCodes } from '../composer/emoji.tsx';
-import { formatDateTime, shortTime } from '../i18n/dates.ts';
+import { formatDateTime } from '../i18n/dates.ts';
 import { say } from '../i18n/say.ts';
 import { lineAddress } from '../model/conversation.ts';
 import { plainTextWithNames } from '../model/mentions.ts';
@@ -51,9 +51,7 @@ function PinnedList({ pins, onUnpin, onClose }: PinnedProps & { readonly onClose
           <li key={line.id}>
             <p class="soft">
               <strong>{shown(line.from)}</strong>{' '}
-              <time dateTime={line.time} title={formatDateTime(line.time)}>
-                {shortTime(line.time)}
-              </time>
+              <time dateTime={line.time}>{formatDateTime(line.time)}</time>
             </p>
             <Text text={line.text} from={line.from} />
             <p class="actions">
