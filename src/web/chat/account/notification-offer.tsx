@@ -1,9 +1,8 @@
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import { Button } from '../../shared/controls.tsx';
 import { say } from '../i18n/say.ts';
 import type { Tab } from '../session/tab.ts';
-import { IconButton } from '../ui/elements.tsx';
+import { Icon, IconButton } from '../ui/elements.tsx';
 
 interface NotificationOfferProps {
   readonly tab: Tab;
@@ -26,7 +25,12 @@ export function NotificationOffer({ tab, account }: NotificationOfferProps): JSX
 
   return (
     <div class="offer">
-      <Button onClick={() => void choose('on')}>{say('Enable notifications')}</Button>
+      <button class="entry room" type="button" onClick={() => void choose('on')}>
+        <span class="sign">
+          <Icon name="muted" />
+        </span>
+        {say('Enable notifications')}
+      </button>
       <IconButton icon="close" label={say('No notifications')} onClick={() => void choose('off')} />
     </div>
   );

@@ -20,6 +20,7 @@ import { pageSetting } from '../session/page-parameters.ts';
 import { chooseTheme, chosenTheme, type Theme } from '../session/theme.ts';
 import { ConfirmButton, Sections, type Section } from '../ui/dialog-parts.tsx';
 import { Avatar, Dialog, Problem, InputField } from '../ui/elements.tsx';
+import { Loading } from '../ui/loading.tsx';
 import { LoginSettings } from './account-settings.tsx';
 import { DeleteAccount } from './delete-account.tsx';
 import { PictureSettings } from './picture-settings.tsx';
@@ -318,7 +319,7 @@ function PushSettings({ push, account }: PushSettingsProps): JSX.Element {
   return (
     <>
       <h3>{say('whileClosed')}</h3>
-      <p>{say(state === null ? 'loading' : PUSH_TEXTS[state])}</p>
+      <p>{state === null ? <Loading /> : say(PUSH_TEXTS[state])}</p>
       {(state === 'on' || state === 'off') && (
         <Button
           variant={state === 'on' ? 'plain' : 'primary'}

@@ -12,6 +12,7 @@ import type { ChatProps, ChatSession } from '../session/chat-session.ts';
 import { useAsyncEffect } from '../ui/async-effect.ts';
 import { ConfirmButton, type StatusMessage } from '../ui/dialog-parts.tsx';
 import { hasKeyboard, InputField, Problem } from '../ui/elements.tsx';
+import { Loading } from '../ui/loading.tsx';
 import { PagedList } from '../ui/paged-list.tsx';
 
 export interface TabProps extends ChatProps {
@@ -43,7 +44,13 @@ export function useList(session: ChatSession, list: string, version = 0): Loaded
 
 /** Stands in for a list that has not been loaded. */
 export const NotLoaded = ({ problem }: Pick<LoadedList, 'problem'>): JSX.Element =>
-  problem === '' ? <p class="soft">{say('loading')}</p> : <Problem text={problem} />;
+  problem === '' ? (
+    <p class="soft">
+      <Loading />
+    </p>
+  ) : (
+    <Problem text={problem} />
+  );
 
 /** Shows rows one page at a time. */
 export function Rows({ rows }: { readonly rows: readonly JSX.Element[] }): JSX.Element {

@@ -8,10 +8,13 @@ import type { ConversationLine } from '../../../client/server-line.ts';
 import { fetchJsonFromAnyNode } from '../../shared/connections/open-connection.ts';
 import { Button } from '../../shared/controls.tsx';
 import { say, answerText, language, type LanguageCode } from '../i18n/say.ts';
+import { connectionCount } from '../session/connection.ts';
 import type { RecentEmoji } from '../session/recent-emoji.ts';
+import { useStore } from '../session/store.ts';
 import type { Wait } from '../session/waits.ts';
 import { Popup, moveInGrid } from '../ui/dialog-parts.tsx';
 import { hasKeyboard } from '../ui/elements.tsx';
+import { Loading } from '../ui/loading.tsx';
 import { postponeKey } from '../ui/type-ahead.ts';
 
 const MAX_FOUND = 80;
@@ -38,7 +41,7 @@ export function EmojiPicker({ anchor, recentEmoji, onPick, onClose }: EmojiPicke
       setHasFailed(found === null);
     });
   };
-  useEffect(loadCategories, []);
+  useEffect(loadCategories, [useStore(connectionCount)]);
 
   const search = useRef<HTMLInputElement>(null);
   useEffect(() => {
@@ -90,7 +93,11 @@ export function EmojiPicker({ anchor, recentEmoji, onPick, onClose }: EmojiPicke
               </div>
             </section>
           ))}
-          {categories === null && !hasFailed && <p class="soft hint">{say('loading')}</p>}
+          {categories === null && !hasFailed && (
+            <p class="soft hint">
+              <Loading />
+            </p>
+          )}
           {hasFailed && (
             <p class="hint">
               {say('emojiMissing')} <Button onClick={loadCategories}>{say('tryAgain')}</Button>

@@ -1,11 +1,12 @@
 /* The composer's row of buttons for markup, and their shortcuts. */
 
 import type { JSX, RefObject } from 'preact';
-import { useState } from 'preact/hooks';
+import { useEffect, useState } from 'preact/hooks';
 import { say } from '../i18n/say.ts';
 import { keyLabel } from '../navigation/switcher.tsx';
 import { Icon } from '../ui/elements.tsx';
 import { shortcutKey } from '../ui/shortcut-key.ts';
+import { useSteadyValue } from '../ui/steady-value.ts';
 import { toggleBlock, toggleLink, toggleMark, togglePrefix, type Selected } from './formatting.ts';
 import { typeInto } from './text-editing.ts';
 
@@ -50,9 +51,27 @@ export function formatByShortcut(event: KeyboardEvent, field: HTMLTextAreaElemen
   return format !== undefined;
 }
 
+/** Whether the field has the focus, or has passed it to another part of its composer. */
+function useIsWriting(field: RefObject<HTMLTextAreaElement | null>): boolean {
+  const [isWriting, setIsWriting] = useState(false);
+
+  // The listeners go away with the composer's elements.
+  useEffect(() => {
+    const form = field.current?.form;
+    setIsWriting(document.activeElement === field.current);
+    field.current?.addEventListener('focus', () => setIsWriting(true));
+    form?.addEventListener('focusout', ({ relatedTarget }) => {
+      if (!form.contains(relatedTarget as Node | null)) setIsWriting(false);
+    });
+  }, []);
+  return isWriting;
+}
+
 /** The row of buttons. It is one tab stop, within which the arrow keys move. */
 export function FormatBar({ field }: { readonly field: RefObject<HTMLTextAreaElement | null> }): JSX.Element {
   const [tabStop, setTabStop] = useState(0);
+  // On a phone, the row comes and goes with the focus. That moves the messages, so a tap must end first.
+  const isWriting = useSteadyValue(useIsWriting(field), 0);
 
   const onKeyDown = (event: KeyboardEvent & { readonly currentTarget: HTMLElement }): void => {
     const buttons = [...event.currentTarget.querySelectorAll('button')];
@@ -68,7 +87,12 @@ export function FormatBar({ field }: { readonly field: RefObject<HTMLTextAreaEle
   };
 
   return (
-    <div class="format-bar" role="toolbar" aria-label={say('formatting')} onKeyDown={onKeyDown}>
+    <div
+      class={`format-bar ${isWriting ? '' : 'idle'}`}
+      role="toolbar"
+      aria-label={say('formatting')}
+      onKeyDown={onKeyDown}
+    >
       {FORMATS.map((format, index) => (
         <button
           key={format.name}

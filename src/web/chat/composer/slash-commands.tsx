@@ -15,6 +15,7 @@ import type { ChatSession } from '../session/chat-session.ts';
 import { waitForLists, waitForPeople } from '../session/waits.ts';
 import { announce } from '../ui/announce.ts';
 import { useIsMounted } from '../ui/async-effect.ts';
+import { Loading } from '../ui/loading.tsx';
 import { NamesContext } from '../ui/names-context.ts';
 import { holdKeys } from '../ui/type-ahead.ts';
 import { openConversation } from './first-message.tsx';
@@ -91,7 +92,13 @@ export function useSlashCommands(props: SlashCommandsProps): {
 
   const statusLine = (
     <div class="editing" role="status">
-      <span>{feedback.text}</span>
+      <span>
+        {feedback.text === say('oneMoment') ? (
+          <Loading text={feedback.text} later={say('waitsForConnection')} />
+        ) : (
+          feedback.text
+        )}
+      </span>
       {feedback.button !== undefined && (
         <button type="button" onClick={feedback.button.onClick}>
           {feedback.button.label}

@@ -54,6 +54,7 @@ import type { RecentEmoji } from '../session/recent-emoji.ts';
 import { threadRootOf } from '../session/related-lines.ts';
 import { useAsyncEffect } from '../ui/async-effect.ts';
 import { Problem } from '../ui/elements.tsx';
+import { Loading } from '../ui/loading.tsx';
 import { holdKeys } from '../ui/type-ahead.ts';
 import { ConversationHeader, type DetailsTab } from './conversation-header.tsx';
 import { ConversationIntro } from './conversation-intro.tsx';
@@ -122,7 +123,7 @@ export function ConversationView(props: ConversationViewProps): JSX.Element {
   const { bots, memberCount } = useWebhookBots(room, session);
   const thread = useOpenThread();
   const { actions, sheet } = useSheets(view, target, thread, setProblem);
-  const shownRoute = useLinkedLine(view, showsMessages, thread);
+  const { shownRoute, isLoadingLine } = useLinkedLine(view, showsMessages, thread);
   useDetailsOfLines(view);
   // After leaving the conversation, it opens with the newest lines again.
   useEffect(() => () => session.history.showNewest(name), [session.history, name]);
@@ -154,7 +155,14 @@ export function ConversationView(props: ConversationViewProps): JSX.Element {
 
   const renderBody = (): JSX.Element | null => {
     // The prompt appears only once it is known that there is no preview.
-    if (!showsMessages) return preview === 'none' ? joinPrompt : null;
+    if (!showsMessages)
+      return preview === 'none' ? (
+        joinPrompt
+      ) : (
+        <p class="placeholder">
+          <Loading text="" />
+        </p>
+      );
 
     return (
       <MessageActionsContext.Provider value={actions}>
@@ -169,6 +177,11 @@ export function ConversationView(props: ConversationViewProps): JSX.Element {
             onDetails={setDetailsTab}
           />
         </WebhookBotsContext.Provider>
+        {isLoadingLine && conversation.older !== 'unknown' && (
+          <p class="bottom">
+            <Loading text="" />
+          </p>
+        )}
         {!isNonMember && <Problem text={problem} />}
         {renderFooter()}
         {sheet}
@@ -287,16 +300,22 @@ function useSheets(
  * The two differ for a link to a comment, which the room does not show. If line 20 is a comment on message
  * 17, a link to 20 opens the thread at 20, and the room scrolls to 17.
  */
-function useLinkedLine({ name, route, session }: View, showsMessages: boolean, thread: OpenThread): Route {
+function useLinkedLine(
+  { name, route, session }: View,
+  showsMessages: boolean,
+  thread: OpenThread,
+): { readonly shownRoute: Route; readonly isLoadingLine: boolean } {
   const [redirect, setRedirect] = useState<{ readonly from: Route; readonly to: Route } | null>(null);
   // The route that has been followed. A link into a room may have to wait for the preview, or for the join.
   const followed = useRef<Route | null>(null);
+  const [loadedFor, setLoadedFor] = useState<Route | null>(null);
 
   useAsyncEffect([route, showsMessages], async (isCurrent) => {
     const id = route.line;
     if (id === null || !showsMessages || followed.current === route) return;
 
     await session.history.open(name, id);
+    if (isCurrent()) setLoadedFor(route);
     const line = loadedLine(session.state.value, name, id);
     if (line === undefined) return;
     followed.current = route;
@@ -312,7 +331,10 @@ function useLinkedLine({ name, route, session }: View, showsMessages: boolean, t
     if (isRootShown) await session.history.open(name, root.id);
   });
 
-  return redirect?.from === route ? redirect.to : route;
+  return {
+    shownRoute: redirect?.from === route ? redirect.to : route,
+    isLoadingLine: route.line !== null && loadedFor !== route,
+  };
 }
 
 /** Returns this conversation's messages that the cluster refused, with what the user can do about them. */

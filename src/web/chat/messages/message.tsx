@@ -21,6 +21,7 @@ import { hasReacted, isRoom, isText, keyOf, lineAddress, type Conversation } fro
 import { plainTextWithNames } from '../model/mentions.ts';
 import { shownText, type WholeLine } from '../model/rows.ts';
 import { Avatar, Icon, tintOf } from '../ui/elements.tsx';
+import { Loading } from '../ui/loading.tsx';
 import { NamesContext, type Names } from '../ui/names-context.ts';
 import { MessageHeader } from './author.tsx';
 import { EventText } from './event-text.tsx';
@@ -110,6 +111,7 @@ function MessageContent(props: MessageProps): JSX.Element {
         <MessageHeader line={line} isShown={position === 'first'} />
         {isReply && !repeatsQuote && <Quote line={quoted} />}
         {renderText()}
+        {(line.kind === 'edited' || line.isEdited) && <span class="edited">{say('edited')}</span>}
         {hasSeveralFiles && <FileTiles lines={parts} />}
         {/* Each file is a line of its own, which other clients can react and reply to. */}
         {parts.map((part) => (
@@ -128,7 +130,7 @@ function MessageContent(props: MessageProps): JSX.Element {
 /** The ID of the user's last message in the conversation; 0 if there is none. */
 export const LastSentContext = createContext(0);
 
-/** The small marks beside a message: whether it was edited, and how far the user's own has got. */
+/** The mark beside the user's own message that shows how far it has got. */
 function Marks({ line, author, state }: Pick<MessageProps, 'line' | 'author' | 'state'>): JSX.Element {
   // Messages are saved and delivered in order, so the tick on the last one stands for all. Rooms do not
   // report who has received a message, so they show only that it is being sent.
@@ -137,7 +139,6 @@ function Marks({ line, author, state }: Pick<MessageProps, 'line' | 'author' | '
 
   return (
     <span class="meta">
-      {(line.kind === 'edited' || line.isEdited) && <span>{say('edited')}</span>}
       {author === 'me' && line.kind !== 'deleted' && hasState && <MessageState name={state} />}
     </span>
   );
@@ -176,7 +177,12 @@ export function Quote({ line }: { readonly line: QuotedLine }): JSX.Element {
   const { shown } = useContext(NamesContext);
   const textOf = useEmojiCodes([typeof line === 'string' ? null : line]);
 
-  if (line === 'loading') return <span class="quote soft">{say('loading')}</span>;
+  if (line === 'loading')
+    return (
+      <span class="quote soft">
+        <Loading />
+      </span>
+    );
   if (line === 'hidden') return <span class="quote soft">{say('hiddenMessage')}</span>;
 
   return (

@@ -18,6 +18,7 @@ import type { VisibleRange } from '../model/reading.ts';
 import { lineBefore, sharesQuote, continuesGroup } from '../model/rows.ts';
 import { rootlessThreads } from '../model/threads.ts';
 import { Icon } from '../ui/elements.tsx';
+import { Loading } from '../ui/loading.tsx';
 import { NamesContext } from '../ui/names-context.ts';
 import { MessagePage, type Watch } from './message-page.tsx';
 import type { ReadPosition } from './read-position.ts';
@@ -202,7 +203,7 @@ interface ListEnds {
   readonly top: RefObject<HTMLDivElement | null>;
   readonly bottom: RefObject<HTMLDivElement | null>;
   /** What an end shows if there is more: that it is loading, or a button once `MAX_COMMENTS` is reached. */
-  readonly loadMoreControl: JSX.Element | string;
+  readonly loadMoreControl: JSX.Element;
 }
 
 /** Loads older lines while the top is near and, in an excerpt, newer lines while the bottom is near. */
@@ -235,7 +236,7 @@ function useLoadingNearEnds({ conversation, onOlder, onNewer }: MessagesProps, w
   }, [isBottomNear, isExcerpt, newestPageKey, mayLoad]);
 
   const loadMoreControl = mayLoad ? (
-    say('loading')
+    <Loading />
   ) : (
     <button class="as-link" type="button" onClick={() => setMaxComments(commentCount + MAX_COMMENTS)}>
       {say('loadMore')}

@@ -38,6 +38,7 @@ import { hasUserFocus } from '../session/tab.ts';
 import { useWaitUntil } from '../ui/async-effect.ts';
 import { oncePerDoubleClick } from '../ui/dialog-parts.tsx';
 import { hasKeyboard, IconButton, Problem } from '../ui/elements.tsx';
+import { Loading } from '../ui/loading.tsx';
 import { NamesContext } from '../ui/names-context.ts';
 import { MessageActionsContext, type MessageActions } from './message-actions.ts';
 import { MessagePage } from './message-page.tsx';
@@ -284,6 +285,7 @@ function ThreadMessages(props: ThreadMessagesProps): JSX.Element {
               setScrolledFor(purpose);
             }}
           />
+          <p class="bottom">{!thread.isLoaded && <Loading text="" />}</p>
           <ol class="lines">
             {waiting.map(({ text, about }, at) => (
               // A direct reply to the first message does not quote it.

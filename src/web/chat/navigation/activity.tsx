@@ -10,7 +10,6 @@ import { Fragment, type ComponentChildren, type JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { mentions } from '../../../chat/text/mentions.ts';
 import type { ConversationLine } from '../../../client/server-line.ts';
-import { Button } from '../../shared/controls.tsx';
 import { useEmojiCodes } from '../composer/emoji.tsx';
 import { formatTime, dayName, isSameDay } from '../i18n/dates.ts';
 import { say, sayWith, formatList } from '../i18n/say.ts';
@@ -21,9 +20,11 @@ import { supports } from '../model/features.ts';
 import { plainTextWithNames } from '../model/mentions.ts';
 import { shownName, conversationName } from '../model/names.ts';
 import type { ChatProps } from '../session/chat-session.ts';
-import { Avatar, Icon, IconButton } from '../ui/elements.tsx';
+import { Icon, IconButton } from '../ui/elements.tsx';
+import { Loading, LoadMore } from '../ui/loading.tsx';
 import { useActivityRows } from './activity-rows.ts';
 import { EmptyState } from './empty-state.tsx';
+import { MessageEntry } from './message-entry.tsx';
 
 interface ActivityEntryProps {
   readonly state: ChatState;
@@ -102,10 +103,16 @@ export function ActivityView({ state, session }: ChatProps): JSX.Element {
             </button>
           </div>
         )}
-        {activity === null && <p class="soft hint">{say('loading')}</p>}
+        {activity === null && (
+          <p class="soft hint">
+            <Loading />
+          </p>
+        )}
         {activity !== null && groups.length === 0 && <EmptyState text={say('activityEmpty')} />}
         <ActivityRows groups={groups} quoteOf={quoteOf} state={state} session={session} />
-        {loadOlder !== null && <Button onClick={loadOlder}>{say('activityOlder')}</Button>}
+        {loadOlder !== null && (
+          <LoadMore key={view} label={say('activityOlder')} rowCount={groups.length} onClick={loadOlder} />
+        )}
       </div>
     </section>
   );
@@ -158,7 +165,7 @@ interface ActivityRowProps extends ChatProps {
  */
 function ActivityRow({ group, quote, unread, state, session }: ActivityRowProps): JSX.Element {
   const { kind, newest, lines } = group;
-  const { id, conversation, from, time, thread } = newest;
+  const { id, from, time, thread } = newest;
   const me = state.account?.name ?? '';
   const shown = (name: string): string => shownName(state.people, name);
 
@@ -183,27 +190,29 @@ function ActivityRow({ group, quote, unread, state, session }: ActivityRowProps)
   };
 
   return (
-    <a class={`entry ${isNew ? 'unread' : ''}`} href={`./${lineAddress(conversation, id)}`} onClick={open}>
-      <Avatar name={from} shown={shown(from)} />
-      <span class="about">
-        <span class="soft">{headlineOf(group, state)}</span>
-        {thread > 0 && (
-          <span class="quote" dir="auto">
-            {quote && (quote.kind === 'deleted' ? say('deletedMessage') : withAuthor(quote))}
-          </span>
-        )}
-        {lines.length > MAX_REPLIES && (
-          <span class="soft">{say('earlierReplies', { n: lines.length - MAX_REPLIES })}</span>
-        )}
-        {lines.slice(-MAX_REPLIES).map((line) => (
-          <span key={line.id} class="preview" dir="auto">
-            {hasOneAuthor ? plainTextWithNames(textOf(line), shown) : withAuthor(line)}
-          </span>
-        ))}
-      </span>
-      <time dateTime={time}>{formatTime(time)}</time>
+    <MessageEntry
+      line={newest}
+      author={shown(from)}
+      headline={headlineOf(group, state)}
+      time={formatTime(time)}
+      class={isNew ? 'unread' : ''}
+      onOpen={open}
+    >
+      {thread > 0 && (
+        <span class="quote" dir="auto">
+          {quote && (quote.kind === 'deleted' ? say('deletedMessage') : withAuthor(quote))}
+        </span>
+      )}
+      {lines.length > MAX_REPLIES && (
+        <span class="soft">{say('earlierReplies', { n: lines.length - MAX_REPLIES })}</span>
+      )}
+      {lines.slice(-MAX_REPLIES).map((line) => (
+        <span key={line.id} class="preview" dir="auto">
+          {hasOneAuthor ? plainTextWithNames(textOf(line), shown) : withAuthor(line)}
+        </span>
+      ))}
       {isNew && <span class="for-readers"> {say('unreadCounted')}</span>}
-    </a>
+    </MessageEntry>
   );
 }
 

@@ -10,6 +10,8 @@ import type { ConnectionState, Trouble } from '../model/chat-state.ts';
 
 /** After this time without a leader, the page assumes that too few servers are running. */
 const LONG_MS = 5_000;
+/** The client gives up a silent connection within this time, which covers its `pingMs` and `silenceMs`. */
+const DEAD_CONNECTION_MS = 25_000;
 
 /** A thin line that reports problems with the connection to the cluster. It disappears by itself. */
 export function ConnectionBanner({
@@ -34,6 +36,42 @@ export function ConnectionBanner({
       {text !== null && <p>{text}</p>}
     </div>
   );
+}
+
+/** Returns why the cluster cannot answer. It is empty while it can, and during an ordinary failover. */
+export function useOutage(connection: ConnectionState): string {
+  const hasLastedLong = useHasLastedLong(connection.kind !== 'connected');
+  const hasJustGoneOffline = useHasJustGoneOffline();
+
+  if (hasJustGoneOffline) return say('offline');
+  if (connection.kind === 'connected') return '';
+  if (connection.kind === 'held')
+    return hasLastedLong && connection.trouble.kind !== 'other' ? say('tooFewServers') : '';
+
+  // A node on this machine can be reached without a network, so the first attempt gets its time.
+  const isOffline = !navigator.onLine;
+  const hasFailed = connection.kind === 'alone' || (connection.kind === 'moving' && isOffline);
+  if (!hasFailed && !hasLastedLong) return '';
+  return say(isOffline ? 'offline' : 'noServerNow');
+}
+
+/**
+ * Whether the browser has lost its network in the last seconds, which the client needs to notice a dead
+ * connection. One that outlasts them leads to a node on this machine, and still works.
+ */
+function useHasJustGoneOffline(): boolean {
+  const [hasGoneOffline, setHasGoneOffline] = useState(false);
+  useEffect(() => {
+    const type = hasGoneOffline ? 'online' : 'offline';
+    const toggle = (): void => setHasGoneOffline(!hasGoneOffline);
+    const timer = hasGoneOffline ? setTimeout(toggle, DEAD_CONNECTION_MS) : undefined;
+    addEventListener(type, toggle);
+    return () => {
+      clearTimeout(timer);
+      removeEventListener(type, toggle);
+    };
+  }, [hasGoneOffline]);
+  return hasGoneOffline;
 }
 
 /** Whether a condition has been true for `LONG_MS`. */

@@ -27,6 +27,7 @@ import { listedMemberCount } from '../rooms/webhook-bots.ts';
 import type { ChatSession } from '../session/chat-session.ts';
 import { Lock, PausedSign } from '../ui/badges.tsx';
 import { Avatar, Dialog, InputField } from '../ui/elements.tsx';
+import { Loading } from '../ui/loading.tsx';
 
 export const DEBOUNCE_MS = 200;
 const MAX_SHOWN = 200;
@@ -65,7 +66,7 @@ export function Directory({ kind, state, session, onClose }: DirectoryProps): JS
       <ul class="directory">{entries}</ul>
       {entries.length === 0 && (
         <p class="soft" role="status">
-          {say(state.isLoaded ? 'noMatches' : 'loading')}
+          {state.isLoaded ? say('noMatches') : <Loading />}
         </p>
       )}
       {administrators !== '' && <p class="soft">{say('administratorsAre', { names: administrators })}</p>}

@@ -18,6 +18,7 @@ import { conversationName, resolverFor, shownName } from '../model/names.ts';
 import { typedName } from '../model/room-name.ts';
 import type { ChatSession } from '../session/chat-session.ts';
 import { Problem } from '../ui/elements.tsx';
+import { Loading } from '../ui/loading.tsx';
 
 /** Replaces the composer in a read-only room. An earlier draft can still be copied. */
 export function ReadOnlyNotice({
@@ -98,8 +99,8 @@ export function RoomByDisplayName({ typed, state, session }: RoomByDisplayNamePr
   const candidates = useRoomLookup(typed, null, state, session);
   // A display name has at most 64 characters, so a link cannot put a long text on the page.
   const room = `#${firstGraphemes(typedName(typed), 64)}`;
-  const status = (): string => {
-    if (candidates === null || candidates.length === 1) return say('lookingFor', { room });
+  const status = (): JSX.Element | string => {
+    if (candidates === null || candidates.length === 1) return <Loading text={say('lookingFor', { room })} />;
     if (candidates.length === 0) return say('noSuchRoom', { room });
     return say('{name} can mean several conversations.', { name: room.slice(1) });
   };
@@ -190,12 +191,16 @@ function isJoinable(room: Room | undefined): boolean {
 }
 
 /** Says why the user is not in the room, or that they are invited to it. */
-function explanationFor(name: string, state: ChatState, isListLoaded: boolean): string {
+function explanationFor(name: string, state: ChatState, isListLoaded: boolean): JSX.Element | string {
   const room = state.rooms.get(keyOf(name));
   const title = conversationName(state, name);
   if (room?.rank === 'banned') return say('bannedFrom', { room: title });
   if (room === undefined || !isJoinable(room))
-    return say(isListLoaded ? 'noSuchRoom' : 'lookingFor', { room: title });
+    return isListLoaded ? (
+      say('noSuchRoom', { room: title })
+    ) : (
+      <Loading text={say('lookingFor', { room: title })} />
+    );
 
   if (room.role !== 'invited') return say('notInYet', { room: title });
   if (room.invitedBy === undefined) return say('invitedTo', { room: title });

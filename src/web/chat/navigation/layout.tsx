@@ -28,9 +28,11 @@ import type { ChatSession } from '../session/chat-session.ts';
 import type { Tab } from '../session/tab.ts';
 import { useAsyncEffect } from '../ui/async-effect.ts';
 import { focusedSearchField, IsBotContext, isImeKey, PortraitContext } from '../ui/elements.tsx';
+import { Loading, OutageContext } from '../ui/loading.tsx';
 import { NamesContext, namesOf } from '../ui/names-context.ts';
+import { isNarrowScreen } from '../ui/narrow-screen.ts';
 import { ActivityView } from './activity.tsx';
-import { ConnectionBanner } from './connection-banner.tsx';
+import { ConnectionBanner, useOutage } from './connection-banner.tsx';
 import { EmptyState } from './empty-state.tsx';
 import { RoomByDisplayName } from './join-room.tsx';
 import { SkipLink } from './regions.tsx';
@@ -50,6 +52,8 @@ export function Layout({ tab, state }: LayoutProps): JSX.Element {
   const [showsAccount, setShowsAccount] = useState(false);
   const accountName = state.account?.name ?? '';
   const drafts = useMemo(() => tab.draftsOf(accountName), [tab, accountName]);
+
+  const outage = useOutage(state.connection);
 
   const route = useRoute();
   const openName = route.conversation;
@@ -143,6 +147,7 @@ export function Layout({ tab, state }: LayoutProps): JSX.Element {
         state={state}
         tab={tab}
         open={onScreen}
+        showsList={showsList && !search.isShown}
         showsActivity={showsActivity && !search.isShown}
         drafts={drafts}
         query={search.query}
@@ -157,7 +162,7 @@ export function Layout({ tab, state }: LayoutProps): JSX.Element {
             state={state}
             session={session}
             isHidden={!search.isShown}
-            onClose={() => search.show('')}
+            onSearch={search.show}
             onOpenMessage={search.hide}
           />
         )}
@@ -179,7 +184,9 @@ export function Layout({ tab, state }: LayoutProps): JSX.Element {
 
   return (
     <IsBotContext.Provider value={names.isBot}>
-      <PortraitContext.Provider value={portrait}>{app}</PortraitContext.Provider>
+      <PortraitContext.Provider value={portrait}>
+        <OutageContext.Provider value={outage}>{app}</OutageContext.Provider>
+      </PortraitContext.Provider>
     </IsBotContext.Provider>
   );
 }
@@ -209,8 +216,7 @@ function useReopenLast(tab: Tab, state: ChatState, query: string): void {
 
     // Reads the current address, because the user may have just followed a link.
     const isAtList = isListRoute(parseRoute(location.hash)) && query === '';
-    const isWideScreen = matchMedia('(min-width: 46.01rem)').matches;
-    if (!isAtList || !isWideScreen) return;
+    if (!isAtList || isNarrowScreen()) return;
 
     // Skips conversations that the user has marked as unread, because opening one would mark it as read.
     const conversations = listedConversations(state).filter(({ unreadFrom }) => unreadFrom === 0);
@@ -296,7 +302,7 @@ function useMessageLink(
   { conversation, line }: Route,
   session: ChatSession,
   isSignedIn: boolean,
-): string | null {
+): JSX.Element | string | null {
   const [missingId, setMissingId] = useState<number | null>(null);
   const id = conversation === null ? line : null;
 
@@ -309,7 +315,7 @@ function useMessageLink(
   });
 
   if (id === null) return null;
-  return say(missingId === id ? 'messageGone' : 'lookingForMessage');
+  return missingId === id ? say('messageGone') : <Loading text={say('lookingForMessage')} />;
 }
 
 /** Shows the number of unread messages in the tab's title and icon, and on the icon of an installed page. */

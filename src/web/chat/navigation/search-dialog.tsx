@@ -1,7 +1,7 @@
 /* The dialog with the filters of a search for messages. */
 
 import type { JSX } from 'preact';
-import { useId, useState } from 'preact/hooks';
+import { useEffect, useId, useRef, useState } from 'preact/hooks';
 import { Button } from '../../shared/controls.tsx';
 import { say } from '../i18n/say.ts';
 import type { ChatState } from '../model/chat-state.ts';
@@ -18,6 +18,8 @@ interface SearchDialogProps {
   readonly session: ChatSession;
   /** The text of the search field. */
   readonly query: string;
+  /** The field that gets the focus, instead of the first. */
+  readonly focused?: keyof SearchFields;
   readonly onSearch: (typed: string) => void;
   readonly onClose: () => void;
 }
@@ -29,6 +31,7 @@ export function SearchDialog({
   state,
   session,
   query: searchText,
+  focused,
   onSearch,
   onClose,
 }: SearchDialogProps): JSX.Element {
@@ -44,6 +47,11 @@ export function SearchDialog({
     setFields({ ...fields, ...change });
     setProblem('');
   };
+
+  const form = useRef<HTMLFormElement>(null);
+  useEffect(() => {
+    if (focused !== undefined) form.current?.querySelector<HTMLElement>(`[name=${focused}]`)?.focus();
+  }, []);
 
   const isMounted = useIsMounted();
   const submit = async (event: Event): Promise<void> => {
@@ -62,7 +70,7 @@ export function SearchDialog({
   const people = [...state.people.values()].map(({ name }) => shownName(state.people, name));
   return (
     <Dialog title={say('findTitle')} onClose={onClose}>
-      <form class="stack" onSubmit={(event) => void submit(event)}>
+      <form ref={form} class="stack" onSubmit={(event) => void submit(event)}>
         <InputField
           label={say('withWords')}
           type="search"
@@ -77,6 +85,7 @@ export function SearchDialog({
           autocomplete="off"
           autocapitalize="none"
           spellcheck={false}
+          name="from"
           value={fields.from}
           onText={(text) => set({ from: text })}
         />
@@ -90,6 +99,7 @@ export function SearchDialog({
         <label class="field">
           {say('inConversation')}
           <select
+            name="within"
             value={keyOf(fields.within)}
             onChange={({ currentTarget }) => set({ within: currentTarget.value })}
           >
@@ -105,12 +115,14 @@ export function SearchDialog({
           <InputField
             label={say('fromDay')}
             type="date"
+            name="after"
             value={fields.after}
             onText={(text) => set({ after: text })}
           />
           <InputField
             label={say('beforeDay')}
             type="date"
+            name="before"
             value={fields.before}
             onText={(text) => set({ before: text })}
           />

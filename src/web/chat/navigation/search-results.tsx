@@ -7,22 +7,26 @@
  */
 
 import type { JSX } from 'preact';
-import { useEffect, useState } from 'preact/hooks';
+import { useContext, useEffect, useState } from 'preact/hooks';
 import { foldForSearch } from '../../../chat/text/search-terms.ts';
+import type { ConversationLine } from '../../../client/server-line.ts';
 import { useEmojiCodes } from '../composer/emoji.tsx';
-import { formatDateTime, shortTime } from '../i18n/dates.ts';
-import { say, sayWith } from '../i18n/say.ts';
+import { formatDateTime } from '../i18n/dates.ts';
+import { say } from '../i18n/say.ts';
 import { useWholeTexts } from '../messages/whole-texts.ts';
 import type { ChatState } from '../model/chat-state.ts';
-import { lineAddress } from '../model/conversation.ts';
+import { isRoom, keyOf } from '../model/conversation.ts';
 import { plainTextWithNames } from '../model/mentions.ts';
 import { shownName, conversationName } from '../model/names.ts';
 import type { ChatSession } from '../session/chat-session.ts';
 import { useDebouncedEffect } from '../ui/async-effect.ts';
 import { IconButton } from '../ui/elements.tsx';
+import { Loading, OutageContext } from '../ui/loading.tsx';
 import { PagedList } from '../ui/paged-list.tsx';
 import { conversationsMatching, DEBOUNCE_MS, PersonEntry } from './directory.tsx';
-import { search, type SearchOutcome } from './search.ts';
+import { MessageEntry } from './message-entry.tsx';
+import { SearchFilters } from './search-filters.tsx';
+import { filterWarnings, search, type SearchOutcome } from './search.ts';
 
 /** The shortest query for which people are searched. One letter would match too many. */
 const MIN_QUERY_LENGTH = 2;
@@ -33,8 +37,8 @@ interface SearchResultsProps {
   readonly session: ChatSession;
   /** True while the user views a result. The list stays mounted, so that the user can return to it. */
   readonly isHidden: boolean;
-  /** Ends the search. */
-  readonly onClose: () => void;
+  /** Replaces the query. An empty one ends the search. */
+  readonly onSearch: (query: string) => void;
   readonly onOpenMessage: () => void;
 }
 
@@ -49,9 +53,23 @@ function summaryOf({ query, next, problem }: Searched, count: number): string {
     : say('messagesFound', { n: count, words: query });
 }
 
+/** Names a message's author, and its room or recipient. */
+function headlineOf({ from, conversation }: ConversationLine, state: ChatState): JSX.Element {
+  // A direct conversation has the other person's name, so their messages went to the user.
+  const recipient = keyOf(conversation) === keyOf(from) ? (state.account?.name ?? '') : conversation;
+  const name = conversationName(state, recipient);
+  return (
+    <>
+      <bdi class="name">{shownName(state.people, from)}</bdi>{' '}
+      {isRoom(recipient) ? name : say('toPerson', { name })}
+    </>
+  );
+}
+
 /** Lists the people, rooms and messages that match a query. */
 export function SearchResults(props: SearchResultsProps): JSX.Element {
-  const { query, state, session, isHidden, onClose, onOpenMessage } = props;
+  const { query, state, session, isHidden, onSearch, onOpenMessage } = props;
+  const onClose = (): void => onSearch('');
   /** The accounts that the cluster has found, and the query for which it found them. */
   const [people, setPeople] = useState({ query, names: [] as readonly string[] });
   /** The search whose results are shown. They stay while the next ones are loading. */
@@ -61,6 +79,7 @@ export function SearchResults(props: SearchResultsProps): JSX.Element {
   const lines = state.found?.filter(({ kind }) => kind !== 'deleted') ?? [];
   const messages = useWholeTexts(lines, { state, session });
   const textWithEmoji = useEmojiCodes(messages);
+  useEffect(() => void session.people.ensure(lines.map(({ from }) => from)), [session, state.found]);
 
   useDebouncedEffect([query, session], DEBOUNCE_MS, async (isCurrent) => {
     const found = query.length >= MIN_QUERY_LENGTH ? await session.findPeople(query) : [];
@@ -87,6 +106,11 @@ export function SearchResults(props: SearchResultsProps): JSX.Element {
   const conversations = conversationsMatching(state, query, foundPeople);
 
   const isUpToDate = searched?.query === query;
+  // During an outage, the results of an earlier query would pass for those of this one.
+  const isStalled = useContext(OutageContext) !== '' && !isUpToDate;
+  const listed = isStalled ? null : searched;
+  const warnings = listed?.problem === '' ? filterWarnings(listed.query, state) : [];
+
   const shown = (name: string): string => shownName(state.people, name);
   return (
     <section class="conversation results" aria-label={say('searchResults')} hidden={isHidden}>
@@ -95,6 +119,7 @@ export function SearchResults(props: SearchResultsProps): JSX.Element {
         <IconButton icon="close" label={say('close')} onClick={onClose} />
       </header>
       <div class="activity">
+        <SearchFilters state={state} session={session} query={query} onSearch={onSearch} />
         <ul>
           {conversations.map((name) => (
             <li key={name}>
@@ -102,9 +127,14 @@ export function SearchResults(props: SearchResultsProps): JSX.Element {
             </li>
           ))}
         </ul>
-        <h3 class="date">{say('messages')}</h3>
+        <h3 class={conversations.length > 0 ? 'date' : 'for-readers'}>{say('messages')}</h3>
         <p class="soft summary" role="status">
-          {searched === null ? say('searching') : summaryOf(searched, messages.length)}
+          {warnings.map((warning) => (
+            <span key={warning} class="notice">
+              {warning}{' '}
+            </span>
+          ))}
+          {listed === null ? <Loading text={say('searching')} /> : summaryOf(listed, messages.length)}
           {isUpToDate && conversations.length > 0 && (
             <span class="for-readers"> {say('conversationsFound', { n: conversations.length })}</span>
           )}
@@ -112,32 +142,21 @@ export function SearchResults(props: SearchResultsProps): JSX.Element {
         <PagedList
           isBusy={!isUpToDate}
           more={say('searchOlder')}
-          onMore={searched?.next ? () => void searchOlder() : null}
-          rows={messages.map((line) => (
+          onMore={listed?.next ? () => void searchOlder() : null}
+          rows={(isStalled ? [] : messages).map((line) => (
             <li key={line.id}>
-              <a
-                class="entry found"
-                href={`./${lineAddress(line.conversation, line.id)}`}
-                onClick={onOpenMessage}
+              <MessageEntry
+                line={line}
+                author={shown(line.from)}
+                headline={headlineOf(line, state)}
+                time={formatDateTime(line.time)}
+                class="found"
+                onOpen={onOpenMessage}
               >
-                <span class="about">
-                  <span class="name">{conversationName(state, line.conversation)}</span>
-                  <span class="preview" dir="auto">
-                    {sayWith('someoneSaid', {
-                      name: shown(line.from),
-                      text: (
-                        <HighlightedText
-                          text={plainTextWithNames(textWithEmoji(line), shown)}
-                          query={query}
-                        />
-                      ),
-                    })}
-                  </span>
+                <span class="preview" dir="auto">
+                  <HighlightedText text={plainTextWithNames(textWithEmoji(line), shown)} query={query} />
                 </span>
-                <time dateTime={line.time} title={formatDateTime(line.time)}>
-                  {shortTime(line.time)}
-                </time>
-              </a>
+              </MessageEntry>
             </li>
           ))}
         />

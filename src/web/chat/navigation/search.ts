@@ -5,7 +5,7 @@
  */
 
 import { ambiguousName, readLeadingName, type AmbiguousName } from '../../../chat/text/names.ts';
-import { takeLinkFilter } from '../../../chat/text/search-terms.ts';
+import { parseUtcTime, takeLinkFilter } from '../../../chat/text/search-terms.ts';
 import { say } from '../i18n/say.ts';
 import type { ChatState } from '../model/chat-state.ts';
 import { keyOf } from '../model/conversation.ts';
@@ -30,6 +30,9 @@ export interface SearchFields {
 
 const FILTER = /^(from|in|after|before|has):(.+)$/i;
 const DAY = /^(\d{4})-(\d{1,2})-(\d{1,2})$/;
+
+/** Splits a search into its words and filters. A quoted phrase is one term, so it never holds a filter. */
+const termsOf = (typed: string): readonly string[] => typed.match(/["“„«][^"“„«”»]+["“”»](?!\S)|\S+/g) ?? [];
 
 /** Formats a search for the search field: `tea from:ann in:#lobby after:2026-03-01`. */
 export const formatSearch = ({
@@ -58,7 +61,7 @@ export function parseSearch(typed: string): SearchFields {
   const words: string[] = [];
   const filters = { from: '', in: '', after: '', before: '', has: '' };
   const { hasLink, otherTerms } = takeLinkFilter(typed);
-  for (const word of otherTerms.split(/\s+/)) {
+  for (const word of termsOf(otherTerms)) {
     const [, name = '', value = ''] = FILTER.exec(word) ?? [];
     const key = name.toLowerCase() as keyof typeof filters;
     // Each filter counts only once. A repeated one is a search word.
@@ -72,8 +75,8 @@ export function parseSearch(typed: string): SearchFields {
 }
 
 function isValidValue(filter: string, value: string): boolean {
-  if (filter === 'has') return value === 'file';
-  if (filter === 'after' || filter === 'before') return DAY.test(value);
+  if (filter === 'has') return value.toLowerCase() === 'file';
+  if (filter === 'after' || filter === 'before') return DAY.test(value) && parseUtcTime(value) !== null;
   return true;
 }
 
@@ -164,26 +167,25 @@ export function searchProblem(typed: string, state: SearchState): string {
   return say('{name} is ambiguous. Enter one of these in quotation marks: {names}.', values);
 }
 
+/** The conversation that `in:NAME` means: an open room that the user can preview, or one of their own. */
+const searchedIn = (name: string, state: SearchState): string | undefined =>
+  mayPreview(state, name)
+    ? name
+    : [name, `#${name}`].map((it) => state.conversations.get(keyOf(it))?.name).find(Boolean);
+
 /**
  * Builds the arguments of the search's request, which are `TERMS` or `TERMS|CONVERSATION`. The first `in:`
  * that names a known conversation becomes the second argument. `from:` is resolved to an account, and days
  * begin in the user's time zone.
  */
 export function searchArguments(typed: string, state: SearchState): string {
-  // Returns the conversation that `in:NAME` means: an open room that the user can preview, or one of their
-  // own.
-  const searchedIn = (name: string): string | undefined =>
-    mayPreview(state, name)
-      ? name
-      : [name, `#${name}`].map((it) => state.conversations.get(keyOf(it))?.name).find(Boolean);
-
-  const words = resolveFilters(typed, state).text.replaceAll('|', ' ').split(/\s+/);
+  const words = termsOf(resolveFilters(typed, state).text.replaceAll('|', ' '));
   const terms: string[] = [];
   let within = '';
   for (const word of words) {
     const [, name = '', value = ''] = FILTER.exec(word) ?? [];
-    const conversation = name.toLowerCase() === 'in' ? searchedIn(value) : undefined;
-    const day = /^(after|before)$/i.test(name) ? DAY.exec(value) : null;
+    const conversation = name.toLowerCase() === 'in' ? searchedIn(value, state) : undefined;
+    const day = /^(after|before)$/i.test(name) && parseUtcTime(value) !== null ? DAY.exec(value) : null;
 
     if (conversation !== undefined && within === '') within = conversation;
     else if (day !== null)
@@ -192,6 +194,44 @@ export function searchArguments(typed: string, state: SearchState): string {
   }
 
   return within === '' ? terms.join(' ') : `${terms.join(' ')}|${within}`;
+}
+
+/**
+ * Terms that are meant as filters, here or in other chats, and the filters to suggest for them. Other terms
+ * with a colon, such as `error:timeout`, are ordinary text.
+ */
+const FILTER_EXAMPLES = [
+  [/^(after|before|on|during|since|until|date):/i, 'after:2026-03-01 before:2026-04-01'],
+  [/^(has|hasmy|ext|filetype):/i, 'has:file has:link'],
+  [
+    /^((from|in|is|to|with|by|author|creator|sender|mentions|channel|room|pinned):|-[\p{L}"“„«])/iu,
+    'from:me in:general',
+  ],
+] as const;
+
+/**
+ * Explains each term that looks like a filter, but does not work as one. Such a search is not refused,
+ * because the term may be meant as text, as in `rm -rf`.
+ */
+export function filterWarnings(typed: string, state: SearchState): readonly string[] {
+  const terms = [...new Set(termsOf(resolveFilters(typed, state).text))];
+  const firstIn = terms.find((term) => /^in:./i.test(term));
+
+  return terms.flatMap((term) => {
+    const [, filter = '', name = ''] = FILTER.exec(term) ?? [];
+    if (term === firstIn) return searchedIn(name, state) ? [] : say('noConversationCalled', { name });
+    if (/^from$/i.test(filter)) {
+      // A cluster without profiles does not tell the page who exists.
+      const mayExist = state.people.size === 0 || state.people.has(keyOf(name));
+      return mayExist ? [] : say('nobodyIsCalled', { name });
+    }
+
+    const isDate = /^(after|before)$/i.test(filter) && parseUtcTime(name) !== null;
+    if (isDate || /^has:(file|link)$/i.test(term)) return [];
+
+    const examples = FILTER_EXAMPLES.find(([pattern]) => pattern.test(term))?.[1];
+    return examples === undefined ? [] : say('unsupportedFilter', { filter: term, examples });
+  });
 }
 
 /** Captures `Ann` in `from:Ann`, `from:@Ann` and `from:"Ann Lee"`. */

@@ -1,6 +1,7 @@
 /*
  * The sidebar, with the search field and the conversations in sections: Favourites, Rooms, People and
- * Archived. `open` is the name of the open conversation. A room in which `nobody` writes is archived.
+ * Archived. A narrow screen has the section Unread above them. `open` is the name of the open conversation.
+ * A room in which `nobody` writes is archived.
  */
 
 import type { ComponentChildren, JSX } from 'preact';
@@ -23,6 +24,7 @@ import {
   type Conversation,
 } from '../model/conversation.ts';
 import { supports } from '../model/features.ts';
+import { notifiedCount } from '../model/history.ts';
 import { groupInitials, shownName, conversationName } from '../model/names.ts';
 import { isAdministrator, isDeactivated } from '../model/roles.ts';
 import { chatName } from '../model/titles.ts';
@@ -33,7 +35,10 @@ import { useStore } from '../session/store.ts';
 import type { Tab } from '../session/tab.ts';
 import { UnreadCount, PausedSign, QuietSign } from '../ui/badges.tsx';
 import { Avatar, Icon, hasKeyboard, IconButton, isImeKey } from '../ui/elements.tsx';
+import { Loading } from '../ui/loading.tsx';
 import { memo } from '../ui/memo.ts';
+import { useIsNarrowScreen } from '../ui/narrow-screen.ts';
+import { useSteadyValue } from '../ui/steady-value.ts';
 import { ActivityEntry } from './activity.tsx';
 import { Directory, Suggestions } from './directory.tsx';
 import { NewMessageDialog } from './new-message.tsx';
@@ -44,6 +49,8 @@ import { ShortcutList, Switcher, SwitcherButton } from './switcher.tsx';
 const BY_NAME = new Intl.Collator(locale);
 /** A user with fewer conversations than this gets suggestions for more. */
 const SUGGEST_BELOW = 4;
+/** After a touch or a swipe, a phone's list stays as it is for this long, because a tap often follows. */
+const STEADY_MS = 1_500;
 
 type SidebarDialog =
   'new-room' | 'new-message' | 'rooms' | 'people' | 'search' | 'switcher' | 'shortcuts' | 'administration';
@@ -52,6 +59,8 @@ interface SidebarProps {
   readonly state: ChatState;
   readonly tab: Tab;
   readonly open: string | null;
+  /** Whether nothing is open in the main panel. */
+  readonly showsList: boolean;
   readonly showsActivity: boolean;
   readonly drafts: Drafts;
   /** The text of the search field. */
@@ -61,12 +70,15 @@ interface SidebarProps {
   readonly onAccount: () => void;
 }
 
-/** The list of conversations, with the search. New messages do not reorder the rooms. */
+/** The list of conversations, with the search. On a wide screen, new messages do not move the rooms. */
 export function Sidebar(props: SidebarProps): JSX.Element {
   const { state, tab, open, showsActivity, query, onSearch, onAccount } = props;
   const me = state.account?.name ?? '';
   const hasPushStopped = useStore(tab.push.hasStopped);
   const visited = useVisited(open);
+
+  const fillsScreen = useIsNarrowScreen() && props.showsList;
+  const listedState = useSteadyValue(state, fillsScreen && state.isLoaded ? STEADY_MS : null);
 
   const list = useRef<HTMLDivElement>(null);
   useEffect(() => {
@@ -94,60 +106,67 @@ export function Sidebar(props: SidebarProps): JSX.Element {
 
   return (
     <>
-      <nav class="sidebar" aria-label={say('conversations')}>
-        <header>
-          <Logo size={28} />
-          <h1 dir="auto" title={chatName(state)}>
-            {chatName(state)}
-          </h1>
-          <button class="account" type="button" title={shownName(state.people, me)} onClick={onAccount}>
-            <Avatar name={me} shown={shownName(state.people, me)} />
-            <span class="for-readers">{say('yourAccount')} </span>
-            <span class="name">{shownName(state.people, me)}</span>
-            <QuietSign state={state} />
-          </button>
-        </header>
-        <div class="search">
-          <label>
-            <Icon name="search" />
-            <span class="for-readers">{say('searchAll')}</span>
-            <input
-              ref={searchField}
-              type="search"
-              placeholder={say('search')}
-              value={query}
-              onInput={({ currentTarget }) => onSearch(currentTarget.value)}
-              onKeyDown={leaveSearchOnEscape}
-              onFocus={({ currentTarget }) => onSearch(currentTarget.value)}
+      <div class="side" role={fillsScreen ? 'main' : undefined}>
+        <nav class="sidebar" aria-label={say('conversations')}>
+          <header>
+            <Logo size={28} />
+            <h1 dir="auto" title={chatName(state)}>
+              {chatName(state)}
+            </h1>
+            <button class="account" type="button" title={shownName(state.people, me)} onClick={onAccount}>
+              <Avatar name={me} shown={shownName(state.people, me)} />
+              <span class="for-readers">{say('yourAccount')} </span>
+              <span class="name">{shownName(state.people, me)}</span>
+              <QuietSign state={state} />
+            </button>
+          </header>
+          <div class="search">
+            <label>
+              <Icon name="search" />
+              <span class="for-readers">{say('searchAll')}</span>
+              <input
+                ref={searchField}
+                type="search"
+                placeholder={say('search')}
+                value={query}
+                onInput={({ currentTarget }) => onSearch(currentTarget.value)}
+                onKeyDown={leaveSearchOnEscape}
+                onFocus={({ currentTarget }) => onSearch(currentTarget.value)}
+              />
+            </label>
+            <SwitcherButton isShown={query === ''} onOpen={setDialog} />
+            <IconButton icon="filter" label={say('findMessages')} onClick={() => setDialog('search')} />
+          </div>
+          <div class="above">
+            <ActivityEntry state={state} isOpen={showsActivity} />
+            {mayAdminister && (
+              <button class="entry room" type="button" onClick={() => setDialog('administration')}>
+                <span class="sign">
+                  <Icon name="shield" />
+                </span>
+                <span class="name">{say('administration')}</span>
+              </button>
+            )}
+          </div>
+          <div class="list" ref={list}>
+            {hasPushStopped && (
+              <button class="notice" type="button" onClick={onAccount}>
+                {say('pushStopped')}
+              </button>
+            )}
+            <NotificationOffer tab={tab} account={me} />
+            <SsoReminder state={state} session={tab.session} />
+            <AddressReminder state={state} />
+            <Invitations state={listedState} />
+            <ConversationSections
+              {...props}
+              state={listedState}
+              hasUnreadSection={fillsScreen}
+              onDialog={setDialog}
             />
-          </label>
-          <SwitcherButton isShown={query === ''} onOpen={setDialog} />
-          <IconButton icon="filter" label={say('findMessages')} onClick={() => setDialog('search')} />
-        </div>
-        <div class="above">
-          <ActivityEntry state={state} isOpen={showsActivity} />
-          {mayAdminister && (
-            <button class="entry room" type="button" onClick={() => setDialog('administration')}>
-              <span class="sign">
-                <Icon name="shield" />
-              </span>
-              <span class="name">{say('administration')}</span>
-            </button>
-          )}
-        </div>
-        <div class="list" ref={list}>
-          {hasPushStopped && (
-            <button class="notice" type="button" onClick={onAccount}>
-              {say('pushStopped')}
-            </button>
-          )}
-          <NotificationOffer tab={tab} account={me} />
-          <SsoReminder state={state} session={tab.session} />
-          <AddressReminder state={state} />
-          <Invitations state={state} />
-          <ConversationSections {...props} onDialog={setDialog} />
-        </div>
-      </nav>
+          </div>
+        </nav>
+      </div>
       {dialog !== null && (
         <OpenDialog
           {...props}
@@ -229,13 +248,27 @@ function byNewestMessage(a: Conversation, b: Conversation): number {
   return lastMessageTime(a) > lastMessageTime(b) ? -1 : 1;
 }
 
+/** Puts conversations that notify the user first, such as direct messages and rooms with a mention. */
+const byUrgency = (a: Conversation, b: Conversation): number =>
+  Math.sign(notifiedCount(b)) - Math.sign(notifiedCount(a)) || byNewestMessage(a, b);
+
+const hasUnread = ({ unread, notify }: Conversation): boolean => unread > 0 && notify !== 'none';
+
+/** A room to which the user was added counts as unread even without a message. */
+const isUnread = (state: ChatState, conversation: Conversation): boolean =>
+  hasUnread(conversation) || additionText(state, conversation.name) !== '';
+
 interface ConversationSectionsProps extends SidebarProps {
+  readonly hasUnreadSection: boolean;
   readonly onDialog: (dialog: SidebarDialog) => void;
 }
 
-function ConversationSections({ state, open, drafts, onDialog }: ConversationSectionsProps): JSX.Element {
+function ConversationSections(props: ConversationSectionsProps): JSX.Element {
+  const { state, open, drafts, hasUnreadSection, onDialog } = props;
   const conversations = listedConversations(state);
-  const { starred, rooms, people, archived } = sectionsOf(state, conversations);
+  const unread = hasUnreadSection ? conversations.filter((one) => isUnread(state, one)).sort(byUrgency) : [];
+  const others = conversations.filter((one) => !unread.includes(one));
+  const { starred, rooms, people, archived } = sectionsOf(state, others);
   const isOpen = ({ name }: Conversation): boolean => open !== null && keyOf(open) === keyOf(name);
 
   const renderLink = (conversation: Conversation): JSX.Element => {
@@ -268,6 +301,12 @@ function ConversationSections({ state, open, drafts, onDialog }: ConversationSec
 
   return (
     <>
+      {unread.length > 0 && (
+        <>
+          <h2>{say('unreadConversations')}</h2>
+          <ul>{unread.map(renderLink)}</ul>
+        </>
+      )}
       {starred.length > 0 && (
         <>
           <h2>{say('favourites')}</h2>
@@ -310,7 +349,9 @@ function ConversationSections({ state, open, drafts, onDialog }: ConversationSec
         <Suggestions state={state} conversations={conversations} />
       )}
       {!state.isLoaded && conversations.length === 0 && (
-        <p class="soft hint">{say('loadingConversations')}</p>
+        <p class="soft hint">
+          <Loading text={say('loadingConversations')} />
+        </p>
       )}
     </>
   );
@@ -387,7 +428,6 @@ function ConversationList({
     setIsCollapsed(!isCollapsed);
   };
 
-  const hasUnread = ({ unread, notify }: Conversation): boolean => unread > 0 && notify !== 'none';
   const shown = isCollapsed
     ? conversations.filter(
         (conversation) => isOpen(conversation) || hasUnread(conversation) || isNew?.(conversation),

@@ -17,6 +17,7 @@ import { isDeactivated } from '../model/roles.ts';
 import type { ChatSession } from '../session/chat-session.ts';
 import { ConfirmButton } from '../ui/dialog-parts.tsx';
 import { Avatar, Problem, InputField } from '../ui/elements.tsx';
+import { Loading } from '../ui/loading.tsx';
 import { NamesContext } from '../ui/names-context.ts';
 import { addOrInvite } from './add-people.ts';
 import { PersonForm } from './person-field.tsx';
@@ -105,7 +106,13 @@ export function RoomPeople({ room, onAdd, me, session, onClose }: RoomPeopleProp
         />
       )}
       <Problem text={problem} />
-      <h3>{members === null || memberCount === null ? say('loading') : memberCountText(readers, isBot)}</h3>
+      {members === null || memberCount === null ? (
+        <p class="soft">
+          <Loading />
+        </p>
+      ) : (
+        <h3>{memberCountText(readers, isBot)}</h3>
+      )}
       {(members?.length ?? 0) > SEARCH_ABOVE_MEMBERS && (
         <InputField label={say('findMember')} type="search" value={query} onText={setQuery} />
       )}

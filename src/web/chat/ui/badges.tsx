@@ -6,7 +6,7 @@ import { MINUTE_MS } from '../../../base/units.ts';
 import type { Person } from '../../../client/people.ts';
 import { say } from '../i18n/say.ts';
 import type { ChatState } from '../model/chat-state.ts';
-import type { Conversation } from '../model/conversation.ts';
+import { isRoom, type Conversation } from '../model/conversation.ts';
 import { notifiedCount } from '../model/history.ts';
 import { isSilenced, pauseText } from '../model/schedules.ts';
 import { Icon } from './elements.tsx';
@@ -21,19 +21,23 @@ export const Lock = (): JSX.Element => (
 
 /**
  * The number of unread messages. If some notify the user, such as mentions, it counts only those and is
- * coloured. Otherwise it is grey.
+ * a filled badge. In a room, `@` marks mentions and replies to the user.
  */
 export function UnreadCount({ conversation }: { readonly conversation: Conversation }): JSX.Element | null {
   const alertCount = notifiedCount(conversation);
   const { unread, notify } = conversation;
   if (unread === 0 || notify === 'none') return null;
+
   const count = alertCount > 0 ? alertCount : unread;
+  const mentions = isRoom(conversation.name) ? conversation.mentions : 0;
   return (
     <span class={`count ${alertCount > 0 ? 'alerts' : ''}`}>
+      {mentions > 0 && <span aria-hidden="true">@ </span>}
       {count >= 100 ? '99+' : count}
       <span class="for-readers">
         {' '}
-        {say(alertCount > 0 && alertCount < unread ? 'forYouCounted' : 'unreadCounted')}
+        {say(mentions === count ? 'forYouCounted' : 'unreadCounted')}
+        {mentions > 0 && mentions < count && `, ${mentions} ${say('forYouCounted')}`}
       </span>
     </span>
   );

@@ -14,6 +14,7 @@ import { useContext, useLayoutEffect } from 'preact/hooks';
 import { initialsOf } from '../model/initials.ts';
 import { isRoom, keyOf } from '../model/conversation.ts';
 import { say } from '../i18n/say.ts';
+import { OutageNotice } from './loading.tsx';
 import { useModal } from './modal.ts';
 
 /** The SVG path data of each icon. */
@@ -188,6 +189,7 @@ export function Dialog({ title, onClose, children }: DialogProps): JSX.Element {
           <IconButton icon="close" label={say('close')} onClick={() => element.current?.close()} />
         </header>
         {children}
+        <OutageNotice />
       </div>
     </dialog>
   );

@@ -1,6 +1,6 @@
 import type { JSX } from 'preact';
 import { useLayoutEffect, useRef } from 'preact/hooks';
-import { Button } from '../../shared/controls.tsx';
+import { LoadMore } from './loading.tsx';
 
 interface PagedListProps {
   readonly rows: readonly JSX.Element[];
@@ -50,7 +50,7 @@ export function PagedList({ rows, class: className, isBusy, more, onMore }: Page
       <ul ref={list} class={className} aria-busy={isBusy}>
         {rows}
       </ul>
-      {onMore !== null && <Button onClick={showMore}>{more}</Button>}
+      {onMore !== null && <LoadMore label={more} rowCount={rows.length} onClick={showMore} />}
     </>
   );
 }

@@ -9,6 +9,7 @@ import { readPerson } from '../../../../src/client/people.ts';
 import { readRoom } from '../../../../src/client/rooms.ts';
 import { emptyState, withConversation } from '../../../../src/web/chat/model/chat-state.ts';
 import {
+  filterWarnings,
   formatSearch,
   searchArguments,
   parseSearch,
@@ -72,6 +73,49 @@ it('searchTerms treats quoted words as one phrase', () => {
     '5"',
     '"open',
   ]);
+});
+
+describe('filterWarnings', () => {
+  const known = { ...state, people: new Map([['ann', readPerson('ann||')]]) };
+
+  it.each([
+    'on:2025-03-02',
+    'During:march',
+    'after:yesterday',
+    'before:2026-02-31',
+    'is:thread',
+    'has:pin',
+    'to:me',
+    'from:',
+    '-word',
+    '-über',
+  ])('names %s, which is searched as text', (term) => {
+    expect(filterWarnings(`tea ${term}`, known)).toEqual([
+      expect.stringContaining(`“${term}” is not a supported filter`),
+    ]);
+    expect(searchArguments(`tea ${term}`, known)).toBe(`tea ${term}`);
+  });
+
+  it.each([
+    'https://example.com/is:x 12:30 error:timeout std::map',
+    '-5 --force e-mail a - b',
+    '"what is:thread and -word mean"',
+    'from:Ann in:lobby after:2026-3-1 before:2026-04-01T12:00Z HAS:FILE has:link',
+  ])('is empty for %s', (typed) => {
+    expect(filterWarnings(typed, known)).toEqual([]);
+  });
+
+  it('names an unknown author and an unknown conversation', () => {
+    expect(filterWarnings('from:zed in:#attic', known)).toEqual([
+      'No one is called zed.',
+      'You have no conversation called #attic.',
+    ]);
+  });
+});
+
+it('a filter inside a quoted phrase stays text', () => {
+  const phrase = '"tea in:#lobby after:2026-03-01 today"';
+  expect([searchArguments(phrase, state), parseSearch(phrase).words]).toEqual([phrase, phrase]);
 });
 
 describe('names in search filters', () => {

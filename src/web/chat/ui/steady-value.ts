@@ -1,0 +1,46 @@
+import { useEffect, useRef, useState } from 'preact/hooks';
+
+const POINTER_EVENTS = [
+  'pointerdown',
+  'pointerup',
+  'pointercancel',
+  'mousedown',
+  'mouseup',
+  'contextmenu',
+  'scroll',
+];
+
+/**
+ * Returns `value`, but delays its changes while the user presses or scrolls, and for `restMs` afterwards. A
+ * layout that depends on the result does not move under a finger, which would then tap the wrong thing.
+ * @param restMs null passes every change on at once.
+ */
+export function useSteadyValue<Value>(value: Value, restMs: number | null): Value {
+  const [isHeld, setIsHeld] = useState(false);
+  const steady = useRef(value);
+  if (!isHeld || restMs === null) steady.current = value;
+
+  useEffect(() => {
+    setIsHeld(false);
+    if (restMs === null) return undefined;
+
+    let timer: ReturnType<typeof setTimeout> | undefined;
+    let isPressed = false;
+    // A tap's mouse events, which move the focus, follow after `pointerup`. A swipe begins with
+    // `pointercancel`, so scrolling only prolongs a wait. The page's own scrolling starts none.
+    const onEvent = ({ type }: Event): void => {
+      if (type !== 'scroll') isPressed = type.endsWith('down');
+      if (isPressed) setIsHeld(true);
+
+      clearTimeout(timer);
+      if (!isPressed) timer = setTimeout(() => setIsHeld(false), restMs);
+    };
+
+    for (const type of POINTER_EVENTS) addEventListener(type, onEvent, true);
+    return () => {
+      clearTimeout(timer);
+      for (const type of POINTER_EVENTS) removeEventListener(type, onEvent, true);
+    };
+  }, [restMs]);
+  return steady.current;
+}
