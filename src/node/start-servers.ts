@@ -12,7 +12,7 @@ import { formatAddress, type Address } from '../config/address.ts';
 import { Certificate } from '../secrets/certificate.ts';
 import type { StatusSource } from '../status/node-status.ts';
 import type { UploadSource } from '../transport/http/file-routes.ts';
-import { isStartedByUp } from '../config/started-by-up.ts';
+import { restartCommandOfUp } from '../config/started-by-up.ts';
 import { siteNodes } from '../transport/http/http-gate.ts';
 import { startHttpServer, type HttpServer } from '../transport/http/http-server.ts';
 import { CATCH_UP_TIMEOUT_MS } from '../transport/http/timeouts.ts';
@@ -275,7 +275,7 @@ async function openHttpServer(
     hidesCluster: () => config.hideCluster === true,
     nodes: nodesOfSite,
     directNodes: () => siteNodes(knownMembers(node.status().members, config), new Map()),
-    isStartedByUp: isStartedByUp(),
+    restartCommand: restartCommandOfUp(config.dataDir),
     origins: () => [
       ...knownMembers(node.status().members, config).map(({ http }) => `http://${http}`),
       ...config.nodes.flatMap(({ https }) => (https === undefined ? [] : `https://${formatAddress(https)}`)),

@@ -80,6 +80,9 @@ export type NodeEventDetails =
    */
   | { readonly kind: 'standing'; readonly standing: 'voting' | 'recovering' };
 
+/** Whether an event says who leads a term. These are kept longest, because they show each failover. */
+export const namesLeader = (what: NodeEventDetails): boolean => what.kind === 'role' && what.leader !== null;
+
 export type RaftRole = 'follower' | 'pre-candidate' | 'candidate' | 'leader';
 
 export type VoteMessage =

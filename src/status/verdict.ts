@@ -4,7 +4,7 @@
  * not import from Node.js.
  */
 
-import type { RaftRole } from './cluster-events.ts';
+import type { FilesStatus, RaftRole } from './cluster-events.ts';
 
 /** What a running node reports about its role, in `/status` or in a sample of `/events`. */
 export interface RoleReport {
@@ -50,3 +50,33 @@ export const countSpareVotes = (followerCount: number, voterCount: number): numb
  */
 export const countSpareNodes = (spareVotes: number, copies: { readonly spare: number | null }): number =>
   Math.min(spareVotes, copies.spare ?? spareVotes);
+
+/** A report that also says how far the node has got. */
+export interface ProgressReport extends RoleReport {
+  readonly commitIndex: number;
+  readonly appliedIndex: number;
+  readonly files?: FilesStatus;
+  /** Only `/status` has this. */
+  readonly diskFull?: boolean;
+}
+
+/** Nodes report at different moments, so under load even a healthy one seems some entries behind. */
+const MAX_LAG_ENTRIES = 100;
+
+/**
+ * Whether the chat would go on at once if any one node were killed. A node that is still catching up does not
+ * count, because it cannot acknowledge new entries yet.
+ * @param voters the reports of the voters that respond.
+ */
+export function survivesKill(voters: readonly ProgressReport[], voterCount: number): boolean {
+  const leader = findLeader(voters);
+  if (leader === null) return false;
+
+  const ready = followersOf(leader, voters).filter(
+    ({ appliedIndex, files, diskFull }) =>
+      leader.commitIndex - appliedIndex <= MAX_LAG_ENTRIES &&
+      files?.isCatchingUp !== true &&
+      diskFull !== true,
+  );
+  return countSpareVotes(ready.length, voterCount) > 0;
+}

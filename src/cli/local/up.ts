@@ -22,7 +22,7 @@ import { onStopSignals, makeTerminalNonBlocking } from '../process-end.ts';
 import { formatLogLine, isLogin, isRoutine, writeIfRoom } from '../node/node-log.ts';
 import { configToRun, howToStop, preflight, stillRunning, type StartOptions } from '../node/preflight.ts';
 import type { ClusterConfig, NodeConfig } from '../../config/cluster-config.ts';
-import { UP_VARIABLES } from '../../config/started-by-up.ts';
+import { NODE_PLACEHOLDER, leaveUpNote, upVariables } from '../../config/started-by-up.ts';
 import { quorumOf } from '../../status/verdict.ts';
 import type { NodeId } from '../../base/ordered-log.ts';
 import {
@@ -129,6 +129,9 @@ class TerminalCluster implements LaunchedCluster {
   readonly #output: NodeOutput;
   readonly #cluster: LocalCluster;
   readonly #clusterPage: ClusterPage;
+  /** The command that the chat page shows for a dead node. */
+  readonly #restartCommand: string;
+  #removeNote: () => void = () => undefined;
   /** Aborts the wait for the cluster to be ready. */
   readonly #abortWait = new AbortController();
   /** Set as soon as the shutdown begins. `#resolve` passes it to `outcome` once all nodes have ended. */
@@ -139,6 +142,9 @@ class TerminalCluster implements LaunchedCluster {
     this.#options = options;
     const nodes = options.config.nodes.map((node) => node.id);
     this.#output = new NodeOutput(nodes, options.paint, options.write);
+    this.#restartCommand = rewriteCommands(
+      restartCommandLine(options.config, NODE_PLACEHOLDER, options.folder),
+    );
 
     this.#cluster = new LocalCluster({
       config: options.config,
@@ -146,7 +152,7 @@ class TerminalCluster implements LaunchedCluster {
         if (options.hidesLogins !== true || !isLogin(line)) this.#output.nodeLine(node, line);
       },
       onExit: (process, exit) => this.#onExit(process, exit),
-      variables: UP_VARIABLES,
+      variables: upVariables(this.#restartCommand),
       ...(options.program === undefined ? {} : { program: options.program }),
     });
 
@@ -190,6 +196,7 @@ class TerminalCluster implements LaunchedCluster {
     this.#clusterPage.controls.clearFaults();
     await this.#cluster.stop();
     await this.#clusterPage.close();
+    this.#removeNote();
 
     if (kind !== 'stopped') return;
     const { config, folder } = this.#options;
@@ -206,6 +213,7 @@ class TerminalCluster implements LaunchedCluster {
     const timer = setTimeout(() => void this.#printNotReady(), STILL_WAITING_AFTER_MS);
     try {
       const verdict = await this.#cluster.untilReady(this.#abortWait.signal);
+      this.#removeNote = leaveUpNote(this.#options.config.dataDir, this.#restartCommand);
       const [nonMembers, page] = await Promise.all([this.#cluster.unlistedNodes(), this.#clusterPage.open()]);
       this.#output.printBlock(this.#banner(verdict.line, nonMembers, page));
       this.#output.flush(this.#options.startupLog);

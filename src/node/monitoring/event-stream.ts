@@ -8,18 +8,19 @@
 
 import type { Raft } from '../../raft/core/raft.ts';
 import type { RaftEvent } from '../../raft/driver/node-status.ts';
-import type {
-  FilesStatus,
-  NodeEventMessage,
-  NodeEventDetails,
-  Sample,
-  StreamEntry,
-  StreamMember,
-  StreamMessage,
-  StreamMeters,
-  StreamPeer,
-  StreamTraffic,
-  VoteMessage,
+import {
+  namesLeader,
+  type FilesStatus,
+  type NodeEventMessage,
+  type NodeEventDetails,
+  type Sample,
+  type StreamEntry,
+  type StreamMember,
+  type StreamMessage,
+  type StreamMeters,
+  type StreamPeer,
+  type StreamTraffic,
+  type VoteMessage,
 } from '../../status/cluster-events.ts';
 import type { EventStream, StreamListener } from '../../transport/http/event-routes.ts';
 import { EventAggregator } from './event-aggregator.ts';
@@ -194,25 +195,32 @@ export class ClusterEvents implements EventStream {
 
 /**
  * How many events are kept. Votes have their own limit, because a node without a majority requests them
- * endlessly, which would evict all other events.
+ * endlessly, which would evict all other events. So do the events that name a leader, so that snapshots and
+ * reconnections do not erase a failover.
  */
-const MAX_VOTES = 200;
-const MAX_OTHERS = 300;
+const MAX_EVENTS = { votes: 200, leaders: 100, others: 300 } as const;
+type EventGroup = keyof typeof MAX_EVENTS;
+
+function groupOf({ what }: NodeEventMessage): EventGroup {
+  if (what.kind === 'vote') return 'votes';
+  return namesLeader(what) ? 'leaders' : 'others';
+}
 
 /** The most recent events, for new subscribers. */
 export class RecentEvents {
-  readonly #votes: NodeEventMessage[] = [];
-  readonly #others: NodeEventMessage[] = [];
+  readonly #groups: Record<EventGroup, NodeEventMessage[]> = { votes: [], leaders: [], others: [] };
 
   add(message: NodeEventMessage): void {
-    const [list, maxLength] =
-      message.what.kind === 'vote' ? [this.#votes, MAX_VOTES] : [this.#others, MAX_OTHERS];
+    const group = groupOf(message);
+    const list = this.#groups[group];
     list.push(message);
-    if (list.length > maxLength) list.shift();
+    if (list.length > MAX_EVENTS[group]) list.shift();
   }
 
   get all(): readonly NodeEventMessage[] {
-    return [...this.#votes, ...this.#others].sort((a, b) => a.seq - b.seq);
+    return Object.values(this.#groups)
+      .flat()
+      .sort((a, b) => a.seq - b.seq);
   }
 }
 

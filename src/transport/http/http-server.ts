@@ -77,8 +77,8 @@ export interface HttpServerOptions {
   readonly hidesCluster?: () => boolean;
   /** Whether a new cluster requires invitations, although this node's state does not say so yet. */
   readonly isSignUpPending?: () => boolean;
-  /** Whether `conclave up` started this node. */
-  readonly isStartedByUp?: boolean;
+  /** Under `conclave up`, the command that restarts a node; otherwise null. */
+  readonly restartCommand?: string | null;
   /**
    * Other origins of the nodes' pages, such as `http://192.0.2.11:8001` beside a public URL. A page may have
    * been opened there before that URL was set.
@@ -466,11 +466,12 @@ function addServiceRoutes(
 
 /** Adds the web pages. What a page is told about the cluster is read anew for each request. */
 function addPageRoutes(app: FastifyInstance, options: HttpAppOptions): void {
-  const { admin, nodes = () => [], directNodes = nodes, isStartedByUp = false } = options;
+  const { admin, nodes = () => [], directNodes = nodes, restartCommand = null } = options;
   addWebRoutes(app, createSiteLoader(), (request) => {
     const people = admin.people?.views();
     const openAccounts = options.openAccounts?.();
-    const isLocal = options.reach?.() === 'loopback' && !senderOf(request.raw).isThroughProxy;
+    const sender = senderOf(request.raw);
+    const isLocal = options.reach?.() === 'loopback' && !sender.isThroughProxy;
 
     // The cluster page reads each node's events, which a hidden cluster refuses at its public URLs.
     const hidesCluster = options.hidesCluster?.() === true;
@@ -479,7 +480,8 @@ function addPageRoutes(app: FastifyInstance, options: HttpAppOptions): void {
     return {
       nodes: needsDirectNodes ? directNodes() : nodes(),
       isClusterHidden: hidesCluster && isFromOutside(request.raw),
-      isStartedByUp,
+      // The command names folders of this machine, and is of no use elsewhere.
+      restartCommand: sender.isOwnMachine && !sender.isThroughProxy ? restartCommand : null,
       registration: options.isSignUpPending?.() === true ? 'invited' : (people?.registration ?? 'open'),
       mayUsersInvite: people?.mayUsersInvite === true,
       providerName: people?.provider?.name ?? null,

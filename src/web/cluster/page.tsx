@@ -14,6 +14,7 @@ import { FactsTable, NodeCard, TermsList, openButtons, type Buttons } from './pa
 import {
   failoversIn,
   isOver,
+  lastLeaderLostAt,
   replayFlights,
   replayScene,
   replayStep,
@@ -35,8 +36,11 @@ import { ClusterStreams } from './streams.ts';
  */
 type ButtonsState = Awaited<ReturnType<typeof openButtons>>;
 
+/** Whether a node of `conclave up` served this page. */
+const IS_STARTED_BY_UP = document.querySelector('meta[name="conclave-started-by"]') !== null;
+
 function ClusterPage({ store }: { readonly store: Store }): JSX.Element {
-  const { view, verdict, lastLeaderAtMs, nowMs, guide } = usePageState(store);
+  const { view, verdict, lastLeaderAtMs, nowMs } = usePageState(store);
   const buttons = useButtons();
   const [replay, setReplay] = useState<Replay | null>(null);
 
@@ -44,7 +48,6 @@ function ClusterPage({ store }: { readonly store: Store }): JSX.Element {
   // Each node's current role and presence, in the order of `view.nodes`.
   const live = liveScene(view, nowMs);
   const hasButtons = buttons !== null && buttons !== 'link-was-used';
-  const tutorialText = hasButtons ? guideText(guide, view, verdict) : null;
   const outageMs = isOutage(verdict) && lastLeaderAtMs !== null ? nowMs - lastLeaderAtMs : 0;
 
   return (
@@ -56,11 +59,17 @@ function ClusterPage({ store }: { readonly store: Store }): JSX.Element {
           conclave up.
         </p>
       )}
-      {tutorialText !== null && <p class="guide">{tutorialText}</p>}
+      {(hasButtons || IS_STARTED_BY_UP) && <p class="guide">{guideText(view, verdict, nowMs)}</p>}
+      {IS_STARTED_BY_UP && (
+        <p class="soft">
+          The link “cluster page” in your terminal opens this page with buttons for the nodes.
+        </p>
+      )}
       <div class="top">
         <Picture live={live} flights={store.flights} replay={activeReplay} nowMs={nowMs} />
         <Failovers
           failovers={failoversIn(view.events)}
+          isLocal={IS_STARTED_BY_UP || view.controls !== null}
           playing={activeReplay?.failover.term ?? null}
           outage={outageMs > MIN_OUTAGE_MS ? <OutageCard verdict={verdict} forMs={outageMs} /> : null}
           stepsUrl={hasButtons ? buttons.replay : null}
@@ -84,7 +93,11 @@ function ClusterPage({ store }: { readonly store: Store }): JSX.Element {
       </section>
       <section class="card">
         <h2>Leaders over time</h2>
-        <Timeline view={view} endedAtMs={verdict.kind === 'led' ? null : lastLeaderAtMs} nowMs={nowMs} />
+        <Timeline
+          view={view}
+          endedAtMs={verdict.kind === 'led' ? null : (lastLeaderAtMs ?? lastLeaderLostAt(view.events))}
+          nowMs={nowMs}
+        />
       </section>
       <section class="card">
         <h2>The end of each log</h2>

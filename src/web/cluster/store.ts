@@ -12,7 +12,6 @@ import {
   type ClusterView,
   type PageMessage,
 } from './model/cluster-view.ts';
-import { stageAfter, type GuideStage } from './model/guide.ts';
 import { summarizeHealth, type Verdict } from './model/verdict.ts';
 import type { Sample } from '../../status/cluster-events.ts';
 
@@ -23,8 +22,6 @@ export interface PageState {
   /** When there last was a leader; null if the page has seen none. */
   readonly lastLeaderAtMs: number | null;
   readonly nowMs: number;
-  /** The user's current step in the tutorial. */
-  readonly guide: GuideStage;
 }
 
 const RENDER_EVERY_MS = 100;
@@ -40,7 +37,6 @@ export class Store {
   #view = EMPTY_VIEW;
   #lastLeaderAtMs: number | null = null;
   #renderedAtMs = 0;
-  #guide: GuideStage = 'kill';
 
   receive(message: PageMessage): void {
     const nowMs = pageNowMs();
@@ -49,7 +45,7 @@ export class Store {
     if (message.kind === 'sample') this.history.add(message, nowMs);
   }
 
-  /** Updates the verdict and the tutorial step, and returns the state to render. */
+  /** Updates the verdict, and returns the state to render. */
   update(): PageState {
     const nowMs = pageNowMs();
     // After a stall of the browser, the silence of nodes is measured only from `awakeSinceMs` on.
@@ -58,8 +54,7 @@ export class Store {
 
     const verdict = summarizeHealth(this.#view, this.#lastLeaderAtMs, nowMs);
     if (verdict.kind === 'led') this.#lastLeaderAtMs = nowMs;
-    this.#guide = stageAfter(this.#guide, this.#view, verdict);
-    return { view: this.#view, verdict, lastLeaderAtMs: this.#lastLeaderAtMs, nowMs, guide: this.#guide };
+    return { view: this.#view, verdict, lastLeaderAtMs: this.#lastLeaderAtMs, nowMs };
   }
 }
 

@@ -55,6 +55,16 @@ describe('documented limits on output for operators', () => {
     expect(recentEvents.all.at(-1)?.seq).toBe(10_000);
   });
 
+  it('keeps the event that names a leader through many reconnections', () => {
+    const recentEvents = new RecentEvents();
+    const times = { leaderHeardAtMs: null, committedAtMs: null };
+    const found = { kind: 'role', role: 'follower', term: 1, leader: 'n2', reason: '', ...times } as const;
+    const other = { kind: 'peer', peer: 'n3', what: 'connected' } as const;
+    for (let seq = 1; seq <= 1_000; seq += 1)
+      recentEvents.add({ kind: 'happened', node: 'n1', seq, atMs: seq, what: seq === 1 ? found : other });
+    expect(recentEvents.all[0]?.what).toBe(found);
+  });
+
   it('drops log lines instead of buffering them when the output is not read', () => {
     const stream = new PassThrough();
     for (let i = 0; i < 5_000; i += 1) writeIfRoom(stream, `${'x'.repeat(1_023)}\n`);

@@ -96,6 +96,10 @@ describe('cluster page in Chromium', () => {
     await card.getByText(`${newLeader} has the votes of a majority`).waitFor();
     await card.getByText('clients get responses again').waitFor();
 
+    // After a reload, only the survivors have events.
+    await page.reload();
+    await card.getByText(`${oldLeader} died, ${newLeader} leads`).waitFor();
+
     const opening = page.waitForEvent('popup');
     await card.getByRole('link', { name: 'Show every step' }).click();
     const steps = await opening;
@@ -224,6 +228,14 @@ describe('cluster page in Chromium', () => {
     await visitor.page.reload();
     await visitor.page.getByRole('region', { name: 'Conversation with #general' }).waitFor();
     expect(await tip.count()).toBe(0);
+
+    // A death is reported all the same.
+    const oldLeader = await settledLeader();
+    await press('Kill', oldLeader);
+    await tip.getByText(new RegExp(`^${oldLeader} (died|is down)`)).waitFor();
+    expect(await tip.locator('code').textContent()).toContain(` node ${oldLeader}`);
+    await press('Bring back', oldLeader);
+    await tip.getByText(`${oldLeader} is back.`).waitFor();
     await visitor.page.close();
   });
 

@@ -43,7 +43,6 @@ import { conversationName } from '../model/names.ts';
 import { withPendingReactions } from '../model/pending.ts';
 import type { VisibleRange } from '../model/reading.ts';
 import { threadDraftKey } from '../model/threads.ts';
-import { FailoverTip } from '../navigation/failover-tip.tsx';
 import { JoinRoom, ReadOnlyNotice } from '../navigation/join-room.tsx';
 import { PersonDialog, RoomDialog } from '../rooms/conversation-dialogs.tsx';
 import { useWebhookBots, WebhookBotsContext } from '../rooms/webhook-bots.ts';
@@ -207,7 +206,6 @@ export function ConversationView(props: ConversationViewProps): JSX.Element {
           memberCount={memberCount}
           onDetails={hasDetails ? setDetailsTab : null}
         />
-        <FailoverTip connection={state.connection} />
         {renderBody()}
         <DetailsDialog view={view} tab={detailsTab} onClose={() => setDetailsTab(null)} />
       </section>

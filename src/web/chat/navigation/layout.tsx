@@ -34,6 +34,7 @@ import { isNarrowScreen } from '../ui/narrow-screen.ts';
 import { ActivityView } from './activity.tsx';
 import { ConnectionBanner, useOutage } from './connection-banner.tsx';
 import { EmptyState } from './empty-state.tsx';
+import { FailoverTip } from './failover-tip.tsx';
 import { RoomByDisplayName } from './join-room.tsx';
 import { SkipLink } from './regions.tsx';
 import { SearchResults } from './search-results.tsx';
@@ -142,7 +143,10 @@ export function Layout({ tab, state }: LayoutProps): JSX.Element {
   const app = (
     <div class={`app ${search.isShown ? 'shows-results' : routeClass}`} onKeyDown={moveInList}>
       <SkipLink />
-      <ConnectionBanner connection={state.connection} waiting={state.outgoing.length} />
+      <div class="banners">
+        <ConnectionBanner connection={state.connection} waiting={state.outgoing.length} />
+        <FailoverTip connection={state.connection} />
+      </div>
       <Sidebar
         state={state}
         tab={tab}

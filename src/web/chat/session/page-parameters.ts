@@ -6,15 +6,7 @@
 import { Store } from './store.ts';
 
 type SettingName =
-  | 'registration'
-  | 'invitations'
-  | 'company'
-  | 'mail'
-  | 'started-by'
-  | 'team'
-  | 'password'
-  | 'sso'
-  | 'cluster';
+  'registration' | 'invitations' | 'company' | 'mail' | 'restart' | 'team' | 'password' | 'sso' | 'cluster';
 
 /**
  * Reads a setting that the server put into a `<meta>` element of the page, or null if it is absent. `company`

@@ -7,17 +7,18 @@
  */
 
 import { HOUR_MS, MINUTE_MS } from '../../../base/units.ts';
-import type {
-  NodeInfoMessage,
-  ControlledNode,
-  ControlsMessage,
-  NodeEventMessage,
-  NodeEventDetails,
-  RaftRole,
-  Sample,
-  StreamMessage,
-  StreamTraffic,
-  VoteMessage,
+import {
+  namesLeader,
+  type NodeInfoMessage,
+  type ControlledNode,
+  type ControlsMessage,
+  type NodeEventMessage,
+  type NodeEventDetails,
+  type RaftRole,
+  type Sample,
+  type StreamMessage,
+  type StreamTraffic,
+  type VoteMessage,
 } from '../../../status/cluster-events.ts';
 
 /** The page's state of the cluster. Times are on the page's clock, in milliseconds since 1970. */
@@ -80,12 +81,11 @@ export function applyMessage(view: ClusterView, message: PageMessage, nowMs: num
     case 'about':
       return applyNodeInfo(view, message, nowMs);
     case 'sample':
-      return updateNode(view, message.node, (node) => ({
+      return updateNode(withClockReading(view, message, nowMs), message.node, (node) => ({
         ...node,
         link: 'open',
         heardAtMs: nowMs,
         sample: message,
-        clock: updateClock(node.clock, message.atMs, nowMs),
       }));
     case 'happened':
       return { ...view, events: withEvent(view, message) };
@@ -109,14 +109,15 @@ function applyNodeInfo(view: ClusterView, info: NodeInfoMessage, nowMs: number):
     return { ...node, member: role };
   });
 
-  return updateNode({ ...view, nodes: sorted(nodes) }, info.node, (node) => ({
+  const updated = updateNode({ ...view, nodes: sorted(nodes) }, info.node, (node) => ({
     ...node,
     link: 'open',
     heardAtMs: nowMs,
     info,
     // The clock estimate is reset when the process restarts.
-    clock: updateClock(node.info?.pid === info.pid ? node.clock : UNKNOWN_CLOCK, info.atMs, nowMs),
+    clock: node.info?.pid === info.pid ? node.clock : UNKNOWN_CLOCK,
   }));
+  return withClockReading(updated, info, nowMs);
 }
 
 const newNode = (id: string): NodeView => ({
@@ -158,15 +159,25 @@ function withEvent(
   const { events } = view;
   if (events.some((other) => other.key === key)) return events;
 
-  const added: ClusterEvent = {
-    node: id,
-    atMs: pageTimeOf(node?.clock ?? UNKNOWN_CLOCK, atMs),
-    what,
-    pid,
-    key,
-  };
+  const added = shifted({ node: id, atMs, what, pid, key }, correctionMsOf(node?.clock ?? UNKNOWN_CLOCK));
   const index = events.findLastIndex((other) => other.atMs <= added.atMs) + 1;
-  return [...events.slice(0, index), added, ...events.slice(index)].slice(-MAX_EVENTS);
+  const all = [...events.slice(0, index), added, ...events.slice(index)];
+  if (all.length <= MAX_EVENTS) return all;
+
+  // The oldest event is dropped. Those that name a leader are spared, until they fill half of the list.
+  const dropped = all.slice(0, MAX_EVENTS / 2).find((event) => !namesLeader(event.what)) ?? all[0];
+  return all.filter((event) => event !== dropped);
+}
+
+/** Adds `byMs` to every time in an event. */
+function shifted(event: ClusterEvent, byMs: number): ClusterEvent {
+  const { what } = event;
+  const atMs = event.atMs + byMs;
+  if (what.kind !== 'role') return { ...event, atMs };
+
+  const shift = (ms: number | null): number | null => (ms === null ? null : ms + byMs);
+  const times = { leaderHeardAtMs: shift(what.leaderHeardAtMs), committedAtMs: shift(what.committedAtMs) };
+  return { ...event, atMs, what: { ...what, ...times } };
 }
 
 /** How far a node's clock is behind the page's; null while unknown. */
@@ -183,14 +194,28 @@ const MIN_CLOCK_OFFSET_MS = 500;
  * Updates the estimate of a node's clock offset. It keeps the smallest difference seen, which includes the
  * least network delay.
  */
-function updateClock(previous: Clock, sentAtMs: number, heardAtMs: number): Clock {
-  const behindMs = heardAtMs - sentAtMs;
-  return { behindMs: previous === null ? behindMs : Math.min(previous.behindMs, behindMs) };
+function withClockReading(view: ClusterView, message: NodeInfoMessage | Sample, nowMs: number): ClusterView {
+  const node = view.nodes.find(({ id }) => id === message.node);
+  if (node === undefined) return view;
+
+  const clock = { behindMs: Math.min(node.clock?.behindMs ?? Infinity, nowMs - message.atMs) };
+  const updated = updateNode(view, node.id, () => ({ ...node, clock }));
+  const changeMs = correctionMsOf(clock) - correctionMsOf(node.clock);
+  if (changeMs === 0) return updated;
+
+  // Past events arrive while the page is busy loading, when the estimate is at its worst. Unless they are
+  // corrected, the page's own delay counts as part of a failover.
+  const events = view.events
+    .map((event) =>
+      event.node === node.id && event.pid === node.info?.pid ? shifted(event, changeMs) : event,
+    )
+    .sort((a, b) => a.atMs - b.atMs);
+  return { ...updated, events };
 }
 
-/** Converts a node's timestamp to the page's clock. */
-function pageTimeOf(clock: Clock, atMs: number): number {
-  return clock === null || Math.abs(clock.behindMs) < MIN_CLOCK_OFFSET_MS ? atMs : atMs + clock.behindMs;
+/** What to add to a node's timestamp to get the time on the page's clock. */
+function correctionMsOf(clock: Clock): number {
+  return clock === null || Math.abs(clock.behindMs) < MIN_CLOCK_OFFSET_MS ? 0 : clock.behindMs;
 }
 
 /**

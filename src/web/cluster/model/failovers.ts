@@ -1,17 +1,21 @@
 /*
  * Reconstructs leader changes from the nodes' Raft events, for the cluster page. It finds each `Failover`,
  * explains it as a list of steps, and computes its slow-motion replay. An event's details are in `what`.
+ *
+ * The events are incomplete, because a node keeps only recent ones, and loses them when it dies.
  */
 
 import { VOTE_SHAPE, type DiagramNode, type Flight, type ClusterEvent } from './cluster-view.ts';
 
-/** The period in which one node was leader, starting at its election. */
+/** The period in which one node was leader, as far as the events show it. */
 export interface LeaderTerm {
   readonly leader: string;
   readonly term: number;
   readonly fromMs: number;
   /** When the leader was last heard from; null while it is still the leader. */
   readonly toMs: number | null;
+  /** False if the term may have gone on after `toMs`. */
+  readonly isEndKnown: boolean;
 }
 
 /** One change of leader. */
@@ -24,9 +28,10 @@ export interface Failover {
   /**
    * The kind of event that `lastHeardMs` is taken from, best first: the old leader's last message, the first
    * broken connection to it, or the first node's loss of the leader (`first-doubt`). The better ones may be
-   * missing if no page was reading a node's stream.
+   * missing if no page was reading a node's stream. With `unknown`, all are missing, and `lastHeardMs` is
+   * only the time at which the new leader was first seen.
    */
-  readonly startsWith: 'last-message' | 'broken-connection' | 'first-doubt';
+  readonly startsWith: 'last-message' | 'broken-connection' | 'first-doubt' | 'unknown';
   /**
    * When the new leader first committed an entry, and so could acknowledge commands; null if that has not
    * been seen.
@@ -34,9 +39,9 @@ export interface Failover {
   readonly recoveredMs: number | null;
   /**
    * `died`: a connection to the old leader broke. `silent`: it only stopped responding. `planned`: it handed
-   * over leadership.
+   * over leadership. `unknown`: the remaining events do not say.
    */
-  readonly cause: 'died' | 'silent' | 'planned';
+  readonly cause: 'died' | 'silent' | 'planned' | 'unknown';
   /** The events during the failover, oldest first. */
   readonly events: readonly ClusterEvent[];
 }
@@ -56,17 +61,33 @@ const AFTERMATH_MS = 100;
 type RoleChange = ClusterEvent & { readonly what: Extract<ClusterEvent['what'], { kind: 'role' }> };
 const isRoleChange = (event: ClusterEvent): event is RoleChange => event.what.kind === 'role';
 
-/** Every election that was won, once per term and oldest first. */
-function electionsWon(events: readonly ClusterEvent[]): readonly RoleChange[] {
-  const won = events.filter(isRoleChange).filter(({ what }) => what.role === 'leader');
-  return won.filter(({ what }, index) => won.findIndex((other) => other.what.term === what.term) === index);
+/** An election that was won. */
+interface Election {
+  readonly leader: string;
+  readonly term: number;
+  /** When the winner reported it or, if that event is gone, when the first follower did. */
+  readonly atMs: number;
 }
 
-/** Returns the leader changes that the page has seen from their start, oldest first. Pure. */
+/** Every election whose winner some node has named, once per term and oldest first. */
+function electionsWon(events: readonly ClusterEvent[]): readonly Election[] {
+  const byTerm = new Map<number, Election>();
+  for (const { what, atMs } of events.filter(isRoleChange)) {
+    const { leader, term, role } = what;
+    if (leader !== null && (role === 'leader' || !byTerm.has(term))) byTerm.set(term, { leader, term, atMs });
+  }
+  return [...byTerm.values()].sort((a, b) => a.term - b.term);
+}
+
+/** Returns the leader changes that the events show, oldest first. Pure. */
 export function failoversIn(events: readonly ClusterEvent[]): readonly Failover[] {
   const elections = electionsWon(events);
   return elections.slice(1).map((won, index) => buildFailover(won, elections[index] ?? won, events));
 }
+
+/** How long a failover took; null unless both its start and its end were seen. */
+export const outageMsOf = ({ startsWith, lastHeardMs, recoveredMs }: Failover): number | null =>
+  startsWith === 'unknown' || recoveredMs === null ? null : recoveredMs - lastHeardMs;
 
 /**
  * Reconstructs a failover from the events between two elections that were won. It starts when the old leader
@@ -74,63 +95,46 @@ export function failoversIn(events: readonly ClusterEvent[]): readonly Failover[
  * commit.
  */
 function buildFailover(
-  newElection: RoleChange,
-  oldElection: RoleChange,
+  newElection: Election,
+  oldElection: Election,
   events: readonly ClusterEvent[],
 ): Failover {
-  const {
-    node: leader,
-    what: { term },
-  } = newElection;
-  const oldLeader = oldElection.node;
-  const eventsBetween = events.filter(({ atMs }) => atMs > oldElection.atMs && atMs <= newElection.atMs);
-  const roleChanges = eventsBetween.filter(isRoleChange);
+  const { leader, term } = newElection;
+  const old = { leader: oldElection.leader, term: oldElection.term };
+  const firstCommit = events.find(({ what }) => what.kind === 'first-commit' && what.term === term);
+  const outcome = { old, leader, term, recoveredMs: firstCommit?.atMs ?? null };
 
-  // `leaderLostMs` is when the first node stopped following the old leader. If that was not seen, it is when
-  // the new leader first changed its role.
-  const ownChanges = changesSinceFollowing(roleChanges, leader, oldLeader);
-  const leaderLostMs = leaderLostAt(roleChanges, oldLeader) ?? ownChanges[0]?.atMs ?? newElection.atMs;
+  const eventsBetween = events.filter(({ atMs }) => atMs >= oldElection.atMs && atMs <= newElection.atMs);
+  const leaderLostMs = termEndIn(eventsBetween, oldElection);
+  if (leaderLostMs === undefined)
+    return { ...outcome, lastHeardMs: newElection.atMs, startsWith: 'unknown', cause: 'unknown', events: [] };
 
   // A node gives up on a leader only after a while, so the failover began earlier, at `startMs`. The evidence
   // for that time is in the events from shortly before `leaderLostMs` on.
   const recentEvents = eventsBetween.filter(({ atMs }) => atMs >= leaderLostMs - MAX_CONTACT_SPREAD_MS);
-  const disconnection = recentEvents.find((event) => isConnectionLost(event, oldLeader, leader));
+  const disconnection = recentEvents.find((event) => isConnectionLost(event, old.leader, leader));
   const { startsWith, startMs } = startOf(
-    contactTimesIn(recentEvents, oldLeader),
+    contactTimesIn(recentEvents, old.leader),
     disconnection,
     leaderLostMs,
   );
 
-  const firstCommit = events.find(({ what }) => what.kind === 'first-commit' && what.term === term);
+  const lastHeardMs = Math.min(startMs, leaderLostMs);
   const endMs = (firstCommit ?? newElection).atMs + AFTERMATH_MS;
-
   return {
-    old: { leader: oldLeader, term: oldElection.what.term },
-    leader,
-    term,
-    lastHeardMs: Math.min(startMs, leaderLostMs),
+    ...outcome,
+    lastHeardMs,
     startsWith,
-    recoveredMs: firstCommit?.atMs ?? null,
-    cause: causeOf(ownChanges, disconnection),
-    events: events.filter(({ atMs }) => atMs >= startMs && atMs <= endMs),
+    cause: causeOf(recentEvents, term, disconnection),
+    events: events.filter(({ atMs }) => atMs >= lastHeardMs && atMs <= endMs),
   };
 }
 
-/** The role changes of `node` since it last followed the old leader. */
-function changesSinceFollowing(
-  roleChanges: readonly RoleChange[],
-  node: string,
-  oldLeader: string,
-): readonly RoleChange[] {
-  const own = roleChanges.filter((event) => event.node === node);
-  return own.slice(own.findLastIndex(({ what }) => what.leader === oldLeader) + 1);
-}
-
-/** The times at which the other nodes last heard from the old leader. Each role change reports that. */
+/** The times at which the other nodes last heard from the old leader. A node without one reports that. */
 function contactTimesIn(events: readonly ClusterEvent[], oldLeader: string): readonly number[] {
   return events
     .filter(isRoleChange)
-    .filter(({ node }) => node !== oldLeader)
+    .filter(({ node, what }) => node !== oldLeader && what.leader === null)
     .flatMap(({ what }) => (what.leaderHeardAtMs === null ? [] : [what.leaderHeardAtMs]));
 }
 
@@ -150,16 +154,32 @@ function startOf(
   leaderLostMs: number,
 ): { readonly startsWith: Failover['startsWith']; readonly startMs: number } {
   if (contactTimes.length > 0) return { startsWith: 'last-message', startMs: Math.max(...contactTimes) };
-  if (disconnection !== undefined) return { startsWith: 'broken-connection', startMs: disconnection.atMs };
+  if (disconnection !== undefined && disconnection.atMs <= leaderLostMs)
+    return { startsWith: 'broken-connection', startMs: disconnection.atMs };
   return { startsWith: 'first-doubt', startMs: leaderLostMs };
 }
 
+/** Finds out from the events before the election of `term` why it was held. */
 function causeOf(
-  newLeaderChanges: readonly RoleChange[],
+  events: readonly ClusterEvent[],
+  term: number,
   disconnection: ClusterEvent | undefined,
 ): Failover['cause'] {
-  if (newLeaderChanges.some(({ what }) => what.reason === 'asked-to-take-over')) return 'planned';
-  return disconnection === undefined ? 'silent' : 'died';
+  const changes = events.filter(isRoleChange).map(({ what }) => what);
+  const isHandover = (reason: string): boolean => reason === 'asked-to-take-over' || reason === 'handed-over';
+
+  if (changes.some((change) => change.term === term && isHandover(change.reason))) return 'planned';
+  if (disconnection !== undefined) return 'died';
+  return changes.some(({ reason }) => reason === 'election-timeout' || reason === 'quorum-lost')
+    ? 'silent'
+    : 'unknown';
+}
+
+/** When the other nodes lost a leader, or else when it stepped down; undefined if neither was seen. */
+function termEndIn(events: readonly ClusterEvent[], election: Election): number | undefined {
+  const roleChanges = events.filter(isRoleChange);
+  const ofOthers = roleChanges.filter(({ node }) => node !== election.leader);
+  return leaderLostAt(ofOthers, election) ?? leaderLostAt(roleChanges, election);
 }
 
 /**
@@ -167,17 +187,21 @@ function causeOf(
  * nodes that restarted (their `pid` changed), and nodes that lost the leader `MAX_CONTACT_SPREAD_MS` or more
  * before the last one did.
  */
-function leaderLostAt(roleChanges: readonly RoleChange[], oldLeader: string): number | undefined {
-  const nodes = new Set(roleChanges.map(({ node }) => node).filter((node) => node !== oldLeader));
+function leaderLostAt(roleChanges: readonly RoleChange[], { leader, term }: Election): number | undefined {
+  const nodes = new Set(roleChanges.map(({ node }) => node));
 
   // Find each node's last report of following the old leader. It lost the leader at its next role change.
   const lostTimes = [...nodes].flatMap((node) => {
     const changes = roleChanges.filter((event) => event.node === node);
-    const lastFollowedIndex = changes.findLastIndex(({ what }) => what.leader === oldLeader);
+    const lastFollowedIndex = changes.findLastIndex(
+      ({ what }) => what.leader === leader && what.term === term,
+    );
     const lastFollowed = changes[lastFollowedIndex];
     const next = changes[lastFollowedIndex + 1];
     if (lastFollowed === undefined || next === undefined || next.pid !== lastFollowed.pid) return [];
-    return [next.atMs];
+
+    // A node that goes straight to the next leader has missed the election, or has dropped its events.
+    return next.what.leader === null ? [next.atMs] : [];
   });
   if (lostTimes.length === 0) return undefined;
 
@@ -189,12 +213,23 @@ function leaderLostAt(roleChanges: readonly RoleChange[], oldLeader: string): nu
 export function leaderTermsIn(events: readonly ClusterEvent[]): readonly LeaderTerm[] {
   // The failover at an election's index is the one that ended this election's term.
   const failovers = failoversIn(events);
-  return electionsWon(events).map(({ node, what, atMs }, index) => ({
-    leader: node,
-    term: what.term,
-    fromMs: atMs,
-    toMs: failovers[index]?.lastHeardMs ?? null,
-  }));
+  return electionsWon(events).map(({ leader, term, atMs }, index) => {
+    const ending = failovers[index];
+    const isEndKnown = ending?.startsWith !== 'unknown';
+    return {
+      leader,
+      term,
+      fromMs: atMs,
+      toMs: isEndKnown ? (ending?.lastHeardMs ?? null) : atMs,
+      isEndKnown,
+    };
+  });
+}
+
+/** When the latest leader was lost, for a page that was opened afterwards; null if the events do not say. */
+export function lastLeaderLostAt(events: readonly ClusterEvent[]): number | null {
+  const last = electionsWon(events).at(-1);
+  return last === undefined ? null : (termEndIn(events, last) ?? null);
 }
 
 /** One line in the explanation of a failover, in the terms of the Raft paper. */
@@ -212,6 +247,8 @@ interface Step {
  */
 export function stepsOf(failover: Failover): readonly Step[] {
   const { old, lastHeardMs, startsWith, recoveredMs, events } = failover;
+  if (startsWith === 'unknown') return [];
+
   const text = {
     'last-message': `${old.leader}, the leader of term ${old.term}, sends its last message`,
     'broken-connection': `the connections to ${old.leader}, the leader of term ${old.term}, break`,
@@ -237,7 +274,7 @@ export function stepsOf(failover: Failover): readonly Step[] {
  */
 function describeEvent(
   { node, what }: ClusterEvent,
-  { leader, term }: Failover,
+  { leader, term, recoveredMs }: Failover,
 ): { readonly text: string; readonly source: string } | null {
   switch (what.kind) {
     case 'role':
@@ -253,6 +290,9 @@ function describeEvent(
         };
       if (what.role === 'leader')
         return { text: `${node} has the votes of a majority, and leads term ${what.term}`, source: '§5.2' };
+      // Without the new leader's own events, its followers show how the election ended.
+      if (what.leader === leader && recoveredMs === null)
+        return { text: `${node} follows ${leader}, the leader of term ${what.term}`, source: '§5.2' };
       return null;
     case 'vote':
       if (what.term !== term || what.to !== leader) return null;
@@ -313,7 +353,7 @@ export function replayScene(replay: Replay, nodes: readonly string[], nowMs: num
   const happened = events.filter(({ atMs }) => replayTimeOf(replay, atMs) <= nowMs);
 
   // The old leader is drawn as lost from the end of the lead-in, unless it handed over.
-  const isLost = nowMs >= replay.startedAtMs + LEAD_IN_MS && cause !== 'planned';
+  const isLost = nowMs >= replay.startedAtMs + LEAD_IN_MS && (cause === 'died' || cause === 'silent');
   const lostPresence = cause === 'died' ? 'down' : 'silent';
 
   return nodes.map((id): DiagramNode => {
@@ -321,6 +361,11 @@ export function replayScene(replay: Replay, nodes: readonly string[], nowMs: num
       .filter(({ node }) => node === id)
       .flatMap(({ what }) => (what.kind === 'role' ? [what] : []))
       .at(-1);
+    const isFollowed = happened.some(
+      ({ what }) => what.kind === 'role' && what.term === term && what.leader === id,
+    );
+    if (isFollowed) return { id, presence: 'up', role: 'leader', term, timer: null };
+
     const initialRole = id === old.leader ? 'leader' : 'follower';
     const presence = id === old.leader && isLost ? lostPresence : 'up';
     return {

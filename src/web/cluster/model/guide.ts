@@ -1,75 +1,51 @@
 /*
- * The tutorial on the cluster page of `conclave up`, which runs a local cluster. It has the user kill, cut
- * off and restore nodes with buttons. `controls` has the state of each node's process, and is null without
- * buttons. The `Verdict` is the cluster's health, where `led` means that a leader has a majority.
+ * What the cluster page suggests next under `conclave up`, which runs a local cluster. The suggestion follows
+ * from the cluster's state alone, so it is the same after a reload. It never is a fault that would stop the
+ * chat.
  */
 
-import { quorumOf } from '../../../status/verdict.ts';
-import type { ClusterView } from './cluster-view.ts';
+import { joinWithAnd } from '../../../base/join-with-and.ts';
+import { quorumOf, survivesKill } from '../../../status/verdict.ts';
+import { presenceOf, type ClusterView } from './cluster-view.ts';
+import { failoversIn } from './failovers.ts';
 import type { Verdict } from './verdict.ts';
 
-/** The steps of the tutorial. A step is complete once its outcome occurs, whatever caused it. */
-export type GuideStage = 'kill' | 'cut-off' | 'bring-back' | 'bring-all-back' | 'done';
+/** A smaller cluster stops when a voter dies. */
+const MIN_VOTERS = 3;
 
-const isFullyUp = ({ controls }: ClusterView, { kind }: Verdict): boolean =>
-  kind === 'led' && controls?.every(({ state }) => state === 'running') === true;
+/** Returns the next step. There always is a text, which keeps the layout stable. Pure. */
+export function guideText(view: ClusterView, { kind, leader, spare }: Verdict, nowMs: number): string {
+  if (kind === 'opening' || view.nodes.every(({ info }) => info === null)) return 'Waiting for the nodes…';
 
-/** Advances the tutorial if the current step is complete. Pure. */
-export function stageAfter(stage: GuideStage, view: ClusterView, verdict: Verdict): GuideStage {
-  const { controls } = view;
-  if (controls === null) return stage;
+  const voters = view.nodes.filter(({ member }) => member === 'voter');
+  const votersThatAre = (...presences: readonly string[]) =>
+    voters.filter((node) => presences.includes(presenceOf(view, node, nowMs)));
+  const samples = votersThatAre('up').flatMap(({ sample }) => sample ?? []);
+  const hasSpareVoter = survivesKill(samples, voters.length);
 
-  const isAnyNodeStopped = controls.some(({ state }) => state !== 'running');
-  switch (stage) {
-    case 'kill':
-      return isAnyNodeStopped && verdict.kind === 'led' ? 'cut-off' : stage;
-    case 'cut-off':
-      // The user has brought the killed node back instead, so the tutorial starts over.
-      if (isFullyUp(view, verdict)) return 'kill';
-      return verdict.kind === 'no-quorum' ? 'bring-back' : stage;
-    case 'bring-back':
-      return verdict.kind === 'led' ? 'bring-all-back' : stage;
-    case 'bring-all-back':
-      return isFullyUp(view, verdict) ? 'done' : stage;
-    case 'done':
-      return stage;
-    default:
-      return stage satisfies never;
+  // Each fault is repaired before the next one is suggested.
+  const stopped = votersThatAre('down', 'paused', 'cut-off').map(({ id }) => id);
+  if (stopped.length > 0) {
+    const repair = `Now bring ${joinWithAnd(stopped)} back.`;
+    if (kind === 'no-quorum')
+      return `${repair} Without a majority (${quorumOf(voters.length)} of ${voters.length}), nothing can be saved.`;
+    return hasSpareVoter ? repair : `${repair} Until then, another failure would stop the chat.`;
   }
-}
 
-/**
- * Returns the instruction for a tutorial step; null if there are no buttons or fewer than three voters. Pure.
- */
-export function guideText(
-  stage: GuideStage,
-  { nodes, controls }: ClusterView,
-  { leader, spare }: Verdict,
-): string | null {
-  const voters = nodes.filter(({ member }) => member === 'voter').length;
-  if (controls === null || voters < 3) return null;
-
-  // A placeholder keeps the layout stable during an election.
-  if (leader === null && (stage === 'kill' || stage === 'cut-off')) return 'The nodes are electing a leader…';
-
-  // These two steps suggest a fault that the cluster should survive. `spare` is the number of nodes that it
-  // can lose, which may be 0 while one restarts.
-  if (spare === 0 && (stage === 'kill' || stage === 'done'))
+  if (voters.length < MIN_VOTERS)
+    return `A failover needs ${MIN_VOTERS} voting nodes, and this cluster has ${voters.length}.`;
+  if (kind === 'electing') return 'The nodes are electing a leader…';
+  // `spare` is also 0 while one node has the only copy of a file.
+  if (!hasSpareVoter || spare === 0)
     return 'The next step needs every node to be back, and to have caught up.';
 
-  const majority = `${quorumOf(voters)} of ${voters}`;
-  switch (stage) {
-    case 'kill':
-      return `First step: kill ${leader}, the leader. The others will elect a new one.`;
-    case 'cut-off':
-      return `Now cut off ${leader}, the new leader. Without a majority (${majority}), nothing can be saved.`;
-    case 'bring-back':
-      return `Now bring one back. With ${majority} nodes there is a leader again, and no saved message is lost.`;
-    case 'bring-all-back':
-      return 'Bring the others back, too. Each copies its missing entries from the leader.';
-    case 'done':
-      return 'That is Raft. For a harder test, pause the leader. When it resumes, it still believes that it is the leader.';
-    default:
-      return stage satisfies never;
-  }
+  // `up` has buttons only for the processes that it started, and only on its own page.
+  const pid = voters.find(({ id }) => id === leader)?.info?.pid;
+  const hasButtons = view.controls?.some((node) => node.pid === pid) === true;
+  if (!hasButtons)
+    return `Kill the leader, ${leader}, with “kill -9 ${pid}”. The others will elect a new one.`;
+
+  return failoversIn(view.events).some(({ cause }) => cause === 'died')
+    ? 'That is Raft. For a harder test, pause the leader. When it resumes, it still believes that it is the leader.'
+    : `First step: kill ${leader}, the leader. The others will elect a new one.`;
 }

@@ -233,7 +233,7 @@ export function Timeline({ view, endedAtMs, nowMs }: TimelineProps): JSX.Element
   // There is no leader from the end of each term until the next one begins.
   const gaps = ends
     .map((endMs, index) => gapBarOf(endMs, leaderTerms[index + 1]?.fromMs ?? nowMs))
-    .filter(({ fromMs, toMs }) => toMs > fromMs);
+    .filter(({ fromMs, toMs }, index) => toMs > fromMs && leaderTerms[index]?.isEndKnown === true);
 
   const lane = (name: string, kind: string, bars: readonly Bar[]): JSX.Element => (
     <Lane key={name} name={name} kind={kind} bars={bars} nowMs={nowMs} spanMs={span.seconds * 1_000} />
@@ -257,11 +257,11 @@ export function Timeline({ view, endedAtMs, nowMs }: TimelineProps): JSX.Element
   );
 }
 
-const barOf = ({ term, fromMs }: LeaderTerm, toMs: number): Bar => ({
+const barOf = ({ term, fromMs, isEndKnown }: LeaderTerm, toMs: number): Bar => ({
   fromMs,
   toMs,
   label: `term ${term}`,
-  title: `term ${term}, for ${formatDuration(toMs - fromMs)}`,
+  title: isEndKnown ? `term ${term}, seen for ${formatDuration(toMs - fromMs)}` : `term ${term}`,
 });
 
 function gapBarOf(fromMs: number, toMs: number): Bar {

@@ -4,7 +4,7 @@
  */
 
 import type { JSX } from 'preact';
-import { stepsOf, type Failover } from '../model/failovers.ts';
+import { outageMsOf, stepsOf, type Failover } from '../model/failovers.ts';
 import { formatDuration } from '../model/cluster-view.ts';
 import type { Verdict } from '../model/verdict.ts';
 
@@ -13,6 +13,8 @@ const MAX_SHOWN = 8;
 interface FailoversProps {
   /** The failovers, oldest first. */
   readonly failovers: readonly Failover[];
+  /** Whether `conclave up` runs this cluster. */
+  readonly isLocal: boolean;
   /** The term whose election is replayed; null if none is. */
   readonly playing: number | null;
   /** The card for the current outage; null if there is none to show. */
@@ -31,7 +33,7 @@ interface FailoversProps {
  * place of the full one.
  */
 export function Failovers(props: FailoversProps): JSX.Element {
-  const { failovers, playing, outage, stepsUrl, onReplay } = props;
+  const { failovers, isLocal, playing, outage, stepsUrl, onReplay } = props;
   const shown = [...failovers].sort((a, b) => b.term - a.term).slice(0, MAX_SHOWN);
   const featured = outage === null ? shown[0] : undefined;
   const earlier = featured === undefined ? shown : shown.slice(1);
@@ -44,8 +46,9 @@ export function Failovers(props: FailoversProps): JSX.Element {
       {outage}
       {shown.length === 0 && outage === null && (
         <p class="card soft">
-          No failover yet.
-          {stepsUrl === null && ` ${howToFailOver()}`}{' '}
+          Failovers appear here for as long as a running node remembers them.
+          {!isLocal &&
+            ' To watch an election, run “conclave up” on your own machine. Its page has buttons that stop nodes.'}{' '}
           <StepsLink url={stepsUrl}>Show the last election</StepsLink>
         </p>
       )}
@@ -64,11 +67,7 @@ export function Failovers(props: FailoversProps): JSX.Element {
             <li key={failover.term}>
               <time>{new Date(failover.lastHeardMs).toLocaleTimeString('en-GB')}</time>
               <span>{titleOf(failover)}</span>
-              <strong>
-                {failover.recoveredMs === null
-                  ? '…'
-                  : formatDuration(failover.recoveredMs - failover.lastHeardMs)}
-              </strong>
+              <strong>{durationText(failover)}</strong>
             </li>
           ))}
         </ul>
@@ -77,12 +76,23 @@ export function Failovers(props: FailoversProps): JSX.Element {
   );
 }
 
-/** Says where a page without buttons can get them. */
-function howToFailOver(): string {
-  const isStartedByUp = document.querySelector('meta[name="conclave-started-by"]') !== null;
-  return isStartedByUp
-    ? 'Kill the leader with its command in your terminal. The link “cluster page” there opens this page with buttons.'
-    : 'To watch an election, run “conclave up” on your own machine. Its page has buttons that stop nodes.';
+function durationText(failover: Failover): string {
+  const outageMs = outageMsOf(failover);
+  if (outageMs === null) return 'not timed';
+  // The old leader was gone for an unknown time before a node noticed.
+  return `${failover.startsWith === 'first-doubt' ? '≥ ' : ''}${formatDuration(outageMs)}`;
+}
+
+/** Says between which two events the duration was measured, or why it was not. */
+function measuredSpan({ old, leader, startsWith, recoveredMs }: Failover): string {
+  if (startsWith === 'unknown') return 'not timed, because no running node remembers how it began';
+  if (recoveredMs === null)
+    return `not timed, because this page has not seen ${leader}’s first acknowledgment`;
+  return {
+    'last-message': `from ${old.leader}’s last acknowledgment to ${leader}’s first`,
+    'broken-connection': `from the broken connection to ${leader}’s first acknowledgment`,
+    'first-doubt': `from the start of the election to ${leader}’s first acknowledgment`,
+  }[startsWith];
 }
 
 interface FailoverCardProps {
@@ -95,21 +105,19 @@ interface FailoverCardProps {
 
 /** Shows how long clients got no response during a failover, and the steps of the election. */
 function FailoverCard({ failover, playing, stepsUrl, onReplay }: FailoverCardProps): JSX.Element {
-  const { lastHeardMs, recoveredMs } = failover;
+  const steps = stepsOf(failover);
   return (
     <article class="card failover">
       <header>
-        <p class="gap">{recoveredMs === null ? '…' : formatDuration(recoveredMs - lastHeardMs)}</p>
+        {outageMsOf(failover) !== null && <p class="gap">{durationText(failover)}</p>}
         <p>
           <strong>{titleOf(failover)}</strong>
           <br />
-          <span class="soft">
-            from {failover.old.leader}’s last acknowledgment to {failover.leader}’s first
-          </span>
+          <span class="soft">{measuredSpan(failover)}</span>
         </p>
       </header>
       <ol class="steps">
-        {stepsOf(failover).map(({ afterMs, text, source }) => (
+        {steps.map(({ afterMs, text, source }) => (
           <li key={text}>
             <span class="after">+{formatDuration(afterMs)}</span>
             <span>
@@ -118,9 +126,11 @@ function FailoverCard({ failover, playing, stepsUrl, onReplay }: FailoverCardPro
           </li>
         ))}
       </ol>
-      <button type="button" class="button" onClick={onReplay}>
-        {playing ? 'Back to live' : 'Replay slowly'}
-      </button>{' '}
+      {steps.length > 0 && (
+        <button type="button" class="button" onClick={onReplay}>
+          {playing ? 'Back to live' : 'Replay slowly'}
+        </button>
+      )}{' '}
       <StepsLink url={stepsUrl}>Show every step</StepsLink>
     </article>
   );
@@ -141,6 +151,7 @@ function StepsLink({
 }
 
 function titleOf({ old, leader, term, cause }: Failover): string {
+  if (old.leader === leader && cause === 'unknown') return `${leader} was re-elected in term ${term}`;
   if (old.leader === leader) return `${leader} lost its majority and was re-elected in term ${term}`;
   switch (cause) {
     case 'planned':
@@ -149,6 +160,8 @@ function titleOf({ old, leader, term, cause }: Failover): string {
       return `${old.leader} died, ${leader} leads term ${term}`;
     case 'silent':
       return `${old.leader} stopped responding, ${leader} leads term ${term}`;
+    case 'unknown':
+      return `${old.leader} led term ${old.term}, ${leader} leads term ${term}`;
     default:
       return cause satisfies never;
   }

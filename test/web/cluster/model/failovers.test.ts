@@ -5,10 +5,15 @@
  */
 
 import { expect, it } from 'vitest';
-import { failoversIn, leaderTermsIn, stepsOf } from '../../../../src/web/cluster/model/failovers.ts';
+import {
+  failoversIn,
+  leaderTermsIn,
+  outageMsOf,
+  stepsOf,
+} from '../../../../src/web/cluster/model/failovers.ts';
 import type { PageMessage } from '../../../../src/web/cluster/model/cluster-view.ts';
-import type { NodeEventDetails } from '../../../../src/status/cluster-events.ts';
-import { FAILOVER, viewOf } from '../recorded-failover.ts';
+import { namesLeader, type NodeEventDetails } from '../../../../src/status/cluster-events.ts';
+import { FAILOVER, sampleWith, viewOf } from '../recorded-failover.ts';
 
 const { events } = viewOf(FAILOVER);
 
@@ -103,4 +108,55 @@ it("leaderTermsIn lists each leader's term, and leaves the current one open-ende
 
 it('the first election of a cluster is not a failover', () => {
   expect(failoversIn(events.filter(({ what }) => !('term' in what) || what.term <= 4))).toEqual([]);
+});
+
+const N1_TO_N2 = { old: { leader: 'n1', term: 4 }, leader: 'n2', term: 5 };
+
+it('a page that is opened after the kill finds the same failover in the events of the survivors', () => {
+  expect(failoversIn(events.filter(({ node }) => node !== 'n1'))).toEqual(failoversIn(events));
+});
+
+it('a failover has no duration once its winner has died too', () => {
+  const [failover] = failoversIn(events.filter(({ node }) => node === 'n3'));
+  expect(failover).toMatchObject({ ...N1_TO_N2, cause: 'died' });
+  expect(outageMsOf(failover!)).toBeNull();
+  expect(stepsOf(failover!).at(-1)?.text).toBe('n3 follows n2, the leader of term 5');
+});
+
+it('a failover has neither a cause nor a duration if the events of its start were dropped', () => {
+  const [failover] = failoversIn(
+    events.filter(({ what }) => namesLeader(what) || what.kind === 'first-commit'),
+  );
+  expect(failover).toMatchObject({ ...N1_TO_N2, cause: 'unknown' });
+  expect(outageMsOf(failover!)).toBeNull();
+});
+
+it('a failover stays listed after more events than the page keeps', () => {
+  const what = { kind: 'vote', to: 'n1', term: 6, what: 'pre-vote' } as const;
+  const atMs = events.at(-1)!.atMs + 1_000;
+  const votes = Array.from({ length: 2_000 }, (_, n): PageMessage => ({
+    kind: 'happened',
+    node: 'n3',
+    seq: 100 + n,
+    atMs,
+    what,
+  }));
+  expect(failoversIn(viewOf([...FAILOVER, ...votes]).events)).toMatchObject([N1_TO_N2]);
+});
+
+it.each([60_000, -60_000])(
+  "a failover's duration is the same if the page's clock is off by %i ms",
+  (offsetMs) => {
+    const view = viewOf(FAILOVER, (message) => ('atMs' in message ? message.atMs + offsetMs : 0));
+    expect(outageMsOf(failoversIn(view.events)[0]!)).toBeCloseTo(245, 0);
+  },
+);
+
+it("a failover's duration is corrected if a busy page has read one node's events late", () => {
+  const past = FAILOVER.filter(({ kind }) => kind !== 'sample');
+  const view = viewOf([...past, sampleWith({ node: 'n2' })], (message) => {
+    const delayMs = message.kind === 'about' && message.node === 'n2' ? 900 : 0;
+    return 'atMs' in message ? message.atMs + delayMs : 0;
+  });
+  expect(outageMsOf(failoversIn(view.events)[0]!)).toBeCloseTo(245, 0);
 });
