@@ -77,7 +77,7 @@ describe('adding people to a room (needs Chromium)', () => {
     await ann.openConversation('#general');
     await ann.send('hello @carla, look');
     await button(ann, 'Add').click();
-    await page.locator('.editing', { hasText: 'carla was added.' }).waitFor();
+    await page.locator('.editing', { hasText: /carla was added\..* mention carla again/ }).waitFor();
     await page.locator('.event', { hasText: 'ann added carla' }).waitFor();
     expect(ann.errors).toEqual([]);
   });

@@ -191,8 +191,8 @@ describe('code and text on the chat page (needs Chromium)', () => {
     await page.getByText('Nobody was notified').waitFor({ state: 'detached' });
 
     await ann.send('/status busy');
-    await page.getByRole('log').getByText('Done.').waitFor({ state: 'attached' });
-    expect(await page.locator('.composer .editing').count()).toBe(0);
+    await page.getByText('/status – Done.').waitFor();
+    await expect.poll(() => page.locator('.composer .editing').count(), { timeout: 30_000 }).toBe(0);
   });
 
   it('keeps mentions, code and links whole in right-to-left messages and their previews', async () => {

@@ -102,7 +102,8 @@ describe('composer of the chat page (needs Chromium)', () => {
     const addButton = fay.page.getByRole('button', { name: 'Add', exact: true });
     await addButton.waitFor();
 
-    await fay.send('/invite carla');
+    const terminal = await cluster.connect('n1');
+    for (const line of ['0|fay123', 'invite|#general|carla']) await terminal.askAll(line);
     await fay.openConversation('carla');
     await fay.page.getByText('You invited carla to').waitFor();
 

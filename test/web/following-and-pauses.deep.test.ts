@@ -85,6 +85,20 @@ describe('threads, pauses and deleted files (needs Chromium)', () => {
     expect(ann.errors).toEqual([]);
   });
 
+  it('an unfollowed thread is followed again when the user replies in it', async () => {
+    const { page, question, choose } = await setUpRoom();
+    await choose(question, 'Reply');
+    const thread = page.locator('.thread');
+
+    for (const text of ['I do', 'One more question']) {
+      await thread.getByRole('textbox').fill(text);
+      await page.keyboard.press('Enter');
+      await thread.getByRole('button', { name: 'Unfollow thread' }).click();
+      await thread.getByRole('button', { name: 'Follow thread', exact: true }).waitFor();
+    }
+    expect(await thread.textContent()).toContain('One more question');
+  });
+
   it('a thread that the user does not follow is marked as new until it is opened', async () => {
     const { page, asOther, question, summary } = await setUpRoom();
     await asOther(`comment|${question}|I do`);

@@ -116,7 +116,7 @@ describe('the live regions of the chat page (needs Chromium)', () => {
     // During a pause, only the open conversation is announced.
     await command('/dnd 60');
     await page.locator('.account .icon-moon').waitFor();
-    await expectLog('Done.');
+    await expect.poll(() => statuses.join()).toContain('/dnd – Done.');
     await benSends('3|ann|are you there?', '3|#general|@ann hello?', '3|#zoo|feeding time');
     await expectLog('Ben Ito: feeding time');
 

@@ -50,6 +50,11 @@ describe('room display names and user profiles (needs Chromium)', () => {
     await person.page.getByRole('textbox', { name: 'Message to #general' }).waitFor();
     return person;
   };
+  /** Invites through the protocol, because the page adds people instead. */
+  const inviteAs = async (name: string, room: string, invitee: string): Promise<void> => {
+    const client = await cluster.connect('n1');
+    for (const line of [`0|${name}123`, `invite|${room}|${invitee}`]) await client.askAll(line);
+  };
   /** Runs the `conclave` command as the cluster's operator, and expects success. */
   const conclave = async (...args: readonly string[]): Promise<void> => {
     const { code, stderr } = await Command.run([...args], cluster.folder);
@@ -75,7 +80,7 @@ describe('room display names and user profiles (needs Chromium)', () => {
       .waitFor();
     await page.getByRole('navigation').getByRole('link', { name: '日本語' }).waitFor();
 
-    await ann.send('/invite cleo');
+    await inviteAs('ann', '#nihongo', 'cleo');
     await cleo.page.getByRole('link', { name: '#日本語 Invited by ann' }).click();
     await cleo.page.getByText('ann invited you to #日本語.').waitFor();
     await button(cleo, 'Join #日本語').click();
@@ -226,7 +231,7 @@ describe('room display names and user profiles (needs Chromium)', () => {
     await button(nina, 'Create').click();
     await nina.page.getByRole('textbox', { name: 'Message to #plans' }).waitFor();
 
-    await nina.send('/invite omar');
+    await inviteAs('nina', '#plans', 'omar');
     await omar.page.getByRole('link', { name: '#plans Invited by nina' }).click();
     await nina.send('The first message');
     await nina.page.locator('.message[data-id]', { hasText: 'The first message' }).waitFor();

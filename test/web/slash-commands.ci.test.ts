@@ -42,4 +42,30 @@ describe('slash commands on the chat page (needs Chromium)', () => {
     expect(await history('#general')).not.toContain('secret');
     expect(ann.errors).toEqual([]);
   });
+
+  it('adds a person with /invite, who cannot read the history that New room was told to hide', async () => {
+    const cleo = await cluster.connect('n1');
+    await cleo.askAll('1|cleo');
+    const dora = await Person.open(cluster, 'n1', 'dora', browser);
+    const { page } = dora;
+    await dora.createAccount();
+    await page.getByRole('textbox', { name: 'Message to #general' }).waitFor();
+
+    await page.getByRole('button', { name: 'New room' }).first().click();
+    await page.getByLabel('Name', { exact: true }).fill('plans');
+    await page.getByLabel('Only people who were invited').check();
+    await page.getByLabel('Only messages sent after they join').check();
+    await page.getByRole('button', { name: 'Create', exact: true }).click();
+    await page.getByRole('textbox', { name: 'Message to #plans' }).waitFor();
+
+    await dora.send('a secret');
+    await dora.send('/invite @cleo');
+    await page.locator('.editing', { hasText: 'cleo was added.' }).waitFor();
+    await dora.send('welcome');
+    await page.locator('.message[data-id]', { hasText: 'welcome' }).waitFor();
+
+    const history = (await cleo.askAll('history|#plans')).join('\n');
+    expect(history).toContain('welcome');
+    expect(history).not.toContain('secret');
+  });
 });

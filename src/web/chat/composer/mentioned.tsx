@@ -196,7 +196,12 @@ export function NotNotified({ room, sent, session }: NotNotifiedProps): JSX.Elem
 
   const bringIn = async (): Promise<void> => {
     const outcomes = await Promise.all(offered.map((name) => addOrInvite(session, room, name)));
-    setReport(outcomes.map(sentenceOf).filter(Boolean).join(' '));
+
+    // A new member's unread messages begin when they join, so the earlier mention never reaches them.
+    const accepted = offered.filter((_, at) => outcomes[at]?.kind === 'done').map(shown);
+    const reminder = accepted.length > 0 && say('mentionAgain', { names: formatList(accepted) });
+    setReport([...outcomes.map(sentenceOf), reminder].filter(Boolean).join(' '));
+
     // Only the people who were refused can be tried again.
     setMissed({ ...NONE_MISSED, outsiders: offered.filter((_, at) => outcomes[at]?.kind === 'refused') });
   };

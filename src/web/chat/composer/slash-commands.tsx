@@ -9,18 +9,21 @@ import { language, say } from '../i18n/say.ts';
 import { keyOf } from '../model/conversation.ts';
 import { personWordsIn, readSlashCommand, type Effect, type CommandError } from '../model/slash-commands.ts';
 import { resolverFor } from '../model/names.ts';
+import { addOrInvite } from '../rooms/add-people.ts';
 import { leaveWarning } from '../rooms/conversation-dialogs.tsx';
+import { sentenceOf } from '../rooms/person-field.tsx';
 import { loadWebhookBots } from '../rooms/webhook-bots.ts';
 import type { ChatSession } from '../session/chat-session.ts';
 import { waitForLists, waitForPeople } from '../session/waits.ts';
 import { announce } from '../ui/announce.ts';
-import { useIsMounted } from '../ui/async-effect.ts';
+import { useDebouncedEffect, useIsMounted } from '../ui/async-effect.ts';
 import { Loading } from '../ui/loading.tsx';
 import { NamesContext } from '../ui/names-context.ts';
 import { holdKeys } from '../ui/type-ahead.ts';
 import { openConversation } from './first-message.tsx';
 
 const OR_LIST = new Intl.ListFormat(language, { type: 'disjunction' });
+const BRIEF_MS = 4_000;
 
 interface SlashCommandsProps {
   readonly text: string;
@@ -44,6 +47,8 @@ interface Feedback {
   readonly button?: { readonly label: string; readonly onClick: () => void };
   /** If set, the feedback is shown only while the field contains exactly this text. */
   readonly forText?: string;
+  /** Whether the feedback disappears by itself, after `BRIEF_MS`. */
+  readonly isBrief?: true;
 }
 
 /**
@@ -58,6 +63,7 @@ export function useSlashCommands(props: SlashCommandsProps): {
   const { isPerson } = useContext(NamesContext);
   const isMounted = useIsMounted();
   const [feedback, setFeedback] = useState<Feedback | null>(null);
+  useDebouncedEffect([feedback], BRIEF_MS, async () => feedback?.isBrief === true && setFeedback(null));
 
   const post = (typed: string): void => {
     setFeedback(null);
@@ -145,6 +151,7 @@ async function runEffect(submission: Submission, effect: Effect): Promise<void> 
   if (effect.kind === 'help') submission.onType('/');
   else if (effect.kind === 'send') await sendCommands(submission, effect.lines, effect.open);
   else if (effect.kind === 'message') await sendDirectMessage(submission, effect.to, effect.text);
+  else if (effect.kind === 'add') void addPeople(submission, effect.names);
   else if (effect.kind === 'search') search(effect.words);
   else if (effect.kind === 'leave') void confirmLeaving(submission);
 }
@@ -163,13 +170,27 @@ async function sendCommands(submission: Submission, lines: readonly string[], op
 
   // Loading the lists also loads the account's own details, such as do-not-disturb.
   if (lines[0]?.startsWith('profile|') === true) void session.lists.load();
+
+  // Many commands change nothing in sight, above all on a phone, so the status line confirms them.
+  if (open === undefined)
+    return setFeedback({ text: `${submission.text.split(/\s/)[0]} – ${say('done')}`, isBrief: true });
   setFeedback(null);
   announce(say('done'));
-  if (open === undefined) return;
 
   // A room that is newer than the page's list would open without a composer.
   if (open !== '' && !session.state.value.rooms.has(keyOf(open))) await session.lists.load();
   if (submission.isMounted()) openConversation(open);
+}
+
+/** Adds people to the room, and says what became of each. */
+async function addPeople(submission: Submission, names: readonly string[]): Promise<void> {
+  const { conversation, session, setFeedback } = submission;
+  setFeedback({ text: say('oneMoment') });
+
+  const outcomes = await Promise.all(names.map((name) => addOrInvite(session, conversation, name)));
+  const text = outcomes.map(sentenceOf).filter(Boolean).join(' ') || say('done');
+  if (outcomes.some(({ kind }) => kind === 'refused')) fail(submission, text);
+  else setFeedback({ text });
 }
 
 /** Opens the conversation that the user has typed, and sends `words` to it unless they are empty. */

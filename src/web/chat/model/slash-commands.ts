@@ -11,7 +11,7 @@ import {
 } from '../../../chat/text/names.ts';
 import { escapeText } from '../../../chat/text/visible-text.ts';
 import { emptyState } from './chat-state.ts';
-import { isRoom } from './conversation.ts';
+import { isRoom, keyOf } from './conversation.ts';
 import { knownNames, type KnownNames } from './names.ts';
 
 /** What the page does for a typed command. */
@@ -21,6 +21,8 @@ export type Effect =
   | { readonly kind: 'send'; readonly lines: readonly string[]; readonly open?: string }
   /** Opens a conversation, and posts the text there unless it is empty. */
   | { readonly kind: 'message'; readonly to: string; readonly text: string }
+  /** Adds people to the room, as its list of people does. */
+  | { readonly kind: 'add'; readonly names: readonly string[] }
   | { readonly kind: 'search'; readonly words: string }
   | { readonly kind: 'leave' | 'help' };
 
@@ -40,7 +42,12 @@ interface SlashCommand {
    * the rooms or accounts that a typed name can mean.
    * @returns null if the arguments are invalid.
    */
-  readonly read: (rest: string, conversation: string, resolve: NameResolver) => Effect | AmbiguousName | null;
+  readonly read: (
+    rest: string,
+    conversation: string,
+    resolve: NameResolver,
+    known: KnownNames,
+  ) => Effect | AmbiguousName | null;
 }
 
 const SHRUG = String.raw`¯\_(ツ)_/¯`;
@@ -50,24 +57,30 @@ const send = (...lines: readonly string[]): Effect => ({ kind: 'send', lines });
 /** Collapses whitespace, because a line break would end the protocol line. */
 const inOneLine = (text: string): string => text.replaceAll(/\s+/g, ' ');
 
-/**
- * Creates the parser for a command that takes people, as in `@ann, Ben Okafor`. It produces one protocol line
- * for each person.
- */
+/** Creates the parser for a command that takes people, as in `@ann, Ben Okafor`. */
 const forPeople =
-  (command: string): SlashCommand['read'] =>
+  (effectOf: (names: readonly string[], room: string) => Effect): SlashCommand['read'] =>
   (typed, room, resolve) => {
-    const lines: string[] = [];
+    const names = new Set<string>();
     for (const part of typed.split(','))
       for (let rest = part.trim(); rest !== '';) {
         const person = readLeadingName(rest, resolve);
         if (person?.kind !== 'name') return person;
-        if (isRoom(person.name) || lines.length === MAX_NAMES) return null;
-        lines.push(`${command}|${room}|${person.name}`);
+        if (isRoom(person.name) || names.size === MAX_NAMES) return null;
+        names.add(person.name);
         rest = person.rest;
       }
-    return lines.length === 0 ? null : send(...lines);
+    return names.size === 0 ? null : effectOf([...names], room);
   };
+
+const parseInvite = forPeople((names) => ({ kind: 'add', names }));
+const parseRemove = forPeople((names, room) => send(...names.map((name) => `remove|${room}|${name}`)));
+
+/** Restores the default level. In a group conversation, as in a direct one, every message notifies. */
+const parseUnmute: SlashCommand['read'] = (rest, conversation, _, { rooms }) => {
+  const isNamedRoom = isRoom(conversation) && (rooms.get(keyOf(conversation))?.talk ?? null) === null;
+  return withoutArguments(rest, send(`notify|${conversation}|${isNamedRoom ? 'mentions' : 'all'}`));
+};
 
 function parseJoin(rest: string, _: string, resolve: NameResolver): Effect | AmbiguousName | null {
   const typed = isRoom(rest) ? rest : `#${rest}`;
@@ -106,11 +119,11 @@ export const SLASH_COMMANDS = [
   { names: ['search'], help: 'slashSearch', read: (rest) => ({ kind: 'search', words: inOneLine(rest) }) },
   { names: ['join', 'j'], help: 'slashJoin', read: parseJoin },
   { names: ['leave', 'part'], help: 'slashLeave', needsRoom: true, read: (rest) => withoutArguments(rest, { kind: 'leave' }) },
-  { names: ['invite'], help: 'slashInvite', needsRoom: true, nameWords: MAX_NAMES, read: forPeople('invite') },
-  { names: ['remove', 'kick'], help: 'slashRemove', needsRoom: true, nameWords: MAX_NAMES, read: forPeople('remove') },
+  { names: ['invite'], help: 'slashInvite', needsRoom: true, nameWords: MAX_NAMES, read: parseInvite },
+  { names: ['remove', 'kick'], help: 'slashRemove', needsRoom: true, nameWords: MAX_NAMES, read: parseRemove },
   { names: ['topic'], help: 'slashTopic', needsRoom: true, read: (rest, room) => (rest === '' ? null : send(`topic|${room}|${escapeText(inOneLine(rest))}`)) },
   { names: ['mute'], help: 'slashMute', read: (rest, conversation) => withoutArguments(rest, send(`notify|${conversation}|none`)) },
-  { names: ['unmute'], help: 'slashUnmute', read: (rest, conversation) => withoutArguments(rest, send(`notify|${conversation}|${isRoom(conversation) ? 'mentions' : 'all'}`)) },
+  { names: ['unmute'], help: 'slashUnmute', read: parseUnmute },
   { names: ['status'], help: 'slashStatus', read: (rest) => send(`profile|status|${inOneLine(rest)}`) },
   { names: ['back', 'active'], help: 'slashBack', read: (rest) => withoutArguments(rest, send('profile|away|')) },
   { names: ['dnd', 'quiet'], help: 'slashDnd', read: parseDnd },
@@ -166,6 +179,6 @@ export function readSlashCommand(
   if (command === undefined) return { kind: 'unknown', name };
   if ('needsRoom' in command && !isRoom(conversation)) return { kind: 'needs-room', name };
 
-  const effect = command.read(text.slice(start.length).trim(), conversation, knownNames(known));
+  const effect = command.read(text.slice(start.length).trim(), conversation, knownNames(known), known);
   return effect ?? { kind: 'usage', name, help: command.help };
 }

@@ -60,10 +60,11 @@ interface NewRoomDialogProps {
   readonly onClose: () => void;
 }
 
-/** Creates a room, and opens it. New members can read the earlier history. */
+/** Creates a room, and opens it. */
 export function NewRoomDialog({ state, session, drafts, onClose }: NewRoomDialogProps): JSX.Element {
   const hasDisplayNames = supports(state, 'roomDisplayNames');
   const [entry, setEntry] = useState<Room['entry']>('open');
+  const [shows, setShows] = useState<'all' | 'joining'>('all');
   const firstMessage = useFirstMessage(session, drafts, onClose);
 
   /** The address that the user has typed for a display name without a Latin spelling. */
@@ -101,7 +102,7 @@ export function NewRoomDialog({ state, session, drafts, onClose }: NewRoomDialog
 
     const wanted = hasDisplayNames ? `#${typedName(typed)}` : roomName(typed);
     // `all` lets new members read the earlier history.
-    const options = entry === 'open' ? 'all' : 'invited|all';
+    const options = shows === 'all' ? `${entry}|all` : entry;
     const chosenAddress = addressFor(typed);
     const nameOption = chosenAddress === null ? '' : `|name=${roomName(chosenAddress)}`;
 
@@ -146,6 +147,15 @@ export function NewRoomDialog({ state, session, drafts, onClose }: NewRoomDialog
             ['invited', say('entryInvited')],
           ]}
           onChoose={setEntry}
+        />
+        <RadioGroup
+          legend={say('newMembersCanRead')}
+          chosen={shows}
+          options={[
+            ['all', say('historyVisible')],
+            ['joining', say('historyHidden')],
+          ]}
+          onChoose={setShows}
         />
         {firstMessage.field}
       </FieldForm>

@@ -36,6 +36,17 @@ export async function threadRootOf(
   return root;
 }
 
+/** Follows a thread again that the user had unfollowed, now that they have replied to its message `id`. */
+export async function followAgain(session: ChatSession, conversation: string, id: number): Promise<void> {
+  // A thread that the user wrote in is unfollowed by muting it. Without a muted one, nothing is requested.
+  const muted = session.state.value.activity?.muted ?? [];
+  if (id === 0 || muted.length === 0) return;
+
+  const parent = loadedLine(session.state.value, conversation, id) ?? (await session.annotations.find(id));
+  const rootId = parent === null ? id : (await threadRootOf(session, parent)).id;
+  if (muted.includes(rootId)) session.activity.mute(rootId, false);
+}
+
 /**
  * Loads the message that a line belongs to, with all its files. The other lines are kept among the quotes, so
  * `loadedMessage` has their current versions from then on.

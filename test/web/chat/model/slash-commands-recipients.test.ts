@@ -71,8 +71,8 @@ describe('/msg', () => {
 describe('/invite and /remove', () => {
   it('read a display name with a space as one person', () => {
     expect(read('/invite @Carla Gómez Ben Okafor, anna')).toEqual({
-      kind: 'send',
-      lines: ['invite|#den|carla.gomez', 'invite|#den|ben', 'invite|#den|anna'],
+      kind: 'add',
+      names: ['carla.gomez', 'ben', 'anna'],
     });
   });
 

@@ -5,13 +5,14 @@
 
 import { describe, expect, it } from 'vitest';
 import { fromIrc } from '../../../../src/transport/irc/irc-line.ts';
+import { emptyState, withCommandApplied } from '../../../../src/web/chat/model/chat-state.ts';
 import { readSlashCommand } from '../../../../src/web/chat/model/slash-commands.ts';
 
 describe('slash commands', () => {
   it.each([
     ['/join lobby', ['join|#lobby']],
     ['/J #lobby', ['join|#lobby']],
-    ['/invite @ann, ben', ['invite|#den|ann', 'invite|#den|ben']],
+    ['/unmute', ['notify|#den|mentions']],
     ['/kick ann', ['remove|#den|ann']],
     [String.raw`/topic C:\new\table`, [String.raw`topic|#den|C:\\new\\table`]],
     ['/back', ['profile|away|']],
@@ -27,11 +28,20 @@ describe('slash commands', () => {
     ['/ME waves', { kind: 'post', text: fromIrc('\u0001ACTION waves\u0001') }],
     ['/shrug oh well', { kind: 'post', text: String.raw`oh well ¯\_(ツ)_/¯` }],
     ['/msg @ann two\nlines', { kind: 'message', to: 'ann', text: 'two\nlines' }],
+    ['/invite @ann, ben ann', { kind: 'add', names: ['ann', 'ben'] }],
     ['//join us', { kind: 'post', text: '/join us' }],
     ['//me waves', { kind: 'post', text: ' /me waves' }],
     ['/giphy cats', { kind: 'unknown', name: 'giphy' }],
   ])('parse %j as %j', (text, effect) => {
     expect(readSlashCommand(text, '#den')).toEqual(effect);
+  });
+
+  it('unmute a group conversation for every message', () => {
+    const room = withCommandApplied(emptyState, 'create|#den').rooms.get('#den')!;
+    const rooms = new Map([['#den', { ...room, talk: ['ann', 'ben'] }]]);
+    expect(readSlashCommand('/unmute', '#den', { ...emptyState, rooms })).toMatchObject({
+      lines: ['notify|#den|all'],
+    });
   });
 
   it.each(['/etc/hosts is empty', '// a comment', '//todo fix', ' /join us', '/', 'a /join'])(
