@@ -402,8 +402,6 @@ export const texts: Language['texts'] = {
   create: 'Anlegen',
   historyVisible: 'Auch frühere Nachrichten',
   everybody: 'Alle',
-  entryOpen: 'Alle. Neue können lesen, was vorher gesagt wurde.',
-  entryInvited: 'Nur Leute, die eingeladen wurden. Sie können lesen, was vorher gesagt wurde.',
   roomLinkLabel: 'Link zu diesem Raum:',
   leave: 'Verlassen',
   leaveRoom: '{room} verlassen',

@@ -409,8 +409,6 @@ export const texts = {
   create: 'Create',
   historyVisible: 'Earlier messages, too',
   everybody: 'Everyone',
-  entryOpen: 'Everyone. New members can read earlier messages.',
-  entryInvited: 'Only people who were invited. They can read earlier messages.',
   roomLinkLabel: 'Link to this room:',
   leave: 'Leave',
   leaveRoom: 'Leave {room}',

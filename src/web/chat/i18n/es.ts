@@ -402,8 +402,6 @@ export const texts: Language['texts'] = {
   create: 'Crear',
   historyVisible: 'También los mensajes anteriores',
   everybody: 'Todo el mundo',
-  entryOpen: 'Todo el mundo. Los nuevos pueden leer lo que se dijo antes.',
-  entryInvited: 'Solo personas invitadas. Pueden leer lo que se dijo antes.',
   roomLinkLabel: 'Enlace a esta sala:',
   leave: 'Salir',
   leaveRoom: 'Salir de {room}',

@@ -402,8 +402,6 @@ export const texts: Language['texts'] = {
   create: 'Créer',
   historyVisible: 'Les messages antérieurs aussi',
   everybody: 'Tout le monde',
-  entryOpen: 'Tout le monde. Les nouveaux peuvent lire ce qui a été dit avant.',
-  entryInvited: 'Seulement les personnes invitées. Elles peuvent lire ce qui a été dit avant.',
   roomLinkLabel: 'Lien vers ce salon :',
   leave: 'Quitter',
   leaveRoom: 'Quitter {room}',

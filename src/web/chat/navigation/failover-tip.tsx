@@ -16,7 +16,8 @@ import { IconButton } from '../ui/elements.tsx';
 
 const DISMISSED_KEY = 'conclave.failover-tip';
 const POLL_EVERY_MS = 1_000;
-const TIMEOUT_MS = 2_000;
+/** Long enough that the banner does not come and go on a busy machine. */
+const TIMEOUT_MS = 4_000;
 
 interface TipProps {
   readonly connection: ConnectionState;

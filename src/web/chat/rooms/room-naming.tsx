@@ -143,8 +143,8 @@ export function NewRoomDialog({ state, session, drafts, onClose }: NewRoomDialog
           legend={say('whoMayJoin')}
           chosen={entry}
           options={[
-            ['open', say('entryOpen')],
-            ['invited', say('entryInvited')],
+            ['open', say('everybody')],
+            ['invited', say('onlyInvited')],
           ]}
           onChoose={setEntry}
         />
