@@ -133,11 +133,8 @@ describe('finding and joining conversations (needs Chromium)', () => {
       await page.keyboard.type(`${typed}\n`);
     };
 
-    await page.keyboard.press('Control+k');
-    await page.keyboard.type('yilm');
-    // Until the page has Ben's profile, the only option is to search the messages, and Enter would choose it.
-    await page.getByRole('option', { name: 'Ben Yılmaz', selected: true }).waitFor();
-    await page.keyboard.type('\nhi\n');
+    await switchTo('yilm');
+    await page.keyboard.type('hi\n');
     await page.getByRole('region', { name: 'Conversation with Ben Yılmaz' }).waitFor();
     await savedMessage(gus, 'hi').waitFor();
 

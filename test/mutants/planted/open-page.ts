@@ -191,7 +191,7 @@ export const openPageBugs: readonly Mutant[] = [
     breaks: 'The composer quotes the old text of an edited message.',
     file: 'src/web/chat/composer/composer-target.ts',
     find: 'useCurrentVersion(repliedTo ?? null, session);',
-    replace: 'useCurrentVersion(repliedTo ?? null, session) && repliedTo;',
+    replace: 'useCurrentVersion(repliedTo ?? null, session) && repliedTo!;',
   }),
   shipped({
     name: 'page-not-told-of-changed-invitations',

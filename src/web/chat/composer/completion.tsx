@@ -96,7 +96,9 @@ export function useCompletion(props: CompletionProps): Completion {
 
   const handleKey = (event: KeyboardEvent): boolean => {
     if (isComposerShortcut(event) || !LIST_KEYS.includes(event.key)) return false;
-    if (postponeKey(event, () => waitForChoices(event.key))) return true;
+
+    const closesList = event.key === 'Escape' && isOpen;
+    if (!closesList && postponeKey(event, () => waitForChoices(event.key))) return true;
     if (!isOpen) return false;
 
     // If the word is already a whole name, there is nothing to complete, so Enter sends the message.

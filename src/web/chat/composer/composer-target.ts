@@ -105,6 +105,7 @@ interface SavedTarget extends Pick<ComposerTarget, 'replyingTo' | 'replyId' | 'e
  * Holds the target. On opening, it restores the target that is saved with the draft. `repliedTo` and `edited`
  * are what the user has chosen, and `replyingTo` and `editing` are null once that message is gone.
  * `replyingTo` has the current text.
+ * @param onLateEdit gets the saved edit if the user has begun to write while its message was loading.
  */
 function useSavedTarget(
   conversation: Conversation,

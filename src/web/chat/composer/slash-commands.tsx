@@ -76,8 +76,9 @@ export function useSlashCommands(props: SlashCommandsProps): {
     if (command.kind === 'post') return post(command.text);
 
     // An error is shown at once, unless the command names people. `runCommand` then loads their profiles and
-    // parses it again, which may succeed.
-    if (isCommandError(command) && personWordsIn(text).length === 0)
+    // parses it again, which may succeed. The same goes for a room's name before the rooms are loaded.
+    const mayNeedRooms = command.kind === 'usage' && !session.state.value.isLoaded;
+    if (isCommandError(command) && personWordsIn(text).length === 0 && !mayNeedRooms)
       return setFeedback({
         text: commandErrorText(command),
         button: { label: say('sendAsMessage'), onClick: () => post(text) },

@@ -11,32 +11,42 @@ import { Drafts } from '../../../../src/web/chat/session/drafts.ts';
 /** Sends `@Ben Okafor, hi`. A search finds these accounts under that name, or never ends if they are null. */
 function sendWhileSearchFinds(accounts: readonly string[] | null) {
   vi.useFakeTimers();
+  vi.stubGlobal('addEventListener', () => undefined);
   const storage = new MemoryStorage();
   const drafts = new Drafts(storage, 'ann');
   const sent: string[] = [];
-  const state = { value: { ...emptyState, rules: 6, connection: { kind: 'connected' } } };
-  const find = async (): Promise<void> => {
+  const state = { value: { ...emptyState, isLoaded: true, connection: { kind: 'connected' } } };
+  const findPeople = async (): Promise<void> => {
     await new Promise((resolve) => accounts !== null && setTimeout(resolve));
     const found = (accounts ?? []).map((name) => ({ ...readPerson(''), name, displayName: 'Ben Okafor' }));
     state.value = { ...state.value, people: new Map(found.map((person) => [person.name, person])) };
   };
   const session = {
     state,
-    people: { isComplete: false, find },
+    people: { isComplete: false },
+    findPeople,
     send: ({ text }: { readonly text: string }) => sent.push(text),
   };
-  sendTyped(session as unknown as ChatSession, drafts, '#den', '@Ben Okafor, hi');
-  return { sent, drafts, afterReload: () => new Drafts(storage, 'ann').of('#den') };
+  const send = (text: string): void => sendTyped(session as unknown as ChatSession, drafts, '#den', text);
+  send('@Ben Okafor, hi');
+  return { send, sent, drafts, afterReload: () => new Drafts(storage, 'ann').of('#den') };
 }
 
 describe('sendTyped in a large chat', () => {
-  afterEach(() => void vi.useRealTimers());
+  afterEach(() => void vi.useRealTimers().unstubAllGlobals());
 
   it('searches for a name before it sends, and stores the text until then', async () => {
     const { sent, drafts, afterReload } = sendWhileSearchFinds(['ben.okafor']);
     expect([sent, drafts.of('#den'), afterReload()]).toEqual([[], '', '@Ben Okafor, hi']);
     await vi.runAllTimersAsync();
     expect([sent, afterReload()]).toEqual([['@ben.okafor, hi'], '']);
+  });
+
+  it('sends a later text behind the one that waits for its search', async () => {
+    const { send, sent } = sendWhileSearchFinds(['ben.okafor']);
+    send('are you there?');
+    await vi.runAllTimersAsync();
+    expect(sent).toEqual(['@ben.okafor, hi', 'are you there?']);
   });
 
   it('returns the text to the draft if the search finds two people', async () => {
