@@ -50,7 +50,11 @@ class InProcessNetwork {
   attach(self: NodeId, listener: PeerNetworkListener): PeerNetwork {
     for (const [peer, other] of this.#listeners) {
       const [mine, theirs] = [listener.greetingFor(peer), other.greetingFor(self)];
-      if (other.admit(mine).kind === 'refused' || listener.admit(theirs).kind === 'refused') continue;
+      const [there, here] = [other.admit(mine), listener.admit(theirs)];
+      if (there.kind === 'refused') listener.refused(peer, there.why);
+      if (here.kind === 'refused') other.refused(self, here.why);
+      if (there.kind === 'refused' || here.kind === 'refused') continue;
+
       setImmediate(() => {
         other.accepted(self, mine);
         listener.accepted(peer, theirs);

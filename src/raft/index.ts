@@ -109,7 +109,7 @@ export type { DiskSpaceStatus as Room } from './driver/frames.ts';
 export type { BatchFormat, CommandBatch } from './driver/command-batch.ts';
 export type { MembersPayload } from './driver/members-payload.ts';
 export type { Versions } from './driver/versions.ts';
-export type { VersionRange } from './driver/peers.ts';
+export type { LinkProblem, VersionRange } from './driver/peers.ts';
 export type { ReplicaStore, ReplicaTimings } from './driver/make-replica.ts';
 export type { OptionalMethod } from './library/replica-options.ts';
 export type { AsideFiles, Doubt, DoubtKind, ForgottenLog } from './storage/folder-identity.ts';

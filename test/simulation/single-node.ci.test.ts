@@ -13,6 +13,7 @@ import { drawPlan } from './faults/draw-plan.ts';
 import type { Plan } from './faults/plan.ts';
 import { failureReport } from './report/failure-report.ts';
 import { run } from './run.ts';
+import { runAndCheck } from './scenario-helpers.ts';
 import { CALM } from './world/peer-mesh.ts';
 
 describe('simulated single-node cluster', () => {
@@ -34,5 +35,24 @@ describe('simulated single-node cluster', () => {
     const outcome = run(plan);
     expect(outcome.failure, failureReport(outcome, 40)).toBeNull();
     expect(outcome.counts).toMatchObject({ refusals: 1, doubts: 0 });
+  });
+
+  it('grows to three, refuses a second cluster of its wiped founder, and readmits the founder', () => {
+    const drawn = drawPlan(1, { nodes: 1, steps: null, budget: 'within' });
+    const { gate: _, ...settings } = drawn.settings;
+    const counts = runAndCheck({
+      ...drawn,
+      settings,
+      birth: 'calm',
+      spares: 2,
+      forMs: 3_000,
+      weather: { ...CALM, clockRates: [1, 1, 1] },
+      faults: [
+        { id: 1, atMs: 100, kind: 'members', change: 'add', luck: 0 },
+        { id: 2, atMs: 1_200, kind: 'members', change: 'add', luck: 0 },
+        { id: 3, atMs: 2_600, kind: 'damage', node: nodeId('n1'), how: 'wipe', downMs: 50 },
+      ],
+    });
+    expect(counts).toMatchObject({ secondClustersMet: 2, voters: 3, lost: 0 });
   });
 });

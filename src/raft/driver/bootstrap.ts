@@ -57,12 +57,13 @@ function bootstrapNodeOf(nodes: readonly NodeId[]): NodeId | undefined {
  * and empty. Two wiped disks therefore never look like a first start, because the third node is not empty.
  *
  * `refusals` holds the peers that refused this node, with their reasons. The text in `for` completes the
- * message "waiting for …".
+ * message "waiting for …", as does the application's `objection`.
  */
 export function decideBootstrap(
   self: NodeSelf,
   greetings: ReadonlyMap<NodeId, Greeting>,
   refusals: ReadonlyMap<NodeId, string>,
+  objection: string | null = null,
 ): BootstrapDecision {
   // A node that was refused, only joins, or has belonged to a cluster does not start one.
   const [refusal] = refusals;
@@ -72,6 +73,7 @@ export function decideBootstrap(
   }
   if (self.joining) return waitFor('the cluster to admit it');
   if (self.forgotCluster) return waitFor(`its cluster to admit it: ${cannotBootstrapReason(self)}`);
+  if (objection !== null) return waitFor(objection);
 
   // Every other node must be empty, which its greeting shows by having no cluster ID.
   const nodes = self.nodes.map(({ id }) => id);
@@ -171,6 +173,10 @@ export function admitToCluster(
     why: `${greeting.from} is not a member of this cluster (${names}); add it first`,
   };
 }
+
+/** Whether a refusal only means that the peer has not seen this node added, which is usual during a join. */
+export const isRefusalOfNonMember = (why: string): boolean =>
+  / is not (a member of this cluster|among the configured nodes)/.test(why);
 
 /** What a node with an empty folder learns about its cluster from a frame. */
 export type DiscoveredCluster =

@@ -42,7 +42,8 @@ import { makeReplica, type ClusterNodeParts, type ReplicaInput, type ReplicaStar
 import { nodeNameProblem } from './node-name.ts';
 import { emptyStatus, replicaStatus, type NodeSnapshot } from './node-status.ts';
 import { PassedTicks } from './passed-ticks.ts';
-import { Peers, type Greeting, type PeerNetworkListener } from './peers.ts';
+import { ForeignCallers, isRefusalOfOtherCluster } from './other-clusters.ts';
+import { Peers, type Greeting, type LinkProblem, type PeerNetworkListener } from './peers.ts';
 import { DEFAULT_SUPPORTED_VERSIONS, type SupportedVersions } from './versions.ts';
 import type { Replica } from './replica.ts';
 import { replacedMachineText, successorOf } from './retired-folders.ts';
@@ -88,6 +89,7 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
   readonly #submitter: Submitter;
   readonly #peers = new Peers();
   readonly #duplicates: DuplicateNodes;
+  readonly #foreignCallers = new ForeignCallers(() => this.#parts.nowMs());
   readonly #processId: string;
   /** Why the log cannot store this node's name, or null if it can. */
   readonly #nameProblem: string | null;
@@ -228,6 +230,25 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
     return this.#replica?.snapshots.isBusy === true;
   }
 
+  /** The peers that refuse this node, cannot be reached, or belong to another cluster, sorted by name. */
+  get linkProblems(): readonly LinkProblem[] {
+    const { refusals, dialFailures } = this.#peers;
+    const problems = new Map<NodeId, LinkProblem>();
+    for (const [peer, why] of dialFailures) problems.set(peer, { kind: 'unreachable', peer, why });
+    for (const [peer, why] of refusals) {
+      const kind = isRefusalOfOtherCluster(this.#parts.self.id, why) ? 'other-cluster' : 'refused';
+      problems.set(peer, { kind, peer, why });
+    }
+
+    // Only members are redialled, so what is known about other nodes would never be updated.
+    const members = this.#replica?.members.inForce?.members;
+    for (const peer of problems.keys()) if (members?.every(({ id }) => id !== peer)) problems.delete(peer);
+
+    for (const peer of this.#foreignCallers.names)
+      problems.set(peer, { kind: 'other-cluster', peer, why: 'it has another cluster ID' });
+    return [...problems.values()].toSorted((a, b) => (a.peer < b.peer ? -1 : 1));
+  }
+
   // The peer network's inputs.
 
   /** Builds the handshake that this node sends to a peer. */
@@ -266,6 +287,8 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
   admit(greeting: Greeting): Admission {
     if (this.#phase.kind !== 'running') return admitToBootstrap(this.#parts.self, greeting);
 
+    if (this.#peers.isOtherCluster(greeting.clusterId)) this.#foreignCallers.record(greeting.from);
+
     const { clusterId, replica } = this.#phase;
     const admission = admitToCluster(clusterId, replica.members.inForce?.members ?? null, greeting);
     if (admission.kind === 'refused') return admission;
@@ -291,7 +314,8 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
 
   /** Called when the peer's incoming connection has been admitted. */
   accepted(peer: NodeId, greeting: Greeting): void {
-    this.#peers.recordIncoming(peer, greeting.folderId);
+    this.#peers.recordIncoming(peer, greeting);
+    this.#foreignCallers.forget(peer);
     this.#duplicates.recordAccepted(greeting);
     this.#parts.schedule();
   }
@@ -299,6 +323,11 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
   /** Called when the peer has refused this node's connection. */
   refused(peer: NodeId, why: string): void {
     this.#peers.refused(peer, why);
+    this.#parts.schedule();
+  }
+
+  dialFailed(peer: NodeId, why: string): void {
+    this.#peers.dialFailed(peer, why);
     this.#parts.schedule();
   }
 
@@ -320,6 +349,8 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
     // that its sender has joined the cluster, even if it greeted with an empty folder.
     const folderId = this.#peers.incomingFolder(from);
     for (const bytes of frames) {
+      if (this.#peers.isForeignSender(from)) return this.#foreignCallers.record(from);
+
       if (this.#phase.kind === 'running') {
         this.#peers.joined(from, this.#phase.clusterId);
         this.#phase.replica.enqueue({ kind: 'frame', from, folderId, bytes });
@@ -330,7 +361,7 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
   /** Called while a large frame is still arriving, which shows that its sender is alive. */
   arriving(from: NodeId): void {
     this.#runTicks(this.#passedTicks.takeBeforeMessage(this.#parts.nowMs()));
-    if (this.#arriving.has(from)) return;
+    if (this.#arriving.has(from) || this.#peers.isForeignSender(from)) return;
     this.#arriving.add(from);
     this.#enqueue({ kind: 'arriving', from });
   }
@@ -364,6 +395,10 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
     this.#duplicates.tick();
     if (this.#arriving.size > 0) this.#arriving.clear();
 
+    // An objection can end without any input.
+    if (this.#phase.kind === 'bootstrapping' && this.#parts.bootstrapObjection !== undefined)
+      this.#parts.schedule();
+
     if (this.#phase.kind !== 'running') return;
     this.#phase.replica.enqueue({ kind: 'tick' });
 
@@ -373,6 +408,17 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
     this.#ticksUntilAnnounce = this.#parts.settings.electionTicks;
     this.#announceToEmptyNodes(this.#phase.replica);
     this.#reportLostMajority(this.#phase.replica);
+    this.#announceToOtherClusters(this.#phase.replica);
+  }
+
+  /** Sends the membership, which has the cluster ID, to nodes that may still take this one for empty. */
+  #announceToOtherClusters({ members: { payload } }: Replica<Result>): void {
+    if (payload === null) return;
+
+    // No node adopts a membership with this commit index.
+    const report = { commitIndex: NO_INDEX, members: payload };
+    for (const peer of this.#peers.foreignRecipients)
+      this.#parts.network.send(peer, [encodeFrame({ kind: 'cluster', report })]);
   }
 
   /** Tells the operator if no leader can be elected, because most voters came back with other folders. */
@@ -544,7 +590,13 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
    * waits for.
    */
   #tryBootstrap(phase: Extract<Phase<Result>, { kind: 'bootstrapping' }>): void {
-    const decision = decideBootstrap(this.#parts.self, this.#peers.greetings, this.#peers.refusals);
+    const objection = this.#parts.bootstrapObjection?.() ?? null;
+    const decision = decideBootstrap(
+      this.#parts.self,
+      this.#peers.greetings,
+      this.#peers.refusals,
+      objection,
+    );
     if (decision.kind === 'wait') {
       const waitingFor = this.#configMismatch ?? decision.for;
       if (phase.waitingFor === waitingFor) return;
@@ -644,6 +696,7 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
     const clusterId = replica.members.inForce?.clusterId ?? storedClusterId;
     if (clusterId === null) throw new CodecError('the log does not begin with a members entry');
     this.#phase = { kind: 'running', clusterId, replica, applier };
+    this.#peers.setOwnCluster(clusterId);
 
     // `doubt` describes the data loss or damage that was found in the folder at startup, if any.
     const why = recoveringReason(replica.membershipNotifier.votingStatus, doubt?.what ?? null, self);

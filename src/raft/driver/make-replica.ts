@@ -81,6 +81,7 @@ export function makeReplica<Result>(
   const replica = new Replica<Result>({
     ...parts,
     ...components,
+    network: withinCluster(parts.network, components.peers),
     id: self.id,
     folderId: self.folderId,
     nodes: self.nodes,
@@ -94,6 +95,14 @@ export function makeReplica<Result>(
   });
   return { replica, applier };
 }
+
+/** Drops the frames for peers that have turned out to belong to another cluster. */
+const withinCluster = (network: PeerNetwork, { foreignRecipients }: Peers): PeerNetwork => ({
+  send(to, frames) {
+    if (!foreignRecipients.has(to)) network.send(to, frames);
+  },
+  setPeers: (addresses) => network.setPeers(addresses),
+});
 
 /** The defaults of `keptLogBytes` and `waitingLogBytes` in `RaftSettings`. */
 const KEPT_LOG_BYTES = 4 * MIB;
@@ -206,6 +215,11 @@ export interface ClusterNodeParts<Result> {
   readonly keepRecording?: ((json: string) => string | null) | undefined;
   /** Lets the application refuse or postpone membership changes. By default, all are allowed. */
   readonly membershipGate?: MembershipGate;
+  /**
+   * Lets the application keep a node with an empty folder from bootstrapping a cluster. Returns what the node
+   * waits for, or null. It may join an existing cluster meanwhile.
+   */
+  readonly bootstrapObjection?: () => string | null;
   /** Called if a peer has another election timeout or heartbeat interval. Needs `tickMs`. */
   readonly timingsDiffer?: (message: string) => void;
   /** The advice for the operator when a majority has lost its data. Default: `run conclave recover`. */

@@ -28,6 +28,7 @@ export class MembershipNotifier<Result> {
   readonly #addressesAtStart: ReadonlyMap<NodeId, string>;
   /** Whether this node has been a member at any time since this process started. */
   #wasMember: boolean;
+  #hasSetPeers = false;
 
   constructor({ runner, members }: Replica<Result>, parts: ReplicaParts<Result>) {
     this.#parts = parts;
@@ -111,13 +112,12 @@ export class MembershipNotifier<Result> {
    * index is ahead of this node's.
    */
   onReport(from: NodeId, { commitIndex, members }: MembershipReport): void {
-    const { core, observer } = this.#parts;
-    if (commitIndex <= core.commitIndex) return;
+    const { core, observer, peers } = this.#parts;
 
     try {
       const reported = decodeMembers(members);
-      const ownMembership = this.#members.inForce;
-      if (ownMembership !== null && ownMembership.clusterId !== reported.clusterId) return;
+      if (peers.isOtherCluster(reported.clusterId)) return peers.joinedOtherCluster(from, reported.clusterId);
+      if (commitIndex <= core.commitIndex) return;
 
       this.#peerReport = { commitIndex, members: reported };
       this.#updateNetwork();
@@ -160,9 +160,11 @@ export class MembershipNotifier<Result> {
     }
 
     // If no address is known, the network may have been given the peers directly, so its list is left alone.
-    // A cluster of one is the exception, because it really has no peers.
+    // A cluster of one is the exception, because it really has no peers. Once the list has been replaced, it
+    // must follow every change, or a cluster that grows from one node would never dial its new members.
     const isAnyKnown = [...peers.values()].some(({ address }) => address !== '');
-    if (isAnyKnown || members.length === 1) network.setPeers([...peers.values()]);
+    this.#hasSetPeers ||= isAnyKnown || members.length === 1;
+    if (this.#hasSetPeers && (isAnyKnown || members.length > 0)) network.setPeers([...peers.values()]);
   }
 
   /**

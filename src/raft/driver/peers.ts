@@ -136,6 +136,8 @@ export interface PeerNetworkListener {
   accepted(peer: NodeId, greeting: Greeting): void;
   /** The peer refused this node's connection, which is retried later. Called once for each new reason. */
   refused(peer: NodeId, why: string): void;
+  /** The peer could not be reached, and is dialled again later. The node only shows `why` in its status. */
+  dialFailed?(peer: NodeId, why: string): void;
   /**
    * A hint that the peer's process is gone, because its connection closed and a reconnect was refused at
    * once. Called after a random delay of a few milliseconds, unless the peer is reached again first.
@@ -156,9 +158,20 @@ export interface PeerNetworkListener {
   mayOvertake?(frame: Uint8Array): boolean;
 }
 
+/** Why there is no usable connection to a peer. `why` comes from the peer or from the network. */
+export interface LinkProblem {
+  readonly kind: 'refused' | 'unreachable' | 'other-cluster';
+  readonly peer: NodeId;
+  readonly why: string;
+}
+
 /**
  * What this process knows about its peers outside the log, such as their connections, greetings and disk
  * space.
+ *
+ * A node with an empty folder admits the nodes of any cluster, and may then found or join another one. Such a
+ * connection is *foreign*. It must carry no Raft messages, because equal terms and indexes mean nothing
+ * between two clusters.
  */
 export class Peers implements PeerFolders {
   /** The greetings of the nodes that are connected. */
@@ -167,7 +180,13 @@ export class Peers implements PeerFolders {
   readonly #incomingFolders = new Map<NodeId, string>();
   /** The peers that refused this node, with their reasons. */
   readonly #refusals = new Map<NodeId, string>();
+  /** The peers that the network could not reach, with its reasons. */
+  readonly #dialFailures = new Map<NodeId, string>();
   readonly #withFullDisk = new Set<NodeId>();
+  /** This node's cluster ID, and the one on each peer's incoming connection. Null for an empty folder. */
+  #clusterId: string | null = null;
+  readonly #incomingClusters = new Map<NodeId, string | null>();
+  readonly #foreignRecipients = new Set<NodeId>();
 
   get greetings(): ReadonlyMap<NodeId, Greeting> {
     return this.#greetings;
@@ -182,17 +201,63 @@ export class Peers implements PeerFolders {
     return this.#withFullDisk;
   }
 
+  get dialFailures(): ReadonlyMap<NodeId, string> {
+    return this.#dialFailures;
+  }
+
+  /** The peers whose outgoing connection is foreign. They are not among `greetings`. */
+  get foreignRecipients(): ReadonlySet<NodeId> {
+    return this.#foreignRecipients;
+  }
+
+  /** Whether the peer's incoming connection is foreign. */
+  isForeignSender(peer: NodeId): boolean {
+    return this.isOtherCluster(this.#incomingClusters.get(peer) ?? null);
+  }
+
+  isOtherCluster(clusterId: string | null): boolean {
+    return clusterId !== null && this.#clusterId !== null && clusterId !== this.#clusterId;
+  }
+
+  /** Records the cluster that this node belongs to from now on. */
+  setOwnCluster(clusterId: string): void {
+    this.#clusterId = clusterId;
+    for (const [peer, greeting] of this.#greetings)
+      if (this.isOtherCluster(greeting.clusterId)) this.#markForeignRecipient(peer);
+  }
+
+  /** Records that a peer that greeted with an empty folder has ended up in another cluster. */
+  joinedOtherCluster(peer: NodeId, clusterId: string): void {
+    this.#incomingClusters.set(peer, clusterId);
+    if (this.outgoingFolder(peer) === this.incomingFolder(peer)) this.#markForeignRecipient(peer);
+  }
+
+  #markForeignRecipient(peer: NodeId): void {
+    if (this.#greetings.delete(peer)) this.#foreignRecipients.add(peer);
+  }
+
   connected(peer: NodeId, greeting: Greeting): void {
     this.#greetings.set(peer, greeting);
     this.#refusals.delete(peer);
+    this.#dialFailures.delete(peer);
+
+    if (this.isOtherCluster(greeting.clusterId)) this.#markForeignRecipient(peer);
+    else this.#foreignRecipients.delete(peer);
   }
 
   disconnected(peer: NodeId): void {
     this.#greetings.delete(peer);
+    this.#foreignRecipients.delete(peer);
   }
 
   refused(peer: NodeId, why: string): void {
     this.#refusals.set(peer, why);
+    this.#dialFailures.delete(peer);
+  }
+
+  dialFailed(peer: NodeId, why: string): void {
+    this.#dialFailures.set(peer, why);
+    this.#refusals.delete(peer);
   }
 
   /**
@@ -207,8 +272,9 @@ export class Peers implements PeerFolders {
   /**
    * Records a new incoming connection. From now on the peer's frames come from the process with this folder.
    */
-  recordIncoming(peer: NodeId, folderId: string): void {
+  recordIncoming(peer: NodeId, { folderId, clusterId }: Greeting): void {
     this.#incomingFolders.set(peer, folderId);
+    this.#incomingClusters.set(peer, clusterId);
     // A peer whose disk is still full reports that first on each connection, so the old report can be
     // dropped.
     this.#withFullDisk.delete(peer);

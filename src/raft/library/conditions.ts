@@ -4,7 +4,7 @@
  */
 
 import { describeValue, whenAborted } from '../../base/arguments.ts';
-import { HAS_STOPPED, optionsProblem, signalIn, type WaitOptions } from './promises.ts';
+import { HAS_STOPPED, optionsProblem, signalIn, withFailure, type WaitOptions } from './promises.ts';
 import type { ReplicaStatus } from './replica-status.ts';
 
 /**
@@ -38,6 +38,8 @@ export class Conditions {
   /** Each waiter, with the function that removes its listener from its signal. */
   readonly #waiters = new Map<Waiter, () => void>();
   #hasEnded = false;
+  /** The error that has stopped the replica, if any. */
+  #failure: Error | null = null;
 
   /**
    * `status` returns the replica's current status. Its costly fields are lazy: they are computed when read.
@@ -64,7 +66,7 @@ export class Conditions {
       this.#waiters.set(waiter, whenAborted(signal, abort));
 
       // The outcome may be known at once. After a stop, `end` rejects this waiter as it did the earlier ones.
-      if (this.#hasEnded) this.end();
+      if (this.#hasEnded) this.end(this.#failure);
       else if (signal?.aborted === true) abort();
       else this.#checkOne(waiter, this.#status());
     });
@@ -79,10 +81,11 @@ export class Conditions {
   }
 
   /** Call this when the replica has stopped. Rejects all pending and future calls. */
-  end(): void {
+  end(failure: Error | null): void {
+    this.#failure = failure;
     this.#hasEnded = true;
     for (const waiter of this.#waiters.keys())
-      this.#take(waiter).reject(new WaitError('STOPPED', HAS_STOPPED));
+      this.#take(waiter).reject(new WaitError('STOPPED', ...withFailure(HAS_STOPPED, failure)));
   }
 
   /** Resolves the waiter if its condition holds. If the condition throws, only that waiter is rejected. */

@@ -4,7 +4,10 @@
  */
 
 import type { RaftEvent } from '../driver/node-status.ts';
+import { otherClusterMessage } from '../driver/other-clusters.ts';
+import type { LinkProblem } from '../driver/peers.ts';
 import type { ReplicaOptions, ReplicaWarning } from './replica-options.ts';
+import { refusalMessages } from './replica-status.ts';
 
 /** What a replica has done since it started. Each number only grows. */
 export interface ReplicaCounters {
@@ -75,6 +78,17 @@ export class Monitor {
     const { onWarning } = this.#listeners;
     if (onWarning === undefined) process.emitWarning(message, { type: 'ConclaveWarning', code });
     else queueMicrotask(() => onWarning({ code, message }));
+  }
+
+  /** Warns of other clusters and of refusals. A problem that ends and returns is reported again. */
+  checkLinks(links: readonly LinkProblem[]): void {
+    const otherCluster = otherClusterMessage(links);
+    if (otherCluster === null) this.#lastWarnings.delete('other-cluster');
+    else this.warn('other-cluster', `Two clusters have met: ${otherCluster}.`);
+
+    const refusals = refusalMessages(links);
+    if (refusals.length === 0) this.#lastWarnings.delete('peer-refused');
+    else this.warn('peer-refused', `${refusals.join('; ')}.`);
   }
 
   /** Counts a replica's event, and passes it on to the user's observer. */

@@ -110,9 +110,10 @@ function unusedOldFolderName(folder: string): string {
 }
 
 /**
- * Bootstraps a cluster with the current state of `machine`, for a migration or to restore a backup. It
- * creates the folder of the first node. Then start that node as usual, with an empty machine, and the others
- * with empty folders. They copy the state and become voters. The library exports this as `foundCluster`.
+ * Bootstraps a cluster with the current state of `machine`: to grow it from one node, for a migration, or to
+ * restore a backup. It creates the folder of the first node. Call it once, and never as part of a start. Then
+ * start all nodes with `joining: true` and an empty machine. The others copy the state and become voters. The
+ * library exports this as `foundCluster`.
  *
  * Throws `ReplicaOptionsError` if the folder exists, `DiskError`, and what `takeSnapshot` throws.
  */

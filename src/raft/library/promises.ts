@@ -61,6 +61,14 @@ export function optionsProblem(options: WaitOptions | null | undefined): string 
 }
 
 export const HAS_STOPPED = 'The replica has stopped.';
+
+/** Adds a replica's failure, if it has one, to the message and the options of an error. */
+export function withFailure(message: string, failure: Error | null): [string, { readonly cause?: Error }] {
+  return failure === null
+    ? [message, {}]
+    : [`${message} The replica failed: ${failure.message}`, { cause: failure }];
+}
+
 const WAS_REMOVED = 'This replica was removed from its cluster. Use another replica.';
 
 /** A promise that waits for its result. */
@@ -126,6 +134,8 @@ export class PromisedLog<Result> implements LogListener<Result> {
    */
   #isRemoved = false;
   #hasBeenReady = false;
+  /** The error that has stopped the replica, if any. */
+  #failure: Error | null = null;
 
   /** `maxCommandBytes`: larger commands are refused. There is no limit by default. */
   constructor(log: OrderedLog, maxCommandBytes: () => number = () => Infinity, after = afterRealTime) {
@@ -181,7 +191,8 @@ export class PromisedLog<Result> implements LogListener<Result> {
   }
 
   /** Call this when the replica has stopped. Rejects all pending and future requests. */
-  end(): void {
+  end(failure: Error | null = null): void {
+    this.#failure = failure;
     this.#refuseAll(HAS_STOPPED, 'The replica stopped');
   }
 
@@ -263,8 +274,11 @@ export class PromisedLog<Result> implements LogListener<Result> {
   /** Rejects all requests. `event` begins the error message for the commands that were already submitted. */
   #refuseAll(refusalReason: string, event: string): void {
     this.#refusalReason = refusalReason;
-    this.#proposals.rejectAll((id) => this.#abandon(id, event));
-    this.#reads.rejectAll(() => new ProposalError('NOT_DONE', refusalReason));
+    this.#proposals.rejectAll((id) => {
+      const { code, message } = this.#abandon(id, event);
+      return new ProposalError(code, ...withFailure(message, this.#failure));
+    });
+    this.#reads.rejectAll(() => new ProposalError('NOT_DONE', ...withFailure(refusalReason, this.#failure)));
     this.#wakeAll();
   }
 
@@ -292,7 +306,8 @@ export class PromisedLog<Result> implements LogListener<Result> {
   #refusalFor(options: WaitOptions | undefined): ProposalError | null {
     const problem = optionsProblem(options);
     if (problem !== null) return new ProposalError('BAD_ARGUMENT', problem);
-    if (this.#refusalReason !== null) return new ProposalError('NOT_DONE', this.#refusalReason);
+    if (this.#refusalReason !== null)
+      return new ProposalError('NOT_DONE', ...withFailure(this.#refusalReason, this.#failure));
     if (this.#isRemoved && this.#hasBeenReady) return new ProposalError('NOT_DONE', WAS_REMOVED);
 
     const signal = signalIn(options);

@@ -29,7 +29,14 @@ const MAX_TICK_MS = 2 ** 31 - 1;
 /** A problem that does not stop the replica. */
 export interface ReplicaWarning {
   /** Stable from release to release. */
-  readonly code: 'async-apply' | 'node-name' | 'snapshot-failed' | 'timings-differ';
+  readonly code:
+    | 'async-apply'
+    | 'joining-off'
+    | 'node-name'
+    | 'other-cluster'
+    | 'peer-refused'
+    | 'snapshot-failed'
+    | 'timings-differ';
   /** What is wrong, and what to do. */
   readonly message: string;
 }
@@ -44,7 +51,10 @@ export interface ReplicaOptions<Result> {
    * still takes part.
    */
   readonly nodes: readonly string[];
-  /** Join a running cluster whose leader has added this node. A joining node never creates a cluster. */
+  /**
+   * Never create a cluster. With an empty folder, the node waits for a leader that has it as a member. Set it
+   * on every node of a cluster that grows from one, and create that cluster with `foundCluster`.
+   */
   readonly joining?: boolean;
   /** This node's data folder. Created if it is missing. */
   readonly folder: string;

@@ -5,9 +5,13 @@
  */
 
 import type { RoleName } from '../core/effect.ts';
+import { isRefusalOfNonMember } from '../driver/bootstrap.ts';
 import type { ClusterNode } from '../driver/cluster-node.ts';
 import type { ClusterMember } from '../driver/members-payload.ts';
 import type { NodeSnapshot } from '../driver/node-status.ts';
+import { otherClusterMessage } from '../driver/other-clusters.ts';
+import type { LinkProblem } from '../driver/peers.ts';
+import { describeLink, isReady, waitingFor, type RunState } from './waiting-for.ts';
 
 /** A replica's view of itself and its cluster, at one moment. */
 export interface ReplicaStatus {
@@ -23,7 +27,10 @@ export interface ReplicaStatus {
   readonly leader: string | null;
   /** On a leader, the target of the leadership transfer in progress. Otherwise null. */
   readonly transferTarget: string | null;
-  /** Whether it has applied the log since it started, and can send commands. False once it is removed. */
+  /**
+   * Whether it has applied the log since it started, and can send commands. False once it is removed, is
+   * stopped or has failed.
+   */
   readonly ready: boolean;
   /** The highest index that it knows to be committed. */
   readonly commitIndex: number;
@@ -46,9 +53,12 @@ export interface ReplicaStatus {
   readonly membershipCommitted: boolean;
   /** Whether the cluster has removed it. */
   readonly removed: boolean;
-  /** What it waits for, if a first start is stuck or a majority has lost its data. Otherwise null. */
+  /** What it waits for and why, whenever it is not `ready` or knows no leader. Otherwise null. */
   readonly waitingFor: string | null;
-  /** One message for each problem: lost or damaged data, or two processes with one name. */
+  /**
+   * One message for each problem: its failure, lost or damaged data, two processes with one name, a member
+   * that refuses it, or a node of another cluster.
+   */
   readonly problems: readonly string[];
 }
 
@@ -74,6 +84,7 @@ export interface MemberStatus {
 
 /** The parts of a status that the node does not know. */
 interface StatusSources {
+  readonly state: RunState;
   readonly machineHash: () => string;
   readonly addressOf: (id: string) => string | undefined;
 }
@@ -81,7 +92,8 @@ interface StatusSources {
 /** Builds the status. `machineHash` is called only when `stateHash` is read, because it may be slow. */
 export function lazyStatus<Result>(node: ClusterNode<Result>, sources: StatusSources): ReplicaStatus {
   const own = node.status();
-  const { clusterId, role, term, votedFor, leader, membershipCommitted, removed, waitingFor } = own;
+  const links = node.linkProblems;
+  const { clusterId, role, term, votedFor, leader, membershipCommitted, removed } = own;
   const { commitIndex, appliedIndex, firstIndex, lastIndex, durableIndex } = own;
 
   return {
@@ -92,8 +104,7 @@ export function lazyStatus<Result>(node: ClusterNode<Result>, sources: StatusSou
     votedFor,
     leader,
     transferTarget: node.core?.transferTarget ?? null,
-    // A node gets an incarnation once it has caught up, and the log has recorded this run of its process.
-    ready: own.incarnation !== null && !removed,
+    ready: isReady(own, sources.state),
     commitIndex,
     appliedIndex,
     firstIndex,
@@ -107,8 +118,8 @@ export function lazyStatus<Result>(node: ClusterNode<Result>, sources: StatusSou
     members: own.members.map((member) => memberStatus(own, member, sources.addressOf(member.id))),
     membershipCommitted,
     removed,
-    waitingFor,
-    problems: problemsOf(own),
+    waitingFor: waitingFor(own, sources.state, links),
+    problems: problemsOf(own, sources.state, links),
   };
 }
 
@@ -136,12 +147,19 @@ function memberStatus(own: NodeSnapshot, member: ClusterMember, address = member
   };
 }
 
-function problemsOf(own: NodeSnapshot): readonly string[] {
+/** One message for each peer that refuses this replica. */
+export const refusalMessages = (links: readonly LinkProblem[]): readonly string[] =>
+  links.filter(({ kind, why }) => kind === 'refused' && !isRefusalOfNonMember(why)).map(describeLink);
+
+function problemsOf(own: NodeSnapshot, state: RunState, links: readonly LinkProblem[]): readonly string[] {
   const { doubt: dataLoss, twins: duplicateProcesses, damagedSnapshotAt, unreadableLogAt } = own;
+  const otherCluster = otherClusterMessage(links);
   const problems: string[] = [];
 
+  if (state.kind === 'failed') problems.push(`it has failed: ${state.error.message}`);
+  if (otherCluster !== null) problems.push(otherCluster);
   if (dataLoss !== null) problems.push(dataLoss);
   if (damagedSnapshotAt !== null) problems.push(`the snapshot at index ${damagedSnapshotAt} is damaged`);
   if (unreadableLogAt !== null) problems.push(`a log entry up to index ${unreadableLogAt} could not be read`);
-  return [...problems, ...duplicateProcesses];
+  return [...problems, ...duplicateProcesses, ...refusalMessages(links)];
 }

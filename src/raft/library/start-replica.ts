@@ -17,6 +17,7 @@ import { Ticker, Turns } from '../runtime/ticks-and-turns.ts';
 import type { OpenedFolder } from '../storage/open-folder.ts';
 import { PromisedAdmin, type ReplicaAdmin } from './administration.ts';
 import { Conditions } from './conditions.ts';
+import { Failure } from './failure.ts';
 import { Monitor, type ReplicaCounters } from './monitor.ts';
 import { PromisedLog, type After, type WaitOptions } from './promises.ts';
 import {
@@ -30,6 +31,7 @@ import {
   type ReplicaOptions,
 } from './replica-options.ts';
 import { lazyStatus, type ReplicaStatus } from './replica-status.ts';
+import type { RunState } from './waiting-for.ts';
 
 /*
  * `startReplica`, the entry point of the Raft library. It opens the data folder, and connects a `ClusterNode`
@@ -68,6 +70,9 @@ const REAL_PLATFORM: Platform = {
 
 const ASYNC_APPLY_WARNING =
   'apply returned a promise. It must be synchronous, or replicas may apply commands in different orders.';
+
+const joiningOffWarning = (id: string): string =>
+  `${id} has other members, but its option nodes names only itself. If it loses its folder, it founds a second cluster. Start it with joining: true from now on.`;
 
 /** The interval between maintenance runs on the data folder. */
 const MAINTENANCE_INTERVAL_MS = 1_000;
@@ -121,40 +126,9 @@ export interface RunningReplica<Result> extends ReplicaAdmin {
   /**
    * Resolves with the error when the replica has failed: its disk failed, a Raft invariant was violated, or
    * the state machine threw. Pending requests have been rejected by then. Call `stop` or `kill` to release
-   * the folder.
+   * the folder. If nothing waits for this promise, the failure is emitted as a process warning.
    */
   readonly failed: Promise<Error>;
-}
-
-/** Records a replica's fatal error and notifies a handler, even one that is registered after the failure. */
-class Failure {
-  readonly promise: Promise<Error>;
-  #resolve: (error: Error) => void = () => undefined;
-  #error: Error | null = null;
-  #onFailure: () => void = () => undefined;
-
-  constructor() {
-    this.promise = new Promise((resolve) => {
-      this.#resolve = resolve;
-    });
-  }
-
-  get hasFailed(): boolean {
-    return this.#error !== null;
-  }
-
-  onFailure(onFailure: () => void): void {
-    this.#onFailure = onFailure;
-    if (this.hasFailed) onFailure();
-  }
-
-  /** Records the failure. Only the first error is kept. */
-  record(error: Error): void {
-    if (this.hasFailed) return;
-    this.#error = error;
-    this.#onFailure();
-    this.#resolve(error);
-  }
 }
 
 /**
@@ -173,7 +147,7 @@ export async function startOn<Result>(
 ): Promise<RunningReplica<Result>> {
   assertReplicaOptions(options);
 
-  const failure = new Failure();
+  const failure = new Failure(options.id);
   const folder = await openDataFolder(platform, options, failure);
   try {
     // The network needs the node as its listener, so it is created second.
@@ -181,7 +155,7 @@ export async function startOn<Result>(
     host.start(await options.network(host.node));
     return publicInterfaceOf(host, failure);
   } catch (error) {
-    failure.record(asError(error));
+    failure.record(error);
     await folder.close();
     throw error;
   }
@@ -207,8 +181,6 @@ async function openDataFolder<Result>(
     throw forLibraryCallers(error);
   });
 }
-
-const asError = (thrown: unknown): Error => (thrown instanceof Error ? thrown : new Error(String(thrown)));
 
 /** Collects the dependencies of the `ClusterNode`. `ClusterNodeParts` documents each field. */
 function buildNodeParts<Result>(
@@ -281,6 +253,8 @@ class ReplicaHost<Result> {
   /** True while `#work` runs a task. */
   #isWorking = false;
   #maintainedAtMs = 0;
+  /** True once `stop` or `kill` was called. */
+  #isStopping = false;
 
   #onStopped: () => void = () => undefined;
   /** Resolves when a graceful stop is complete, or the replica was shut down. */
@@ -333,9 +307,16 @@ class ReplicaHost<Result> {
 
   status(): ReplicaStatus {
     return lazyStatus(this.node, {
+      state: this.#state,
       machineHash: () => this.#machineHash(),
       addressOf: (id) => this.#network.addressOf(id),
     });
+  }
+
+  get #state(): RunState {
+    const { error } = this.#failure;
+    if (error !== null) return { kind: 'failed', error };
+    return { kind: this.#isStopping ? 'stopped' : 'running' };
   }
 
   /** Returns the status in its deprecated form. */
@@ -349,12 +330,14 @@ class ReplicaHost<Result> {
   }
 
   async stop(): Promise<void> {
+    this.#isStopping = true;
     this.node.stop();
     await this.#stopped;
     await this.kill();
   }
 
   kill(): Promise<void> {
+    this.#isStopping = true;
     this.#shutDown();
     this.#closed ??= this.#close();
     return this.#closed;
@@ -371,7 +354,7 @@ class ReplicaHost<Result> {
     try {
       task();
     } catch (error) {
-      this.#failure.record(asError(error));
+      this.#failure.record(error);
     }
     this.#isWorking = false;
   }
@@ -386,10 +369,21 @@ class ReplicaHost<Result> {
     this.drain.check();
     if (node.stopped) this.#onStopped();
 
+    this.monitor.checkLinks(node.linkProblems);
+    this.#warnIfJoiningIsOff();
+
     this.#maintainFolder();
     // The turn may have changed when the next tick is due, and `look` resets the timer for it.
     this.#ticker?.look();
   };
+
+  #warnIfJoiningIsOff(): void {
+    const { id, nodes, joining } = this.#options;
+    if (nodes.length > 1 || joining === true) return;
+
+    const hasOtherMembers = this.node.core?.membership.members.some((member) => member.id !== id) === true;
+    if (hasOtherMembers) this.monitor.warn('joining-off', joiningOffWarning(id));
+  }
 
   #tick(): void {
     this.node.tick();
@@ -412,10 +406,10 @@ class ReplicaHost<Result> {
     this.#ticker?.stop();
     this.#turns.stop();
 
-    this.requests.end();
+    this.requests.end(this.#failure.error);
     this.admin.end();
     this.drain.end();
-    this.conditions.end();
+    this.conditions.end(this.#failure.error);
     this.monitor.end();
     this.#onStopped();
 
@@ -458,7 +452,7 @@ function publicInterfaceOf<Result>(host: ReplicaHost<Result>, failure: Failure):
     stop,
     kill: () => host.kill(),
     [Symbol.asyncDispose]: stop,
-    failed: failure.promise,
+    failed: failure.publish(),
   };
 }
 

@@ -130,10 +130,13 @@ export class PeerLinks implements PeerNetwork {
     const { from, address } = greeting;
     this.#options.listener.accepted(from, greeting);
 
-    // A node outside the peer list is dialled back at the address in its greeting.
+    // A node outside the peer list is dialled back at the address in its greeting. The library's nodes announce
+    // none, so theirs is the configured one. Such a node may be the leader, while this one copies an old log.
+    const backAddress = address ?? this.#options.peers.find(({ id }) => id === from)?.address;
     const member = this.#members.get(from);
     const mayDialBack = this.#state === 'open' && this.#unlisted.size < MAX_UNLISTED;
-    if (member === undefined && address !== null && mayDialBack) this.#dial(this.#unlisted, from, [address]);
+    if (member === undefined && backAddress !== undefined && mayDialBack)
+      this.#dial(this.#unlisted, from, [backAddress]);
 
     const link = member ?? this.#unlisted.get(from);
     link?.onIncomingOpened(address);
@@ -484,6 +487,11 @@ class OutgoingLink {
       else this.#options.observe({ kind: 'unreachable', peer, at, why });
       if (kind === 'refused-by') this.#options.listener.refused(peer, why);
     }
+
+    // A refusal at one address says more than a failure at another.
+    const ends = [...failed.values()];
+    if (ends.length > 0 && ends.every(({ kind }) => kind !== 'refused-by'))
+      this.#options.listener.dialFailed?.(peer, ends.map(({ at, why }) => `${at} (${why})`).join(' or '));
   }
 }
 

@@ -20,6 +20,22 @@ export const bootstrapBugs: readonly Mutant[] = [
     replace: '  if (bootstrapNode === undefined) return',
   },
   {
+    name: 'frames-of-another-cluster-accepted',
+    origin: plantedByUs,
+    breaks: 'A connection that a node admitted while it was empty carries the log of another cluster.',
+    file: 'src/raft/driver/cluster-node.ts',
+    find: '      if (this.#peers.isForeignSender(from)) return this.#foreignCallers.record(from);\n',
+    replace: '',
+  },
+  {
+    name: 'other-cluster-refused-silently',
+    origin: plantedByUs,
+    breaks: 'A node that dials nobody never reports that another cluster dials it.',
+    file: 'src/raft/driver/cluster-node.ts',
+    find: '    if (this.#peers.isOtherCluster(greeting.clusterId)) this.#foreignCallers.record(greeting.from);\n',
+    replace: '',
+  },
+  {
     name: 'born-before-durable',
     origin: plantedByUs,
     breaks: 'A node starts running before the first entry of its new log is on disk.',

@@ -138,9 +138,10 @@ describe('a burst of commands', () => {
     machine.onApply = () => {
       throw new SyntaxError('a malformed command');
     };
+    const failureName = replica.failed.then(({ name }) => name);
     replica.snapshot();
 
     await expect(all).rejects.toMatchObject({ code: 'IN_DOUBT' });
-    expect(await replica.failed).toBeInstanceOf(SyntaxError);
+    expect(await failureName).toBe('SyntaxError');
   });
 });

@@ -145,6 +145,8 @@ describe('a replica', () => {
 describe('a non-voting member', () => {
   it('serves commands and reads without a vote, survives a lost disk, and can be promoted', async () => {
     const cluster = await TestCluster.start({ machine, nodes: ['n1'] });
+    await cluster.restart('n1', { joining: true });
+    await cluster.settle();
     const roles = () =>
       cluster
         .replica('n1')

@@ -87,9 +87,10 @@ describe('replica shutdown', () => {
 
   it('rejects pending and later calls after the state machine throws', async () => {
     const replica = await start({ machine: new ThrowingMachine() });
+    const failure = within('the failure is reported', replica.failed);
     const waiting = replica.propose(command);
     expect(await outcomeOf('the proposal settles', waiting)).toBe('IN_DOUBT');
-    expect(await within('the failure is reported', replica.failed)).toMatchObject({
+    expect(await failure).toMatchObject({
       message: 'this machine cannot add',
     });
     expect(await outcomeOf('the proposal settles', replica.propose(command))).toBe('NOT_DONE');

@@ -5,9 +5,10 @@
  */
 
 import { describe, expect, it } from 'vitest';
-import { DiskError } from '../../../src/raft/index.ts';
+import { DiskError, type RunningReplica } from '../../../src/raft/index.ts';
 import { TestCluster } from '../../../src/raft/testing/index.ts';
 import { randomRuns } from '../../support/test-depth.ts';
+import { unexplained } from '../library/explains-itself.ts';
 import { ListMachine } from './list-machine.ts';
 import { seedOfRun } from '../../support/generated-runs.ts';
 
@@ -22,6 +23,17 @@ async function runWithFaults(
 ): Promise<{ items: readonly number[]; done: readonly number[]; endMs: number }> {
   const cluster = await TestCluster.start({ machine, seed, snapshotEveryBytes: 500 });
   Object.assign(cluster.network, { loss: 0.1, duplication: 0.1, jitterMs: 8 });
+
+  // Includes the replicas that have crashed or failed since.
+  const replicas = new Set<RunningReplica<number>>();
+  const expectExplanations = (): void => {
+    for (const id of cluster.running) replicas.add(cluster.replica(id));
+    const statuses = [...replicas].map((replica) => replica.status());
+    expect(statuses.flatMap((status) => unexplained(status) ?? [])).toEqual([]);
+
+    const ended = statuses.filter(({ waitingFor }) => waitingFor?.startsWith('a restart'));
+    expect(ended).toHaveLength(replicas.size - cluster.running.length);
+  };
 
   const done: number[] = [];
   for (let command = 0; command < 60; command += 1) {
@@ -39,6 +51,7 @@ async function runWithFaults(
         () => done.push(command),
         () => undefined,
       );
+    expectExplanations();
     await cluster.advance(cluster.random.below(120));
   }
 

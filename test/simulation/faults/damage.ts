@@ -17,6 +17,7 @@ import { batchesOf } from './batches.ts';
 import { EMPTYING } from './budget.ts';
 import { foreignFolder } from './foreign-folder.ts';
 import { replaceMachine } from './replaced-machine.ts';
+import { foundSecondCluster } from './second-cluster.ts';
 import type { Fault } from './plan.ts';
 
 /** Roughly the size of one batch. */
@@ -29,6 +30,7 @@ const LAST_BYTES = 150;
 export function damage(world: World, host: NodeHost, fault: Extract<Fault, { kind: 'damage' }>): void {
   if (fault.how === 'replaced') replaceMachine(world, host, fault.id);
   host.kill('crashed', { of: 'process', keep: 100 }, null, fault.id);
+  if (fault.how === 'wipe' && world.ids.length === 1 && !host.isSpare) foundSecondCluster(world, fault.id);
   host.health.damage = 'damaged';
   host.health.keepsPart = !EMPTYING.has(fault.how) && fault.how !== 'foreign';
 

@@ -32,6 +32,7 @@ export class RareEventCounter {
     wentBack: 0,
     forgot: 0,
     replacedMachinesRefused: 0,
+    secondClustersMet: 0,
     /** Snapshots received by a node whose log reaches beyond the snapshot but conflicts with it. */
     overConflicts: 0,
     /** Starts on a log so long that all its commands stayed on disk. */

@@ -3,6 +3,7 @@ import type { Input } from '../../../src/raft/core/input.ts';
 import type { Raft } from '../../../src/raft/core/raft.ts';
 import type { RaftEvent } from '../../../src/raft/driver/node-status.ts';
 import type { PasswordAnswer, PasswordJobId } from '../../../src/transport/pipe/pipe-context.ts';
+import { statusOfNode, unexplained } from '../../raft/library/explains-itself.ts';
 import { applyMsOf } from '../clients/direct-load.ts';
 import type { Loss, Moment } from '../faults/plan.ts';
 import { BrokenInvariant } from '../invariants/invariant.ts';
@@ -32,6 +33,7 @@ import { TimedDisk } from './timed-disk.ts';
 import type { World } from './world.ts';
 
 const RETRY_RESERVE_TICKS = 20;
+const CHECK_STATUS_TICKS = 10;
 /** The time that the process supervisor takes to restart a node. */
 const RESTART_AFTER_MS = 20;
 
@@ -503,6 +505,9 @@ export class NodeHost {
     node.tick();
     this.#ticks += 1;
     if (this.#ticks % RETRY_RESERVE_TICKS === 0) store.retryReserve();
+
+    const flaw = this.#ticks % CHECK_STATUS_TICKS === 0 ? unexplained(statusOfNode(node)) : null;
+    if (flaw !== null) throw new BrokenInvariant('A Replica That Is Not Ready Says Why', flaw);
   }
 
   #planPipeTick(): void {

@@ -29,13 +29,13 @@ export class StartOptions {
     if (isEmpty) this.#storedMembers = null;
     if (joins) this.#storedMembers = [...new Set([...ids, ...operator.memberIds, this.#id])];
     // A configuration file that lists the node overrides the stored list.
-    const configured = joins || this.#isSpare ? (this.#storedMembers ?? ids) : ids;
+    const configured = this.#isSpare ? (this.#storedMembers ?? ids) : ids;
     return { configured, joining: this.#storedMembers !== null };
   }
 
   /**
    * Whether it bootstrapped a one-node cluster that has grown since. With an empty folder it would bootstrap
-   * a second cluster, so it must join.
+   * a second cluster, so it must join. Its configuration still lists only itself.
    */
   get #hasClusterGrownFromIt(): boolean {
     const { ids, operator } = this.#world;

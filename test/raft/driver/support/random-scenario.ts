@@ -2,6 +2,7 @@
 
 import { expect } from 'vitest';
 import { seededRandom } from '../../../../src/raft/core/random.ts';
+import { statusOfNode, unexplained } from '../../library/explains-itself.ts';
 import {
   addressesOf,
   startMemoryCluster,
@@ -63,6 +64,7 @@ class RandomScenario {
     cluster.runTicks(1 + this.#random.below(15));
     this.#collectAcknowledged();
     this.#compareStateHashes();
+    for (const { node } of cluster.running) expect(unexplained(statusOfNode(node))).toBeNull();
   }
 
   /** Restarts all nodes and repairs the network. Returns whether all members then converge and vote. */

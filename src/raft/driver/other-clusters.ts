@@ -1,0 +1,59 @@
+/*
+ * How a node reports that it has met a node of another cluster. Often only one of the two dials, because a
+ * cluster of one has no peers. So the accepting node learns it from the greeting (the handshake), and the
+ * dialling node from the text of the refusal.
+ */
+
+import { joinWithAnd } from '../../base/join-with-and.ts';
+import type { NodeId } from '../../base/ordered-log.ts';
+import type { LinkProblem } from './peers.ts';
+
+/** Whether a peer gave this reason because its cluster is not that of `self`. All releases use the words. */
+export const isRefusalOfOtherCluster = (self: NodeId, why: string): boolean =>
+  why.startsWith(`${self} belongs to another cluster`);
+
+/** The message for the operator, or null if no other cluster was met. Neither side knows which is right. */
+export function otherClusterMessage(links: readonly LinkProblem[]): string | null {
+  const peers = links.filter(({ kind }) => kind === 'other-cluster').map(({ peer }) => peer);
+  if (peers.length === 0) return null;
+
+  const subject = peers.length === 1 ? peers.join() : `each of ${joinWithAnd(peers)}`;
+  return (
+    `${subject} belongs to another cluster than this node, so their data differs. ` +
+    'Find the cluster that has your data. Stop the nodes of the other, move their data folders away, and let them join'
+  );
+}
+
+/** A refused node redials about once a second, so one that is silent for this long has gone. */
+const REMEMBER_MS = 10_000;
+/** No cluster is this large. */
+const MAX_CALLERS = 16;
+
+/** The nodes of other clusters that have recently contacted this node. */
+export class ForeignCallers {
+  readonly #nowMs: () => number;
+  readonly #heardAtMs = new Map<NodeId, number>();
+
+  constructor(nowMs: () => number) {
+    this.#nowMs = nowMs;
+  }
+
+  get names(): readonly NodeId[] {
+    this.#expire();
+    return [...this.#heardAtMs.keys()];
+  }
+
+  record(peer: NodeId): void {
+    this.#expire();
+    const hasRoom = this.#heardAtMs.has(peer) || this.#heardAtMs.size < MAX_CALLERS;
+    if (hasRoom) this.#heardAtMs.set(peer, this.#nowMs());
+  }
+
+  forget(peer: NodeId): void {
+    this.#heardAtMs.delete(peer);
+  }
+
+  #expire(): void {
+    for (const [peer, atMs] of this.#heardAtMs) if (this.#nowMs() - atMs > REMEMBER_MS) this.forget(peer);
+  }
+}

@@ -1,0 +1,162 @@
+/* Replicas on real folders and sockets report why they cannot work. */
+
+import { rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { setImmediate } from 'node:timers/promises';
+import { beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
+import { findFreePorts } from '../../../src/cli/node/preflight.ts';
+import { startReplica, type ReplicaOptions, type RunningReplica } from '../../../src/raft/index.ts';
+import { tcpNetwork } from '../../../src/transport/peers/index.ts';
+import { until } from '../../support/until.ts';
+import { temporaryFolder } from '../storage/temporary-folder.ts';
+import { ListMachine } from '../testing/list-machine.ts';
+
+type Options = Partial<ReplicaOptions<number>>;
+
+const SECRET = 's'.repeat(32);
+const COMMAND = Uint8Array.of(1);
+
+let folder: string;
+let addresses: Record<string, string>;
+let warnings: string[];
+
+beforeEach(async () => {
+  folder = temporaryFolder();
+  addresses = Object.fromEntries(
+    (await findFreePorts(2)).map((port, at) => [`n${at + 1}`, `127.0.0.1:${port}`]),
+  );
+  warnings = [];
+});
+
+async function start(id: string, options: Options = {}, secrets = [SECRET]): Promise<RunningReplica<number>> {
+  const replica = await startReplica({
+    id,
+    nodes: [id],
+    folder: join(folder, id),
+    machine: new ListMachine(),
+    network: tcpNetwork(addresses, { secrets }),
+    onWarning: ({ code }) => warnings.push(`${id} ${code}`),
+    ...options,
+  });
+  onTestFinished(() => replica.kill());
+  return replica;
+}
+
+const untilWaitingFor = (replica: RunningReplica<number>, reason: RegExp) =>
+  replica.waitFor(({ waitingFor }) => reason.test(waitingFor ?? ''));
+
+describe('a replica on TCP', () => {
+  const both = { nodes: ['n1', 'n2'] };
+
+  it.each([
+    ['another secret', [SECRET], ['x'.repeat(32)]],
+    ['no secret', [SECRET], []],
+    ['the only secret', [], [SECRET]],
+  ])('names the cause when it restarts with %s', async (_, right, wrong) => {
+    const n1 = await start('n1', both, right);
+    const n2 = await start('n2', both, right);
+    await n2.propose(COMMAND);
+    await n2.kill();
+    expect(n2.status()).toMatchObject({ ready: false, waitingFor: 'a restart, because it was stopped' });
+
+    const restarted = await start('n2', both, wrong);
+    expect(await untilWaitingFor(restarted, /n1 .*the same secrets on all nodes/)).toMatchObject({
+      ready: false,
+    });
+    await until('a node warns', () => warnings.some((warning) => warning.endsWith('peer-refused')));
+
+    await n1.kill();
+    expect(
+      await untilWaitingFor(restarted, /majority.*n1 cannot be reached.*nothing is listening/),
+    ).toMatchObject({ problems: [] });
+  });
+
+  it('reports a second cluster on both sides, although its founder dials nobody', async () => {
+    const n1 = await start('n1');
+    await n1.propose(COMMAND);
+    // The address of n2 comes from `tcpNetwork`.
+    await n1.addMember('n2');
+    const n2 = await start('n2', { joining: true });
+    await n2.propose(COMMAND);
+
+    await n1.kill();
+    rmSync(join(folder, 'n1'), { recursive: true });
+    for (const replica of [await start('n1'), n2])
+      await replica.waitFor(({ problems }) => problems.join().includes('belongs to another cluster'));
+
+    await until(
+      'both warn',
+      () => warnings.includes('n1 other-cluster') && warnings.includes('n2 other-cluster'),
+    );
+    expect(warnings).toContain('n1 joining-off');
+  });
+});
+
+describe('two empty replicas that join at once', () => {
+  it('refuse each other without a warning', async () => {
+    const n1 = await start('n1', { joining: true });
+    await start('n2', { joining: true });
+
+    expect(await untilWaitingFor(n1, /refused/)).toMatchObject({ problems: [] });
+    expect(warnings).toEqual([]);
+  });
+});
+
+describe('a failure of a replica', () => {
+  const cause = new Error('planted');
+  const fail = (): never => {
+    throw cause;
+  };
+  const machineWith = (methods: object): Options => ({ machine: Object.assign(new ListMachine(), methods) });
+
+  /** Restarts a replica that has a snapshot and a later command. Returns the process warnings. */
+  async function warningsAtRestart(options: Options, watch: (failed: Promise<Error>) => unknown) {
+    const first = await start('n1');
+    await first.propose(COMMAND);
+    await first.takeSnapshot();
+    await first.propose(COMMAND);
+    await first.kill();
+
+    const emitted: unknown[] = [];
+    const spy = vi.spyOn(process, 'emitWarning').mockImplementation((warning) => void emitted.push(warning));
+    onTestFinished(() => spy.mockRestore());
+
+    const replica = await start('n1', options);
+    watch(replica.failed);
+    await expect(replica.propose(COMMAND)).rejects.toMatchObject({ cause });
+    await expect(replica.waitFor(() => true)).rejects.toMatchObject({ cause });
+    expect(replica.status()).toMatchObject({ ready: false, waitingFor: expect.stringContaining('planted') });
+
+    await setImmediate();
+    return emitted;
+  }
+
+  /** The network is created so slowly that the restore throws before `startReplica` returns. */
+  function failingDuringStart(): Options {
+    const add = vi.fn<() => never>(fail);
+    const network = async () => {
+      await until('the restore has thrown', () => add.mock.calls.length > 0);
+      return { send: () => undefined, setPeers: () => undefined };
+    };
+    return { ...machineWith({ beginRestore: () => ({ add, finish: fail }) }), network };
+  }
+
+  it.each<[string, Options]>([
+    ['apply', machineWith({ apply: fail })],
+    ['a restore during the start', failingDuringStart()],
+    ['a restore', machineWith({ beginRestore: () => ({ add: fail, finish: fail }) })],
+    ['the observer', { observer: ({ kind }) => kind === 'applied' && fail() }],
+  ])('in %s is a process warning, unless the value of failed is awaited', async (_, options) => {
+    const emitted = await warningsAtRestart(options, (failed) => failed.catch(() => undefined));
+    expect(emitted).toMatchObject([
+      { code: 'replica-failed', cause, message: expect.stringContaining('planted') },
+    ]);
+  });
+
+  it.each([
+    ['after', machineWith({ apply: fail })],
+    ['during', failingDuringStart()],
+  ])('%s the start is no warning if it is watched', async (_, options) => {
+    expect(await warningsAtRestart(options, async (failed) => void (await failed))).toEqual([]);
+  });
+});
