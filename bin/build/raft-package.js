@@ -16,12 +16,12 @@ const root = fileURLToPath(new URL('../..', import.meta.url));
 const read = (name) => readFileSync(join(root, name), 'utf8');
 const { version, license, engines, exports: all } = JSON.parse(read('package.json'));
 
-const exports = Object.fromEntries(
-  Object.entries(all)
-    .filter(([name]) => name.startsWith('./raft'))
-    .map(([name, file]) => [name.replace('/raft', ''), file]),
-);
-const entries = Object.values(exports).map((file) => file.replace('./dist/', 'src/').replace(/\.js$/, '.ts'));
+// Each entry also keeps its path in the chat's package. Installed under the name `conclave`, this package
+// then runs the same programs.
+const raftExports = Object.entries(all).filter(([name]) => name.startsWith('./raft'));
+const shortExports = raftExports.map(([name, file]) => [name.replace('/raft', ''), file]);
+const exports = Object.fromEntries([...shortExports, ...raftExports]);
+const entries = raftExports.map(([, file]) => file.replace('./dist/', 'src/').replace(/\.js$/, '.ts'));
 const manifest = {
   name: 'conclave-raft',
   version,
@@ -39,6 +39,7 @@ const examples = Array.from(page.matchAll(/\]\(\.\.\/\.\.\/(examples\/.+?)\)/g),
 ]);
 const readme = page
   .replaceAll(/ ?<!-- chat -->.*?<!-- \/chat -->/g, '')
+  .replace('npm install conclave@file:', 'npm install ')
   .replaceAll('](../../examples/', '](examples/')
   .replaceAll('node_modules/conclave/', 'node_modules/conclave-raft/')
   // The other pages are not in this package.

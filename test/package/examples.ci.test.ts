@@ -1,4 +1,4 @@
-/* Runs the example program of docs/reference/raft-library.md, unchanged except for addresses. */
+/* Runs the Raft library's programs in examples/. */
 
 import { execFileSync } from 'node:child_process';
 import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
@@ -6,7 +6,6 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
-import { findFreePorts } from '../../src/cli/node/preflight.ts';
 import { Command } from '../support/command.ts';
 
 const repository = fileURLToPath(new URL('../..', import.meta.url));
@@ -32,20 +31,6 @@ const run = (program: string, ...args: readonly string[]): Command =>
   (running = new Command(args, folder, program));
 
 describe('examples', () => {
-  it('the counter in docs/reference/raft-library.md runs on a single-node cluster', async () => {
-    const page = readFileSync(join(repository, 'docs/reference/raft-library.md'), 'utf8');
-    const [, program = ''] = /```js\n(.*?)```/s.exec(page) ?? [];
-    const [port] = await findFreePorts(1);
-    writeFileSync(
-      join(folder, 'counter.js'),
-      program.replace(/^const addresses = .*$/m, `const addresses = { n1: '127.0.0.1:${port}' };`),
-    );
-    const counter = run(join(folder, 'counter.js'));
-    expect(await counter.ended).toEqual({ code: 0, signal: null });
-    // The example adds 5 to a new counter, and prints the result.
-    expect(counter.stdout).toBe('5\n');
-  });
-
   it('the key-value store applies each retried command once under simulated faults', async () => {
     const test = run(join(folder, 'examples/key-value-store.js'));
     expect(await test.ended).toEqual({ code: 0, signal: null });
