@@ -206,7 +206,12 @@ export function disagreementWith(
       ? ''
       : ` To move ${joinWithAnd(mismatched)} to the addresses in the file instead, restart ${thoseNodes}.`;
 
-  return `${config.file} is out of date: ${corrections.join('; ')}. Not urgent: the node works without this change.${alternative}`;
+  const isAloneInFile = configured.length === 1 && unlisted.length > 0;
+  const urgency = isAloneInFile
+    ? `Correct it now, because ${self} could start a second, empty chat if it loses its disk while the others are down.`
+    : 'Not urgent: the node works without this change.';
+
+  return `${config.file} is out of date: ${corrections.join('; ')}. ${urgency}${alternative}`;
 }
 
 /** The advice for a node that was removed. */

@@ -42,6 +42,7 @@ import { releaseRecoveredLog, type RaftFolder } from '../raft/runtime/raft-folde
 import { signUpVariable } from '../config/sign-up-variable.ts';
 import { InitialSignUp } from './initial-sign-up.ts';
 import { InitialUpgrade } from './initial-upgrade.ts';
+import { LoneFounderGuard } from './lone-founder.ts';
 import { LogPurge } from './history/log-purge.ts';
 import { ActivityBuilder } from './history/activity-builder.ts';
 import { NodeHistory } from './history/node-history.ts';
@@ -79,6 +80,8 @@ interface ReplicationParts {
   readonly watch: EventLoopWatch;
   /** The current limit for client connections. */
   readonly maxConnections: () => number;
+  /** See `LoneFounderGuard`. */
+  readonly listenForMembersMs: number;
 }
 
 /** How long a graceful shutdown waits for commands whose outcome is unknown, and for stalled sockets. */
@@ -118,6 +121,7 @@ export class Replication {
   /** Single sign-on and email. */
   readonly ssoAndMail: SsoAndMail;
   readonly #parts: ReplicationParts;
+  readonly #loneFounder: LoneFounderGuard;
   readonly #initialSignUp: InitialSignUp;
   /** Raises a newly created cluster to the newest version, and then applies the configured limits. */
   readonly #initialUpgrade: InitialUpgrade;
@@ -227,6 +231,12 @@ export class Replication {
       timings: config.timings,
       isCurrentWithin: (ms) => this.isCurrentWithin(ms),
     });
+    this.#loneFounder = new LoneFounderGuard({
+      config,
+      logger,
+      listenMs: parts.listenForMembersMs,
+      nowMs: () => performance.now(),
+    });
     this.node = new ClusterNode<ChatResult>(
       {
         ...folder,
@@ -243,6 +253,7 @@ export class Replication {
         genesis: encodeGenesis(chatLimits(config, heapBytes)),
         network,
         membershipGate: this.membershipChanges,
+        bootstrapObjection: () => this.#loneFounder.objection(),
         observer: (event) => this.#observe(event),
         settings: raftSettings(config),
         tickMs: config.timings.tickMs,
@@ -398,6 +409,7 @@ export class Replication {
 
   /** Starts the ticks. */
   begin(): void {
+    this.#loneFounder.begin();
     const { tickMs } = this.#parts.settings.inForce.timings;
     this.#ticker = new Ticker(
       tickMs,
@@ -539,6 +551,7 @@ export class Replication {
     if (this.#shouldCheckMembers) {
       this.#shouldCheckMembers = false;
       this.membershipMonitor.check();
+      if (this.isCurrent) this.#loneFounder.recordMembers(this.node.status().members.length);
     }
     if (this.#pendingWait?.condition() === true) this.#pendingWait.resolve();
 
@@ -551,6 +564,7 @@ export class Replication {
     this.raftCounts.onEvent(event);
     this.#raftLog.onEvent(event);
     this.events.onEvent(event);
+    this.#loneFounder.onEvent(event);
 
     if (event.kind === 'applied' || event.kind === 'snapshot-installed')
       this.#stateChangedAtMs = performance.now();

@@ -52,6 +52,8 @@ interface StartNodeOptions {
   readonly release: Release;
   /** The last lines that `logger` has written. */
   readonly recentLog?: readonly string[];
+  /** How long a node that is alone in its configuration listens before it founds a cluster. Default: 0. */
+  readonly listenForMembersMs?: number;
 }
 
 /** A node that runs in this process. */
@@ -84,7 +86,7 @@ export interface RunningNode {
  * folder, its log, an address or the configuration.
  */
 export async function startNode(options: StartNodeOptions): Promise<RunningNode> {
-  const { config, nodeId, logger, release, recentLog = [] } = options;
+  const { config, nodeId, logger, release, recentLog = [], listenForMembersMs = 0 } = options;
   const ownConfig = config.nodes.find(({ id }) => id === nodeId);
   if (ownConfig === undefined) throw new StartError(`there is no node ${nodeId} in ${config.file}.`);
 
@@ -110,6 +112,7 @@ export async function startNode(options: StartNodeOptions): Promise<RunningNode>
     logger,
     release,
     recentLog,
+    listenForMembersMs,
     folder,
     folderPath,
     halt,
@@ -139,6 +142,7 @@ interface Startup {
   readonly logger: Logger;
   readonly release: Release;
   readonly recentLog: readonly string[];
+  readonly listenForMembersMs: number;
   readonly folder: RaftFolder;
   readonly folderPath: string;
   readonly halt: Halt;
@@ -310,6 +314,7 @@ function createClusterParts(startup: Startup, configuration: Configuration): Clu
     },
     files,
     watch: startup.eventLoopWatch,
+    listenForMembersMs: startup.listenForMembersMs,
     maxConnections: () => connectionLimits().clients,
   });
   resources.push(replication);

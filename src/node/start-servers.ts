@@ -155,6 +155,7 @@ function statusSourceOf(
     version: release.version,
     unit: ownUnit(),
     raftStatus: () => node.status(),
+    linkProblems: () => node.linkProblems,
     views: replication.machine,
     connections: () => service.connections,
     ircConnections: () => irc.connections,

@@ -201,8 +201,12 @@ describe('a node that has founded another cluster at the address of a member', (
 
     await cluster.kill('n1');
     await cluster.leader();
+
+    // The others are frozen meanwhile, because n1 would join a cluster that dials it.
+    for (const id of cluster.others('n1')) cluster.signal(id, 'SIGSTOP');
     impostor = new Command(['node', 'n1', '--config', at('alone.json')], cluster.folder);
     await until('it leads its cluster', async () => (await cluster.status('n1'))?.role === 'leader');
+    for (const id of cluster.others('n1')) cluster.signal(id, 'SIGCONT');
   });
   afterAll(async () => {
     impostor.kill();
@@ -211,6 +215,13 @@ describe('a node that has founded another cluster at the address of a member', (
     await cluster.untilNodeReady('n1');
     ann = await cluster.connect('n1');
     await until('ann is logged in', async () => /logged in/i.test(await ann.ask('0|ann123')));
+  });
+
+  it.each(['n1', 'n2', 'n3'])('is reported in the status of %s', async (id) => {
+    const alarm = await until(`${id} reports it`, async () =>
+      (await cluster.status(id))?.alarms.find((text) => text.includes('another cluster than this node')),
+    );
+    expect(alarm).toMatch(id === 'n1' ? /n[23] belongs/ : /^n1 belongs/);
   });
 
   it('fails the backup, and keeps the older one', async () => {

@@ -43,6 +43,13 @@ async function addTwoNodes(): Promise<void> {
   await until('n1 has stored n3 as a voter', () => storedVoters(cluster.dataDir('n1')).includes('n3'));
 }
 
+async function untilAllVote(): Promise<void> {
+  for (const other of others)
+    await until(`${other.id} knows three voters`, async () =>
+      (await other.status())?.members.every(({ role }) => role === 'voter'),
+    );
+}
+
 /** Checks that n1 votes, has the account from before, and belongs to the three-node cluster. */
 async function expectN1Recovered(): Promise<void> {
   await cluster.untilVoting('n1');
@@ -58,6 +65,35 @@ it('the first node of a grown cluster is repaired by the others when its log is 
   overwrite(path, batches[1]?.start ?? 0, GARBAGE);
   cluster.start('n1');
   await cluster.untilLogged('n1', 'The log is damaged');
+  await expectN1Recovered();
+});
+
+it('the first node waits for the others if it restarts with an empty folder while they are down', async () => {
+  await untilAllVote();
+  await Promise.all([cluster.kill('n1'), ...others.map((other) => other.kill())]);
+  rmSync(cluster.dataDir('n1'), { recursive: true });
+
+  cluster.start('n1');
+  await cluster.untilLogged('n1', 'waiting for the other nodes of its cluster');
+  for (const other of others) other.start();
+  await expectN1Recovered();
+});
+
+it('the first node rejoins the running cluster if only its configuration is left', async () => {
+  await untilAllVote();
+  await cluster.kill('n1');
+  rmSync(cluster.dataDir('n1'), { recursive: true });
+  rmSync(`${cluster.config.file}.grown`);
+
+  const node = new Command(['node', 'n1', '--config', cluster.config.file], cluster.folder);
+  try {
+    await node.untilPrinted(/this node has caught up and is now a voter/);
+  } finally {
+    node.kill();
+    await node.ended;
+  }
+
+  cluster.start('n1');
   await expectN1Recovered();
 });
 

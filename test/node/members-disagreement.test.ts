@@ -48,6 +48,13 @@ describe('disagreementWith', () => {
     );
   });
 
+  it('is urgent if the file lists only this node', () => {
+    const alone = { ...config, nodes: [node(1)], origin: 'file' } as const;
+    expect(disagreementWith(alone, n1, members, members)).toContain(
+      'Correct it now, because n1 could start a second',
+    );
+  });
+
   it('returns null on a node that was removed', () => {
     expect(warningFor(members.slice(1))).toBeNull();
   });

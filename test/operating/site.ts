@@ -1,6 +1,6 @@
 /* All nodes of one run, and the model of the cluster that they form: its ID and its members. */
 
-import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { NEWEST } from '../../src/chat/version-table.ts';
 import { newSecret } from '../../src/secrets/cluster-keys.ts';
@@ -136,6 +136,7 @@ export class Site {
   /** Makes a node found a cluster of its own, with the same secret. Its other data stays. */
   async foundAlone(node: SiteNode): Promise<void> {
     this.configure(node, [node], 'other-data');
+    rmSync(`${node.machine.configFile}.grown`, { force: true });
     await node.start();
     await eventually(`${node.id} leads its own cluster`, () => node.status()?.role === 'leader');
   }

@@ -9,6 +9,7 @@ import module from 'node:module';
 import { getHeapStatistics } from 'node:v8';
 import { nodeDataDir, type ClusterConfig, type NodeConfig } from '../../config/cluster-config.ts';
 import { NODE_ID_PATTERN } from '../../config/cluster-schema.ts';
+import { LISTEN_FOR_MEMBERS_MS } from '../../node/lone-founder.ts';
 import { RecentLog } from '../../node/monitoring/recent-log.ts';
 import { THIS_RELEASE, type Release } from '../../node/release.ts';
 import type { RunningNode } from '../../node/start-node.ts';
@@ -219,7 +220,7 @@ async function runNode(context: RunContext, parent: ParentChannel | null): Promi
   // Only a parent process can request a simulated network outage.
   const cable = parent === null ? null : new NetworkCable();
   const startAndRun = async (): Promise<number> => {
-    running = await startConfiguredNode(context);
+    running = await startConfiguredNode(context, parent);
 
     // When Conclave runs from a Git clone, Node.js caches the compiled code. It would write that cache only
     // at the exit, which a killed process never reaches.
@@ -259,17 +260,23 @@ async function runNode(context: RunContext, parent: ParentChannel | null): Promi
  * Starts the node. If it cannot listen on an address, the error names that address's key in the
  * configuration.
  */
-async function startConfiguredNode({
-  config,
-  node,
-  logger,
-  recent: recentLog,
-  release,
-  location,
-}: RunContext): Promise<RunningNode> {
+async function startConfiguredNode(
+  { config, node, logger, recent: recentLog, release, location }: RunContext,
+  parent: ParentChannel | null,
+): Promise<RunningNode> {
+  // `conclave up`, the parent, should start at once. It relies on the marker file of `LoneFounderGuard`.
+  const listenForMembersMs = parent === null ? LISTEN_FOR_MEMBERS_MS : 0;
+
   const { startNode } = await import('../../node/start-node.ts');
   try {
-    return await startNode({ config, nodeId: node.id, logger, release, recentLog: recentLog.lines });
+    return await startNode({
+      config,
+      nodeId: node.id,
+      logger,
+      release,
+      recentLog: recentLog.lines,
+      listenForMembersMs,
+    });
   } catch (error) {
     throw explainBug(error, node.id, location) ?? withConfigKey(error, config, node);
   }

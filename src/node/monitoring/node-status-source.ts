@@ -11,6 +11,8 @@ import { limitChat } from '../../chat/commands/administration/limits.ts';
 import { suspendedWarning } from '../../chat/state/settings-and-hooks.ts';
 import type { ChatViews } from '../../chat/views/chat-views.ts';
 import type { NodeSnapshot } from '../../raft/driver/node-status.ts';
+import { otherClusterMessage } from '../../raft/driver/other-clusters.ts';
+import type { LinkProblem } from '../../raft/driver/peers.ts';
 import type { AsideFiles } from '../../raft/storage/folder-identity.ts';
 import type { KeysStatus, NodeStatus, StatusSource, WaitingSetting } from '../../status/node-status.ts';
 import { clockWarnings, type CommonClock } from '../clocks.ts';
@@ -26,6 +28,7 @@ export interface StatusParts {
   /** The systemd unit that runs this process, if any. */
   readonly unit?: string | null;
   readonly raftStatus: () => NodeSnapshot;
+  readonly linkProblems?: () => readonly LinkProblem[];
   readonly views: ChatViews;
   readonly connections: () => number;
   readonly ircConnections: () => number;
@@ -164,6 +167,7 @@ function warningsOf(parts: StatusParts, raft: NodeSnapshot, heap: NodeStatus['he
     ...raft.lagging.map(laggingWarning),
     // `twins` are warnings that two processes run under the same node ID.
     ...raft.twins,
+    ...asList(otherClusterMessage(parts.linkProblems?.() ?? [])),
     ...fullDiskWarning(raft),
     ...memoryWarning(parts.views, raft),
     ...asList(smallHeapWarning(raft.node, heap, parts.views.memoryUse().limitBytes)),
