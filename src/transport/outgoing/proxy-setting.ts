@@ -3,6 +3,7 @@
  * contain a password, so no text of this file ever quotes the variable.
  */
 
+import { isIPv6 } from 'node:net';
 import { unescape } from 'node:querystring';
 
 export type Environment = Readonly<Record<string, string | undefined>>;
@@ -28,7 +29,7 @@ export function proxySettingOf(environment: Environment): ProxySetting {
   const text = variableIn(environment, 'HTTPS_PROXY');
   if (text === '') return { kind: 'none' };
 
-  const noProxy = variableIn(environment, 'NO_PROXY');
+  const noProxy = variableIn(environment, 'NO_PROXY').replaceAll(/[^,\s]+/g, asUrlHost);
   const url = parseProxyUrl(text);
   if (url === null) return { kind: 'invalid', noProxy };
 
@@ -41,6 +42,12 @@ export function proxySettingOf(environment: Environment): ProxySetting {
 /** The lower-case variable wins, as in curl. An empty one counts as missing. */
 const variableIn = (environment: Environment, name: string): string =>
   environment[name.toLowerCase()]?.trim() || environment[name]?.trim() || '';
+
+/** undici compares each entry with a URL's host, in which an IPv6 address is shortened and in brackets. */
+function asUrlHost(entry: string): string {
+  const url = `http://[${entry}]`;
+  return isIPv6(entry) && URL.canParse(url) ? new URL(url).host : entry;
+}
 
 function parseProxyUrl(text: string): URL | null {
   const withScheme = text.includes('://') ? text : `http://${text}`;

@@ -189,6 +189,11 @@ describe('an invalid HTTPS_PROXY', () => {
   });
 });
 
+it('accepts an IPv6 address in NO_PROXY without brackets', () => {
+  const setting = proxySettingOf({ HTTPS_PROXY: 'proxy:1', NO_PROXY: '::1, fd00:0::2,[::3]:8,host:9' });
+  expect(setting).toMatchObject({ noProxy: '[::1], [fd00::2],[::3]:8,host:9' });
+});
+
 describe.each(['localhost', '127.0.0.1'])('the private host %s', (host) => {
   it.each<[string, Reach, () => Environment]>([
     ['directly', 'public', () => ({})],
