@@ -3,6 +3,7 @@ import { normalizeEmoji } from '../chat/text/letters.ts';
 import { replaceMentions } from '../chat/text/mentions.ts';
 import { convertSlackMessages } from '../chat/text/slack/convert.ts';
 import { NO_NAMES } from '../chat/text/slack/dialects.ts';
+import { hasShownProps } from '../chat/text/slack/message.ts';
 import { asNumber } from '../chat/text/webhook-fields.ts';
 import {
   MAX_CHARACTERS,
@@ -21,7 +22,7 @@ import {
   type NameLookup,
 } from './archive.ts';
 import type { ArchiveFiles } from './archive-files.ts';
-import { emojiByName } from './emoji-names.ts';
+import { emojiByName } from '../chat/text/emoji-names.ts';
 import { proseTest } from './markdown-prose.ts';
 import { addMessage, linesOfMessage } from './message-lines.ts';
 
@@ -201,6 +202,7 @@ export class PostReader {
       kind,
       fileKind: kind,
       text: this.#textOf(post, props, team),
+      hasLayout: hasShownProps(props),
       files,
       reactions: reactionsIn(post, conclaveProps, this.#notes),
       isPinned: post['is_pinned'] === true || conclaveProps['pinned'] === true,
@@ -238,10 +240,10 @@ export class PostReader {
       this.#notes.addUnsupported(`ends of messages above ${MAX_CHARACTERS.toLocaleString('en')} characters`);
     if (this.#source.isConclaveExport) return convertConclaveText(message, this.#names);
 
-    const cards = { attachments: props['attachments'] };
-    const attached = withoutYielding(
-      convertSlackMessages([cards], 'mattermost-export', NO_NAMES, MAX_CHARACTERS),
-    );
+    const cards = { attachments: props['attachments'], props };
+    const attached = hasShownProps(props)
+      ? withoutYielding(convertSlackMessages([cards], 'mattermost-export', NO_NAMES, MAX_CHARACTERS))
+      : '';
     const fullText = [message, attached].filter((it) => it !== '').join('\n');
     const text = convertMattermostText(fullText, this.#names, team);
 

@@ -25,7 +25,7 @@ import { publishFile } from '../disk/durable-files.ts';
 import { withoutControlCharacters } from '../chat/text/control-characters.ts';
 import { splitText } from '../chat/text/split-text.ts';
 import { ArchiveError } from './archive.ts';
-import { emojiByName, nameOfEmoji } from './emoji-names.ts';
+import { emojiByName, nameOfEmoji } from '../chat/text/emoji-names.ts';
 import { GENERATOR, PLACEHOLDER_DOMAIN } from './mattermost-export.ts';
 import { MAX_LEAD_MS } from '../chat/state/time-runs.ts';
 

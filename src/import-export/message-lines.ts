@@ -21,6 +21,8 @@ interface ArchiveMessage extends Pick<
   readonly fileKind: ArchiveLine['kind'];
   /** Sentences that follow the text, one for each file that the export mentions but cannot provide. */
   readonly lostFiles?: readonly string[];
+  /** Whether it has cards or layout blocks, of whose text an earlier release may have kept very little. */
+  readonly hasLayout?: boolean;
 }
 
 /** The longest text that shares a line with a file. It leaves space for the file's address. */
@@ -50,6 +52,7 @@ function linesOfParts({
   files,
   fileKind,
   lostFiles = [],
+  hasLayout = false,
   ...message
 }: ArchiveMessage): readonly ArchiveLine[] {
   const wholeText = [text, ...lostFiles].filter((it) => it !== '').join('\n');
@@ -62,7 +65,7 @@ function linesOfParts({
     ...files.map((file) => ({ ...message, kind: fileKind, text: hasCaption ? firstPart : '', file })),
   ];
 
-  const minLines = fewestLines(text, files.length);
+  const minLines = hasLayout && text !== '' ? Math.max(1, files.length) : fewestLines(text, files.length);
   const mayHaveMoreParts = Buffer.byteLength(parts.at(-1) ?? '') > NEARLY_FULL_BYTES;
   return lines.map((line, at) => ({
     ...line,

@@ -20,7 +20,7 @@ import {
   type NameLookup,
 } from './archive.ts';
 import { readList, type ArchiveFiles } from './archive-files.ts';
-import { emojiByName } from './emoji-names.ts';
+import { emojiByName } from '../chat/text/emoji-names.ts';
 import { addMessage, linesOfMessage } from './message-lines.ts';
 import { SLACKBOT } from './slack-people.ts';
 import { plainProseOf } from './slack-prose.ts';
@@ -208,6 +208,7 @@ export class SlackMessages {
       text: [this.#textOf(message, names), ...links].filter((text) => text.trim() !== '').join('\n'),
       files,
       lostFiles,
+      hasLayout: hasLayout(message),
       reactions: this.#reactionsTo(message),
       isPinned: room.pinned.has(time),
     });
@@ -393,6 +394,9 @@ const isLinkPreview = (attachment: Fields): boolean =>
   textOf(attachment['original_url'] ?? attachment['from_url']) !== '' &&
   attachment['is_share'] !== true &&
   attachment['is_msg_unfurl'] !== true;
+
+const hasLayout = ({ attachments, blocks }: Fields): boolean =>
+  listOf(attachments).length > 0 || listOf(blocks).some((block) => fieldsOf(block)['type'] !== 'rich_text');
 
 const fileIn = (file: Fields, id: string): Pick<ArchiveFile, 'id' | 'name' | 'bytes'> => ({
   id,

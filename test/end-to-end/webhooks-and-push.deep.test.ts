@@ -182,7 +182,7 @@ scrape_configs:
 
       await cluster.kill('n3');
       const line = await untilAnnReceives(`The node at ${httpOf('n3')} does not answer.`);
-      expect(line).toMatch(/^alerts-bot in #ops: \[FIRING:1\] ConclaveNodeDown/);
+      expect(line).toMatch(/^alerts-bot in #ops: \[\[FIRING:1\] ConclaveNodeDown/);
       cluster.start('n3');
       await cluster.untilVoting('n3');
     },

@@ -165,7 +165,7 @@ function blockAt(lines: readonly string[], at: number, minItems: number): Block 
  * Parses a table. It has a header, a delimiter row such as `|---|--:|` with as many cells, and all following
  * lines that contain a bar.
  */
-function tableAt(lines: readonly string[], at: number): Block | null {
+export function tableAt(lines: readonly string[], at: number): Block | null {
   const [header = '', delimiters = ''] = lines.slice(at, at + 2);
   if (!header.includes('|') || !delimiters.includes('|')) return null;
 
@@ -178,7 +178,7 @@ function tableAt(lines: readonly string[], at: number): Block | null {
 }
 
 /** Splits a table row into cells. The bars at both ends are optional. `\|` is a bar within a cell. */
-function cellsOf(line: string): readonly string[] {
+export function cellsOf(line: string): readonly string[] {
   const cells = line.trim().split(BAR);
   if (cells[0] === '') cells.shift();
   if (cells.length > 1 && cells.at(-1) === '') cells.pop();

@@ -1,17 +1,19 @@
 /*
  * Splits a text that is too long for one message, or truncates it. Each part reads as it did in the whole
- * text: code that is cut is closed and reopened, and a cut never creates a mention.
+ * text: code that is cut is closed and reopened, a table repeats its header, and no cut creates a mention.
  */
 
 import { codeIn } from './code-spans.ts';
 import { cutAt, CutPoints, type Cut } from './cut-points.ts';
 import { LITERAL_MARK, withoutStrayMentions } from './literal-mark.ts';
 import { mentionsIn } from './mentions.ts';
+import { TableCuts } from './table-cuts.ts';
 
 /** The longest part, in bytes of UTF-8. It leaves space for the other fields of a message. */
 export const MAX_PART_BYTES = 8_000;
 
-const ELLIPSIS = '…';
+/** Shows where a text was shortened. */
+export const ELLIPSIS = '…';
 /** How far `truncateText` reads beyond its limit, to see the end of a link or a name there. */
 const LOOKAHEAD = 2_000;
 /** Matches what is markup at the start of a message, but was none in the middle of a line. */
@@ -32,12 +34,20 @@ const fitCharacters: Fit = (text, size) => {
   return length;
 };
 
-/** Splits a text into parts of at most `maxBytes`. A text that fits is the only part, even if it is empty. */
-export function splitText(text: string, maxBytes = MAX_PART_BYTES): readonly string[] {
+/**
+ * Splits a text into parts of at most `maxBytes`. A text that fits is the only part, even if it is empty.
+ * @param maxParts if whole rows and repeated headers need more parts than this, tables are cut like prose.
+ */
+export function splitText(text: string, maxBytes = MAX_PART_BYTES, maxParts = Infinity): readonly string[] {
   if (fitBytes(text, maxBytes) === text.length) return [text];
 
   // A long run of white space can fill a part, which could not be posted.
-  return [...new Splitter(text, maxBytes, fitBytes).parts()].filter((part) => part.trim() !== '');
+  const split = (tables?: TableCuts): readonly string[] =>
+    [...new Splitter(text, maxBytes, fitBytes, tables).parts()].filter((part) => part.trim() !== '');
+  if (!text.includes('|')) return split();
+
+  const parts = split(new TableCuts(text, maxBytes / 4));
+  return parts.length <= maxParts ? parts : split();
 }
 
 /** Truncates a text to `maxCharacters` code points. If it is cut, the last one is an ellipsis. */
@@ -87,13 +97,15 @@ class Splitter {
   readonly #maxSize: number;
   readonly #fit: Fit;
   readonly #cuts: CutPoints;
+  readonly #tables: TableCuts | undefined;
   /** The names that the whole text mentions, by their offsets. */
   readonly #mentions: ReadonlyMap<number, string>;
 
-  constructor(text: string, maxSize: number, fit: Fit) {
+  constructor(text: string, maxSize: number, fit: Fit, tables?: TableCuts) {
     this.#text = text;
     this.#maxSize = maxSize;
     this.#fit = fit;
+    this.#tables = tables;
 
     const mentions = mentionsIn(text);
     this.#cuts = new CutPoints(text, mentions, maxSize / 2);
@@ -120,15 +132,18 @@ class Splitter {
       const size = Math.max(this.#maxSize - reserve, Math.ceil(this.#maxSize / 4));
       const limit = from + this.#fit(rest, size);
       const isLast = limit === this.#text.length;
-      const cut = isLast
-        ? { end: limit, next: limit, closing: '', opening: '' }
-        : this.#cuts.best(from, limit);
+      const cut = isLast ? { end: limit, next: limit, closing: '', opening: '' } : this.#bestCut(from, limit);
 
       const part = this.#partBetween(previous, cut);
       const excess = part.length - this.#fit(part, this.#maxSize);
       if (excess === 0 || reserve >= this.#maxSize) return { part, cut };
       reserve = 2 * reserve + excess;
     }
+  }
+
+  #bestCut(from: number, limit: number): Cut {
+    const cut = this.#cuts.best(from, limit);
+    return this.#tables?.adjust(cut, from) ?? cut;
   }
 
   #partBetween(previous: Cut, cut: Cut): string {

@@ -49,8 +49,17 @@ export function headlineOf(item: Fields): string {
   if (names.length === 0) return '';
   const state = firstText(item, ['conclusion', 'status']);
   const link = page || firstText(item, ['url']);
-  const headline = `${names.join(': ')} ${link}`;
+  const headline = `${names.join(': ')}${alertLabels(item['labels'])} ${link}`;
   return state === '' ? headline : `${state}: ${headline}`;
+}
+
+/** The labels that tell the alerts of one rule apart, as in ` (instance=db1, job=node)`. */
+function alertLabels(labels: unknown): string {
+  if (!isObject(labels) || !('alertname' in labels)) return '';
+
+  const names = Object.keys(labels).filter((name) => name !== 'alertname' && !isCredential(name));
+  const pairs = names.map((name) => `${name}=${asText(labels[name])}`);
+  return pairs.length === 0 ? '' : ` (${pairs.join(', ')})`;
 }
 
 function firstText(item: unknown, names: readonly string[]): string {

@@ -36,6 +36,8 @@ export interface HookPostsView {
   findPending(pendingId: string): StoredPost | undefined;
   /** Finds a post that this code may edit. */
   findEditable(id: number): StoredPost | undefined;
+  /** Whether this is the first file of a post that this code may edit. */
+  beginsWithFile(id: number, fileId: string): boolean;
 }
 
 export const hookPostsView = (state: ChatState, hook: Hook): HookPostsView => ({
@@ -59,5 +61,14 @@ export const hookPostsView = (state: ChatState, hook: Hook): HookPostsView => ({
     const line = head === undefined ? null : new MessageReader(state, hook.account).line(id);
     if (head === undefined || line === null) return undefined;
     return { room: head.conversation, id, wallTimeMs: line.wallTimeMs, parent: head.about };
+  },
+
+  beginsWithFile(number, fileId) {
+    const id = messageId(number);
+    if (findOwnPost(state, hook, id) === undefined) return false;
+
+    // A line has the path of its own file, whereas a link to another has a host too.
+    const text = new MessageReader(state, hook.account).line(id)?.text ?? '';
+    return ` ${text}`.includes(` /files/${fileId}/`);
   },
 });

@@ -1,10 +1,10 @@
 /*
  * Rewrites what scripts send in place of JSON: single quotes, a comma before a closing bracket, and Python's
- * `True`, `False` and `None`, as in a printed dictionary.
+ * `True`, `False` and `None`, as in a printed dictionary. Its `NaN` and `Infinity` become strings.
  */
 
 /** Matches what matters outside strings: a quotation mark, a trailing comma, or one of Python's words. */
-const TOKEN = /["']|,(?=\s*[\]}])|True|False|None/g;
+const TOKEN = /["']|,(?=\s*[\]}])|True|False|None|NaN|-?Infinity|\bnan\b|-?\binf\b/g;
 const REPLACEMENTS: Readonly<Record<string, string>> = {
   ',': '',
   True: 'true',
@@ -28,7 +28,7 @@ export function withJsonSpelling(text: string): string {
       result += inDoubleQuotes(text.slice(index + 1, end - 1));
       from = end;
     } else {
-      result += REPLACEMENTS[token] ?? token;
+      result += REPLACEMENTS[token] ?? `"${token}"`;
       from = index + token.length;
     }
 

@@ -28,9 +28,9 @@ const OPENING_MARKS = '*_~`[(';
 const CLOSING_MARKS = /^[*_~.,;:!?)\]"]*$/;
 
 /** Deeper than any of Slack's blocks. Lists count as a level. */
-const MAX_LEVELS = 12;
-/** The values of a request that are searched for files. Fifty ordinary blocks have a tenth of this. */
-const MAX_VALUES = 5_000;
+const MAX_LEVELS = 24;
+/** The values of a request that are searched for files. Slack's largest table has fewer. */
+const MAX_VALUES = 50_000;
 
 /** A post, as its request gives it. */
 export interface Draft {
@@ -68,19 +68,23 @@ export async function withNamedUploads(
 }
 
 /**
- * Refuses an edit that names an unsent upload, because it cannot attach one.
+ * Returns an edit's text, and the files that it names invisibly. Refuses an edit that names an unsent upload,
+ * because it cannot attach one.
  * @param listedIds the request's list of files, which may repeat those that the post has.
  */
-export async function checkAddsNoFile(
+export async function contentOfEdit(
   uploads: HookUploads,
   sender: Sender,
   { text, messages }: Omit<Draft, 'files'>,
   listedIds: readonly string[],
-): Promise<void> {
-  const ids = new Set([...listedIds, ...invisibleIdsIn(messages), ...idsIn(text, FILE_PATH)]);
+): Promise<{ readonly text: string; readonly invisibleFiles: readonly PostedFile[] }> {
+  const invisible = invisibleIdsIn(messages);
+  const ids = new Set([...listedIds, ...invisible, ...idsIn(text, FILE_PATH)]);
   const files = await uploads.findOwn(sender, ids);
   if (files.some(isUnsent))
     throw new HookError('invalid', 'Nothing was changed: an edit cannot add a file. Send it in a new post.');
+
+  return { text, invisibleFiles: files.filter(({ id }) => invisible.has(id)) };
 }
 
 const idsIn = (text: string, pattern: RegExp): readonly string[] =>
@@ -119,7 +123,7 @@ function fileOfBlock(block: Fields): string | undefined {
 }
 
 /** Removes the permalinks of these files, and each line that had nothing else. */
-function withoutLinksTo(files: readonly PostedFile[], text: string): string {
+export function withoutLinksTo(files: readonly PostedFile[], text: string): string {
   const pathById = new Map(files.map((file) => [file.id, fileUrlPath(file)]));
   const lines = text.split('\n').flatMap((line) => {
     const rest = withoutLinksInLine(pathById, line);

@@ -2,13 +2,12 @@
 
 import { isObject, type Fields } from '../../chat/text/webhook-fields.ts';
 
-/** Slack allows this many attachments. Later items of a list keep their keys, which bounds the work. */
-const MAX_ITEMS = 100;
 /** No message has this many keys. A larger object keeps them, because copying it would block the node. */
 const MAX_KEYS = 1_000;
 
 /** The keys that `/hooks/` interprets. Other keys may be posted as labels, so they keep their case. */
-const HOOK_KEY = /^(?:payload|channel|text|blocks|attachments|thread_ts|reply_broadcast|link_names|mrkdwn)$/i;
+const HOOK_KEY =
+  /^(?:payload|channel|text|blocks|attachments|props|thread_ts|reply_broadcast|link_names|mrkdwn)$/i;
 
 /** The name under which `/hooks/` reads a top-level field. */
 export const hookKey = (name: string): string => (HOOK_KEY.test(name) ? name.toLowerCase() : name);
@@ -33,9 +32,7 @@ function mapList(parent: Fields, key: string, replace: (item: Fields) => Fields)
   const list = parent[key];
   if (!Array.isArray(list)) return parent;
 
-  const items = list.map((item: unknown, index) =>
-    index < MAX_ITEMS && isObject(item) ? replace(item) : item,
-  );
+  const items = list.map((item: unknown) => (isObject(item) ? replace(item) : item));
   return { ...parent, [key]: items };
 }
 

@@ -15,6 +15,7 @@ import { pendingIdOf } from '../pipe/secret-hashes.ts';
 import type { CreatorLimits, PostSize } from './creator-limits.ts';
 import { noSuchPost, PostSubmitter, type PostCommand } from './post-submitter.ts';
 import { HookError, unreachable } from './webhook-errors.ts';
+import { withoutLinksTo } from './webhook-file-links.ts';
 import type { HookRooms, RoomChoice } from './webhook-rooms.ts';
 import type { HookSenders, HookSource, Sender } from './webhook-senders.ts';
 import { ownTurn } from './webhook-turns.ts';
@@ -55,6 +56,8 @@ export interface PostEdit {
   readonly id: number;
   readonly seconds?: number | undefined;
   readonly text: string;
+  /** The sent files that the request names without a visible link (`webhook-file-links.ts`). */
+  readonly invisibleFiles?: readonly PostedFile[];
 }
 
 interface Edited extends StoredPost {
@@ -130,7 +133,7 @@ export class HookPoster {
   }
 
   /** Replaces the text of a post that was made with the sender's code. */
-  async edit(sender: Sender, { id, seconds, text }: PostEdit): Promise<Edited> {
+  async edit(sender: Sender, { id, seconds, text, invisibleFiles = [] }: PostEdit): Promise<Edited> {
     const posts = () => this.#senders.current(sender).posts;
 
     // After `undefined`, `lookUp` catches up with the cluster and asks again.
@@ -141,7 +144,11 @@ export class HookPoster {
         'Nothing was changed: webhooks of this cluster cannot edit yet. Post a new message, or ask an operator to run conclave upgrade once it offers version 8 of the rules.',
       );
 
-    const [first, ...moreTexts] = await splitIntoParts(text);
+    // The post's files took the place of such links, so an edit that repeats the request must not add them.
+    const areAttached = invisibleFiles.some((file) => posts().beginsWithFile(id, file.id));
+    const caption = areAttached ? withoutLinksTo(invisibleFiles, text) : text;
+
+    const [first, ...moreTexts] = await splitIntoParts(caption || text);
     if (first === undefined) throw noText();
 
     const post = await this.#senders.lookUp(sender.request, () => posts().findEditable(id));
@@ -222,7 +229,7 @@ async function splitIntoParts(wholeText: string): Promise<readonly TextPart[]> {
   // Converting the text has already parsed it several times, so other work gets a turn before this does.
   if (wholeText.length > MAX_PART_BYTES) await ownTurn();
 
-  const texts = splitText(wholeText).filter((text) => text.trim() !== '');
+  const texts = splitText(wholeText, MAX_PART_BYTES, MAX_PARTS).filter((text) => text.trim() !== '');
   if (texts.length <= MAX_PARTS) return texts.map((text) => ({ text }));
   throw new HookError(
     'text-too-large',

@@ -10,9 +10,11 @@
  */
 
 import { normalizeAllMentions } from '../../chat/text/all-mentions.ts';
-import { MAX_JSON_PARTS } from '../../chat/text/slack/budget.ts';
+import { replaceEmojiCodes } from '../../chat/text/emoji-codes.ts';
+import { emojiByName } from '../../chat/text/emoji-names.ts';
+import { LARGE_OBJECT_PARTS, MAX_JSON_PARTS } from '../../chat/text/slack/budget.ts';
 import { convertSlackMessages, withRoomForMarkup } from '../../chat/text/slack/convert.ts';
-import { NO_NAMES } from '../../chat/text/slack/dialects.ts';
+import { NO_NAMES, type SlackNames, type Source } from '../../chat/text/slack/dialects.ts';
 import { truncateText } from '../../chat/text/split-text.ts';
 import {
   asText,
@@ -22,21 +24,14 @@ import {
   withoutTerminalCodes,
   type Fields,
 } from '../../chat/text/webhook-fields.ts';
+import { parseLenientJson } from './lenient-json.ts';
 import { withJsonSpelling } from './loose-json.ts';
 import { channelsIn, channelsInForm, isChannelField } from './webhook-channels.ts';
-import { hexDigit, type Body, type Form, type TextBody } from './webhook-forms.ts';
+import { type Body, type Form, type TextBody } from './webhook-forms.ts';
 import { hookKey, withHookKeys } from './webhook-keys.ts';
 
 /** The longest text of a post, as on Slack. The poster splits it into messages. */
-export const MAX_POST_CHARACTERS = 40_000;
-
-const SPACE = 0x20;
-const QUOTE = 0x22;
-const BACKSLASH = 0x5c;
-const LETTER_U = 0x75;
-/** The characters that JSON allows after a backslash, besides `u`. */
-const ESCAPES = new Set(Buffer.from('"\\/bfnrt'));
-const HEX = '0123456789abcdef';
+const MAX_POST_CHARACTERS = 40_000;
 
 const LOOKS_LIKE_JSON = /^\s*(?:\{|\[\s*\{)/;
 /** A message that is still in the quotes of a shell, or was encoded twice. It is posted as plain text. */
@@ -73,12 +68,10 @@ export function* postedText(
   const messages = inner.messages ?? [];
   const flagged = Object.keys(flags).length === 0 ? messages : messages.map((it) => ({ ...flags, ...it }));
 
-  // `inner` has either a plain text, or messages in Slack's format. `names` resolves the IDs of users and
-  // rooms in those.
+  // `inner` has messages in Slack's format, or else a plain text. `names` resolves the IDs in them.
   const text =
-    inner.text === ''
-      ? yield* convertSlackMessages(flagged, 'webhook', names, MAX_POST_CHARACTERS)
-      : truncateText(inPlainLines(inner.text), MAX_POST_CHARACTERS);
+    (yield* converted(flagged, 'webhook', names)) ||
+    replaceEmojiCodes(truncateText(inPlainLines(inner.text), MAX_POST_CHARACTERS), emojiByName);
 
   return {
     kind: 'text',
@@ -97,25 +90,25 @@ export function* messageText(
   names = NO_NAMES,
 ): Generator<void, string> {
   const messages = [{ ...flagsOf(message), ...markdownMessage(markdown) }, message];
-  return yield* withChatMentions(
-    yield* convertSlackMessages(messages, 'webhook', names, MAX_POST_CHARACTERS),
-    isAccount,
-  );
+  return yield* withChatMentions(yield* converted(messages, 'webhook', names), isAccount);
 }
 
-/** The text to post for a request to Mattermost's API, whose attachments have Markdown too. */
+/**
+ * The text to post for a request to Mattermost's API, whose attachments have Markdown too.
+ * @param extras the post's `attachments`, `props` and `priority`.
+ */
 export function* mattermostText(
   message: string,
-  attachments: unknown,
+  extras: Fields,
   isAccount: IsAccount,
   names = NO_NAMES,
 ): Generator<void, string> {
-  const messages = [markdownMessage(message), { attachments }];
-  return yield* withChatMentions(
-    yield* convertSlackMessages(messages, 'mattermost-api', names, MAX_POST_CHARACTERS),
-    isAccount,
-  );
+  const messages = [markdownMessage(message), extras];
+  return yield* withChatMentions(yield* converted(messages, 'mattermost-api', names), isAccount);
 }
+
+const converted = (messages: readonly Fields[], source: Source, names: SlackNames): Generator<void, string> =>
+  convertSlackMessages(messages, source, { ...names, emoji: emojiByName }, MAX_POST_CHARACTERS);
 
 const markdownMessage = (text: string): Fields => ({ blocks: [{ type: 'markdown', text }] });
 
@@ -168,13 +161,21 @@ function textInLooseJson(text: string): TextBody | undefined {
   const value = parseLenientJson(withJsonSpelling(text));
   const found = textInMessages(Array.isArray(value) ? value : [value]);
   const isMessage = found.messages?.some((it) => 'text' in it || 'blocks' in it || 'attachments' in it);
-  return isMessage === true ? found : undefined;
+  if (isMessage !== true) return undefined;
+
+  // Such a number suggests measurements. If the message turns out to be empty, they are posted as they are.
+  return /\b(?:NaN|Infinity|nan|inf)\b/.test(text)
+    ? { ...found, text: textInMalformedJson(text).text }
+    : found;
 }
 
 /** Returns Slack-style messages, which `postedText` converts. The first one has the settings. */
 function textInMessages(list: readonly unknown[]): TextBody {
-  // Later messages would not be rendered.
-  const messages = list.slice(0, MAX_JSON_PARTS).filter(isObject).map(withHookKeys);
+  // The converter gets one more than it can read, so that it shows an ellipsis.
+  const messages = list
+    .filter(isObject)
+    .slice(0, MAX_JSON_PARTS / LARGE_OBJECT_PARTS + 1)
+    .map(withHookKeys);
   return {
     kind: 'text',
     text: '',
@@ -207,57 +208,3 @@ function textInMalformedJson(json: string): TextBody {
 /** The channels in a text that was meant to be JSON. */
 const mangledChannelsIn = (json: string): readonly string[] =>
   channelsInForm(Array.from(json.matchAll(MANGLED_FIELD), ([, name = '', value = '']) => [name, value]));
-
-/**
- * Parses JSON, or returns undefined. It tolerates raw line breaks and Windows paths in strings, which scripts
- * often send.
- */
-export function parseLenientJson(text: string): unknown {
-  try {
-    return JSON.parse(repairJsonEscapes(text.trim()));
-  } catch {
-    return undefined;
-  }
-}
-
-/**
- * Escapes control characters and stray backslashes in the strings of a JSON text, in one pass over its bytes.
- * Valid JSON stays as it is.
- */
-function repairJsonEscapes(json: string): string {
-  const bytes = Buffer.from(json);
-  // In the worst case each byte becomes a six-byte escape, `\u00XX`.
-  const out = Buffer.allocUnsafe(6 * bytes.length);
-  let length = 0;
-  let isInString = false;
-
-  for (let index = 0; index < bytes.length; index += 1) {
-    const byte = bytes[index] ?? 0;
-
-    // A control character, such as a raw line break, becomes `\u00XX`.
-    if (isInString && byte < SPACE) {
-      length = out.writeUInt32BE(0x5c753030, length); // The four bytes of `\u00`.
-      out[length++] = HEX.charCodeAt(byte >> 4);
-      out[length++] = HEX.charCodeAt(byte & 0xf);
-      continue;
-    }
-
-    // Any other byte is copied. A backslash takes the next byte along if the two begin a valid escape, so
-    // that `\"` does not end the string. Otherwise it is doubled, as in `C:\Users`.
-    out[length++] = byte;
-    if (byte === QUOTE) isInString = !isInString;
-    else if (byte === BACKSLASH && isInString) {
-      if (beginsEscape(bytes, index)) index += 1;
-      // This is the escaped character, or else the backslash again.
-      out[length++] = bytes[index] ?? 0;
-    }
-  }
-  return out.toString('utf8', 0, length);
-}
-
-/** Whether the backslash at this index begins a valid JSON escape. */
-function beginsEscape(bytes: Buffer, at: number): boolean {
-  if (bytes[at + 1] !== LETTER_U) return ESCAPES.has(bytes[at + 1] ?? 0);
-  for (let digit = at + 2; digit < at + 6; digit += 1) if (Number.isNaN(hexDigit(bytes[digit]))) return false;
-  return true;
-}

@@ -65,8 +65,8 @@ const bugs: readonly Omit<Mutant, 'origin'>[] = [
     name: 'leak-resolved-names-in-response',
     breaks: 'A response has the converted text, and so the names behind the IDs that a code has guessed.',
     file: `${WEBHOOKS}/slack/slack-chat.ts`,
-    find: 'const sentText = (message.text || markdown)',
-    replace: 'const sentText = text',
+    find: 'echoOf({ ...message, ...texts })',
+    replace: 'echoOf({ ...message, text })',
     heldBy: PRIVACY_TEST,
   },
   {

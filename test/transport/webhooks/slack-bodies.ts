@@ -20,7 +20,7 @@ export const SLACK_BODIES: readonly (readonly [program: string, body: unknown, t
         },
       ],
     },
-    'FIRING DiskFull 🔴\ndb1 has < 10% left, > 3 disks & more\ndb2 has < 10% left, > 3 disks & more\nhttp://monitor:9093/#/alerts?receiver=chat',
+    '[FIRING DiskFull](http://monitor:9093/#/alerts?receiver=chat) 🔴\ndb1 has < 10% left, > 3 disks & more\ndb2 has < 10% left, > 3 disks & more',
   ],
   [
     'Alertmanager, with buttons for the runbook and the silence',
@@ -45,7 +45,7 @@ export const SLACK_BODIES: readonly (readonly [program: string, body: unknown, t
         },
       ],
     },
-    'HighLatency\np99 is 3.2 s\njob: api\nseverity: critical\nRunbook https://wiki.example/latency\nSilence http://monitor:9093/#/silences/new?filter=x',
+    'HighLatency\np99 is 3.2 s\njob: api\nseverity: critical\n[Runbook](https://wiki.example/latency) · [Silence](http://monitor:9093/#/silences/new?filter=x)',
   ],
   [
     'Grafana, with a picture',
@@ -65,7 +65,7 @@ export const SLACK_BODIES: readonly (readonly [program: string, body: unknown, t
         },
       ],
     },
-    '@all (here)\n[FIRING:1] Disk (db1)\n**Firing**\n\nValue: A=97\nhttps://grafana.example/alerting/list\nhttps://grafana.example/render/a.png',
+    '@all (here)\n[[FIRING:1] Disk (db1)](https://grafana.example/alerting/list)\n**Firing**\n\nValue: A=97\nhttps://grafana.example/render/a.png\nGrafana v11.2.0 · 2023-11-14 22:13 UTC',
   ],
   [
     'Gitea, with an issue',
@@ -82,7 +82,7 @@ export const SLACK_BODIES: readonly (readonly [program: string, body: unknown, t
         },
       ],
     },
-    '[[a/b](http://git.example/a/b)] Issue opened: [#2 crash](http://git.example/a/b/issues/2) by [user1](https://git.example/user1)\n#2 crash 🟡\na < b\nhttp://git.example/a/b/issues/2',
+    '[[a/b](http://git.example/a/b)] Issue opened: [#2 crash](http://git.example/a/b/issues/2) by [user1](https://git.example/user1)\n[#2 crash](http://git.example/a/b/issues/2) 🟡\na < b',
   ],
   [
     'a workflow of GitHub',
@@ -118,7 +118,7 @@ export const SLACK_BODIES: readonly (readonly [program: string, body: unknown, t
         },
       ],
     },
-    'Build failed :x:\nBuild of **acme/shop** failed\nLog https://github.com/acme/shop/actions/runs/77\n**Branch:** main\n**Commit:** [1a2b3c](https://github.com/acme/shop/commit/1a2b3c)\npushed by ann 3 minutes ago',
+    'Build failed ❌\nBuild of **acme/shop** failed\n[Log](https://github.com/acme/shop/actions/runs/77)\n**Branch:** main\n**Commit:** [1a2b3c](https://github.com/acme/shop/commit/1a2b3c)\npushed by ann 3 minutes ago',
   ],
   [
     'Flux',
@@ -157,7 +157,7 @@ export const SLACK_BODIES: readonly (readonly [program: string, body: unknown, t
         },
       ],
     },
-    ':white_check_mark: Application guestbook has been successfully synced.\nguestbook 🟢\nSync Status: Synced\nRepository: https://git.example/guestbook\nhttps://argo.example/applications/guestbook',
+    '✅ Application guestbook has been successfully synced.\n[guestbook](https://argo.example/applications/guestbook) 🟢\nSync Status: Synced\nRepository: https://git.example/guestbook',
   ],
   [
     'Uptime Kuma',
@@ -195,7 +195,7 @@ export const SLACK_BODIES: readonly (readonly [program: string, body: unknown, t
         },
       ],
     },
-    'Uptime Kuma Alert\n[shop] [🔴 Down] timeout of 48000ms exceeded @all\n**Message** [shop] [🔴 Down] timeout of 48000ms exceeded @all 🔴\n**Time (UTC)** 2026-12-21 21:00:00.123\nVisit Uptime Kuma https://up.example/dashboard/7',
+    'Uptime Kuma Alert\n[shop] [🔴 Down] timeout of 48000ms exceeded @all\n**Message** [shop] [🔴 Down] timeout of 48000ms exceeded @all 🔴\n**Time (UTC)** 2026-12-21 21:00:00.123\n[Visit Uptime Kuma](https://up.example/dashboard/7)',
   ],
   [
     'Jenkins, in a form',
@@ -241,7 +241,7 @@ export const SLACK_BODIES: readonly (readonly [program: string, body: unknown, t
         },
       ],
     },
-    'TypeError: x is undefined 🔴\nCulprit: app/cart.js in List<Item>.map\nTriggered By: [new errors](https://sentry.example/rules/1/), [many errors](https://sentry.example/rules/2/)\nhttps://sentry.example/issues/5/?referrer=slack',
+    '[TypeError: x is undefined](https://sentry.example/issues/5/?referrer=slack) 🔴\nCulprit: app/cart.js in List<Item>.map\nTriggered By: [new errors](https://sentry.example/rules/1/), [many errors](https://sentry.example/rules/2/)',
   ],
   [
     'a program with two alerts that read alike',
@@ -332,7 +332,7 @@ export const SLACK_BODIES: readonly (readonly [program: string, body: unknown, t
         { type: 'markdown', text: '# Title\n[here](https://a.example) & there' },
       ],
     },
-    'host | load\ndb1 | 97 %\nLoad\nhttps://a.example/load.png\na rising curve\nThe talk\nhttps://a.example/talk\nsomebody talks\n# Title\n[here](https://a.example) & there',
+    '| host | load |\n| --- | --- |\n| db1 | 97 % |\nLoad\nhttps://a.example/load.png\na rising curve\n[The talk](https://a.example/talk)\nsomebody talks\n# Title\n[here](https://a.example) & there',
   ],
   [
     'a tool with unknown block types',

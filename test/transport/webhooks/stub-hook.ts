@@ -14,6 +14,7 @@ export const STUB_HOOK: HookView = {
     areEditable: false,
     admits: () => true,
     findPending: () => undefined,
+    beginsWithFile: () => false,
     findEditable: () => undefined,
   },
   isStrict: false,

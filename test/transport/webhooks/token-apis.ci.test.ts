@@ -284,7 +284,9 @@ describe('the conversion of a post', () => {
     const accessory = { text: plain('Open'), type: 'button', url: 'https://a.example' };
     const section = { accessory, fields: [plain('Env: prod')], text: plain('Deployed'), type: 'section' };
     await slack({ blocks: [section, { alt_text: 'a chart', title: plain('Load'), type: 'image' }] });
-    expect(commands).toMatchObject([{ text: 'Deployed\nEnv: prod\nOpen https://a.example\nLoad\na chart' }]);
+    expect(commands).toMatchObject([
+      { text: 'Deployed\nEnv: prod\n[Open](https://a.example)\nLoad\na chart' },
+    ]);
   });
 
   it("reads Mattermost's attachments as Markdown", async () => {

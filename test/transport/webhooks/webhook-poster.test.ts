@@ -264,3 +264,22 @@ describe('under version 8', () => {
     expect(node.commands.map(({ kind }) => kind)).toEqual(['post', 'edit-post']);
   });
 });
+
+it('an edit adds no link to a file that the post already shows', async () => {
+  const node = new Node(8);
+  const file = { id: 'f'.repeat(32), name: 'log', type: 'text/plain', bytes: 10, checksum: '' };
+  const path = `/files/${file.id}/log`;
+  const withFile = node.chat.asNode({
+    kind: 'post',
+    key: KEY,
+    text: '',
+    parts: [{ text: `old ${path}`, file }],
+    ticket: { account: node.sender.bot.index, clusterMs: node.chat.chat.nowMs },
+  });
+  expect(withFile.kind).toBe('done');
+  await node.post('without a file');
+
+  const text = `new https://a.example${path}`;
+  for (const { id } of node.chat.notices) await node.edit({ id, text, invisibleFiles: [file] });
+  expect(node.chat.texts).toEqual([`new ${path}`, text]);
+});

@@ -45,6 +45,20 @@ it.each([
     },
     'critical\nToo many errors https://sentry.example/4',
   ],
+  [
+    "each of Alertmanager's alerts, although they have one summary",
+    {
+      version: '4',
+      groupKey: '{}',
+      truncatedAlerts: 0,
+      commonAnnotations: { summary: 'Full' },
+      alerts: ['db1', 'db2'].map((instance) => ({
+        labels: { alertname: 'Disk', instance, token: 'hush' },
+        annotations: { summary: 'Full' },
+      })),
+    },
+    'Disk: Full (instance=db1)\nDisk: Full (instance=db2)',
+  ],
 ])('a webhook posts the title and link of %s', (_, body, text) => {
   expect(withoutYielding(convertSlackMessages([body], 'webhook', NO_NAMES, 8_000))).toBe(text);
 });

@@ -116,14 +116,14 @@ describe('postedText', () => {
 
   it('renders an Alertmanager alert', async () => {
     expect(await textOf(ALERTMANAGER)).toBe(
-      '[FIRING:1] InstanceDown (n2:8002 conclave page) 🔴\nhttp://monitor:9093/#/alerts?receiver=chat',
+      '[[FIRING:1] InstanceDown (n2:8002 conclave page)](http://monitor:9093/#/alerts?receiver=chat) 🔴',
     );
   });
 
   it('renders a Grafana alert, and converts its channel mention to @all', async () => {
     expect(await textOf(GRAFANA)).toBe(
-      '@all 🔴\n[FIRING:1] DiskFull (Ops db1)\n**Firing**\n\nValue: A=97\nLabels:\n - alertname = DiskFull\n' +
-        'http://grafana:3000/alerting/grafana/abc/view?orgId=1',
+      '@all 🔴\n[[FIRING:1] DiskFull (Ops db1)](http://grafana:3000/alerting/grafana/abc/view?orgId=1)\n' +
+        '**Firing**\n\nValue: A=97\nLabels:\n - alertname = DiskFull\nGrafana v11.2.0 · 2023-11-14 22:13 UTC',
     );
   });
 
@@ -132,7 +132,7 @@ describe('postedText', () => {
     expect(await textOf(GITEA)).toBe(
       `[[test/repo](${repository}):[test](${repository}/src/branch/test)] ` +
         `[1 new commit](${repository}/compare/2020558fe2e3...2020558fe2e4) pushed by user1\n` +
-        `[2020558](${repository}/commit/2020558fe2e4): a < b & c - user1 🔴\n${repository}`,
+        `${repository} 🔴\n[2020558](${repository}/commit/2020558fe2e4): a < b & c - user1`,
     );
   });
 
@@ -214,15 +214,60 @@ describe('postedText', () => {
     // The text `late` comes after the work budget is used up, so it is dropped.
     const messages = Array.from({ length: 20_000 }, () => ({}));
     expect(await textOf(JSON.stringify([...messages, { text: 'late' }]))).toBe('');
-    // The budget for input is twice the text's 40,000 characters, so two paddings take all of it.
+    // The budget for input is four times the text's 40,000 characters, so four paddings take all of it.
     const padding = { text: `${' '.repeat(39_999)}x` };
-    expect(await textOf({ attachments: [padding, padding, { text: 'late' }] })).toBe('x\nx');
+    expect(await textOf({ attachments: [padding, padding, padding, padding, { text: 'late' }] })).toBe(
+      'x\nx\nx\nx\n…',
+    );
   });
 
-  it('repairs a large body of stray backslashes, and keeps valid escapes', async () => {
+  it('repairs a large body of stray backslashes', async () => {
     // Each repetition has two characters, so nearly 20,000 fit into the text.
     expect(await textOf(`{"text": "${'\\ '.repeat(130_000)}"}`)).toMatch(/^(?:\\ ){19998}/);
-    expect(await textOf(String.raw`{"text": "\u00e9 \u00 \\ \q \B é"}`)).toBe(String.raw`é \u00 \ \q \B é`);
+  });
+
+  it.each([String.raw`copy C:\temp\new\report.txt to D:\Data\backup`, String.raw`\\nas\share\new\u2024 é\\`])(
+    'posts the unescaped paths in %s as they were typed',
+    async (text) => {
+      expect(await textOf(`{"text": "${text}"}`)).toBe(text);
+    },
+  );
+
+  it('decides for each string of invalid JSON whether it was escaped', async () => {
+    const body = String.raw`[{"text": "D:\Data"}, {"text": "C:\temp"}, {"text": "\u00e9\n\\"}]`;
+    expect(await textOf(body)).toBe('D:\\Data\nC:\\temp\né\n\\');
+  });
+
+  it.each([
+    [{ text: '*:fire: Down* :+1::skin-tone-2: :own:' }, '**🔥 Down** 👍🏻 :own:'],
+    [':fire: plain', '🔥 plain'],
+    [{ text: '`:x:` https://a.example/:x:/ fe80::a:b:1' }, '`:x:` https://a.example/:x:/ fe80::a:b:1'],
+    [{ blocks: [{ type: 'plain_text', text: ':fire:', emoji: false }] }, ':\u034ffire:'],
+  ])('converts the emoji codes in the prose of %j', async (body, text) => {
+    expect(await textOf(body)).toBe(text);
+  });
+
+  it('mentions nobody by an escaped reference, or by a typed name in a verbatim text', async () => {
+    const blocks = [{ type: 'mrkdwn', text: '@channel <@ann>', verbatim: true }];
+    expect(await textOf({ text: '&lt;@ben&gt;', blocks })).toBe('<@\u034fben>\n@\u034fchannel @ann');
+  });
+
+  it("posts Mattermost's priority, and only those URLs of its buttons that a user would open", async () => {
+    const types = ['openURL', 'external'];
+    const props = {
+      mm_blocks: types.map((type) => ({ type: 'button', text: 'Go', action_id: type })),
+      mm_blocks_actions: Object.fromEntries(types.map((type) => [type, { type, url: 'https://a.example' }])),
+    };
+    const priority = { priority: 'urgent' };
+    expect(await textOf({ props, priority })).toBe('[Go](https://a.example)\nGo\nPriority: urgent');
+    expect(await textOf({ priority })).toBe('');
+  });
+
+  it('shows where a list of messages or a summary was shortened', async () => {
+    expect(await textOf([{ text: 'a' }, ...Array.from({ length: 3_000 }, () => ({})), { text: 'b' }])).toBe(
+      'a\n…',
+    );
+    expect(await textOf({ state: 'a', items: [...Array(13_000).fill(0), { title: 'b' }] })).toBe('a\n…');
   });
 
   it('decodes a form whose payload has stray percent signs', async () => {
@@ -265,6 +310,8 @@ describe('postedText', () => {
       `it's "True", ]\nb'`,
     ],
     ["{'text': '@ann', 'link_names': False}", '@\u034fann'],
+    ['{"attachments": [{"fields": [{"title": "NaN", "value": -Infinity}]}]}', 'NaN: -Infinity'],
+    ['{"text": "", "load": [NaN]}', '{"text": "", "load": [NaN]}'],
     ["{'disk': 97}", "{'disk': 97}"],
     ["{'text': 'open}", "{'text': 'open}"],
   ])('reads a message in loose JSON, and posts anything else as it is: %s', async (body, text) => {
@@ -287,9 +334,15 @@ describe('the text of a request to an API', () => {
     );
   });
 
+  it('converts the references in markdown_text, except in code', () => {
+    expect(withoutYielding(messageText('<@ann> <!here> `<!here>`', {}, () => false))).toBe(
+      '@ann @all (here) `<!here>`',
+    );
+  });
+
   it("reads Mattermost's message and attachments as Markdown, with Slack's links", () => {
     const attachments = [{ text: '*b* <https://a.example|c>', fields: [{ title: 'Passed', value: true }] }];
-    expect(withoutYielding(mattermostText('*a*', attachments, () => false))).toBe(
+    expect(withoutYielding(mattermostText('*a*', { attachments }, () => false))).toBe(
       '*a*\n*b* [c](https://a.example)\nPassed: true',
     );
   });

@@ -247,7 +247,7 @@ describe('webhook text in Slack’s format', () => {
     const [one, twelve] = ['https://git.example/issues/1', 'https://git.example/issues/12'];
     expect(await post({ text: `<${one}|#1> and <${twelve}|#12>` })).toBe(`[#1](${one}) and [#12](${twelve})`);
     expect(await post({ attachments: [{ title_link: one, text: `<${twelve}|#12>` }] })).toBe(
-      `[#12](${twelve})\n${one}`,
+      `${one}\n[#12](${twelve})`,
     );
   });
 

@@ -1,167 +1,234 @@
 /*
- * Reads Slack's blocks, which are the layout of a message, as lines. The JSON is untrusted, so its texts and
- * arrays are read through a `Budget`, which returns no more once it is used up.
- *
- * A `Reading` holds the options for parsing a text: its `syntax`, such as Slack's or Markdown, and whether
- * `*bold*`, code and quotes count as markup (`hasMarks`).
+ * Reads blocks, which are the layout of a message, as lines. Slack and Mattermost keep adding types, so most
+ * are read by the names of their fields. The JSON is untrusted, so its texts and arrays are read through a
+ * `Budget`, which returns no more once it is used up.
  */
 
-import { asText, isObject, type Fields } from '../webhook-fields.ts';
-import { MAX_LEVELS, type Budget } from './budget.ts';
-import { codeRangesIn } from './code.ts';
-import type { Reading } from './dialects.ts';
-import { parseMrkdwn } from './mrkdwn.ts';
+import { asText, isCredential, isObject, type Fields } from '../webhook-fields.ts';
+import type { Budget } from './budget.ts';
+import { CONTROL_FIELDS } from './controls.ts';
 import { RichTextParser } from './rich-text.ts';
-import { bareLink, joinLines, lineOf, literal, type Line } from './spans.ts';
-import { roughSpansIn, unconvertedLines } from './unconverted.ts';
+import { fieldLines, inOneLine, joinLines, orElse, SIDE_BY_SIDE, type Line, type Lines } from './spans.ts';
+import { tableLines } from './tables.ts';
+import type { TextReader } from './texts.ts';
 
-/** Lines that are produced only as far as they are read. */
-export type Lines = Generator<Line, void>;
-
-/** The maximum number of fields read from one block, which is more than any Slack block has. */
-const MAX_KEYS = 50;
-
-/** The fields that hold visible text, in any type of block. */
-const TEXT_FIELDS = new Set([
-  'text',
+/** The fields in which a string is visible text with markup, in any type of block. */
+const TEXT_FIELDS = new Set(['text', 'subtitle', 'description', 'body', 'details', 'output', 'value']);
+/** The fields in which a string is plain text. */
+const LABEL_FIELDS = new Set([
   'title',
-  'subtitle',
-  'description',
-  'body',
-  'details',
-  'output',
+  'name',
   'label',
   'hint',
+  'status',
   'alt_text',
   'author_name',
   'provider_name',
-  'value',
+  'x_label',
+  'y_label',
+  'placeholder',
+  'initial_value',
+  'initial_date',
+  'initial_time',
+  'timezone',
 ]);
 /** These fields come first, in this order. A block's own order means nothing, and many senders sort it. */
-const LEADING_FIELDS = ['title', 'subtitle', 'label', 'text', 'fields'];
-const URL_FIELDS = new Set(['url', 'title_url', 'image_url', 'external_url']);
-/** Fields of interactive controls, which are skipped. */
-const SKIPPED_FIELDS = new Set(['confirm', 'placeholder', 'options', 'option_groups', 'initial_option']);
+const LEADING_FIELDS = [
+  'title',
+  'rich_text_title',
+  'header',
+  'name',
+  'subtitle',
+  'label',
+  'text',
+  'body',
+  'fields',
+  'placeholder',
+];
+/** The blocks whose elements stand next to each other. */
+const ROW_TYPES = new Set<unknown>(['actions', 'context_actions']);
+const URL_FIELDS = new Set(['url', 'title_url', 'image_url', 'external_url', 'video_url', 'auth_url']);
+/** What appears only after a click, or is sent back to the sender then. That often includes a secret. */
+const HIDDEN_FIELDS = new Set([
+  'confirm',
+  'option_groups',
+  'integration',
+  'workflow',
+  'query',
+  'form',
+  'submit',
+]);
 
 export class BlockReader {
+  readonly #texts: TextReader;
   readonly #budget: Budget;
-  readonly #defaultReading: Reading;
+  readonly #actionsById: Fields;
 
-  constructor(budget: Budget, defaultReading: Reading) {
-    this.#budget = budget;
-    this.#defaultReading = defaultReading;
-  }
-
-  /** The lines of a text. @param overrides the options in which it differs from the message's other texts. */
-  text(value: unknown, overrides: Partial<Reading> = {}): readonly Line[] {
-    const text = this.#budget.text(value).trim();
-    const reading = { ...this.#defaultReading, ...overrides };
-
-    // Markup is converted as far as the budget allows. The rest of the text is shown as code.
-    const end = this.#budget.convertibleLength(text, codeRangesIn(text, reading), reading.hasMarks);
-
-    const lines = parseMrkdwn(text.slice(0, end), reading);
-    const rest = text.slice(end);
-    return rest === ''
-      ? lines
-      : [...lines, ...unconvertedLines(rest, roughSpansIn(rest, reading), this.#budget)];
-  }
-
-  /** A line with the URL in a field, if it holds a web address. */
-  url(value: unknown): readonly Line[] {
-    const url = /^https?:/i.test(asText(value)) ? this.#budget.text(value).trim() : '';
-    return url === '' ? [] : [lineOf(bareLink(url))];
+  /** @param actionsById Mattermost's `mm_blocks_actions`, which has the URLs of its buttons. */
+  constructor(texts: TextReader, actionsById?: unknown) {
+    this.#texts = texts;
+    this.#budget = texts.budget;
+    this.#actionsById = isObject(actionsById) ? actionsById : {};
   }
 
   /** Yields the lines of a list of blocks, or of a block's elements. */
   *blocks(parts: unknown, level = 0): Lines {
-    if (level <= MAX_LEVELS) for (const part of this.#budget.objects(parts)) yield* this.#block(part, level);
+    if (!Array.isArray(parts)) return;
+    for (const part of this.#budget.objects(parts)) yield* this.#block(part, level);
+    yield* this.#budget.takeEllipsis();
   }
 
-  /** Yields the labels of interactive controls, and the alternative texts of images. */
-  *controls(parts: unknown, level = 0): Lines {
-    if (level > MAX_LEVELS) return;
+  /** A row of buttons and menus, in one line. */
+  actions(parts: unknown, level = 0): readonly Line[] {
+    return inOneLine(this.#eachInOneLine(parts, level), SIDE_BY_SIDE);
+  }
+
+  /** Yields the alternative texts of icons, and misplaced texts, for a message that has nothing else. */
+  *leftovers(parts: unknown, level = 0): Lines {
     for (const part of this.#budget.objects(parts)) {
-      yield* unlessEmpty(this.#label(part['text']));
-      yield* this.text(part['alt_text']);
-      yield* this.controls(part['elements'], level + 1);
-      yield* this.controls([part['accessory']], level + 1);
+      if (!this.#budget.allowsLevel(level)) return;
+      yield* this.#texts.label(part['text']);
+      yield* this.#texts.label(part['alt_text']);
+      yield* this.leftovers(part['elements'], level + 1);
+      yield* this.leftovers([part['accessory']], level + 1);
     }
   }
 
-  *#block(block: Fields, level: number): Lines {
-    switch (block['type']) {
-      // These three state their own markup, whatever the message's flag `mrkdwn` says.
-      case 'mrkdwn':
-        yield* this.text(block['text'], { hasMarks: true });
-        return;
-      case 'plain_text':
-        yield* this.text(block['text'], { hasMarks: false });
-        return;
-      case 'markdown':
-        yield* this.text(block['text'], { hasMarks: true, syntax: 'markdown' });
-        return;
+  #block(block: Fields, level: number): Iterable<Line> {
+    const texts = this.#texts;
+    if (!this.#budget.allowsLevel(level)) return [];
 
+    const { type } = block;
+    switch (type) {
+      // These state their own markup, whatever the message's flag `mrkdwn` says.
+      case 'mrkdwn':
+      case 'plain_text':
+        return texts.label(block);
+      case 'raw_text':
+      case 'raw_number':
+        return orElse(texts.label(block), () => this.#fields(block, level));
       case 'rich_text':
-        yield* new RichTextParser(this.#budget, this.#defaultReading).lines(block);
-        return;
+        return new RichTextParser(this.#budget, texts.reading).lines(block);
+
+      // A sender for Slack may put references into Markdown. Mattermost reads them only in attachments.
+      case 'markdown': {
+        const syntax = texts.reading.syntax === 'mattermost' ? 'markdown' : 'mattermost';
+        return texts.with({ hasMarks: true, syntax }).text(block['text']);
+      }
 
       case 'table':
       case 'data_table':
-        for (const row of this.#budget.objects(block['rows'])) yield this.#row(row, level);
-        return;
+        return this.#table(block, level);
+      case 'context':
+        return inOneLine(this.#context(block, level));
 
-      // A context is one line of small print. Its images are only icons.
-      case 'context': {
-        const shown = [...this.#budget.objects(block['elements'])].filter(({ type }) => type !== 'image');
-        yield* unlessEmpty(joinLines(this.blocks(shown, level + 1)));
-        return;
-      }
-
-      // A button cannot be pressed here, but its URL can be opened.
-      case 'button': {
-        const url = this.#budget.text(block['url']);
-        if (url !== '') yield joinLines([this.#label(block['text']), lineOf(bareLink(url))]);
-        return;
-      }
+      // The capitalized types are those of Adaptive Cards.
+      case 'button':
+      case 'url':
+      case 'Action.OpenUrl':
+      case 'Action.Submit':
+      case 'Action.Execute':
+        return this.#button(block);
 
       default:
-        yield* this.#blockByFieldNames(block, level);
+        return type === undefined && isPair(block) ? this.#pair(block) : this.#otherBlock(block, level);
     }
   }
 
-  /** Reads a block of any type by its field names. */
-  *#blockByFieldNames(block: Fields, level: number): Lines {
-    const names = Object.keys(block).slice(0, MAX_KEYS);
-    const leading = LEADING_FIELDS.filter((name) => names.includes(name));
+  #pair({ label, title, value }: Fields): readonly Line[] {
+    return fieldLines(this.#texts.label(label ?? title), this.#texts.text(value));
+  }
 
-    for (const name of new Set([...leading, ...names])) {
-      const value = block[name];
-      if (SKIPPED_FIELDS.has(name)) continue;
+  #otherBlock(block: Fields, level: number): Iterable<Line> {
+    const lines = this.#fields(block, level);
 
-      if (name === 'fields')
-        for (const field of this.#budget.objects(value)) yield joinLines(this.blocks([field], level + 1));
-      else if (URL_FIELDS.has(name)) yield* this.url(value);
-      else if (TEXT_FIELDS.has(name) && !isObject(value)) yield* this.text(value);
-      // An image beside a text is only decoration.
-      else if (isObject(value) && !(name === 'accessory' && value['type'] === 'image'))
-        yield* this.blocks(Array.isArray(value) ? value : [value], level + 1);
+    // A `fallback` repeats the block for older clients.
+    return 'fallback' in block ? orElse(lines, () => this.#nested(block['fallback'], level)) : lines;
+  }
+
+  *#fields(block: Fields, level: number): Lines {
+    const leading = LEADING_FIELDS.filter((name) => name in block);
+    const others = this.#budget.keysOfBlock(block).filter((name) => !leading.includes(name));
+
+    for (const name of [...leading, ...others]) {
+      if (!isShown(name, block)) continue;
+      const lines = this.#field(name, block, level);
+      yield* name === 'title' ? this.#texts.link([...lines], block['title_url']) : lines;
     }
   }
 
-  /** The cells of a table's row, with bars between them. */
-  #row(row: unknown, level: number): Line {
-    const cells = Array.from(this.#budget.objects(row), (cell) => joinLines(this.blocks([cell], level + 1)));
-    const spans = cells.flatMap((cell, index) =>
-      index === 0 ? cell.spans : [literal(' | '), ...cell.spans],
-    );
-    return { spans, isQuoted: false };
+  #field(name: string, block: Fields, level: number): Iterable<Line> {
+    const value = block[name];
+    const readControl = CONTROL_FIELDS.get(name);
+    if (readControl !== undefined) return readControl(this.#texts, value, block);
+
+    const isRow = name === 'elements' && Array.isArray(value) && ROW_TYPES.has(block['type']);
+    if (isRow) return this.actions(value, level);
+    if (name === 'fields') return this.#eachInOneLine(value, level);
+    if (isObject(value)) return isCredential(name) ? [] : this.#nested(value, level);
+    if (URL_FIELDS.has(name)) return this.#texts.url(value);
+    if (LABEL_FIELDS.has(name)) return this.#texts.label(value);
+    return TEXT_FIELDS.has(name) ? this.#texts.text(value) : [];
   }
 
-  /** The text of a string, or of an object with a `text`, in one line. */
-  #label(text: unknown): Line {
-    return joinLines(this.text(isObject(text) ? text['text'] : text));
+  #nested(value: unknown, level: number): Lines {
+    return this.blocks(Array.isArray(value) ? value : [value], level + 1);
+  }
+
+  *#eachInOneLine(parts: unknown, level: number): Lines {
+    for (const part of this.#budget.objects(parts)) yield* inOneLine(this.#block(part, level + 1));
+    yield* this.#budget.takeEllipsis();
+  }
+
+  /** A context is small print. Its images are only icons. */
+  *#context({ elements }: Fields, level: number): Lines {
+    for (const part of this.#budget.objects(elements))
+      if (part['type'] !== 'image') yield* this.#block(part, level + 1);
+  }
+
+  /** A button cannot be pressed here, but its URL can be opened. */
+  #button({ text, name, title, url, action_id: id }: Fields): readonly Line[] {
+    const action = this.#actionsById[asText(id)];
+    const target = isObject(action) && action['type'] === 'openURL' ? action['url'] : url;
+    return this.#texts.link(this.#texts.label(text || name || title), target);
+  }
+
+  *#table(table: Fields, level: number): Lines {
+    yield* this.#texts.label(table['caption']);
+
+    // A cell that is no object, such as null, still takes its column.
+    const readCell = (cell: unknown): Line =>
+      joinLines(isObject(cell) ? this.#block(cell, level + 1) : this.#texts.label(cell));
+    const readRow = (row: unknown): readonly Line[] => Array.from(this.#budget.items(row), readCell);
+    yield* tableLines(Array.from(this.#budget.items(table['rows']), readRow), table['column_settings']);
   }
 }
 
-const unlessEmpty = (line: Line): readonly Line[] => (line.spans.length === 0 ? [] : [line]);
+/** Whether it has only a name and a value, like a point of a chart or a fact in a card. */
+const isPair = (block: Fields): boolean =>
+  ('label' in block || 'title' in block) && asText(block['value']) !== '' && Object.keys(block).length === 2;
+
+const hasText = ({ text }: Fields): boolean => asText(isObject(text) ? text['text'] : text).trim() !== '';
+
+/** Whether a field of a block is posted in its own right. */
+function isShown(name: string, block: Fields): boolean {
+  switch (name) {
+    // Beside a `text`, these two are IDs for the sender. So are an icon's name and a provider's value.
+    case 'name':
+      return !hasText(block) && block['type'] !== 'icon';
+    case 'value':
+      return !hasText(block) && block['type'] !== 'auth_provider';
+
+    // A video has one link, whose label is its title.
+    case 'title_url':
+      return !('title' in block);
+    case 'video_url':
+      return !block['title_url'];
+
+    // An image beside a text is only decoration.
+    case 'accessory':
+      return isObject(block[name]) && block[name]['type'] !== 'image';
+    default:
+      return name !== 'fallback' && !HIDDEN_FIELDS.has(name);
+  }
+}

@@ -33,8 +33,14 @@ export function exportedBody(
   { isRichText, isByPerson }: { readonly isRichText: boolean; readonly isByPerson: boolean },
 ): readonly Line[] {
   if (text.length === 0 || blocks.length === 0) return postedBody(text, blocks);
-  const textWords = wordsIn(text);
-  const blockWords = wordsIn(blocks);
+  const plainText = plainTextOf(text);
+  const plainBlocks = plainTextOf(blocks);
+  if (STUB_TEXT.test(plainText)) return blocks;
+
+  // Most messages are the same in both, and need no comparison of words.
+  if (plainText === plainBlocks && !blocks.some(hasStyleInWord)) return blocks;
+  const textWords = wordsIn(plainText);
+  const blockWords = wordsIn(plainBlocks);
 
   // Rich text is preferred, because only it shows whether `*a*` is bold or has two typed stars. But it may
   // lack something: the name of a user group, or the underscores that Slack's editor took for a style in
@@ -42,13 +48,25 @@ export function exportedBody(
   const lacksNothing = isSubsequence(textWords.join(''), blockWords.join('')) && !blocks.some(hasStyleInWord);
   if (isRichText && lacksNothing) return blocks;
 
-  // The rich text lacks something. A person's `text` is the same message, so it can stand in. A bot's may be
-  // only a summary, and must have all the words.
-  if (isRichText && (isByPerson || containsAll(textWords, blockWords))) return text;
+  // The rich text lacks something. A person's `text` can stand in if it is the same message, and not a
+  // placeholder in their language. A bot's may be only a summary, and must have all the words.
+  if (isRichText && (containsAll(textWords, blockWords) || (isByPerson && hasProseOf(blocks, plainText))))
+    return text;
 
   // If both have the same words, the text adds nothing.
   const areAlike = containsAll(textWords, blockWords) && containsAll(blockWords, textWords);
   return areAlike ? blocks : postedBody(text, blocks);
+}
+
+/** Whether the text has the letters of the blocks' prose. Names and emoji are spelled differently. */
+function hasProseOf(blocks: readonly Line[], text: string): boolean {
+  const prose = blocks
+    .flatMap(({ spans }) => spans)
+    .filter((span) =>
+      span.kind === 'text' ? !/^[@#:]\S*$/.test(span.text) : span.kind === 'code' || span.kind === 'block',
+    );
+  const letters = wordsOf(prose).replaceAll(/\P{L}/gu, '');
+  return isSubsequence(letters, text);
 }
 
 /** Whether a style begins or ends between two letters, where the chat cannot show it. */
@@ -60,12 +78,10 @@ const hasStyleInWord = ({ spans }: Line): boolean =>
     return isWordChar(visibleBefore(span.text, span.text.length)) && isWordChar(visibleAfter(next.text, 0));
   });
 
-const wordsIn = (lines: readonly Line[]): readonly string[] =>
-  lines
-    .map(({ spans }) => wordsOf(spans))
-    .join('\n')
-    .replaceAll(GENERATED, '')
-    .match(/[\p{L}\p{N}]+/gu) ?? [];
+const plainTextOf = (lines: readonly Line[]): string => lines.map(({ spans }) => wordsOf(spans)).join('\n');
+
+const wordsIn = (text: string): readonly string[] =>
+  text.replaceAll(GENERATED, '').match(/[\p{L}\p{N}]+/gu) ?? [];
 
 function containsAll(haystack: readonly string[], needles: readonly string[]): boolean {
   const known = new Set(haystack);

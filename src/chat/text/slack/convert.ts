@@ -1,7 +1,8 @@
 /*
  * Converts messages in Slack's format to the chat's markup, for webhooks and for imports. It has two halves,
  * which share only the spans of `spans.ts`:
- * - `message.ts` and `blocks.ts` walk through the JSON. They pass each text to `mrkdwn.ts` or `rich-text.ts`.
+ * - `message.ts`, `attachments.ts` and `blocks.ts` walk through the JSON. They pass each text to `texts.ts`
+ *   or `rich-text.ts`.
  * - `writer.ts` writes the spans, with the help of `pieces.ts`, `styles.ts` and `literals.ts`.
  *
  *     the text in an export   *Hi* <@U1>, not @ben
@@ -12,12 +13,12 @@
  * being read as markup or as a mention is always called `LITERAL_MARK`. Examples show it as `¤`.
  */
 
-import { truncateText } from '../split-text.ts';
-import { Budget } from './budget.ts';
+import { ELLIPSIS, truncateText } from '../split-text.ts';
+import { Budget, LARGE_OBJECT_PARTS } from './budget.ts';
 import { DIALECTS, type SlackNames, type Source } from './dialects.ts';
 import { SlackMessageReader } from './message.ts';
-import { wordsOf, type Line } from './spans.ts';
-import { writeLines } from './writer.ts';
+import { ELLIPSIS_SPAN, isEllipsis, lineOf, wordsOf, type Line, type Lines } from './spans.ts';
+import { LINES_PER_STEP, writeLines } from './writer.ts';
 
 /**
  * The limit for a converted text. Conversion makes a text longer, as from `*a*` to `**a**`, and a text that
@@ -39,24 +40,45 @@ export function* convertSlackMessages(
   const dialect = DIALECTS[source];
   const budget = new Budget(maxCharacters, dialect.isLive);
 
-  function* allLines(): Generator<Line, void> {
-    for (const message of budget.objects(messages))
+  function* allLines(): Lines {
+    for (const message of budget.objects(messages, LARGE_OBJECT_PARTS))
       yield* new SlackMessageReader(message, dialect, names, budget).lines();
+    yield* budget.takeEllipsis();
   }
 
-  // Reading stops once the text, with a line break between its lines, is too long.
   const maxResult = withRoomForMarkup(maxCharacters);
-  const lines: Line[] = [];
-  let characters = 0;
-  for (const line of allLines()) {
-    lines.push(line);
-    characters += Array.from(wordsOf(line.spans)).length;
-    if (characters + lines.length - 1 > maxResult) break;
-  }
+  const lines = yield* firstLines(allLines(), maxResult);
+  if (lines.every(isEllipsis)) return '';
   yield;
 
-  const text = writeLines(lines);
+  const text = yield* writeLines(lines);
   yield;
 
   return truncateText(text, maxResult);
+}
+
+/** Reads lines until their text, with its line breaks, is too long. */
+function* firstLines(all: Lines, maxCharacters: number): Generator<void, readonly Line[]> {
+  const lines: Line[] = [];
+  let characters = 0;
+
+  for (const line of all) {
+    if (characters > maxCharacters) return [...lines, lineOf(ELLIPSIS_SPAN)];
+
+    // Each of the nested lists that a limit ends adds an ellipsis, but one is enough.
+    if (isEllipsis(line) && wordsOf(lines.at(-1)?.spans ?? []).endsWith(ELLIPSIS)) continue;
+
+    lines.push(line);
+    characters += lengthOf(line) + 1;
+    if (lines.length % LINES_PER_STEP === 0) yield;
+  }
+  return lines;
+}
+
+/** The code points of a line, without the markup that the writer will add. */
+function lengthOf({ spans }: Line): number {
+  const text = spans
+    .map((span) => (span.kind === 'link' ? wordsOf(span.label) + span.url : span.text))
+    .join('');
+  return text.replaceAll(/[\udc00-\udfff]/g, '').length;
 }

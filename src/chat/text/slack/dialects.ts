@@ -1,5 +1,7 @@
 /* Where a message in Slack's format comes from, and what that means for reading it. */
 
+import { replaceEmojiCodes } from '../emoji-codes.ts';
+
 /** Finds what an ID or a name stands for. Names have no `@` or `#`, and undefined means unknown. */
 export interface SlackNames {
   person(id: string): string | undefined;
@@ -9,6 +11,9 @@ export interface SlackNames {
 }
 
 export const NO_NAMES: SlackNames = { person: () => undefined, room: () => undefined };
+
+export const withEmoji = (text: string, names: SlackNames): string =>
+  replaceEmojiCodes(text, (name) => names.emoji?.(name));
 
 /**
  * The markup of a text:

@@ -22,8 +22,13 @@ class Draft {
 
   constructor(pieces: readonly Piece[]) {
     this.text = pieces.map(({ text }) => text).join('');
-    for (const piece of pieces)
-      for (let count = piece.text.length; count > 0; count -= 1) this.#pieces.push(piece);
+    this.#pieces.length = this.text.length;
+
+    let start = 0;
+    for (const piece of pieces) {
+      this.#pieces.fill(piece, start, start + piece.text.length);
+      start += piece.text.length;
+    }
   }
 
   /** Undefined for a `LITERAL_MARK` that was inserted. */

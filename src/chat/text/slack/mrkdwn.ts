@@ -9,8 +9,9 @@
  * `mattermost`), or both (`mixed`).
  */
 
+import { LITERAL_MARK } from '../literal-mark.ts';
 import { codeRangesIn, codeSpan } from './code.ts';
-import type { Reading } from './dialects.ts';
+import { withEmoji, type Reading } from './dialects.ts';
 import { markPairsIn, type MarkPair } from './marks.ts';
 import { REFERENCE, referenceSpan, unescaped } from './references.ts';
 import { linesOf, literal, type Line, type Span, type Style } from './spans.ts';
@@ -33,9 +34,13 @@ const BARE_URL = /https?:\/\/[^\s<>\0]*/gi;
 /** Matches `:tada:` or `:wave::skin-tone-3:`, and captures what is between the outer colons. */
 const EMOJI_NAME = /:([a-z0-9_+'-]{1,100}(?:::skin-tone-[2-6](?:-[2-6])?)?):/g;
 
+/** Matches what every atom, mark and quote needs. */
+const SIGN = /[`<>:*_~&]/;
+
 export function parseMrkdwn(text: string, reading: Reading): readonly Line[] {
   const trimmed = text.trim();
   if (trimmed === '') return [];
+  if (!SIGN.test(trimmed)) return linesOf([textSpan(trimmed, [], reading)]);
 
   const lines = linesOf(spansIn(trimmed, reading));
   return reading.hasMarks && reading.syntax !== 'markdown' ? withQuotes(lines, reading) : lines;
@@ -95,8 +100,9 @@ const withoutUrls = (text: string): string =>
     return ATOM_MASK.repeat(end) + url.slice(end);
   });
 
-function emojiIn(text: string, { names }: Reading): readonly Atom[] {
-  if (names.emoji === undefined) return [];
+/** In what Slack has stored, a code counts even within a word. `textSpan` converts those of programs. */
+function emojiIn(text: string, { names, syntax }: Reading): readonly Atom[] {
+  if (syntax !== 'slack') return [];
   return [...text.matchAll(EMOJI_NAME)].flatMap(({ index, 0: all, 1: name = '' }) => {
     const emoji = names.emoji?.(name);
     if (emoji === undefined) return [];
@@ -122,7 +128,7 @@ function assemble(
   text: string,
   atoms: readonly Atom[],
   pairs: readonly MarkPair[],
-  { syntax, hasMarks, hasTypedMentions }: Reading,
+  reading: Reading,
 ): readonly Span[] {
   const marks = pairs.flatMap(({ style, opener, closer }) =>
     [opener, closer].map((start) => ({ start, end: start + 1, style })),
@@ -133,15 +139,7 @@ function assemble(
   let styles: readonly Style[] = [];
   let from = 0;
   const addTextUpTo = (end: number): void => {
-    const typed = text.slice(from, end);
-    if (typed === '') return;
-    spans.push({
-      kind: 'text',
-      text: syntax === 'markdown' ? typed : unescaped(typed),
-      isMarkdown: hasMarks && syntax !== 'slack',
-      hasMentions: hasTypedMentions,
-      styles,
-    });
+    if (end > from) spans.push(textSpan(text.slice(from, end), styles, reading));
   };
 
   for (const step of steps) {
@@ -152,6 +150,21 @@ function assemble(
   }
   addTextUpTo(text.length);
   return spans;
+}
+
+function textSpan(typed: string, styles: readonly Style[], reading: Reading): Span {
+  const { syntax, hasMarks, hasTypedMentions, names } = reading;
+
+  // A sender who escapes `<@ann>` is quoting it.
+  const guarded = hasTypedMentions ? typed.replaceAll('&lt;@', `$&${LITERAL_MARK}`) : typed;
+  const text = syntax === 'markdown' ? guarded : unescaped(guarded);
+  return {
+    kind: 'text',
+    text: syntax === 'slack' ? text : withEmoji(text, names),
+    isMarkdown: hasMarks && syntax !== 'slack',
+    hasMentions: hasTypedMentions,
+    styles,
+  };
 }
 
 /** A mark ends its style if that is active, and otherwise begins it. */

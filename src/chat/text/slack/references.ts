@@ -10,6 +10,7 @@
 
 import { ALL_ALIASES } from '../all-mentions.ts';
 import { HERE } from '../mentions.ts';
+import { dateText } from './dates.ts';
 import type { Reading } from './dialects.ts';
 import { bareLink, literal, typed, type Span } from './spans.ts';
 
@@ -48,9 +49,9 @@ export function referenceSpan(
   if (!target.startsWith('!')) return linkSpan(target, label, parseLabel(parts.label));
 
   // The arguments of a keyword follow a `^`, as in `!date^1700000000^{date}^https://…`.
-  const [keyword = '', argument = '', , url = ''] = target.slice(1).split('^');
+  const [keyword = '', argument = '', format = '', url = ''] = target.slice(1).split('^');
   if (keyword === 'subteam') return groupSpan(argument, label, reading);
-  if (keyword === 'date') return dateSpan(Number(argument), label, url);
+  if (keyword === 'date') return dateSpan(Number(argument), format, label, url);
   return everyoneSpan(keyword) ?? literal(label || keyword);
 }
 
@@ -101,10 +102,8 @@ export function everyoneSpan(keyword: string): Span | undefined {
   return /^(?:all|channel|everyone|group)$/.test(keyword) ? { kind: 'name', text: '@all' } : undefined;
 }
 
-/** Slack shows a date in each reader's time zone. Here it is the sender's fallback, or else UTC. */
-export function dateSpan(seconds: number, fallback: string, url: string): Span {
-  const date = new Date(seconds * 1_000);
-  const text = fallback || (Number.isNaN(date.getTime()) ? '' : date.toISOString());
+export function dateSpan(seconds: number, format: string, fallback: string, url: string): Span {
+  const text = dateText(seconds, format, fallback);
   return url === '' ? literal(text) : linkSpan(url, text, [literal(text)]);
 }
 

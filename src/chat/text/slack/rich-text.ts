@@ -6,7 +6,7 @@
 import { codeIn } from '../code-spans.ts';
 import { asNumber, asText, isObject, type Fields } from '../webhook-fields.ts';
 import { MAX_LEVELS, type Budget } from './budget.ts';
-import type { Reading } from './dialects.ts';
+import { withEmoji, type Reading } from './dialects.ts';
 import {
   dateSpan,
   everyoneSpan,
@@ -17,7 +17,6 @@ import {
   unescaped,
 } from './references.ts';
 import {
-  bareLink,
   lineOf,
   linesOf,
   literal,
@@ -54,7 +53,7 @@ export class RichTextParser {
 
   /** Reads a paragraph, a list, a quote or code. A border is the bar of a quote around a list or code. */
   *#part(part: Fields, level: number): Generator<Line, void> {
-    if (level > MAX_LEVELS) return;
+    if (!this.#budget.allowsLevel(level)) return;
     const isQuoted = part['type'] === 'rich_text_quote' || part['border'] === 1;
     const lines = part['type'] === 'rich_text_list' ? this.#list(part, level) : this.#paragraph(part);
     for (const { spans } of lines) yield { spans, isQuoted };
@@ -82,12 +81,19 @@ export class RichTextParser {
 
     // Backticks are plain text here, so no ranges of code are exempt from the budget.
     const isOverBudget = this.#budget.convertibleLength(words, [], false) < words.length;
-    if (isOverBudget) return unconvertedLines(words, spans, this.#budget);
+    if (isOverBudget) return unconvertedLines(wordsOf(spans), spans, this.#budget);
 
     // A paragraph ends with a line break if a list or code follows it. Empty lines at its ends are dropped.
-    const lines = linesOf(withCodeJoined(spans).flatMap(withoutMentionsInBackticks));
+    const prose = this.#budget.isLive ? spans.map((span) => this.#withEmoji(span)) : spans;
+    const lines = linesOf(withCodeJoined(prose).flatMap(withoutMentionsInBackticks));
     const isFilled = (line: Line): boolean => wordsOf(line.spans).trim() !== '';
     return lines.slice(lines.findIndex(isFilled), lines.findLastIndex(isFilled) + 1);
+  }
+
+  /** Slack's editor makes an element of each emoji, but programs also write codes into the text. */
+  #withEmoji(span: Span): Span {
+    if (span.kind === 'link') return { ...span, label: span.label.map((part) => this.#withEmoji(part)) };
+    return span.kind === 'text' ? { ...span, text: withEmoji(span.text, this.#reading.names) } : span;
   }
 
   /** Reads an element with its styles. A mention stays one, even in the style of code. */
@@ -109,30 +115,33 @@ export class RichTextParser {
     const read = (name: string): string => this.#budget.text(element[name]);
 
     switch (element['type']) {
-      case 'link': {
-        // Slack escapes the `&` of some URLs even here.
-        const label = read('text');
-        const span = typed(label.replaceAll('\n', ' '), this.#reading.hasTypedMentions);
-        return linkSpan(unescaped(read('url')), label, [span]);
-      }
       case 'emoji':
         return literal(this.#emoji(read('name'), element));
       case 'broadcast':
         return everyoneSpan(asText(element['range'])) ?? literal(`@${read('range')}`);
       case 'user':
+      case 'canvas_user_mention':
         return personSpan(read('user_id'), '', this.#reading);
       case 'usergroup':
         return groupSpan(read('usergroup_id'), '', this.#reading);
       case 'channel':
         return roomSpan(read('channel_id'), '', this.#reading);
+      case 'team':
+        return literal(read('team_id'));
       case 'color':
         return literal(read('value'));
       case 'date':
-        return dateSpan(asNumber(element['timestamp']), read('fallback'), read('url'));
-      // An element of an unknown type, such as a link to a message, may have only a URL.
-      default:
-        if (element['text'] === undefined) return bareLink(read('url'));
-        return typed(read('text'), this.#reading.hasTypedMentions);
+        return dateSpan(asNumber(element['timestamp']), read('format'), read('fallback'), read('url'));
+      // Any other element is a text or a link, such as one to a message or a canvas.
+      default: {
+        const text = read('text') || read('label');
+        const { hasTypedMentions } = this.#reading;
+
+        // Slack escapes the `&` of some URLs even here.
+        const url = unescaped(read('url'));
+        if (url === '') return typed(text, hasTypedMentions);
+        return linkSpan(url, text, [typed(text.replaceAll('\n', ' '), hasTypedMentions)]);
+      }
     }
   }
 

@@ -1,5 +1,7 @@
 /* What a message says, apart from any markup. The parsers return it, and `writer.ts` writes it. */
 
+import { ELLIPSIS } from '../split-text.ts';
+
 export type Style = 'bold' | 'struck' | 'italic';
 
 interface TextSpan {
@@ -33,7 +35,12 @@ export type Span = (TextSpan | LinkSpan | WholeSpan) & { readonly styles?: reado
 export interface Line {
   readonly spans: readonly Span[];
   readonly isQuoted: boolean;
+  /** Set in the lines of a table, to which nothing may be added. */
+  readonly row?: 'first' | 'later';
 }
+
+/** Lines that are produced only as far as they are read. */
+export type Lines = Generator<Line, void>;
 
 /** Text that is shown as it is. @param hasMentions whether an `@name` in it is a mention. */
 export const typed = (text: string, hasMentions: boolean): Span => ({
@@ -61,11 +68,47 @@ export const lineOf = (...spans: readonly Span[]): Line => ({ spans, isQuoted: f
 
 /** Joins lines with a separator. Empty lines are left out. */
 export function joinLines(lines: Iterable<Line>, separator = ' '): Line {
-  const filled = [...lines].filter(({ spans }) => spans.length > 0);
-  const spans = filled.flatMap((line, index) =>
-    index === 0 ? line.spans : [literal(separator), ...line.spans],
-  );
+  const spans: Span[] = [];
+  for (const line of lines) {
+    if (spans.length > 0 && line.spans.length > 0) spans.push(literal(separator));
+    for (const span of line.spans) spans.push(span);
+  }
   return { spans, isQuoted: false };
+}
+
+/** Like `joinLines`, but returns no line instead of an empty one. */
+export function inOneLine(lines: Iterable<Line>, separator?: string): readonly Line[] {
+  const line = joinLines(lines, separator);
+  return line.spans.length === 0 ? [] : [line];
+}
+
+/** Formats a field as `title: value`. */
+export function fieldLines(title: readonly Line[], value: readonly Line[]): readonly Line[] {
+  const [name] = inOneLine(title);
+  const [first, ...others] = value;
+  if (name === undefined) return value;
+
+  // A quote or a table must begin its line.
+  if (first === undefined || first.isQuoted || first.row !== undefined) return [name, ...value];
+  return [joinLines([name, first], wordsOf(name.spans).endsWith(':') ? ' ' : ': '), ...others];
+}
+
+/** The separator for things that Slack shows next to each other, such as buttons. */
+export const SIDE_BY_SIDE = ' · ';
+
+/** Stands for something that was not read. Its identity tells it from an ellipsis that the sender wrote. */
+export const ELLIPSIS_SPAN = literal(ELLIPSIS);
+
+export const isEllipsis = ({ spans }: Line): boolean => spans.length === 1 && spans[0] === ELLIPSIS_SPAN;
+
+/** Yields the lines, and then the fallback if they had nothing from the sender. */
+export function* orElse(lines: Iterable<Line>, fallback: () => Iterable<Line>): Lines {
+  let isEmpty = true;
+  for (const line of lines) {
+    isEmpty &&= isEllipsis(line);
+    yield line;
+  }
+  if (isEmpty) yield* fallback();
 }
 
 /** The text and the URLs of some spans, without any markup. It serves for comparisons. */
@@ -82,7 +125,7 @@ export function linesOf(spans: Iterable<Span>): readonly Line[] {
   const lines = [line];
 
   for (const span of spans) {
-    if (span.kind !== 'text') {
+    if (span.kind !== 'text' || (span.text !== '' && !span.text.includes('\n'))) {
       line.push(span);
       continue;
     }

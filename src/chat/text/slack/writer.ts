@@ -7,6 +7,10 @@ import { joinPieces } from './literals.ts';
 import { fenceFor, piecesOf, type Piece } from './pieces.ts';
 import { wordsOf, type Line, type Span } from './spans.ts';
 import { withStyleMarks } from './styles.ts';
+import { wouldJoinTable } from './tables.ts';
+
+/** How many lines are read or written before a node may do other work. */
+export const LINES_PER_STEP = 20;
 
 const QUOTE = '> ';
 const MIN_FENCE_LENGTH = 3;
@@ -22,16 +26,24 @@ const plainPiece = (text: string, role: Piece['role']): Piece => ({
 const LINE_BREAK = plainPiece('\n', 'syntax');
 const QUOTE_MARKER = plainPiece(QUOTE, 'syntax');
 
-export function writeLines(lines: readonly Line[]): string {
+export function* writeLines(lines: readonly Line[]): Generator<void, string> {
   const pieces: Piece[] = [];
-  for (const [index, { spans, isQuoted }] of lines.flatMap(withBlocksApart).entries()) {
+  const separated = lines.flatMap(withBlocksApart);
+
+  for (const [index, line] of separated.entries()) {
+    const { spans, isQuoted } = line;
+    if ((index + 1) % LINES_PER_STEP === 0) yield;
+
     if (index > 0) pieces.push(LINE_BREAK);
+    if (wouldJoinTable(line, separated[index - 1])) pieces.push(LINE_BREAK);
     if (isQuoted) pieces.push(QUOTE_MARKER);
 
     // Each line of quoted code needs the marker.
     for (const piece of piecesOfLine(spans))
       pieces.push(isQuoted ? { ...piece, text: piece.text.replaceAll('\n', `\n${QUOTE}`) } : piece);
   }
+  yield;
+
   return joinPieces(pieces);
 }
 

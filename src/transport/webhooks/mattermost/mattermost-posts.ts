@@ -10,17 +10,19 @@ import { MAX_FILES } from '../../../chat/commands/files/files.ts';
 import { NO_MESSAGE } from '../../../chat/ids.ts';
 import { isObject, type Fields } from '../../../chat/text/webhook-fields.ts';
 import { mattermostId, messageIdIn } from './mattermost-ids.ts';
+import { parseLenientJson } from '../lenient-json.ts';
 import { TEXT as TEXT_OR_NUMBER } from '../slack/slack-arguments.ts';
 import { readText, validated } from '../webhook-bodies.ts';
 import { channelsIn } from '../webhook-channels.ts';
-import { checkAddsNoFile, withNamedUploads } from '../webhook-file-links.ts';
+import { echoOf } from '../webhook-echo.ts';
+import { contentOfEdit, withNamedUploads } from '../webhook-file-links.ts';
 import { decode } from '../webhook-forms.ts';
 import { withApiKeys } from '../webhook-keys.ts';
 import { convertWithNames } from '../webhook-names.ts';
 import type { Posted } from '../webhook-poster.ts';
 import type { Sender } from '../webhook-senders.ts';
 import type { HookServices } from '../webhook-services.ts';
-import { MAX_POST_CHARACTERS, mattermostText, parseLenientJson } from '../webhook-text.ts';
+import { mattermostText } from '../webhook-text.ts';
 
 /** Mattermost's own clients send about 40 characters. */
 const MAX_PENDING_ID_CHARACTERS = 1_000;
@@ -36,6 +38,7 @@ const POST = z.object(
     root_id: TEXT,
     pending_post_id: TEXT_OR_NUMBER.pipe(z.string().max(MAX_PENDING_ID_CHARACTERS)),
     props: z.custom<Fields>(isObject, 'must be an object').nullish(),
+    metadata: z.unknown().optional(),
     // The length is checked first, so that a long list is not validated.
     file_ids: z
       .custom(
@@ -83,10 +86,10 @@ export async function createPost(services: HookServices, sender: Sender): Promis
 export async function editPost(services: HookServices, sender: Sender): Promise<object> {
   const body = validated(POST, await readObject(sender));
   const draft = await draftOf(services, sender, body);
-  await checkAddsNoFile(services.uploads, sender, draft, body.file_ids ?? []);
+  const content = await contentOfEdit(services.uploads, sender, draft, body.file_ids ?? []);
 
   const { post: postId } = sender.request.params as { readonly post: string };
-  const edited = await services.poster.edit(sender, { id: messageIdIn(postId), text: draft.text });
+  const edited = await services.poster.edit(sender, { id: messageIdIn(postId), ...content });
 
   return {
     ...describePost(sender, edited, body),
@@ -104,11 +107,14 @@ async function readObject({ request }: Sender): Promise<Fields | null> {
 
 /** Converts a post to the chat's markup. `messages` keeps its attachments, because they may name uploads. */
 async function draftOf({ senders }: HookServices, sender: Sender, body: PostBody) {
-  const { attachments } = withApiKeys(body.props ?? {});
+  const props = withApiKeys(body.props ?? {});
+  const priority = isObject(body.metadata) ? body.metadata['priority'] : undefined;
+  const extras = { attachments: props['attachments'], props, priority };
+
   const text = await convertWithNames(senders, sender, (names) =>
-    mattermostText(body.message, attachments, senders.isAccount, names),
+    mattermostText(body.message, extras, senders.isAccount, names),
   );
-  return { text, messages: [{ attachments }] };
+  return { text, messages: [extras] };
 }
 
 function describePost(sender: Sender, posted: Omit<Posted, 'isReply'>, body: PostBody): object {
@@ -119,8 +125,8 @@ function describePost(sender: Sender, posted: Omit<Posted, 'isReply'>, body: Pos
     delete_at: 0,
     user_id: mattermostId('user', sender.bot.index),
     channel_id: mattermostId('channel', posted.room),
-    message: body.message.slice(0, MAX_POST_CHARACTERS),
+    message: body.message,
     type: '',
-    props: {},
+    ...echoOf({ props: body.props ?? {}, metadata: body.metadata }),
   };
 }

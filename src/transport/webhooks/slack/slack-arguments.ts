@@ -10,7 +10,7 @@ import { decode, formFields, MAX_FIELDS } from '../webhook-forms.ts';
 import { withApiKeys } from '../webhook-keys.ts';
 import type { Thread } from '../webhook-poster.ts';
 import { bearerToken } from '../webhook-senders.ts';
-import { parseLenientJson } from '../webhook-text.ts';
+import { parseLenientJson } from '../lenient-json.ts';
 
 /** The token in the header or the query, which is checked before the body is read. Empty if there is none. */
 export function tokenInHead(request: FastifyRequest): string {

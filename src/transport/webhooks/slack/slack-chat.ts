@@ -1,6 +1,6 @@
 /*
- * Slack's methods for messages. A webhook's token may write but not read, so a response repeats the text as
- * the request had it. In the stored text, IDs such as `<@U123>` have become names, which must stay private.
+ * Slack's methods for messages. A webhook's token may write but not read, so a response repeats the content
+ * as it was sent. In the stored text, IDs such as `<@U123>` have become names, which must stay private.
  */
 
 import { z } from 'zod';
@@ -12,11 +12,12 @@ import { isFileId } from '../../../uploads/upload.ts';
 import { LIST, TEXT, postOfTs, slackId, threadOfTs, tsOf } from './slack-arguments.ts';
 import { validated } from '../webhook-bodies.ts';
 import { channelsIn } from '../webhook-channels.ts';
-import { checkAddsNoFile, withNamedUploads } from '../webhook-file-links.ts';
+import { echoOf } from '../webhook-echo.ts';
+import { contentOfEdit, withNamedUploads } from '../webhook-file-links.ts';
 import { convertWithNames } from '../webhook-names.ts';
 import type { Sender } from '../webhook-senders.ts';
 import type { HookServices } from '../webhook-services.ts';
-import { MAX_POST_CHARACTERS, messageText } from '../webhook-text.ts';
+import { messageText } from '../webhook-text.ts';
 
 const MESSAGE = z.object({
   channel: TEXT,
@@ -30,7 +31,7 @@ const MESSAGE = z.object({
 });
 
 export async function postMessage(services: HookServices, sender: Sender, args: Fields): Promise<object> {
-  const { channel, draft, sentText } = await readMessage(services, sender, args);
+  const { channel, draft, sent } = await readMessage(services, sender, args);
   const content = await withNamedUploads(services.uploads, sender, { ...draft, files: [] });
 
   // `channel` chooses the room. `namedChannels` has every channel that the request names, and serves only to
@@ -47,20 +48,25 @@ export async function postMessage(services: HookServices, sender: Sender, args: 
   return {
     channel: slackId('C', posted.room),
     ts,
-    message: { ...describeMessage(sender, sentText, ts), ...reply },
+    message: { ...describeMessage(sender, sent, ts), ...reply },
   };
 }
 
 /** `ts` finds the post in any of the webhook's rooms, so `channel` is not needed. */
 export async function updateMessage(services: HookServices, sender: Sender, args: Fields): Promise<object> {
-  const { draft, sentText: text } = await readMessage(services, sender, args);
-  await checkAddsNoFile(services.uploads, sender, draft, fileIdsIn(args['file_ids']));
+  const { draft, sent } = await readMessage(services, sender, args);
+  const content = await contentOfEdit(services.uploads, sender, draft, fileIdsIn(args['file_ids']));
 
   const post = postOfTs(args['ts']) ?? { id: NO_MESSAGE };
-  const edited = await services.poster.edit(sender, { ...post, text: draft.text });
+  const edited = await services.poster.edit(sender, { ...post, ...content });
 
   const ts = tsOf(edited);
-  return { channel: slackId('C', edited.room), ts, text, message: describeMessage(sender, text, ts) };
+  return {
+    channel: slackId('C', edited.room),
+    ts,
+    text: sent['text'],
+    message: describeMessage(sender, sent, ts),
+  };
 }
 
 /** Validates a message, and converts it to the chat's markup. */
@@ -70,8 +76,9 @@ async function readMessage({ senders }: HookServices, sender: Sender, args: Fiel
     messageText(markdown, message, senders.isAccount, names),
   );
 
-  const sentText = (message.text || markdown).slice(0, MAX_POST_CHARACTERS);
-  return { channel, draft: { text, messages: [message] }, sentText };
+  // Markdown alone is repeated as `text`. If it were in both fields, an edit would post it twice.
+  const texts = message.text === '' ? { text: markdown } : { markdown_text: markdown || undefined };
+  return { channel, draft: { text, messages: [message] }, sent: echoOf({ ...message, ...texts }) };
 }
 
 /** Clients send `file_ids` as a list, or as a text with commas or in JSON. */
@@ -80,7 +87,7 @@ function fileIdsIn(value: unknown): readonly string[] {
   return Array.isArray(items) ? items.filter(isFileId) : [];
 }
 
-function describeMessage({ bot: { index, name } }: Sender, text: string, ts: string): object {
+function describeMessage({ bot: { index, name } }: Sender, sent: Fields, ts: string): object {
   const author = { user: slackId('U', index), bot_id: slackId('B', index), username: hookOf(name) };
-  return { type: 'message', text, ts, ...author };
+  return { type: 'message', ...sent, ts, ...author };
 }

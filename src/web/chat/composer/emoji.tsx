@@ -2,8 +2,7 @@
 
 import type { JSX } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
-import { isWordChar, visibleAfter, visibleBefore } from '../../../chat/text/letters.ts';
-import { splitProse } from '../../../chat/text/mentions.ts';
+import { replaceEmojiCodes } from '../../../chat/text/emoji-codes.ts';
 import type { ConversationLine } from '../../../client/server-line.ts';
 import { fetchJsonFromAnyNode } from '../../shared/connections/open-connection.ts';
 import { Button } from '../../shared/controls.tsx';
@@ -216,9 +215,6 @@ function rankOf({ names, words, label }: Emoji, word: string): number | null {
   return [...ownNames, ...words].some((name) => name.replaceAll(' ', '_').includes(word)) ? 2 : null;
 }
 
-/** One or more adjacent `:name:` codes. */
-const CODE_RUN = /(?::[a-z0-9_+-]+:)+/gi;
-
 /** Slack's codes for the five skin tones, numbered 2 to 6. They follow an emoji: `:+1::skin-tone-2:`. */
 const SKIN_TONES = Array.from('🏻🏼🏽🏾🏿', (tone, at) => [`skin-tone-${at + 2}`, tone] as const);
 const indexes = new WeakMap<readonly EmojiCategory[], ReadonlyMap<string, string>>();
@@ -241,27 +237,15 @@ function emojiByName(categories: readonly EmojiCategory[]): ReadonlyMap<string, 
  * Replaces each known `:name:` with its emoji. Code, URLs and text like `key:value:more` are left unchanged.
  */
 export function expandEmojiCodes(text: string, categories: readonly EmojiCategory[]): string {
-  if (text.search(CODE_RUN) === -1) return text;
-
-  const byName = emojiByName(categories);
-  const replaceCodes = (prose: string): string =>
-    prose.replaceAll(CODE_RUN, (typed, at: number) => {
-      const before = visibleBefore(prose, at);
-      const after = visibleAfter(prose, at + typed.length);
-      const isInWord = [before, after].some((char) => char === ':' || isWordChar(char));
-      return isInWord
-        ? typed
-        : typed.replaceAll(/:([^:]+):/g, (one, name: string) => byName.get(name.toLowerCase()) ?? one);
-    });
-
-  // `splitProse` puts code and URLs at odd indexes.
-  return splitProse(text)
-    .map((part, index) => (index % 2 === 1 ? part : replaceCodes(part)))
-    .join('');
+  return replaceEmojiCodes(text, (name) => {
+    // A skin tone follows its emoji, as in `+1::skin-tone-2`.
+    const parts = name.split('::').map((part) => emojiByName(categories).get(part));
+    return parts.includes(undefined) ? undefined : parts.join('');
+  });
 }
 
 /** Matches a code such as `:tada:`, but not the `:30:` in `10:30:15`. */
-export const ANY_CODE = /(?<!\w):[\w+-]+:/;
+export const ANY_CODE = /(?<![^\W_]):[\w+-]+:/;
 
 /**
  * Whether a line of the history may contain a code such as `:tada:`. Only lines of the kind `notice`, which

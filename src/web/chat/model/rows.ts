@@ -116,8 +116,8 @@ function belongsToRow(last: WholeLine, line: WholeLine, isAdjacent: boolean): bo
   return line.about === last.about && Math.abs(Date.parse(line.time) - Date.parse(last.time)) < withinMs;
 }
 
-/** Where the title of an alert from Alertmanager or Grafana begins. */
-const ALERT_TITLE = /^(?=\[?(?:FIRING|RESOLVED)\b)/m;
+/** Where the title of an alert from Alertmanager or Grafana begins. It may be the label of a link. */
+const ALERT_TITLE = /^(?=\[{0,2}(?:FIRING|RESOLVED)\b)/m;
 
 /**
  * Returns the text to show. In a `notice` (a webhook's or bot's message), an alert's title becomes a heading.
@@ -156,9 +156,9 @@ function continuesPost(before: ConversationLine, line: ConversationLine): boolea
   if (line.file?.caption === '') return true;
 
   // Parts are stored as ordinary messages. But a text is cut only where its next line no longer fits. That
-  // line is the second of the next part if the first reopens a code fence.
+  // line is the second of the next part after a reopened code fence, and the third after a table's header.
   const beforeBytes = bytesOf(before.text);
-  const nextBytes = bytesOf(line.text.split('\n', 2).join('\n'));
+  const nextBytes = bytesOf(line.text.split('\n', 3).join('\n'));
   return beforeBytes > MAX_PART_BYTES / 2 && beforeBytes + nextBytes > MAX_PART_BYTES - PART_SLACK_BYTES;
 }
 

@@ -178,7 +178,7 @@ describe('convertSlackMessages keeps all text and code, and only the real mentio
     const places = fc.constantFrom<(text: string) => object>(
       (text) => ({ text }),
       (text) => ({ attachments: [{ color: 'good', fields: [{ title: 'field', value: text }] }] }),
-      (text) => ({ blocks: [{ type: 'header', text: { type: 'plain_text', text } }] }),
+      (text) => ({ blocks: [{ type: 'context', elements: [{ type: 'mrkdwn', text }] }] }),
       (text) => ({ blocks: [{ type: 'section', fields: [{ type: 'mrkdwn', text }] }] }),
     );
     const ann = fc.constantFrom(

@@ -155,6 +155,15 @@ describe('a message in an export of Slack', () => {
     expect(stored({ blocks }, 'slack-export')).toBe('`curl https://a.example/?b&c` https://a.example/?b&c');
   });
 
+  it.each([
+    ['This message contains interactive elements.', 'who knows?'],
+    ['Un segnaposto.', 'Un segnaposto.\nwho knows?'],
+  ])('keeps its rich text if its text is the placeholder %j', (text, expected) => {
+    expect(stored({ text, blocks: richText({ type: 'text', text: 'who knows?' }) }, 'slack-export')).toBe(
+      expected,
+    );
+  });
+
   it('is read from its rich text, unless that lacks a word', () => {
     const typedMarks = { text: '*a*', blocks: richText({ type: 'text', text: '*a*' }) };
     expect(stored(typedMarks, 'slack-export')).toBe('¤*a*');

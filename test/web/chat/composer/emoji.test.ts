@@ -40,6 +40,8 @@ it.each([
   ['user:key:value 1:100:3 std::key::x', 'user:key:value 1:100:3 std::key::x'],
   ['https://example.com/:key:/ I`m :tada: it`s', 'https://example.com/:key:/ I`m 🎉 it`s'],
   ['`:tada:` and ```\n:tada:\n``` :TADA:', '`:tada:` and ```\n:tada:\n``` 🎉'],
+  ['**\u034f:fire: Down :fire:\u034f**', '**\u034f🔥 Down 🔥\u034f**'],
+  [':\u034ffire:', ':\u034ffire:'],
 ])('expandEmojiCodes turns %j into %j', (typed, sent) => {
   expect(expandEmojiCodes(typed, english)).toBe(sent);
 });
