@@ -9,6 +9,7 @@ import { formatAddress } from '../../src/config/address.ts';
 import type { NodeConfig } from '../../src/config/cluster-config.ts';
 import type { NodeStatus } from '../../src/status/node-status.ts';
 import type { Circumstances } from '../circumstances.ts';
+import { THIS_CLONE, assertBuilt } from '../releases/release.ts';
 import { figure, markdownTable } from '../report/table.ts';
 import { makeBenchFolder } from '../system/bench-folder.ts';
 import { peakResidentBytes, processorTimeUs } from '../system/proc-stat.ts';
@@ -33,6 +34,8 @@ export interface HistoryResult {
  * found, read, edited and replied to after the restore, after a kill, and on a node that joins.
  */
 export async function runHistory(lines: number, say: (line: string) => void): Promise<HistoryResult> {
+  await assertBuilt(THIS_CLONE);
+
   const heapMB = limitHeapOfNodes(lines);
   const folder = await makeBenchFolder(2);
   const { config } = folder;

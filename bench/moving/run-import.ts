@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { BackgroundSender } from '../logins/background-sender.ts';
-import { inTurns, type Release } from '../releases/release.ts';
+import { assertBuilt, inTurns, type Release } from '../releases/release.ts';
 import { ClusterSystem } from '../system/cluster-system.ts';
 import { machineTimeUs, peakResidentBytes, processorTimeUs, residentBytes } from '../system/proc-stat.ts';
 import { writeSlackExport } from './synthetic-slack-export.ts';
@@ -43,6 +43,8 @@ const POLL_EVERY_MS = 200;
 
 /** `bench moving`: imports synthetic Slack exports into a cluster, while one user chats on each node. */
 export async function runImport(options: ImportOptions): Promise<readonly ImportResult[]> {
+  for (const release of options.releases) await assertBuilt(release);
+
   const results: ImportResult[] = [];
   for (const count of options.messages)
     for (const release of inTurns(options.releases, options.rounds))

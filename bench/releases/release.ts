@@ -23,6 +23,13 @@ export const THIS_CLONE: Release = { ...releaseIn(join(import.meta.dirname, '../
 export const importFrom = <Module>({ program }: Release, path: string): Promise<Module> =>
   import(pathToFileURL(join(program, '../..', path)).href);
 
+/** Throws if a clone would run from its sources, which costs each process time and memory. */
+export async function assertBuilt(release: Release): Promise<void> {
+  const folder = join(release.program, '../..');
+  const { isBuilt } = await importFrom<{ isBuilt: (root: string) => boolean }>(release, 'bin/clone.js');
+  if (!isBuilt(folder)) throw new Error(`${folder} has no current build. Run there: npm run build`);
+}
+
 /** The data formats and the rules that a release supports. */
 export async function versionsOf(release: Release): Promise<SupportedVersions> {
   const source = await importFrom<{ THIS_RELEASE: typeof THIS_RELEASE }>(release, 'src/node/release.ts');

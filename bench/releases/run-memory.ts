@@ -15,7 +15,7 @@ import { median } from '../load/summary.ts';
 import { figure, markdownTable } from '../report/table.ts';
 import { makeBenchFolder, type BenchFolder } from '../system/bench-folder.ts';
 import { peakResidentBytes, processorTimeUs } from '../system/proc-stat.ts';
-import { flagsOf, inTurns, versionsOf, type Release } from './release.ts';
+import { assertBuilt, flagsOf, inTurns, versionsOf, type Release } from './release.ts';
 
 const POLL_EVERY_MS = 200;
 const RUN_WITHIN_MS = 30 * 60_000;
@@ -36,6 +36,8 @@ export interface MemoryRun {
 }
 
 export async function runMemory({ releases, lines, rounds, say }: MemoryOptions): Promise<MemoryRun[]> {
+  for (const release of releases) await assertBuilt(release);
+
   const heapMB = limitHeapOfNodes(lines);
   const folder = await makeBenchFolder(1);
   const [data, saved] = [join(folder.path, 'data'), join(folder.path, 'saved')];
