@@ -1,6 +1,7 @@
 import { parentPort } from 'node:worker_threads';
 import { fileTypeFromBuffer } from 'file-type';
 import probe from 'probe-image-size/sync.js';
+import { decodeWideText, isText } from '../base/text-detection.ts';
 import { UNKNOWN_FILE_INFO, type FileInfo } from './upload.ts';
 
 /*
@@ -135,7 +136,25 @@ export async function inspectBytes(firstBytes: Uint8Array): Promise<FileInfo> {
   return { type, ...detectDimensions(type, firstBytes) };
 }
 
+/** The beginnings of formats that are written as text, and have a type of their own. */
+const TEXT_FORMAT =
+  /^(?:%PDF-|%!PS|\{\\rtf|<\?xml |BEGIN:V|WEBVTT|-----BEGIN PGP|!<arch>|Windows Registry|REGEDIT4|solid .*\s+facet)/;
+/** Binary formats have a zero or another small number within their first characters. */
+// oxlint-disable-next-line no-control-regex
+const BINARY_HEADER = /^[^]{0,512}[\0-\x06]/;
+const TEXT_SAMPLE_BYTES = 4_096;
+
+/**
+ * Text is recognized first, because many signatures are so short that texts have them by chance. `BMW` begins
+ * like a bitmap, and the byte order mark of UTF-16 like MPEG audio.
+ */
 async function detectType(firstBytes: Uint8Array): Promise<string> {
+  const sample = firstBytes.subarray(0, TEXT_SAMPLE_BYTES);
+  const text = decodeWideText(sample) ?? new TextDecoder().decode(sample);
+  const isPlainText =
+    sample.length > 0 && !BINARY_HEADER.test(text) && !TEXT_FORMAT.test(text) && isText(text);
+  if (isPlainText) return 'text/plain';
+
   try {
     const found = await fileTypeFromBuffer(firstBytes);
     return found?.mime.split(';')[0]?.trim() ?? UNKNOWN_FILE_INFO.type;

@@ -58,7 +58,10 @@ describe('inspectBytes', () => {
 
   it('returns no size for an empty file or an SVG, and does not throw on a truncated JPEG', async () => {
     expect(await inspectBytes(Buffer.alloc(0))).toEqual(UNKNOWN_FILE);
-    expect(await inspectBytes(Buffer.from('<svg onload="alert(1)">'))).toEqual(UNKNOWN_FILE);
+    expect(await inspectBytes(Buffer.from('<svg onload="alert(1)">'))).toEqual({
+      ...UNKNOWN_FILE,
+      type: 'text/plain',
+    });
     for (let length = 0; length < JPEG.length; length++)
       await expect(inspectBytes(JPEG.subarray(0, length))).resolves.toBeDefined();
   });

@@ -13,7 +13,13 @@ const ENCODED_WORD = /^=\?([\w-]{1,40})\?([BQ])\?([!->@-~]+)\?=$/i;
 const MAX_ENCODED_CHARACTERS = 4_096;
 
 /** The name under which a file is stored. It is decoded before its path is cut, as Base64 has slashes. */
-export const uploadName = (sentName: string): string => sanitizeFileName(decodeWords(sentName) ?? sentName);
+export function uploadName(sentName: string): string {
+  // Clients sanitize the name again, and a download needs the exact name. One pass may not be enough: it
+  // turns `. notes` into ` notes`, and can cut a long name after a space.
+  let name = sanitizeFileName(decodeWords(sentName) ?? sentName);
+  while (name !== sanitizeFileName(name)) name = sanitizeFileName(name);
+  return name;
+}
 
 /** Decodes a name that consists of encoded words. Returns null for any other name. */
 function decodeWords(name: string): string | null {

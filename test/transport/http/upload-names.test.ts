@@ -20,3 +20,10 @@ describe('uploadName', () => {
     expect(uploadName(sent)).toBe(name);
   });
 });
+
+it.each([
+  ['... and more.txt', 'and more.txt'],
+  [`${'x'.repeat(99)} y`, 'x'.repeat(99)],
+])('uploadName stores %j under the name that clients request', (sent, stored) => {
+  expect(uploadName(sent)).toBe(stored);
+});
