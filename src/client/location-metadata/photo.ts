@@ -1,3 +1,4 @@
+import { cleanEmbeddedVideos } from './video.ts';
 import { cleanXmp } from './xmp.ts';
 
 /*
@@ -9,6 +10,10 @@ import { cleanXmp } from './xmp.ts';
 
 /** The Exif tag that points to the GPS table. */
 const GPS_TABLE_TAG = 0x8825;
+/** The tags within the GPS table are numbered from 0 to this. */
+const LAST_GPS_TAG = 0x1f;
+const MAX_GPS_VALUE_BYTES = 1_000;
+const TIFF_HEADER_BYTES = 8;
 const ENTRY_BYTES = 12;
 /** The size of each TIFF value type, indexed by type number. */
 const BYTES_OF_TYPE = [0, 1, 1, 2, 4, 8, 1, 1, 2, 4, 8, 4, 8];
@@ -61,6 +66,7 @@ export function removePhotoLocation(bytes: Uint8Array): boolean {
     found = cleanExif(bytes.subarray(at), false, budget) || found;
   for (const at of offsetsOf(bytes, IPTC)) found = cleanIptc(bytes, at + IPTC.length) || found;
   found = cleanXmp(bytes) || found;
+  found = cleanEmbeddedVideos(bytes) || found;
 
   if (found && isPng) updateChecksums(bytes);
   return found;
@@ -86,23 +92,27 @@ function cleanExif(tiff: Uint8Array, isLittle: boolean, budget: { left: number }
     const at = firstTable + 2 + entry * ENTRY_BYTES;
     if (uint16(at) === GPS_TABLE_TAG) gpsTable = uint32(at + 8);
   }
-  if (gpsTable === null) return false;
+  if (gpsTable === null || gpsTable < TIFF_HEADER_BYTES) return false;
 
-  // A value of more than four bytes is stored outside the table, and the entry holds its offset. A huge size
-  // means a damaged entry.
+  let found = false;
   const count = Math.min(uint16(gpsTable), MAX_ENTRIES);
   for (let index = 0; index < count; index++) {
+    // An editor may leave a stale pointer or count. It then leads into the picture, which must stay intact.
     const gpsEntry = gpsTable + 2 + index * ENTRY_BYTES;
-    const valueType = uint16(gpsEntry + 2);
-    const valueCount = uint32(gpsEntry + 4);
-    const size = valueCount * (BYTES_OF_TYPE[valueType] ?? 0);
+    const typeBytes = BYTES_OF_TYPE[uint16(gpsEntry + 2)] ?? 0;
+    const size = typeBytes * uint32(gpsEntry + 4);
+    if (uint16(gpsEntry) > LAST_GPS_TAG || typeBytes === 0 || size >= MAX_GPS_VALUE_BYTES) continue;
+
+    // A value of more than four bytes is stored outside the table, and the entry holds its offset.
     const valueOffset = uint32(gpsEntry + 8);
-    if (size > 4 && size < 1_000) tiff.fill(0, valueOffset, valueOffset + size);
+    if (size > 4) tiff.fill(0, valueOffset, valueOffset + size);
+    tiff.fill(0, gpsEntry, gpsEntry + ENTRY_BYTES);
+    found = true;
   }
 
-  // Zeroing the count and the entries leaves a valid, empty table.
-  tiff.fill(0, gpsTable, gpsTable + 2 + count * ENTRY_BYTES);
-  return count > 0;
+  // Zeroing the count leaves a valid, empty table.
+  if (found) tiff.fill(0, gpsTable, gpsTable + 2);
+  return found;
 }
 
 /**
@@ -151,8 +161,8 @@ function* chunksOf(png: Uint8Array): Generator<Chunk, void> {
   const view = new DataView(png.buffer, png.byteOffset, png.byteLength);
   for (let at = PNG.length; at + 12 <= png.length;) {
     const start = at + 8;
-    const end = start + view.getUint32(at);
-    if (end + 4 > png.length) return;
+    // The last chunk of a truncated file is shorter than it claims.
+    const end = Math.min(start + view.getUint32(at), png.length - 4);
     yield { type: String.fromCharCode(...png.subarray(at + 4, start)), start, end };
     at = end + 4;
   }

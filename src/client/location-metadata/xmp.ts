@@ -75,7 +75,7 @@ function cleanDocument(xmp: Uint8Array): boolean {
 }
 
 /** Like `indexOf`, for an ASCII text in bytes. */
-function indexOfText(bytes: Uint8Array, text: string, from: number): number {
+export function indexOfText(bytes: Uint8Array, text: string, from: number): number {
   const codes = Array.from(text, (char) => char.charCodeAt(0));
   const [first = 0] = codes;
   let at = bytes.indexOf(first, from);

@@ -143,7 +143,7 @@ describe('withoutVideoLocation', () => {
     });
   });
 
-  it('returns other files, videos without a location and truncated videos unchanged', async () => {
+  it('returns other files, videos without a location and videos cut before its end unchanged', async () => {
     const whole = video(MEDIA_DATA, box('moov', '+52.5200+013.4050/'));
     for (const other of [new Blob(['+52.5200+013.4050/']), new Blob([]), video(box('moov', 'Phone'))])
       expect(await withoutVideoLocation(other)).toBe(other);
