@@ -15,29 +15,32 @@ import { measureCode, useFolding } from './folding.ts';
 import { useHasBeenInView } from './in-view.ts';
 import { extensionOf, readBeginning, type Beginning } from './text-file.ts';
 
-const MAX_ROWS = 6;
+const MAX_ROWS = 4;
 /** A small file gets one row for each of this many bytes, because its lines are not known yet. */
-const BYTES_PER_ROW = 20;
-
-const NOTICES = { loading: 'loading', binary: 'notText', unreachable: 'textNotReachable' } as const;
+const BYTES_PER_ROW = 12;
 
 interface TextPreviewProps {
   readonly file: FileAddress;
   /** The file's URL on every node. */
   readonly addresses: readonly string[];
+  /** Called if the file turns out not to be text. */
+  readonly onBinary: () => void;
 }
 
-export function TextPreview({ file, addresses }: TextPreviewProps): JSX.Element {
+export function TextPreview(props: TextPreviewProps): JSX.Element {
+  const { file } = props;
   const block = useRef<HTMLDivElement>(null);
-  const beginning = useBeginning(addresses, useHasBeenInView(block));
+  const beginning = useBeginning(props, useHasBeenInView(block));
   const [isUnfolded, toggle] = useFolding(block, file.id);
   const rows = Math.min(MAX_ROWS, Math.ceil(file.bytes / BYTES_PER_ROW));
 
   const renderContent = (): JSX.Element => {
-    if (beginning?.kind !== 'text') return <p dir="auto">{say(NOTICES[beginning?.kind ?? 'loading'])}</p>;
+    if (beginning?.kind !== 'text')
+      return <p dir="auto">{say(beginning === null ? 'loading' : 'textNotReachable')}</p>;
 
     const { text, isWhole } = beginning;
-    const code = text.trimEnd();
+    // PowerShell's tables begin with empty lines, which would fill the preview.
+    const code = text.replace(/^\n+/, '').trimEnd();
     const size = measureCode(code);
     const isLong = !isWhole || size.wraps || size.rows > rows;
     const unfoldLabel = say(isWhole ? 'showAll' : 'showMore');
@@ -64,7 +67,7 @@ export function TextPreview({ file, addresses }: TextPreviewProps): JSX.Element 
 }
 
 /** Returns null until the file is read. An unreachable file is tried again whenever the page reconnects. */
-function useBeginning(addresses: readonly string[], isWanted: boolean): Beginning | null {
+function useBeginning({ file, addresses, onBinary }: TextPreviewProps, isWanted: boolean): Beginning | null {
   const [beginning, setBeginning] = useState<Beginning | null>(null);
   const connections = useStore(connectionCount);
 
@@ -72,8 +75,10 @@ function useBeginning(addresses: readonly string[], isWanted: boolean): Beginnin
     const isRead = beginning !== null && beginning.kind !== 'unreachable';
     if (!isWanted || isRead) return;
 
-    const found = await readBeginning(addresses);
-    if (isCurrent()) setBeginning(found);
+    const found = await readBeginning(addresses, extensionOf(file.name));
+    if (!isCurrent()) return;
+    if (found.kind === 'binary') onBinary();
+    else setBeginning(found);
   });
   return beginning;
 }

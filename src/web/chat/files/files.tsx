@@ -4,7 +4,7 @@
  * message or to free space. The page is not told which.
  */
 
-import { createContext, type JSX } from 'preact';
+import { createContext, type ComponentChildren, type JSX } from 'preact';
 import { useContext, useEffect, useRef, useState } from 'preact/hooks';
 import { parseAllFiles, fileUrlPath } from '../../../chat/text/file-address.ts';
 import type { SentFile } from '../../../client/messages.ts';
@@ -20,22 +20,25 @@ import { NamesContext } from '../ui/names-context.ts';
 const MAX_HEIGHT = 320;
 const MAX_WIDTH = 420;
 /** Formats that all browsers show. Others are tried, and offered for download if that fails. */
-const PICTURES = /^image\/(png|apng|jpeg|gif|webp|avif|heic)$/;
-const MEDIA = /^(video|audio)\/(mp4|webm|quicktime|mpeg|x-m4a|aac|ogg|wav|flac|x-flac)$/;
+const PICTURES = /^image\/(png|apng|jpeg|gif|webp|avif|heic|bmp)$/;
+const MEDIA = /^(video|audio)\/(mp4|webm|quicktime|mpeg|x-m4[av]|aac|ogg|wav|flac|x-flac)$/;
 
-export const isPicture = ({ type, width, isGone }: SentFile): boolean =>
-  !isGone && PICTURES.test(type) && width !== null;
+export const isPicture = (file: SentFile): boolean =>
+  !file.isGone && PICTURES.test(file.type) && file.width !== null && !isTextFile(file);
 
-/** A file in a message: a picture, a player, or a download link. */
+/** A file in a message: a picture, or a card. */
 export function FileView({ file }: { readonly file: SentFile }): JSX.Element {
-  const { address, status, onError } = useSource(file);
+  const { address, key, status, onError } = useSource(file);
   const openInGallery = useContext(GalleryContext);
   const { shown } = useContext(NamesContext);
   /** The playback position, to resume a video after its node fails. */
   const playbackTime = useRef(0);
+  const [isBinary, setIsBinary] = useState(false);
+  /** Whether a video has no picture, or none that this browser can decode. */
+  const [isSoundOnly, setIsSoundOnly] = useState(false);
 
-  if (file.isGone) return <FileLink file={file} address="" />;
-  if (status !== 'shown') return <FileLink file={file} address={address} status={status} />;
+  if (file.isGone) return <FileCard file={file} address="" />;
+  if (status !== 'shown') return <FileCard file={file} address={address} note={say(WHY_NOT_SHOWN[status])} />;
 
   if (isPicture(file)) {
     const { width, height } = displaySize(file);
@@ -48,7 +51,7 @@ export function FileView({ file }: { readonly file: SentFile }): JSX.Element {
         onClick={() => openInGallery(file)}
       >
         <img
-          key={address}
+          key={key}
           src={address}
           alt={file.caption === '' ? file.name : plainTextWithNames(file.caption, shown)}
           width={width}
@@ -62,20 +65,24 @@ export function FileView({ file }: { readonly file: SentFile }): JSX.Element {
     );
   }
 
-  if (isTextFile(file))
+  if (isTextFile(file) && !isBinary)
     return (
-      <>
-        <FileLink file={file} address={address} />
-        <TextPreview key={file.id} file={file} addresses={addressesOf(file)} />
-      </>
+      <FileCard file={file} address={address}>
+        <TextPreview
+          key={file.id}
+          file={file}
+          addresses={addressesOf(file)}
+          onBinary={() => setIsBinary(true)}
+        />
+      </FileCard>
     );
 
-  if (!MEDIA.test(file.type)) return <FileLink file={file} address={address} />;
-  const Player = file.type.startsWith('video/') ? 'video' : 'audio';
+  if (!MEDIA.test(file.type)) return <FileCard file={file} address={address} />;
+  const Player = file.type.startsWith('video/') && !isSoundOnly ? 'video' : 'audio';
   return (
-    <figure class="media">
+    <FileCard file={file} address={address} note={isSoundOnly ? say('soundOnly') : ''}>
       <Player
-        key={address}
+        key={key}
         src={address}
         controls
         preload="metadata"
@@ -84,14 +91,12 @@ export function FileView({ file }: { readonly file: SentFile }): JSX.Element {
           playbackTime.current = currentTarget.currentTime;
         }}
         onLoadedMetadata={({ currentTarget }) => {
+          if (currentTarget instanceof HTMLVideoElement) setIsSoundOnly(currentTarget.videoWidth === 0);
           if (playbackTime.current > 0) currentTarget.currentTime = playbackTime.current;
         }}
         onError={onError}
       />
-      <figcaption>
-        <FileLink file={file} address={address} />
-      </figcaption>
-    </figure>
+    </FileCard>
   );
 }
 
@@ -111,35 +116,46 @@ export const FileTiles = ({ lines }: { readonly lines: readonly ConversationLine
 
 const WHY_NOT_SHOWN = { unreachable: 'notReachable', unknown: 'cannotBeShown' } as const;
 
-interface FileLinkProps {
+interface FileCardProps {
   readonly file: SentFile;
   readonly address: string;
   /** Why the file is not shown inline. */
-  readonly status?: Source['status'];
+  readonly note?: string;
+  /** The preview or player. */
+  readonly children?: ComponentChildren;
 }
 
-function FileLink({ file, address, status = 'shown' }: FileLinkProps): JSX.Element {
+/** Stands in for a file's icon. */
+export const Extension = ({ name }: { readonly name: string }): JSX.Element => (
+  <span class="extension">{/\.(\w{1,5})$/.exec(name)?.[1] ?? say('file')}</span>
+);
+
+function FileCard({ file, address, note = '', children }: FileCardProps): JSX.Element {
   const { name, bytes, isGone } = file;
-  const extension = /\.(\w{1,5})$/.exec(name)?.[1] ?? say('file');
   const content = (
     <>
-      <span class="extension">{extension}</span>
-      <span class="name" dir="auto">
+      <Extension name={name} />
+      <span class="name" dir="auto" title={name}>
         {name}
       </span>
       <small>
         {isGone ? say('fileDeleted') : sizeText(bytes)}
-        {status !== 'shown' && `, ${say(WHY_NOT_SHOWN[status])}`}
+        {note !== '' && `, ${note}`}
       </small>
     </>
   );
 
-  return isGone ? (
-    <p class="file gone">{content}</p>
-  ) : (
-    <a class="file" href={address} target="_blank" rel="noopener" download={name}>
-      {content}
-    </a>
+  return (
+    <div class="file-card">
+      {isGone ? (
+        <p class="file gone">{content}</p>
+      ) : (
+        <a class="file" href={address} target="_blank" rel="noopener" download={name}>
+          {content}
+        </a>
+      )}
+      {children}
+    </div>
   );
 }
 
@@ -190,6 +206,8 @@ const RETRY_AFTER_MS = 15_000;
 
 interface Source {
   readonly address: string;
+  /** Changes with every attempt, so that the element loads again even if there is only one node. */
+  readonly key: string;
   /**
    * `unreachable`: no node serves the file at the moment. `unknown`: the browser cannot decode its format.
    */
@@ -239,6 +257,7 @@ export function useSource(file: Pick<SentFile, 'id' | 'name'>): Source {
 
   return {
     address: addresses[failures % addresses.length] ?? '',
+    key: `${file.id} ${failures}`,
     status,
     onError: () => void onError(),
   };
@@ -266,11 +285,11 @@ const addressesOf = (file: Pick<SentFile, 'id' | 'name'>): readonly string[] =>
  * it.
  */
 export function Portrait({ id }: { readonly id: string }): JSX.Element | null {
-  const { address, status, onError } = useSource({ id, name: 'picture' });
+  const { address, key, status, onError } = useSource({ id, name: 'picture' });
   if (status !== 'shown') return null;
   return (
     <img
-      key={address}
+      key={key}
       src={address}
       alt=""
       loading="lazy"

@@ -54,7 +54,7 @@ function Lightbox({ shown: picture, pictures, onShow, onClose }: LightboxProps):
   const index = pictures.findIndex(({ id }) => id === picture.id);
   const previous = pictures[index - 1];
   const next = pictures[index + 1];
-  const { address, status, onError } = useSource(picture);
+  const { address, key, status, onError } = useSource(picture);
   const show = (to: SentFile | undefined): void => {
     if (to !== undefined) onShow(to);
   };
@@ -88,7 +88,7 @@ function Lightbox({ shown: picture, pictures, onShow, onClose }: LightboxProps):
         </button>
         {status === 'shown' ? (
           <img
-            key={address}
+            key={key}
             src={address}
             alt={caption === '' ? picture.name : caption}
             width={picture.width ?? undefined}

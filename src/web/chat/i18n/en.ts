@@ -217,6 +217,7 @@ export const texts = {
   attachAsFile: 'Attach it as a text file',
   filesFollowReply: 'Your text is sent as the reply. The files follow as a separate message.',
   // Files
+  soundOnly: 'sound only',
   cannotBeShown: 'cannot be shown here',
   dropFiles: 'Drop files here to send them',
   file: 'file',
@@ -266,7 +267,6 @@ export const texts = {
   copyLink: 'Copy link',
   showAll: 'Show all',
   showLess: 'Show less',
-  notText: 'This file is not text.',
   textNotReachable: 'The file can’t be loaded right now.',
   fileGoesOn: 'The file goes on. Download it to see the rest.',
   formatting: 'Formatting',
@@ -621,7 +621,6 @@ export const texts = {
   beingPrepared: 'preparing…',
   beingSaved: 'saving…',
   cancelled: 'The upload was cancelled.',
-  cannotBeRead: 'The file can’t be read.',
   cannotBeSent: 'The file can’t be sent. {why}',
   connectionLost: 'The connection was lost.',
   earlierPicture: 'Previous picture',

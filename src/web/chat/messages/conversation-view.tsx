@@ -149,7 +149,7 @@ export function ConversationView(props: ConversationViewProps): JSX.Element {
     if (joinPrompt !== null) return joinPrompt;
     if (readOnlyRoom !== null)
       return <ReadOnlyNotice room={readOnlyRoom} draft={drafts.of(conversation.name)} />;
-    return <ConversationComposer view={view} target={target} targetProps={targetProps} files={files.field} />;
+    return <ConversationComposer view={view} target={target} targetProps={targetProps} files={files} />;
   };
 
   const renderBody = (): JSX.Element | null => {
@@ -193,11 +193,10 @@ export function ConversationView(props: ConversationViewProps): JSX.Element {
   return (
     <>
       <section
-        class={`conversation ${files.isDropping ? 'dropping' : ''} ${isThreadOpen ? 'beside-thread' : ''}`}
+        class={`conversation ${isThreadOpen ? 'beside-thread' : ''}`}
         aria-label={say('conversationWith', { name: conversationName(state, name) })}
         data-conversation={name}
         data-drop={say('dropFiles')}
-        {...files.dropping}
       >
         <ConversationHeader
           conversation={conversation}

@@ -113,7 +113,7 @@ export function ThreadView(props: ThreadViewProps): JSX.Element {
     const about = target.replyId || rootId;
     const to = conversation.name;
     const destination = staysInThread && !alsoSendsToRoom ? { to, isComment: true as const } : { to };
-    if (files.field?.hasFiles === true) session.files.send(draftKey, text, { ...destination, id: about });
+    if (files?.hasFiles === true) session.files.send(draftKey, text, { ...destination, id: about });
     else session.send({ ...destination, text, about });
 
     target.replyTo(null);
@@ -141,7 +141,7 @@ export function ThreadView(props: ThreadViewProps): JSX.Element {
         drafts={drafts}
         recentEmoji={recentEmoji}
         people={() => session.mentionable(conversation.name)}
-        files={files.field}
+        files={files}
         {...targetProps}
         onSend={send}
         onEditPrevious={onEditPrevious}
@@ -161,12 +161,11 @@ export function ThreadView(props: ThreadViewProps): JSX.Element {
   const author = lines[0] === undefined ? '' : shown(lines[0].from);
   return (
     <section
-      class={`conversation thread ${files.isDropping ? 'dropping' : ''}`}
+      class="conversation thread"
       ref={panel}
       tabIndex={-1}
       aria-label={say('repliesTo', { name: author })}
       data-drop={say('dropFiles')}
-      {...files.dropping}
     >
       <ThreadHeader {...props} lines={lines} author={author} isPreview={isPreview} onOutcome={showOutcome} />
       <MessageActionsContext.Provider value={actions}>

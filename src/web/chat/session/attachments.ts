@@ -1,5 +1,5 @@
 /*
- * Sends files. `Attachments` takes each file through four steps, and the functions below it do the first two.
+ * Sends files. `Attachments` takes each file through four steps.
  * The file's `state.kind` is given in parentheses.
  * 1. Prepare it (`being-prepared`, then `ready`), which removes its location and scales a photo down.
  * 2. After the user presses Send (`waiting`), upload it over HTTP to any node (`on-its-way`), which returns
@@ -11,14 +11,14 @@
 
 import { escapeText } from '../../../chat/text/visible-text.ts';
 import type { ClientReply } from '../../../client/client-types.ts';
-import { removePhotoLocation } from '../../../client/location-metadata/photo.ts';
-import { withoutVideoLocation } from '../../../client/location-metadata/video.ts';
 import { say } from '../i18n/say.ts';
 import { contentOf, isAttached, type ReplyTarget, type Attachment } from '../model/attachment.ts';
 import { keyOf, refusalSentence } from '../model/conversation.ts';
 import type { Feature } from '../model/features.ts';
 import { webNodes } from './connection.ts';
 import type { Drafts, HeldText } from './drafts.ts';
+import { prepare } from './prepare-file.ts';
+import { explainReadError, readFile, whyUnreadable } from './read-file.ts';
 import { Store } from './store.ts';
 
 /** The part of the session that sending files needs. */
@@ -39,7 +39,7 @@ export type FilesByConversation = ReadonlyMap<string, readonly Attachment[]>;
 /** The maximum number of files in one command. Further ones start another message. */
 const MAX_FILES = 10;
 /** The types of files that get a preview image in the composer. */
-const PREVIEWED = /^image\/(png|jpeg|gif|webp|avif)$/;
+const PREVIEWED = /^image\/(png|jpeg|gif|webp|avif|bmp)$/;
 
 /**
  * Manages attached files and their uploads, which continue while the user reads other conversations. A
@@ -65,6 +65,8 @@ export class Attachments {
   /** For each conversation, a promise that resolves when its queued uploads have finished. */
   readonly #uploadQueues = new Map<string, Promise<void>>();
   #lastKey = 0;
+  /** Resolves when all files that were added have been read. */
+  #allRead: Promise<unknown> = Promise.resolve();
   /** Resolves when all files that were added are ready. */
   #allPrepared: Promise<void> = Promise.resolve();
 
@@ -123,7 +125,9 @@ export class Attachments {
       .filter(isAttached)
       .map(({ key }) => key);
     for (const [index, key] of keys.entries()) {
-      this.#messageKeys.set(key, keys);
+      // Each full message is posted by itself, because nodes limit the uploads that wait for one.
+      const first = index - (index % MAX_FILES);
+      this.#messageKeys.set(key, keys.slice(first, first + MAX_FILES));
       const caption = index === 0 ? text : '';
       this.#change(key, { caption, replyTo, state: { kind: 'waiting' } });
       this.#holdCaption(conversation, key, caption);
@@ -180,14 +184,18 @@ export class Attachments {
       const ticket = await requestUploadTicket(this.#session, content.size);
       // The upload would miss an `abort` event that was sent during the request.
       controller.signal.throwIfAborted();
-      const id = await this.#tools.upload(content, uploadName(file.name, content), ticket, {
+      const id = await this.#tools.upload(content, uploadName(file), ticket, {
         onPart: (part) => setState({ kind: 'on-its-way', part }),
         signal: controller.signal,
       });
       if (!controller.signal.aborted) setState({ kind: 'uploaded', id });
     } catch (error) {
-      if (!controller.signal.aborted)
-        setState({ kind: 'failed', why: (error as Error).message, isFinal: false });
+      if (controller.signal.aborted) return;
+
+      // The browser reports a file that has changed on the disk as a network error.
+      const reason = await whyUnreadable(content);
+      if (reason !== null) this.#failPermanently(key, reason);
+      else setState({ kind: 'failed', why: (error as Error).message, isFinal: false });
     } finally {
       this.#uploads.delete(key);
     }
@@ -243,25 +251,33 @@ export class Attachments {
 
   /** Prepares files one at a time, because scaling a large photo takes 50 MB of memory. */
   #queuePrepare(conversation: string, key: number, file: File): void {
-    this.#allPrepared = this.#allPrepared.then(() => this.#prepare(key, file));
+    // Reading does not wait for the scaling of earlier photos, because the file may change meanwhile.
+    const read = this.#allRead.then(() => readFile(file));
+    this.#allRead = read.then(() => undefined);
+
+    this.#allPrepared = this.#allPrepared.then(async () => this.#prepare(key, await read));
     this.#prepared.set(key, this.#allPrepared);
     void this.#allPrepared.then(() => this.#checkSize(conversation, key));
   }
 
-  async #prepare(key: number, file: File): Promise<void> {
+  /** @param file the file, or why it cannot be read. */
+  async #prepare(key: number, file: File | string): Promise<void> {
     if (this.#find(key)[1] === undefined) return;
+    if (typeof file === 'string') return this.#failPermanently(key, file);
+
     try {
       const { original, smaller } = await this.#tools.prepare(file);
       const current = this.#find(key)[1];
       if (current === undefined) return;
 
       // If the user has pressed Send meanwhile, the file keeps that state.
-      const preview = PREVIEWED.test(file.type) ? URL.createObjectURL(smaller ?? original) : null;
+      const preview = PREVIEWED.test((smaller ?? original).type)
+        ? URL.createObjectURL(smaller ?? original)
+        : null;
       const state = current.state.kind === 'being-prepared' ? ({ kind: 'ready' } as const) : current.state;
       this.#change(key, { original, smaller, preview, state });
-    } catch {
-      // A folder, or a file that was removed since.
-      this.#failPermanently(key, say('cannotBeRead'));
+    } catch (error) {
+      this.#failPermanently(key, explainReadError(error));
     }
   }
 
@@ -354,79 +370,8 @@ function commandFor(conversation: string, replyTo: ReplyTarget | null, count: nu
  * Returns the name under which a file is uploaded. A photo that was converted to JPEG gets the extension
  * `.jpg`.
  */
-const uploadName = (name: string, { type }: Blob): string =>
-  type === 'image/jpeg' ? name.replace(/\.(heic|heif|webp|png)$/i, '.jpg') : name;
-
-/** The formats that cameras produce. Only these are scaled down, so screenshots stay unchanged. */
-const PHOTOS = new Set(['image/jpeg', 'image/webp', 'image/heic', 'image/heif']);
-const PICTURES = /^image\//;
-const HEIC = /^image\/hei[cf]$/;
-const VIDEOS = /^video\/(mp4|quicktime|3gpp|x-m4v)$/;
-/** The longest side of a scaled photo, in pixels. It is enough for a large screen. */
-const LONGEST_SIDE = 2_560;
-/** A photo of this size is encoded again, even if its sides are short enough. */
-const LARGE_BYTES = 1_500_000;
-const QUALITY = 0.85;
-
-export interface Prepared {
-  readonly original: Blob;
-  readonly smaller: Blob | null;
-}
-
-/** Removes the location from photos and videos, and makes a smaller version of large photos. */
-export async function prepare(file: File): Promise<Prepared> {
-  // Some systems report no MIME type for HEIC.
-  const type = file.type === '' && /\.hei[cf]$/i.test(file.name) ? 'image/heic' : file.type;
-  if (VIDEOS.test(type)) return { original: await withoutVideoLocation(file), smaller: null };
-  if (!PICTURES.test(type) || type === 'image/svg+xml') return { original: file, smaller: null };
-
-  // `removePhotoLocation` changes the bytes in place, and returns whether it did.
-  const bytes = new Uint8Array(await file.arrayBuffer());
-  const original = removePhotoLocation(bytes) || file.type !== type ? new Blob([bytes], { type }) : file;
-  return { original, smaller: PHOTOS.has(type) && !isAnimated(bytes) ? await scaleDown(original) : null };
-}
-
-/**
- * Whether this is an animated WebP, of which a canvas would keep only one frame. Bytes 8 to 15 name the
- * format and its first chunk (`VP8X`). Byte 20 has that chunk's flags, in which the value 2 means animation.
- */
-const isAnimated = (bytes: Uint8Array): boolean =>
-  String.fromCharCode(...bytes.subarray(8, 16)) === 'WEBPVP8X' && ((bytes[20] ?? 0) & 2) !== 0;
-
-/**
- * Returns a scaled-down JPEG; null if the photo is small already, cannot be decoded, or would shrink by less
- * than 20%.
- */
-async function scaleDown(photo: Blob): Promise<Blob | null> {
-  let picture: ImageBitmap;
-  try {
-    picture = await createImageBitmap(photo, { imageOrientation: 'from-image' });
-  } catch {
-    // Most browsers cannot read HEIC.
-    return null;
-  }
-
-  const { width, height } = picture;
-  const scale = Math.min(1, LONGEST_SIDE / Math.max(width, height));
-  // HEIC is always converted to JPEG here, because most other browsers cannot decode it.
-  const isHeic = HEIC.test(photo.type);
-  if (scale === 1 && photo.size < LARGE_BYTES && !isHeic) {
-    picture.close();
-    return null;
-  }
-
-  const canvas = document.createElement('canvas');
-  canvas.width = Math.round(width * scale);
-  canvas.height = Math.round(height * scale);
-  canvas.getContext('2d')?.drawImage(picture, 0, 0, canvas.width, canvas.height);
-  picture.close();
-
-  const smaller = await new Promise<Blob | null>((resolve) => canvas.toBlob(resolve, 'image/jpeg', QUALITY));
-  if (smaller === null) return null;
-
-  const savesEnough = smaller.size < 0.8 * photo.size;
-  return isHeic || savesEnough ? smaller : null;
-}
+const uploadName = (file: Attachment): string =>
+  contentOf(file) === file.smaller ? file.name.replace(/\.(heic|heif|webp|png)$/i, '.jpg') : file.name;
 
 /**
  * A failed upload, with a message for the user. `isFinal` means that no other node would accept the file

@@ -1,5 +1,7 @@
 import { afterEach, describe, expect, it, vi } from 'vitest';
-import { isTextFile, readBeginning } from '../../../../src/web/chat/code/text-file.ts';
+import { extensionOf, isTextFile, readBeginning } from '../../../../src/web/chat/code/text-file.ts';
+import { picture } from '../../media-bytes.ts';
+import { TEXT_SAMPLES, TEXTS_WITH_ZEROS } from '../../text-samples.ts';
 
 const FILE = { id: '', name: 'a.log', bytes: 9, type: 'application/octet-stream', width: null, height: null };
 
@@ -9,6 +11,10 @@ it.each([
   [{ name: 'Dockerfile' }, true],
   [{ name: 'a.zip' }, false],
   [{ name: 'a.ts', type: 'video/mp2t' }, false],
+  [{ name: 'NOTES', type: 'text/plain' }, true],
+  [{ type: 'audio/mpeg' }, true],
+  [{ type: 'image/bmp', width: 9 }, true],
+  [{ type: 'image/png', width: 9 }, false],
   [{ bytes: 0 }, false],
   [{ isGone: true }, false],
 ])('isTextFile for a log with %j is %s', (change, expected) => {
@@ -28,8 +34,13 @@ describe('readBeginning', () => {
     expect(await readBeginning(['n1'])).toEqual({ kind: 'text', text: 'Grüße', isWhole: true });
   });
 
+  it.each([...TEXT_SAMPLES, ...TEXTS_WITH_ZEROS])('reads %s', async (name, bytes, text) => {
+    vi.stubGlobal('fetch', async () => new Response(Uint8Array.from(bytes)));
+    expect(await readBeginning(['n1'], extensionOf(name))).toEqual({ kind: 'text', text, isWhole: true });
+  });
+
   it('recognizes binary content', async () => {
-    vi.stubGlobal('fetch', async () => new Response('a\0b'));
+    vi.stubGlobal('fetch', async () => new Response(Uint8Array.from(picture())));
     expect(await readBeginning(['n1'])).toEqual({ kind: 'binary' });
   });
 

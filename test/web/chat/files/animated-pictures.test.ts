@@ -4,7 +4,7 @@
  */
 
 import { expect, it, vi } from 'vitest';
-import { prepare } from '../../../../src/web/chat/session/attachments.ts';
+import { prepare } from '../../../../src/web/chat/session/prepare-file.ts';
 
 it('an animated WebP is sent unchanged, and only a still one is redrawn', async () => {
   /** A RIFF chunk: its name, its length in four bytes, and its content. */

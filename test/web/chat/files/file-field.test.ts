@@ -10,6 +10,7 @@ describe('pasteFiles', () => {
     const attached: string[] = [];
     const clipboardData = {
       files: files.map((name) => new File([''], name)),
+      items: [],
       types: [...Object.keys(texts), ...(files.length > 0 ? ['Files'] : [])],
       getData: (type: string) => texts[type] ?? '',
     };
