@@ -3,7 +3,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { withoutYielding } from '../../src/base/work.ts';
-import { emojiByName } from '../../src/import-export/emoji-names.ts';
+import { emojiByName } from '../../src/chat/text/emoji-names.ts';
 import { convertSlackMessages } from '../../src/chat/text/slack/convert.ts';
 import { NO_NAMES } from '../../src/chat/text/slack/dialects.ts';
 import { MAX_CHARACTERS, type Fields } from '../../src/import-export/archive.ts';
