@@ -130,8 +130,9 @@ export class PeerLinks implements PeerNetwork {
     const { from, address } = greeting;
     this.#options.listener.accepted(from, greeting);
 
-    // A node outside the peer list is dialled back at the address in its greeting. The library's nodes announce
-    // none, so theirs is the configured one. Such a node may be the leader, while this one copies an old log.
+    // A node outside the peer list is dialled back at the address in its greeting. The library's nodes
+    // announce none, so theirs is the configured one. Such a node may be the leader, while this one still
+    // copies an old membership.
     const backAddress = address ?? this.#options.peers.find(({ id }) => id === from)?.address;
     const member = this.#members.get(from);
     const mayDialBack = this.#state === 'open' && this.#unlisted.size < MAX_UNLISTED;
