@@ -1,4 +1,4 @@
-/* A connection to a node that, like a page, has one request in flight. */
+/* A connection to a node that has one request in flight. */
 
 import { connect } from 'node:net';
 import { createInterface } from 'node:readline';

@@ -4,7 +4,8 @@
  *
  * - One write is unanswered at a time, so writes keep their order even if a node refuses one for the moment.
  * - Queries travel together. One that depends on an earlier write waits for that write's final reply.
- * - A write goes ahead of the queries that are unsent, or wait for a retry.
+ * - A write goes ahead of the queries that are unsent, or wait for a retry. A message also goes ahead of
+ *   unsent marks of Activity.
  * - A command that changes the login is sent alone. It overtakes nothing, and nothing overtakes it.
  */
 
@@ -20,6 +21,8 @@ import {
 const QUERY =
   /^(?:2|activity|administration|apps|blocked|chats|find|history|hooks|members|outsiders|people|pins|preview|push-key|quota|reactions|rooms|search|show|thread|threads|upload|who)(?:\||$)/;
 
+/** `3` sends a message. */
+const MESSAGE = /^(?:3|reply|comment)\|/;
 const READ_MARK = /^(?:read|activity-read)\|/;
 /** The list of rooms shows which ones the user has never opened. */
 const SHOWS_READ_MARKS = /^(?:activity|chats|rooms|threads)(?:\||$)/;
@@ -41,6 +44,13 @@ const isDue = ({ sendState }: NumberedCommand, nowMs: number): boolean =>
 export const unansweredWrite = ({ numbered }: Outbox): NumberedCommand | undefined =>
   numbered.find(({ line }) => !isQuery(line));
 
+function firstWaitingWrite({ waiting }: Outbox): WaitingCommand | undefined {
+  const writes = waiting.filter(({ line }) => !isQuery(line));
+  // Each mention on the screen can take a mark of its own, and those have the same effect at any time.
+  const action = writes.find(({ line }) => !line.startsWith('activity-read|'));
+  return action !== undefined && MESSAGE.test(action.line) ? action : writes[0];
+}
+
 /** Whether the connection has a `hello` without a reply. */
 export type HelloState = 'pending' | 'answered';
 
@@ -51,7 +61,7 @@ export function nextWrite(
   nowMs: number,
 ): NumberedCommand | WaitingCommand | undefined {
   const unanswered = unansweredWrite(outbox);
-  const write = unanswered ?? outbox.waiting.find(({ line }) => !isQuery(line));
+  const write = unanswered ?? firstWaitingWrite(outbox);
   // A login needs a `hello` that has succeeded, and the queue of password checks is requested only then.
   if (write === undefined || (hello === 'pending' && holdsPassword(write.line))) return undefined;
   if (unanswered !== undefined) return isDue(unanswered, nowMs) ? unanswered : undefined;

@@ -86,6 +86,12 @@ describe('a client that pipelines queries', () => {
     expect(sentBy(client)).toEqual(['#2|read|#den|7', '#3|history|#hall']);
   });
 
+  it('sends a message ahead of unsent marks of Activity', () => {
+    const client = issue('activity-read|7|only', 'activity-read|8|only', '3|bob|a');
+    reply(client, '#2|ok|', '#3|ok|');
+    expect(sentBy(client)).toEqual(['#2|activity-read|7|only', '#3|3|bob|a', '#4|activity-read|8|only']);
+  });
+
   it('sends queries behind the handshake, and repeats them if the node rejects that', () => {
     const client = issue('rooms');
     client.cut();

@@ -69,7 +69,7 @@ const bugs: readonly Omit<Mutant, 'origin'>[] = [
   {
     name: 'page-keeps-rough-mention-counts',
     breaks: 'The page keeps the counts of mentions that it got before the index was built.',
-    file: 'src/web/chat/session/loaders.ts',
+    file: 'src/web/chat/session/list-loader.ts',
     find: 'this.#hasRoughCounts = isIndexing(chats);',
     replace: 'this.#hasRoughCounts = false;',
     heldBy: PAGE_TESTS,

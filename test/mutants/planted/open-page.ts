@@ -57,8 +57,8 @@ export const openPageBugs: readonly Mutant[] = [
     name: 'page-keeps-lines-over-a-disconnection',
     breaks: 'Messages that were removed while a page was disconnected stay on it.',
     file: `${SESSION}/chat-session.ts`,
-    find: 'if (isFirst) void this.lists.load();',
-    replace: 'if (isFirst || this.#hasConnected) void this.lists.load();',
+    find: '!== null) this.#reloadEverything();',
+    replace: '!== null) void this.lists.load();',
   }),
   shipped({
     name: 'page-keeps-reactions-taken-back',
@@ -175,7 +175,7 @@ export const openPageBugs: readonly Mutant[] = [
   shipped({
     name: 'page-keeps-deleted-profiles',
     breaks: 'An account that was deleted during a disconnection stays in the list of people.',
-    file: `${SESSION}/loaders.ts`,
+    file: `${SESSION}/profile-loader.ts`,
     find: 'return this.#drop(unlisted);',
     replace: 'return;',
   }),
@@ -212,7 +212,7 @@ export const openPageBugs: readonly Mutant[] = [
     origin: plantedByUs,
     heldBy: 'test/web/chat/session/history-loader.test.ts',
     breaks: 'A new message vanishes if the page was loading its conversation again.',
-    file: `${SESSION}/loaders.ts`,
+    file: `${SESSION}/history-loader.ts`,
     find: 'Math.max(lastRead, newestAtRequest)',
     replace: 'Infinity',
   },

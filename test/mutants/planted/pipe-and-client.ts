@@ -34,6 +34,24 @@ export const pipeBugs: readonly Mutant[] = [
 /** Planted bugs in the client library. */
 export const clientBugs: readonly Mutant[] = [
   {
+    name: 'query-overtakes-refused-write',
+    origin: plantedByUs,
+    breaks: 'A query runs before the retry of an earlier write, so its answer lacks that write.',
+    file: 'src/client/query-pipelining.ts',
+    find: 'numbered.map(({ line }) => line)',
+    replace: 'numbered.filter((it) => it.refusedTries === 0).map(({ line }) => line)',
+    heldBy: 'test/client/query-pipelining.test.ts',
+  },
+  {
+    name: 'login-overtakes-query',
+    origin: plantedByUs,
+    breaks: 'A login goes ahead of an earlier query, which then runs for the wrong account.',
+    file: 'src/client/query-pipelining.ts',
+    find: 'isOldest || !changesLogin(write.line) ? write : undefined',
+    replace: 'write',
+    heldBy: 'test/client/exactly-once.ci.test.ts',
+  },
+  {
     name: 'message-shown-again',
     origin: plantedByUs,
     breaks:

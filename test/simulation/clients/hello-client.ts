@@ -419,7 +419,8 @@ export class HelloClient {
    * may already have run, so the pending messages may arrive out of order.
    */
   #allowReordering(): void {
-    if (this.#world.settings.client.maxInFlight === 1) return;
+    const { maxInFlight, pipelining } = this.#world.settings.client;
+    if (maxInFlight === 1 || pipelining === 'queries') return;
     for (const { line } of this.#pendingById.values()) {
       const text = /^3\|[^|]*\|(.*)$/.exec(line)?.[1];
       if (text !== undefined) this.#world.shownOracle.mayBeOvertaken(text);

@@ -4,7 +4,11 @@
  */
 
 import type { ChatLimits } from '../../../src/chat/state/records.ts';
-import { defaultLimits, type ClientLimits } from '../../../src/client/client-types.ts';
+import {
+  defaultLimits,
+  type ClientLimits,
+  type ClientMachineOptions,
+} from '../../../src/client/client-types.ts';
 import type { RaftSettings } from '../../../src/raft/driver/cluster-node.ts';
 import type { SnapshotSettings } from '../../../src/raft/driver/snapshots.ts';
 import type { FolderOptions } from '../../../src/raft/storage/open-folder.ts';
@@ -31,7 +35,7 @@ export interface NodeSettings extends Required<Pick<FolderOptions, 'segmentBytes
  * limits are reached in seconds.
  */
 export interface WorldSettings extends NodeSettings {
-  readonly client: ClientLimits;
+  readonly client: ClientSettings;
   readonly chat: ChatLimits;
   /** Leaders ask a gate before membership changes, as real nodes do. Absent: no gate, as in the library. */
   readonly gate?: GateSettings;
@@ -153,9 +157,12 @@ function drawPipe(dice: Dice, stream: Stream): PipeOptions {
   };
 }
 
-const drawClient = (dice: Dice, stream: Stream): ClientLimits => ({
+type ClientSettings = ClientLimits & Pick<ClientMachineOptions, 'pipelining'>;
+
+const drawClient = (dice: Dice, stream: Stream): ClientSettings => ({
   ...defaultLimits,
   maxInFlight: stream.pick([1, 1, 8]),
+  pipelining: dice.of('pipelining').pick(['all', 'all', 'queries'] as const),
   connectTimeoutMs: 200,
   silenceMs: 600,
   // With the shorter interval, pings also fall between the commands of a busy client, and so meet faults.

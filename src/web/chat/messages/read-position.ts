@@ -3,7 +3,7 @@
 import { useEffect, useMemo, useState } from 'preact/hooks';
 import type { Conversation } from '../model/conversation.ts';
 import { lastReadId, othersMessagesAfter } from '../model/reading.ts';
-import type { HistoryLoader } from '../session/loaders.ts';
+import type { HistoryLoader } from '../session/history-loader.ts';
 import { useAsyncEffect } from '../ui/async-effect.ts';
 
 /** Where the user stopped reading a conversation. */

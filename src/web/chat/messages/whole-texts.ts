@@ -3,6 +3,7 @@ import type { ConversationLine } from '../../../client/server-line.ts';
 import { loadedMessage } from '../model/rows.ts';
 import type { ChatProps } from '../session/chat-session.ts';
 import { loadMessage } from '../session/related-lines.ts';
+import { inBatches } from '../session/scheduling.ts';
 import { useAsyncEffect } from '../ui/async-effect.ts';
 
 /**
@@ -14,7 +15,9 @@ export function useWholeTexts(
   { state, session }: ChatProps,
 ): readonly ConversationLine[] {
   useAsyncEffect([lines.map(({ id }) => id).join(), state.reloads], async (isCurrent) => {
-    for (const line of lines) if (isCurrent()) await loadMessage(session, line);
+    await inBatches(lines, async (line) => {
+      if (isCurrent()) await loadMessage(session, line);
+    });
   });
 
   return lines.map((line) => ({ ...line, text: wholeText(loadedMessage(state, line)) }));

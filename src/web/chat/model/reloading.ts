@@ -52,6 +52,19 @@ export function firstLoadedIn(conversation: Conversation, range: IdRange): numbe
   return lowest === Infinity ? null : lowest;
 }
 
+/** Splits a range into consecutive ones, each with at most `count` of the conversation's loaded lines. */
+export function splitRange(
+  { excerpt, pages }: Conversation,
+  range: IdRange,
+  count: number,
+): readonly IdRange[] {
+  const lines = [...(excerpt?.pages ?? []), ...pages].flatMap((page) => page.lines);
+  const ids = lines.flatMap(({ id }) => (isWithin(id, range) ? id : [])).sort((a, b) => a - b);
+
+  const starts = [range.first, ...ids.filter((_, index) => index > 0 && index % count === 0)];
+  return starts.map((first, index) => ({ first, last: (starts[index + 1] ?? range.last + 1) - 1 }));
+}
+
 /** The highest ID of any line that the conversation knows. `last` can be lower, once lines are removed. */
 export const newestKnownId = ({ last, pages, deletions }: Conversation): number =>
   Math.max(last, lastId(pages) ?? 0, ...Array.from(deletions.values(), ({ id }) => id));

@@ -19,6 +19,7 @@ import {
   parseRoute,
   conversationAddress,
   type Route,
+  isRoom,
 } from '../model/conversation.ts';
 import { conversationName } from '../model/names.ts';
 import { NOTHING_VISIBLE, type VisibleRange } from '../model/reading.ts';
@@ -213,6 +214,12 @@ function useFollowRename({ renamed }: ChatState, openName: string | null): void 
 
 /** On a wide screen, reopens the last conversation after loading, unless the user is already elsewhere. */
 function useReopenLast(tab: Tab, state: ChatState, query: string): void {
+  // The lines of the last room are requested with the lists, which saves a round trip.
+  useEffect(() => {
+    const last = tab.lastOpen ?? '';
+    if (isRoom(last) && location.hash === '' && !state.isLoaded) void tab.session.history.loadOlder(last);
+  }, []);
+
   const hasRestored = useRef(false);
   useEffect(() => {
     if (!state.isLoaded || hasRestored.current) return;

@@ -14,8 +14,8 @@ import { isRoom, isText, keyOf, lineInHistory, type Conversation } from '../mode
 import { withGap } from '../model/history.ts';
 import { ALL_IDS, NO_IDS, firstLoadedIn, isWithin, type IdRange } from '../model/reloading.ts';
 import type { ChatSession } from './chat-session.ts';
-import { previewedConversations } from './loaders.ts';
-import { paced } from './scheduling.ts';
+import { previewedConversations } from './list-loader.ts';
+import { inBatches, paced } from './scheduling.ts';
 
 /** The least time between two rounds. */
 const ROUND_PAUSE_MS = 1_000;
@@ -69,10 +69,9 @@ export class Refresher {
     });
   }
 
-  /** Marks all copies as stale, because any change may have been missed. */
+  /** Marks all copies outside Activity as stale, because any change may have been missed. */
   markEverything(): void {
     this.#stale.isEverything = true;
-    this.#stale.activityFrom = 0;
     this.#scheduleRound();
   }
 
@@ -144,6 +143,7 @@ export class Refresher {
     const isBot = ({ people, account }: ChatState) => people.get(keyOf(account?.name ?? ''))?.isBot === true;
     if (now.blocked !== before.blocked || isBot(now) !== isBot(before)) {
       this.markEverything();
+      this.#stale.activityFrom = 0;
       this.#stale.hasCounts = true;
     }
 
@@ -197,10 +197,10 @@ export class Refresher {
     if (stale.activityFrom < Infinity && this.#parts.state.value.isLoaded)
       void activity.load(stale.activityFrom);
     if (stale.isEverything || stale.lines.size > 0) activity.markThreadsStale();
-    for (const name of stale.rooms) void lists.loadRoom(name);
+    void lists.loadRooms(stale.rooms);
 
     const { shown, dropped } = this.#dropHidden(rangeIn);
-    for (const [name, range] of shown) await history.reload(name, range);
+    await inBatches(shown, ([name, range]) => history.reload(name, range));
     lists.loadPreviews();
 
     // The page corrects the cluster's counts with the loaded lines, so those must be current first.
@@ -219,8 +219,10 @@ export class Refresher {
     else
       for (const name of new Set([...shown.keys(), ...dropped, ...whollyStale].map(keyOf)))
         annotations.reload(name);
-    await annotations.reloadQuotes((id, quote) => (quote === null ? mayBeStale(id) : isStale(quote)));
-    await this.#reloadResults(isStale);
+    await Promise.all([
+      annotations.reloadQuotes((id, quote) => (quote === null ? mayBeStale(id) : isStale(quote))),
+      this.#reloadResults(isStale),
+    ]);
   }
 
   /**
@@ -252,10 +254,10 @@ export class Refresher {
     return { shown, dropped: [...dropped.keys()] };
   }
 
-  /** Loads the stale search results again, one by one, and drops those that are gone. */
+  /** Loads the stale search results again, and drops those that are gone. */
   async #reloadResults(isStale: (line: ConversationLine) => boolean): Promise<void> {
     const { state, annotations } = this.#parts;
-    for (const { id } of state.value.found?.filter(isStale) ?? []) {
+    await inBatches(state.value.found?.filter(isStale) ?? [], async ({ id }) => {
       // The user may have ended the search.
       if (state.value.found === null) return;
       const current = await annotations.find(id);
@@ -263,7 +265,7 @@ export class Refresher {
         ...now,
         found: now.found && now.found.flatMap((line) => (line.id === id ? (current ?? []) : line)),
       }));
-    }
+    });
   }
 
   #conversation(name: string): Conversation | undefined {

@@ -20,7 +20,7 @@ import { summarizeReplies, withExcerpt, withOlderLines } from '../../../../src/w
 import { groupIntoRows, loadedMessage } from '../../../../src/web/chat/model/rows.ts';
 import { currentThreadLines } from '../../../../src/web/chat/model/threads.ts';
 import { AnnotationLoader } from '../../../../src/web/chat/session/annotation-loader.ts';
-import { HistoryLoader } from '../../../../src/web/chat/session/loaders.ts';
+import { HistoryLoader } from '../../../../src/web/chat/session/history-loader.ts';
 import { ReadMarks } from '../../../../src/web/chat/session/read-marks.ts';
 import { threadRootOf } from '../../../../src/web/chat/session/related-lines.ts';
 import { Store } from '../../../../src/web/chat/session/store.ts';

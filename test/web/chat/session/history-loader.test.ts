@@ -17,7 +17,7 @@ import {
 } from '../../../../src/web/chat/model/chat-state.ts';
 import { linesOf, newConversation, type Conversation } from '../../../../src/web/chat/model/conversation.ts';
 import { withGap } from '../../../../src/web/chat/model/history.ts';
-import { HistoryLoader } from '../../../../src/web/chat/session/loaders.ts';
+import { HistoryLoader } from '../../../../src/web/chat/session/history-loader.ts';
 import { Store } from '../../../../src/web/chat/session/store.ts';
 
 const line = (id: number): ConversationLine => ({

@@ -5,7 +5,9 @@ import type { ClientReply } from '../../../../src/client/client-types.ts';
 import { emptyState, type ChatState } from '../../../../src/web/chat/model/chat-state.ts';
 import { ActivityLoader } from '../../../../src/web/chat/session/activity-loader.ts';
 import { MemoryStorage } from '../../../../src/web/chat/session/device-storage.ts';
-import { HistoryLoader, ListLoader, ProfileLoader } from '../../../../src/web/chat/session/loaders.ts';
+import { HistoryLoader } from '../../../../src/web/chat/session/history-loader.ts';
+import { ListLoader } from '../../../../src/web/chat/session/list-loader.ts';
+import { ProfileLoader } from '../../../../src/web/chat/session/profile-loader.ts';
 import { Store } from '../../../../src/web/chat/session/store.ts';
 
 const ENTRY = '0|10|#g|ben|2026-12-21T02:00:00.000Z|text|0|hello @ann';

@@ -9,7 +9,9 @@ import type { ClientReply } from '../../../../src/client/client-types.ts';
 import { readPerson } from '../../../../src/client/people.ts';
 import { emptyState, withConversation, type ChatState } from '../../../../src/web/chat/model/chat-state.ts';
 import { administratorNames } from '../../../../src/web/chat/model/roles.ts';
-import { HistoryLoader, ProfileLoader, ListLoader } from '../../../../src/web/chat/session/loaders.ts';
+import { HistoryLoader } from '../../../../src/web/chat/session/history-loader.ts';
+import { ProfileLoader } from '../../../../src/web/chat/session/profile-loader.ts';
+import { ListLoader } from '../../../../src/web/chat/session/list-loader.ts';
 import { Store } from '../../../../src/web/chat/session/store.ts';
 
 const state: ChatState = { ...emptyState, account: { name: 'ann', id: 'ann123' } };
