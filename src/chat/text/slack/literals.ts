@@ -70,6 +70,8 @@ export function joinPieces(pieces: readonly Piece[]): string {
  */
 function* backticks(draft: Draft): Generator<number, void> {
   const { text } = draft;
+  if (!text.includes('`')) return;
+
   const isCode = (at: number): boolean => draft.is('code', at);
   const strays = Array.from(text.matchAll(/`/g), ({ index }) => index).filter((at) => !isCode(at));
   if (strays.length === 0) return;
@@ -140,6 +142,7 @@ function* styleMarks(draft: Draft): Generator<number, void> {
 
 /** A literal `[words](URL)` must not become a link, and `!` or `\` must not undo the link after it. */
 function* links(draft: Draft): Generator<number, void> {
+  if (!/[[\]]/.test(draft.text)) return;
   for (const { index } of draft.text.matchAll(/\]\(http/g)) if (draft.is('literal', index)) yield index + 1;
   for (const { index } of draft.text.matchAll(/[!\\]\[/g)) if (draft.is('syntax', index + 1)) yield index + 1;
 }

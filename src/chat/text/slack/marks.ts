@@ -42,6 +42,7 @@ const OPENER = /^(?:[*_~][^\s./]|\*\/[a-z])/i;
 
 /** Finds the pairs of marks. Each is on one line. Pairs of different styles may overlap. */
 export function* markPairsIn(text: string): Generator<MarkPair, void> {
+  if (!/[*_~]/.test(text)) return;
   const openers = new Map<Style, number>();
 
   for (const { index: at, 0: run } of text.matchAll(MARK_RUN)) {

@@ -79,6 +79,8 @@ function masked(text: string, atoms: readonly Atom[]): string {
 }
 
 function referencesIn(text: string, reading: Reading): readonly Atom[] {
+  if (!text.includes('<')) return [];
+
   // A label has no angle brackets, and so no further reference.
   const parseLabel = (label: string): readonly Span[] => spansIn(label, reading);
 
@@ -102,7 +104,7 @@ const withoutUrls = (text: string): string =>
 
 /** In what Slack has stored, a code counts even within a word. `textSpan` converts those of programs. */
 function emojiIn(text: string, { names, syntax }: Reading): readonly Atom[] {
-  if (syntax !== 'slack') return [];
+  if (syntax !== 'slack' || !text.includes(':')) return [];
   return [...text.matchAll(EMOJI_NAME)].flatMap(({ index, 0: all, 1: name = '' }) => {
     const emoji = names.emoji?.(name);
     if (emoji === undefined) return [];

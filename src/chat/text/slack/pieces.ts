@@ -71,9 +71,9 @@ class PieceWriter {
 
     // A URL extends to the next white space.
     const isText = role === 'literal' || role === 'markdown';
-    const words = isText ? text.split(/\s/) : [];
-    const continuesUrl = words.length === 1 && this.#last?.endsInUrl === true;
-    const endsInUrl = role === 'url' || continuesUrl || URL_START.test(words.at(-1) ?? '');
+    const continuesUrl = isText && this.#last?.endsInUrl === true && !/\s/.test(text);
+    const lastWord = isText && URL_START.test(text) ? text.split(/\s/).at(-1) : undefined;
+    const endsInUrl = role === 'url' || continuesUrl || URL_START.test(lastWord ?? '');
     this.pieces.push({ text, role, hasMentions, styles, endsInUrl });
   }
 
