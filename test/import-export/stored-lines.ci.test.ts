@@ -93,6 +93,13 @@ describe('importing again after a release that made other lines', () => {
     expect(await runImport(exportOf(message(1, 'text', 6_520, withFiles(1))))).toMatchObject({ lines: 0 });
   });
 
+  it('adds nothing to a last message whose layout has much more text now', async () => {
+    const withFooter = (footer: string): string =>
+      exportOf(message(1, 'text', 4, { ...withFiles(1), attachments: [{ footer }] }));
+    await runImport(withFooter(''));
+    expect(await runImport(withFooter('long '.repeat(4_000)))).toMatchObject({ lines: 0 });
+  });
+
   it('links a new reply to a parent that was stored at another millisecond', async () => {
     await runImport(exportOf(message(1, 'long', ONE_LINE), message(1, 'root', 4, replyTo(1))));
     await runImport(
