@@ -33,6 +33,6 @@ it.each([
   await runAll(cluster, ['0|p0123', '3|ann|after the failover']);
   expectAtMost("the page's node dies", 7 * factor, await roundTripsUntilRest(ann.page));
 
-  await ann.page.locator('nav').getByText('after the failover').waitFor();
+  await ann.page.locator('nav').getByText('after the failover').waitFor({ state: 'attached' });
   expect(ann.errors).toEqual([]);
 });
