@@ -7,8 +7,8 @@
 
 import type { ClientReply } from '../../../client/client-types.ts';
 import { parseConversationLine } from '../../../client/server-line.ts';
-import { withConversation, type ChatState } from '../model/chat-state.ts';
-import { isRoom, keyOf, newConversation, type Conversation } from '../model/conversation.ts';
+import { withQuoted, withConversation, type ChatState } from '../model/chat-state.ts';
+import { lineInHistory, isRoom, keyOf, newConversation, type Conversation } from '../model/conversation.ts';
 import {
   firstId,
   hasLine,
@@ -171,7 +171,16 @@ export class HistoryLoader {
     // The first reply has waited for the second, and so has missed any change that came between them.
     const mayHaveChanged = this.#conversation(name).last !== lastAtStart || this.#reloads !== reloadsAtStart;
     const excerptEnd = lastId(this.#conversation(name).excerpt?.pages ?? []) ?? Infinity;
-    if (mayHaveChanged) await this.#readAgain(name, { first: 0, last: Math.max(id, excerptEnd) });
+    if (!mayHaveChanged) return;
+    await this.#readAgain(name, { first: 0, last: Math.max(id, excerptEnd) });
+
+    // Quotes have been copied from the stale lines meanwhile.
+    this.#state.change((state) => {
+      const current = [...state.quoted.keys()].flatMap(
+        (quoteId) => lineInHistory(state, name, quoteId) ?? [],
+      );
+      return withQuoted(state, current);
+    });
   }
 
   /** Loads the lines in a range again, as far as they are loaded, and replaces them where they are. */

@@ -94,9 +94,11 @@ export class Refresher {
 
   /** Handles a `!reload` notice. */
   onNotice(name: string, range: IdRange): void {
-    // Only imported lines can be above the last known one.
+    // Lines above the last known one were imported, or removed before they could be pushed. One of them may
+    // have reported a new member or topic.
     const { last = 0 } = this.#conversation(name) ?? {};
     this.#markLines(name, range, range.last > last ? 'may-be-new' : 'known');
+    if (range.last > last && isRoom(name)) this.markRoom(name);
   }
 
   /**
@@ -152,7 +154,10 @@ export class Refresher {
     const isOwn = (it: Conversation | undefined): boolean => it !== undefined && !it.isPreview && it.last > 0;
     for (const key of new Set([...before.conversations.keys(), ...now.conversations.keys()])) {
       const wasOwn = isOwn(before.conversations.get(key));
-      if (wasOwn === isOwn(now.conversations.get(key))) continue;
+      const current = now.conversations.get(key);
+      // An import can give a previewed room's name to an empty room of the user.
+      const hasJoinedPreview = before.conversations.get(key)?.isPreview && current && !current.isPreview;
+      if (wasOwn === isOwn(current) && !hasJoinedPreview) continue;
 
       // A new direct conversation has no earlier lines.
       const isNewDirect = !wasOwn && !isRoom(key);

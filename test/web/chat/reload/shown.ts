@@ -108,7 +108,7 @@ export function roomText(room: Room): string {
 
 /** A profile. The page takes who is online, and the user's own quiet hours, from elsewhere. */
 export const profileText = (person: Person | undefined): string =>
-  `profile ${JSON.stringify({ ...person, isOnline: undefined, quietHours: undefined })}`;
+  `profile ${JSON.stringify({ ...person, isOnline: undefined, quietHours: undefined }, Object.keys(person ?? {}).sort())}`;
 
 function entryText(state: ChatState, conversation: Conversation, entriesFrom: number): string {
   const { name, notify, readUpTo } = conversation;

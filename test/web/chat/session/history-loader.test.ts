@@ -12,6 +12,7 @@ import {
   emptyState,
   withCommandApplied,
   withNewLine,
+  withQuoted,
   withConversation,
   type ChatState,
 } from '../../../../src/web/chat/model/chat-state.ts';
@@ -229,6 +230,18 @@ it('loads the next range even if it is requested as soon as the previous one app
   });
   await harness.reply('ok', 'more', ...idRange(901, 1_000));
   expect(harness.queries).toEqual(['history|#g|100', 'history|#g|before|901|100']);
+});
+
+it('corrects the quotes that were copied from an excerpt which a change has overtaken', async () => {
+  const harness = new LoaderHarness();
+  void harness.loader.open('#g', 500);
+  await harness.reply('ok', 'more', 499, 500);
+  harness.receive(900);
+  await harness.reply('ok', 'more', 501);
+  harness.state.change((state) => withQuoted(state, [{ ...line(499), text: 'stale' }]));
+
+  await harness.reply('ok', 'more', 499, 500, 501, 502);
+  expect(harness.state.value.quoted.get(499)?.text).toBe('line 499');
 });
 
 it('loads both ends of an excerpt concurrently', async () => {
