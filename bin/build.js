@@ -56,11 +56,21 @@ function removeStaleFiles(files) {
  * The web pages in the form that `src/transport/http/web-routes.ts` reads. Their index, `site.json`, is
  * written last.
  */
-function siteOf({ pages, files, brotli }) {
-  const made = [...files].map(([address, bytes]) => [`dist/web${address}`, bytes]);
-  const compressed = [...brotli].map(([address, bytes]) => [`dist/web${address}.br`, bytes]);
-  const site = { pages: Object.fromEntries(pages), files: [...files.keys()], brotli: [...brotli.keys()] };
-  return [...made, ...compressed, ['dist/web/site.json', Buffer.from(JSON.stringify(site))]];
+function siteOf(pages, { files, brotli, gzip }) {
+  const inDist = (group, suffix) =>
+    [...group].map(([address, bytes]) => [`dist/web${address}${suffix}`, bytes]);
+  const index = {
+    pages: Object.fromEntries(pages),
+    files: [...files.keys()],
+    brotli: [...brotli.keys()],
+    gzip: [...gzip.keys()],
+  };
+  return [
+    ...inDist(files, ''),
+    ...inDist(brotli, '.br'),
+    ...inDist(gzip, '.gz'),
+    ['dist/web/site.json', Buffer.from(JSON.stringify(index))],
+  ];
 }
 
 /**
@@ -96,6 +106,7 @@ async function describePackages(manifest, files) {
 async function make() {
   const { bundle } = await import('./build/bundle.js');
   const { declare } = await import('./build/declare.js');
+  const { shrinkChatPage } = await import('./build/shrink.js');
   const { LICENSES, bundleWeb } = await import('./build/web.js');
   const manifest = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));
   const library = Object.values(manifest.exports)
@@ -111,13 +122,14 @@ async function make() {
   );
   // The pages' own list lacks the program's packages.
   web.files.set(LICENSES, licenses);
+  const shrunk = await step('compress the chat page', () => shrinkChatPage(web.files));
 
   const sources = new Map([...program.sources, ...web.sources]);
   const outputs = new Map([
     ...program.outputs,
     ['dist/LICENSES.txt', licenses],
     ['dist/sbom.cdx.json', sbom],
-    ...siteOf(web),
+    ...siteOf(web.pages, shrunk),
   ]);
   const files = new Map([...types, ...outputs]);
   await step('write dist/', () => files.forEach((bytes, name) => writeAtomically(name, bytes)));
@@ -143,7 +155,7 @@ if (process.argv.includes('--after-install')) {
 }
 
 restoreDependencies(root);
-if (!existsSync(join(root, 'node_modules/esbuild'))) {
+if (!['esbuild', '@swc/wasm', '@gfx/zopfli'].every((tool) => existsSync(join(root, 'node_modules', tool)))) {
   process.stderr.write(`conclave: the build needs its dependencies. Run: cd ${root} && npm ci\n`);
   process.exit(1);
 }

@@ -1,49 +1,62 @@
-import { posix } from 'node:path';
-import { expect, it } from 'vitest';
-import { CompressionCache, type Site } from '../../src/transport/http/web-routes.ts';
+/* Measures the first visit to the chat page, as a real node sends it. docs/decisions/0009 has the budget. */
+
+import { readFileSync } from 'node:fs';
+import { afterAll, beforeAll, expect, it } from 'vitest';
+import { formatAddress } from '../../src/config/address.ts';
+import { programFile } from '../../src/config/folders.ts';
+import { RealCluster } from '../support/real-cluster.ts';
 
 const MAX_BYTES = 160_000;
-/**
- * Files that browsers load although the HTML need not link them: the service worker, the manifest and icons.
- */
-const EXTRA_FILES = ['/service-worker.js', '/manifest.webmanifest', '/icon.svg', '/icon-192.png'];
 
-const { bundleWeb } = (await import(new URL('../../bin/build/web.js', import.meta.url).href)) as {
-  readonly bundleWeb: (root: string, style: 'small') => Promise<Site>;
-};
+let cluster: RealCluster;
+beforeAll(async () => {
+  cluster = await RealCluster.launch({ nodes: 1 });
+});
+afterAll(() => cluster?.remove());
 
-/** Adds a file and its static imports to `known`, recursively. Dynamic imports are left out. */
-function addWithImports({ files }: Site, address: string, known: Set<string>): void {
-  if (known.has(address)) return;
-  known.add(address);
-  if (!address.endsWith('.js')) return;
-  const script = files.get(address)?.toString('utf8') ?? '';
-  for (const [, file = ''] of script.matchAll(/(?:\bfrom|\bimport)\s*"(\.\/[^"]+)"/g))
-    addWithImports({ files, pages: new Map() }, posix.join(posix.dirname(address), file), known);
+const builtFile = (address: string) => readFileSync(programFile(`dist/web${address}`), 'utf8');
+
+/** Returns a file's decoded text, and the size in which it was sent. */
+async function download(address: string, encoding: string) {
+  const response = await fetch(`http://${formatAddress(cluster.node('n1').http)}${address}`, {
+    headers: { 'accept-encoding': encoding },
+  });
+  expect(response.status, address).toBe(200);
+  return { text: await response.text(), size: Number(response.headers.get('content-length') ?? Infinity) };
 }
 
-/** The file of each language's texts. English is a script, and the translations are JSON. */
-function languageFiles({ files }: Site): readonly Buffer[] {
-  const found = [...files.values()].filter((bytes) => /\bdeletedBy"?:"/.test(String(bytes)));
-  expect(found).toHaveLength(4);
-  return found;
+/** The size of the HTML and of all that it links: scripts, styles, icons and the manifest. */
+async function sizeOfPage(encoding: string) {
+  const html = await download('/', encoding);
+  const linked = [...html.text.matchAll(/(?:href|src)="(\/[^"]+)"/g)].map((match) => match[1]!);
+  expect(linked.join(' ')).toMatch(/chat-\w+\.css.*chat-\w+\.js/);
+
+  let total = html.size;
+  for (const address of linked) {
+    const { text, size } = await download(address, encoding);
+    expect(text === builtFile(address), `${address} decompresses to the built file`).toBe(true);
+    for (const [, imported] of text.matchAll(/\b(?:from|import)\s*"\.\/([^"]+)"/g))
+      expect(linked).toContain(`/assets/${imported}`);
+    total += size;
+  }
+  return total;
 }
 
-it('the first visit downloads less than 160 kB after compression, in every language', async () => {
-  const site = await bundleWeb(new URL('../..', import.meta.url).pathname, 'small');
-  const html = site.pages.get('/') ?? '';
-  const loaded = new Set<string>();
-  for (const [, address = ''] of html.matchAll(/(?:href|src)="(\/[^"]+)"/g))
-    addWithImports(site, address, loaded);
-  for (const address of EXTRA_FILES) loaded.add(address);
-  const compressed = new CompressionCache();
-  compressed.adopt(site);
-  const sizeOf = async (file: Buffer): Promise<number> => (await compressed.bytes(file, 'br')).bytes.length;
+/** The size of the longest language's texts. */
+async function sizeOfTexts(encoding: string) {
+  const { files } = JSON.parse(builtFile('/site.json')) as { files: string[] };
+  const languages = files.filter((address) => /"too-many-rooms":"/.test(builtFile(address)));
+  expect(languages).toHaveLength(4);
 
-  const files = [...loaded].map((address) => site.files.get(address) ?? Buffer.alloc(MAX_BYTES));
-  const sizes = await Promise.all([Buffer.from(html), ...files].map(sizeOf));
-  const largestLanguage = Math.max(...(await Promise.all(languageFiles(site).map(sizeOf))));
+  const downloads = await Promise.all(languages.map((address) => download(address, encoding)));
+  return Math.max(...downloads.map(({ size }) => size));
+}
 
-  expect(loaded.size).toBeGreaterThan(5);
-  expect(sizes.reduce((sum, size) => sum + size, largestLanguage)).toBeLessThan(MAX_BYTES);
+it('the page and all that it links take less than 160 kB with gzip', async () => {
+  expect(await sizeOfPage('gzip')).toBeLessThan(MAX_BYTES);
+});
+
+it('with Brotli, the texts of any language and the service worker also fit into 160 kB', async () => {
+  const serviceWorker = await download('/service-worker.js', 'br');
+  expect((await sizeOfPage('br')) + (await sizeOfTexts('br')) + serviceWorker.size).toBeLessThan(MAX_BYTES);
 });

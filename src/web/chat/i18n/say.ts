@@ -76,8 +76,11 @@ export const locale = browserTags.find((tag) => languageOfTag(tag) === language)
 const pluralRules = new Intl.PluralRules(language);
 const numberFormat = new Intl.NumberFormat(locale);
 
-/** The URLs of the translations. `bin/build/web.js` defines this constant, which tests lack. */
-declare const WORDS: Readonly<Record<string, string>> | undefined;
+/** The URL of each language's texts. `bin/build/web.js` defines this constant, which tests lack. */
+declare const WORDS: Readonly<Record<LanguageCode, string>> | undefined;
+
+/** The page cannot start without texts, so its last attempt allows for a very slow network. */
+const LAST_ATTEMPT_MS = 60_000;
 
 interface Tables {
   readonly texts: Texts;
@@ -85,13 +88,17 @@ interface Tables {
 }
 
 /**
- * Loads the texts of the user's language, so that a browser downloads only one language. A translation comes
- * from any node that is up. If none has it, the page is in English.
+ * Loads the texts of the user's language, so that a browser downloads only one language. They come from any
+ * node that is up. If none has them, the page is in English.
  */
 async function loadTables(): Promise<Tables> {
-  const address = typeof WORDS === 'undefined' ? undefined : WORDS[language];
-  const translation = address === undefined ? null : await fetchJsonFromAnyNode(address);
-  return (translation as Tables | null) ?? import('./en.ts');
+  if (typeof WORDS === 'undefined') return import('./en.ts');
+
+  const tables =
+    (await fetchJsonFromAnyNode(WORDS[language])) ??
+    (await fetchJsonFromAnyNode(WORDS.en, undefined, LAST_ATTEMPT_MS));
+  if (tables === null) throw new Error('No server sent the texts of this page. Reload it.');
+  return tables as Tables;
 }
 
 const { texts: localTexts, answers: answerTexts } = await loadTables();
