@@ -2,7 +2,7 @@
 
 import type { FileAddress } from '../../../chat/text/file-address.ts';
 import { isLanguage } from '../../../chat/text/languages.ts';
-import { previewText } from './preview-text.ts';
+import { loadFileTools } from '../session/load-file-tools.ts';
 
 /** The most bytes that are read of a file. */
 const MAX_BYTES = 16_384;
@@ -42,7 +42,7 @@ export async function readBeginning(addresses: readonly string[], extension = ''
       // The range has one byte more than is shown, which reveals whether the file is longer.
       const headers = { range: `bytes=0-${MAX_BYTES}` };
       const { ok, body } = await fetch(address, { headers, signal: AbortSignal.timeout(TIMEOUT_MS) });
-      if (ok && body !== null) return decode(await firstBytesOf(body), extension);
+      if (ok && body !== null) return await decode(await firstBytesOf(body), extension);
     } catch {
       // The node is down. The next one is tried.
     }
@@ -68,8 +68,11 @@ async function firstBytesOf(body: ReadableStream<Uint8Array>): Promise<Uint8Arra
   return bytes.subarray(0, length);
 }
 
-function decode(bytes: Uint8Array, extension: string): Beginning {
+async function decode(bytes: Uint8Array, extension: string): Promise<Beginning> {
+  const tools = await loadFileTools();
+  if (tools === null) return { kind: 'unreachable' };
+
   const isWhole = bytes.length <= MAX_BYTES;
-  const text = previewText(bytes.subarray(0, MAX_BYTES), isWhole, extension);
+  const text = tools.previewText(bytes.subarray(0, MAX_BYTES), isWhole, extension);
   return text === null ? { kind: 'binary' } : { kind: 'text', text, isWhole };
 }

@@ -17,7 +17,8 @@ import { keyOf, refusalSentence } from '../model/conversation.ts';
 import type { Feature } from '../model/features.ts';
 import { webNodes } from './connection.ts';
 import type { Drafts, HeldText } from './drafts.ts';
-import { prepare } from './prepare-file.ts';
+import { loadFileTools } from './load-file-tools.ts';
+import type { Prepared } from './prepare-file.ts';
 import { explainReadError, readFile, whyUnreadable } from './read-file.ts';
 import { Store } from './store.ts';
 
@@ -266,7 +267,10 @@ export class Attachments {
     if (typeof file === 'string') return this.#failPermanently(key, file);
 
     try {
-      const { original, smaller } = await this.#tools.prepare(file);
+      const prepared = await this.#tools.prepare(file);
+      if (prepared === null) return this.#failPermanently(key, say('fileToolsMissing'));
+
+      const { original, smaller } = prepared;
       const current = this.#find(key)[1];
       if (current === undefined) return;
 
@@ -481,4 +485,9 @@ function postFile(
     signal.addEventListener('abort', () => request.abort(), { once: true });
     request.send(content);
   });
+}
+
+/** Resolves with null if the script that removes locations cannot be loaded. */
+async function prepare(file: File): Promise<Prepared | null> {
+  return (await loadFileTools())?.prepare(file) ?? null;
 }
