@@ -1,7 +1,7 @@
 /*
  * Keeps the first node of a grown cluster from founding a second one after it has lost its data. Its
  * configuration may still list only itself, so the empty folder looks like a first start. Two things show
- * that it is none:
+ * that it is not:
  * - A marker file beside the configuration, which exists while the cluster has other members.
  * - A connection from one of those members. This also works if the marker is lost, or could not be written.
  */
@@ -15,6 +15,8 @@ import type { RaftEvent } from '../raft/driver/node-status.ts';
 
 /** How long to listen for the members of an existing cluster. They redial at least once a second. */
 export const LISTEN_FOR_MEMBERS_MS = 2_000;
+
+export const grownMarkerOf = (configFile: string): string => `${configFile}.grown`;
 
 const MARKER_TEXT =
   'The cluster has more nodes than the configuration lists. While this file exists, a node that is alone in ' +
@@ -32,13 +34,14 @@ interface LoneFounderParts {
 export class LoneFounderGuard {
   readonly #parts: LoneFounderParts;
   readonly #marker: string;
+  /** Infinite until `begin`, because no member can connect before that. */
   #listensUntilMs: number;
   /** A peer that has connected. An empty node that is alone admits only the nodes of an existing cluster. */
   #caller: NodeId | null = null;
 
   constructor(parts: LoneFounderParts) {
     this.#parts = parts;
-    this.#marker = `${parts.config.file}.grown`;
+    this.#marker = grownMarkerOf(parts.config.file);
     this.#listensUntilMs = parts.listenMs === 0 ? 0 : Infinity;
   }
 

@@ -1,6 +1,15 @@
 /* Runs `conclave init` in an empty folder, and starts a node from the files that it creates. */
 
-import { mkdirSync, mkdtempSync, readFileSync, realpathSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import {
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  realpathSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
@@ -24,8 +33,13 @@ afterEach(async () => {
 });
 
 it('conclave init creates a working cluster whose operator commands require its secret', async () => {
+  // The marker of an earlier, grown cluster must not make the new node wait for that one.
+  const marker = join(folder, 'cluster.config.json.grown');
+  writeFileSync(marker, '');
+
   const result = await Command.run(['init', '127.0.0.1'], folder);
   expect([result.code, result.stderr]).toEqual([0, '']);
+  expect(existsSync(marker)).toBe(false);
   expect(result.stdout).toContain(`cd ${realpathSync(folder)} && ${BIN} node n1`);
   expect(result.stdout).toContain(`${BIN} push on`);
   expect(statSync(join(folder, 'cluster.secret.json')).mode & 0o777).toBe(0o600);

@@ -6,7 +6,7 @@
 
 import { spawnSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
-import { existsSync, writeFileSync } from 'node:fs';
+import { existsSync, rmSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { createInterface } from 'node:readline/promises';
 import { isIP } from 'node:net';
@@ -17,6 +17,7 @@ import { programFile } from '../../config/folders.ts';
 import { resolveConfig } from '../../config/load-config.ts';
 import { IDENTITY_FILE } from '../../disk/disk.ts';
 import { adoptPath, makeFolder } from '../../disk/durable-files.ts';
+import { grownMarkerOf } from '../../node/lone-founder.ts';
 import { SECRET_FILE_NAME, writeSecretFile } from '../../secrets/secret-file.ts';
 import { newSecret } from '../../secrets/cluster-keys.ts';
 import { queryCluster } from '../api/query-cluster.ts';
@@ -94,6 +95,9 @@ export async function initCommand(hosts: readonly string[], options: InitOptions
   writeSecretFile(secretFile, { secrets: [newSecret()], plainPeers: 'refused', operators: [] });
   writeFileSync(configFile, text, { flag: 'wx' });
   adoptPath(configFile);
+
+  // An earlier cluster's marker would make the new node wait for nodes that don't have its secret.
+  rmSync(grownMarkerOf(configFile), { force: true });
 
   const advice = [...nodeCountAdvice(nodes.length), ...(await loopbackAdvice(nodes, configFile))];
   const created = { nodes, folder, configFile, secretFile, invitationCode, advice };
