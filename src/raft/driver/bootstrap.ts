@@ -52,6 +52,9 @@ function bootstrapNodeOf(nodes: readonly NodeId[]): NodeId | undefined {
   return nodes.toSorted()[0];
 }
 
+/** What a joining node with an empty folder waits for, unless a peer has refused it. */
+export const WAITING_TO_JOIN = 'the cluster to admit it';
+
 /**
  * Decides whether this node may bootstrap a cluster now. That requires every configured node to be connected
  * and empty. Two wiped disks therefore never look like a first start, because the third node is not empty.
@@ -71,7 +74,7 @@ export function decideBootstrap(
     const [peer, why] = refusal;
     return waitFor(`${peer} to admit this node, which was refused: ${why}`);
   }
-  if (self.joining) return waitFor('the cluster to admit it');
+  if (self.joining) return waitFor(WAITING_TO_JOIN);
   if (self.forgotCluster) return waitFor(`its cluster to admit it: ${cannotBootstrapReason(self)}`);
   if (objection !== null) return waitFor(objection);
 

@@ -7,7 +7,7 @@ import { describeValue, whenAborted } from '../../base/arguments.ts';
 import { nodeId, type NodeId } from '../../base/ordered-log.ts';
 import type { AdminAnswer, AdminDone, AdminRequest, NewMember } from '../driver/membership-policy.ts';
 import { MAX_NAME_CHARACTERS, classifyNodeName } from '../driver/node-name.ts';
-import { HAS_STOPPED, optionsProblem, signalIn, type WaitOptions } from './promises.ts';
+import { HAS_STOPPED, optionsProblem, signalIn, withFailure, type WaitOptions } from './promises.ts';
 import type { ReplicaNetwork } from './replica-options.ts';
 
 /**
@@ -87,6 +87,8 @@ export class PromisedAdmin implements ReplicaAdmin {
   /** The function that settles each pending request. Null stands for success. */
   readonly #pending = new Set<(error: AdminError | null) => void>();
   #ended = false;
+  /** The error that has stopped the replica, if any. */
+  #failure: Error | null = null;
 
   constructor(administer: (request: AdminRequest, done: AdminDone) => void, network: NetworkRules = {}) {
     this.#administer = administer;
@@ -128,9 +130,10 @@ export class PromisedAdmin implements ReplicaAdmin {
   }
 
   /** Call this when the replica has stopped. Rejects all pending and future requests. */
-  end(): void {
+  end(failure: Error | null = null): void {
+    this.#failure = failure;
     this.#ended = true;
-    for (const settle of this.#pending) settle(stoppedError({ inDoubt: true }));
+    for (const settle of this.#pending) settle(stoppedError(failure, { inDoubt: true }));
   }
 
   /** Checks a new node's name and address, also against the network's own rules. Throws `AdminError`. */
@@ -157,7 +160,7 @@ export class PromisedAdmin implements ReplicaAdmin {
     return new Promise((resolve, reject) => {
       // Check the call. The node has seen nothing yet, so none of these failures is in doubt. Unlike
       // `propose`, the administrative methods treat null options as omitted.
-      if (this.#ended) throw stoppedError({ inDoubt: false });
+      if (this.#ended) throw stoppedError(this.#failure, { inDoubt: false });
       const problem = optionsProblem(options ?? undefined);
       if (problem !== null) throw new AdminError('REFUSED', problem);
       if (signal?.aborted === true) throw abortedError(signal.reason, { inDoubt: false });
@@ -182,8 +185,10 @@ export class PromisedAdmin implements ReplicaAdmin {
 const outcomeOf = (inDoubt: boolean): string =>
   inDoubt ? 'The outcome of pending requests is unknown.' : 'Nothing was done.';
 
-const stoppedError = ({ inDoubt }: Pick<AdminError, 'inDoubt'>): AdminError =>
-  new AdminError('STOPPED', `${HAS_STOPPED} ${outcomeOf(inDoubt)}`, null, { inDoubt });
+function stoppedError(failure: Error | null, { inDoubt }: Pick<AdminError, 'inDoubt'>): AdminError {
+  const [message, options] = withFailure(`${HAS_STOPPED} ${outcomeOf(inDoubt)}`, failure);
+  return new AdminError('STOPPED', message, null, { ...options, inDoubt });
+}
 
 const abortedError = (cause: unknown, { inDoubt }: Pick<AdminError, 'inDoubt'>): AdminError =>
   new AdminError('REFUSED', `The signal was aborted. ${outcomeOf(inDoubt)}`, null, { inDoubt, cause });

@@ -407,7 +407,7 @@ class ReplicaHost<Result> {
     this.#turns.stop();
 
     this.requests.end(this.#failure.error);
-    this.admin.end();
+    this.admin.end(this.#failure.error);
     this.drain.end();
     this.conditions.end(this.#failure.error);
     this.monitor.end();

@@ -2,6 +2,7 @@
 
 import { joinWithAnd } from '../../base/join-with-and.ts';
 import { majorityOf } from '../core/quorum.ts';
+import { WAITING_TO_JOIN } from '../driver/bootstrap.ts';
 import { nodeNameProblem } from '../driver/node-name.ts';
 import type { NodeSnapshot } from '../driver/node-status.ts';
 import type { LinkProblem } from '../driver/peers.ts';
@@ -14,6 +15,10 @@ export type RunState =
 export const isReady = (own: NodeSnapshot, state: RunState): boolean =>
   state.kind === 'running' && own.incarnation !== null && !own.removed;
 
+/** A replica cannot tell a cluster that is down from one that nobody has founded. */
+const JOINING_ADVICE =
+  'its folder is empty and joining is on, so it needs a running leader (only a cluster that has never existed needs foundCluster)';
+
 /** Returns null only for a replica that is ready and knows a leader. */
 export function waitingFor(own: NodeSnapshot, state: RunState, links: readonly LinkProblem[]): string | null {
   if (state.kind === 'failed') return `a restart, because it has failed: ${state.error.message}`;
@@ -23,8 +28,9 @@ export function waitingFor(own: NodeSnapshot, state: RunState, links: readonly L
   const nameProblem = nodeNameProblem(own.node);
   if (nameProblem !== null) return `another name, because ${nameProblem}`;
 
-  // A first start names a refusal itself.
   const step = own.waitingFor ?? nextStep(own);
+
+  // Add the peers that may hold it up. With an empty folder, `step` already quotes one refusal.
   const unmentioned = links.filter(({ why }) => !step.includes(why));
   const unexplained = own.peers.filter(
     ({ id, connected }) => !connected && !links.some((it) => it.peer === id),
@@ -32,6 +38,7 @@ export function waitingFor(own: NodeSnapshot, state: RunState, links: readonly L
 
   return [
     step,
+    ...(step === WAITING_TO_JOIN ? [JOINING_ADVICE] : []),
     ...unmentioned.map(describeLink),
     ...unexplained.map(({ id }) => `${id} is not connected`),
     ...own.shortOfRoom.map((id) => `the disk of ${id} is full`),
@@ -41,7 +48,7 @@ export function waitingFor(own: NodeSnapshot, state: RunState, links: readonly L
 /** The first step toward being ready that the replica has not taken. */
 function nextStep(own: NodeSnapshot): string {
   const { leader, appliedIndex, commitIndex, durableIndex, lastIndex } = own;
-  if (own.clusterId === null) return 'its first start to begin';
+  if (own.clusterId === null) return 'a cluster, because its folder is empty';
   if (own.removed) return 'a membership that lists it, because it was removed or has not finished joining';
   if (own.members.length === 0) return 'the leader to send it the log';
   if (leader === null) return electionOf(own);

@@ -372,7 +372,13 @@ class IncomingConnection {
     if (this.#state.kind === 'refused' || this.#state.kind === 'over') return;
 
     const parsed = this.#parser.push(chunk);
-    if (parsed.kind === 'broken') return this.close(`sent ${parsed.why}`);
+    if (parsed.kind === 'broken') {
+      // A peer with a secret begins with TLS, which this node does not speak if it has none. The answer makes
+      // that peer's handshake fail with a TLS error. A bare close would look as if this process had exited.
+      if (this.#state.kind === 'unidentified' && beginsTls(chunk))
+        this.#socket.write(encodeFrames([encodeOpening({ kind: 'refusal', why: HAS_NO_SECRET })]));
+      return this.close(`sent ${parsed.why}`);
+    }
 
     // The opening frame changes the state, which then decides where the other frames go.
     const frames = this.#state.kind === 'unidentified' ? this.#readOpening(parsed.frames) : parsed.frames;
@@ -508,6 +514,7 @@ const beginsHttp = (chunk: Uint8Array): boolean =>
     Buffer.from(chunk.buffer, chunk.byteOffset, Math.min(5, chunk.byteLength)).toString('latin1'),
   );
 
+const HAS_NO_SECRET = 'this node has no secret';
 const NEEDS_SECRET = 'this cluster requires a secret';
 const COPY_SECRET =
   'Copy the file cluster.secret.json of another node to this machine, and name it in the configuration: "secretFile": "./cluster.secret.json"';
@@ -562,5 +569,5 @@ function secureConnection(
  * Detects a TLS handshake by its record type (0x16) and version (3.1 or later). A greeting cannot start like
  * one, because those bytes, read as its length prefix, would be above the limit for greetings.
  */
-const beginsTls = ([first, second, third = 0]: Buffer): boolean =>
+const beginsTls = ([first, second, third = 0]: Uint8Array): boolean =>
   first === 0x16 && second === 0x03 && third > 0;

@@ -138,10 +138,10 @@ describe('a burst of commands', () => {
     machine.onApply = () => {
       throw new SyntaxError('a malformed command');
     };
-    const failureName = replica.failed.then(({ name }) => name);
+    const failure = replica.failed.then((error) => error);
     replica.snapshot();
 
     await expect(all).rejects.toMatchObject({ code: 'IN_DOUBT' });
-    expect(await failureName).toBe('SyntaxError');
+    expect(await failure).toBeInstanceOf(SyntaxError);
   });
 });

@@ -1,6 +1,7 @@
 /* Replicas on real folders and sockets report why they cannot work. */
 
-import { rmSync } from 'node:fs';
+import fs, { rmSync } from 'node:fs';
+import { syncBuiltinESMExports } from 'node:module';
 import { join } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
 import { beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
@@ -63,7 +64,12 @@ describe('a replica on TCP', () => {
     expect(await untilWaitingFor(restarted, /n1 .*the same secrets on all nodes/)).toMatchObject({
       ready: false,
     });
-    await until('a node warns', () => warnings.some((warning) => warning.endsWith('peer-refused')));
+    await until(
+      'both warn',
+      () => warnings.includes('n1 peer-refused') && warnings.includes('n2 peer-refused'),
+    );
+    for (const replica of [n1, restarted])
+      expect(replica.status().problems).toEqual([expect.stringContaining('the same secrets on all nodes')]);
 
     await n1.kill();
     expect(
@@ -92,6 +98,16 @@ describe('a replica on TCP', () => {
   });
 });
 
+describe('a joining replica whose cluster was never founded', () => {
+  it('names its empty folder and the missing step', async () => {
+    const n1 = await start('n1', { joining: true });
+    expect(n1.status().waitingFor).toContain('its folder is empty');
+
+    const { waitingFor } = await untilWaitingFor(n1, /^the cluster to admit it/);
+    expect(waitingFor).toMatch(/its folder is empty.*foundCluster/);
+  });
+});
+
 describe('two empty replicas that join at once', () => {
   it('refuse each other without a warning', async () => {
     const n1 = await start('n1', { joining: true });
@@ -102,12 +118,31 @@ describe('two empty replicas that join at once', () => {
   });
 });
 
+/** Makes each `fdatasync` fail as on a broken disk, until the test ends. */
+function failSyncs(): void {
+  const error = Object.assign(new Error('EIO: i/o error'), { code: 'EIO' });
+  const spy = vi.spyOn(fs, 'fdatasync').mockImplementation((_, done) => process.nextTick(done, error));
+  syncBuiltinESMExports();
+
+  onTestFinished(() => {
+    spy.mockRestore();
+    syncBuiltinESMExports();
+  });
+}
+
 describe('a failure of a replica', () => {
   const cause = new Error('planted');
   const fail = (): never => {
     throw cause;
   };
   const machineWith = (methods: object): Options => ({ machine: Object.assign(new ListMachine(), methods) });
+
+  function collectProcessWarnings(): unknown[] {
+    const emitted: unknown[] = [];
+    const spy = vi.spyOn(process, 'emitWarning').mockImplementation((warning) => void emitted.push(warning));
+    onTestFinished(() => spy.mockRestore());
+    return emitted;
+  }
 
   /** Restarts a replica that has a snapshot and a later command. Returns the process warnings. */
   async function warningsAtRestart(options: Options, watch: (failed: Promise<Error>) => unknown) {
@@ -117,13 +152,11 @@ describe('a failure of a replica', () => {
     await first.propose(COMMAND);
     await first.kill();
 
-    const emitted: unknown[] = [];
-    const spy = vi.spyOn(process, 'emitWarning').mockImplementation((warning) => void emitted.push(warning));
-    onTestFinished(() => spy.mockRestore());
-
+    const emitted = collectProcessWarnings();
     const replica = await start('n1', options);
     watch(replica.failed);
     await expect(replica.propose(COMMAND)).rejects.toMatchObject({ cause });
+    await expect(replica.takeSnapshot()).rejects.toMatchObject({ code: 'STOPPED', cause });
     await expect(replica.waitFor(() => true)).rejects.toMatchObject({ cause });
     expect(replica.status()).toMatchObject({ ready: false, waitingFor: expect.stringContaining('planted') });
 
@@ -151,6 +184,19 @@ describe('a failure of a replica', () => {
     expect(emitted).toMatchObject([
       { code: 'replica-failed', cause, message: expect.stringContaining('planted') },
     ]);
+  });
+
+  it('in its disk is a process warning, and the cause of each pending call', async () => {
+    const emitted = collectProcessWarnings();
+    const replica = await start('n1');
+    await replica.propose(COMMAND);
+
+    failSyncs();
+    const diskFailure = { cause: { name: 'DiskError', message: expect.stringContaining('EIO') } };
+    const outcomes = await Promise.allSettled([replica.propose(COMMAND), replica.addMember('n2')]);
+
+    expect(outcomes).toMatchObject([{ reason: diskFailure }, { reason: diskFailure }]);
+    expect(emitted).toMatchObject([{ code: 'replica-failed', ...diskFailure }]);
   });
 
   it.each([
