@@ -118,6 +118,8 @@ export interface ArchiveLine {
   readonly isOptional?: true;
   /** Set for the first line of a message whose text an earlier release may have split into more parts. */
   readonly mayHaveMoreParts?: true;
+  /** Set for an optional line that only a release which left out parts of cards and blocks would lack. */
+  readonly isLikely?: true;
 }
 
 /** Stands for no line where the number of a line is expected. Lines are numbered from 0. */

@@ -65,13 +65,15 @@ function linesOfParts({
     ...files.map((file) => ({ ...message, kind: fileKind, text: hasCaption ? firstPart : '', file })),
   ];
 
-  const minLines = hasLayout && text !== '' ? Math.max(1, files.length) : fewestLines(text, files.length);
+  const likelyLines = fewestLines(text, files.length);
+  const minLines = hasLayout && text !== '' ? Math.max(1, files.length) : likelyLines;
   const mayHaveMoreParts = Buffer.byteLength(parts.at(-1) ?? '') > NEARLY_FULL_BYTES;
   return lines.map((line, at) => ({
     ...line,
     ...(at === 0 && mayHaveMoreParts && { mayHaveMoreParts }),
     ...(at > 0 && { isContinued: true, reactions: [], isPinned: false }),
     ...(at >= minLines && { isOptional: true }),
+    ...(at >= minLines && at < likelyLines && { isLikely: true }),
   }));
 }
 

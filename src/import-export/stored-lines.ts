@@ -55,7 +55,11 @@ export function compareLines(
   room: KnownRoom,
   clusterTimes: readonly number[] | null,
 ): Comparison {
-  const messages = store.messagesIn(ranges);
+  // If the room's import was interrupted (`isComing`), that explains a lack of lines better than a release
+  // which left out the text of cards. A wrong guess may then repeat a line, instead of losing some.
+  const messages = store
+    .messagesIn(ranges)
+    .map((message) => (room.isComing ? { ...message, minLines: message.likelyLines } : message));
   const endMs = importedUpToMs(room);
 
   // Lines that were imported after a user's post got the time of that import instead of their own. Where the
@@ -74,7 +78,7 @@ export function compareLines(
   const restOfLast = isCut ? lineTimesOf(last.message).slice(last.storedLines) : [];
 
   // The end is uncertain if the cluster has fewer lines of a message than this release makes. In a room whose
-  // import was interrupted (`isComing`), even an equal number may be only the beginning of the message.
+  // import was interrupted, even an equal number may be only the beginning of the message.
   const uncertain = lastRun.findLast(
     ({ message, storedLines }) =>
       storedLines > 0 && (storedLines < message.lines || (room.isComing && message.mayHaveMoreParts)),

@@ -91,6 +91,8 @@ export interface SortedMessage {
   readonly lines: number;
   /** The fewest lines that an earlier release may have made of it. 0 if it may have been dropped. */
   readonly minLines: number;
+  /** Like `minLines`, if that release kept all the text of the message's cards and blocks. */
+  readonly likelyLines: number;
   /** Whether an earlier release may have made more lines of it. */
   readonly mayHaveMoreParts: boolean;
 }
@@ -99,10 +101,12 @@ export interface SortedMessage {
 const CONTINUED = 1;
 const OPTIONAL = 2;
 const MORE_PARTS = 4;
+const LIKELY = 8;
 
-const flagsOf = ({ isContinued, isOptional, mayHaveMoreParts }: ArchiveLine): number =>
+const flagsOf = ({ isContinued, isOptional, isLikely, mayHaveMoreParts }: ArchiveLine): number =>
   (isContinued === true ? CONTINUED : 0) |
   (isOptional === true ? OPTIONAL : 0) |
+  (isLikely === true ? LIKELY : 0) |
   (mayHaveMoreParts === true ? MORE_PARTS : 0);
 
 /**
@@ -329,11 +333,13 @@ export class LineStore implements LineSink {
       for (const number of this.#sorted.subarray(start, end)) {
         const flags = this.#flags[number] ?? 0;
         const minLines = (flags & OPTIONAL) === 0 ? 1 : 0;
+        const likelyLines = (flags & LIKELY) === 0 ? minLines : 1;
 
         const previous = messages.at(-1);
         if ((flags & CONTINUED) !== 0 && previous !== undefined) {
           previous.lines += 1;
           previous.minLines += minLines;
+          previous.likelyLines += likelyLines;
           continue;
         }
 
@@ -341,7 +347,7 @@ export class LineStore implements LineSink {
         const writtenMs = atMs - (this.#raisedMs[number] ?? 0);
         const replyToMs = this.#replyToMsOf(number);
         const mayHaveMoreParts = (flags & MORE_PARTS) !== 0;
-        messages.push({ writtenMs, atMs, replyToMs, lines: 1, minLines, mayHaveMoreParts });
+        messages.push({ writtenMs, atMs, replyToMs, lines: 1, minLines, likelyLines, mayHaveMoreParts });
       }
     return messages;
   }

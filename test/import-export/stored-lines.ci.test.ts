@@ -203,6 +203,14 @@ describe('resuming an interrupted import', () => {
     expect(storedWords()).toEqual(['long', 'long', 'long', 'next']);
   });
 
+  it.each([1, 2, 4])('completes a long attachment with files after %i of its lines', async (lines) => {
+    const attachments = [{ text: 'long '.repeat(4_000) }];
+    const path = exportOf(message(1, 'long', 4, { attachments, ...withFiles(2) }), message(1, 'next'));
+    await interruptAfter(lines, path);
+    await runImport(path);
+    expect(storedWords()).toEqual(['long', 'long', 'long', 'files', 'files', 'next']);
+  });
+
   it('asks to check a message of which the earlier release may have made more parts', async () => {
     await interruptAfter(1, exportOf(message(1, 'long', TWO_LINES)));
     expect(await dryRunIn(chat, exportOf(message(1, 'long', ONE_LINE)))).toMatch(/check +#general: 1 long/);
