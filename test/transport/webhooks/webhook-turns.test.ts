@@ -37,7 +37,7 @@ describe('the conversion of a post', () => {
     expect(new Set([0, ...further]).size).toBe(9);
   });
 
-  it('can wait after reading, writing and truncating, and after converting @here', () => {
-    expect([...messageText('', { text: 'hi' }, () => false)]).toHaveLength(4);
+  it('can wait after each line that it reads, and after each pass over the text', () => {
+    expect([...messageText('', { text: 'hi' }, () => false)]).toHaveLength(10);
   });
 });

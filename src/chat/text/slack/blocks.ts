@@ -164,7 +164,7 @@ export class BlockReader {
 
     const isRow = name === 'elements' && Array.isArray(value) && ROW_TYPES.has(block['type']);
     if (isRow) return this.actions(value, level);
-    if (name === 'fields') return this.#eachInOneLine(value, level);
+    if (name === 'fields') return this.#sectionFields(value, level);
     if (isObject(value)) return isCredential(name) ? [] : this.#nested(value, level);
     if (URL_FIELDS.has(name)) return this.#texts.url(value);
     if (LABEL_FIELDS.has(name)) return this.#texts.label(value);
@@ -177,6 +177,16 @@ export class BlockReader {
 
   *#eachInOneLine(parts: unknown, level: number): Lines {
     for (const part of this.#budget.objects(parts)) yield* inOneLine(this.#block(part, level + 1));
+    yield* this.#budget.takeEllipsis();
+  }
+
+  /** A field is usually a name above a value, which fit into one line. A longer one keeps its lines. */
+  *#sectionFields(fields: unknown, level: number): Lines {
+    for (const field of this.#budget.objects(fields)) {
+      const lines = [...this.#block(field, level + 1)];
+      const isShort = lines.length <= 2 && lines.every(({ isQuoted }) => !isQuoted);
+      yield* isShort ? inOneLine(lines) : lines;
+    }
     yield* this.#budget.takeEllipsis();
   }
 

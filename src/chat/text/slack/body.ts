@@ -5,6 +5,7 @@
 
 import { isWordChar, visibleAfter, visibleBefore } from '../letters.ts';
 import { wordsOf, type Line } from './spans.ts';
+import { namesIn } from './unconverted.ts';
 
 /** The placeholder that Slack puts in `text` if a message has only blocks. */
 const STUB_TEXT = /^This (?:content|message) (?:can.t be displayed|contains interactive elements)\.?$/;
@@ -17,10 +18,27 @@ export function postedBody(text: readonly Line[], blocks: readonly Line[]): read
 
   const withoutMarks = (line: Line): string => wordsOf(line.spans).replaceAll(/[*_~`\s]/g, '');
   const known = new Set(blocks.map(withoutMarks));
+  const addsMention = newMentionTest(blocks);
   const addsNothing = text.every(
-    (line) => known.has(withoutMarks(line)) || STUB_TEXT.test(wordsOf(line.spans)),
+    (line) => (known.has(withoutMarks(line)) && !addsMention(line)) || STUB_TEXT.test(wordsOf(line.spans)),
   );
   return addsNothing ? blocks : [...text, ...blocks];
+}
+
+/**
+ * Returns a test for whether a line has a reference, such as `<!channel>`, that the `known` lines lack. They
+ * may have the same words as plain text, which notifies nobody.
+ */
+export function newMentionTest(known: readonly Line[]): (line: Line) => boolean {
+  // Few repeated lines have a reference, so the known lines are searched only when one does.
+  let knownNames: ReadonlySet<string> | undefined;
+
+  return ({ spans }) =>
+    spans.some((span) => {
+      if (span.kind !== 'name' || !span.text.startsWith('@')) return false;
+      knownNames ??= new Set(namesIn(known.flatMap((line) => line.spans)));
+      return !knownNames.has(span.text);
+    });
 }
 
 /**

@@ -17,8 +17,8 @@ import { ELLIPSIS, truncateText } from '../split-text.ts';
 import { Budget, LARGE_OBJECT_PARTS } from './budget.ts';
 import { DIALECTS, type SlackNames, type Source } from './dialects.ts';
 import { SlackMessageReader } from './message.ts';
-import { ELLIPSIS_SPAN, isEllipsis, lineOf, wordsOf, type Line, type Lines } from './spans.ts';
-import { LINES_PER_STEP, writeLines } from './writer.ts';
+import { ELLIPSIS_SPAN, isEllipsis, lineOf, wordsOf, type Line, type Lines, type Span } from './spans.ts';
+import { writeLines } from './writer.ts';
 
 /**
  * The limit for a converted text. Conversion makes a text longer, as from `*a*` to `**a**`, and a text that
@@ -68,17 +68,22 @@ function* firstLines(all: Lines, maxCharacters: number): Generator<void, readonl
     // Each of the nested lists that a limit ends adds an ellipsis, but one is enough.
     if (isEllipsis(line) && wordsOf(lines.at(-1)?.spans ?? []).endsWith(ELLIPSIS)) continue;
 
+    // One line can be several times as long as a post, and is written in one step. So it is cut here too.
+    for (const [index, span] of line.spans.entries()) {
+      if (characters > maxCharacters)
+        return [...lines, { ...line, spans: [...line.spans.slice(0, index), ELLIPSIS_SPAN] }];
+      characters += lengthOf(span);
+    }
+
     lines.push(line);
-    characters += lengthOf(line) + 1;
-    if (lines.length % LINES_PER_STEP === 0) yield;
+    characters += 1;
+    yield;
   }
   return lines;
 }
 
-/** The code points of a line, without the markup that the writer will add. */
-function lengthOf({ spans }: Line): number {
-  const text = spans
-    .map((span) => (span.kind === 'link' ? wordsOf(span.label) + span.url : span.text))
-    .join('');
+/** The code points of a span, without the markup that the writer will add. */
+function lengthOf(span: Span): number {
+  const text = span.kind === 'link' ? wordsOf(span.label) + span.url : span.text;
   return text.replaceAll(/[\udc00-\udfff]/g, '').length;
 }

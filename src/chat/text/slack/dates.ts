@@ -19,7 +19,10 @@ export function dateText(seconds: number, format: string, fallback: string): str
   const iso = isoTime(seconds);
   const known = new Set(wordsIn(fallback));
   const addsWords = wordsIn(format.replaceAll(TOKEN, ' ')).some((word) => word !== 'at' && !known.has(word));
-  if (!addsWords) return fallback || iso;
+
+  // A word such as "yesterday" can stand for a day, but not for a time. Sentry's fallback is "Sentry Issue".
+  const addsTime = iso !== '' && format.includes('{time') && /^\P{N}+$/u.test(fallback);
+  if (!addsWords && !addsTime) return fallback || iso;
 
   const [day = '', time = ''] = iso.split(/[T.]/);
   const filled = format.replaceAll(TOKEN, (_, name: string) =>

@@ -56,11 +56,15 @@ class Draft {
   }
 }
 
-export function joinPieces(pieces: readonly Piece[]): string {
+/** Yields after each pass over the text, so that a node can do other work. */
+export function* joinPieces(pieces: readonly Piece[]): Generator<void, string> {
   const draft = new Draft(pieces);
 
   // The starts of lines come first, because the end of a quote also ends the search for a closing fence.
-  for (const step of [lineStarts, backticks, styleMarks, links]) draft.insertLiteralMarks(step(draft));
+  for (const step of [lineStarts, backticks, styleMarks, links]) {
+    draft.insertLiteralMarks(step(draft));
+    yield;
+  }
   return withoutStrayMentions(draft.text, ({ start }) => draft.pieceAt(start)?.hasMentions === true);
 }
 

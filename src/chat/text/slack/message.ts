@@ -6,7 +6,7 @@
 import { asText, colorMark, isObject, isOff, type Fields } from '../webhook-fields.ts';
 import { AttachmentReader } from './attachments.ts';
 import { BlockReader } from './blocks.ts';
-import { exportedBody, postedBody } from './body.ts';
+import { exportedBody, newMentionTest, postedBody } from './body.ts';
 import { LARGE_OBJECT_PARTS, type Budget } from './budget.ts';
 import type { Dialect, SlackNames } from './dialects.ts';
 import { isBlock, isEllipsis, lineOf, literal, orElse, wordsOf, type Line, type Lines } from './spans.ts';
@@ -75,8 +75,9 @@ export class SlackMessageReader {
     const reader = new AttachmentReader(this.#texts);
 
     // Many senders repeat the body at the start of the first attachment. Such lines are skipped, until the
-    // first new line clears this set.
+    // first new line or the end of that attachment clears this set.
     const linesToSkip = new Set(body.map(({ spans }) => wordsOf(spans)));
+    const addsMention = newMentionTest(body);
 
     for (const attachment of this.#budget.objects(list, LARGE_OBJECT_PARTS)) {
       // The attachment's color becomes a colored circle. It goes at the end of the first line, because bots
@@ -84,7 +85,8 @@ export class SlackMessageReader {
       let circle = this.#budget.isLive ? colorMark(asText(attachment['color'])) : '';
       for (const line of reader.lines(attachment)) {
         const isRow = line.row !== undefined;
-        if (!isRow && !isEllipsis(line) && linesToSkip.has(wordsOf(line.spans))) continue;
+        const isRepeated = linesToSkip.has(wordsOf(line.spans)) && !addsMention(line);
+        if (isRepeated && !isRow && !isEllipsis(line)) continue;
         linesToSkip.clear();
 
         // A table or a block of code needs its lines to itself, so the circle then goes above it.
@@ -93,6 +95,7 @@ export class SlackMessageReader {
         else yield { ...line, spans: [...line.spans, literal(` ${circle}`)] };
         circle = '';
       }
+      linesToSkip.clear();
 
       // The attachment had no new line, so its circle follows the body.
       if (circle !== '' && body.length > 0) yield lineOf(literal(circle));

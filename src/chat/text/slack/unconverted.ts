@@ -35,7 +35,8 @@ export function* roughSpansIn(text: string, reading: Reading): Generator<Span, v
   yield* parseWords(parts.filter((_, index) => index % 2 === 0).join(' '));
 }
 
-function* namesIn(spans: Iterable<Span>): Generator<string, void> {
+/** Yields the names that these spans mention, each with its `@`. */
+export function* namesIn(spans: Iterable<Span>): Generator<string, void> {
   for (const span of spans) {
     if (span.kind === 'name' && span.text.startsWith('@')) yield span.text;
     if (span.kind === 'link') yield* namesIn(span.label);

@@ -9,8 +9,8 @@ import { wordsOf, type Line, type Span } from './spans.ts';
 import { withStyleMarks } from './styles.ts';
 import { wouldJoinTable } from './tables.ts';
 
-/** How many lines are read or written before a node may do other work. */
-export const LINES_PER_STEP = 20;
+/** How many lines are written before a node may do other work. */
+const LINES_PER_STEP = 20;
 
 const QUOTE = '> ';
 const MIN_FENCE_LENGTH = 3;
@@ -44,7 +44,7 @@ export function* writeLines(lines: readonly Line[]): Generator<void, string> {
   }
   yield;
 
-  return joinPieces(pieces);
+  return yield* joinPieces(pieces);
 }
 
 function piecesOfLine(spans: readonly Span[]): readonly Piece[] {
