@@ -2,6 +2,9 @@
 
 import { hexDigit } from './webhook-forms.ts';
 
+/** Matches the start of an object, or of a list of objects. */
+export const LOOKS_LIKE_JSON = /^\s*(?:\{|\[\s*\{)/;
+
 const SPACE = 0x20;
 const QUOTE = 0x22;
 const APOSTROPHE = 0x27;
@@ -17,9 +20,13 @@ const PATH_LIKE_ESCAPE = /\b[A-Za-z]:\\[bfnrt]/;
  * Parses JSON, or returns undefined. It tolerates raw line breaks and Windows paths in strings, which scripts
  * often send.
  */
-export function parseLenientJson(text: string): unknown {
+export const parseLenientJson = (text: string): unknown =>
+  parseStrictJson(text) ?? parseStrictJson(repairJsonEscapes(text.trim()));
+
+/** Parses valid JSON, or returns undefined. */
+export function parseStrictJson(text: string): unknown {
   try {
-    return JSON.parse(repairJsonEscapes(text.trim()));
+    return JSON.parse(text);
   } catch {
     return undefined;
   }

@@ -6,17 +6,21 @@
 import type { Readable } from 'node:stream';
 import type { FastifyRequest } from 'fastify';
 import type { z } from 'zod';
+import { MIB } from '../../base/units.ts';
 import { MAX_FILES } from '../../chat/commands/files/files.ts';
 import type { Upload } from '../../uploads/upload.ts';
 import { bodyOf, isForm, type FormFile } from '../http/file-routes.ts';
 import { createFormParser, declaredBoundary, parseForm } from '../http/form-parser.ts';
 import { uploadName } from '../http/upload-names.ts';
+import { formSize, jsonSize } from './content-size.ts';
+import { LOOKS_LIKE_JSON } from './lenient-json.ts';
 import { waitingBodyOf } from './waiting-bodies.ts';
 import { HookError } from './webhook-errors.ts';
 import {
   MAX_FIELDS,
+  decode,
   decodeBody,
-  decodedLength,
+  formFields,
   isFilePart,
   multipartForm,
   type Body,
@@ -25,8 +29,11 @@ import {
 
 /** The limit is high, because one body may carry the alerts of many machines. */
 const MAX_BODY_BYTES = 256 * 1_024;
-/** The longest post has 40,000 characters of up to four bytes. A form encodes each byte as three, `%F0`. */
-const MAX_ENCODED_BYTES = 2 * MAX_BODY_BYTES;
+/**
+ * Once its code has been checked, a request may send this much JSON or URL-encoded form. Its content must
+ * still be within `MAX_BODY_BYTES` (`content-size.ts`).
+ */
+const MAX_ENCODED_BYTES = 2 * MIB;
 
 /** Where the files of one request go. */
 export interface FileReceiver {
@@ -38,8 +45,20 @@ export interface FileReceiver {
 const tooLarge = (): HookError =>
   new HookError('text-too-large', 'Nothing was posted: the body, without its files, is larger than 256 KiB.');
 
-export function checkSize(bytes: number): void {
+function checkSize(bytes: number): void {
   if (bytes > MAX_BODY_BYTES) throw tooLarge();
+}
+
+export function checkJsonSize(json: string): void {
+  if (json.length > MAX_BODY_BYTES) checkSize(jsonSize(json, MAX_BODY_BYTES));
+}
+
+/** @param jsonFields the fields that will be parsed as JSON. */
+export function checkFormSize(form: Form, jsonFields: readonly string[]): void {
+  if (form.length > MAX_FIELDS) throw badForm();
+
+  const length = form.reduce((sum, [name, value]) => sum + name.length + value.length, 0);
+  if (length > MAX_BODY_BYTES) checkSize(formSize(form, MAX_BODY_BYTES, jsonFields));
 }
 
 export const badForm = (): HookError =>
@@ -59,18 +78,17 @@ export const chunksOf = ({ raw }: FastifyRequest): AsyncIterable<Buffer> =>
 const readBeginning = (request: FastifyRequest): Promise<Buffer> =>
   waitingBodyOf(request).read(chunksOf(request), MAX_BODY_BYTES);
 
-/** Reads a body that has no files. */
-export async function readText(request: FastifyRequest): Promise<Buffer> {
+/** Reads a body without files, from a sender who is not known yet. */
+export async function readSmallBody(request: FastifyRequest): Promise<Buffer> {
   const bytes = await readBeginning(request);
   checkSize(bytes.length);
   return bytes;
 }
 
-/** Reads a URL-encoded form, in which an escape such as `%E6` counts as one byte. */
-export async function readEncodedForm(request: FastifyRequest): Promise<Buffer> {
+/** Reads a body without files, from a known sender. Follow it with `checkJsonSize` or `checkFormSize`. */
+export async function readLargeBody(request: FastifyRequest): Promise<Buffer> {
   const bytes = await waitingBodyOf(request).read(chunksOf(request), MAX_ENCODED_BYTES);
   if (bytes.length > MAX_ENCODED_BYTES) throw tooLarge();
-  checkSize(decodedLength(bytes));
   return bytes;
 }
 
@@ -95,16 +113,33 @@ export async function readWithFiles(
   request: FastifyRequest,
   receiver: FileReceiver,
 ): Promise<{ readonly body: Body; readonly uploads: readonly Upload[] }> {
-  const beginning = await readBeginning(request);
   const type = request.headers['content-type'] ?? '';
+  if (!isForm(request)) {
+    const bytes = await readLargeBody(request);
+    const body = bytes.length > MAX_BODY_BYTES ? decodeLargeBody(bytes, type) : await decodeBody(bytes, type);
+    return { body, uploads: [] };
+  }
+
+  const beginning = await readBeginning(request);
   const body = beginning.length > MAX_BODY_BYTES ? null : await decodeBody(beginning, type);
 
   // A body that is too large for text, or in which a file was found, is parsed again as a stream.
   const mayHaveFiles = body === null || (body.kind === 'refused' && body.why === 'file');
-  if (mayHaveFiles && isForm(request)) return streamForm(request, beginning, receiver);
+  return mayHaveFiles ? streamForm(request, beginning, receiver) : { body, uploads: [] };
+}
 
-  if (body === null) throw tooLarge();
-  return { body, uploads: [] };
+/** Accepts only JSON and Slack's forms, because guessing the format of so much text would take too long. */
+function decodeLargeBody(bytes: Buffer, contentType: string): Body {
+  const text = decode(bytes, contentType);
+  if (LOOKS_LIKE_JSON.test(text) && /[}\]]\s*$/.test(text)) {
+    checkJsonSize(text);
+    return { kind: 'text', text };
+  }
+
+  if (!/^(?:payload|text)=/.test(text)) throw tooLarge();
+  const form = formFields(text, contentType);
+  checkFormSize(form, ['payload']);
+  return { kind: 'form', form };
 }
 
 /** Parses a multipart form, of which `beginning` has been read. Its files are stored one after another. */

@@ -119,7 +119,7 @@ export function formFields(text: string, contentType: string): Form {
     const hasLiteralPlus = hookKey(name) !== 'payload' && value.includes(' ');
     return [
       percentDecoded(name, contentType),
-      percentDecoded(hasLiteralPlus ? value.replaceAll('+', '%2B') : value, contentType),
+      percentDecoded(value, contentType, hasLiteralPlus ? PLUS : SPACE),
     ];
   });
 }
@@ -196,8 +196,9 @@ export const hexDigit = (byte = 0): number => HEX_DIGITS[byte] ?? NaN;
 /**
  * Decodes `%XX` and `+` in a form's name or value, in place and in one pass. Stray percent signs stay as they
  * are.
+ * @param plusByte what a `+` stands for.
  */
-function percentDecoded(encoded: string, contentType: string): string {
+function percentDecoded(encoded: string, contentType: string, plusByte = SPACE): string {
   const bytes = Buffer.from(encoded);
   let length = 0;
   for (let index = 0; index < bytes.length; index += 1) {
@@ -205,24 +206,13 @@ function percentDecoded(encoded: string, contentType: string): string {
     // NaN unless two hex digits follow a percent sign.
     const unescaped = byte === PERCENT ? 16 * hexDigit(bytes[index + 1]) + hexDigit(bytes[index + 2]) : NaN;
     if (Number.isNaN(unescaped)) {
-      bytes[length++] = byte === PLUS ? SPACE : byte;
+      bytes[length++] = byte === PLUS ? plusByte : byte;
     } else {
       bytes[length++] = unescaped;
       index += 2;
     }
   }
   return decode(bytes.subarray(0, length), contentType);
-}
-
-/** The number of bytes that are left of a form once its escapes are decoded. */
-export function decodedLength(bytes: Buffer): number {
-  let length = 0;
-  for (let at = 0; at < bytes.length; length += 1) {
-    const isEscape =
-      bytes[at] === PERCENT && !Number.isNaN(hexDigit(bytes[at + 1]) + hexDigit(bytes[at + 2]));
-    at += isEscape ? 3 : 1;
-  }
-  return length;
 }
 
 /** Whether a part of a form is a file. Browsers send an empty file name if no file was chosen. */

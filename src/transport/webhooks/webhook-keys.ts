@@ -9,6 +9,9 @@ const MAX_KEYS = 1_000;
 const HOOK_KEY =
   /^(?:payload|channel|text|blocks|attachments|props|thread_ts|reply_broadcast|link_names|mrkdwn)$/i;
 
+/** The lists of a message. Some senders give them as a string with JSON in it. */
+export const LIST_FIELDS: readonly string[] = ['blocks', 'attachments'];
+
 /** The name under which `/hooks/` reads a top-level field. */
 export const hookKey = (name: string): string => (HOOK_KEY.test(name) ? name.toLowerCase() : name);
 

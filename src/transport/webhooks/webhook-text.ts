@@ -24,16 +24,15 @@ import {
   withoutTerminalCodes,
   type Fields,
 } from '../../chat/text/webhook-fields.ts';
-import { parseLenientJson } from './lenient-json.ts';
+import { LOOKS_LIKE_JSON, parseLenientJson } from './lenient-json.ts';
 import { withJsonSpelling } from './loose-json.ts';
 import { channelsIn, channelsInForm, isChannelField } from './webhook-channels.ts';
 import { type Body, type Form, type TextBody } from './webhook-forms.ts';
-import { hookKey, withHookKeys } from './webhook-keys.ts';
+import { hookKey, LIST_FIELDS, withHookKeys } from './webhook-keys.ts';
 
 /** The longest text of a post, as on Slack. The poster splits it into messages. */
 const MAX_POST_CHARACTERS = 40_000;
 
-const LOOKS_LIKE_JSON = /^\s*(?:\{|\[\s*\{)/;
 /** A message that is still in the quotes of a shell, or was encoded twice. It is posted as plain text. */
 const QUOTED_JSON = /^\s{0,9}['"](?:payload=)?\[?\{/;
 /** The name and value of a field with a string in malformed JSON, such as `"token": "abc",`. */
@@ -62,6 +61,7 @@ export function* postedText(
   const outer =
     body.kind === 'form' ? { settings: Object.fromEntries(form), channels: channelsInForm(form) } : body;
   const inner = body.kind === 'form' ? textInForm(form) : textIn(body.text, type);
+  yield;
 
   // The outer flags apply to each message that has none of its own.
   const flags = flagsOf(outer.settings ?? {});
@@ -150,7 +150,16 @@ function textIn(text: string, type = ''): TextBody {
   const message = parseLenientJson(text);
   if (message === undefined) return textInLooseJson(text) ?? textInMalformedJson(text);
   if (!isObject(message)) return { kind: 'text', text: asText(message), channels };
-  return textInMessages(Array.isArray(message) ? message : [message]);
+  return textInMessages(Array.isArray(message) ? message : [parseLists(message)]);
+}
+
+/** Replaces each list that came as a JSON string. It changes the message, which may be slow to copy. */
+function parseLists(message: Record<string, unknown>): Fields {
+  for (const name of LIST_FIELDS) {
+    const value = message[name];
+    if (typeof value === 'string') message[name] = parseLenientJson(value);
+  }
+  return message;
 }
 
 /**

@@ -4,7 +4,7 @@
  */
 
 import fc from 'fast-check';
-import { afterAll, beforeEach, expect, it } from 'vitest';
+import { afterAll, beforeEach, describe, expect, it } from 'vitest';
 import type { Markup } from '../../../src/chat/text/inline-markup.ts';
 import { markup } from '../../../src/chat/text/markup.ts';
 import { mentionsIn } from '../../../src/chat/text/mentions.ts';
@@ -133,6 +133,7 @@ it('stores every displayed string, link and table, or shows where the post was s
     expect(chat.texts.join()).not.toContain(HIDDEN);
     expect(chat.texts.flatMap(mentionsIn)).toEqual([]);
     expect(text.includes('…')).toBe(size.startsWith('too'));
+    expect(text).toContain(squeezed(body.strings[0]!));
     if (size.startsWith('too')) return;
 
     const urls = new Set(parts.flatMap((part) => part.urls));
@@ -151,6 +152,55 @@ it('stores every displayed string, link and table, or shows where the post was s
 
   const property = fc.asyncProperty(fc.constantFrom(...Object.keys(ROUTES)), sizes, numbers, check);
   await assertCoveringAsync(property, randomRuns(300), () => reached);
+});
+
+describe('a body over 256 KiB', () => {
+  const HOOK = `/hooks/${CODE}`;
+  const SLACK = '/api/chat.postMessage';
+
+  const elements = [{ type: 'text', text: 'Größe', style: { bold: true } }];
+  const cell = { type: 'rich_text', elements: [{ type: 'rich_text_section', elements }] };
+  const blocks = [{ type: 'table', rows: many(100, many(20, cell)) }];
+
+  /** Writes JSON as Python's `json.dumps(value, indent=4)` does. */
+  const dumps = (value: object): string =>
+    JSON.stringify(value, null, 4).replaceAll(
+      /[^\n -~]/g,
+      (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`,
+    );
+  const form = (name: string, value: object): string =>
+    `${name}=${encodeURIComponent(JSON.stringify(value))}`;
+
+  it.each([
+    ['JSON', HOOK, dumps({ blocks })],
+    ['a form', HOOK, form('payload', { blocks })],
+    ['JSON', SLACK, dumps({ blocks })],
+    ['JSON inside JSON', SLACK, dumps({ blocks: JSON.stringify(blocks) })],
+    ['a form', SLACK, form('blocks', blocks)],
+    ['JSON', '/api/v4/posts', dumps({ props: { blocks } })],
+  ])('arrives whole with 100 rows of 20 styled cells, as %s at %s', async (_, url, body) => {
+    await send(url, body);
+    const repeatedHeaders = chat.texts.length - 1;
+    expect(storedRows()).toEqual(Array(100 + repeatedHeaders).fill(Array(20).fill('Größe').join()));
+  });
+
+  it('arrives whole with 40,000 escaped emoji', async () => {
+    const text = '👍'.repeat(40_000);
+    await send(HOOK, dumps({ text }));
+    expect(chat.texts.join('')).toBe(text);
+  });
+
+  it.each([
+    ['is over 2 MiB', `{"text": "a"}${' '.repeat(2 ** 21)}`],
+    ['is invalid JSON', `{"text": "a",${' '.repeat(2 ** 18)}}`],
+    ['has too many objects', JSON.stringify({ text: 'a', blocks: many(90_000, {}) })],
+    ['has too many objects in a string', JSON.stringify({ blocks: JSON.stringify(many(90_000, {})) })],
+    ['has too many objects in a form', form('payload', many(90_000, {}))],
+    ['has a long key', JSON.stringify({ ['a'.repeat(270_000)]: 'a' })],
+    ['has a long type', JSON.stringify({ text: 'a', type: 'a'.repeat(270_000) })],
+  ])('is refused if it %s', async (_, payload) => {
+    expect((await app!.inject({ method: 'POST', url: HOOK, payload })).statusCode).toBe(413);
+  });
 });
 
 it("repeats all of a request's text and its flags, and no field that it lacked", async () => {

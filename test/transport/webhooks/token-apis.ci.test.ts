@@ -242,7 +242,7 @@ describe("a form over 256 KiB for Slack's API", () => {
   it.each([
     ['it has no escapes', formOf('x'.repeat(2 ** 18))],
     ['its percent signs begin no escapes', `text=${'%x'.repeat(2 ** 17)}`],
-    ['it is over 512 KiB', formOf('語'.repeat(60_000))],
+    ['it is over 2 MiB', formOf('語'.repeat(240_000))],
     ['it is JSON', JSON.stringify({ text: '%41'.repeat(100_000) })],
   ])('is refused if %s', async (_, form) => {
     expect((await createNode().slackForm(form)).json().error).toBe('msg_too_long');

@@ -263,6 +263,39 @@ describe('postedText', () => {
     expect(await textOf({ priority })).toBe('');
   });
 
+  it('keeps a mention that another part repeats only as plain text', async () => {
+    const text = 'Hi <!channel>';
+    const blocks = [{ type: 'plain_text', text: 'Hi @all' }];
+    expect(await textOf({ text, blocks })).toBe('Hi @all\nHi @\u034fall');
+    expect(await textOf({ blocks, attachments: [{ text }] })).toBe('Hi @\u034fall\nHi @all');
+    expect(await textOf({ text, blocks: [{ type: 'mrkdwn', text: 'Hi @all' }] })).toBe('Hi @all');
+  });
+
+  it('keeps a later attachment that equals a line of the text', async () => {
+    const attachments = [{ text: 'db1' }, { title: 'db2', text: 'down' }];
+    expect(await textOf({ text: 'db1\ndb2', attachments })).toBe('db1\ndb2\ndb2\ndown');
+  });
+
+  it.each([
+    ['*Hosts*\n• a\n• b', '**Hosts**\n• a\n• b'],
+    ['*Said*\n>no', '**Said**\n> no'],
+  ])("keeps the lines of the section's field %j", async (text, expected) => {
+    expect(await textOf({ blocks: [{ type: 'section', fields: [{ type: 'mrkdwn', text }] }] })).toBe(
+      expected,
+    );
+  });
+
+  it('reads blocks and attachments that are JSON inside a string', async () => {
+    expect(await textOf({ text: 'a', blocks: '[{"text": "b"}]', attachments: '[{"text": "c"}]' })).toBe(
+      'a\nb\nc',
+    );
+  });
+
+  it("shows a date whose fallback has none, as in Sentry's footer", async () => {
+    const text = '<!date^1700000000^{date_pretty} at {time} | Sentry Issue>';
+    expect(await textOf({ text })).toBe('2023-11-14 at 22:13:20 UTC (Sentry Issue)');
+  });
+
   it('shows where a list of messages or a summary was shortened', async () => {
     expect(await textOf([{ text: 'a' }, ...Array.from({ length: 3_000 }, () => ({})), { text: 'b' }])).toBe(
       'a\n…',

@@ -12,7 +12,7 @@ import { isObject, type Fields } from '../../../chat/text/webhook-fields.ts';
 import { mattermostId, messageIdIn } from './mattermost-ids.ts';
 import { parseLenientJson } from '../lenient-json.ts';
 import { TEXT as TEXT_OR_NUMBER } from '../slack/slack-arguments.ts';
-import { readText, validated } from '../webhook-bodies.ts';
+import { checkJsonSize, readLargeBody, validated } from '../webhook-bodies.ts';
 import { channelsIn } from '../webhook-channels.ts';
 import { echoOf } from '../webhook-echo.ts';
 import { contentOfEdit, withNamedUploads } from '../webhook-file-links.ts';
@@ -101,7 +101,10 @@ export async function editPost(services: HookServices, sender: Sender): Promise<
 
 /** Reads a JSON object, with its keys in lower case, because Mattermost reads them in any case. */
 async function readObject({ request }: Sender): Promise<Fields | null> {
-  const parsed = parseLenientJson(decode(await readText(request), request.headers['content-type'] ?? ''));
+  const json = decode(await readLargeBody(request), request.headers['content-type'] ?? '');
+  checkJsonSize(json);
+
+  const parsed = parseLenientJson(json);
   return isObject(parsed) ? withApiKeys(parsed) : null;
 }
 

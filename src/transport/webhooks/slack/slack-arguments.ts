@@ -4,10 +4,16 @@ import type { FastifyRequest } from 'fastify';
 import { z } from 'zod';
 import { isObject, type Fields } from '../../../chat/text/webhook-fields.ts';
 import { isForm } from '../../http/file-routes.ts';
-import { badForm, checkSize, readEncodedForm, readFormFields, readText } from '../webhook-bodies.ts';
+import {
+  checkFormSize,
+  checkJsonSize,
+  readFormFields,
+  readLargeBody,
+  readSmallBody,
+} from '../webhook-bodies.ts';
 import { HookError } from '../webhook-errors.ts';
-import { decode, formFields, MAX_FIELDS } from '../webhook-forms.ts';
-import { withApiKeys } from '../webhook-keys.ts';
+import { decode, formFields } from '../webhook-forms.ts';
+import { LIST_FIELDS, withApiKeys } from '../webhook-keys.ts';
 import type { Thread } from '../webhook-poster.ts';
 import { bearerToken } from '../webhook-senders.ts';
 import { parseLenientJson } from '../lenient-json.ts';
@@ -28,20 +34,17 @@ async function argumentsInBody(request: FastifyRequest): Promise<Fields> {
 
   const type = request.headers['content-type'] ?? '';
 
-  // Slack's client for Node sends forms, in which a long text that is not ASCII takes three times its size.
-  // Only a request whose token has been checked already may use that much memory.
-  const isTrustedForm = /^application\/x-www-form-urlencoded/i.test(type) && tokenInHead(request) !== '';
-  const bytes = isTrustedForm ? await readEncodedForm(request) : await readText(request);
+  // Only a request whose token has been checked already may use the memory for a large body.
+  const bytes = tokenInHead(request) === '' ? await readSmallBody(request) : await readLargeBody(request);
 
   const text = decode(bytes, type).trimStart();
   if (!text.startsWith('{')) {
     const form = formFields(text, type);
-    if (form.length > MAX_FIELDS) throw badForm();
+    checkFormSize(form, LIST_FIELDS);
     return Object.fromEntries(form);
   }
 
-  // JSON may come with a form's type, but then has no escapes that would shrink.
-  checkSize(bytes.length);
+  checkJsonSize(text);
   const json = parseLenientJson(text);
   if (!isObject(json)) throw new HookError('invalid', 'Nothing was done: the body is not valid JSON.');
   return json;
