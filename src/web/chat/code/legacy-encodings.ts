@@ -50,6 +50,7 @@ const IBM_850 =
   '└┴┬├─┼ãÃ╚╔╩╦╠═╬¤ðÐÊËÈıÍÎÏ┘┌█▄¦Ì▀ÓßÔÒõÕµþÞÚÛÙýÝ¯´\xad±‗¾¶§÷¸°¨·¹³²■\xa0';
 
 const COST = {
+  /** For each encoding that comes before this one in `ENCODINGS`. */
   laterEncoding: 0.2,
   notWindows1252: 2,
   capital: 1.5,
@@ -58,7 +59,7 @@ const COST = {
   symbol: 1.7,
   /** Japanese syllables, and the lines of a tree or table. */
   syllableOrLine: 4,
-  /** A capital after a small letter, a symbol within a word, or two scripts in one word. */
+  /** Two characters that are rarely neighbors in a real text. */
   oddPair: 5,
   rareCharacter: 10,
   invalid: 25,
@@ -85,6 +86,7 @@ export function decodeLegacyText(bytes: Uint8Array): string {
  * row of a table is no further evidence.
  */
 function sampleOf(bytes: Uint8Array): Uint8Array {
+  // Up to two ASCII bytes follow a run, since the first may be the second half of an East Asian character.
   const pieces = new Set(String.fromCharCode(...bytes).match(/.?(?:[\x80-\xff]+[ -~]{0,2})+/g));
   const sample = `${[...pieces].join('\n').slice(0, MAX_SAMPLE_BYTES)}\n`;
   return Uint8Array.from(sample, (byte) => byte.charCodeAt(0));
@@ -95,6 +97,7 @@ const decodeAs = (encoding: string, bytes: Uint8Array): string =>
     ? Array.from(bytes, (byte) => IBM_850[byte - 0x80] ?? String.fromCharCode(byte)).join('')
     : new TextDecoder(encoding).decode(bytes, { stream: true });
 
+/** The cost of the characters beyond ASCII. The more frequent a letter is in `language`, the cheaper. */
 function costOfLetters(text: string, language: string): number {
   let cost = 0;
   for (const character of text.match(/\P{ASCII}/gu) ?? []) {
@@ -107,16 +110,22 @@ function costOfLetters(text: string, language: string): number {
   return cost;
 }
 
+/** The cost of sequences that are unlikely in any language. */
 function costOfPairs(text: string): number {
   const count = (pattern: RegExp): number => text.match(pattern)?.length ?? 0;
   return (
+    // A capital beyond ASCII. Up to four in a row count as one.
     COST.capital * count(/(?![A-Z])\p{Lu}{1,4}/gu) +
     COST.secondAccent * count(/[À-ž](?=[À-ž])/g) +
     // These Greek and Hebrew letters only end words, and `σ` never does.
     COST.rareCharacter * count(/[ςםןץךף]\p{L}|σ\s/gu) +
+    // A symbol before another symbol or an accented letter, as in `¿é`.
     COST.oddPair * count(/[¡-¿](?=[¡-ÿ])/g) +
+    // A capital after a small letter, except in ASCII's camelCase.
     COST.oddPair * count(/(?![a-z][A-Z])\p{Ll}\p{Lu}/gu) +
+    // An ASCII letter next to a letter of another script.
     COST.oddPair * count(/[a-z](?=[^\P{L}\p{sc=Latin}])|[^\P{L}\p{sc=Latin}](?=[a-z])/gu) +
+    // A symbol within a word.
     COST.oddPair * count(/\p{L}[\xa0„”“…£§©®°±«»½¼¾™№─-╬](?=\p{Ll})/gu)
   );
 }
