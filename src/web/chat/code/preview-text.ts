@@ -4,17 +4,22 @@ import { decodeWideText, isText } from '../../../base/text-detection.ts';
 import { decodeLegacyText } from './legacy-encodings.ts';
 import { plainOutput } from './terminal-output.ts';
 
-/** Returns null for binary data. @param isWhole false if the file goes on, maybe within a character. */
+/**
+ * Returns the text to show; null for binary data.
+ * @param isWhole false if the file continues, so that `bytes` may end within a character.
+ */
 export function previewText(bytes: Uint8Array, isWhole: boolean, extension: string): string | null {
   const text = decodeWideText(bytes) ?? decodeNarrowText(bytes, isWhole);
   if (!isText(text)) return null;
 
   // A progress bar redraws its line after a carriage return. But some Mac programs end every line with one.
+  // It redraws only if the text also has line feeds, either between lines or after a percentage.
   const isTable = extension === 'csv' || extension === 'tsv';
-  const returnsEndLines = isTable || !/\n.|\d%.*\r?\n/.test(text);
-  return plainOutput(returnsEndLines ? text.replace(/\r{1,2}\n|\r/g, '\n') : text);
+  const isReturnLineBreak = isTable || !/\n.|\d%.*\r?\n/.test(text);
+  return plainOutput(isReturnLineBreak ? text.replace(/\r{1,2}\n|\r/g, '\n') : text);
 }
 
+/** Decodes UTF-8 or a legacy encoding. */
 function decodeNarrowText(bytes: Uint8Array, isWhole: boolean): string {
   const utf8 = new TextDecoder('utf-8', { ignoreBOM: true }).decode(bytes, { stream: !isWhole });
   const text = isMostlyValid(utf8) ? utf8.replace(/^\ufeff/, '') : decodeLegacyText(bytes);
