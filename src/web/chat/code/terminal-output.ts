@@ -13,6 +13,7 @@ const PIECE = new RegExp(
     /\x1b[ -/]*[0-~]?/,
     // Captures text.
     /([\t\P{Cc}]+)/u,
+    // A run of zeros, or one other control character.
     /\0+|\p{Cc}/u,
   ]
     .map(({ source }) => source)
@@ -45,6 +46,7 @@ export function plainOutput(output: string): string {
       row = Math.max(0, row - count);
       isAtStart = true;
     } else if (piece === '\r' || (command === 'G' && count === 1)) {
+      // Back to the first column.
       isAtStart = true;
     } else if (piece === '\b' || command === 'D') {
       // Left. `man` writes a bold letter as the letter, a backspace, and the letter again.
