@@ -1,4 +1,4 @@
-/* Tells text from binary data by a file's first bytes. Nodes use it for types, and the page for previews. */
+/* Tells text from binary data by a file's first bytes. It decides an upload's type, and its preview. */
 
 /**
  * Matches what texts rarely have: private-use characters, and control characters other than those of layout
@@ -12,7 +12,8 @@ export function isText(decoded: string): boolean {
   const { length } = decoded.replaceAll('\0', '');
   if (length === 0) return decoded === '';
 
-  // Compressed data has 8% of them, of all kinds. A text may use one or two kinds often, as separators.
+  // In compressed data, 8% of the characters are unusual, and they vary. A text may have more than that,
+  // but only one or two different ones, which it uses as separators.
   const unusual = decoded.match(UNUSUAL) ?? [];
   return unusual.length <= length * (new Set(unusual).size <= 2 ? 0.25 : 0.02);
 }
@@ -25,14 +26,14 @@ export function decodeWideText(bytes: Uint8Array): string | null {
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
 
   for (const width of [4, 2]) {
-    for (const isLittle of [true, false]) {
+    for (const isLittleEndian of [true, false]) {
       const units = Array.from({ length: Math.floor(bytes.length / width) }, (_, index) =>
-        width === 4 ? view.getUint32(4 * index, isLittle) : view.getUint16(2 * index, isLittle),
+        width === 4 ? view.getUint32(4 * index, isLittleEndian) : view.getUint16(2 * index, isLittleEndian),
       );
       if (!areCodeUnits(units)) continue;
 
       if (width === 2)
-        return new TextDecoder(isLittle ? 'utf-16le' : 'utf-16be').decode(bytes, { stream: true });
+        return new TextDecoder(isLittleEndian ? 'utf-16le' : 'utf-16be').decode(bytes, { stream: true });
       return units.map((unit) => (unit === BYTE_ORDER_MARK ? '' : String.fromCodePoint(unit))).join('');
     }
   }
