@@ -22,8 +22,8 @@ interface EditPlace {
 }
 
 /**
- * Starts editing the user's last message, or the one before the message that is being edited. If it is not
- * yet known which message that is, the key waits. If that is in vain, as when offline, it does nothing.
+ * Starts editing the user's last message, or the one before the message that is being edited. The key waits
+ * until the last message is known. If it stays unknown, for example offline, the key does nothing.
  */
 export function editPrevious(event: KeyboardEvent, place: EditPlace): void {
   const { session, conversation: name, draftKey, lines, loading = null, target } = place;
