@@ -20,9 +20,10 @@ export function useTypedEmoji(): TypedEmoji {
 
   const onInput = ({ inputType, currentTarget }: InputEvent, before: string): void => {
     const field = currentTarget as HTMLTextAreaElement;
+    // Undo and redo (`history…`) and deletions expand nothing.
     if (/^(history|delete)/.test(inputType) || !ANY_CODE.test(field.value)) return;
 
-    const from = commonLength(before, field.value);
+    const from = commonPrefixLength(before, field.value);
     if (cachedEmoji() !== null) return expandInField(field, from, field.selectionEnd);
 
     // The user goes on typing while the list is loading, so all the text from here on is expanded.
@@ -34,8 +35,7 @@ export function useTypedEmoji(): TypedEmoji {
   return { onInput, pending };
 }
 
-/** The length of the start that two texts share. */
-function commonLength(a: string, b: string): number {
+function commonPrefixLength(a: string, b: string): number {
   let length = 0;
   while (length < a.length && a[length] === b[length]) length += 1;
   return length;
@@ -70,7 +70,8 @@ export function expandCodesFrom(
   // The first code may have begun earlier.
   const start = /:[\w+-]*$/.exec(text.slice(0, from))?.index ?? from;
 
-  // The earlier text tells what is code or a URL. Its own codes stay, so their expansion is cut off again.
+  // The whole text is expanded, because a code block or URL may begin before `start`. The emoji codes
+  // before `start` must stay as they are, so that part of the result is dropped.
   const earlier = expandEmojiCodes(text.slice(0, start), categories);
   const whole = expandEmojiCodes(text, categories);
   const expanded = whole.slice(earlier.length);
