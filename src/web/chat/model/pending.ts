@@ -31,6 +31,7 @@ export function withPendingReactions(
     const reaction = all.find((one) => one.emoji === emoji) ?? { emoji, count: 0, by: [] };
     if (hasReacted(reaction, me) === (verb === 'react')) return conversation;
 
+    // The set appends the reaction only if it is new.
     const changed = [...new Set([...all, reaction])].map((one) =>
       one === reaction ? toggled(one, me) : one,
     );
