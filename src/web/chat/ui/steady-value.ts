@@ -26,8 +26,9 @@ export function useSteadyValue<Value>(value: Value, restMs: number | null): Valu
 
     let timer: ReturnType<typeof setTimeout> | undefined;
     let isPressed = false;
-    // A tap's mouse events, which move the focus, follow after `pointerup`. A swipe begins with
-    // `pointercancel`, so scrolling only prolongs a wait. The page's own scrolling starts none.
+    // Mouse events count too, because a tap's come after `pointerup`, and move the focus. A swipe ends its
+    // press with `pointercancel`, and then fires only `scroll`. So that event prolongs a hold. It never
+    // starts one, because the page also scrolls by itself.
     const onEvent = ({ type }: Event): void => {
       if (type !== 'scroll') isPressed = type.endsWith('down');
       if (isPressed) setIsHeld(true);
