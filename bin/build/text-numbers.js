@@ -3,7 +3,7 @@
  * Otherwise a browser downloads each key twice: in the script, and in the file of its language.
  */
 
-/** The start of a call of `say` or `sayWith`, up to a key of several words. */
+/** Matches a call of `say` or `sayWith` with a literal camelCase key. Captures `say(` and the key. */
 const CALL = /\b(say(?:With)?\(\s*)'([a-z]+[A-Z]\w*)'(?=\s*[,)])/g;
 
 /**
