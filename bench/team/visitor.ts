@@ -13,7 +13,10 @@ import type { Surroundings } from './team.ts';
 const NAME = 'visitor';
 const ROOMS = Array.from({ length: VISITED.rooms }, (_, room) => `#room${room}`);
 const QUICK_MESSAGES = 5;
-/** A page rests if it is silent for this long after a round trip. It postpones some queries by a second. */
+/**
+ * A page is at rest after a round trip plus this time without traffic. It is over a second, because the page
+ * postpones some queries by that much.
+ */
 const SILENCE_MS = 1_500;
 
 export class Visitor {
@@ -44,7 +47,7 @@ export class Visitor {
     }
   }
 
-  /** Loads the page with a room open, changes to another one, and writes there. Each visit has a `number`. */
+  /** Loads the page with a room open, switches to another, and posts there. `number` counts the visits. */
   async visit(number: number): Promise<Visit> {
     const news = `News ${number}`;
     for (const [at, room] of ROOMS.entries()) await this.#ownerOf(at).ask(`3|${room}|${news}`);
