@@ -2,7 +2,7 @@
 
 import { WebSocket } from 'ws';
 
-/** A connection opens after the handshake of TCP and the upgrade of HTTP. TLS would add another. */
+/** A connection opens after the TCP handshake and the HTTP upgrade. TLS would add a round trip. */
 const ROUND_TRIPS_TO_OPEN = 2;
 /** Matches a line of the reply to a numbered request, such as `#7|ok|end`. */
 const REPLY = /^#\d+\|/m;
@@ -15,7 +15,7 @@ export class Network {
   /** When a page last received a reply. */
   lastReplyMs = 0;
 
-  /** Runs a measured step with this latency. What prepares such steps has none, which saves minutes. */
+  /** Runs a measured step with this latency. Setup runs without latency, which saves minutes. */
   async withLatency<Result>(latencyMs: number, step: () => Promise<Result>): Promise<Result> {
     this.latencyMs = latencyMs;
     try {
