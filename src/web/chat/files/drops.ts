@@ -7,10 +7,10 @@ import { say } from '../i18n/say.ts';
 import { filesOf } from '../session/read-file.ts';
 import { announce } from '../ui/announce.ts';
 
-/** The conversation and the thread that take files now, each with its function that attaches them. */
+/** The panels (conversation and thread) that accept files now, each with its function to attach them. */
 export const dropZones = new Map<Element, (files: readonly File[]) => void>();
 
-/** Marks a drag that began on this page, as after a slip of the mouse on a picture. It attaches nothing. */
+/** Marks a drag that began on this page, such as a picture dragged by accident. It attaches nothing. */
 const OWN_DRAG = `application/x-drag-${Math.random()}`;
 const REFUSAL_MS = 5_000;
 
@@ -35,8 +35,8 @@ function onDrag(event: DragEvent): void {
   highlight(hasFiles && type !== 'drop' ? zone : undefined);
   if (type !== 'drop') return;
 
-  if (dialog !== null) return refuse(say('Close this dialog first, then drop it again.'), dialog);
-  if (zone === undefined) return refuse(say('Drop it into a conversation in which you can write.'));
+  if (dialog !== null) return refuse(say('Close this dialog, then try again.'), dialog);
+  if (zone === undefined) return refuse(say('Drop it into a conversation where you can write.'));
 
   const files = filesOf(dataTransfer);
   if (files.length > 0) return dropZones.get(zone)?.(files);

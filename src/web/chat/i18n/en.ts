@@ -146,7 +146,7 @@ export const texts = {
   nodesBack: { one: '{names} is back.', other: '{names} are back.' },
   leadsNow: '{node} leads now, and the chat is running.',
   noLeaderYet: 'No leader is known yet.',
-  noMajority: 'The chat waits until most servers are running.',
+  noMajority: 'The chat will resume when a majority of the servers are running.',
   bringBack: 'To bring {node} back, run this in a new terminal:',
   youBlocked: 'You blocked this person.',
   // A message
@@ -479,7 +479,7 @@ export const texts = {
   wasOnlyInvited: '{name} got an invitation instead, and joins by accepting it.',
   notAdded: '{name} was not added. {why}',
   notInThisRoom: { one: '{names} is not in this room, and was not notified.', other: '{names} are not in this room, and were not notified.' },
-  mentionAgain: 'Mentions from before joining don’t notify, so mention {names} again.',
+  mentionAgain: 'People aren’t notified of mentions from before they joined, so mention {names} again.',
   isRemoved: 'removed',
   liftBan: 'Lift ban',
   makeMember: 'Remove as moderator',

@@ -57,5 +57,5 @@ export function explainReadError(error: unknown): string {
   const { name } = error as Error;
   if (name === 'RangeError') return say('uploadTooLarge');
   if (name === 'NotFoundError') return say('It was moved or deleted.');
-  return say('It has changed, is in use, or you may not read it. Attach a copy.');
+  return say('It has changed or is in use, or access is denied. Attach a copy.');
 }
