@@ -83,14 +83,14 @@ export class ListLoader {
     return this.#allLists.run();
   }
 
-  /** Loads the lists if they lack something that a pending list of rooms does not bring either. */
+  /** Loads the lists if something is still missing after any pending list of rooms has arrived. */
   async loadIf(isLacking: () => boolean): Promise<void> {
     if (!isLacking()) return;
     await this.#pendingRooms;
     if (isLacking()) await this.load();
   }
 
-  /** Has the next `load` include the people, because notices about them may have been missed. */
+  /** Makes the next `load` include the people, because notices about them may have been missed. */
   expirePeople(): void {
     this.#isWatchingPeople = false;
     this.#people.expire();
@@ -175,7 +175,8 @@ export class ListLoader {
     const [subscribed] = await Promise.all([subscription, who, profiles]);
     if (firstReply === subscribed) return;
 
-    // A busy node has refused the subscription at first, so the lists are older than it.
+    // A list arrived first, so a busy node refused the subscription and the client retried it. Changes
+    // between the two replies were not reported.
     this.#people.expire();
     await this.#watchPeople();
   }
@@ -184,7 +185,7 @@ export class ListLoader {
     const { code, lines } = await this.#request('blocked');
     if (code !== 'ok') return;
 
-    // The first list is no change, so the lines that were requested with it are valid.
+    // The first list does not count as a change of who is blocked, so the lines loaded with it stay valid.
     if (this.#state.value.isLoaded) this.#state.change((state) => withBlocked(state, byKey(lines)));
     else this.#set({ blocked: byKey(lines) });
   }
