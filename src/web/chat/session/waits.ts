@@ -1,4 +1,4 @@
-/* What an action of the user may have to wait for, so that its effect does not depend on the network. */
+/* Lets a user's action wait for the replies that it needs, so that it has the same effect at any latency. */
 
 import type { ChatState } from '../model/chat-state.ts';
 import type { ChatSession } from './chat-session.ts';
@@ -9,7 +9,7 @@ export type Wait = Promise<unknown> | null;
 /** An action waits at most this long for a node that does not answer. */
 export const MAX_WAIT_MS = 4_000;
 
-/** Whether the page has a working connection, or may have one in a moment. */
+/** Whether the page has a working connection, or may have one in a moment, as during an election. */
 export const expectsReplies = ({ connection }: ChatState): boolean =>
   connection.kind === 'held' ? connection.trouble.kind === 'electing' : connection.kind !== 'alone';
 
