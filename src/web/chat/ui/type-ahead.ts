@@ -4,7 +4,7 @@
  * it are held, as in a terminal, and all are then replayed in their order.
  *
  * Input that cannot be replayed, such as a click or a paste, cuts the wait short, and so does a timeout. The
- * key that has waited then acts on what the page knows. The text behind it is typed, but not sent.
+ * key that has waited then acts on what the page knows. The held keys are typed, but send nothing.
  */
 
 import { options } from 'preact';
@@ -16,7 +16,7 @@ const NAMED_KEYS = ['Enter', 'Tab', 'Backspace', 'Escape', 'ArrowUp', 'ArrowDown
 const MODIFIERS = ['Shift', 'Control', 'Alt', 'AltGraph', 'Meta', 'CapsLock'];
 const INTERRUPTIONS = ['pointerdown', 'beforeinput', 'pagehide'];
 
-/** The replayed key that has had its wait, and must act now. */
+/** The replayed key that has already waited, and must act now. */
 let keyAfterWait: Event | null = null;
 
 /**
@@ -79,7 +79,7 @@ function consume(event: Event): void {
   event.stopImmediatePropagation();
 }
 
-/** Other keys have longer names, such as `Enter`. */
+/** Whether a key types a character. Other keys have longer names, such as `Enter`. */
 export const isCharacter = (key: string): boolean => Array.from(key).length === 1;
 
 function canReplay(event: KeyboardEvent): boolean {
@@ -114,6 +114,8 @@ function typeKey({ key }: KeyboardEvent): void {
 
 /** Runs an action with all the renders and effects that it causes, so that the next key finds them done. */
 function withRendering(action: () => void): void {
+  // Preact schedules renders and effects through its `options`. Here they are appended to `tasks` instead.
+  // `debounceRendering` is normally absent, so restoring it takes an explicit `undefined`.
   const usual = { debounceRendering: undefined, ...options };
   const tasks = [action];
   const enqueue = (task: () => void): void => void tasks.push(task);
