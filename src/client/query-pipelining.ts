@@ -17,19 +17,19 @@ import {
   type WaitingCommand,
 } from './outbox.ts';
 
-/** `2` lists accounts. A test compares this list with the server's. */
+/** Matches a query. `2` lists accounts. A test compares this list with the server's. */
 const QUERY =
   /^(?:2|activity|administration|apps|blocked|chats|find|history|hooks|members|outsiders|people|pins|preview|push-key|quota|reactions|rooms|search|show|thread|threads|upload|who)(?:\||$)/;
 
 /** `3` sends a message. */
 const MESSAGE = /^(?:3|reply|comment)\|/;
 const READ_MARK = /^(?:read|activity-read)\|/;
-/** The list of rooms shows which ones the user has never opened. */
+/** The queries that depend on read marks. `rooms` shows which rooms the user has never opened. */
 const SHOWS_READ_MARKS = /^(?:activity|chats|rooms|threads)(?:\||$)/;
 
 export const isQuery = (line: string): boolean => QUERY.test(line);
 
-/** Whether a write may change the answer to a query. Only receipts are known not to. */
+/** Whether a write may change the answer to a query. Read marks affect only a few queries. */
 function dependsOn(query: string, write: string): boolean {
   const isAcknowledgement = write.startsWith('6|');
   if (isAcknowledgement) return false;
@@ -46,7 +46,8 @@ export const unansweredWrite = ({ numbered }: Outbox): NumberedCommand | undefin
 
 function firstWaitingWrite({ waiting }: Outbox): WaitingCommand | undefined {
   const writes = waiting.filter(({ line }) => !isQuery(line));
-  // Each mention on the screen can take a mark of its own, and those have the same effect at any time.
+  // Each mention on the screen can queue an `activity-read`. Their timing does not matter, so a message
+  // does not wait behind them.
   const action = writes.find(({ line }) => !line.startsWith('activity-read|'));
   return action !== undefined && MESSAGE.test(action.line) ? action : writes[0];
 }
