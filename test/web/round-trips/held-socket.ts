@@ -27,6 +27,7 @@ function installHolder(): void {
   const RealSocket = WebSocket;
   const timers = new Set<number>();
   const sockets: HeldSocket[] = [];
+  let trips = 0;
 
   class HeldSocket extends RealSocket {
     held = '';
@@ -47,7 +48,10 @@ function installHolder(): void {
       const text = this.held;
       this.held = '';
       this.sent += text;
-      if (text !== '') super.send(text);
+      if (text === '') return text;
+
+      trips += 1;
+      super.send(text);
       return text;
     }
 
@@ -58,9 +62,9 @@ function installHolder(): void {
     }
   }
 
-  // A second after opening a room, the page takes any scrolling for the user's. A trip here can take longer.
-  const loadedAtMs = Date.now();
-  Date.now = () => loadedAtMs;
+  // For the page, each trip takes over a second, also on a fast machine.
+  const realNow = Date.now;
+  Date.now = () => realNow() + trips * 1_100;
 
   Object.assign(window, {
     WebSocket: HeldSocket,

@@ -35,6 +35,7 @@ const RESCROLL_DELAYS_MS = [0, 50, 200, 500];
 const AUTO_SCROLL_MS = 1_000;
 /** How long the line that was jumped to is highlighted. */
 const HIGHLIGHT_MS = 2_500;
+const UNREAD_DIVIDER = '.day.unread';
 
 type Scroller = { readonly current: HTMLElement | null };
 
@@ -192,7 +193,21 @@ function useUnreadScroll(
 
   /** When `scrollToUnread` ran; 0 if it has not. */
   const positionedAtMs = useRef(0);
+
+  /** Where the unread divider was at the last scroll; NaN if there was none. */
+  const dividerTop = useRef(NaN);
+  const topOfDivider = (): number =>
+    scroller.current?.querySelector(UNREAD_DIVIDER)?.getBoundingClientRect().top ?? NaN;
+  const hasDividerMoved = (): boolean => {
+    const before = dividerTop.current;
+    dividerTop.current = topOfDivider();
+    const isStill = Math.abs(dividerTop.current - before) < 1;
+    return !isStill;
+  };
+
+  // When a late reply makes rows taller, the browser scrolls to keep the view still. That is not the user.
   const onScrollEvent = (): void => {
+    if (hasScrolled.current || !hasDividerMoved()) return;
     if (positionedAtMs.current > 0 && Date.now() - positionedAtMs.current > AUTO_SCROLL_MS) markScrolled();
   };
 
@@ -202,6 +217,7 @@ function useUnreadScroll(
 
   const scrollToUnread = (): void => {
     showUnread(scroller.current);
+    dividerTop.current = topOfDivider();
     updateIsAtEnd();
 
     // Stops repeating once the user scrolls or a line arrives, so that the view is not pulled back to the
@@ -311,7 +327,7 @@ export function highlight(row: Element): void {
 
 /** Scrolls back to the first unread message, if it is above the visible part. */
 function showUnread(scroller: HTMLElement | null): void {
-  const divider = scroller?.querySelector('.day.unread');
+  const divider = scroller?.querySelector(UNREAD_DIVIDER);
   if (!scroller || !divider) return;
   const viewBox = scroller.getBoundingClientRect();
   const dividerBox = divider.getBoundingClientRect();
