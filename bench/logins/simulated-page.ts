@@ -25,7 +25,7 @@ export class Page {
         learnNodes: 'never',
         acknowledge: 'when-shown',
         passwords: 'in-queue',
-        limits: { maxInFlight: 1 },
+        pipelining: 'queries',
       },
       {
         connect: (to, listener) => {
@@ -79,6 +79,6 @@ export class Page {
   }
 
   async #runQueries(): Promise<void> {
-    for (const query of QUERIES) await this.ask(query);
+    await Promise.all(QUERIES.map((query) => this.ask(query)));
   }
 }
