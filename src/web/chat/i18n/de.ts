@@ -615,7 +615,7 @@ export const texts: Language['texts'] = {
   beingSaved: 'wird gespeichert …',
   cancelled: 'Es wurde abgebrochen.',
   cannotBeSent: 'Sie kann nicht gesendet werden. {why}',
-  fileToolsMissing: 'Diese Seite wurde nicht vollständig geladen. Lade sie neu.',
+  fileToolsMissing: 'Diese Seite wurde nicht vollständig geladen. Hänge die Datei später erneut an.',
   connectionLost: 'Die Verbindung ist abgebrochen.',
   earlierPicture: 'Voriges Bild',
   filesToSend: 'Dateien zum Senden',

@@ -622,7 +622,7 @@ export const texts = {
   beingSaved: 'saving…',
   cancelled: 'The upload was cancelled.',
   cannotBeSent: 'The file can’t be sent. {why}',
-  fileToolsMissing: 'This page has not loaded completely. Reload it.',
+  fileToolsMissing: 'This page has not loaded completely. Attach the file again later.',
   connectionLost: 'The connection was lost.',
   earlierPicture: 'Previous picture',
   filesToSend: 'Files to send',

@@ -615,7 +615,7 @@ export const texts: Language['texts'] = {
   beingSaved: 'guardándose…',
   cancelled: 'Se ha cancelado.',
   cannotBeSent: 'No se puede enviar. {why}',
-  fileToolsMissing: 'Esta página no se ha cargado por completo. Recárgala.',
+  fileToolsMissing: 'Esta página no se ha cargado por completo. Vuelve a adjuntar el archivo más tarde.',
   connectionLost: 'Se ha cortado la conexión.',
   earlierPicture: 'Imagen anterior',
   filesToSend: 'Archivos por enviar',

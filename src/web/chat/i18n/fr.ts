@@ -615,7 +615,7 @@ export const texts: Language['texts'] = {
   beingSaved: 'en cours d’enregistrement…',
   cancelled: 'L’envoi a été annulé.',
   cannotBeSent: 'Il ne peut pas être envoyé. {why}',
-  fileToolsMissing: 'Cette page n’est pas entièrement chargée. Rechargez-la.',
+  fileToolsMissing: 'Cette page n’est pas entièrement chargée. Joignez à nouveau le fichier plus tard.',
   connectionLost: 'La connexion s’est interrompue.',
   earlierPicture: 'Image précédente',
   filesToSend: 'Fichiers à envoyer',
