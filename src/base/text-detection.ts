@@ -8,7 +8,7 @@
 const UNUSUAL = /[\x01-\x06\x10-\x19\x1c-\x1f\p{Co}]/gu;
 
 /** Whether decoded bytes are text, possibly with some damage. */
-export function isText(decoded: string): boolean {
+export function looksLikeText(decoded: string): boolean {
   const { length } = decoded.replaceAll('\0', '');
   if (length === 0) return decoded === '';
 

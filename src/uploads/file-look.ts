@@ -1,7 +1,7 @@
 import { parentPort } from 'node:worker_threads';
 import { fileTypeFromBuffer } from 'file-type';
 import probe from 'probe-image-size/sync.js';
-import { decodeWideText, isText } from '../base/text-detection.ts';
+import { decodeWideText, looksLikeText } from '../base/text-detection.ts';
 import { UNKNOWN_FILE_INFO, type FileInfo } from './upload.ts';
 
 /*
@@ -152,7 +152,7 @@ async function detectType(firstBytes: Uint8Array): Promise<string> {
   const sample = firstBytes.subarray(0, TEXT_SAMPLE_BYTES);
   const text = decodeWideText(sample) ?? new TextDecoder().decode(sample);
   const isPlainText =
-    sample.length > 0 && !BINARY_HEADER.test(text) && !TEXT_FORMAT.test(text) && isText(text);
+    sample.length > 0 && !BINARY_HEADER.test(text) && !TEXT_FORMAT.test(text) && looksLikeText(text);
   if (isPlainText) return 'text/plain';
 
   try {

@@ -1,6 +1,6 @@
 /* Turns the first bytes of a file into the text of its preview, whichever program and system wrote them. */
 
-import { decodeWideText, isText } from '../../../base/text-detection.ts';
+import { decodeWideText, looksLikeText } from '../../../base/text-detection.ts';
 import { decodeLegacyText } from './legacy-encodings.ts';
 import { plainOutput } from './terminal-output.ts';
 
@@ -10,7 +10,7 @@ import { plainOutput } from './terminal-output.ts';
  */
 export function previewText(bytes: Uint8Array, isWhole: boolean, extension: string): string | null {
   const text = decodeWideText(bytes) ?? decodeNarrowText(bytes, isWhole);
-  if (!isText(text)) return null;
+  if (!looksLikeText(text)) return null;
 
   // A progress bar redraws its line after a carriage return. But some Mac programs end every line with one.
   // It redraws only if the text also has line feeds, either between lines or after a percentage.

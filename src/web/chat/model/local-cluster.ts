@@ -15,7 +15,7 @@ export interface NodeReport extends ProgressReport {
   readonly peers: readonly { readonly id: string; readonly connected: boolean }[];
 }
 
-export interface LocalCluster {
+export interface ClusterSummary {
   /** The members whose processes are gone. */
   readonly down: readonly string[];
   /** The members that were down, and follow the leader again. */
@@ -37,10 +37,10 @@ export interface LocalCluster {
  * @param failed the nodes whose request failed. A timeout does not count, because a paused node is not dead.
  */
 export function assessCluster(
-  before: LocalCluster | null,
+  before: ClusterSummary | null,
   reports: readonly NodeReport[],
   failed: readonly string[],
-): LocalCluster {
+): ClusterSummary {
   // A browser that is offline has no reports. It then knows of no members, and so claims nothing.
   const leader = findLeader(reports);
   const members = (leader ?? reports[0])?.members ?? [];

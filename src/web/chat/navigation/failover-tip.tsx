@@ -8,7 +8,7 @@ import { useState } from 'preact/hooks';
 import { siteNodes } from '../../shared/connections/open-connection.ts';
 import { formatList, say, sayWith } from '../i18n/say.ts';
 import type { ConnectionState } from '../model/chat-state.ts';
-import { assessCluster, type LocalCluster, type NodeReport } from '../model/local-cluster.ts';
+import { assessCluster, type ClusterSummary, type NodeReport } from '../model/local-cluster.ts';
 import { browserStorage } from '../session/device-storage.ts';
 import { isLoopback, pageSetting } from '../session/page-parameters.ts';
 import { useAsyncEffect } from '../ui/async-effect.ts';
@@ -37,7 +37,7 @@ export function FailoverTip({ connection }: TipProps): JSX.Element | null {
 /** `command` restarts a node, and has `{node}` in place of its ID. */
 function Tip({ connection, command }: TipProps & { readonly command: string }): JSX.Element | null {
   const storage = browserStorage('localStorage');
-  const cluster = useLocalCluster();
+  const cluster = useClusterSummary();
   const [dismissedNews, setDismissedNews] = useState<string | null>(null);
   if (cluster === null) return null;
 
@@ -85,7 +85,7 @@ function Tip({ connection, command }: TipProps & { readonly command: string }): 
 }
 
 /** The headline about the nodes that are down or back; empty if there are none. */
-function newsOf({ down, back, seen }: LocalCluster): string {
+function newsOf({ down, back, seen }: ClusterSummary): string {
   const nodes = down.length > 0 ? down : back;
   if (nodes.length === 0) return '';
 
@@ -95,8 +95,8 @@ function newsOf({ down, back, seen }: LocalCluster): string {
 }
 
 /** Polls the nodes while the tab is visible. It uses HTTP, so the chat's connection never waits for it. */
-function useLocalCluster(): LocalCluster | null {
-  const [cluster, setCluster] = useState<LocalCluster | null>(null);
+function useClusterSummary(): ClusterSummary | null {
+  const [cluster, setCluster] = useState<ClusterSummary | null>(null);
 
   const poll = async (): Promise<void> => {
     const reports: NodeReport[] = [];
