@@ -125,8 +125,18 @@ export class ClientSession {
   /** Returns the floor for a `hello` that confirms all replies so far. The caller must send it. */
   confirmReplies(): number {
     this.#repliesSinceHello = 0;
-    this.#confirmBelow = Math.max(this.#confirmBelow, this.#outbox.lowestUnanswered);
-    return this.#outbox.lowestUnanswered;
+    this.#confirmBelow = Math.max(this.#confirmBelow, this.#floor);
+    return this.#floor;
+  }
+
+  /**
+   * The highest floor that a `hello` may have. Nodes answer a query whatever its number is. So a pipelined
+   * one does not hold the floor below the writes that have overtaken it.
+   */
+  get #floor(): number {
+    const outbox = this.#outbox;
+    if (this.#options.pipelining !== 'queries') return outbox.lowestUnanswered;
+    return unansweredWrite(outbox)?.number ?? outbox.nextNumber;
   }
 
   /**
@@ -134,7 +144,7 @@ export class ClientSession {
    * rises only for replies that should not wait for `helloIsDue`.
    */
   get pingFloor(): number {
-    return Math.min(this.#confirmBelow, this.#outbox.lowestUnanswered);
+    return Math.min(this.#confirmBelow, this.#floor);
   }
 
   /** Makes a `hello` due at once, by raising the count of unconfirmed replies to its limit. */
@@ -391,6 +401,11 @@ export class ClientSession {
     this.#repliesSinceHello += this.isPipelinedQuery(command.line) ? QUERY_REPLY_WEIGHT : 1;
     this.#outbox.settle(command);
     if (readsMailbox(command.line)) this.#confirmSoon(command);
+
+    // The cluster does not store every refusal. An earlier attempt that travels behind a late `hello` could
+    // then still run, until the floor has passed it.
+    const mayRunLate = code !== 'ok' && command.doubt === 'possible' && !isQuery(command.line);
+    if (mayRunLate && this.#options.pipelining === 'queries') this.#forceHello();
 
     if (command.purpose.kind === 'acknowledge') {
       const acknowledgement = command.purpose.what;

@@ -142,7 +142,8 @@ export class FakeCluster {
     const client = this.#clientOf(connection);
     if (client === undefined) return ['expired|This client is not known any more'];
     if (client.connection !== connection) return ['replaced|This client has moved'];
-    if (number < client.floor) return [`below-floor|below ${client.floor}`];
+    const isQuery = command.startsWith('history|');
+    if (number < client.floor && !isQuery) return [`below-floor|below ${client.floor}`];
 
     // A repeated command gets its stored reply, and does not run again.
     const before = client.results.get(number);
@@ -156,7 +157,7 @@ export class FakeCluster {
     if (outcome === 'unknown, not done') return ['unknown|may still be carried out'];
 
     const reply = this.#carryOut(connection, client, command);
-    if (!command.startsWith('history|')) client.results.set(number, { command, reply });
+    if (!isQuery) client.results.set(number, { command, reply });
     return outcome === 'unknown, done' ? ['unknown|may still be carried out'] : reply.split('\n');
   }
 

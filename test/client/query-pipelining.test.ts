@@ -113,6 +113,34 @@ describe('a client that pipelines queries', () => {
     expect(nextNumber - client.cluster.clients.get(clientId)!.floor).toBeLessThan(1_024);
   });
 
+  it('raises its floor past a query that is still refused', () => {
+    const client = issue('search|tea', '3|bob|a');
+    reply(client, '#2|busy|', '#3|ok|', '!hello|ok|');
+    client.tick(defaultLimits.retryMaxMs);
+    sentBy(client);
+
+    reply(client, '#2|busy|');
+    expect(client.wire!.toNode).toMatch(/^hello\|.*\|4\n$/);
+  });
+
+  it.each<[string, (client: DrivenClient) => void]>([
+    ['given up', (client) => client.handle({ kind: 'give-up', requestId: 2 })],
+    ['refused without a stored reply', (client) => reply(client, '#2|ok|', '#3|full|')],
+  ])('keeps a late handshake from running a write that was %s', (_, endWrite) => {
+    const client = issue('history|#den', '3|bob|a');
+    client.cut();
+    client.settleAbandoned('is lost');
+    // This abandons a connection with a `hello` and both commands.
+    client.cut();
+    sentBy(client);
+    reply(client, '!hello|ok|');
+
+    endWrite(client);
+    client.deliverToNode();
+    client.settleAbandoned('arrives');
+    expect(client.cluster.sends).toEqual([]);
+  });
+
   it('saves only its writes for the next run', () => {
     expect(issue('rooms', '3|bob|a', 'chats', '3|bob|b').machine.savedState()).toMatchObject({
       unanswered: [{ number: 3, line: '3|bob|a' }],

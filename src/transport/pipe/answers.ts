@@ -21,6 +21,7 @@ import {
   noMatchReply,
   nothingDone,
   oneLine,
+  replyTo,
   textOf,
   busyReply,
   type Pieces,
@@ -298,6 +299,9 @@ export class Answers {
     this.#service.reads.start(connection, pending, () => {
       const { node, views } = this.#context;
       const login = views.connection(node, connection.number);
+      // A late `hello` can take the client and its login away. `denied` would be final, but this is retried.
+      if (login?.client === 'replaced') return pending.answer(replyTo(pending.request, { kind: 'replaced' }));
+
       const account = login?.account?.index;
       if (login === undefined || account === undefined || views.conversations() === null)
         return pending.answer(NOT_LOGGED_IN);

@@ -191,6 +191,26 @@ describe('exactly-once requests', () => {
     expect(client.send('#2|2')).toEqual(['#2|ok|Showing all accounts: ann,bob']);
   });
 
+  it('answers a query whose number is below the floor', () => {
+    const client = connectClient(new PipeHarness(), 'ann');
+    client.send(`hello|ann-${CLIENT_ID}|9`);
+    expect(client.send('#2|2', '#3|rooms', '#4|3|ann|hi').map((line) => line.split('|')[1])).toEqual([
+      'ok',
+      'ok',
+      'below-floor',
+    ]);
+  });
+
+  it('replies replaced to a query whose client has moved, so that the client repeats it', () => {
+    const chat = new PipeHarness();
+    const older = connectClient(chat, 'ann');
+    chat.n2.connect().sendRaw(`hello|ann-${CLIENT_ID}|2\n`);
+    chat.n2.log.run();
+
+    older.sendRaw('#2|rooms\n');
+    expect(older.send()).toEqual([expect.stringMatching(/^#2\|replaced\|/), '!replaced|']);
+  });
+
   it('answers the requests of an evicted client before it closes the connection', () => {
     const chat = new PipeHarness({}, { clientsPerAccount: 1 });
     const older = connectClient(chat, 'ann');

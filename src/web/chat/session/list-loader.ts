@@ -173,6 +173,8 @@ export class ListLoader {
 
     const firstReply = await Promise.race([subscription, who, profiles]);
     const [subscribed] = await Promise.all([subscription, who, profiles]);
+    // The outbox was full, so the next `load` tries again.
+    if (subscribed.code === 'not-taken') return this.expirePeople();
     if (firstReply === subscribed) return;
 
     // A list arrived first, so a busy node refused the subscription and the client retried it. Changes

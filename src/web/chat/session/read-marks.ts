@@ -9,7 +9,8 @@
  * line. So the page shows such a mark at once, but "holds" its command, which later marks replace.
  *
  * A late mark would undo a marking as unread that another device has made since. A disconnected page does not
- * learn of those, so its held marks wait until the counts have been loaded again.
+ * learn of those, so its held marks wait until the counts have been loaded again. If the tab is closed
+ * before that, their lines stay unread.
  */
 
 import type { ClientReply } from '../../../client/client-types.ts';

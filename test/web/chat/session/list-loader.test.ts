@@ -21,12 +21,12 @@ function startLoading() {
   void lists.load();
 
   /** Answers the pending queries except a refused one, and returns them. */
-  const roundTrip = async (refused = ''): Promise<readonly string[]> => {
+  const roundTrip = async (refused = '', code = 'ok'): Promise<readonly string[]> => {
     await nextTask();
     const answered = [...pending].filter(([line]) => line !== refused);
     for (const [line, resolve] of answered) {
       pending.delete(line);
-      resolve({ ticket: null, number: null, line, code: 'ok', lines: [], text: 'end' });
+      resolve({ ticket: null, number: null, line, code, lines: [], text: 'end' });
       await nextTask();
     }
     return answered.map(([line]) => line);
@@ -53,6 +53,15 @@ describe('ListLoader', () => {
     await roundTrip('who|on');
     await roundTrip();
     expect([await roundTrip(), await roundTrip()]).toEqual([['who|on', 'who', 'people|'], []]);
+  });
+
+  it('subscribes to people with the next load, if the outbox was full', async () => {
+    const { lists, roundTrip } = startLoading();
+    await roundTrip('', 'not-taken');
+    await roundTrip();
+
+    void lists.load();
+    expect(await roundTrip()).toContain('who|on');
   });
 
   it('shows no conversations before the rooms, if those were refused at first', async () => {
