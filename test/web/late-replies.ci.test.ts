@@ -174,6 +174,43 @@ describe('keys and buttons before a reply has arrived (needs Chromium)', () => {
     await untilSaved('first', 'here');
   });
 
+  it('the words behind a command that fails stay unsent, on a line of their own', async () => {
+    await typeAhead('/msg oka\nfor you\n');
+    await expect.poll(() => field.inputValue()).toBe('/msg oka\nfor you');
+  });
+
+  it('the words behind /join become the draft of its room if the wait is cut short', async () => {
+    await ben.askAll('create|#z');
+    await withRepliesHeld(page, async () => {
+      await type('/join z\na');
+      await page.evaluate(() => dispatchEvent(new Event('timeout')));
+      await type('b\nc');
+    });
+    await page.locator('[data-conversation="#z"]').waitFor();
+    expect(await field.inputValue()).toBe('ab\nc');
+
+    await ann.openConversation(room);
+    expect(await field.inputValue()).toBe('');
+    await untilSaved('first');
+  });
+
+  it('held words are not sent to the conversation that Back opens', async () => {
+    for (const line of ['create|#next', '3|#next|start']) await annElsewhere.askAll(line);
+    await ann.openConversation('#next');
+    await untilSaved('start');
+    await field.focus();
+    await withRepliesHeld(page, async () => {
+      await type('/msg okafor\nhi\n');
+      await page.goBack();
+      await untilSaved('first');
+    });
+    await ben.askAll(`3|${room}|later`);
+    await untilSaved('first', 'later');
+
+    // Which of the two rooms gets the draft depends on when the browser renders.
+    expect(await page.evaluate(() => Object.values(localStorage))).toContain('hi\n');
+  });
+
   it('the key for the next unread conversation works right after a reload', async () => {
     await ben.askAll('3|ann|news');
     await typeAfterReload('{Alt+Shift+ArrowDown}');

@@ -144,6 +144,11 @@ export function Composer(props: ComposerProps): JSX.Element {
       setCaret(typed.length);
     },
     onRestore: (typed) => drafts.restore(draftKey, typed),
+    onMoveDraft: (to) => {
+      const typed = drafts.of(draftKey);
+      drafts.save(draftKey, '');
+      drafts.restore(to, typed);
+    },
   });
 
   // Files cannot be added to a message by editing it.

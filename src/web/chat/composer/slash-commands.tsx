@@ -4,7 +4,7 @@
  */
 
 import type { JSX } from 'preact';
-import { useContext, useState } from 'preact/hooks';
+import { useContext, useRef, useState } from 'preact/hooks';
 import { language, say } from '../i18n/say.ts';
 import { keyOf } from '../model/conversation.ts';
 import { personWordsIn, readSlashCommand, type Effect, type CommandError } from '../model/slash-commands.ts';
@@ -19,7 +19,7 @@ import { announce } from '../ui/announce.ts';
 import { useDebouncedEffect, useIsMounted } from '../ui/async-effect.ts';
 import { Loading } from '../ui/loading.tsx';
 import { NamesContext } from '../ui/names-context.ts';
-import { holdKeys } from '../ui/type-ahead.ts';
+import { cutWaitShort, holdKeys } from '../ui/type-ahead.ts';
 import { openConversation } from './first-message.tsx';
 
 const OR_LIST = new Intl.ListFormat(language, { type: 'disjunction' });
@@ -39,6 +39,8 @@ interface SlashCommandsProps {
   readonly onType: (text: string) => void;
   /** Puts a text back into the draft, above anything typed since. */
   readonly onRestore: (text: string) => void;
+  /** Moves the draft to another conversation. */
+  readonly onMoveDraft: (conversation: string) => void;
 }
 
 /** The status line above the composer, with an optional button. */
@@ -65,12 +67,25 @@ export function useSlashCommands(props: SlashCommandsProps): {
   const [feedback, setFeedback] = useState<Feedback | null>(null);
   useDebouncedEffect([feedback], BRIEF_MS, async () => feedback?.isBrief === true && setFeedback(null));
 
+  /** The running command that decides where the next words go. Closing the status line stops waiting. */
+  const awaited = useRef<Promise<void> | null>(null);
+  const close = (): void => {
+    awaited.current = null;
+    setFeedback(null);
+  };
+
   const post = (typed: string): void => {
     setFeedback(null);
     onPost(typed);
   };
 
   const submit = (): void => {
+    // Keys are no longer held after a paste or a timeout, but their text is still not meant for here.
+    if (awaited.current !== null && !isEdit) {
+      onType(`${text}\n`);
+      return setFeedback({ text: say('oneMoment') });
+    }
+
     const command = isEdit ? null : readSlashCommand(text, conversation, session.state.value);
     if (command === null) return post(text);
     if (command.kind === 'post') return post(command.text);
@@ -87,11 +102,18 @@ export function useSlashCommands(props: SlashCommandsProps): {
 
     setFeedback(null);
     onType('');
-    const running = runCommand({ ...props, isPerson, isMounted, setFeedback });
+    const isAwaited = (): boolean => awaited.current === running;
+    const running: Promise<void> = runCommand({ ...props, isPerson, isMounted, isAwaited, setFeedback });
 
     // What the user types after `/join #sales` or `/msg ben` is meant for that conversation.
     const staysHere = command.kind === 'send' && command.open === undefined;
-    if (!staysHere) holdKeys(running);
+    if (staysHere) return;
+    awaited.current = running;
+    holdKeys(
+      running.finally(() => {
+        if (isAwaited()) awaited.current = null;
+      }),
+    );
   };
 
   const isFeedbackShown = feedback !== null && (feedback.forText === undefined || feedback.forText === text);
@@ -111,7 +133,7 @@ export function useSlashCommands(props: SlashCommandsProps): {
           {feedback.button.label}
         </button>
       )}
-      <button type="button" data-closes onClick={() => setFeedback(null)}>
+      <button type="button" data-closes onClick={close}>
         {say('close')}
       </button>
     </div>
@@ -124,6 +146,8 @@ interface Submission extends SlashCommandsProps {
   readonly isPerson: (name: string) => boolean;
   /** False once the user has left the conversation. */
   readonly isMounted: () => boolean;
+  /** Whether the text that has been typed since is waiting for this command. */
+  readonly isAwaited: () => boolean;
   readonly setFeedback: (feedback: Feedback | null) => void;
 }
 
@@ -134,6 +158,7 @@ async function runCommand(submission: Submission): Promise<void> {
   // Looks up the people that the command names, because the page may not have their profiles. Without a
   // working connection, it uses those that it has.
   await (waitForPeople(session, personWordsIn(text)) ?? waitForLists(session));
+  submission.setFeedback(null);
 
   const command = readSlashCommand(text, conversation, session.state.value);
   if (command === null) return;
@@ -180,7 +205,7 @@ async function sendCommands(submission: Submission, lines: readonly string[], op
 
   // A room that is newer than the page's list would open without a composer.
   if (open !== '' && !session.state.value.rooms.has(keyOf(open))) await session.lists.load();
-  if (submission.isMounted()) openConversation(open);
+  goTo(submission, open);
 }
 
 /** Adds people to the room, and says what became of each. */
@@ -207,7 +232,17 @@ async function sendDirectMessage(submission: Submission, typed: string, words: s
     return fail(submission, say('noSuchConversation', { name: to }));
 
   if (words !== '') onPostTo(to, words);
-  if (submission.isMounted()) openConversation(to);
+  goTo(submission, to);
+}
+
+/** Opens a conversation with the text that was typed for it, unless the user has stopped waiting. */
+function goTo({ isMounted, isAwaited, onMoveDraft, setFeedback }: Submission, conversation: string): void {
+  const isList = conversation === '';
+  if (!isMounted() || !(isList || isAwaited())) return;
+
+  setFeedback(null);
+  if (!isList) onMoveDraft(conversation);
+  openConversation(conversation);
 }
 
 /** Explains what leaving means, and offers the button that does it. */
@@ -233,7 +268,9 @@ async function confirmLeaving(submission: Submission): Promise<void> {
 }
 
 /** Puts the command back into the field, and shows why it failed. */
-function fail({ text, onRestore, setFeedback }: Submission, reason: string): void {
+function fail({ text, isMounted, onRestore, setFeedback }: Submission, reason: string): void {
+  // Held keys would continue the restored command, and run it: `/msg an` and `n is ill` would write to Ann.
+  if (isMounted()) cutWaitShort();
   onRestore(text);
   setFeedback({ text: reason });
 }

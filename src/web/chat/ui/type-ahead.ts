@@ -14,7 +14,8 @@ import { isImeKey, TEXT_FIELD_SELECTOR } from './elements.tsx';
 /** The keys that can be replayed, besides characters. */
 const NAMED_KEYS = ['Enter', 'Tab', 'Backspace', 'Escape', 'ArrowUp', 'ArrowDown'];
 const MODIFIERS = ['Shift', 'Control', 'Alt', 'AltGraph', 'Meta', 'CapsLock'];
-const INTERRUPTIONS = ['pointerdown', 'beforeinput', 'pagehide'];
+const CUT_SHORT_EVENT = 'cutshort';
+const INTERRUPTIONS = ['pointerdown', 'beforeinput', 'pagehide', CUT_SHORT_EVENT];
 
 /** The replayed key that has already waited, and must act now. */
 let keyAfterWait: Event | null = null;
@@ -66,13 +67,26 @@ export function holdKeys(wait: Promise<unknown>, postponed?: KeyboardEvent): voi
   const beforeOthers = { capture: true, signal: holding.signal };
   addEventListener('keydown', onKeyDown, beforeOthers);
   for (const type of INTERRUPTIONS) addEventListener(type, cutShort, beforeOthers);
-  // A postponed key belongs to the view that the user is leaving.
-  if (postponed !== undefined) addEventListener('popstate', cutShort, beforeOthers);
+
+  // A postponed key belongs to the view that the user is leaving. Other keys may follow only the navigation
+  // with which their wait ends, and not one by the Back button.
+  let isWaitOver = false;
+  const onNavigation = (): void => {
+    if (postponed !== undefined) cutShort();
+    else setTimeout(() => isWaitOver || cutShort());
+  };
+  addEventListener('popstate', onNavigation, beforeOthers);
 
   setTimeout(cutShort, MAX_WAIT_MS);
-  // The page renders the reply before the next task.
-  void wait.finally(() => setTimeout(() => release('in-full')));
+  void wait.finally(() => {
+    isWaitOver = true;
+    // The page renders the reply before the next task.
+    setTimeout(() => release('in-full'));
+  });
 }
+
+/** Types the held text without sending it, because what it has waited for has failed. */
+export const cutWaitShort = (): void => void dispatchEvent(new Event(CUT_SHORT_EVENT));
 
 function consume(event: Event): void {
   event.preventDefault();
