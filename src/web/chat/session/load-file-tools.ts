@@ -1,9 +1,9 @@
 /*
- * Loads `files/file-tools.ts`. The page does not wait for it, but fetches it right after sign-in, while its
- * node is still likely to be up.
+ * Loads `file-tools.ts`. The page does not wait for it, but fetches it right after sign-in, while its node
+ * is still likely to be up.
  */
 
-import type * as FileTools from '../files/file-tools.ts';
+import type * as FileTools from './file-tools.ts';
 import { loadScript, type Script } from './load-script.ts';
 
 /** `bin/build/web.js` defines this constant, which tests lack. */
@@ -14,7 +14,7 @@ let attempts = 0;
 
 /** Resolves with null if the script cannot be had now. The next call then tries again. */
 export async function loadFileTools(): Promise<typeof FileTools | null> {
-  if (typeof FILE_TOOLS === 'undefined') return import('../files/file-tools.ts');
+  if (typeof FILE_TOOLS === 'undefined') return import('./file-tools.ts');
 
   loading ??= loadScript(FILE_TOOLS, importAgain);
   const tools = await loading;

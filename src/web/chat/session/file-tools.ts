@@ -1,7 +1,7 @@
 /*
  * The entry point of the script that looks into files. It is bundled on its own, so it must not import the
- * page's state or texts. `session/load-file-tools.ts` loads it.
+ * page's state or texts. `load-file-tools.ts` loads it.
  */
 
 export { previewText } from '../code/preview-text.ts';
-export { prepare } from '../session/prepare-file.ts';
+export { prepare } from './prepare-file.ts';
