@@ -123,7 +123,9 @@ export class BoundedCache<Key, Value> {
 
   #evictOldestOf(owner: Owner): void {
     const [oldest] = this.#shares.get(owner)?.entries ?? [];
-    const [key, { value }] = oldest!;
+    if (oldest === undefined) throw new Error('a cache above its limit has no entry to evict');
+
+    const [key, { value }] = oldest;
     this.delete(key, owner);
     this.#meter.evicted += 1;
     this.#onEvicted?.(value);
