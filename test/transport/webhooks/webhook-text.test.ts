@@ -330,6 +330,18 @@ describe('postedText', () => {
     expect(text).toBe(`${'x'.repeat(30_000)}\n${'y'.repeat(14_998)}…`);
   });
 
+  it('cuts a long text that blocks replace, and not the blocks or attachments', async () => {
+    // The sender has split its report to fit Slack's 3,000 characters for a section.
+    const pieces = Array.from({ length: 12 }, (_, index) => `${index} `.padEnd(3_000, 'x'));
+    const blocks = pieces.map((text) => ({ type: 'section', text: { type: 'mrkdwn', text } }));
+
+    const posted = await textOf({ text: `@ann ${pieces.join(' ')}`, blocks, attachments: [{ text: 'end' }] });
+
+    const [displayed, rest] = posted.split('\n@ann ');
+    expect(displayed === [...pieces, 'end'].join('\n')).toBe(true);
+    expect(rest).toMatch(/^0 x.+…$/);
+  });
+
   it('closes the code that the limit cuts, so that a log mentions nobody', async () => {
     const text = `\`\`\`\n${'line @all\n'.repeat(6_000)}\`\`\``;
     for (const body of [text, { text }]) expect(await textOf(body)).toMatch(/^```\n[^`]+@all\n```…$/);

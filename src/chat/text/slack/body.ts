@@ -11,18 +11,37 @@ import { namesIn } from './unconverted.ts';
 const STUB_TEXT = /^This (?:content|message) (?:can.t be displayed|contains interactive elements)\.?$/;
 /** Matches what Slack adds when it generates a text from blocks: list numbers and the names of controls. */
 const GENERATED = /^ {0,24}\w{1,4}\. |\bbutton\b|\bwith interactive elements\b/gm;
+/** The longest `text` that Slack recommends. A post has this much room beside its blocks and attachments. */
+const MAX_SUMMARY_LENGTH = 4_000;
 
 /** The blocks, preceded by the text if it has a line that they lack. */
 export function postedBody(text: readonly Line[], blocks: readonly Line[]): readonly Line[] {
   if (blocks.length === 0) return text;
+  return addsNothing(text, blocks) ? blocks : [...text, ...blocks];
+}
 
+/**
+ * Like `postedBody`, but a long text beside blocks is returned as `trailer`, which follows the attachments.
+ * Slack does not display that text, so it must not push the rest beyond the length of a post.
+ */
+export function liveBody(text: readonly Line[], blocks: readonly Line[]): Body {
+  const isLong = blocks.length > 0 && plainTextOf(text).length > MAX_SUMMARY_LENGTH;
+  if (!isLong) return { body: postedBody(text, blocks), trailer: [] };
+  return { body: blocks, trailer: addsNothing(text, blocks) ? [] : text };
+}
+
+export interface Body {
+  readonly body: readonly Line[];
+  readonly trailer: readonly Line[];
+}
+
+function addsNothing(text: readonly Line[], blocks: readonly Line[]): boolean {
   const withoutMarks = (line: Line): string => wordsOf(line.spans).replaceAll(/[*_~`\s]/g, '');
   const known = new Set(blocks.map(withoutMarks));
   const addsMention = newMentionTest(blocks);
-  const addsNothing = text.every(
+  return text.every(
     (line) => (known.has(withoutMarks(line)) && !addsMention(line)) || STUB_TEXT.test(wordsOf(line.spans)),
   );
-  return addsNothing ? blocks : [...text, ...blocks];
 }
 
 /**

@@ -6,7 +6,7 @@
 import { asText, colorMark, isObject, isOff, type Fields } from '../webhook-fields.ts';
 import { AttachmentReader } from './attachments.ts';
 import { BlockReader } from './blocks.ts';
-import { exportedBody, newMentionTest, postedBody } from './body.ts';
+import { exportedBody, liveBody, newMentionTest, type Body } from './body.ts';
 import { LARGE_OBJECT_PARTS, type Budget } from './budget.ts';
 import type { Dialect, SlackNames } from './dialects.ts';
 import { isBlock, isEllipsis, lineOf, literal, orElse, wordsOf, type Line, type Lines } from './spans.ts';
@@ -55,19 +55,21 @@ export class SlackMessageReader {
   }
 
   *#usualLines(): Lines {
-    const body = this.#body();
+    const { body, trailer } = this.#body();
     yield* body;
     yield* this.#attachments(this.#message['attachments'], body);
+    yield* trailer;
   }
 
-  #body(): readonly Line[] {
+  #body(): Body {
     const { text, blocks, bot_id: bot } = this.#message;
     const textLines = this.#texts.text(text);
     const blockLines = [...this.#blocks.blocks(blocks)];
-    if (this.#budget.isLive) return postedBody(textLines, blockLines);
+    if (this.#budget.isLive) return liveBody(textLines, blockLines);
 
     const isRichText = Array.isArray(blocks) && blocks.every((block) => block?.type === 'rich_text');
-    return exportedBody(textLines, blockLines, { isRichText, isByPerson: asText(bot) === '' });
+    const body = exportedBody(textLines, blockLines, { isRichText, isByPerson: asText(bot) === '' });
+    return { body, trailer: [] };
   }
 
   *#attachments(list: unknown, body: readonly Line[]): Lines {
