@@ -342,6 +342,12 @@ describe('postedText', () => {
     expect(rest).toMatch(/^0 x.+…$/);
   });
 
+  it('posts the color of an attachment whose blocks have only empty texts', async () => {
+    const blocks = [{ type: 'section', fields: [{ type: 'mrkdwn', text: '' }] }];
+    expect(await textOf({ attachments: [{ color: 'danger', blocks }] })).toBe('🔴');
+    expect(await textOf({ attachments: [{ color: 'danger' }] })).toBe('');
+  });
+
   it('closes the code that the limit cuts, so that a log mentions nobody', async () => {
     const text = `\`\`\`\n${'line @all\n'.repeat(6_000)}\`\`\``;
     for (const body of [text, { text }]) expect(await textOf(body)).toMatch(/^```\n[^`]+@all\n```…$/);

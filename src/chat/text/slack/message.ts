@@ -43,9 +43,10 @@ export class SlackMessageReader {
 
     // Other JSON may have a field `props` too, so Mattermost's do not prevent a summary of the other fields.
     const hasProps = isObject(props) && hasShownProps(props);
-    yield* orElse(this.#usualLines(), () =>
+    const content = orElse(this.#usualLines(), () =>
       this.#fallbackLines(hasProps ? { ...message, props: null } : message),
     );
+    yield* orElse(content, () => this.#colorsOfBlankLayouts());
     if (hasProps) yield* orElse(this.#props(props), () => this.#fallbackLines({ props }));
 
     // Mattermost labels a post that has one of these priorities. The label alone must not replace a post.
@@ -119,6 +120,16 @@ export class SlackMessageReader {
 
     // Mattermost shows the card in a side panel, where a name notifies nobody.
     yield* markdown.with({ syntax: 'markdown', hasTypedMentions: false }).text(props['card']);
+  }
+
+  /** An alert whose template has filled its blocks with empty texts still shows its color. */
+  *#colorsOfBlankLayouts(): Lines {
+    if (!this.#budget.isLive) return;
+
+    for (const { color, blocks } of this.#budget.objects(this.#message['attachments'])) {
+      const circle = colorMark(asText(color));
+      if (circle !== '' && Array.isArray(blocks) && blocks.length > 0) yield lineOf(literal(circle));
+    }
   }
 
   /** The lines for a message without text in the usual fields. */
