@@ -159,7 +159,12 @@ describe('everyday use in every browser', () => {
         await ann.driver.type(`ben yilmaz ${benName}`);
         await ann.driver.press('Enter');
         await ann.untilVisible('was added.', 'dialog');
+
+        // The form may still hold keys, and replay this one after `press` has returned.
         await ann.driver.press('Escape');
+        await until('the dialog is closed', () =>
+          ann.driver.run(() => document.querySelector('dialog[open]') === null, null),
+        );
       });
 
       it('sends a picture, and keeps a draft across a reload', async () => {
