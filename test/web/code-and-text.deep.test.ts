@@ -135,7 +135,7 @@ describe('code and text on the chat page (needs Chromium)', () => {
     expect(text).toMatch(/^<img src=x>\nmore\n/);
     expect(text?.length).toBeLessThanOrEqual(16_384);
 
-    await sendFile('core.log', 'a\0b');
+    await sendFile('core.log', '\x7fELF\x02\x01\x01\0\0\x04\0\x03');
     await saved('core.log').getByText('This file is not text.').waitFor();
   });
 
@@ -210,7 +210,7 @@ describe('code and text on the chat page (needs Chromium)', () => {
 
     await page.getByRole('searchbox').fill('force');
     const result = page.locator('.found .preview', { has: page.locator('mark') }).first();
-    expect(await leftToRight(result)).toBe(`Carla Ruiz: ${expected}`);
+    expect(await leftToRight(result)).toBe(expected);
     await page.getByRole('searchbox').fill('');
 
     await ann.openConversation('carla.gomez');

@@ -121,7 +121,7 @@ describe('group conversations and room changes (needs Chromium)', () => {
     await page.getByRole('link', { name: 'All conversations' }).click();
     await page.getByRole('button', { name: 'Archived' }).waitFor();
     // On a phone, the list has the whole screen.
-    await page.getByRole('main').waitFor({ state: 'hidden' });
+    await page.locator('main').waitFor({ state: 'hidden' });
 
     await ben.ask('room|#hut|writes|all');
     await page.getByRole('button', { name: 'Archived' }).waitFor({ state: 'detached' });
