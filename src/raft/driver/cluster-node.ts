@@ -42,7 +42,7 @@ import { makeReplica, type ClusterNodeParts, type ReplicaInput, type ReplicaStar
 import { nodeNameProblem } from './node-name.ts';
 import { emptyStatus, replicaStatus, type NodeSnapshot } from './node-status.ts';
 import { PassedTicks } from './passed-ticks.ts';
-import { ForeignCallers, isRefusalOfOtherCluster } from './other-clusters.ts';
+import { ForeignCallers, clusterIdIn, isRefusalOfOtherCluster } from './other-clusters.ts';
 import { Peers, type Greeting, type LinkProblem, type PeerNetworkListener } from './peers.ts';
 import { DEFAULT_SUPPORTED_VERSIONS, type SupportedVersions } from './versions.ts';
 import type { Replica } from './replica.ts';
@@ -349,6 +349,10 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
     // that its sender has joined the cluster, even if it greeted with an empty folder.
     const folderId = this.#peers.incomingFolder(from);
     for (const bytes of frames) {
+      // Read the sender's cluster in every phase, and at once. A new cluster's node sends its first entry
+      // before any Raft message, but may never repeat it.
+      const clusterId = clusterIdIn(bytes);
+      if (clusterId !== null) this.#peers.recordCluster(from, clusterId);
       if (this.#peers.isForeignSender(from)) return this.#foreignCallers.record(from);
 
       if (this.#phase.kind === 'running') {

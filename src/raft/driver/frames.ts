@@ -134,6 +134,10 @@ export function encodeFrame(frame: Frame): Uint8Array {
 export const mayOvertake = (frame: Uint8Array): boolean =>
   frame[0] === TAGS.raft && !isAppendEntries(frame[1]);
 
+/** Whether an encoded frame is of a kind that holds its sender's cluster ID. */
+export const namesCluster = (frame: Uint8Array): boolean =>
+  frame[0] === TAGS['first-entry'] || frame[0] === TAGS.cluster;
+
 /** Layout: reason u8, incarnation u32, expected u64. */
 function encodeRefusal({ reason, incarnation, expected }: Refusal): Uint8Array {
   const body = Buffer.alloc(REFUSAL_BYTES);

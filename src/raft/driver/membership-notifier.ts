@@ -112,14 +112,11 @@ export class MembershipNotifier<Result> {
    * index is ahead of this node's.
    */
   onReport(from: NodeId, { commitIndex, members }: MembershipReport): void {
-    const { core, observer, peers } = this.#parts;
+    const { core, observer } = this.#parts;
+    if (commitIndex <= core.commitIndex) return;
 
     try {
-      const reported = decodeMembers(members);
-      if (peers.isOtherCluster(reported.clusterId)) return peers.joinedOtherCluster(from, reported.clusterId);
-      if (commitIndex <= core.commitIndex) return;
-
-      this.#peerReport = { commitIndex, members: reported };
+      this.#peerReport = { commitIndex, members: decodeMembers(members) };
       this.#updateNetwork();
     } catch (error) {
       if (!(error instanceof CodecError)) throw error;

@@ -6,7 +6,31 @@
 
 import { joinWithAnd } from '../../base/join-with-and.ts';
 import type { NodeId } from '../../base/ordered-log.ts';
+import { CodecError } from '../codec/bytes.ts';
+import { decodeEntry } from '../codec/entries-and-messages.ts';
+import { decodeFrame, namesCluster } from './frames.ts';
+import { decodeMembers } from './members-payload.ts';
 import type { LinkProblem } from './peers.ts';
+
+/**
+ * The sender's cluster ID, if this frame holds it. Nothing else shows the cluster of a peer that greeted with
+ * an empty folder.
+ */
+export function clusterIdIn(bytes: Uint8Array): string | null {
+  if (!namesCluster(bytes)) return null;
+
+  try {
+    const frame = decodeFrame(bytes);
+    if (frame.kind === 'cluster') return decodeMembers(frame.report.members).clusterId;
+
+    const entry = frame.kind === 'first-entry' ? decodeEntry(frame.entry, 0) : null;
+    return entry?.kind === 'members' ? decodeMembers(entry.payload).clusterId : null;
+  } catch (error) {
+    // The frame's handler reports a malformed one.
+    if (error instanceof CodecError) return null;
+    throw error;
+  }
+}
 
 /** Whether a peer gave this reason because its cluster is not that of `self`. All releases use the words. */
 export const isRefusalOfOtherCluster = (self: NodeId, why: string): boolean =>

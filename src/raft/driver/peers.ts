@@ -222,18 +222,26 @@ export class Peers implements PeerFolders {
   /** Records the cluster that this node belongs to from now on. */
   setOwnCluster(clusterId: string): void {
     this.#clusterId = clusterId;
-    for (const [peer, greeting] of this.#greetings)
-      if (this.isOtherCluster(greeting.clusterId)) this.#markForeignRecipient(peer);
+    for (const peer of this.#greetings.keys()) this.#checkRecipient(peer);
   }
 
-  /** Records that a peer that greeted with an empty folder has ended up in another cluster. */
-  joinedOtherCluster(peer: NodeId, clusterId: string): void {
+  /** Records the cluster that a frame from the peer has named. The peer may have greeted without one. */
+  recordCluster(peer: NodeId, clusterId: string): void {
     this.#incomingClusters.set(peer, clusterId);
-    if (this.outgoingFolder(peer) === this.incomingFolder(peer)) this.#markForeignRecipient(peer);
+    this.#checkRecipient(peer);
   }
 
-  #markForeignRecipient(peer: NodeId): void {
-    if (this.#greetings.delete(peer)) this.#foreignRecipients.add(peer);
+  /** Marks the outgoing connection as foreign if its greeting or a frame from its folder shows that. */
+  #checkRecipient(peer: NodeId): void {
+    const greeting = this.#greetings.get(peer);
+    if (greeting === undefined) return;
+
+    const isSameFolder = greeting.folderId === this.incomingFolder(peer);
+    const isForeign = this.isOtherCluster(greeting.clusterId) || (isSameFolder && this.isForeignSender(peer));
+    if (!isForeign) return;
+
+    this.#greetings.delete(peer);
+    this.#foreignRecipients.add(peer);
   }
 
   connected(peer: NodeId, greeting: Greeting): void {
@@ -241,8 +249,8 @@ export class Peers implements PeerFolders {
     this.#refusals.delete(peer);
     this.#dialFailures.delete(peer);
 
-    if (this.isOtherCluster(greeting.clusterId)) this.#markForeignRecipient(peer);
-    else this.#foreignRecipients.delete(peer);
+    this.#foreignRecipients.delete(peer);
+    this.#checkRecipient(peer);
   }
 
   disconnected(peer: NodeId): void {

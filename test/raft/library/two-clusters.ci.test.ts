@@ -1,4 +1,4 @@
-/* n1 founds a cluster alone, adds n2 and n3, and loses its disk. Without `joining`, it founds another. */
+/* The founders of a cluster add members, and lose their disks. Without `joining`, they found another. */
 
 import { describe, expect, it } from 'vitest';
 import type { ReplicaWarning } from '../../../src/raft/index.ts';
@@ -84,5 +84,49 @@ describe('the founder of a grown cluster', () => {
     await cluster.settle();
     expect(cluster.machine('n1').items).toEqual([1, 2]);
     expect(problems()).toEqual(['', '', '']);
+  });
+});
+
+describe('two nodes that connected while both were empty', () => {
+  it.each([
+    ['is still joining the old cluster', ['n1', 'n3']],
+    ['has joined the old cluster', ['n1']],
+  ])('stay apart if one that %s is invited to a new cluster', async (_, stalled) => {
+    const founders = ['n1', 'n2', 'n3'];
+    const cluster = await TestCluster.start({
+      machine: () => new ListMachine(),
+      nodes: founders,
+      onWarning: () => undefined,
+    });
+    const propose = (id: string, item: number) =>
+      cluster.until(cluster.replica(id).propose(Uint8Array.of(item)));
+
+    // Seven voters survive the loss of the three founders' disks.
+    await propose('n1', 1);
+    for (const id of ['n4', 'n5', 'n6', 'n7']) {
+      await cluster.until(cluster.replica(cluster.replica('n1').status().leader ?? '').addMember(id));
+      await cluster.restart(id);
+      await cluster.settle();
+    }
+    for (const id of founders) await cluster.wipe(id);
+    await cluster.settle();
+
+    // Only n3 hears from the old cluster. n1 has seen it empty by then, and founds a new one.
+    const isOld = (id: string) => !founders.includes(id);
+    const isCut = (one: string, other: string) => ['n1', 'n2'].includes(one) && isOld(other);
+    cluster.network.reaches = (from, to) => !isCut(from, to) && !isCut(to, from);
+    for (const id of stalled) cluster.stalledDisks.add(id);
+    for (const id of founders) await cluster.restart(id);
+    await cluster.advance(100);
+    cluster.stalledDisks.delete('n1');
+    await cluster.advance(100);
+    cluster.stalledDisks.clear();
+
+    await propose('n1', 7);
+    await propose('n4', 2);
+    await cluster.advance(11_000);
+    expect(['n1', 'n3', 'n4'].map((id) => cluster.machine(id).items)).toEqual([[7], [1, 2], [1, 2]]);
+    expect(cluster.replica('n1').status().problems.join()).toContain('n3 belongs to another cluster');
+    expect(cluster.replica('n3').status().problems.join()).toContain('n1 and n2 belongs to another cluster');
   });
 });
