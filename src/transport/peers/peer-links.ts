@@ -141,6 +141,10 @@ export class PeerLinks implements PeerNetwork {
 
     const link = member ?? this.#unlisted.get(from);
     link?.onIncomingOpened(address);
+
+    // No dial fails for a peer without an address, so nothing else would explain why it gets no answer.
+    if (link === undefined && backAddress === undefined)
+      this.#options.listener.dialFailed?.(from, 'this node has no address for it');
   }
 
   /** Called when a peer's incoming connection has ended. */

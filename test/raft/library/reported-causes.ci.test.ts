@@ -77,6 +77,17 @@ describe('a replica on TCP', () => {
     ).toMatchObject({ problems: [] });
   });
 
+  it('names the missing address of a leader that it cannot answer', async () => {
+    const n1 = await start('n1');
+    await n1.propose(COMMAND);
+    await n1.addMember('n2');
+
+    const network = tcpNetwork({ n2: addresses['n2'] ?? '' }, { secrets: [SECRET] });
+    const n2 = await start('n2', { joining: true, network });
+    const { waitingFor } = await n2.waitFor(({ leader }) => leader === 'n1');
+    expect(waitingFor).toContain('n1 cannot be reached: this node has no address for it');
+  });
+
   it('reports a second cluster on both sides, although its founder dials nobody', async () => {
     const n1 = await start('n1');
     await n1.propose(COMMAND);
