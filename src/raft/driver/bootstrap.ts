@@ -163,8 +163,10 @@ export function admitToCluster(
     return {
       kind: 'refused',
       why:
-        `${greeting.from} belongs to another cluster. If this cluster was restored from a backup or recovered from one node, move the data folder of ${greeting.from} ` +
-        'away and restart it, so that it copies everything from here. Otherwise start it with its own configuration',
+        `${from} belongs to another cluster. ` +
+        `If ${to} has lost its data and started an empty cluster, move the data folder of ${to} away. ` +
+        `If the cluster of ${to} was restored from a backup or recovered from one node, move the data folder of ${from} away and restart it. ` +
+        `Otherwise start ${from} with its own configuration`,
     };
   }
 

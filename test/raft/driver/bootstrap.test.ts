@@ -138,6 +138,12 @@ describe('admitToCluster', () => {
     expect(admissionFor(greeting(nodeId('n9'), 'c1'))).toBe('admitted');
   });
 
+  it('advises a node of another cluster that either of the two folders may be the wrong one', () => {
+    const why = admissionFor({ ...greeting(n2, 'c2'), to: n1 });
+    expect(why).toMatch(/If n1 has lost its data[^.]*, move the data folder of n1 away/);
+    expect(why).toMatch(/If the cluster of n1 was restored[^.]*, move the data folder of n2 away/);
+  });
+
   it('refuses a node of another cluster and an empty non-member, with the reason', () => {
     expect(admissionFor(greeting(n2, 'c2'))).toContain('n2 belongs to another cluster');
     expect(admissionFor(greeting(nodeId('n9')))).toContain('n9 is not a member of this cluster (n1, n2, n3)');
