@@ -68,8 +68,9 @@ export function decideBootstrap(
   refusals: ReadonlyMap<NodeId, string>,
   objection: string | null = null,
 ): BootstrapDecision {
-  // A node that was refused, only joins, or has belonged to a cluster does not start one.
-  const [refusal] = refusals;
+  // A node that was refused, only joins, or has belonged to a cluster does not start one. A joining node does
+  // not wait for an empty peer, so that peer's refusal explains nothing.
+  const refusal = [...refusals].find(([, why]) => !(self.joining && isRefusalByEmptyNode(why)));
   if (refusal !== undefined) {
     const [peer, why] = refusal;
     return waitFor(`${peer} to admit this node, which was refused: ${why}`);
@@ -160,6 +161,7 @@ export function admitToCluster(
 ): Admission {
   if (greeting.clusterId === clusterId) return { kind: 'admitted' };
   if (greeting.clusterId !== null) {
+    const { from, to } = greeting;
     return {
       kind: 'refused',
       why:
@@ -179,9 +181,13 @@ export function admitToCluster(
   };
 }
 
+/** Whether a refusal comes from `admitToBootstrap`, for a node that the empty peer's configuration lacks. */
+export const isRefusalByEmptyNode = (why: string): boolean =>
+  why.includes(' is not among the configured nodes');
+
 /** Whether a refusal only means that the peer has not seen this node added, which is usual during a join. */
 export const isRefusalOfNonMember = (why: string): boolean =>
-  / is not (a member of this cluster|among the configured nodes)/.test(why);
+  why.includes(' is not a member of this cluster') || isRefusalByEmptyNode(why);
 
 /** What a node with an empty folder learns about its cluster from a frame. */
 export type DiscoveredCluster =

@@ -2,7 +2,7 @@
 
 import { joinWithAnd } from '../../base/join-with-and.ts';
 import { majorityOf } from '../core/quorum.ts';
-import { WAITING_TO_JOIN } from '../driver/bootstrap.ts';
+import { WAITING_TO_JOIN, isRefusalByEmptyNode } from '../driver/bootstrap.ts';
 import { nodeNameProblem } from '../driver/node-name.ts';
 import type { NodeSnapshot } from '../driver/node-status.ts';
 import type { LinkProblem } from '../driver/peers.ts';
@@ -68,7 +68,8 @@ function electionOf({ members }: NodeSnapshot): string {
 export function describeLink({ kind, peer, why }: LinkProblem): string {
   switch (kind) {
     case 'refused':
-      return `${peer} refuses this node: ${why}`;
+      // Joining replicas list only themselves in `nodes`, so two empty ones always refuse each other.
+      return isRefusalByEmptyNode(why) ? `${peer} has an empty folder` : `${peer} refuses this node: ${why}`;
     case 'unreachable':
       return `${peer} cannot be reached: ${why}`;
     case 'other-cluster':

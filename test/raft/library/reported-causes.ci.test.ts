@@ -120,11 +120,14 @@ describe('a joining replica whose cluster was never founded', () => {
 });
 
 describe('two empty replicas that join at once', () => {
-  it('refuse each other without a warning', async () => {
+  it('wait for a leader, without a warning or a complaint about their nodes', async () => {
     const n1 = await start('n1', { joining: true });
     await start('n2', { joining: true });
 
-    expect(await untilWaitingFor(n1, /refused/)).toMatchObject({ problems: [] });
+    expect(await untilWaitingFor(n1, /n2 (?!cannot be reached)/)).toMatchObject({
+      waitingFor: expect.stringMatching(/needs a running leader.*; n2 has an empty folder$/),
+      problems: [],
+    });
     expect(warnings).toEqual([]);
   });
 });
