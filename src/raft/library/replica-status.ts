@@ -57,7 +57,7 @@ export interface ReplicaStatus {
   readonly waitingFor: string | null;
   /**
    * One message for each problem: its failure, lost or damaged data, two processes with one name, a member
-   * that refuses it, or a node of another cluster.
+   * that refuses it, a leader that it cannot reach, or a node of another cluster.
    */
   readonly problems: readonly string[];
 }
@@ -161,5 +161,10 @@ function problemsOf(own: NodeSnapshot, state: RunState, links: readonly LinkProb
   if (dataLoss !== null) problems.push(dataLoss);
   if (damagedSnapshotAt !== null) problems.push(`the snapshot at index ${damagedSnapshotAt} is damaged`);
   if (unreadableLogAt !== null) problems.push(`a log entry up to index ${unreadableLogAt} could not be read`);
+
+  // A follower that hears its leader stays `ready`, although no command can leave it.
+  const toLeader = links.find(({ kind, peer }) => kind === 'unreachable' && peer === own.leader);
+  if (toLeader !== undefined) problems.push(`its leader ${describeLink(toLeader)}`);
+
   return [...problems, ...duplicateProcesses, ...refusalMessages(links)];
 }

@@ -88,6 +88,20 @@ describe('a replica on TCP', () => {
     expect(waitingFor).toContain('n1 cannot be reached: this node has no address for it');
   });
 
+  it('has a problem while it hears a leader that it cannot reach', async () => {
+    const n1 = await start('n1');
+    await n1.propose(COMMAND);
+    await n1.addMember('n2', undefined, { voter: false });
+
+    const [unusedPort] = await findFreePorts(1);
+    const network = tcpNetwork({ ...addresses, n1: `127.0.0.1:${unusedPort}` }, { secrets: [SECRET] });
+    const n2 = await start('n2', { joining: true, network });
+    const { problems } = await n2.waitFor(
+      ({ leader, waitingFor }) => leader === 'n1' && waitingFor?.includes('n1 cannot be reached') === true,
+    );
+    expect(problems).toContainEqual(expect.stringMatching(/^its leader n1 cannot be reached: 127/));
+  });
+
   it('reports a second cluster on both sides, although its founder dials nobody', async () => {
     const n1 = await start('n1');
     await n1.propose(COMMAND);
