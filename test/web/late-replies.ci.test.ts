@@ -217,6 +217,19 @@ describe('keys and buttons before a reply has arrived (needs Chromium)', () => {
     await page.locator('[data-conversation="okafor"]').waitFor();
   });
 
+  it('Down and Enter in the search open a result of the current query, and lead the next words there', async () => {
+    for (const line of ['create|#fruit', '3|#fruit|apples', `3|${room}|pears`])
+      await annElsewhere.askAll(line);
+    const search = page.getByRole('searchbox');
+    await search.fill('pears');
+    await page.locator('[aria-busy=false] .found').waitFor();
+
+    await search.selectText();
+    await typeAhead('apples{ArrowDown}\nyes\n');
+    await untilSaved('apples', 'yes');
+    await search.fill('');
+  });
+
   it('a second click takes a reaction back', async () => {
     const id = await page.locator('.message[data-id]').getAttribute('data-id');
     await ben.askAll(`react|${id}|👍`);

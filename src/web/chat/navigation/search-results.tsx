@@ -7,7 +7,7 @@
  */
 
 import type { JSX } from 'preact';
-import { useContext, useEffect, useState } from 'preact/hooks';
+import { useContext, useEffect, useLayoutEffect, useState } from 'preact/hooks';
 import { foldForSearch } from '../../../chat/text/search-terms.ts';
 import type { ConversationLine } from '../../../client/server-line.ts';
 import { useEmojiCodes } from '../composer/emoji.tsx';
@@ -20,9 +20,10 @@ import { plainTextWithNames } from '../model/mentions.ts';
 import { shownName, conversationName } from '../model/names.ts';
 import type { ChatSession } from '../session/chat-session.ts';
 import { useDebouncedEffect } from '../ui/async-effect.ts';
-import { IconButton } from '../ui/elements.tsx';
+import { focusedSearchField, IconButton, isImeKey } from '../ui/elements.tsx';
 import { Loading, OutageContext } from '../ui/loading.tsx';
 import { PagedList } from '../ui/paged-list.tsx';
+import { postponeKey } from '../ui/type-ahead.ts';
 import { conversationsMatching, DEBOUNCE_MS, PersonEntry } from './directory.tsx';
 import { MessageEntry } from './message-entry.tsx';
 import { SearchFilters } from './search-filters.tsx';
@@ -64,6 +65,23 @@ function headlineOf({ from, conversation }: ConversationLine, state: ChatState):
       {isRoom(recipient) ? name : say('toPerson', { name })}
     </>
   );
+}
+
+/** Postpones Down in the search field while results load, because it would select one of an earlier query. */
+function usePostponedDown(isLoading: boolean): void {
+  useLayoutEffect(() => {
+    if (!isLoading) return undefined;
+
+    const loading = new AbortController();
+    const loaded = new Promise((resolve) => loading.signal.addEventListener('abort', resolve));
+    const onKeyDown = (event: KeyboardEvent): void => {
+      const isDown = event.key === 'ArrowDown' && !event.altKey && !isImeKey(event);
+      if (isDown && focusedSearchField() !== null) postponeKey(event, () => loaded);
+    };
+
+    document.addEventListener('keydown', onKeyDown, { capture: true, signal: loading.signal });
+    return () => loading.abort();
+  }, [isLoading]);
 }
 
 /** Lists the people, rooms and messages that match a query. */
@@ -110,6 +128,7 @@ export function SearchResults(props: SearchResultsProps): JSX.Element {
   const isStalled = useContext(OutageContext) !== '' && !isUpToDate;
   const listed = isStalled ? null : searched;
   const warnings = listed?.problem === '' ? filterWarnings(listed.query, state) : [];
+  usePostponedDown(!isUpToDate && !isStalled);
 
   const shown = (name: string): string => shownName(state.people, name);
   return (

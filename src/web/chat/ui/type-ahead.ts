@@ -114,8 +114,21 @@ function replay(event: KeyboardEvent, target = document.activeElement): void {
 
     if (event.key === 'Escape') target.closest('dialog')?.close();
     else if (event.key === 'Enter' && target instanceof HTMLInputElement) target.form?.requestSubmit();
+    else if (event.key === 'Enter' && target.matches('a.entry')) openEntry(target as HTMLAnchorElement);
     else typeKey(event);
   });
+}
+
+/**
+ * Follows a list's link synchronously, so that the next key goes to its conversation. A plain click would
+ * fire `hashchange` only later, and `pushState` fires none.
+ */
+function openEntry(link: HTMLAnchorElement): void {
+  link.addEventListener('click', (click) => click.preventDefault(), { once: true });
+  link.click();
+
+  history.pushState(null, '', link.href);
+  dispatchEvent(new HashChangeEvent('hashchange'));
 }
 
 /** Changes the text of the focused field as this key does. */
