@@ -202,7 +202,8 @@ describe('keys and buttons before a reply has arrived (needs Chromium)', () => {
     await withRepliesHeld(page, async () => {
       await type('/msg okafor\nhi\n');
       await page.goBack();
-      await untilSaved('first');
+      // The room's messages may have to be loaded again, which the hold prevents.
+      await page.locator(`[data-conversation="${room}"]`).waitFor();
     });
     await ben.askAll(`3|${room}|later`);
     await untilSaved('first', 'later');
