@@ -231,6 +231,20 @@ describe('keys and buttons before a reply has arrived (needs Chromium)', () => {
     await search.fill('');
   });
 
+  it('a search result that is a reply leads the next words to its thread', async () => {
+    const id = await page.locator('.message[data-id]').getAttribute('data-id');
+    await ben.askAll(`comment|${id}|plums?`);
+    await ann.openConversation('ann');
+    await reload();
+
+    const search = page.getByRole('searchbox');
+    await search.focus();
+
+    await typeAhead('plums{ArrowDown}\nyes\n');
+    await untilSaved('first', 'plums?', 'yes');
+    await search.fill('');
+  });
+
   it('a second click takes a reaction back', async () => {
     const id = await page.locator('.message[data-id]').getAttribute('data-id');
     await ben.askAll(`react|${id}|👍`);

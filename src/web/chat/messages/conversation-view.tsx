@@ -51,6 +51,7 @@ import type { Drafts } from '../session/drafts.ts';
 import { usePreview } from '../session/preview.ts';
 import type { RecentEmoji } from '../session/recent-emoji.ts';
 import { threadRootOf } from '../session/related-lines.ts';
+import { expectsReplies } from '../session/waits.ts';
 import { useAsyncEffect } from '../ui/async-effect.ts';
 import { Problem } from '../ui/elements.tsx';
 import { Loading } from '../ui/loading.tsx';
@@ -307,10 +308,7 @@ function useLinkedLine(
   const followed = useRef<Route | null>(null);
   const [loadedFor, setLoadedFor] = useState<Route | null>(null);
 
-  useAsyncEffect([route, showsMessages], async (isCurrent) => {
-    const id = route.line;
-    if (id === null || !showsMessages || followed.current === route) return;
-
+  const follow = async (id: number, isCurrent: () => boolean): Promise<void> => {
     await session.history.open(name, id);
     if (isCurrent()) setLoadedFor(route);
     const line = loadedLine(session.state.value, name, id);
@@ -326,6 +324,14 @@ function useLinkedLine(
     const isRootShown = root.isComment !== true;
     setRedirect({ from: route, to: { conversation: name, line: isRootShown ? root.id : null } });
     if (isRootShown) await session.history.open(name, root.id);
+  };
+
+  useAsyncEffect([route, showsMessages], async (isCurrent) => {
+    if (route.line === null || !showsMessages || followed.current === route) return;
+
+    // The line may turn out to be a comment. What the user types meanwhile then belongs in its thread.
+    const following = follow(route.line, isCurrent);
+    if (expectsReplies(session.state.value)) holdKeys(following);
   });
 
   return {
