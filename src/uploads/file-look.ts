@@ -138,7 +138,7 @@ export async function inspectBytes(firstBytes: Uint8Array): Promise<FileInfo> {
 
 /** The beginnings of formats that are written as text, and have a type of their own. */
 const TEXT_FORMAT =
-  /^(?:%PDF-|%!PS|\{\\rtf|<\?xml |BEGIN:V|WEBVTT|-----BEGIN PGP|!<arch>|Windows Registry|REGEDIT4|solid .{0,100}\s{1,20}facet)/;
+  /^(?:%PDF-|%!PS|\{\\rtf|<\?xml |BEGIN:V|WEBVTT|-----BEGIN PGP|!<arch>|Windows Registry|REGEDIT4|solid .*[\r\n]\s*facet)/;
 /** Binary formats have a zero or another small number within their first characters. */
 // oxlint-disable-next-line no-control-regex
 const BINARY_HEADER = /^[^]{0,512}[\0-\x06]/;

@@ -15,7 +15,7 @@ export function previewText(bytes: Uint8Array, isWhole: boolean, extension: stri
   // A progress bar redraws its line after a carriage return. But some Mac programs end every line with one.
   // It redraws only if the text also has line feeds, either between lines or after a percentage.
   const isTable = extension === 'csv' || extension === 'tsv';
-  const isReturnLineBreak = isTable || !/\n.|\d%.{0,200}\r?\n/.test(text);
+  const isReturnLineBreak = isTable || !/\n.|\d%[^%\r\n]*\r?\n/.test(text);
   return plainOutput(isReturnLineBreak ? text.replace(/\r{1,2}\n|\r/g, '\n') : text);
 }
 
