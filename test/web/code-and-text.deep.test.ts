@@ -135,8 +135,10 @@ describe('code and text on the chat page (needs Chromium)', () => {
     expect(text).toMatch(/^<img src=x>\nmore\n/);
     expect(text?.length).toBeLessThanOrEqual(16_384);
 
+    // A binary file keeps its card, and loses the preview that its name suggested.
     await sendFile('core.log', '\x7fELF\x02\x01\x01\0\0\x04\0\x03');
-    await saved('core.log').getByText('This file is not text.').waitFor();
+    await saved('core.log').waitFor();
+    await saved('core.log').locator('.file-text').waitFor({ state: 'detached' });
   });
 
   it('formats the selection by button and shortcut, with undo and one tab stop', async () => {
