@@ -45,12 +45,16 @@ const readme = page
   // The other pages are not in this package.
   .replaceAll(/\[([^\]]+)\]\([\w./-]+\.md[^)]*\)/g, '$1');
 
+/** The compiler indents by four spaces, and the source by two. Doc comments keep the space before a star. */
+const withSourceIndentation = (declarations) =>
+  declarations.replaceAll(/^(?: {4})+/gm, (spaces) => spaces.slice(spaces.length / 2));
+
 /** The declarations that the entries refer to, directly or not. */
 function reachable(types) {
   const found = new Map(entries.map((entry) => [entry.replace('src/', 'dist/').replace(/\.ts$/, '.d.ts')]));
   for (const name of found.keys()) {
     const text = types.get(name).toString();
-    found.set(name, text);
+    found.set(name, withSourceIndentation(text));
     for (const [, path] of text.matchAll(/(?:from |import\()['"](\.[^'"]+)\.ts['"]/g)) {
       const next = posix.join(posix.dirname(name), `${path}.d.ts`);
       if (!found.has(next)) found.set(next, '');
