@@ -348,6 +348,15 @@ describe('postedText', () => {
     expect(await textOf({ attachments: [{ color: 'danger' }] })).toBe('');
   });
 
+  it.each([
+    ['{"loss": NaN, "pwd": 12345}', '{"loss": NaN, }'],
+    ['{"token": abc-123, "loss": 5}', '{ "loss": 5}'],
+    ['{token:abc-123,loss:5}', '{loss:5}'],
+    ['{build} failed, token: expired', '{build} failed, token: expired'],
+  ])('removes unquoted secrets, and no prose, from the malformed JSON %s', async (body, posted) => {
+    expect(await textOf(body)).toBe(posted);
+  });
+
   it('closes the code that the limit cuts, so that a log mentions nobody', async () => {
     const text = `\`\`\`\n${'line @all\n'.repeat(6_000)}\`\`\``;
     for (const body of [text, { text }]) expect(await textOf(body)).toMatch(/^```\n[^`]+@all\n```…$/);
