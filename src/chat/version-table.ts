@@ -177,7 +177,7 @@ export const VERSIONS = [
     // See docs/decisions/0013-version-9-of-the-rules.md.
     version: 9,
     snapshotFormat: 11,
-    isReleased: false,
+    isReleased: true,
     features: [
       'whenFull', // A cluster can refuse new data at a limit, instead of deleting the oldest.
       'abandonedRooms', // Such a cluster keeps a room that has lost its last member.

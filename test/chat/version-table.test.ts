@@ -21,6 +21,7 @@ const RELEASED = [
   { version: 6, format: 8 },
   { version: 7, format: 9 },
   { version: 8, format: 10 },
+  { version: 9, format: 11 },
 ];
 
 function chatUnder(version: number): Chat {
