@@ -1,6 +1,6 @@
 #!/bin/sh
 # Fetches a node's nightly backups into TARGET/backups, and its /etc/conclave into TARGET/etc-DATE. With
-# HOST:FOLDER, it fetches only the backups in that folder. See docs/guides/nightly-backups.md.
+# HOST:FOLDER, it fetches only the backups in that folder. See docs/guides/backups.md.
 #
 # It only adds files, so an emptied or damaged original cannot harm the copy. "conclave backup --prune" then
 # deletes old backups, once it has verified a recent one.

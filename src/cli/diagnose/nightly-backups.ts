@@ -7,7 +7,7 @@ import { MAX_BACKUP_AGE_MS, isInFuture, type NightlyBackupStatus } from '../../s
 import type { NodeStatus } from '../../status/node-status.ts';
 import { groupByMessage } from './cluster-health.ts';
 
-const GUIDE = 'docs/guides/nightly-backups.md';
+const GUIDE = 'docs/guides/backups.md';
 
 /** Checks each machine by itself, so that one machine's backups do not hide another's failures. Pure. */
 export function checkNightlyBackups(

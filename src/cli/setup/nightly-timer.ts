@@ -16,7 +16,7 @@ export const NIGHTLY_COMMANDS = [ENABLE_TIMER, 'systemctl start conclave-backup'
 export const NIGHTLY_NOTE = [
   'Nightly backups go to /var/backups/conclave on each machine, and are kept for a week.',
   'They need eight times the size of a snapshot, and the files once: with the default limits, plan 20 GB.',
-  'Copy them and /etc/conclave off the machines, as docs/guides/nightly-backups.md describes.',
+  'Copy them and /etc/conclave off the machines, as docs/guides/backups.md describes.',
 ] as const;
 
 /** Says how to turn on the backups after a restore, unless this machine has made one before. */

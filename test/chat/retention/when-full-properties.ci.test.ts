@@ -1,4 +1,4 @@
-/* The three promises of `whenFull=refuse` (docs/reference/shares.md), for generated commands. */
+/* The three promises of `whenFull=refuse` (docs/reference/limits.md), for generated commands. */
 
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
