@@ -21,6 +21,8 @@ export interface Measurement extends LoadResult {
 
 export interface Duration {
   readonly warmMs: number;
+  /** Extends the warm-up until it resolves. */
+  readonly untilWarm?: (acknowledged: () => number) => Promise<void>;
   readonly runMs: number;
 }
 

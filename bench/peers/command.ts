@@ -36,7 +36,12 @@ export function addPeersCommand(
     .option('--beside <folder>', 'also measure the Conclave of this built clone')
     .option('--rounds <n>', 'of all systems, with new servers in each', parseCount, 5)
     .option('--run-ms <n>', 'measured at each level', parseCount, 3_000)
-    .option('--warm-ms <n>', 'unmeasured load before each level', parseCount, 1_000)
+    .option(
+      '--warm-ms <n>',
+      "a window of each level's warm-up, which lasts until the rate is steady",
+      parseCount,
+      1_000,
+    )
     .option('--warm-up-ms <n>', 'unmeasured load on new servers', parseCount, 10_000)
     .option('--json <file>', 'all figures, for machines')
     .action(async ({ json, ...options }: PeersFlags) => {

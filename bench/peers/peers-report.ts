@@ -107,6 +107,7 @@ export function peersReport(
     ...peers.map(({ name, version, guarantee }) => `- ${name} ${version}: ${guarantee}`),
     '',
     ...samples.flatMap(failureLine),
+    ...samples.flatMap(unsteadyLine),
     ...summary.flatMap(compactionLine),
     `Medians of ${rounds} rounds. A ratio is the median of the ratios within each round, with the lowest and the highest.`,
     'Three servers on loopback without encryption, clients on the leader, texts of 100 bytes, a closed loop. Conclave has its default settings, with raised quotas.',
@@ -125,6 +126,13 @@ function compactionLine({ system, level, compactions }: PeerRow): readonly strin
   if (compactions.length === 0) return [];
   return [
     `Compactions that the three servers of ${system} started with ${level} in flight, in each round: ${compactions.join(', ')}.`,
+  ];
+}
+
+function unsteadyLine({ system, level, round, warmUp }: PeerSample): readonly string[] {
+  if (warmUp.isSteady) return [];
+  return [
+    `Warning: in round ${round} with ${levelName(level)} in flight, ${system} reached no steady rate. Raise --warm-ms.`,
   ];
 }
 

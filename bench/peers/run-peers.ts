@@ -1,16 +1,20 @@
 import { levelName } from '../levels.ts';
 import { MessageTally, progressLine } from '../load/run-load.ts';
 import { measure, type Duration, type Level, type Measurement } from '../measure.ts';
+import { untilSteady, type WarmUp } from '../steady-rate.ts';
 import { LOAD_KINDS, type System } from '../system/system.ts';
 import { untilIdle } from '../system/until-idle.ts';
 import type { Contender } from './contenders.ts';
 
-export interface PeersOptions extends Duration {
+export interface PeersOptions {
   readonly contenders: readonly Contender[];
   readonly levels: readonly Level[];
   readonly rounds: number;
   /** How long new servers are loaded before the first level, so that compiled code and caches are warm. */
   readonly warmUpMs: number;
+  /** The length of a window of each level's warm-up, which lasts until the rate is steady. */
+  readonly warmMs: number;
+  readonly runMs: number;
   readonly signal: AbortSignal;
   readonly say: (line: string) => void;
 }
@@ -20,6 +24,7 @@ export interface PeerSample {
   readonly system: string;
   readonly level: Level;
   readonly round: number;
+  readonly warmUp: WarmUp;
   readonly measurement: Measurement;
   /**
    * The compactions that the servers started at this level, including its unmeasured load. Null if the system
@@ -71,14 +76,19 @@ async function measureLevels(
 
   const samples: PeerSample[] = [];
   for (const level of levels) {
+    let warmUp: WarmUp = { counts: [], isSteady: false };
+    const untilWarm = async (acknowledged: () => number): Promise<void> => {
+      warmUp = await untilSteady(acknowledged, warmMs);
+    };
+
     const before = await system.compactions?.();
-    const measurement = await run(level, { warmMs, runMs });
+    const measurement = await run(level, { warmMs: 0, untilWarm, runMs });
     const after = await system.compactions?.();
     if (measurement.acknowledged.count === 0)
       throw new Error(`${name} acknowledged nothing with ${levelName(level)} in flight. Raise --run-ms.`);
 
     const compactions = before === undefined || after === undefined ? null : after.started - before.started;
-    samples.push({ system: name, level, round, measurement, compactions });
+    samples.push({ system: name, level, round, warmUp, measurement, compactions });
     say(progressLine(round, name, level, measurement));
   }
   return samples;

@@ -43,7 +43,7 @@ function sample(system: PeerName, { round, rate, p99 = 1, inFlight = 1 }: Figure
     otherCores: 0,
     residentBytes: 0,
   };
-  return { system, level, round, measurement, compactions: null };
+  return { system, level, round, warmUp: { counts: [rate], isSteady: true }, measurement, compactions: null };
 }
 
 describe('the summary of the peers benchmark', () => {
@@ -94,6 +94,15 @@ describe('the summary of the peers benchmark', () => {
     expect(report).toMatch(/redis .* 2\.00 \(0\.50 to 3\.00\) \| +3\.00 \(1\.00 to 4\.00\)/);
     expect(report).toContain(`- redis 7.0.15: ${PEERS.redis.guarantee}`);
     expect(report).toContain('2 cores');
+  });
+
+  it('warns of each measurement whose warm-up reached no steady rate', () => {
+    const cold = { ...sample('etcd', { round: 2, rate: 1 }), warmUp: { counts: [1], isSteady: false } };
+    const report = peersReport([...samples, cold], [], { at: 'now', commit: 'c', machine: '', node: 'v20' });
+
+    expect(report.split('\n').filter((line) => line.startsWith('Warning'))).toEqual([
+      'Warning: in round 2 with 1 in flight, etcd reached no steady rate. Raise --warm-ms.',
+    ]);
   });
 
   it('is printed with the compactions in each round, for the systems that report them', () => {

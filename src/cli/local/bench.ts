@@ -103,6 +103,8 @@ interface LoadPlan {
   readonly connections: number;
   /** The warm-up time, which is not measured. */
   readonly warmMs: number;
+  /** Extends the warm-up until it resolves. `acknowledged` returns the number of messages so far. */
+  readonly untilWarm?: (acknowledged: () => number) => Promise<void>;
   readonly runMs: number;
   /** How long to wait at the end for outstanding messages; 10 s by default. */
   readonly settleMs?: number;
@@ -162,6 +164,8 @@ export async function runClosedLoop(plan: LoadPlan): Promise<LoadResult> {
     senders.forEach((sender, index) => sender.send(shares[index] ?? 0));
 
     await wait(plan.warmMs);
+    await plan.untilWarm?.(() => statistics.acknowledgedInAll);
+
     statistics.begin();
     plan.onBegin?.();
     await wait(plan.runMs);
