@@ -37,13 +37,14 @@ export interface BenchFolder {
 
 /**
  * `storage` overrides the default storage settings. `peers` chooses whether traffic between nodes is
- * encrypted. `heartbeatMs` replaces the default heartbeat.
+ * encrypted. `heartbeatMs` replaces the default heartbeat. `limits` are added to the raised ones.
  */
 export async function makeBenchFolder(
   nodeCount: number,
   storage: Readonly<Record<string, number>> = {},
   peers: 'plain' | 'encrypted' = 'plain',
   heartbeatMs?: number,
+  limits: Readonly<Record<string, string>> = {},
 ): Promise<BenchFolder> {
   const ports = await findFreePorts(nodeCount * PORTS_PER_NODE);
   const addressOf = (index: number): string => `127.0.0.1:${ports[index] ?? 0}`;
@@ -63,7 +64,14 @@ export async function makeBenchFolder(
   if (secretFile !== null)
     writeSecretFile(secretFile, { secrets: [newSecret()], plainPeers: 'refused', operators: [] });
   const timings = timingsFor(heartbeatMs);
-  const written = { dataDir: './data', nodes, timings, storage, limits: RAISED_LIMITS, secretFile };
+  const written = {
+    dataDir: './data',
+    nodes,
+    timings,
+    storage,
+    limits: { ...RAISED_LIMITS, ...limits },
+    secretFile,
+  };
   writeFileSync(file, JSON.stringify(written, null, 2));
   return {
     path,

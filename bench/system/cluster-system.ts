@@ -54,7 +54,10 @@ export class ClusterSystem implements System {
     signal,
   }: ClusterStart = {}): Promise<ClusterSystem> {
     const releaseFlags = program === undefined ? NODE_FLAGS : await flagsOf(program);
-    const folder = await makeBenchFolder(nodes, storage, peers, heartbeatMs);
+    // This release runs in the mode that it ships with. An older one would reject the key.
+    const limits = program === undefined ? { whenFull: 'refuse' } : {};
+    const folder = await makeBenchFolder(nodes, storage, peers, heartbeatMs, limits);
+
     const logLines: string[] = [];
     const cluster = new LocalCluster({
       config: folder.config,
