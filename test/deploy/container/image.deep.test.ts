@@ -52,6 +52,13 @@ function commandsOf(heading: string, program = 'docker'): readonly string[] {
   return commands;
 }
 
+/** The commands for one container, in a section that also has those for Compose. */
+const singleCommandsOf = (heading: string): readonly string[] =>
+  commandsOf(heading).filter((command) => !command.includes('docker compose'));
+
+const composeCommandsOf = (heading: string): readonly string[] =>
+  commandsOf(heading).filter((command) => command.includes('docker compose'));
+
 /** Types commands, and replaces `NAME.backup` with the last backup that one of them has listed. */
 async function typeAll(commands: readonly string[]): Promise<void> {
   let backup = '';
@@ -79,6 +86,15 @@ function runScript(container: string, script: string): Promise<string> {
   const module = `const { createClient } = await import('${LIBRARY}'); ${script}`;
   return docker.container(container).exec(['node', '--input-type=module', '--eval', module]).succeed();
 }
+
+/** Puts a hard link among the backups, as two backups that share an upload have. `tar` must unpack it. */
+const addHardLink = (container: string): Promise<string> =>
+  runScript(
+    container,
+    `const { linkSync, writeFileSync } = await import('node:fs');
+    writeFileSync('/var/backups/conclave/upload', 'shared');
+    linkSync('/var/backups/conclave/upload', '/var/backups/conclave/same-upload');`,
+  );
 
 /** Runs statements with a `client` of the container's node. */
 const withClient = (container: string, statements: string): Promise<string> =>
@@ -237,18 +253,22 @@ describe.runIf(skipReason === null)(
     });
 
     it('backs up one container, and restores it for the command that first started it', async () => {
-      await typeAll(commandsOf('Backing up one container'));
+      await addHardLink('conclave');
+      await typeAll(singleCommandsOf('Backing up'));
       await docker.type('docker exec conclave conclave users create later');
 
       // Of the backups, only the archive is left.
-      const [stop = '', remove = '', ...restore] = commandsOf('Restoring one container');
-      await typeAll([stop, remove, 'docker volume rm conclave-backups', ...restore]);
+      await typeAll(['docker stop conclave', 'docker volume rm conclave-backups']);
+      // The guide offers to restore a folder or a file. The test of Compose names the file.
+      await typeAll(
+        singleCommandsOf('Restoring').map((command) => command.replace(/( restore \S+)\/NAME\.backup/, '$1')),
+      );
       const [run = ''] = commandsOf('One container');
       await docker.type(run);
       await untilRunning();
 
       expect(await accountsOn('conclave')).toEqual(['ann']);
-      await typeAll([...commandsOf('Upgrading one container'), stop]);
+      await typeAll([...singleCommandsOf('Upgrading'), 'docker stop conclave']);
     });
 
     it('exits with 2 and names the folder if the volume belongs to root', async () => {
@@ -291,7 +311,7 @@ describe.runIf(skipReason === null)(
         await untilFaultTolerant();
 
         // The first command of the section builds the image.
-        const [, replaceContainer = '', upgrade = ''] = commandsOf('Upgrading');
+        const [, replaceContainer = '', upgrade = ''] = composeCommandsOf('Upgrading');
         for (const node of NODES) {
           await docker.type(replaceContainer.replace('n1', node));
           await untilFaultTolerant();
@@ -306,7 +326,8 @@ describe.runIf(skipReason === null)(
 
     it('backs up the cluster, and restores it from the copied archives', async () => {
       const [accounts, secret] = [await accountsOn('n1'), secretIn('deploy_secret')];
-      await typeAll(commandsOf('Backing up'));
+      await addHardLink('n1');
+      await typeAll(composeCommandsOf('Backing up'));
       await createAccount('n1', 'later');
 
       await typeAll([
@@ -314,12 +335,12 @@ describe.runIf(skipReason === null)(
         'docker volume rm deploy_backups',
         'docker volume rm deploy_secret',
       ]);
-      await typeAll(commandsOf('Restoring'));
+      await typeAll(composeCommandsOf('Restoring'));
       await untilFaultTolerant();
 
       expect(await accountsOn('n3')).toEqual(accounts);
       expect(secretIn('deploy_secret')).toBe(secret);
-      await docker.type('docker compose exec n1 rm -r n1.before');
+      await docker.type('docker compose exec n1 rm -r n1.before-DATE');
     });
 
     it('stays healthy without a majority, although the node is not ready', async () => {
