@@ -13,7 +13,7 @@ here=$(dirname "$(realpath "$0")")
 
 usage='Usage: npm run pack:deb -- [--verified --keyring FILE [--mirror URL]] [amd64|arm64]'
 verified_command='npm run pack:deb -- --verified --keyring FILE'
-keyring_help='deploy/README.md says where to get the keyring.'
+keyring_help='docs/guides/installation.md says where to get the keyring.'
 refuse() { printf 'pack.sh: %s\n%s\n' "$*" "$usage" >&2 && exit 2; }
 
 # npm keeps the options before `--` for itself, and passes them on only as variables.
@@ -90,11 +90,11 @@ version=$release+node$node_version
 root=$work/root
 lib=$root/usr/lib/conclave
 doc=$root/usr/share/doc/conclave
-install -d "$lib/deploy" "$doc/deploy" "$root/DEBIAN" "$root/usr/bin" "$root/usr/share/man/man1" "$root/usr/share/lintian/overrides" \
+install -d "$lib/deploy" "$doc" "$root/DEBIAN" "$root/usr/bin" "$root/usr/share/man/man1" "$root/usr/share/lintian/overrides" \
   "$root/usr/lib/systemd/system" "$root/usr/lib/sysusers.d"
 install -m 755 "$work/node/bin/node" "$lib/node"
 (cd "$work/program" && cp -r bin dist package.json cluster.config.json cluster.schema.json "$lib" &&
-  cp -r README.md SECURITY.md docs examples monitoring "$doc" && cp deploy/README.md "$doc/deploy")
+  cp -r README.md SECURITY.md docs examples monitoring "$doc")
 # Minimal systems skip /usr/share/doc, so files that the setup needs are not there.
 install -m 755 "$work/program/deploy/certbot-hook.sh" "$work/program/deploy/copy-backups.sh" "$lib/deploy"
 install -m 644 "$work/program/deploy/rehearsal.config.json" "$lib/deploy"

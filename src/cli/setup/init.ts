@@ -266,7 +266,7 @@ async function startAll({
 function nodeCountAdvice(nodeCount: number): readonly string[] {
   if (nodeCount === 1)
     return [
-      'A single node survives no dead machine. To add two more later, see docs/guides/one-machine.md.',
+      'A single node survives no dead machine. To add two more later, see docs/guides/installation.md.',
       '',
     ];
   if (nodeCount % 2 === 1) return [];

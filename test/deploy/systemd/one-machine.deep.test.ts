@@ -1,12 +1,14 @@
 /*
- * Types the commands of docs/guides/one-machine.md on test machines with a real systemd, and compares what
- * they print with the guide. The machines have the guide's addresses. The tests of each group run in order.
+ * Types the commands for one machine in docs/guides/installation.md and backups.md on test machines with a
+ * real systemd, and compares what they print with the guides. The machines have the guides' addresses. The
+ * tests of each group run in order.
  */
 
 import { cpSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { sectionOf } from '../../end-to-end/manual/manual-steps.ts';
 import { until } from '../../support/until.ts';
 import { skipRestAfterFailure } from '../steps.ts';
 import { copyPackage } from './debian-package.ts';
@@ -18,15 +20,23 @@ const skipNote = skipReason === null ? '' : ` (skipped: ${skipReason})`;
 /** The headings of the sections that the tests type. */
 const SECTIONS = {
   install: '1. Install Conclave',
-  accounts: '2. Create the first account',
-  copy: '4. Copy the backups off the machine',
-  check: '5. Check the node',
+  create: '2. Create the cluster',
+  accounts: '4. Create the first account',
+  check: 'Checking the node',
   restart: 'Restarting and upgrading',
-  restore: 'If the only machine dies',
   grow: 'Growing to three machines',
   recover: 'If a machine dies while there are two',
   leaveLoopback: 'If the node listens on 127.0.0.1',
+  copy: 'Copying them to another machine',
+  restore: 'If the only machine dies',
 } as const;
+
+/** The steps of the installation that need what the test machines lack: certbot, cron and HTTPS. */
+const UNTYPED_SECTIONS = [
+  'With certificates on the nodes',
+  '6. Set up alerts',
+  '7. Decide on push notifications',
+];
 
 interface Command {
   readonly line: string;
@@ -52,15 +62,20 @@ function commandsIn(text: string): readonly Command[] {
   return commands;
 }
 
-const GUIDE = readFileSync(new URL('../../../docs/guides/one-machine.md', import.meta.url), 'utf8');
-const commandsByHeading = new Map(
-  GUIDE.split(/^## /m).map((text) => [text.split('\n')[0], commandsIn(text)]),
-);
+const INSTALLATION = readFileSync(new URL('../../../docs/guides/installation.md', import.meta.url), 'utf8');
+/** The installation up to its reference sections, and the two sections of Backups to which it leads. */
+const walkThrough = [
+  ...INSTALLATION.slice(0, INSTALLATION.indexOf('## The configuration')).split(/^#+ /m),
+  sectionOf('backups.md#copying-them-to-another-machine'),
+  sectionOf('backups.md#if-the-only-machine-dies'),
+];
+const commandsByHeading = new Map(walkThrough.map((text) => [text.split('\n')[0] ?? '', commandsIn(text)]));
 const commandsOf = (heading: string): readonly Command[] => commandsByHeading.get(heading) ?? [];
 
 it('the guide for one machine has commands in exactly the sections that the tests type', () => {
   const withCommands = [...commandsByHeading].filter(([, commands]) => commands.length > 0);
-  expect(withCommands.map(([heading]) => heading)).toEqual(Object.values(SECTIONS));
+  const headings = withCommands.map(([heading]) => heading);
+  expect(headings.filter((heading) => !UNTYPED_SECTIONS.includes(heading))).toEqual(Object.values(SECTIONS));
 });
 
 /** The folder that the machines see at /srv/shared. */
@@ -133,7 +148,9 @@ describe.runIf(skipReason === null)(`the guide for one machine${skipNote}`, () =
     let files: string;
 
     it('installs a node that requires invitations, and has an administrator', async () => {
-      const code = /#invitation=(\w+)/.exec(await type(commandsOf(SECTIONS.install)))?.[1];
+      await type(commandsOf(SECTIONS.install));
+      // The section's first command is for three machines.
+      const code = /#invitation=(\w+)/.exec(await type(commandsOf(SECTIONS.create).slice(1)))?.[1];
       await m1.run(`echo 'register|${code}|ann|a long password' | conclave chat`);
       await type(commandsOf(SECTIONS.accounts));
 

@@ -16,7 +16,7 @@ const IDS = ['n1', 'n2', 'n3'] as const;
 const RECOVERY = 'troubleshooting.md#most-nodes-have-lost-their-data';
 const BAD_ENTRY = 'troubleshooting.md#a-log-entry-stops-every-node';
 const BAD_SNAPSHOT = 'troubleshooting.md#a-snapshot-cannot-be-loaded';
-const RESTORE = 'operations.md#restoring-a-backup';
+const RESTORE = 'backups.md#restoring-a-backup';
 /**
  * The configuration files set this abuse limit to 7, and `conclave settings` then overrides it with
  * `OVERRIDE`.
