@@ -1,7 +1,7 @@
 /*
  * Bounds and meters the memory of derived data: the indexes and caches that `memoryMB` does not count. Each
- * one has a `Meter`, and a node's status shows the sum of all meters in its process. docs/architecture.md
- * lists the main ones.
+ * one has a `Meter`, and a node's status shows the sum of all meters in its process.
+ * docs/reference/limits.md lists the main ones.
  *
  * Anybody can read that sum, so the size of an entry must not depend on what a message says.
  */

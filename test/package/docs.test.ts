@@ -59,11 +59,13 @@ it('each page of the manual is named after its title', () => {
   expect(misnamed.map((page) => relative(ROOT, page))).toEqual([]);
 });
 
-it('each problem in docs/guides/troubleshooting.md ends with how to tell that it is over', () => {
+it('each repair with steps in docs/guides/troubleshooting.md ends with how to tell that it is over', () => {
   const [, ...sections] = readFileSync(join(ROOT, 'docs/guides/troubleshooting.md'), 'utf8').split(/^## /m);
-  const withoutEnding = sections
+  const repairs = sections.filter((section) => /^1\. /m.test(section));
+  expect(repairs).not.toEqual([]);
+
+  const withoutEnding = repairs
     .filter((section) => !section.trimEnd().split('\n').at(-1)?.startsWith('**It is over** when'))
     .map((section) => section.split('\n')[0]);
-  // "Warnings" is a list, not a single problem.
-  expect(withoutEnding).toEqual(['Warnings']);
+  expect(withoutEnding).toEqual([]);
 });

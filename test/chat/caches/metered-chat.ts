@@ -20,7 +20,7 @@ import {
 import { n1 } from '../harness.ts';
 import { answerTo } from '../privacy/queries.ts';
 
-/** The smallest heap that docs/guides/operations.md lists, and its `memoryMB`. */
+/** The smallest heap that docs/reference/limits.md lists, and its `memoryMB`. */
 export const HEAP_MB = 512;
 export const MEMORY_MB = 196;
 
