@@ -5,6 +5,10 @@
  *
  * `NEXT` is the last version of the rules, which may be unreleased. Each run upgrades twice, at random steps.
  * At the other steps it passes 0 to `behaviourChanged`, which changes nothing.
+ *
+ * Each kind of command must succeed, and each kind of record must pass through a snapshot. `limit-checker.ts`
+ * checks that the upkeep deletes what exceeds a limit, and `personal-values.ts` gives each traced value a
+ * unique marker. The word `Exempt` marks each exception, with its reason.
  */
 
 import * as fc from 'fast-check';

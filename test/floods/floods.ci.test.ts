@@ -1,11 +1,45 @@
 /*
  * No flood makes a node hold more than its bounds, answer with an internal error, or fail other users.
- * docs/testing.md describes the method.
  *
  * - `flood.ts` says what a flood is, `entries/` writes its requests, and `plan.ts` generates the floods.
  * - `stalls.ts` lists those that fill the node's shared budgets.
  * - `play.ts` sends one at size N and at 10 N, and `bounds.ts` has what must hold.
  * - `node/` runs the real node in a thread, with a clock that the test controls.
+ *
+ * The node listens on loopback, and has mock push, mail and sign-on services. A flood combines a group of
+ * entry points, a credential, a body, a pace, one or many addresses, and a "trouble" such as a stalled disk
+ * or a silent service. The operators' routes come from Fastify's table, and the pipe commands from their
+ * declarations. A route without an entry in `test/floods/entries` fails the test.
+ *
+ * These must hold at both sizes:
+ * - Beyond a small margin, retained memory and the tables grow only by what the meters, the open sockets and
+ *   the stored messages account for.
+ * - Every meter is within its limit, and the limits count exactly the sockets that are open.
+ * - A turn counts at most 50,000 units of work. A flood of protocol lines may add the work for the 2,048
+ *   lines that a turn reads, or for twice as many if its lines are dense. The open files, the calls to
+ *   outside services and the log's lines have bounds too.
+ * - Each HTTP connection whose headers or body drip is closed, unless it is in the middle of a file. So is
+ *   each silent connection that may not idle.
+ * - No response has status 500.
+ * - A bystander's message, webhook post, upload and notification arrive. So do a retried and a deferred
+ *   notification that waited during a flood of notifications.
+ * - Once the clients have gone, the queues are empty, and no table or class has gained more than a few
+ *   entries. `bounds.ts` exempts what outlives a request, such as caches and unsent uploads.
+ *
+ * A second property floods through one member's webhooks, and checks that another user's oldest message and
+ * file survive. Under version 8, the rules give all of a member's webhooks one share of the space. Under
+ * version 7, each webhook has its own share, so only the node's limits protect other users. CI floods with
+ * files under version 7. The deep run adds the other kinds of content under version 7, and files under
+ * version 8. `test/chat/retention/webhook-shares.ci.test.ts` generates what one user and their webhooks can
+ * do in a full chat. Others may lose only the documented shares, and a bystander must be able to upload.
+ *
+ * CI runs the groups' hardest floods, and those in `stalls.ts`. There, many users send valid, large requests
+ * that stall in one phase: the head, the body, the parser, the disk or the response. Such a flood fails
+ * unless its shared budget overflows. These floods cover webhooks, both APIs, uploads and downloads.
+ *
+ * The deep run adds generated floods. It fails if a group never gets one of its choices, or if a meter of a
+ * single node is never loaded. A failure's title describes the flood, and `-t` repeats it alone. A node gets
+ * up to 55 floods in a row. The test needs the addresses of 127.0.0.0/8, as on Linux.
  */
 
 import { mkdtempSync, rmSync } from 'node:fs';

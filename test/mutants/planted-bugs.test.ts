@@ -1,4 +1,15 @@
-/* Tests the list of planted bugs (mutants). */
+/*
+ * Tests the list of planted bugs (mutants).
+ *
+ * Each bug in `test/mutants/planted/` replaces a text that must occur exactly once in the source, which this
+ * file checks. If the simulator can't reach a bug, `heldBy` names a test file that must catch it.
+ * `A Node Never Breaks` in the results means that a node threw an error, such as from one of Conclave's own
+ * assertions.
+ *
+ * `npm run mutants` runs the test file that a mutant names, or else simulates it until it is caught or its
+ * time is up. A catch counts only if the same file or seed passes without the bug, because the failure could
+ * otherwise have another cause.
+ */
 
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,8 +1,36 @@
 /*
  * An operator's command that succeeds has told the truth, and one that fails has lost nothing and names the
- * cause. docs/testing.md describes the parts. `TEST_SEED` and `OPERATING_RUNS` select other runs.
+ * cause. `TEST_SEED` and `OPERATING_RUNS` select other runs.
  *
  * A plan decides its whole run, including the elections, because `host/` replaces time, threads and chance.
+ *
+ * The test runs `backup`, `backup --verify`, `backup --nightly`, `restore`, `recover`, `join`,
+ * `members replace`, `members remove`, `restart`, `snapshot`, `import`, `export`, and `users export` in
+ * random order. A chat starts with one node, or with three on one, two, or three machines. A model records
+ * what was acknowledged. Each command gets a "round" with the steps below.
+ *
+ * 1. A user posts messages and files, and deletes some.
+ * 2. Troubles begin, such as a dead node, a partition, a full disk, a damaged file, or a jump of a clock.
+ *    `plan.ts` lists them.
+ * 3. The command runs repeatedly, and is interrupted at different steps: by a kill, a full or failing disk, a
+ *    stalled or full output, or a post. `backup --verify`, `export`, and `import` also get damaged inputs.
+ * 4. After exit code 0, the command's output must match the model and the disks. Its files must be synced.
+ * 5. After a failure, nothing may be lost, and the message must name a cause that exists. Once the troubles
+ *    end, the command must succeed.
+ *
+ * A partition leaves a stale minority, or a deposed leader with a longer log of an older term. `recover` must
+ * keep every acknowledged post and file that is still on its machine, unless the operator names a stale node.
+ * In some rounds, it is killed before each of its renames. `situations.ts` lists what the runs must reach. A
+ * cluster of three or more also gets a rolling restart, with `restart` on all machines at once.
+ *
+ * Nodes, commands, folders, and sockets are real, and share one process. Only systemd and `ssh` are
+ * stand-ins. `host/` gives each node and command its own machine, and can kill it. Its clock jumps ahead
+ * whenever everything waits, so the product keeps its real timeouts, and the test doesn't sit through them. A
+ * trouble may block a command for over a minute, so for such a command the clock speeds up after seven
+ * seconds. The work of threads runs in the main one, and all random values come from the seed.
+ *
+ * A failure prints the seed, the round's commands with their output, and the plan without the rounds that it
+ * doesn't need. With the same sources and Node.js, a seed repeats a run.
  */
 
 import process from 'node:process';

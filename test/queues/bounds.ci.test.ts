@@ -1,9 +1,11 @@
 /*
  * Every queue in a node's list of meters obeys the laws in `fill-queue.ts`:
  * - It stays within its bound, and a flood reaches that bound.
- * - Its meter covers what it holds, and returns to 0, also if its clients leave.
- * - Each item is served once, or is counted as dropped.
- * - A flood displaces and delays only itself.
+ * - Its meter covers what it holds, and returns to 0, also if its clients leave. Only the table of deleted
+ *   files keeps its entries.
+ * - Each item is served once, or is counted as dropped. An event stream that is closed counts as one drop.
+ * - A flood displaces and delays only itself, if the queue knows its items' owners. Four queues ensure that
+ *   only while a single owner floods.
  *
  * A new queue does not compile until it has an adapter here. `TEST_SEED` selects other runs.
  */

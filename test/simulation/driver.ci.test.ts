@@ -3,8 +3,16 @@
  * which apply to every run of the simulator, and `faults/driver-themes.ts` has the themes.
  *
  * A run proves little unless its situations occur. So each theme gets further runs until all of its counters
- * (`oracle/rare-event-counter.ts`) are above zero, and fails if one stays there. `TEST_SEED=7` picks
- * other runs.
+ * (`oracle/rare-event-counter.ts`) are above zero, and fails if one stays there. `TEST_SEED=7` picks other
+ * runs.
+ *
+ * The driver must keep these promises in every process:
+ * - Each command, read, and operator's request gets one true answer.
+ * - A leader appends only each node's next commands.
+ * - Each membership change has a reason, and the gate has allowed each addition and removal. A non-voter
+ *   stays one until an operator promotes it.
+ * - A requested snapshot covers what was applied. No snapshot is early or overdue. In the theme `heavy load`,
+ *   postponed ones must begin apart.
  */
 
 import { describe, expect, it } from 'vitest';

@@ -1,7 +1,28 @@
 /*
  * Random simulated runs. Each seed determines the cluster size, the client workload and the faults. A run
  * fails if it breaks a Raft invariant, disagrees with the reference model of the chat, or does not recover.
- * The budget `within` destroys at most a minority of the disks; `over` destroys more.
+ * The budget `within` destroys at most a minority of the disks; `over` destroys more. The simulated operator
+ * repairs only a disk that returns wrong bits, and empties a folder that is another cluster's or that blocks
+ * a start.
+ *
+ * The settings start from a real node's defaults (`world/real-settings.ts`), and most sizes and times are
+ * then made smaller. Nodes open their folders as the product does. Segments are small, so a node often starts
+ * on a long log and leaves its commands on disk. Most runs have a membership gate, which objects to additions
+ * and postpones removals.
+ *
+ * Runs with rooms start with version 1 of the rules, and upgrade early, usually at bootstrap. Some go
+ * straight to the last version. The others stop at an older one, and a rolling upgrade follows at a random
+ * time, or never. `faults/draw-plan.ts` has their shares.
+ *
+ * Besides the properties in docs/testing.md, a run checks these:
+ * - A ping is answered with `ok` only after a read that a majority has confirmed, and only if the client's
+ *   floor, the number below which it has confirmed all results, is in the log. Runs vary how often clients
+ *   ping, and after how many room lines they acknowledge.
+ * - Imports and email keep the guarantees in `oracle/import-and-email-checks.ts`.
+ * - After the faults stop, every node's queue of commands drains, and deleted accounts leave their rooms.
+ *
+ * A failed run that is saved in `regressions/` holds its whole plan, so later changes to the simulator don't
+ * alter its faults or settings.
  */
 
 import { describe, it } from 'vitest';

@@ -1,6 +1,7 @@
 /*
  * Nodes stop, start and change leaders while n1 is being replaced. `ReplacementWorld` checks that its removal
- * loses no file. This file checks that the replacement ends, or else says what it waits for.
+ * loses no file. This file checks that the replacement ends, or else says what it waits for. Only a possible
+ * last copy of a file may need an operator. The Raft driver, the removal guard and the file keeper are real.
  */
 
 import fc from 'fast-check';

@@ -1,6 +1,29 @@
 /*
  * Runs every theme of `faults/themes.ts` until its situations have occurred. A situation is a counter of the
  * run, mostly from `oracle/rare-event-counter.ts`. `driver.ci.test.ts` does the same for the driver's themes.
+ *
+ * Most themes select a few kinds of faults and settings, on an otherwise reliable network. For example:
+ * - `history`: nodes keep nearly all messages in history files that fill up, fail, or return wrong bytes.
+ * - `unreadable logs`: reads of log entries hang or fail for a while, and single entries of the leader become
+ *   unreadable. Writes continue meanwhile.
+ * - `long logs`: nodes take no snapshots, so they usually start on a long log.
+ * - `real settings`: Raft, the log and the pipe service keep a real node's defaults.
+ * - `administrators`, `webhooks`: clients and the operator choose commands from the reference model's state.
+ *   They thus complete long sequences, such as an invitation, a ban of its sender, the end of that ban, and a
+ *   join. Webhooks also post several parts, retry with a pending ID through random nodes, and edit.
+ * - `webhook floods`: history is small, and the webhooks' posts fill it.
+ * - `full chats`: a small chat has `whenFull=refuse`, and must store exactly the model's lines after each
+ *   command. An operator purges accounts, and restores or deletes abandoned rooms. The model has no
+ *   reactions, and takes refusals for space from the real chat.
+ *
+ * In some runs, one file of a node stalls while its other files work, so that operations overtake each other.
+ * The fault holds back reads, writes, or both. Blocking calls never stall.
+ * - `stalled files`: the log, its next segment or a snapshot stalls. Commits, snapshots and the reuse of
+ *   memory overtake it.
+ * - `stalled backlogs`: a leader's reads of unapplied entries stall. A truncation of its log and its next
+ *   term as the leader overtake them.
+ * - `stalled history`: the history file stalls. Deletions and new messages overtake it, and reuse slabs and
+ *   their memory.
  */
 
 import { describe, expect, it } from 'vitest';

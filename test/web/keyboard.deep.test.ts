@@ -1,6 +1,9 @@
 /*
  * Browser tests of the chat page by keyboard, of its dialogs' backdrop, and of forced colors. Ben prepares
  * rooms and messages over a raw connection.
+ *
+ * A working day is played with key presses alone. After each step, and at every tab stop on the way, the
+ * focus must be on a visible element with an outline, or on a dialog.
  */
 
 import type { Browser, Locator, Page } from 'playwright-core';

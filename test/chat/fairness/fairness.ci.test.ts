@@ -1,10 +1,38 @@
 /*
  * One account cannot stall a node. Whatever it has stored, the work between two yields (a "turn") stays below
- * a fixed bound, and the total grows at most as N log N. docs/testing.md describes the method.
+ * a fixed bound, and the total grows at most as N log N.
  *
  * A scenario describes how the account, eve, floods a chat. A worker thread builds that chat at size N and at
  * 10 N, and counts the steps of every request. A violation is a request that breaks a bound. `CAPPED` lists
  * the known exceptions: requests whose one turn grows with the chat until a configured limit stops it.
+ *
+ * Some chats are in memory, and some have a history file. The mix of floods is the chat's "shape". One
+ * webhook serves the account's first 50 rooms. The account and a bystander then send the queries and call the
+ * views, before and after one more flood. The queries `list`, `push-key` and `upload` are left out, because
+ * the transport answers them. In some chats, one of the two finally sends every command. A new query,
+ * command, or method of `ConversationViews` does not compile until the test lists it.
+ *
+ * The test compiles a step counter into every function and loop of `src`, so it also sees loops that charge
+ * nothing to `base/work.ts`. A request fails in these cases:
+ * - One of its turns exceeds a fixed bound, or grows by more than half from N to 10 N. A flat copy of a list
+ *   of IDs is allowed, because it is very fast.
+ * - Its total grows faster than N log N, both from N to 10 N and from 2 N to 20 N. The second comparison
+ *   rules out linear work whose lines are cheaper in the smallest chat.
+ * - It blocks on the disk, although it could yield while the data loads.
+ * - A loop that grows with the chat charges nothing to `base/work.ts`. The request then can't know when to
+ *   yield.
+ * - Its result or the state's hash changes with `budgets.turn`, the length of a turn. Yielding must not
+ *   affect the outcome.
+ *
+ * A webhook's longest post and its edits have larger bounds, because one command must store all 160 kB. The
+ * same commands with short texts have the usual bounds.
+ *
+ * If a request breaks a bound, the failure names it, both counts, and the shape. To fix it, yield with
+ * `Turn`, or build the list with `views/in-steps.ts`. `TEST_SEED` selects other shapes.
+ *
+ * CI generates chats until every place, flood, text and bystander has occurred. The deep run tries at least
+ * 105. `draining-views.test.ts` checks that code that serves clients never runs a view of unbounded size
+ * without pausing.
  */
 
 import { readFileSync } from 'node:fs';

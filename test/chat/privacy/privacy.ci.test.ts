@@ -1,7 +1,46 @@
 /*
  * What a user cannot read has no effect on what they receive. Each generated run is played twice, and the
  * second twin differs only in the content that the reference model hides from one user, the observer.
- * docs/testing.md describes the parts. `TEST_SEED` and `PRIVACY_ROUNDS` select other runs.
+ * `TEST_SEED` and `PRIVACY_ROUNDS` select other runs.
+ *
+ * 1. fast-check generates a run: commands from `all-commands.ts`, queries from `all-queries.ts`, and changes
+ *    to the observer's rights. Texts and search words come from one small vocabulary, so that searches often
+ *    match. Each query has its own small `budgets` of work, so that it yields and returns cursors even in a
+ *    small chat.
+ * 2. One in-process node plays the run with a fixed clock, in memory or with a history file. The "reference
+ *    model", a much simpler implementation of the chat, executes the same commands. It finds the content that
+ *    it never lets the observer read.
+ * 3. A second node plays the twin, in which that content is replaced. The length in bytes stays the same,
+ *    because sizes count against limits that all users share.
+ * 4. Everything that the observer receives must be equal, and so must the results of the "views", the methods
+ *    of `ConversationViews` and `IntegrationViews`. Some queries stay unfinished while the chat changes.
+ *    Their replies may differ, but must not quote hidden text.
+ *
+ * The query `preview` shows an open room to a user who hasn't joined it. In runs with that query, the
+ * observer may therefore read such rooms. In the others, their content counts as hidden, so that no other
+ * query can reveal it. `test/chat/views/preview.ci.test.ts` compares the previews of open rooms with a twin
+ * that joins.
+ *
+ * Some runs begin to compare late. Content that the observer could read only earlier then counts as hidden
+ * too. That finds, for example, a cache that still shows a room after the observer's removal. A failure
+ * shrinks the run, and prints its steps and the first line that differs. The test also fails if the runs miss
+ * a role, a storage, or a kind of output, even after 20 further runs.
+ *
+ * A reaction counts as hidden if the observer cannot read its message from then on. In some runs, deleted
+ * accounts are still leaving their rooms while new ones have their names, and the observer repeats hidden
+ * texts as guesses.
+ *
+ * The Activity index is always up to date, because its lag is timing. Imports have no group conversations,
+ * replies, or pins, which the reference model lacks.
+ *
+ * Extending the test:
+ * - A new command or query needs a generator. A query with a cursor also needs an entry in `queries.ts`.
+ * - A command that stores a text needs a rule in the reference model, or its text counts as hidden. Only
+ *   fields named `text` or `topic` vary.
+ * - A new method of the views needs a call or an exemption in `view-calls.ts`.
+ *
+ * `test/transport/pipe/visible-pauses.test.ts` has twins that differ only in the end, the hours, or the time
+ * zone of a pause. Another user must receive the same replies and notices in both.
  */
 
 import process from 'node:process';

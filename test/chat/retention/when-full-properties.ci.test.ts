@@ -1,4 +1,7 @@
-/* The three promises of `whenFull=refuse` (docs/reference/limits.md), for generated commands. */
+/*
+ * The three promises of `whenFull=refuse` (docs/reference/limits.md), for generated commands. The properties
+ * run one state machine, and rely on its own count of memory.
+ */
 
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';

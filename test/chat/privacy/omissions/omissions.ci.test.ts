@@ -1,8 +1,41 @@
 /*
  * What an observer may not know of has no effect on what it receives. Each generated plan is played twice.
  * The second twin omits the steps in hidden conversations, and all that are refused. So the twins differ in
- * the names, members, number and activity of hidden rooms. docs/testing.md describes the parts.
- * `TEST_SEED` and `PRIVACY_ROUNDS` select other runs.
+ * the names, members, number and activity of hidden rooms. `TEST_SEED` and `PRIVACY_ROUNDS` select other
+ * runs.
+ *
+ * 1. A plan has a few "moves" from `moves.ts`. A move is a short series of steps, such as a removal, or a
+ *    deleted room whose name is reused. After each, the observer sends requests.
+ * 2. `disclosure.ts` states what SECURITY.md lets the observer know of a conversation. The second twin gets a
+ *    conversation's steps only as far as that knowledge, or a later step, requires.
+ * 3. IDs come from shared counters, so a gap in them shows that something happened, which is no secret. In
+ *    place of an omitted step, the second twin therefore uses up the same message IDs and conversation
+ *    indexes. Steps that it keeps still differ in secrets, and in the texts and spellings that the observer
+ *    may not read.
+ * 4. Other users' refused steps are always omitted. So are an outsider's steps in a conversation, unless they
+ *    change something public, such as an account. If a refused attempt to join changed what a room's members
+ *    receive, the twins would differ.
+ * 5. Everything that the observer receives must be equal.
+ *
+ * There are three kinds of observer:
+ * - A user or an administrator sends every query, and IRC's commands with reasons. It also sends the commands
+ *   of a logged-in user, except `change-password` and `mail`.
+ * - A user who has lost access sends its numbered commands again, after each way in `lockouts.ts`.
+ * - The holder of a webhook's code calls every route under `/hooks` and `/api`, also after the code was
+ *   replaced or turned off.
+ *
+ * Requests come from the tables of commands, queries, and routes, so a new one is included. The test fails
+ * unless each of these commands and queries, except `found`, was aimed at a conversation in which the twins
+ * differ. A failure shrinks the plan by whole moves, and prints both twins' steps.
+ *
+ * A webhook can also name a room by the ID or name that it had in Slack, which is another way to probe for
+ * hidden rooms. So about half of the rooms in these runs are imported, and some share an old ID or name.
+ * Three further plans send each name and ID of one room to each route. The room is private in the first, open
+ * in the second, and the holder's own in the third. The posts in these plans refer to rooms and users by
+ * Slack's IDs.
+ *
+ * To test queries about users, a stranger to the observer joins a hidden room. To test the administrators'
+ * lists, ordinary users request them too, while the twins differ in the notes of invitations.
  */
 
 import process from 'node:process';

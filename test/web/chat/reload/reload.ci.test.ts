@@ -1,9 +1,31 @@
 /*
  * An open page equals a reloaded page. After any commands of users and operators, and any disconnections, a
- * page that has stayed open shows what a newly loaded one shows. docs/testing.md describes the test.
+ * page that has stayed open shows what a newly loaded one shows.
  *
  * `plan.ts` generates a run, and `world.ts` plays it. `compare.ts` compares the pages, and `check.ts` the
  * open page with the cluster. The word "Exempt" marks each difference that is allowed, with its reason.
+ *
+ * The page's real session, model and loading hooks run against the real pipe service and chat, in simulated
+ * time. A new command is drawn as soon as `all-commands.ts` has its generator.
+ *
+ * 1. fast-check generates a run. Its steps are every kind of command in the log, the actions of the page's
+ *    user, disconnections, stalls, delays and snapshots.
+ * 2. A run has calm stretches and busy ones. In the calm ones, the page is checked against the cluster after
+ *    each step, before a later reload can hide a missed change.
+ * 3. In the busy ones, the node and the page do none, some, or all of their work after a step. The node also
+ *    pauses queries, so replies and pushed lines overtake each other. Three in five busy stretches have a
+ *    slow network instead, with its own delay in each direction. Several steps then fall within one round
+ *    trip, also while the page is loading.
+ * 4. After each busy stretch, the user signs in on a new device, unless a step has signed them out. Both
+ *    pages must show the same sidebar, messages, files, quotes, reactions, pins, thread, authors and
+ *    Activity. The new page must also equal the cluster's views.
+ * 5. At the end, a message is edited and deleted in each place that shows one, such as a pin, a search result
+ *    or the composer's quote.
+ *
+ * A failure shrinks the run, and prints its seed, its steps and the lines that differ. The test adds runs
+ * until every kind of step, notice and row has occurred, and fails if one never does. Other users' commands,
+ * the user's own actions and a disconnection must each occur both with a request in flight and with a reply
+ * in flight.
  */
 
 import * as fc from 'fast-check';
