@@ -1,5 +1,5 @@
 /*
- * Shrinks the chat page's script and styles to the budget of the first visit (docs/decisions/0009). That
+ * Shrinks the chat page's script and styles to the budget of the first visit (docs/design.md). That
  * takes several seconds, which is too long for a node while a browser waits.
  */
 import { promisify } from 'node:util';

@@ -15,8 +15,8 @@
  * 2. Add it to `RELEASED` in `test/chat/version-table.test.ts`, and pin a snapshot of its records, as
  *    `test/chat/snapshot/golden-version-8.test.ts` does. Move its tests to `chatWithNewestRules()`.
  * 3. Do what the recipe of each new command and query asks for "at its release", and run `npm run reference`.
- * 4. Describe it under "What came with which version" in docs/reference/protocol.md, in
- *    docs/guides/upgrading.md, and in docs/decisions. Then follow "Releasing" in CONTRIBUTING.md.
+ * 4. Describe it under "What came with which version" in docs/reference/protocol.md, and in
+ *    docs/guides/upgrading.md. Put its reasons in docs/design.md. Then follow "Releasing" in CONTRIBUTING.md.
  */
 
 interface Row {
@@ -111,7 +111,6 @@ export const VERSIONS = [
     ],
   },
   {
-    // See docs/decisions/0008-version-6-of-the-rules.md.
     version: 6,
     snapshotFormat: 8,
     isReleased: true,
@@ -136,7 +135,6 @@ export const VERSIONS = [
     ],
   },
   {
-    // See docs/decisions/0010-version-7-of-the-rules.md.
     version: 7,
     snapshotFormat: 9,
     isReleased: true,
@@ -153,7 +151,6 @@ export const VERSIONS = [
     ],
   },
   {
-    // See docs/decisions/0011-version-8-of-the-rules.md.
     version: 8,
     snapshotFormat: 10,
     isReleased: true,
@@ -174,7 +171,6 @@ export const VERSIONS = [
     ],
   },
   {
-    // See docs/decisions/0013-version-9-of-the-rules.md.
     version: 9,
     snapshotFormat: 11,
     isReleased: true,

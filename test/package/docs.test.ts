@@ -6,7 +6,7 @@ import { fileURLToPath } from 'node:url';
 import { expect, it } from 'vitest';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
-const pages = ['.', 'docs', 'docs/guides', 'docs/reference', 'docs/decisions', 'deploy'].flatMap((folder) =>
+const pages = ['.', 'docs', 'docs/guides', 'docs/reference', 'deploy'].flatMap((folder) =>
   readdirSync(join(ROOT, folder))
     .filter((name) => name.endsWith('.md'))
     .map((name) => join(ROOT, folder, name)),
@@ -54,7 +54,7 @@ it('no page runs npx conclave without --no, which could download an unrelated pa
 
 it('each page of the manual is named after its title', () => {
   const misnamed = pages
-    .filter((page) => /^docs\/(?!decisions)/.test(relative(ROOT, page)))
+    .filter((page) => relative(ROOT, page).startsWith('docs/'))
     .filter((page) => anchorsOf(page)[0] !== basename(page, '.md'));
   expect(misnamed.map((page) => relative(ROOT, page))).toEqual([]);
 });

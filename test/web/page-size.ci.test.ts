@@ -1,4 +1,4 @@
-/* Measures the first visit to the chat page, as a real node sends it. docs/decisions/0009 has the budget. */
+/* Measures the first visit to the chat page, as a real node sends it. docs/design.md has the budget. */
 
 import { readFileSync } from 'node:fs';
 import { afterAll, beforeAll, expect, it } from 'vitest';

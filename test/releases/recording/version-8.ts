@@ -1,6 +1,6 @@
 /*
  * The part of the recorded scenario that stores every record, field and command that rules version 8 added
- * (docs/decisions/0011-version-8-of-the-rules.md). It has two rounds: one for the snapshots, and one for the
+ * (`src/chat/version-table.ts`). It has two rounds: one for the snapshots, and one for the
  * log after them. The names of a round's accounts and rooms end in its number.
  *
  * Each round follows that of `Version7Scenario`, whose administrator `abe` it needs.
