@@ -74,6 +74,8 @@ describe('simulated cluster under versions 7 and 8 of the chat rules', () => {
     { ending: 'stays on version 6', fromVersion: 6, afterMs: 60_000, rulesVersion: 6 },
     { ending: 'is upgraded from version 6 under load', fromVersion: 6, afterMs: 300, rulesVersion: NEXT },
     { ending: 'is upgraded from version 7 under load', fromVersion: 7, afterMs: 300, rulesVersion: NEXT },
+    { ending: 'stays on version 8', fromVersion: 8, afterMs: 60_000, rulesVersion: 8 },
+    { ending: 'is upgraded from version 8 under load', fromVersion: 8, afterMs: 300, rulesVersion: NEXT },
   ])('holds all invariants if it $ending', ({ fromVersion, afterMs, rulesVersion }) => {
     const plan = drawPlan(3, { nodes: 3, steps: null, budget: 'within', theme: 'administrators' });
     const counts = expectPasses({ ...plan, forMs: 600, lateUpgrade: { fromVersion, afterMs } });

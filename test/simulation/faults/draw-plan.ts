@@ -33,11 +33,15 @@ const SINGLE_NODE_SHARE = 0.06;
 /** The share of runs that have a theme: a few kinds of faults on an otherwise reliable network. */
 const THEMED_SHARE = 0.4;
 
-/** The share of runs with rooms that use version 6 of the rules for a while, or to their end. */
-const VERSION_6_SHARE = 0.3;
-
-/** The share of the other runs with rooms that do so with version 7. */
-const VERSION_7_SHARE = 0.4;
+/**
+ * Some runs with rooms use an older version of the rules for a while, or to their end. Each version gets its
+ * share of the runs that the rows above it have left.
+ */
+const OLDER_VERSIONS = [
+  { version: 6, share: 0.3 },
+  { version: 7, share: 0.4 },
+  { version: 8, share: 0.35 },
+];
 
 const THEMES_OF_SEVERAL = THEMES.filter(({ nodes, inRuns }) => nodes === undefined && inRuns === undefined);
 
@@ -182,11 +186,11 @@ function withTheme(drawn: Plan, theme: Theme, dice: Dice): Plan {
 
 /** The upgrade time may be up to 30% past the end of the faults. The cluster then keeps its version. */
 function drawLateUpgrade(stream: Stream, forMs: number): Pick<Plan, 'lateUpgrade'> {
-  const isFromVersion6 = stream.chance(VERSION_6_SHARE);
-  if (!isFromVersion6 && !stream.chance(VERSION_7_SHARE)) return {};
+  const older = OLDER_VERSIONS.find(({ share }) => stream.chance(share));
+  if (older === undefined) return {};
 
   const afterMs = stream.below(Math.round(1.3 * forMs));
-  return { lateUpgrade: { fromVersion: isFromVersion6 ? 6 : 7, afterMs } };
+  return { lateUpgrade: { fromVersion: older.version, afterMs } };
 }
 
 export function nodeIds(count: number): readonly NodeId[] {
