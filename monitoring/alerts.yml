@@ -139,7 +139,7 @@ groups:
           severity: warning
         annotations:
           summary: 'The history of {{ $labels.job }} fills more than 90 % of its space.'
-          description: 'At the limit, the oldest messages are deleted, or new ones are refused if whenFull is refuse. "conclave status" shows how many more lines fit. Raise the limit ("conclave limits history=keep", then "memoryMB=…"), or keep less history.'
+          description: 'At the limit, the oldest messages are deleted, or new ones are refused if whenFull is refuse. "conclave status" shows how many more lines fit. Raise memoryMB or storedMessages with "conclave limits", or keep less history.'
 
       - alert: ConclaveFrequentElections
         expr: sum by (job) (increase(conclave_raft_elections_total[30m])) > 5

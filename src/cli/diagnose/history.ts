@@ -88,10 +88,12 @@ function adviceForSpace({ history, room: memory, whenFull, limitUsage }: StatusW
     return `Give the nodes more heap, and raise the limit: npx --no conclave limits memoryMB=${twiceMB}`;
   }
 
+  // `history=keep` would also lift a `historyDays` that the operator has chosen.
+  const raiseLimit = `Raise the limit: npx --no conclave limits storedMessages=${KEEP_HISTORY.storedMessages}`;
   if (whenFull === 'refuse') {
     const { limit = 0 } = limitUsage?.find(({ name }) => name === limitedBy) ?? {};
     return limit < KEEP_HISTORY.storedMessages
-      ? `Raise the limit: npx --no conclave limits storedMessages=${KEEP_HISTORY.storedMessages}`
+      ? raiseLimit
       : 'This limit is at its maximum. To make space: npx --no conclave messages delete --before DATE';
   }
 
@@ -100,7 +102,7 @@ function adviceForSpace({ history, room: memory, whenFull, limitUsage }: StatusW
   const isAtMaximum = lines + linesLeft >= 0.99 * HISTORY_SHARE * KEEP_HISTORY.storedMessages;
   return isAtMaximum
     ? 'This limit is at its maximum. To keep the oldest messages, keep a backup.'
-    : `Raise the limit: ${KEEP_COMMAND}`;
+    : raiseLimit;
 }
 
 /**

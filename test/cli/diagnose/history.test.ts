@@ -88,7 +88,13 @@ describe('status lines about message history', () => {
   it('report deletions for lack of space even if the forecast is turned off', () => {
     const full = statusesWith({ linesLeft: 0, limitedBy: 'storedMessages', deletedPerDay: 2_000 });
     // The second argument is how far the forecast looks ahead.
-    expect(historyFull(full, 0)[0]).toMatch(/oldest messages are deleted: about 2,000 a day.*history=keep$/);
+    expect(historyFull(full, 0)[0]).toMatch(/oldest messages are deleted: about 2,000 a day/);
+  });
+
+  it('advise raising only storedMessages for lack of space, so that historyDays stays', () => {
+    const full = statusesWith({ linesLeft: 0, limitedBy: 'storedMessages', historyDays: 365 });
+
+    expect(historyFull(full)[0]).toMatch(/conclave limits storedMessages=50000000$/);
   });
 
   it.each([
