@@ -1,6 +1,6 @@
 /*
- * Checks the examples in our README and protocol page against a real cluster. Also replays the two sessions
- * in the README of the predecessor, the chat server whose protocol Conclave stays compatible with.
+ * Checks the examples in our README and manual against a real cluster. Also replays the two sessions in
+ * the README of the predecessor, the chat server whose protocol Conclave stays compatible with.
  */
 
 import { readFileSync } from 'node:fs';
@@ -181,6 +181,7 @@ describe('a script piped into nc', () => {
 
 const repository = new URL('../../', import.meta.url).pathname;
 const readme = readFileSync(new URL('README.md', `file://${repository}`), 'utf8');
+const installation = readFileSync(`${repository}docs/guides/installation.md`, 'utf8');
 const protocol = readFileSync(`${repository}docs/reference/protocol.md`, 'utf8');
 
 /** Returns the lines of the code block that follows an HTML comment in a page. */
@@ -218,9 +219,9 @@ describe('README', () => {
     expect(chat.code).toBe(0);
   });
 
-  it('shows the banner that npm start prints with the default configuration', () => {
+  it('has an npm start that prints the banner in Installation', () => {
     const config = loadConfig(`${repository}cluster.config.json`);
-    // The process IDs, the term, the link and the folder vary, so they are given the README's values.
+    // The process IDs, the term, the link and the folder vary, so they are given the guide's values.
     const printed = renderBanner(
       {
         config,
@@ -232,7 +233,7 @@ describe('README', () => {
       },
       (_style, text) => text,
     ).replaceAll(repository.replace(/\/$/, ''), '/home/ann/conclave');
-    expect(blockAfter(readme, 'shape: up')).toEqual(printed.split('\n'));
+    expect(blockAfter(installation, 'shape: up')).toEqual(printed.split('\n'));
   });
 
   it('mentions only files and npm scripts that exist', () => {

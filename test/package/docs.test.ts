@@ -6,11 +6,13 @@ import { fileURLToPath } from 'node:url';
 import { expect, it } from 'vitest';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
-const pages = ['.', 'docs', 'docs/guides', 'docs/reference', 'deploy'].flatMap((folder) =>
+const pages = ['.', 'docs', 'docs/guides', 'docs/reference'].flatMap((folder) =>
   readdirSync(join(ROOT, folder))
     .filter((name) => name.endsWith('.md'))
     .map((name) => join(ROOT, folder, name)),
 );
+const INDEX = join(ROOT, 'docs/README.md');
+const manual = pages.filter((page) => relative(ROOT, page).startsWith('docs/') && page !== INDEX);
 
 /**
  * The text of a page, without code blocks and without brackets in inline code, which could look like links.
@@ -45,6 +47,31 @@ it('every relative link in the docs points to an existing file and heading', () 
   expect(broken).toEqual([]);
 });
 
+it('docs/README.md lists every page of the manual', () => {
+  const paths = manual.map((page) => relative(dirname(INDEX), page));
+  expect(paths.filter((path) => !textOf(INDEX).includes(`](${path})`))).toEqual([]);
+});
+
+it('every page and heading that a message, comment, alert or package names exists', () => {
+  const files = ['.ci', 'bench', 'bin', 'deploy', 'examples', 'monitoring', 'src']
+    .flatMap((folder) => readdirSync(join(ROOT, folder), { recursive: true, withFileTypes: true }))
+    .filter((entry) => entry.isFile() && !/\.(tar|tgz)$/.test(entry.name))
+    .map((entry) => join(entry.parentPath, entry.name))
+    // This file cites the manuals of identity providers.
+    .filter((file) => basename(file) !== 'provider-differences.ts');
+  const mentions = files.flatMap(
+    (file) => readFileSync(file, 'utf8').match(/docs\/[\w/-]+\.md(#[\w-]+)?/g) ?? [],
+  );
+  expect(mentions).not.toEqual([]);
+
+  const broken = mentions.filter((mention) => {
+    const [path = '', anchor] = mention.split('#');
+    const page = join(ROOT, path);
+    return !existsSync(page) || (anchor !== undefined && !anchorsOf(page).includes(anchor));
+  });
+  expect(broken).toEqual([]);
+});
+
 it('no page runs npx conclave without --no, which could download an unrelated package', () => {
   const unsafe = pages
     .filter((page) => !page.endsWith('CHANGELOG.md'))
@@ -53,9 +80,7 @@ it('no page runs npx conclave without --no, which could download an unrelated pa
 });
 
 it('each page of the manual is named after its title', () => {
-  const misnamed = pages
-    .filter((page) => relative(ROOT, page).startsWith('docs/'))
-    .filter((page) => anchorsOf(page)[0] !== basename(page, '.md'));
+  const misnamed = manual.filter((page) => anchorsOf(page)[0] !== basename(page, '.md'));
   expect(misnamed.map((page) => relative(ROOT, page))).toEqual([]);
 });
 
