@@ -121,7 +121,9 @@ export const login = defineOperatorCommand('login', {
   }),
   formatReply: ({ pages, provider }, { issuer }) =>
     issuer === 'off'
-      ? 'Single sign-on is off. People who are signed in stay signed in.'
+      ? 'Single sign-on is off. People who are signed in stay signed in.' +
+        '\nWhile it is off, logins do not expire, and the passwords of expired accounts work again.' +
+        '\nTo keep out a user who has left: npx --no conclave users ban NAME'
       : `People can sign in with ${provider || 'the provider'} now.` +
         redirectAdvice(pages) +
         '\nTo test it: npx --no conclave doctor',
