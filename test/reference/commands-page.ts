@@ -3,10 +3,18 @@
 import { Help, type Argument, type Command, type Option } from 'commander';
 import { OPERATOR_COMMANDS } from '../../src/chat/operator/index.ts';
 import { buildProgram } from '../../src/cli/commands.ts';
-import { code, list, prose, sentence } from './markdown.ts';
+import { code, list, prose, sentence, table } from './markdown.ts';
 
 /** An option that at least this many commands declare alike is described once, at the top. */
 const COMMON_FROM = 10;
+
+/** Paragraphs that follow a command's options, for what its help does not say. */
+const NOTES: Readonly<Record<string, readonly string[]>> = {
+  'conclave chat': [
+    'Enter a name, open a conversation with `/to NAME` or `/to #ROOM`, and type. `/help` lists the other commands. The client shows display names and renders markup. With `NO_COLOR=1`, markup stays as typed.',
+    'In a [script](protocol.md#an-example-session), each line is a command, and the exit code is 0 if all of them succeeded.',
+  ],
+};
 
 /** Commander's own `help` command and `--help` option are in neither `commands` nor `options`. */
 const subcommands = (parent: Command): readonly Command[] =>
@@ -43,7 +51,6 @@ function section(command: Command, commonItems: readonly string[]): readonly str
   // A command directly below `conclave` gets a higher heading than its subcommands.
   const heading = `${command.parent?.parent === null ? '##' : '###'} ${fullName(command)}`;
   const options = visibleOptions(command);
-  const common = options.filter((option) => commonItems.includes(optionItem(option)));
   const usage = [
     fullName(command),
     ...(options.some(({ mandatory }) => !mandatory) ? ['[options]'] : []),
@@ -59,12 +66,36 @@ function section(command: Command, commonItems: readonly string[]): readonly str
       ...command.registeredArguments
         .filter(({ description }) => description !== '')
         .map((argument) => item(placeholder(argument), argument)),
-      ...options.filter((option) => !common.includes(option)).map(optionItem),
-      ...(common.length > 0
-        ? [`Common options: ${common.map(({ long = '' }) => code(long)).join(', ')}`]
-        : []),
+      ...options.map(optionItem).filter((text) => !commonItems.includes(text)),
     ]),
+    ...(NOTES[fullName(command)] ?? []),
   ];
+}
+
+/** A table with a row for each combination of common options, and the commands that take it. */
+function commonOptionsTable(program: Command, commonItems: readonly string[]): string {
+  // A subcommand also takes the options of its parents.
+  const allOptions = (command: Command | null): readonly Option[] =>
+    command === null ? [] : [...allOptions(command.parent), ...visibleOptions(command)];
+  const combinationOf = (command: Command): string =>
+    commonItems
+      .flatMap((text) => allOptions(command).find((option) => optionItem(option) === text)?.long ?? [])
+      .map(code)
+      .join(', ');
+  const leavesOf = (command: Command): readonly Command[] =>
+    subcommands(command).length === 0 ? [command] : subcommands(command).flatMap(leavesOf);
+
+  // A group stands for its subcommands if they all agree.
+  const namesWith = (combination: string, command: Command): readonly string[] =>
+    leavesOf(command).every((leaf) => combinationOf(leaf) === combination)
+      ? [code(fullName(command).replace('conclave ', ''))]
+      : subcommands(command).flatMap((subcommand) => namesWith(combination, subcommand));
+
+  const combinations = [...new Set(leavesOf(program).map(combinationOf))].filter((it) => it !== '');
+  return table(
+    ['options', 'commands that take them'],
+    combinations.map((combination) => [combination, namesWith(combination, program).join(', ')]),
+  );
 }
 
 /** Links to the commands, in the groups of `conclave help`. */
@@ -86,11 +117,14 @@ export function commandsPage(
   );
   return [
     '# Commands',
-    '`conclave help COMMAND` and `--help` print the same in a terminal. In a clone, write `npx --no conclave`.',
+    'This page lists every command with its options, as `conclave help COMMAND` and `--help` print them.',
+    'In a clone, write `npx --no conclave`. Keep the `--no`, because npx may otherwise download an unrelated package outside the clone.',
     contents(program),
+    '## Exit codes',
     'A command exits with 0 on success, and with 1 on failure. It exits with 2 if something must change first, such as its arguments or the configuration. Except for `node` and `up`, a command waits until its output is written, and fails if it cannot be. A reader that closes early, such as `head`, is no error.',
     '## Common options',
     list(commonItems),
+    commonOptionsTable(program, commonItems),
     ...commands.flatMap((command) => section(command, commonItems)),
   ];
 }

@@ -7,7 +7,7 @@ import { VERSION_WITH } from '../../src/chat/version-table.ts';
 import { commandsPage } from './commands-page.ts';
 import { GENERATED_FILES } from './generated-files.ts';
 import { prose } from './markdown.ts';
-import { operatorRoutesPage } from './operator-routes-page.ts';
+import { operatorRoutesTable } from './operator-routes-table.ts';
 import { settingItem } from './settings-page.ts';
 import { staleHint } from './stale-hint.ts';
 
@@ -39,10 +39,23 @@ describe('generated reference', () => {
     expect(page).not.toContain('old');
   });
 
+  it('lists a common option once, and names a group only if all its commands take it', () => {
+    const program = new Command('conclave');
+    const users = program.command('users');
+    for (const name of 'abcdefghij') users.command(name).option('--config <file>', 'the file');
+    const logs = program.command('logs');
+    logs.command('show').option('--config <file>', 'the file');
+    logs.command('clear');
+
+    const page = commandsPage(program).join('\n');
+    expect(page.match(/--config <file>/g)).toHaveLength(1);
+    expect(page).toContain('| `--config` | `users`, `logs show` |');
+  });
+
   it('lists an operator route only once its version of the rules is released', () => {
-    const heading = '## POST /login/required';
-    expect(operatorRoutesPage(VERSION_WITH.requiredSso - 1)).not.toContain(heading);
-    expect(operatorRoutesPage(VERSION_WITH.requiredSso)).toContain(heading);
+    const route = '`POST /login/required`';
+    expect(operatorRoutesTable(VERSION_WITH.requiredSso - 1)).not.toContain(route);
+    expect(operatorRoutesTable(VERSION_WITH.requiredSso)).toContain(route);
   });
 
   it('refuses a setting without a description', () => {

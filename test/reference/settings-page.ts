@@ -67,48 +67,71 @@ function sharedSettings(): readonly string[] {
   ];
 }
 
+const CHAT_LIMITS = jsonSchema(LimitsBody).properties ?? {};
+
+/** The limits whose default is no single value. */
+const DEFAULT_NOTES: Readonly<Record<string, string>> = {
+  memoryMB: 'default: set by `limits.stateHeapPercent`',
+  whenFull: 'default: `delete-oldest`, but `conclave init` and the supplied configuration files set `refuse`',
+};
+
+/** A sentence for clusters that are not upgraded, which this page leaves to docs/guides/upgrading.md. */
+const VERSION_NOTE = / Needs version \d+ of the rules\./;
+
 function chatLimits(): readonly string[] {
   // A new cluster takes its limits from the file, where that has a key for them.
   const defaults: Readonly<Record<string, number | string | undefined>> = {
     ...DEFAULT_CONVERSATION_LIMITS,
     ...shownFileLimits(DEFAULT_LIMITS),
     ...LimitsSchema.parse({}),
-    whenFull: 'delete-oldest',
   };
-  const items = Object.entries(jsonSchema(LimitsBody).properties ?? {}).map(([name, schema]) =>
-    name === 'memoryMB'
-      ? settingItem(name, schema, 'default: set by `limits.stateHeapPercent`')
-      : settingItem(name, { ...schema, default: defaults[name] }),
-  );
+  const items = Object.entries(CHAT_LIMITS).map(([name, schema]) => {
+    const description = schema.description?.replace(VERSION_NOTE, '') ?? '';
+    return settingItem(name, { ...schema, description, default: defaults[name] }, DEFAULT_NOTES[name]);
+  });
   return [
     '## Limits of the chat',
-    'The cluster stores these too. [`conclave limits NAME=VALUE`](commands.md#conclave-limits) changes one immediately. [Some messages outlast a limit](../guides/operations.md#messages-that-outlast-a-limit).',
+    'The cluster stores these too. [`conclave limits NAME=VALUE`](commands.md#conclave-limits) changes one immediately. [Limits](limits.md#what-happens-at-a-limit) explains what happens when one is reached.',
     list(items),
   ];
 }
 
-/** The items for the keys of an object. Those that are shared settings only refer to that section. */
+/** The limit of the chat to which a key of the file, such as `limits.rooms`, gives its first value. */
+const chatLimitOf = (name: string): JsonSchema | undefined =>
+  name.startsWith('limits.') ? CHAT_LIMITS[name.slice('limits.'.length)] : undefined;
+
+/** The name of such a key, with its range if that is not the limit's. */
+function initialLimit(name: string, schema: JsonSchema): string {
+  const hasSameRange = typeText(schema) === typeText(chatLimitOf(name) ?? schema);
+  return hasSameRange ? code(name) : `${code(name)} (here a ${typeText(schema)})`;
+}
+
+/** The items for the keys of an object. Shared settings and chat limits only refer to their sections. */
 function keyItems(
   prefix: string,
   keys: JsonSchema['properties'] = {},
   required: readonly string[] = [],
 ): string {
-  const isShared = (key: string): boolean => SHARED_SCHEMAS.has(prefix + key);
-  const shared = Object.keys(keys)
-    .filter(isShared)
-    .map((key) => code(prefix + key));
-  return list([
-    ...Object.entries(keys)
-      .filter(([key]) => !isShared(key))
-      .map(([key, schema]) =>
-        settingItem(prefix + key, schema, required.includes(key) ? 'required' : undefined),
-      ),
-    ...(shared.length > 0
-      ? [
-          `Initial values of [shared settings](#shared-settings), which only a new or restored cluster uses: ${shared.join(', ')}.`,
-        ]
-      : []),
-  ]);
+  const items: string[] = [];
+  const limits: string[] = [];
+  const shared: string[] = [];
+  for (const [key, schema] of Object.entries(keys)) {
+    const name = prefix + key;
+    // `nodes[].publicUrl` is the shared `publicUrl` of one node.
+    if (SHARED_SCHEMAS.has(name.replace('nodes[].', ''))) shared.push(code(name));
+    else if (chatLimitOf(name) !== undefined) limits.push(initialLimit(name, schema));
+    else items.push(settingItem(name, schema, required.includes(key) ? 'required' : undefined));
+  }
+
+  if (limits.length > 0)
+    items.push(
+      `Initial [limits of the chat](#limits-of-the-chat), which only a new cluster uses: ${limits.join(', ')}.`,
+    );
+  if (shared.length > 0)
+    items.push(
+      `Initial values of [shared settings](#shared-settings), which only a new or restored cluster uses: ${shared.join(', ')}.`,
+    );
+  return list(items);
 }
 
 function configurationFile(): readonly string[] {
@@ -137,7 +160,7 @@ function configurationFile(): readonly string[] {
 
 export const settingsPage = (): readonly string[] => [
   '# Settings',
-  'Conclave has [shared settings](#shared-settings), [limits of the chat](#limits-of-the-chat), and [a configuration file](#the-configuration-file). [Operations](../guides/operations.md#changing-a-setting) shows how to change them.',
+  'This page lists every setting with its range and default. Conclave has [shared settings](#shared-settings), [limits of the chat](#limits-of-the-chat), and [a configuration file](#the-configuration-file). [Operations](../guides/operations.md#changing-a-setting) shows how to change them.',
   ...sharedSettings(),
   ...chatLimits(),
   ...configurationFile(),

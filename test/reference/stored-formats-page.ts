@@ -249,6 +249,12 @@ const SETTINGS = [
       ['`login`, `mail`, `push`', '`on`, `off`, or `restored from a backup`'],
       ['`login.FIELD`', "the provider's `issuer`, `client`, `secret`, `name`, `only`, `mail` and `days`"],
       ['`login.required`', '`on` while single sign-on is required'],
+      [
+        '`login.generation`',
+        'the generation of valid links to the provider, which `sso unlink --all` raises',
+      ],
+      ['`login.formerIssuer`', 'the replaced issuer to which accounts are still linked'],
+      ['`login.pastIssuers`', 'the latest replaced issuers, newest first, separated by spaces'],
       ['`mail.FIELD`', "the mail server's `server`, `from`, `user` and `password`"],
       [
         '`push.contact`, `push.services`, `push.key`',

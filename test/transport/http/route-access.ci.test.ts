@@ -34,8 +34,7 @@ import { ProviderClient } from '../../../src/transport/sso/provider.ts';
 import { statusWith } from './stub-status.ts';
 import { adminSourceWith } from './admin/stub-admin-source.ts';
 
-const referencePage = (name: string): string =>
-  readFileSync(new URL(`../../../docs/reference/${name}`, import.meta.url), 'utf8');
+const HTTP_API = readFileSync(new URL('../../../docs/reference/http-api.md', import.meta.url), 'utf8');
 const ACCESS_BY_HEADING: Readonly<Record<string, Admits>> = {
   'Routes for anyone': 'anyone',
   "Routes for the node's own machine": 'own-machine',
@@ -46,8 +45,7 @@ const ACCESS_BY_HEADING: Readonly<Record<string, Admits>> = {
  * The routes that docs/reference/http-api.md lists, with the access level of their section and their JSON
  * body. An item starts with `GET /people/NAME`, and a bare path inherits the method before it.
  */
-const listedRoutes = referencePage('http-api.md')
-  .split(/^## (?=Routes )/m)
+const listedRoutes = HTTP_API.split(/^## (?=Routes )/m)
   .slice(1)
   .flatMap((section) => {
     const [heading = '', ...items] = section.split(/\n- (?=`[A-Z]+ )/);
@@ -67,14 +65,11 @@ const listedRoutes = referencePage('http-api.md')
     });
   });
 
-/** The access level of each route in http-api.md and in the generated operator-routes.md. */
+/** The access level of each route in http-api.md, including its table of operator commands. */
 const documentedRoutes = (): Readonly<Record<string, Admits | undefined>> =>
   Object.fromEntries([
     ...listedRoutes.map(({ method, path, admits }) => [`${method} ${path}`, admits]),
-    ...Array.from(referencePage('operator-routes.md').matchAll(/^## (.*)/gm), ([, route]) => [
-      route,
-      'operators',
-    ]),
+    ...Array.from(HTTP_API.matchAll(/^\| `([A-Z]+ \/[^`]*)`/gm), ([, route]) => [route, 'operators']),
   ]);
 
 /**

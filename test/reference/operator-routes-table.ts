@@ -1,0 +1,55 @@
+/* Generates the table of operator commands in docs/reference/http-api.md from their declarations. */
+
+import { OPERATOR_COMMANDS } from '../../src/chat/operator/index.ts';
+import { offeredCommands } from '../../src/chat/operator/offered-commands.ts';
+import type { DeclaredOperatorCommand, Parameter } from '../../src/chat/operator/operator-command.ts';
+import { NEWEST } from '../../src/chat/version-table.ts';
+import { code, count, table } from './markdown.ts';
+
+/** The commands whose routes are generated too. The others have their own, which the page lists by hand. */
+const withGeneratedRoute = (): readonly DeclaredOperatorCommand[] =>
+  (Object.values(OPERATOR_COMMANDS) as readonly DeclaredOperatorCommand[])
+    .filter(({ kind, usage }) => kind !== 'export' && usage !== '')
+    .toSorted((a, b) => (a.path + a.method < b.path + b.method ? -1 : 1));
+
+/** The values that a key takes. Empty for any string. */
+function valuesText({ type, max = 0, words = [] }: Parameter<unknown>): string {
+  if (type === 'flag') return 'boolean';
+  if (type === 'number') return `1 to ${count(max)}`;
+  return type === 'word' ? words.map(code).join(', ') : '';
+}
+
+function keysCell({ parameters = {}, switches }: DeclaredOperatorCommand): string {
+  const keys = Object.entries(parameters).map(([name, parameter], index) => {
+    const key = parameter.defaultValue === undefined ? `**${code(name)}**` : code(name);
+    // The route that sets up a service also turns it on and off, through its first key.
+    const isSwitch = switches && index === 0 && parameter.type === 'note';
+    const values = isSwitch ? 'also `on`, `off`' : valuesText(parameter);
+    return values === '' ? key : `${key} (${values})`;
+  });
+  return keys.join(', ');
+}
+
+const SECRETS = { password: 'one-time password', code: "invitation's code", hook: "webhook's code" };
+
+function row(command: DeclaredOperatorCommand): readonly string[] {
+  const { method, path, usage, secret, returnsCount } = command;
+  const words = usage.split(' ').filter((word) => !/^[<[]/.test(word));
+  const returned = [
+    ...(secret === undefined ? [] : [`\`secret\` (${SECRETS[secret]})`]),
+    ...(returnsCount ? ['`count`'] : []),
+  ];
+  return [
+    code(`${method} ${path.replaceAll(/:(\w+)/g, (_, name: string) => name.toUpperCase())}`),
+    `[${words.join(' ')}](commands.md#conclave-${words.join('-')})`,
+    keysCell(command),
+    returned.join(', '),
+  ];
+}
+
+/** @param newestRules the newest released version of the rules. A node has no routes for later commands. */
+export const operatorRoutesTable = (newestRules = NEWEST): string =>
+  table(
+    ['route', 'command', 'body', 'response'],
+    offeredCommands(withGeneratedRoute(), newestRules).map(row),
+  );
