@@ -27,7 +27,7 @@ import {
 import { VERSION_WITH } from '../version-table.ts';
 import { isRefusal, refuse, type Decision } from './command.ts';
 import { refuseIfFull, refuseIfNoSpaceForAccount } from './limits.ts';
-import { NO_LINE_MS, addMember, deleteHookChanges, doneInRoom, latestLineMs, roomLine } from './rooms.ts';
+import { NO_CONVERSATION, addMember, deleteHookChanges, doneInRoom, roomLine } from './rooms.ts';
 
 /** The most webhooks in one room. */
 const MAX_HOOKS = 10;
@@ -103,7 +103,7 @@ function createHook(
 
   const hook = Hook.create({ ...codeFields(state, caller, key), account: bot.index, room: room.index });
   const person = { ...Person.create({ account: bot.index }), createdMs: hook.createdMs, isBot: true };
-  return doneInRoom(state, latestLineMs(state, room), 'hook-made', room.name, bot.name, [
+  return doneInRoom(state, room.index, 'hook-made', room.name, bot.name, [
     { kind: 'createAccount', name: bot.name, passwordHash: NO_PASSWORD },
     { kind: 'setPerson', person },
     addMember(state, room.index, bot.index),
@@ -135,7 +135,7 @@ function replaceCode(
   // A command that is repeated changes nothing.
   const becomesStrict = isStrict === true && hook.strictRoom === undefined;
   if (hook.key === key && !becomesStrict)
-    return doneInRoom(state, NO_LINE_MS, 'hook-made', room.name, bot.name, []);
+    return doneInRoom(state, NO_CONVERSATION, 'hook-made', room.name, bot.name, []);
 
   // The code is valid in all the webhook's rooms, so a new one would let an operator of one room post to the
   // others.
@@ -145,10 +145,10 @@ function replaceCode(
 
   const changed = becomesStrict ? asStrict(hook) : hook;
   if (hook.key === key)
-    return doneInRoom(state, NO_LINE_MS, 'hook-made', room.name, bot.name, [
+    return doneInRoom(state, NO_CONVERSATION, 'hook-made', room.name, bot.name, [
       { kind: 'setHook', hook: changed },
     ]);
-  return doneInRoom(state, NO_LINE_MS, 'hook-replaced', room.name, bot.name, [
+  return doneInRoom(state, NO_CONVERSATION, 'hook-replaced', room.name, bot.name, [
     { kind: 'setHook', hook: { ...changed, ...codeFields(state, caller, key) } },
   ]);
 }
@@ -189,7 +189,7 @@ function addRoom(
   if (refusal !== null) return refusal;
 
   const hookRoom = HookRoom.create({ account: bot.index, room: room.index, since: state.nextMessage });
-  return doneInRoom(state, latestLineMs(state, room), 'hook-made', room.name, bot.name, [
+  return doneInRoom(state, room.index, 'hook-made', room.name, bot.name, [
     addMember(state, room.index, bot.index),
     roomLine(room.index, bot, 'joined', ''),
     { kind: 'setHookRoom', hookRoom },
@@ -223,7 +223,7 @@ export function deleteHook(
   if (found === null || !servesRoom(state, found.hook, room.index)) return refuse('no-hook', name);
 
   const changes = deleteHookChanges(room, found.bot, caller.name);
-  return doneInRoom(state, latestLineMs(state, room), 'hook-ended', room.name, found.bot.name, changes);
+  return doneInRoom(state, room.index, 'hook-ended', room.name, found.bot.name, changes);
 }
 
 function findHook(state: ChatState, name: string): FoundHook | null {

@@ -6,7 +6,7 @@ import type { ChatState } from '../state/chat-state.ts';
 import { findAccount } from '../state/people.ts';
 import type { Account } from '../state/records.ts';
 import { done, isRefusal, refuse, type Decision } from './command.ts';
-import { latestDirectLineMs, latestLineMs, refuseHookBot, roomLine, roomToWriteIn } from './rooms.ts';
+import { refuseHookBot, roomLine, roomToWriteIn } from './rooms.ts';
 import { NO_MESSAGE } from '../ids.ts';
 
 /**
@@ -26,7 +26,7 @@ export function addLineTo<const Action extends string>(
   if (to.startsWith('#')) {
     const room = roomToWriteIn(state, caller, to);
     if (isRefusal(room)) return room;
-    const wallTimeMs = timeOfLine(state, latestLineMs(state, room));
+    const wallTimeMs = timeOfLine(state, room.index);
     return done(action, { subject: room.name, id, wallTimeMs }, [roomLine(room.index, caller, kind, text)]);
   }
 
@@ -36,7 +36,7 @@ export function addLineTo<const Action extends string>(
   if (botRefusal !== null) return botRefusal;
   if (isBlocked(state, person.index, caller.index)) return refuse('blocked-by', person.name);
 
-  const wallTimeMs = timeOfLine(state, latestDirectLineMs(state, caller.index, person.index));
+  const wallTimeMs = timeOfLine(state, state.conversations.pairOf(caller.index, person.index));
   return done(action, { subject: person.name, id, wallTimeMs }, [
     {
       kind: 'sendToDevices',

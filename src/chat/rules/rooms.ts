@@ -11,7 +11,7 @@
  * a bot account that is a member of the room.
  */
 
-import { NO_MESSAGE, messageId, type AccountIndex, type MessageId } from '../ids.ts';
+import { NO_MESSAGE, messageId, type AccountIndex, type ConversationIndex, type MessageId } from '../ids.ts';
 import { timeOfLine } from '../state/changes/lines.ts';
 import type { Change } from '../state/changes/change.ts';
 import type { ChatState } from '../state/chat-state.ts';
@@ -41,22 +41,8 @@ import { refusesWhenFull } from '../state/when-full.ts';
 
 type ReadonlyAccount = Readonly<Account>;
 
-/** The time of the room's latest line. */
-export const latestLineMs = ({ conversations }: ChatState, { index }: Readonly<Room>): number =>
-  conversations.lines.latestMs(index);
-
-/** Stands in for the time of the latest line if a conversation has none, or if a command adds no line. */
-export const NO_LINE_MS = 0;
-
-/** The time of the latest line in the direct conversation of two accounts. */
-export function latestDirectLineMs(
-  { conversations }: ChatState,
-  one: AccountIndex,
-  other: AccountIndex,
-): number {
-  const pair = conversations.pairOf(one, other);
-  return pair === undefined ? NO_LINE_MS : conversations.lines.latestMs(pair);
-}
+/** Stands in for a conversation that does not exist yet, or to which a command adds no line. */
+export const NO_CONVERSATION = undefined;
 
 type SetMembership = Extract<Change, { readonly kind: 'setMembership' }>;
 type NewText = Extract<Change, { readonly kind: 'addRoomLine' }>['line']['text'];
@@ -435,12 +421,12 @@ export function refuseIfTooManyRooms(
 
 /**
  * A successful decision of a room command. Its result holds the ID and time of the line that the changes add,
- * if they add one. `latestMs` is the time of the conversation's previous line. `subject` and `name` fill the
+ * if they add one. `conversation` is the one that will get that line. `subject` and `name` fill the
  * reply template, and are usually the room and a user.
  */
 export function doneInRoom<const Action extends string>(
   state: ChatState,
-  latestMs: number,
+  conversation: ConversationIndex | undefined,
   action: Action,
   subject: string,
   name: string,
@@ -448,7 +434,7 @@ export function doneInRoom<const Action extends string>(
 ): Decision<Action> {
   const addsLine = changes.some((it) => it.kind === 'addRoomLine' || it.kind === 'sendToDevices');
   const id = addsLine ? state.nextMessage : NO_MESSAGE;
-  const wallTimeMs = addsLine ? timeOfLine(state, latestMs) : 0;
+  const wallTimeMs = addsLine ? timeOfLine(state, conversation) : 0;
   return done(action, { subject, name, id, wallTimeMs }, changes);
 }
 

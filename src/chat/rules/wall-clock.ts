@@ -5,7 +5,7 @@
  * cluster time plus the median of those offsets.
  */
 
-import type { NodeId } from '../ids.ts';
+import type { ConversationIndex, NodeId } from '../ids.ts';
 import type { Change } from '../state/changes/change.ts';
 import { timeOfLine } from '../state/changes/lines.ts';
 import type { ChatState } from '../state/chat-state.ts';
@@ -36,13 +36,14 @@ export function clockUpdateFor(
 export const afterClockUpdate = (update: ClockUpdate, change: Change): readonly Change[] =>
   update === null ? [change] : [update, change];
 
-/**
- * The timestamp that a new line will get once the update is applied. `latestMs` is that of the previous line
- * in its conversation.
- */
-export function timestampAfter(state: ChatState, update: ClockUpdate, latestMs: number): number {
-  if (update === null) return timeOfLine(state, latestMs);
+/** The timestamp that a conversation's next line will get once the update is applied. */
+export function timestampAfter(
+  state: ChatState,
+  update: ClockUpdate,
+  index: ConversationIndex | undefined,
+): number {
+  if (update === null) return timeOfLine(state, index);
 
   const clocks = withClock(state.conversations, update.node, update.offsetMs);
-  return timeOfLine(state, latestMs, wallClockOffset(clocks));
+  return timeOfLine(state, index, wallClockOffset(clocks));
 }

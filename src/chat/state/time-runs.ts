@@ -16,7 +16,10 @@ import type { ChatState } from './chat-state.ts';
  * lead comes from a burst or from the drift of clocks, and passes by itself.
  */
 export const MAX_LEAD_MS = MINUTE_MS;
-/** A conversation records this many setbacks. A search by date can miss lines around older ones. */
+/**
+ * A conversation with this many setbacks gets no further one until all lines of a run are gone. Meanwhile a
+ * new line is dated after the previous one. Forgetting a setback instead would break every binary search.
+ */
 export const MAX_SETBACKS = 32;
 
 /** The IDs from `first` up to, but excluding, `below`. */
@@ -33,6 +36,18 @@ export function runsOf({ conversations }: ChatState, index: ConversationIndex): 
   const setbacks = conversations.table.get(index)?.setbacks ?? null;
   if (setbacks === null) return ONE_RUN;
   return [0, ...setbacks].map((first, at) => ({ first, below: setbacks[at] ?? Infinity }));
+}
+
+/** The setbacks that still divide stored lines: their run has a line, and so does an earlier run. */
+export function neededSetbacks({ conversations }: ChatState, index: ConversationIndex): readonly MessageId[] {
+  const setbacks = conversations.table.get(index)?.setbacks ?? [];
+  const lines = conversations.lines.of(index);
+
+  return setbacks.filter((setback, at) => {
+    const [first] = lines.after(setback - 1, 1);
+    const hasLine = first !== undefined && first < (setbacks[at + 1] ?? Infinity);
+    return hasLine && first !== lines.first;
+  });
 }
 
 /**

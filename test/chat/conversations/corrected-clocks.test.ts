@@ -3,6 +3,7 @@
 import { describe, expect, it } from 'vitest';
 import { DAY_MS } from '../../../src/base/units.ts';
 import { withoutYielding } from '../../../src/base/work.ts';
+import { MAX_SETBACKS } from '../../../src/chat/state/time-runs.ts';
 import { oldestFirst, type TimePosition } from '../../../src/chat/text/time-position.ts';
 import { VERSION_WITH } from '../../../src/chat/version-table.ts';
 import { totalOf } from '../../../src/chat/views/authored-lines.ts';
@@ -42,11 +43,36 @@ describe('a message after a corrected clock', () => {
   });
 });
 
-describe('a conversation whose times went back', () => {
-  // Four runs that overlap. They fill several pages of a search.
-  const times = [0, 20.25, -5.5, 300, 10.75].flatMap((start) =>
-    Array.from({ length: 40 }, (_, at) => day(start + at)),
-  );
+describe('a conversation with the most setbacks', () => {
+  const fallingTimes = Array.from({ length: MAX_SETBACKS + 3 }, (_, at) => day(-at));
+
+  it.each(['#hall', 'bob'])('dates further messages to %s after the previous one', (to) => {
+    const { lines, results } = chatWith(fallingTimes, to);
+
+    expect(lines.slice(-3).map((it) => it.wallTimeMs - day(-MAX_SETBACKS))).toEqual([0, 1, 2]);
+    expect(results).toMatchObject(lines.map(({ wallTimeMs }) => ({ wallTimeMs })));
+  });
+
+  it('follows the clock as long as the lines of old runs expire', () => {
+    const users = new NamedUsers(['ann'], {
+      version: VERSION_WITH.correctedClocks,
+      limits: { storedMessages: 40 },
+    });
+    users.do('ann', { kind: 'found', room: '#hall', entry: 'open', shows: 'all' });
+
+    for (const wallTimeMs of fallingTimes)
+      expect(users.do('ann', { kind: 'send', to: '#hall', text: 'tea', wallTimeMs })).toMatchObject({
+        wallTimeMs,
+      });
+  });
+});
+
+describe.each([
+  ['three times', [0, 20.25, -5.5, 300, 10.75], 40],
+  ['more often than it records', Array.from({ length: 2 * MAX_SETBACKS }, (_, at) => 40 - at * 1.0078125), 4],
+])('a conversation whose clock went back %s', (_, startDays, length) => {
+  // The runs overlap, and fill several pages of a search.
+  const times = startDays.flatMap((start) => Array.from({ length }, (__, at) => day(start + at)));
   const { lines, views, restored, ann } = chatWith(times);
 
   describe.each([

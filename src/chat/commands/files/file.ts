@@ -14,7 +14,7 @@ import {
   withSharedReply,
   type Decision,
 } from '../../rules/command.ts';
-import { latestLineMs, roomLine, roomToWriteIn } from '../../rules/rooms.ts';
+import { roomLine, roomToWriteIn } from '../../rules/rooms.ts';
 import {
   TICKET_EXTENSION,
   spendTicket,
@@ -144,7 +144,7 @@ export function sendTo(
   if (to.startsWith('#')) {
     const room = roomToWriteIn(state, caller, to);
     if (isRefusal(room)) return room;
-    const wallTimeMs = timeOfLine(state, latestLineMs(state, room));
+    const wallTimeMs = timeOfLine(state, room.index);
     const said = done('said', { subject: room.name, id: state.nextMessage, wallTimeMs }, [
       roomLine(room.index, caller, 'text', text),
     ]);

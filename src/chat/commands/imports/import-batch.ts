@@ -16,7 +16,7 @@ import {
   type Decision,
 } from '../../rules/command.ts';
 import { GROUPS_PER_ROOM, refuseIfNoSpaceForLine, withTrim } from '../../rules/limits.ts';
-import { NO_LINE_MS, findRoom, isPassedOver, roomLine } from '../../rules/rooms.ts';
+import { findRoom, isPassedOver, roomLine } from '../../rules/rooms.ts';
 import { roomEventText } from '../../text/room-events.ts';
 import {
   account,
@@ -186,6 +186,9 @@ export const importBatch = defineInternalCommand('bring', {
     return batchDecision(state, origin, newLastMs, [...changes, ...completion, ...announcement]);
   },
 });
+
+/** Stands in for the time of the last line if a conversation has none. */
+const NO_LINE_MS = 0;
 
 /** The fields of the command that describe its lines. */
 interface BatchLines {

@@ -87,7 +87,7 @@ export function doneWithMessage<const Action extends string>(
   { id, conversation }: Pick<OwnMessage, 'id' | 'conversation'>,
   changes: readonly Change[],
 ): Decision<Action> {
-  const wallTimeMs = timeOfLine(state, state.conversations.lines.latestMs(conversation.index));
+  const wallTimeMs = timeOfLine(state, conversation.index);
   return done(action, { subject: `${id}`, id: state.nextMessage, wallTimeMs }, changes);
 }
 

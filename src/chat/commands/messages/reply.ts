@@ -11,7 +11,7 @@ import {
   withSharedReply,
   type Decision,
 } from '../../rules/command.ts';
-import { refusePosting, latestLineMs } from '../../rules/rooms.ts';
+import { refusePosting } from '../../rules/rooms.ts';
 import { message, textInPlace, type ValueOf } from '../../schema/field.ts';
 import type { MessageId } from '../../ids.ts';
 import type { ChatState } from '../../state/chat-state.ts';
@@ -87,7 +87,7 @@ export function replyTo(
   if (refusal !== null) return refusal;
 
   const { name, index } = conversation;
-  const wallTimeMs = timeOfLine(state, latestLineMs(state, conversation));
+  const wallTimeMs = timeOfLine(state, conversation.index);
   return done('replied', { subject: name, id: state.nextMessage, wallTimeMs }, [
     {
       kind: 'addRoomLine',

@@ -12,13 +12,7 @@ import {
   type Decision,
   type CommandSource,
 } from '../../rules/command.ts';
-import {
-  latestDirectLineMs,
-  latestLineMs,
-  refuseHookBot,
-  roomLine,
-  roomToWriteIn,
-} from '../../rules/rooms.ts';
+import { refuseHookBot, roomLine, roomToWriteIn } from '../../rules/rooms.ts';
 import { refuseIfNoSpaceForLine, checkUnreadQuota, refuseIfMailboxFull } from '../../rules/limits.ts';
 import type { TextInPlace } from '../../bytes/byte-writer.ts';
 import {
@@ -109,7 +103,7 @@ function sendToRoom(
   const room = roomToWriteIn(state, sender, roomName);
   if (isRefusal(room)) return room;
 
-  const wallTimeMs = timestampAfter(state, clockUpdate, latestLineMs(state, room));
+  const wallTimeMs = timestampAfter(state, clockUpdate, room.index);
   const changes = afterClockUpdate(clockUpdate, roomLine(room.index, sender, 'text', text));
   return done('said', { subject: room.name, id: state.nextMessage, wallTimeMs }, changes);
 }
@@ -132,7 +126,7 @@ function sentResult(
     id: state.nextMessage,
     sender: sender.name,
     recipient: recipient.name,
-    wallTimeMs: timestampAfter(state, clockUpdate, latestDirectLineMs(state, sender.index, recipient.index)),
+    wallTimeMs: timestampAfter(state, clockUpdate, state.conversations.pairOf(sender.index, recipient.index)),
     state: isOnline ? 'pushed' : 'kept',
   };
 }

@@ -5,7 +5,7 @@
 
 import { causedBy } from '../../rules/caused-lines.ts';
 import { defineCommand, isRefusal, refuse, withSharedReply } from '../../rules/command.ts';
-import { addMember, doneInRoom, latestLineMs, roomLine } from '../../rules/rooms.ts';
+import { addMember, doneInRoom, roomLine } from '../../rules/rooms.ts';
 import { text } from '../../schema/field.ts';
 import type { AccountIndex } from '../../ids.ts';
 import type { ChatState } from '../../state/chat-state.ts';
@@ -39,7 +39,7 @@ export const add = defineCommand('add', {
     // The first line is an ordinary join, from which every client updates its lists. The second one names
     // the adder, and is the new member's first unread line.
     const joining = addMember(state, room.index, person.index);
-    return doneInRoom(state, latestLineMs(state, room), 'added', room.name, person.name, [
+    return doneInRoom(state, room.index, 'added', room.name, person.name, [
       { ...joining, membership: { ...joining.membership, invitedBy: caller.index, addition: 'unopened' } },
       // The join is in the new member's name, but its space counts against the adder.
       ...causedBy(state, caller.index, [roomLine(room.index, person, 'joined', '')]),

@@ -1,5 +1,5 @@
 import { defineCommand, refuse, type Decision } from '../../rules/command.ts';
-import { NO_LINE_MS, doneInRoom, roomLine, addMember, refuseIfTooManyRooms } from '../../rules/rooms.ts';
+import { NO_CONVERSATION, doneInRoom, roomLine, addMember, refuseIfTooManyRooms } from '../../rules/rooms.ts';
 import { checkRoomQuota } from '../../rules/limits.ts';
 import { text, word } from '../../schema/field.ts';
 import { added } from '../../schema/group.ts';
@@ -147,7 +147,8 @@ function addRoom(
   { room, entry, shows, displayName = '' }: NewRoom,
 ): Decision<'founded' | 'founded-as'> {
   const index = state.conversations.next;
-  return doneInRoom(state, NO_LINE_MS, displayName === '' ? 'founded' : 'founded-as', room, displayName, [
+  const action = displayName === '' ? 'founded' : 'founded-as';
+  return doneInRoom(state, NO_CONVERSATION, action, room, displayName, [
     { kind: 'addRoom', room: { name: room, entry, shows, owner: caller.index, displayName } },
     addMember(state, index, caller.index),
     roomLine(index, caller, 'joined', ''),

@@ -1,7 +1,6 @@
 import { defineCommand, isRefusal, refuse, type Decision } from '../../rules/command.ts';
 import {
   doneInRoom,
-  latestDirectLineMs,
   makeSpaceForOutsider,
   refuseDeactivated,
   refuseHookBot,
@@ -109,8 +108,8 @@ export function decideInvitation(
     });
 
   // The notification goes into the two users' direct conversation, and must not predate its last line.
-  const latestMs = latestDirectLineMs(state, caller.index, invitee.index);
-  return doneInRoom(state, latestMs, 'invited', room.name, invitee.name, changes);
+  const pair = state.conversations.pairOf(caller.index, invitee.index);
+  return doneInRoom(state, pair, 'invited', room.name, invitee.name, changes);
 }
 
 /** The record of an invitation. `previous` is the invitee's status in the room until now. */

@@ -1,5 +1,5 @@
 import { defineCommand, isRefusal } from '../../rules/command.ts';
-import { NO_LINE_MS, doneInRoom, latestLineMs, roomLine, addMember, roomToJoin } from '../../rules/rooms.ts';
+import { NO_CONVERSATION, doneInRoom, roomLine, addMember, roomToJoin } from '../../rules/rooms.ts';
 import { text } from '../../schema/field.ts';
 import { memberOf } from '../../state/conversation.ts';
 import { VERSION_WITH } from '../../version-table.ts';
@@ -16,9 +16,9 @@ export const join = defineCommand('join', {
     if (isRefusal(room)) return room;
 
     const isMember = memberOf(room, caller.index) !== null;
-    if (isMember) return doneInRoom(state, NO_LINE_MS, 'joined', room.name, '', []);
+    if (isMember) return doneInRoom(state, NO_CONVERSATION, 'joined', room.name, '', []);
 
-    return doneInRoom(state, latestLineMs(state, room), 'joined', room.name, '', [
+    return doneInRoom(state, room.index, 'joined', room.name, '', [
       addMember(state, room.index, caller.index),
       roomLine(room.index, caller, 'joined', ''),
     ]);

@@ -1,7 +1,6 @@
 import { defineCommand, done, isRefusal, type Decision } from '../../rules/command.ts';
 import {
   doneInRoom,
-  latestLineMs,
   leaveChanges,
   findRoom,
   roomOfMember,
@@ -61,5 +60,5 @@ function leaveRoom(
   if (isRefusal(room)) return room;
 
   const changes = [...leaveChanges(state, room, caller), ...rememberLeaving(state, room, caller.index)];
-  return doneInRoom(state, latestLineMs(state, room), 'left', room.name, '', changes);
+  return doneInRoom(state, room.index, 'left', room.name, '', changes);
 }

@@ -12,7 +12,6 @@ import {
   refuseDeactivated,
   refuseUnprivileged,
   refuseRemoval,
-  latestLineMs,
   makeSpaceForOutsider,
   refuseHookBot,
   removeMember,
@@ -213,7 +212,7 @@ function setRank(
     );
   }
 
-  return doneInRoom(state, latestLineMs(state, room), `made-${requested}`, room.name, name, changes);
+  return doneInRoom(state, room.index, `made-${requested}`, room.name, name, changes);
 }
 
 /** Bans a user from the room, even if they were never in it. */
@@ -241,7 +240,7 @@ function ban(
           ...withdrawInvitations(state, room, new Set([target.index])),
           { kind: 'setMembership', room: room.index, account: target.index, membership: banned },
         ];
-  return doneInRoom(state, latestLineMs(state, room), 'banned', room.name, target.name, changes);
+  return doneInRoom(state, room.index, 'banned', room.name, target.name, changes);
 }
 
 /**

@@ -1,5 +1,5 @@
 import { defineCommand, isRefusal, type Decision } from '../../rules/command.ts';
-import { doneInRoom, latestLineMs, memberForOwner, memberToRemove, removeMember } from '../../rules/rooms.ts';
+import { doneInRoom, memberForOwner, memberToRemove, removeMember } from '../../rules/rooms.ts';
 import { text } from '../../schema/field.ts';
 import type { ChatState } from '../../state/chat-state.ts';
 import type { Room } from '../../state/conversation.ts';
@@ -47,7 +47,7 @@ function removeAndBar(
   person: Readonly<Account>,
 ): Decision<'removed'> {
   const changes = removeMember(state, room, caller, person, { kind: 'barred' });
-  return doneInRoom(state, latestLineMs(state, room), 'removed', room.name, person.name, changes);
+  return doneInRoom(state, room.index, 'removed', room.name, person.name, changes);
 }
 
 /* Older rules, for old logs and for clusters that have not upgraded. */

@@ -10,7 +10,7 @@
 
 import { NO_MESSAGE } from '../../ids.ts';
 import { defineCommand, isRefusal, refuse, type Decision } from '../../rules/command.ts';
-import { doneInRoom, latestLineMs, roomLine, roomOfOperator } from '../../rules/rooms.ts';
+import { doneInRoom, roomLine, roomOfOperator } from '../../rules/rooms.ts';
 import { roomEventText } from '../../text/room-events.ts';
 import { text, word } from '../../schema/field.ts';
 import { fault, isFault, lineReader, type Fault } from '../../schema/line.ts';
@@ -261,7 +261,7 @@ function applySetting(
 
   // The reply names the room as it is called afterwards.
   const subject = settings.name ?? room.name;
-  return doneInRoom(state, latestLineMs(state, room), action, subject, settings.displayName ?? '', changes);
+  return doneInRoom(state, room.index, action, subject, settings.displayName ?? '', changes);
 }
 
 /** Renames a room. The previous name still resolves to it, so that messages in flight arrive. */

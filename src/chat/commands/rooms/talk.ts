@@ -6,10 +6,8 @@
 import { causedBy } from '../../rules/caused-lines.ts';
 import { defineCommand, isRefusal, refuse, type Decision } from '../../rules/command.ts';
 import {
-  NO_LINE_MS,
   doneInRoom,
   isPassedOver,
-  latestLineMs,
   refuseHookBot,
   roomLine,
   addMember,
@@ -120,7 +118,7 @@ function createGroup(
     people.map(({ name }) => name),
     index,
   );
-  const { result, changes } = addMembers(state, caller, index, name, NO_LINE_MS, toAdd);
+  const { result, changes } = addMembers(state, caller, index, name, toAdd);
 
   // The account index 0 means that it has no owner.
   const ownership = {
@@ -143,7 +141,7 @@ function reopenGroup(
   const toAdd = withoutBlockers(state, caller, absent).filter(({ index }) => !isPassedOver(state, index));
 
   const refusal = refuseIfInTooManyGroups(state, caller, toAdd);
-  return refusal ?? addMembers(state, caller, group.index, group.name, latestLineMs(state, group), toAdd);
+  return refusal ?? addMembers(state, caller, group.index, group.name, toAdd);
 }
 
 const withoutBlockers = (
@@ -170,7 +168,6 @@ function addMembers(
   caller: ReadonlyAccount,
   room: Room['index'],
   name: string,
-  latestMs: number,
   toAdd: readonly ReadonlyAccount[],
 ): Decision<'talking'> {
   const changes: readonly Change[] = [
@@ -179,7 +176,7 @@ function addMembers(
   ];
 
   // The lines are in the members' names, but their space counts against the caller.
-  return doneInRoom(state, latestMs, 'talking', name, '', causedBy(state, caller.index, changes));
+  return doneInRoom(state, room, 'talking', name, '', causedBy(state, caller.index, changes));
 }
 
 /**

@@ -33,7 +33,7 @@
  *   `commands/accounts/create.ts` does. The helpers that older rules call must keep their behavior too.
  */
 import { defineCommand, isRefusal, refuse } from '../../rules/command.ts';
-import { doneInRoom, latestLineMs, roomLine, roomOfMember, refusePosting } from '../../rules/rooms.ts';
+import { doneInRoom, roomLine, roomOfMember, refusePosting } from '../../rules/rooms.ts';
 import { text } from '../../schema/field.ts';
 import { fault, isFault, lineReader } from '../../schema/line.ts';
 import { isOperatorOf } from '../../state/conversation.ts';
@@ -62,7 +62,7 @@ export const topic = defineCommand('topic', {
 
     const action = newTopic === '' ? 'topic-cleared' : 'topic-set';
     const noUserName = '';
-    return doneInRoom(state, latestLineMs(state, room), action, room.name, noUserName, [
+    return doneInRoom(state, room.index, action, room.name, noUserName, [
       { kind: 'setTopic', room: room.index, topic: newTopic },
       roomLine(room.index, caller, 'topic', newTopic),
     ]);

@@ -1,5 +1,5 @@
 import { defineCommand, isRefusal } from '../../rules/command.ts';
-import { doneInRoom, latestLineMs, memberForOwner, roomLine } from '../../rules/rooms.ts';
+import { doneInRoom, memberForOwner, roomLine } from '../../rules/rooms.ts';
 import { text } from '../../schema/field.ts';
 import { VERSION_WITH } from '../../version-table.ts';
 
@@ -13,7 +13,7 @@ export const transferOwnership = defineCommand('hand-on', {
     const found = memberForOwner(state, caller, body);
     if (isRefusal(found)) return found;
     const { room, person } = found;
-    return doneInRoom(state, latestLineMs(state, room), 'handed-on', room.name, person.name, [
+    return doneInRoom(state, room.index, 'handed-on', room.name, person.name, [
       { kind: 'setOwner', room: room.index, owner: person.index },
       roomLine(room.index, caller, 'owner', person.name),
     ]);

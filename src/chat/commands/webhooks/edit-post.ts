@@ -10,7 +10,6 @@ import {
   markAsLaterParts,
   type Poster,
 } from '../../rules/posts.ts';
-import { latestLineMs } from '../../rules/rooms.ts';
 import { digest, message, text } from '../../schema/field.ts';
 import type { Change } from '../../state/changes/change.ts';
 import { timeOfLine } from '../../state/changes/lines.ts';
@@ -76,7 +75,7 @@ export const editPost = defineInternalCommand('edit-post', {
       { kind: 'setLaterParts', message: first, laterParts: [...keptParts, ...newParts] },
     ];
 
-    const wallTimeMs = timeOfLine(state, latestLineMs(state, poster.room));
+    const wallTimeMs = timeOfLine(state, poster.room.index);
     const decision = done('edited', { subject: `${first}`, id: state.nextMessage, wallTimeMs }, changes);
     return withSharedReply(withTrim(state, decision));
   },

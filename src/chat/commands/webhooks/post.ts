@@ -7,7 +7,6 @@ import {
   withSharedReply,
   type Decision,
 } from '../../rules/command.ts';
-import { latestLineMs } from '../../rules/rooms.ts';
 import { withTrim } from '../../rules/limits.ts';
 import { botLine, claimParts, findPoster, idsFrom, laterTexts, markAsLaterParts } from '../../rules/posts.ts';
 import { uploadTicket } from '../../rules/upload-tickets.ts';
@@ -130,7 +129,7 @@ function decideNewPost(state: ChatState, hook: Hook, body: Post): Decision {
   ];
 
   const id = state.nextMessage;
-  const wallTimeMs = timeOfLine(state, latestLineMs(state, room));
+  const wallTimeMs = timeOfLine(state, room.index);
   if (pendingId !== undefined) {
     const pending = { account: bot.index, pendingId, room: room.index, message: id, wallTimeMs, about };
     changes.push({ kind: 'rememberPost', post: pending });

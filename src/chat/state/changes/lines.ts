@@ -38,7 +38,7 @@ import { indexAbove } from '../containers/message-lists.ts';
 import type { ChatState } from '../chat-state.ts';
 import type { LineHead, LineKind } from '../messages/message-codec.ts';
 import { clampTime } from '../clamp-time.ts';
-import { MAX_LEAD_MS, MAX_SETBACKS } from '../time-runs.ts';
+import { MAX_LEAD_MS, MAX_SETBACKS, neededSetbacks } from '../time-runs.ts';
 import { VERSION_WITH } from '../../version-table.ts';
 import { refusesWhenFull } from '../when-full.ts';
 
@@ -74,15 +74,19 @@ export interface NewLine {
 
 /**
  * The time of a new line. It is cluster time (`atMs`) converted to wall-clock time by `offsetMs`. It is later
- * than `latestMs`, the time of the conversation's previous line, unless a wrong clock dated that line.
+ * than the conversation's previous line, unless a wrong clock dated that line.
+ * @param index undefined if the conversation does not exist yet.
  */
 export function timeOfLine(
   state: ChatState,
-  latestMs: number,
+  index: ConversationIndex | undefined,
   offsetMs = state.conversations.offsetMs,
 ): number {
   const nowMs = Math.max(state.atMs + offsetMs, 0);
-  const isSetback = latestMs > nowMs + MAX_LEAD_MS && state.rules >= VERSION_WITH.correctedClocks;
+  const latestMs = index === undefined ? 0 : state.conversations.lines.latestMs(index);
+
+  const isCorrected = latestMs > nowMs + MAX_LEAD_MS && state.rules >= VERSION_WITH.correctedClocks;
+  const isSetback = isCorrected && index !== undefined && neededSetbacks(state, index).length < MAX_SETBACKS;
   return clampTime(state, isSetback ? nowMs : Math.max(nowMs, latestMs + 1));
 }
 
@@ -102,7 +106,7 @@ export function addLine(
 
   const id = state.nextMessage;
   const latestMs = lines.latestMs(index);
-  const wallTimeMs = timeOfLine(state, latestMs);
+  const wallTimeMs = timeOfLine(state, index);
   if (wallTimeMs < latestMs) recordSetback(state, index, id);
 
   head.kind = kind;
@@ -326,7 +330,7 @@ export function alterConversation(
 /** Records that this line is dated before the one that it follows. */
 function recordSetback(state: ChatState, index: ConversationIndex, id: MessageId): void {
   alterConversation(state, index, (it) => {
-    it.setbacks = [...(it.setbacks ?? []), id].slice(-MAX_SETBACKS);
+    it.setbacks = [...neededSetbacks(state, index), id];
   });
 }
 
