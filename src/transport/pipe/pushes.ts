@@ -66,8 +66,9 @@ const CONNECTIONS_PER_TURN = 256;
  * - `behind`: a later check writes more lines.
  * - `replaced`: the client has moved to another connection, so this one must close.
  * - `forgotten`: the cluster has evicted the client's record, so the connection must close.
+ * - `failed`: a push has thrown an exception, so the connection must close.
  */
-type Status = 'current' | 'behind' | 'replaced' | 'forgotten';
+type Status = 'current' | 'behind' | 'replaced' | 'forgotten' | 'failed';
 
 /**
  * Pushes in-flight messages to each connection, and notifies a connection that was logged out or replaced. It
@@ -86,6 +87,8 @@ export class Pushes {
    * for newer lines too, a busy chat would never let them close.
    */
   readonly #closing = new Map<Connection, number>();
+  /** Connections for which a push has thrown an exception. */
+  readonly #failed = new WeakSet<Connection>();
   readonly #budget: TimeBudget;
   /**
    * Until this process has an incarnation, the state still shows the previous one's connections. They have
@@ -125,7 +128,7 @@ export class Pushes {
 
   /**
    * Checks as many stale connections as fit into a turn. Returns those that the caller must close, because
-   * their client was replaced or forgotten.
+   * their client was replaced or forgotten, or a push has failed.
    */
   catchUp(turn: Turn): readonly Connection[] {
     const toClose: Connection[] = [];
@@ -138,6 +141,7 @@ export class Pushes {
         // Advancing its requests makes a closing connection ask `mayClose` again.
         if (this.#closing.has(connection)) this.#service.flow.advance(connection);
         const status = this.#check(connection);
+        if (status === 'failed') toClose.push(connection);
         if (status !== 'replaced' && status !== 'forgotten') return;
         this.#service.writes.write(connection, status === 'replaced' ? REPLACED_NOTICE : FORGOTTEN_NOTICE);
         toClose.push(connection);
@@ -201,8 +205,30 @@ export class Pushes {
     return !isBehind;
   }
 
-  /** Writes the connection's logout notice, its in-flight messages, and one batch of its new lines. */
+  /**
+   * Reports an exception in a push, and has the connection closed. Skipping the line instead would count it
+   * as delivered. A fatal exception is thrown again.
+   */
+  fail(connection: Connection, error: unknown): void {
+    this.#service.exceptions.contain(error, 'a push');
+    this.#failed.add(connection);
+    this.markStale(connection);
+  }
+
+  /** Writes what is new for the connection. An exception fails only that connection. */
   #check(connection: Connection): Status {
+    if (this.#failed.has(connection)) return 'failed';
+
+    try {
+      return this.#writeNews(connection);
+    } catch (error) {
+      this.fail(connection, error);
+      return 'failed';
+    }
+  }
+
+  /** Writes the connection's logout notice, its in-flight messages, and one batch of its new lines. */
+  #writeNews(connection: Connection): Status {
     const { phase, outbox } = connection;
     if (phase.kind !== 'open' && phase.kind !== 'finishing') return 'current';
     if (outbox.isAbandoned || connection.isMidReply || this.#incarnation === 'none') return 'current';
@@ -422,8 +448,13 @@ export class ChangeNotices {
         pending.notices = this.#noticesOf(connection, changes);
       }
 
-      const notice = pending.notices.next();
-      if (notice.done !== true) return notice.value;
+      try {
+        const notice = pending.notices.next();
+        if (notice.done !== true) return notice.value;
+      } catch (error) {
+        this.#service.pushes.fail(connection, error);
+        return null;
+      }
       pending.notices = null;
     }
   }

@@ -181,3 +181,40 @@ describe('an exception after submission', () => {
     expect(takeRequestExceptions()).toEqual([BUG]);
   });
 });
+
+describe('an exception in a push', () => {
+  /** Only a text with `/files/` needs the node's address. */
+  const plantInFormat = (): unknown =>
+    Object.assign(harness.n1.service.context, {
+      files: Object.defineProperty({}, 'site', { get: throwBug }),
+    });
+
+  it.each([
+    ['plain connection', []],
+    ['client', [`hello|${'d'.repeat(22)}|1`]],
+    ['device', [`hello|${'d'.repeat(22)}|1|device`]],
+  ])('closes only the %s that it is for, and loses no message', (_, hello) => {
+    const dan = harness.createUser('dan');
+    const cat = harness.connect();
+    cat.send(...hello, '#1|1|cat');
+
+    plantInFormat();
+    expect(codesOf(dan.send('#1|3|cat|see /files/'))).toEqual(['ok']);
+    expect([cat.isClosed, dan.isClosed, ann.isClosed]).toEqual([true, false, false]);
+    expect(takeRequestExceptions()).toEqual([BUG]);
+
+    Object.assign(harness.n1.service.context, { files: undefined });
+    const again = harness.connect();
+    const lines = hello.length === 0 ? ['0|cat123', '4|cat123'] : hello.map((it) => it.replace('|1', '|2'));
+    expect(again.send(...lines).join()).toContain('see /files/');
+  });
+
+  it('closes the connection if a notice throws it', () => {
+    const views = Object.getPrototypeOf(harness.cluster.machine.conversations());
+    vi.spyOn(views, 'pinnedIn').mockImplementationOnce(throwBug);
+    ann.send(`#3|pin|${harness.cluster.machine.conversations()?.last}`);
+
+    expect(ann.isClosed).toBe(true);
+    expect(takeRequestExceptions()).toEqual([BUG]);
+  });
+});
