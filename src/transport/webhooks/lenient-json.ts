@@ -15,13 +15,29 @@ const ESCAPES = new Set(Buffer.from('"\\/bfnrt'));
 const HEX = '0123456789abcdef';
 /** Matches the start of a Windows path whose first backslash happens to begin an escape, as in `C:\temp`. */
 const PATH_LIKE_ESCAPE = /\b[A-Za-z]:\\[bfnrt]/;
+/** Matches a lone backslash before a quotation mark, if a closing bracket or another string follows. */
+const LAST_BACKSLASH = /(?<!\\)\\(?="\s{0,64}(?:[}\]]|,\s{0,64}"))/g;
+/** A byte that UTF-8 never has. It keeps a backslash from beginning an escape, and is then left out. */
+const SEPARATOR = 0xff;
+/** A longer text gets only one attempt at a repair, because a second would block the node for too long. */
+const MAX_SECOND_REPAIR_BYTES = 32 * 1_024;
 
 /**
  * Parses JSON, or returns undefined. It tolerates raw line breaks and Windows paths in strings, which scripts
  * often send.
  */
 export const parseLenientJson = (text: string): unknown =>
-  parseStrictJson(text) ?? parseStrictJson(repairJsonEscapes(text.trim()));
+  parseStrictJson(text) ?? parseRepaired(Buffer.from(text.trim()));
+
+function parseRepaired(bytes: Buffer): unknown {
+  const value = parseStrictJson(repairJsonEscapes(bytes));
+  if (value !== undefined || bytes.length > MAX_SECOND_REPAIR_BYTES) return value;
+
+  // In `{"text": "C:\temp\"}`, the last backslash seems to escape the quotation mark that ends the string.
+  const separated = bytes.toString('latin1').replace(LAST_BACKSLASH, `\\${String.fromCharCode(SEPARATOR)}`);
+  if (separated.length === bytes.length) return undefined;
+  return parseStrictJson(repairJsonEscapes(Buffer.from(separated, 'latin1')));
+}
 
 /** Parses valid JSON, or returns undefined. */
 export function parseStrictJson(text: string): unknown {
@@ -36,8 +52,7 @@ export function parseStrictJson(text: string): unknown {
  * Escapes control characters and stray backslashes in the strings of a JSON text, in linear time.
  * Valid JSON stays as it is.
  */
-function repairJsonEscapes(json: string): string {
-  const bytes = Buffer.from(json);
+function repairJsonEscapes(bytes: Buffer): string {
   // In the worst case each byte becomes a six-byte escape, `\u00XX`.
   const out = Buffer.allocUnsafe(6 * bytes.length);
   let length = 0;
@@ -47,6 +62,7 @@ function repairJsonEscapes(json: string): string {
 
   for (let index = 0; index < bytes.length; index += 1) {
     const byte = bytes[index] ?? 0;
+    if (byte === SEPARATOR) continue;
 
     // A control character, such as a raw line break, becomes `\u00XX`.
     if (isInString && byte < SPACE) {

@@ -18,7 +18,6 @@ import { NO_NAMES, type SlackNames, type Source } from '../../chat/text/slack/di
 import { truncateText } from '../../chat/text/split-text.ts';
 import {
   asText,
-  isCredential,
   isObject,
   mayPost,
   withoutTerminalCodes,
@@ -26,6 +25,7 @@ import {
 } from '../../chat/text/webhook-fields.ts';
 import { LOOKS_LIKE_JSON, parseLenientJson } from './lenient-json.ts';
 import { withJsonSpelling } from './loose-json.ts';
+import { withoutCredentials } from './malformed-json.ts';
 import { channelsIn, channelsInForm, isChannelField } from './webhook-channels.ts';
 import { type Body, type Form, type TextBody } from './webhook-forms.ts';
 import { hookKey, LIST_FIELDS, withHookKeys } from './webhook-keys.ts';
@@ -37,10 +37,6 @@ const MAX_POST_CHARACTERS = 40_000;
 const QUOTED_JSON = /^\s{0,9}['"](?:payload=)?\[?\{/;
 /** The name and value of a field with a string in malformed JSON, such as `"token": "abc",`. */
 const JSON_FIELD = /["']([\w-]{1,64})["'] {0,9}: {0,9}["']([^"']*)["'],?/g;
-/** A field whose value has no quotes, such as `"pwd": 1234,`. Captures its name. */
-const UNQUOTED_VALUE_FIELD = /["']([\w-]{1,64})["'] {0,9}: {0,9}[^\s"',{}[\]]+,?/g;
-/** A field without any quotes or spaces, unlike prose, as in `{token:abc,`. Captures its name. */
-const UNQUOTED_FIELD = /(?<=[{,])([\w-]{1,64}):[^\s"',{}[\]]+(?:,|(?=\}))/g;
 /** The name and value of a field whose quotes a shell has removed or escaped, as in `{channel:@ann}`. */
 const MANGLED_FIELD = /[{,][\s"'\\]{0,20}(\w{1,20})[\s"'\\]{0,9}:[\s"'\\]{0,9}([^\s"'\\,}]{1,64})/g;
 
@@ -209,17 +205,11 @@ const flagsOf = (fields: Fields): Fields => pick(fields, ['link_names', 'mrkdwn'
  */
 function textInMalformedJson(json: string): TextBody {
   const fields: Form[number][] = [];
-  const unlessSecret = (field: string, name: string): string => (isCredential(name) ? '' : field);
-  const text = json
-    .replace(JSON_FIELD, (field, name: string, value: string) => {
-      if (isChannelField(name)) fields.push([hookKey(name), value]);
-      return unlessSecret(field, name);
-    })
-    .replace(UNQUOTED_VALUE_FIELD, unlessSecret)
-    .replace(UNQUOTED_FIELD, unlessSecret);
+  for (const [, name = '', value = ''] of json.matchAll(JSON_FIELD))
+    if (isChannelField(name)) fields.push([hookKey(name), value]);
 
   const channels = [...channelsInForm(fields), ...mangledChannelsIn(json)];
-  return { kind: 'text', text, settings: Object.fromEntries(fields), channels };
+  return { kind: 'text', text: withoutCredentials(json), settings: Object.fromEntries(fields), channels };
 }
 
 /** The channels in a text that was meant to be JSON. */

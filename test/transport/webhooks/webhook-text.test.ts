@@ -352,8 +352,25 @@ describe('postedText', () => {
     ['{"loss": NaN, "pwd": 12345}', '{"loss": NaN, }'],
     ['{"token": abc-123, "loss": 5}', '{ "loss": 5}'],
     ['{token:abc-123,loss:5}', '{loss:5}'],
+    ['{token: abc}', '{}'],
+    ['{ a: {b: 1}, Authorization : Bearer abc, pwd: "x, y" }', '{ a: {b: 1},   }'],
+    ['{a: 1,\n  token: abc\n}', '{a: 1,\n  \n}'],
+    [String.raw`{\"token\": \"a\\\"b\",\"pwd\":12,\"a\":1}`, String.raw`{\"a\":1}`],
+    [String.raw`{"token": \"abc\","pwd": "a\"b'c",oops}`, '{oops}'],
+    ['{"a": 1, "token": "cut of', '{"a": 1,'],
+    ['{build} failed, token: expired, retrying', '{build} failed, token: expired, retrying'],
+    ['{"a": "bad token: expired, sorry" oops}', '{"a": "bad token: expired, sorry" oops}'],
     ['{build} failed, token: expired', '{build} failed, token: expired'],
   ])('removes unquoted secrets, and no prose, from the malformed JSON %s', async (body, posted) => {
+    expect(await textOf(body)).toBe(posted);
+  });
+
+  it.each([
+    [String.raw`{"text": "C:\temp\"}`, 'C:\\temp\\'],
+    [String.raw`{"text": "é \"a\", D:\" , "token": "abc\"}`, 'é "a", D:\\'],
+    [String.raw`[{"text": "a\\"}, {"text": "b\" }]`, 'a\\\nb\\'],
+    [String.raw`{"text": "D:\Data {\"a\"}"}`, 'D:\\Data {"a"}'],
+  ])('ends a string at a lone backslash only if the JSON needs that: %s', async (body, posted) => {
     expect(await textOf(body)).toBe(posted);
   });
 
