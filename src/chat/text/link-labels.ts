@@ -21,8 +21,9 @@ export function namesOtherSite(label: string, url: string): boolean {
   // A name may also repeat a part of the path, if it is a file's, or if the label begins with the true site.
   const path = (pathname + search + hash).toLowerCase();
   const beginsWithOwnSite = isOwnSite(firstName);
-  const repeatsPath = (name: string): boolean =>
-    (beginsWithOwnSite || FILE_NAME.test(name)) && path.includes(name);
+  const hasScheme = label.includes('://');
+  const isFile = (name: string): boolean => FILE_NAME.test(name) && !hasScheme;
+  const repeatsPath = (name: string): boolean => (beginsWithOwnSite || isFile(name)) && path.includes(name);
 
   return names.some((name) => !isOwnSite(name) && !repeatsPath(name));
 }

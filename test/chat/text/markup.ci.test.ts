@@ -81,6 +81,7 @@ it.each([
   ['bank.com', 'https://evilbank.com', 'bank.com (evilbank.com)'],
   ['bank.com', 'https://evil.example/bank.com', 'bank.com (evil.example)'],
   ['bank.com', 'https://evil.example/?bank.com', 'bank.com (evil.example)'],
+  ['https://bank.md', 'https://evil.example/bank.md', 'https://bank.md (evil.example)'],
   ['bank.com.py', 'https://evil.example/bank.com.py', 'bank.com.py (evil.example)'],
   ['bank.com', 'https://www.bank.com/login', 'bank.com'],
   ['bank.com/terms.odt', 'https://bank.com/terms.odt', 'bank.com/terms.odt'],
