@@ -29,6 +29,8 @@ const RETRY_DELAY_MS = 1_000;
  * take down all of them.
  */
 const MAX_BROKEN_CONNECTIONS = 2;
+/** A transfer stops after this many TLS errors. One may be a single node's, but waiting cures none. */
+const MAX_TLS_ERRORS = 2;
 const ERROR_CODE_BY_STATUS: Readonly<Record<number, ClientErrorCode>> = {
   404: 'NOT_FOUND',
   413: 'REFUSED',
@@ -138,20 +140,22 @@ async function sourceOf(file: string | FileContent): Promise<UploadSource> {
   throw new ClientError('BAD_ARGUMENT', `${file} is not a file.`);
 }
 
+/** A failed TLS connection to a node. Callers get it as a `ClientError`. */
+class TlsError extends Error {}
+
 /**
  * Sends an HTTP request to a node. Rejects with a `ClientError` if no other node would accept it either, and
  * with another error if a retry may help.
  */
 async function httpRequest(url: URL, { signal }: CommandOptions, init: object): Promise<Response> {
-  const failIfTlsError = (cause: unknown): never => {
+  const explainTlsError = (cause: unknown): never => {
     const failure = connectionErrorOf(cause);
     if (failure === null || kindOfError(failure) !== 'tls') throw cause;
-    const message = `Cannot connect to ${url.origin}: ${describeConnectionError(failure)}.`;
-    throw new ClientError('NOT_DONE', message, { cause });
+    throw new TlsError(`Cannot connect to ${url.origin}: ${describeConnectionError(failure)}.`, { cause });
   };
 
   const request = signal ? { ...init, signal: signal as AbortSignal } : init;
-  const response = await fetch(url, request).catch(failIfTlsError);
+  const response = await fetch(url, request).catch(explainTlsError);
   if (response.ok) return response;
 
   const body = (await response.json().catch(() => ({}))) as { readonly message?: string };
@@ -166,11 +170,19 @@ async function httpRequest(url: URL, { signal }: CommandOptions, init: object): 
  * retried.
  */
 async function withRetries<Value>({ signal }: CommandOptions, work: () => Promise<Value>): Promise<Value> {
+  let tlsErrors = 0;
   for (let tries = 1; ; tries++) {
     try {
       return await work();
     } catch (cause) {
       if (cause instanceof ClientError) throw cause;
+
+      if (cause instanceof TlsError) {
+        tlsErrors += 1;
+        if (tlsErrors === MAX_TLS_ERRORS)
+          throw new ClientError('NOT_DONE', cause.message, { cause: cause.cause });
+      }
+
       if (tries === MAX_ATTEMPTS || signal?.aborted === true) {
         const failure = connectionErrorOf(cause);
         const why = failure === null ? (cause as Error).message : describeConnectionError(failure);

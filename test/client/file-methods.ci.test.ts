@@ -8,7 +8,7 @@ import { readFileSync } from 'node:fs';
 import { createServer as createTlsServer } from 'node:https';
 import { createServer, type RequestListener, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { afterEach, describe, expect, it } from 'vitest';
+import { afterEach, describe, expect, it, vi } from 'vitest';
 import type { CommandSender } from '../../src/client/requests.ts';
 import { fileMethods } from '../../src/client/file-methods.ts';
 
@@ -56,14 +56,27 @@ describe('sendFile retries', () => {
     expect(dropped).toBe(2);
   });
 
-  it('suggests NODE_EXTRA_CA_CERTS if the certificate is from an unknown authority', async () => {
+  /** Returns the upload URL of a server whose certificate is from an unknown authority. */
+  const startUntrustedNode = async (): Promise<string> => {
     const [cert, key] = ['first.pem', 'first.key.pem'].map((name) =>
       readFileSync(new URL(`../support/certificates/${name}`, import.meta.url)),
     );
     const server = createTlsServer({ cert, key }).listen(0, '127.0.0.1');
     servers.push(server);
     await once(server, 'listening');
-    const text = `https://127.0.0.1:${(server.address() as AddressInfo).port}/files?ticket=t`;
+    return `https://127.0.0.1:${(server.address() as AddressInfo).port}/files?ticket=t`;
+  };
+
+  it('succeeds at the next node after a TLS error', async () => {
+    const sender = await startNodes((request, response) => {
+      request.resume().once('end', () => response.end('{"id":"a"}'));
+    });
+    vi.spyOn(sender, 'runCommand').mockResolvedValueOnce({ text: await startUntrustedNode() } as never);
+    await expect(fileMethods(sender).sendFile('#hall', FILE)).resolves.toMatchObject({ id: 17 });
+  });
+
+  it('suggests NODE_EXTRA_CA_CERTS if the certificate is from an unknown authority', async () => {
+    const text = await startUntrustedNode();
     const sender = { runCommand: async () => ({ text }) } as unknown as CommandSender;
     await expect(fileMethods(sender).sendFile('#hall', FILE)).rejects.toMatchObject({
       code: 'NOT_DONE',
