@@ -8,7 +8,6 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
-import { findFreePorts } from '../../src/cli/node/preflight.ts';
 import {
   ClientError,
   createClient,
@@ -20,6 +19,7 @@ import {
 } from '../../src/client/index.ts';
 import { serveChat, type ServedChat } from '../support/served-chat.ts';
 import { within } from '../support/until.ts';
+import { portsForTest } from '../support/ports-for-test.ts';
 
 let chat: ServedChat;
 let clients: ChatClient[] = [];
@@ -160,7 +160,7 @@ describe('ChatClient.send', () => {
 
   it('stops waiting when the signal is aborted or giveUpAfterMs has passed', async () => {
     // No node listens on this port, so no request is ever answered.
-    const [port] = await findFreePorts(1);
+    const [port] = await portsForTest(1);
     const nodes = [`127.0.0.1:${port}`];
     const client = createClient({ nodes });
 

@@ -1,11 +1,11 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, describe, expect, it } from 'vitest';
-import { findFreePorts } from '../../src/cli/node/preflight.ts';
 import { formatAddress } from '../../src/config/address.ts';
 import { Command } from '../support/command.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 import { until } from '../support/until.ts';
+import { portsForTest } from '../support/ports-for-test.ts';
 
 let clusterToRemove: RealCluster | undefined;
 let second: Command | undefined;
@@ -20,7 +20,7 @@ afterEach(async () => {
 
 /** Starts a second n3 as if on another machine, with its own ports and an empty data folder. */
 async function startSecond({ folder, config }: RealCluster): Promise<Command> {
-  const [peer, client, http] = (await findFreePorts(3)).map((port) => `127.0.0.1:${port}`);
+  const [peer, client, http] = (await portsForTest(3)).map((port) => `127.0.0.1:${port}`);
   const nodes = config.nodes.map((node) =>
     node.id === 'n3'
       ? { id: node.id, peer, client, http }

@@ -5,11 +5,11 @@
 
 import { spawn, spawnSync } from 'node:child_process';
 import { chownSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { createServer, type AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { afterEach, expect, it } from 'vitest';
+import { portsForTest } from '../support/ports-for-test.ts';
 import { proxyTo } from '../support/tcp-proxy.ts';
 import type { LineClient } from '../support/line-client.ts';
 import { RealCluster } from '../support/real-cluster.ts';
@@ -298,7 +298,7 @@ it(
   async () => {
     const { ann, folder, port, untilLoggedIn, killFirstNode } = await roomForZoe();
 
-    const zncPort = await freePort();
+    const [zncPort = 0] = await portsForTest(1);
     const server = `\t<Network c>\n\t\tServer = 127.0.0.1 ${port} ${PASSWORD}\n\t</Network>\n`;
     const user = `<User zoe>\n\tNick = zoe\n\tPass = plain#through-znc\n${server}</User>\n`;
     const listener = `<Listener l>\n\tPort = ${zncPort}\n\tIPv6 = false\n\tSSL = false\n</Listener>\n`;
@@ -332,11 +332,3 @@ it(
     expect(shown).toEqual(['line 1', 'line 2', 'line 3']);
   },
 );
-
-async function freePort(): Promise<number> {
-  const server = createServer().listen(0, '127.0.0.1');
-  await new Promise((resolve) => server.once('listening', resolve));
-  const { port } = server.address() as AddressInfo;
-  await new Promise((resolve) => server.close(resolve));
-  return port;
-}

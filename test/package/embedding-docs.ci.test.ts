@@ -5,7 +5,6 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import { findFreePorts } from '../../src/cli/node/preflight.ts';
 import {
   bodyOf,
   type CommittedCommand,
@@ -16,6 +15,7 @@ import {
 import { TestCluster } from '../../src/raft/testing/index.ts';
 import { Command } from '../support/command.ts';
 import { GUIDE, compileExamples } from './library-guide.ts';
+import { portsForTest } from '../support/ports-for-test.ts';
 
 type Counter = ReplicaMachine<number> & { state: { value: number } };
 
@@ -81,7 +81,7 @@ describe('the guide of the Raft library', () => {
   });
 
   it('grows a cluster whose founder rejoins after losing its disk', async () => {
-    const [n1, n2, n3] = (await findFreePorts(3)).map((port) => `127.0.0.1:${port}`);
+    const [n1, n2, n3] = (await portsForTest(3)).map((port) => `127.0.0.1:${port}`);
     const start = async (id: string, addresses: object): Promise<RunningReplica<number>> => {
       const replica = await guide.start(id, join(folder, id), new guide.Counter(), addresses);
       onTestFinished(() => replica.kill());

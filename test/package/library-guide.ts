@@ -4,7 +4,7 @@ import { spawnSync } from 'node:child_process';
 import { existsSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { findFreePorts } from '../../src/cli/node/preflight.ts';
+import { ReservedPorts } from '../support/reserved-ports.ts';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 export const GUIDE = readFileSync(join(ROOT, 'docs/reference/raft-library.md'), 'utf8');
@@ -25,7 +25,7 @@ export async function compileExamples(page: string, folder: string): Promise<str
   if (!existsSync(types)) symlinkSync(join(ROOT, 'node_modules/@types'), types);
   write('tsconfig.json', codeBlocks(page, 'json')[0]!);
 
-  const [port] = await findFreePorts(1);
+  const [port] = await new ReservedPorts().take(1);
   const quickStart = codeBlocks(page, 'js')[0]!.replace(/\{ n1: .*\}/, `{ n1: '127.0.0.1:${port}' }`);
   write('quick-start.mjs', quickStart);
   write('quick-start.ts', quickStart);

@@ -8,11 +8,11 @@ import { createServer as createTcpServer } from 'node:net';
 import { Writable } from 'node:stream';
 import { afterEach, describe, expect, it } from 'vitest';
 import { requestHttp, queryNode } from '../../../src/cli/api/query-node.ts';
-import { findFreePorts } from '../../../src/cli/node/preflight.ts';
 import { judgeCluster } from '../../../src/cli/diagnose/cluster-health.ts';
 import { nodeId } from '../../../src/base/ordered-log.ts';
 import { until, within } from '../../support/until.ts';
 import { statusWith } from '../../transport/http/stub-status.ts';
+import { portsForTest } from '../../support/ports-for-test.ts';
 
 let server: Server | undefined;
 
@@ -134,7 +134,7 @@ describe('queryNode', () => {
   });
 
   it('reports a refused connection', async () => {
-    const [port = 0] = await findFreePorts(1);
+    const [port = 0] = await portsForTest(1);
     expect(await queryNode(nodeId('n1'), { host: '127.0.0.1', port })).toMatchObject({
       kind: 'down',
       why: `127.0.0.1:${port} refuses connections`,

@@ -9,12 +9,13 @@ import { createServer, type Server } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { findFreePorts, preflight, withConfigKey } from '../../../src/cli/node/preflight.ts';
+import { preflight, withConfigKey } from '../../../src/cli/node/preflight.ts';
 import { formatAddress } from '../../../src/config/address.ts';
 import type { ClusterConfig } from '../../../src/config/cluster-config.ts';
 import { ConfigError } from '../../../src/config/config-error.ts';
 import { resolveConfig } from '../../../src/config/load-config.ts';
 import { ListenError } from '../../../src/transport/listen-error.ts';
+import { portsForTest } from '../../support/ports-for-test.ts';
 
 let folder: string;
 let server: Server | undefined;
@@ -32,7 +33,7 @@ afterEach(async () => {
 async function configWithFreePorts(
   dataDir: string,
 ): Promise<{ config: ClusterConfig; ports: readonly number[] }> {
-  const ports = await findFreePorts(3);
+  const ports = await portsForTest(3);
   const [peer, client, http] = ports.map((port) => `127.0.0.1:${port}`);
   const text = JSON.stringify({ dataDir, nodes: [{ id: 'n1', peer, client, http }] });
   return { config: resolveConfig(text, join(folder, 'c.json')), ports };

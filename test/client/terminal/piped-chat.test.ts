@@ -6,11 +6,11 @@
 import { PassThrough, Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { expect, it } from 'vitest';
-import { findFreePorts } from '../../../src/cli/node/preflight.ts';
 import { pipedChat } from '../../../src/client/terminal/terminal-chat.ts';
+import { portsForTest } from '../../support/ports-for-test.ts';
 
 it('gives up if no node is available, and reports the address and the unsent commands', async () => {
-  const [port = 0] = await findFreePorts(1);
+  const [port = 0] = await portsForTest(1);
   const output = new PassThrough();
   const errors = new PassThrough();
   const complete = await pipedChat(

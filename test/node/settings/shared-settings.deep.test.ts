@@ -20,13 +20,13 @@ import {
 } from '../../../src/cli/diagnose/compare-settings.ts';
 import { examine } from '../../../src/cli/diagnose/doctor.ts';
 import { sendOperatorCommand } from '../../../src/cli/admin/people.ts';
-import { findFreePorts } from '../../../src/cli/node/preflight.ts';
 import { parseChanges } from '../../../src/cli/admin/settings.ts';
 import { loadConfig } from '../../../src/config/load-config.ts';
 import { THIS_RELEASE } from '../../../src/node/release.ts';
 import { startNode, type RunningNode } from '../../../src/node/start-node.ts';
 import { Command } from '../../support/command.ts';
 import { until } from '../../support/until.ts';
+import { ReservedPorts } from '../../support/reserved-ports.ts';
 
 const IDS = ['n1', 'n2', 'n3'];
 const OUTDATED =
@@ -114,7 +114,7 @@ const warningsInStatus = async (): Promise<readonly string[]> =>
 beforeAll(async () => {
   folder = mkdtempSync(join(tmpdir(), 'conclave-shared-settings-'));
   configFile = join(folder, 'cluster.config.json');
-  ports = await findFreePorts(9);
+  ports = await new ReservedPorts().take(9);
   writeConfig({ publicUrl: 'https://old.example' }, { strangers: { httpProxies: ['10.0.0.5'] } });
   await Promise.all(IDS.map((id) => start(id)));
 });

@@ -5,12 +5,12 @@ import { syncBuiltinESMExports } from 'node:module';
 import { join } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
 import { beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
-import { findFreePorts } from '../../../src/cli/node/preflight.ts';
 import { startReplica, type ReplicaOptions, type RunningReplica } from '../../../src/raft/index.ts';
 import { tcpNetwork } from '../../../src/transport/peers/index.ts';
 import { until } from '../../support/until.ts';
 import { temporaryFolder } from '../storage/temporary-folder.ts';
 import { ListMachine } from '../testing/list-machine.ts';
+import { portsForTest } from '../../support/ports-for-test.ts';
 
 type Options = Partial<ReplicaOptions<number>>;
 
@@ -24,7 +24,7 @@ let warnings: string[];
 beforeEach(async () => {
   folder = temporaryFolder();
   addresses = Object.fromEntries(
-    (await findFreePorts(2)).map((port, at) => [`n${at + 1}`, `127.0.0.1:${port}`]),
+    (await portsForTest(2)).map((port, at) => [`n${at + 1}`, `127.0.0.1:${port}`]),
   );
   warnings = [];
 });
@@ -93,7 +93,7 @@ describe('a replica on TCP', () => {
     await n1.propose(COMMAND);
     await n1.addMember('n2', undefined, { voter: false });
 
-    const [unusedPort] = await findFreePorts(1);
+    const [unusedPort] = await portsForTest(1);
     const network = tcpNetwork({ ...addresses, n1: `127.0.0.1:${unusedPort}` }, { secrets: [SECRET] });
     const n2 = await start('n2', { joining: true, network });
     const { problems } = await n2.waitFor(
