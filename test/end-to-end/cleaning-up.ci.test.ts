@@ -8,14 +8,13 @@ import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
 import { run } from '../../src/cli/main.ts';
 import { THIS_RELEASE } from '../../src/node/release.ts';
-import { NEXT_RULES } from '../support/next-rules.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 import { until } from '../support/until.ts';
 
 let cluster: RealCluster;
 
 beforeAll(async () => {
-  cluster = await RealCluster.launch({ nodes: 1, nextRules: true });
+  cluster = await RealCluster.launch({ nodes: 1 });
   await conclave('limits whenFull=refuse');
 });
 
@@ -33,7 +32,7 @@ async function conclave(line: string, exitCode = 0): Promise<string> {
   );
 
   const argv = ['node', 'conclave', ...line.split(' '), '--config', cluster.config.file];
-  const code = await run(argv, { ...THIS_RELEASE, rules: NEXT_RULES });
+  const code = await run(argv, THIS_RELEASE);
   for (const spy of spies) spy.mockRestore();
 
   expect(code, output).toBe(exitCode);

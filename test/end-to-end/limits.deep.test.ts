@@ -117,7 +117,7 @@ describe('conclave limits', () => {
 
 describe('the limits of a new cluster', () => {
   it("include the file's whenFull although all nodes die while the cluster is created", async () => {
-    cluster = await RealCluster.prepare({ nextRules: true, limits: { whenFull: 'refuse' } });
+    cluster = await RealCluster.prepare({ limits: { whenFull: 'refuse' } });
     onTestFinished(() => cluster.remove());
     const hasNote = (id: string): boolean =>
       existsSync(join(cluster.config.dataDir, id, 'notes', 'new-cluster.json'));

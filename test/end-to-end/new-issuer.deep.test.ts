@@ -20,7 +20,7 @@ let oldProvider: CertifiedProvider;
 let newProvider: CertifiedProvider;
 
 beforeAll(async () => {
-  cluster = await RealCluster.prepare({ nodes: 1, nextRules: true });
+  cluster = await RealCluster.prepare({ nodes: 1 });
   vi.stubEnv('NODE_EXTRA_CA_CERTS', CA_FILE);
   cluster.start('n1');
   await cluster.untilReady();
@@ -39,7 +39,7 @@ afterAll(async () => {
 });
 
 async function conclave(line: string, exitCode = 0): Promise<string> {
-  const command = new Command(line.split(' '), cluster.folder, cluster.nextProgram);
+  const command = new Command(line.split(' '), cluster.folder);
   const { code } = await within(`conclave ${line} ended`, command.ended);
   expect(code, command.stdout + command.stderr).toBe(exitCode);
   return command.stdout;

@@ -15,14 +15,7 @@ import type { ImportResult } from '../../src/import-export/import-run.ts';
 import { writeMattermost } from '../../src/import-export/mattermost-writer.ts';
 import { originOf } from '../../src/import-export/plan.ts';
 import { accountIndex } from '../../src/chat/ids.ts';
-import {
-  chatWithNextRules,
-  n1,
-  chatWithNewestRules,
-  send,
-  type Chat,
-  type TestConnection,
-} from '../chat/harness.ts';
+import { n1, chatWithNewestRules, send, type Chat, type TestConnection } from '../chat/harness.ts';
 import { blocking } from '../chat/views/blocking-views.ts';
 import { chatOfVersion5, importInto, type ImportChoices } from './import-target.ts';
 import { SLACK_PEOPLE, ScratchFolder, slackWith, type Contents } from './export-fixtures.ts';
@@ -378,7 +371,7 @@ describe('ImportRun with files', () => {
   });
 
   it("imports more than one sender's allowance under whenFull=refuse", async () => {
-    chat = chatWithNextRules();
+    chat = chatWithNewestRules();
     for (const command of [
       { kind: 'clock', wallTimeMs: 1_700_000_000_000 },
       { kind: 'when-full', mode: 'refuse' },

@@ -71,7 +71,7 @@ async function statusBeforeBytes(url: string): Promise<number | undefined> {
 describe('a full chat (needs Chromium)', () => {
   beforeAll(async () => {
     [cluster, browser] = await Promise.all([
-      RealCluster.launch({ nodes: 1, irc: true, nextRules: true, limits: { whenFull: 'refuse' } }),
+      RealCluster.launch({ nodes: 1, irc: true, limits: { whenFull: 'refuse' } }),
       startChromium(),
     ]);
     site = `http://${formatAddress(cluster.node('n1').http)}`;

@@ -11,7 +11,7 @@ const CODE = 'a-code-from-mattermost';
 const OTHER_CODE = 'a-code-of-an-operator';
 
 it('a webhook refuses unknown rooms after the page adds a room, or with --strict (needs Chromium)', async () => {
-  const cluster = await RealCluster.launch({ nodes: 1, nextRules: true });
+  const cluster = await RealCluster.launch({ nodes: 1 });
   onTestFinished(() => cluster.remove());
   const browser = await startChromium();
   onTestFinished(() => browser.close());
@@ -25,7 +25,7 @@ it('a webhook refuses unknown rooms after the page adds a room, or with --strict
     return (await fetch(url, { method: 'POST', body: JSON.stringify({ channel, text: 'hi' }) })).status;
   };
   const webhooks = async (...args: readonly string[]): Promise<string> => {
-    const command = new Command(['webhooks', ...args], cluster.folder, cluster.nextProgram);
+    const command = new Command(['webhooks', ...args], cluster.folder);
     expect((await command.ended).code, command.stderr).toBe(0);
     return command.stdout;
   };

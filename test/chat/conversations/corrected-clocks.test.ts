@@ -8,7 +8,6 @@ import { oldestFirst, type TimePosition } from '../../../src/chat/text/time-posi
 import { VERSION_WITH } from '../../../src/chat/version-table.ts';
 import { totalOf } from '../../../src/chat/views/authored-lines.ts';
 import type { TimeSearchQuery } from '../../../src/chat/views/search-by-time.ts';
-import { NEXT_RULES } from '../../support/next-rules.ts';
 import { copyOf } from '../snapshot/snapshot-helpers.ts';
 import { NamedUsers } from './named-users.ts';
 
@@ -21,7 +20,7 @@ function chatWith(times: readonly number[], to = '#hall', version = VERSION_WITH
   const results = times.map((wallTimeMs) => users.do('ann', { kind: 'send', to, text: 'tea', wallTimeMs }));
 
   const lines = users.history('ann', to).filter(({ kind }) => kind === 'text');
-  const restored = copyOf(users.chat.machine, NEXT_RULES);
+  const restored = copyOf(users.chat.machine);
   return { results, lines, restored, views: restored.conversations()!, ann: users.account('ann') };
 }
 

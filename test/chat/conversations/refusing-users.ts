@@ -1,6 +1,5 @@
 import { expect } from 'vitest';
 import { VERSION_WITH } from '../../../src/chat/version-table.ts';
-import { NEXT_RULES } from '../../support/next-rules.ts';
 import { copyOf } from '../snapshot/snapshot-helpers.ts';
 import { checkConversations } from './conversation-invariants.ts';
 import { TypingUsers } from './typing-users.ts';
@@ -36,7 +35,7 @@ export class RefusingUsers extends TypingUsers {
     expect(machine.recomputeHash()).toBe(machine.stateHash());
     checkConversations(machine);
 
-    const copy = copyOf(machine, NEXT_RULES).exportViews();
+    const copy = copyOf(machine).exportViews();
     return copy.rooms().flatMap(({ index }) => Array.from(copy.textsIn(index), ({ text }) => text));
   }
 }

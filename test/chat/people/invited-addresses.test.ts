@@ -2,11 +2,9 @@
 
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { DAY_MS } from '../../../src/base/units.ts';
-import { ChatMachine } from '../../../src/chat/chat-machine.ts';
 import type { CommandBody } from '../../../src/chat/commands/index.ts';
 import type { OperatorCommand } from '../../../src/chat/operator/index.ts';
-import { NEXT_RULES } from '../../support/next-rules.ts';
-import { chatWithNextRules, n1, Chat } from '../harness.ts';
+import { chatWithNewestRules, n1, Chat } from '../harness.ts';
 import { copyOf, drainSnapshot } from '../snapshot/snapshot-helpers.ts';
 
 let chat: Chat;
@@ -22,7 +20,7 @@ const setUp = (host: string) =>
   operate({ kind: 'login', login: 'on', issuer: `https://${host}`, ...PROVIDER });
 
 afterEach(() => {
-  expect(copyOf(chat.machine, NEXT_RULES).recomputeHash()).toBe(chat.machine.stateHash());
+  expect(copyOf(chat.machine).recomputeHash()).toBe(chat.machine.stateHash());
 });
 
 const EVE = 'eve@example.com';
@@ -34,7 +32,7 @@ const usesLeft = () => chat.machine.people()?.invitations.map(({ uses }) => uses
 const auditNotes = () => chat.machine.people()?.auditLog.flatMap(({ note }) => note || []);
 
 beforeEach(() => {
-  chat = chatWithNextRules();
+  chat = chatWithNewestRules();
   setUp('login.example');
   chat.createUser('eve', n1, 'hash');
 });
@@ -85,7 +83,7 @@ describe('the invitations of an address', () => {
   });
 
   it('stay under version 8, and end with a ban after the upgrade', () => {
-    chat = new Chat({}, new ChatMachine({ rules: NEXT_RULES }));
+    chat = new Chat();
     chat.machine.behaviourChanged(8);
     for (const name of ['ann', 'eve']) chat.createUser(name);
     inviteEach(EVE);

@@ -2,11 +2,9 @@
 
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { DAY_MS } from '../../../src/base/units.ts';
-import { ChatMachine } from '../../../src/chat/chat-machine.ts';
 import type { CommandBody } from '../../../src/chat/commands/index.ts';
 import type { OperatorCommand } from '../../../src/chat/operator/index.ts';
-import { NEXT_RULES } from '../../support/next-rules.ts';
-import { checkedLogin, chatWithNextRules, n1, Chat, type TestConnection } from '../harness.ts';
+import { checkedLogin, chatWithNewestRules, n1, Chat, type TestConnection } from '../harness.ts';
 import { copyOf } from '../snapshot/snapshot-helpers.ts';
 
 let chat: Chat;
@@ -22,7 +20,7 @@ const setUp = (host: string) =>
   operate({ kind: 'login', login: 'on', issuer: `https://${host}`, ...PROVIDER });
 
 afterEach(() => {
-  expect(copyOf(chat.machine, NEXT_RULES).recomputeHash()).toBe(chat.machine.stateHash());
+  expect(copyOf(chat.machine).recomputeHash()).toBe(chat.machine.stateHash());
 });
 
 const ANN = 'ann@example.com';
@@ -54,7 +52,7 @@ function useOneTimePassword(): string {
 // ann has a password, and has linked the identity `old-ann`, from which she got her address.
 let ann: TestConnection;
 beforeEach(() => {
-  chat = chatWithNextRules();
+  chat = chatWithNewestRules();
   setUp('old.example');
   ann = chat.createUser('ann', n1, 'hash');
   signOn('old-ann', ANN, ann);
@@ -199,7 +197,7 @@ describe('a move to a new issuer', () => {
 
 describe('an address from before version 9, which the user may have entered', () => {
   beforeEach(() => {
-    chat = new Chat({}, new ChatMachine({ rules: NEXT_RULES }));
+    chat = new Chat();
     chat.machine.behaviourChanged(8);
     setUp('old.example');
     signOn('ann');

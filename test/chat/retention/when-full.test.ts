@@ -14,9 +14,8 @@ import type { WhenFull } from '../../../src/chat/state/when-full.ts';
 import { VERSION_WITH } from '../../../src/chat/version-table.ts';
 import { withTicket } from '../../support/with-ticket.ts';
 import { recomputeBytes } from '../../../src/chat/state/chat-state.ts';
-import { NEXT_RULES } from '../../support/next-rules.ts';
 import { copyOf } from '../snapshot/snapshot-helpers.ts';
-import { chatWithNextRules, hello, login, send } from '../harness.ts';
+import { chatWithNewestRules, hello, login, send } from '../harness.ts';
 import { NODE, isSuccess } from '../inspected-chat.ts';
 import { DAY_MS, RetentionChat } from './retention-chat.ts';
 
@@ -353,7 +352,7 @@ it.each(['ban', 'delete'] as const)(
 
 describe('open connections', () => {
   it('of one user leave the memory to the others', () => {
-    const chat = chatWithNextRules({ stateBytes: MIB / 8 });
+    const chat = chatWithNewestRules({ stateBytes: MIB / 8 });
     chat.do(NODE, { kind: 'when-full', mode: 'refuse' });
     const ann = chat.createUser('ann');
     chat.createUser('eve');
@@ -362,7 +361,7 @@ describe('open connections', () => {
 
     expect(chat.do(ann, send('eve', 'stop')).kind).toBe('sent');
     expect(chat.machine.memoryUse().usedBytes).toBe(recomputeBytes(chat.machine.freeze()));
-    expect(copyOf(chat.machine, NEXT_RULES).memoryUse()).toEqual(chat.machine.memoryUse());
+    expect(copyOf(chat.machine).memoryUse()).toEqual(chat.machine.memoryUse());
   });
 });
 

@@ -5,15 +5,10 @@ import { withoutYielding } from '../../../../src/base/work.ts';
 import { isAbandoned } from '../../../../src/chat/state/conversation.ts';
 import { exportPage, type ExportPage } from '../../../../src/transport/http/admin/person-export.ts';
 import { TypingUsers } from '../../../chat/conversations/typing-users.ts';
-import { NEXT } from '../../../support/next-rules.ts';
-
-class UsersOnNextRules extends TypingUsers {
-  static override readonly version = NEXT;
-}
 
 let users: TypingUsers;
 beforeEach(() => {
-  users = new UsersOnNextRules('ann', 'ben');
+  users = new TypingUsers('ann', 'ben');
   users.type('ben', 'create|#den|invited');
   admitAnn();
 });
