@@ -502,6 +502,43 @@ const VERSION_8_COMMANDS: readonly (readonly [CommandBody, string])[] = [
   ],
 ];
 
+const PURGE_STEP = { kind: 'purge-step', account: accountIndex(300) } as const;
+const STRICT_HOOK = { kind: 'hook', room: '#den', name: 'ci', key: KEY, isStrict: true } as const;
+const ADDRESSED_INVITE = { kind: 'invite', key: KEY, uses: 1, forMs: 5000, note: '', to: 'a@b' } as const;
+
+/** Added in version 9 of the rules. */
+const VERSION_9_COMMANDS: readonly (readonly [CommandBody, string])[] = [
+  [{ kind: 'when-full', mode: 'delete-oldest' }, '67 00'],
+  [{ kind: 'when-full', mode: 'refuse' }, '67 01'],
+  [{ ...PURGE_STEP, part: { kind: 'webhook', bot: accountIndex(42) } }, '68 ac02002a'],
+  [{ ...PURGE_STEP, part: { kind: 'lines', messages: [messageId(42)] } }, '68 ac0201012a'],
+  [{ ...PURGE_STEP, part: { kind: 'room', room: conversationIndex(42) } }, '68 ac02022a'],
+  [STRICT_HOOK, `3c 042364656e02636901${KEY}0201`],
+  [
+    { kind: 'vouch', company: KEY, mail: '', name: 'ann', displayName: '', pastIdentities: [KEY] },
+    `4d 01${KEY}0003616e6e00020101${KEY}`,
+  ],
+  [{ kind: 'administer', action: ADDRESSED_INVITE }, `61 0001${KEY}018827000303614062`],
+  [operate(ADDRESSED_INVITE), `1d 04726f6f740801${KEY}018827000303614062`],
+  [operate(STRICT_HOOK), `1d 04726f6f740c042364656e02636901${KEY}0201`],
+  [
+    operate({ kind: 'reset', name: 'ann', passwordHash: 'x', forMs: 5000, revokesAll: true }),
+    '1d 04726f6f740103616e6e017888270201',
+  ],
+  [
+    operate({ kind: 'restore-room', number: 300, name: 'ann', newName: '#den' }),
+    '1d 04726f6f741cac0203616e6e042364656e',
+  ],
+  [operate({ kind: 'delete-room', number: 300 }), '1d 04726f6f741dac02'],
+  [
+    operate({ kind: 'purge', name: 'ann', sinceMs: AT_MS, accounts: 2 }),
+    '1d 04726f6f741e03616e6e80bcb29fc13302',
+  ],
+  [operate({ kind: 'unlink-sso', name: 'ann', all: false }), '1d 04726f6f741f03616e6e00'],
+  [operate({ kind: 'unlink-sso', name: '', all: true }), '1d 04726f6f741f0001'],
+  [operate({ kind: 'renew-secret', secret: 'x' }), '1d 04726f6f74200178'],
+];
+
 export const ALL_COMMANDS = [
   ...COMMANDS,
   ...VERSION_4_COMMANDS,
@@ -509,4 +546,5 @@ export const ALL_COMMANDS = [
   ...VERSION_6_COMMANDS,
   ...VERSION_7_COMMANDS,
   ...VERSION_8_COMMANDS,
+  ...VERSION_9_COMMANDS,
 ];

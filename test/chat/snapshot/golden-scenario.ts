@@ -14,6 +14,17 @@ import { concatPieces, piecesOf } from './snapshot-helpers.ts';
 /** Connection number 0 stands for the node itself, which submits operator and maintenance commands. */
 export const NODE = { node: n1, number: 0 };
 
+export interface Golden {
+  /** Each recorded command, its result, and the state hash after it. `ordered:N` is a node's success. */
+  readonly steps: readonly string[];
+  /** The codes of the snapshot items that have the new records and fields. */
+  readonly itemCodes: readonly number[];
+  /** Those items in hexadecimal, each after its code. */
+  readonly items: readonly string[];
+  /** The digest of all items, which also covers the share in a line's head. */
+  readonly digest: string;
+}
+
 function formatResult(result: ChatResult): string {
   if (result.kind === 'refused') return `refused:${result.why}`;
   if (result.kind === 'ordered') return `ordered:${result.count}`;

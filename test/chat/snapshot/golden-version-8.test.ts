@@ -11,24 +11,13 @@ import type { ChatMachine } from '../../../src/chat/chat-machine.ts';
 import type { CommandBody } from '../../../src/chat/commands/index.ts';
 import { accountIndex, messageId } from '../../../src/chat/ids.ts';
 import { Chat, n1, send } from '../harness.ts';
-import { NODE, itemsDigestOf, itemsOf, recorderOf } from './golden-scenario.ts';
+import { NODE, itemsDigestOf, itemsOf, recorderOf, type Golden } from './golden-scenario.ts';
 import { copyOf } from './snapshot-helpers.ts';
 
 const START_MS = 1_700_000_000_000;
 const [ANN, BOB, CLEO] = [accountIndex(1), accountIndex(2), accountIndex(3)];
 /** The `beforeStep` that never replaces the machine. */
 const ON_ONE_MACHINE = (machine: ChatMachine): ChatMachine => machine;
-
-interface Golden {
-  /** Each recorded command, its result, and the state hash after it. `ordered:N` is a node's success. */
-  readonly steps: readonly string[];
-  /** The codes of the snapshot items that have the new records and fields. */
-  readonly itemCodes: readonly number[];
-  /** Those items in hexadecimal, each after its code. */
-  readonly items: readonly string[];
-  /** The digest of all items, which also covers the share in a line's head. */
-  readonly digest: string;
-}
 
 const FEATURES: Golden = {
   steps: [
