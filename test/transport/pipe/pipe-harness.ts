@@ -286,7 +286,7 @@ export class SimulatedConnection {
 
 /**
  * A chat on two nodes that share an in-memory log, with simulated sockets, password hashing and time. Its
- * connections speak the pipe protocol, whose common lines are in docs/testing.md, "Reading a test".
+ * connections speak the pipe protocol (docs/reference/protocol.md).
  */
 export class PipeHarness {
   readonly cluster: LocalCluster;
