@@ -7,14 +7,24 @@ import type { Dialogue } from './dialogue.ts';
  * works only once.
  */
 export async function expectStoredData(
-  { accounts, program, forgotten, talk: conversations, operated, version6, version7, version8 }: Contents,
+  {
+    accounts,
+    program,
+    forgotten,
+    talk: conversations,
+    operated,
+    version6,
+    version7,
+    version8,
+    version9,
+  }: Contents,
   connect: () => Dialogue | Promise<Dialogue>,
 ): Promise<void> {
   await expectClientResumes(program, await connect());
   const [expired] = await (await connect()).askTagged(`#hello|hello|${forgotten}|2`);
   expect(expired).toMatch(/^#hello\|expired\|/);
   if (conversations !== undefined) await expectConversations(conversations, connect);
-  for (const asked of [version6, version7, version8])
+  for (const asked of [version6, version7, version8, version9])
     if (asked !== undefined) await expectReplies(asked, await connect());
   if (operated !== undefined) {
     const { command, reply } = operated.refused;

@@ -26,6 +26,8 @@ export interface Contents {
   readonly version7?: StoredConversations['asked'];
   /** The same kind of list for version 8. */
   readonly version8?: StoredConversations['asked'];
+  /** The same kind of list for version 9. */
+  readonly version9?: StoredConversations['asked'];
   /** State hashes, each with the index of the last applied entry. */
   readonly hashes: readonly (readonly [index: number, hash: string])[];
 }

@@ -18,17 +18,18 @@ import { openState, type OpenedState } from './opened-state.ts';
 import { contentsOf, RELEASES, unpackData } from './stored-release.ts';
 import { countVersion7Items } from './version-7-items.ts';
 import { countVersion8Items } from './version-8-items.ts';
+import { countVersion9Items } from './version-9-items.ts';
 
 /**
  * Each release was recorded with a scenario of two rounds of commands, with a snapshot between them. These
  * are the numbers of version 7's items after one round or after both. The scenario of version 8 adds an
- * administrator's action and a file to each round.
+ * administrator's action and a file to each round. That of version 9 does so too, after one large file.
  */
-const version7ItemsAfter = (rounds: number, hasVersion8: boolean): ReturnType<typeof countVersion7Items> => ({
+const version7ItemsAfter = (rounds: number, rules: number): ReturnType<typeof countVersion7Items> => ({
   administrators: 1 + rounds,
   bansByAdministrators: rounds,
   liftedBans: rounds,
-  auditEntriesOfAdministrators: (hasVersion8 ? 11 : 10) * rounds,
+  auditEntriesOfAdministrators: (10 + Number(rules >= 8) + Number(rules >= 9)) * rounds,
   newOwners: 2 * rounds,
   deletionsByDate: rounds,
   isSsoRequired: true,
@@ -39,36 +40,43 @@ const version7ItemsAfter = (rounds: number, hasVersion8: boolean): ReturnType<ty
   filesOfWebhooksInThreads: 2 * rounds,
   pinnedFiles: 2 * rounds,
   // Two of these files are from the scenario of version 6.
-  spentUploads: (hasVersion8 ? 7 : 6) * rounds,
-  floodTrimmedTo: expect.any(Number),
+  spentUploads: (rules >= 8 ? 7 : 6) * rounds + (rules >= 9 ? 1 + rounds : 0),
+  // The switch to `whenFull=refuse` drops the marks of floods.
+  floodTrimmedTo: rules >= 9 ? 0 : expect.any(Number),
 });
 
 /**
  * Version 8's items after one round or after both. `recording/version-8.ts` creates most of them, and the
- * scenarios of earlier versions the rest. What does not depend on `rounds` is created only once.
+ * scenarios of other versions the rest. What does not depend on `rounds` is created only once.
  */
-function version8ItemsAfter(rounds: number): ReturnType<typeof countVersion8Items> {
+function version8ItemsAfter(rounds: number, rules: number): ReturnType<typeof countVersion8Items> {
   // A round appends its number to the names that it creates: `lou1`, `lou2`.
   const ofEachRound = (...names: readonly string[]): string[] =>
     names.flatMap((name) => Array.from({ length: rounds }, (_, at) => `${name}${at + 1}`));
+  const roundsOf9 = rules >= 9 ? rounds : 0;
 
   return {
     teamName: `Équipe ${rounds}`,
     unopenedRooms: rounds,
     openedRooms: rounds,
-    usersWhoLeft: ['Mason', 'pest', ...ofEachRound('lou', 'rex', 'vic', 'wes')].sort(),
+    usersWhoLeft: [
+      'Mason',
+      'pest',
+      ...ofEachRound('lou', 'rex', 'vic', 'wes'),
+      ...(rules >= 9 ? ['zed'] : []),
+    ].sort(),
     followedThreads: rounds,
     emailsOfLastRound: ['none', 'sent', 'unsure'],
     invitationsWithAddress: 3 * rounds,
     invitedLists: 3 * rounds,
-    signUps: 1 + 2 * rounds,
+    signUps: 1 + 2 * rounds + roundsOf9,
     oldRoomNames: ofEachRound('運用-'),
-    webhooksThatCanEdit: 3 * rounds,
+    webhooksThatCanEdit: 3 * rounds + roundsOf9,
     longPosts: 2 * rounds,
     laterParts: 2 * rounds,
     editsByWebhooks: 3 * rounds,
     botOfNewestPendingPost: `cd${rounds}-bot`,
-    newWebhooks: 1 + 3 * rounds,
+    newWebhooks: 1 + 3 * rounds + roundsOf9,
     filesOfWebhookShares: 3 * rounds,
     // The joins and leaves of users whom another user has added or removed.
     linesCausedByOthers: [
@@ -78,7 +86,35 @@ function version8ItemsAfter(rounds: number): ReturnType<typeof countVersion8Item
       ...ofEachRound('joined lou', 'joined ned', 'joined nia', 'joined rex'),
       ...ofEachRound('left rex', 'left vic', 'left wes'),
     ].sort(),
-    webhookFloodMarks: rounds,
+    webhookFloodMarks: rules >= 9 ? 0 : rounds,
+  };
+}
+
+/** Version 9's items after one round or after both (`recording/version-9.ts`). */
+function version9ItemsAfter(rounds: number): ReturnType<typeof countVersion9Items> {
+  const numbers = Array.from({ length: rounds }, (_, at) => at + 1);
+  return {
+    whenFull: 'refuse',
+    chargesOfZed: ['filesMB'],
+    abandonedRooms: numbers.map((round) => `#kept-${round}`),
+    renamedRooms: numbers.map((round) => `#found-${round}`),
+    deletedRooms: rounds,
+    purges: rounds,
+    purgedTexts: 0,
+    forgottenBanReasons: rounds,
+    strictWebhooks: 2 * rounds,
+    webhooksOfBannedCreators: rounds,
+    recipients: numbers.map((round) => `,shared${round}@example.com,`),
+    emailedWithSpareUses: rounds,
+    // One user of each round is from the scenario of version 8.
+    invitedByAddress: 2 * rounds,
+    renewedSecrets: rounds,
+    ssoGeneration: rounds,
+    hasFormerIssuer: true,
+    pastIssuers: 1 + rounds,
+    linkedWithProvidersAddress: 1,
+    unlinkedByName: rounds,
+    fullResets: rounds,
   };
 }
 
@@ -86,6 +122,9 @@ describe.each(RELEASES)('data stored by release %s', (version) => {
   const contents = contentsOf(version);
   const ids = contents.nodes.map(({ id }) => id);
   const hasVersion8 = contents.version8 !== undefined;
+  const hasVersion9 = contents.version9 !== undefined;
+  /** The release's version of the rules, if that is at least 7. */
+  const rules = 7 + Number(hasVersion8) + Number(hasVersion9);
   const states: OpenedState[] = [];
   let dataDir: string;
 
@@ -133,22 +172,35 @@ describe.each(RELEASES)('data stored by release %s', (version) => {
   if (contents.version7 !== undefined)
     it('keeps what version 7 of the rules stores, from a snapshot and from the log', () => {
       const inSnapshot = countVersion7Items(states[0]!.snapshot);
-      expect(inSnapshot).toEqual(version7ItemsAfter(1, hasVersion8));
-      expect(inSnapshot.floodTrimmedTo).toBeGreaterThan(0);
+      expect(inSnapshot).toEqual(version7ItemsAfter(1, rules));
+      if (!hasVersion9) expect(inSnapshot.floodTrimmedTo).toBeGreaterThan(0);
 
       for (const { machine } of states) {
         const atEnd = countVersion7Items(piecesOf(machine));
-        expect(atEnd).toEqual(version7ItemsAfter(2, hasVersion8));
-        expect(atEnd.floodTrimmedTo).toBeGreaterThan(inSnapshot.floodTrimmedTo);
+        expect(atEnd).toEqual(version7ItemsAfter(2, rules));
+        if (!hasVersion9) expect(atEnd.floodTrimmedTo).toBeGreaterThan(inSnapshot.floodTrimmedTo);
       }
     });
 
   if (hasVersion8)
     it('keeps what version 8 of the rules stores, from a snapshot and from the log', () => {
-      expect(countVersion8Items(states[0]!.snapshot)).toEqual(version8ItemsAfter(1));
+      expect(countVersion8Items(states[0]!.snapshot)).toEqual(version8ItemsAfter(1, rules));
       for (const { machine } of states)
-        expect(countVersion8Items(piecesOf(machine))).toEqual(version8ItemsAfter(2));
+        expect(countVersion8Items(piecesOf(machine))).toEqual(version8ItemsAfter(2, rules));
     });
+
+  if (hasVersion9) {
+    it('keeps what version 9 of the rules stores, from a snapshot and from the log', () => {
+      expect(countVersion9Items(states[0]!.snapshot)).toEqual(version9ItemsAfter(1));
+      for (const { machine } of states)
+        expect(countVersion9Items(piecesOf(machine))).toEqual(version9ItemsAfter(2));
+    });
+
+    it('keeps the retired data folders', () => {
+      for (const { folder } of states)
+        expect(folder.members?.retiredFolders).toEqual(['1'.repeat(32), '2'.repeat(32)]);
+    });
+  }
 
   it('has readable member lists on the nodes that joined', () => {
     const joined = ids.flatMap((id) => loadJoined(dataDir, nodeId(id))?.nodes.map((node) => node.id) ?? []);

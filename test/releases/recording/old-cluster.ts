@@ -2,6 +2,7 @@ import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
 import { operatorCredentials } from '../../../src/cli/api/credentials.ts';
 import { requestHttp } from '../../../src/cli/api/query-node.ts';
 import { PLAIN, type Credentials } from '../../../src/secrets/cluster-keys.ts';
@@ -16,6 +17,8 @@ import { Dialogue } from '../dialogue.ts';
 const FIRST_PORT = 19_101;
 const HOST = '127.0.0.1';
 const TIMEOUT_MS = 60_000;
+/** The CA certificate of the scenario's identity provider. */
+const AUTHORITY = fileURLToPath(new URL('../../support/certificates/authority.pem', import.meta.url));
 
 export interface RecordedNode {
   readonly id: string;
@@ -146,8 +149,9 @@ export class OldCluster {
 
   #start({ id }: RecordedNode, ...args: readonly string[]): void {
     const command = [this.#program, 'node', id, '--config', 'cluster.config.json', ...args];
+    const env = { ...process.env, NODE_EXTRA_CA_CERTS: AUTHORITY };
     this.#processes.push(
-      spawn(process.execPath, command, { cwd: this.#folder, stdio: ['ignore', 'ignore', 'inherit'] }),
+      spawn(process.execPath, command, { cwd: this.#folder, env, stdio: ['ignore', 'ignore', 'inherit'] }),
     );
   }
 

@@ -11,6 +11,7 @@ import { ConversationScenario } from './conversations.ts';
 import { Version6Scenario } from './version-6.ts';
 import { Version7Scenario } from './version-7.ts';
 import { Version8Scenario } from './version-8.ts';
+import { Version9Scenario } from './version-9.ts';
 
 /** One password in two Unicode normalization forms, which a release may or may not treat as equal. */
 const COMPOSED = 'Crème brûlée'.normalize('NFC');
@@ -106,11 +107,14 @@ export async function runScenario(
   const operated = await recordOperatorCommands(cluster);
   const version7 = await Version7Scenario.begin(cluster);
   const version8 = await Version8Scenario.begin(cluster);
+  const version9 = await Version9Scenario.begin(cluster);
   const version6 = await Version6Scenario.begin(cluster);
   await cluster.takeSnapshots();
+  await version9?.stopRefusing();
   await version6?.afterSnapshot();
   await version7?.afterSnapshot();
   await version8?.afterSnapshot();
+  await version9?.afterSnapshot();
   await conversations?.afterSnapshot();
   await write(['after the snapshot', ...TEXTS]);
   await program.afterSnapshot(ann);
@@ -125,6 +129,7 @@ export async function runScenario(
     ...(version6 === null ? {} : { version6: await version6.recordReplies() }),
     ...(version7 === null ? {} : { version7: await version7.recordReplies() }),
     ...(version8 === null ? {} : { version8: await version8.recordReplies() }),
+    ...(version9 === null ? {} : { version9: await version9.recordReplies() }),
     ...(conversations === null ? {} : { talk: await conversations.finalState() }),
   };
 }

@@ -166,9 +166,9 @@ export async function sendForId(dialogue: Dialogue, command: string): Promise<st
   return id;
 }
 
-export async function upload(dialogue: Dialogue): Promise<string> {
-  const [url = ''] = /http:[^\s"]+/.exec((await dialogue.ask(`upload|${GIF.length}`)).join('\n')) ?? [];
-  const response = await fetch(url, { method: 'POST', body: GIF });
+export async function upload(dialogue: Dialogue, bytes = GIF): Promise<string> {
+  const [url = ''] = /http:[^\s"]+/.exec((await dialogue.ask(`upload|${bytes.length}`)).join('\n')) ?? [];
+  const response = await fetch(url, { method: 'POST', body: bytes });
   if (!response.ok) throw new Error(`upload: ${await response.text()}`);
   return ((await response.json()) as { readonly id: string }).id;
 }
