@@ -144,13 +144,18 @@ function textInForm(form: Form): TextBody {
 /** Extracts the text from a body that is JSON or plain text. */
 function textIn(text: string, type = ''): TextBody {
   const isJson = /^application\/(?:[\w.-]+\+)?json/i.test(type);
-  const channels = QUOTED_JSON.test(text) ? mangledChannelsIn(text) : [];
-  if (!isJson && !LOOKS_LIKE_JSON.test(text)) return { kind: 'text', text, channels };
+  if (!isJson && !LOOKS_LIKE_JSON.test(text)) return plainText(text, text);
 
   const message = parseLenientJson(text);
   if (message === undefined) return textInLooseJson(text) ?? textInMalformedJson(text);
-  if (!isObject(message)) return { kind: 'text', text: asText(message), channels };
+  if (!isObject(message)) return plainText(asText(message), text);
   return textInMessages(Array.isArray(message) ? message : [parseLists(message)]);
+}
+
+/** The plain text of a body. A body that is JSON inside quotes may still have channels and credentials. */
+function plainText(text: string, body: string): TextBody {
+  if (!QUOTED_JSON.test(body)) return { kind: 'text', text, channels: [] };
+  return { kind: 'text', text: withoutCredentials(text), channels: mangledChannelsIn(body) };
 }
 
 /** Replaces each list that came as a JSON string. It changes the message, which may be slow to copy. */

@@ -353,6 +353,8 @@ describe('postedText', () => {
     ['{"token": abc-123, "loss": 5}', '{ "loss": 5}'],
     ['{token:abc-123,loss:5}', '{loss:5}'],
     ['{token: abc}', '{}'],
+    [`'{token:abc,text:hi}'`, `'{text:hi}'`],
+    [`'{"token":"abc","text":"hi"}'`, `'{"text":"hi"}'`],
     ['{ a: {b: 1}, Authorization : Bearer abc, pwd: "x, y" }', '{ a: {b: 1},   }'],
     ['{a: 1,\n  token: abc\n}', '{a: 1,\n  \n}'],
     [String.raw`{\"token\": \"a\\\"b\",\"pwd\":12,\"a\":1}`, String.raw`{\"a\":1}`],
@@ -363,6 +365,12 @@ describe('postedText', () => {
     ['{build} failed, token: expired', '{build} failed, token: expired'],
   ])('removes unquoted secrets, and no prose, from the malformed JSON %s', async (body, posted) => {
     expect(await textOf(body)).toBe(posted);
+  });
+
+  it('removes secrets from JSON that was encoded twice', async () => {
+    const body = JSON.stringify('{"token":"abc","text":"hi"}');
+
+    expect(await textOf(body, 'application/json')).toBe('{"text":"hi"}');
   });
 
   it.each([
