@@ -9,6 +9,7 @@ import { AllCommands } from '../../all-commands.ts';
 import { AllQueries, type QueryPools } from '../../all-queries.ts';
 import { Chat } from '../../harness.ts';
 import { WORDS, drawFile, drawText, mapPieces, withFile } from '../content.ts';
+import { PostLengths } from '../playable-commands.ts';
 import { Dice } from '../dice.ts';
 import { NODE, OBSERVER, OTHERS, STEP_MS, type CommandStep, type Step } from '../run.ts';
 import type { Twin } from '../twin.ts';
@@ -57,6 +58,7 @@ export class Stage {
   setUpEndsAt = 0;
   readonly #commands: AllCommands;
   #fileCount = 0;
+  readonly #postLengths = new PostLengths();
   /** The sender and the kind of the command that is being drawn. */
   #drawing: { readonly sender: string; readonly kind: Kind } | null = null;
 
@@ -190,7 +192,7 @@ export class Stage {
 
   /** Builds the step for a command, with a new upload for each of its files. */
   command(by: string, drawn: CommandBody, isInBurst = false): CommandStep {
-    const body = mapPieces(drawn, (piece) =>
+    const body = mapPieces(this.#postLengths.withDistinctEdit(drawn), (piece) =>
       piece.file === null ? piece : withFile(piece.text, drawFile(this.dice, (this.#fileCount += 1))),
     );
     return { kind: 'command', by, body, id: this.twin.lastId + 1, isInBurst };
