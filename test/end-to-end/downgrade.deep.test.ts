@@ -1,9 +1,9 @@
 /*
- * Moves two nodes between release 0.7.1, whose newest rules are version 7, and the current program. Going
- * back works until `conclave upgrade`. The tests run in order.
+ * Moves two nodes between an older release and the current program. Going back works until
+ * `conclave upgrade`. The tests of a release run in order.
  */
 
-import { existsSync } from 'node:fs';
+import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { NEWEST } from '../../src/chat/version-table.ts';
@@ -17,10 +17,24 @@ import { BIN, Command, type CommandResult } from '../support/command.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 import { until, within } from '../support/until.ts';
 
-const OLD_RULES = 7;
+/** Each release, with its newest version of the rules. */
+const OLD_RELEASES = [
+  ['0.7.1', 7],
+  ['0.8.1', 8],
+] as const;
 const HOOK_CODE = 'the-code-of-the-old-webhook';
+const STRICT_HOOK = 'hook|#ops|cd|the-code-of-the-strict-webhook|strict';
+const COMMANDS_OF_VERSION_9 = [
+  'limits whenFull=refuse',
+  'users purge bob',
+  'users reset-password bob --revoke-all',
+  'sso unlink --all',
+  'webhooks create ops cron --strict',
+  'rooms restore 1 ann',
+  'rooms delete 1',
+];
 
-describe('a cluster that release 0.7.1 created', () => {
+describe.each(OLD_RELEASES)('a cluster that release %s created', (release, oldRules) => {
   let cluster: RealCluster;
   let oldProgram: string;
   let webhook: WebhookClient;
@@ -31,7 +45,7 @@ describe('a cluster that release 0.7.1 created', () => {
 
   async function oldConclave(...args: readonly string[]): Promise<CommandResult> {
     const command = new Command(args, cluster.folder, oldProgram);
-    const end = await within(`${args.join(' ')} of 0.7.1 ended`, command.ended);
+    const end = await within(`${args.join(' ')} of ${release} ended`, command.ended);
     return { ...end, stdout: command.stdout, stderr: command.stderr };
   }
 
@@ -58,50 +72,74 @@ describe('a cluster that release 0.7.1 created', () => {
 
   beforeAll(async () => {
     cluster = await RealCluster.prepare({ nodes: 2 });
-    oldProgram = unpackProgram('0.7.1', join(cluster.folder, 'old'));
+    oldProgram = unpackProgram(release, join(cluster.folder, 'old'));
     webhook = new WebhookClient(`http://${formatAddress(cluster.node('n1').http)}`, HOOK_CODE);
 
     for (const id of cluster.ids) cluster.start(id, oldProgram);
     await cluster.untilReady();
-    await until('0.7.1 uses its newest rules', async () =>
-      (await rulesOfNodes()).every((rules) => rules === OLD_RULES),
+    await until(`${release} uses its newest rules`, async () =>
+      (await rulesOfNodes()).every((rules) => rules === oldRules),
     );
 
     await expectOk(new Dialogue(await cluster.connect('n2')), '1|bob');
     const ann = new Dialogue(await cluster.connect('n1'));
-    await expectOk(ann, '1|ann', 'create|#ops', `hook|#ops|ci|${HOOK_CODE}`, '3|#ops|written by 0.7.1');
+    await expectOk(
+      ann,
+      '1|ann',
+      'create|#ops',
+      `hook|#ops|ci|${HOOK_CODE}`,
+      '3|#ops|written by the old release',
+    );
   });
 
   afterAll(() => cluster?.remove());
 
-  it('refuses `conclave upgrade` while a node runs 0.7.1, and names it', async () => {
+  it('refuses `conclave upgrade` while a node runs that release, and names it', async () => {
     await restart(['n1'], BIN);
 
     // The wording depends on which node is the leader.
     const { code, stdout, stderr } = await conclave('upgrade');
     expect(stdout + stderr).toMatch(/n2 runs a program that does not read|upgrade n2 first/);
     expect(code).toBe(1);
-    expect(await rulesOfNodes()).toEqual([OLD_RULES, OLD_RULES]);
+    expect(await rulesOfNodes()).toEqual([oldRules, oldRules]);
   });
 
-  it('refuses the commands of version 8 until `conclave upgrade`, although all nodes support them', async () => {
+  it('refuses the commands of version 9 until `conclave upgrade`, although all nodes support them', async () => {
     await restart(['n2'], BIN);
-    const ann = await logInAsAnn();
-
-    expect(await ann.ask('add|#ops|bob')).toEqual([expect.stringContaining('"add" is no command')]);
-    expect(await ann.ask('follow|1|yes')).toEqual([expect.stringContaining('"follow" is no command')]);
-
     earlyPost = await webhook.post('#ops', 'posted before the switch');
-    await expect(webhook.edit(earlyPost, 'edited')).rejects.toThrow('cant_update_message');
 
-    for (const args of [
-      ['settings', 'teamName=Acme'],
-      ['invitations', 'create', '--each', '--to', 'eve@example.com'],
-    ])
-      expect(await conclave(...args)).toMatchObject({ code: 1, stderr: expect.stringContaining('upgrade') });
+    expect(await (await logInAsAnn()).ask(STRICT_HOOK)).toEqual([
+      expect.stringContaining('cannot be strict yet'),
+    ]);
+    for (const line of COMMANDS_OF_VERSION_9)
+      expect(await conclave(...line.split(' ')), line).toMatchObject({
+        code: 1,
+        stderr: expect.stringMatching(/conclave(\.js)? upgrade/),
+      });
   });
 
-  it('goes back to 0.7.1, which reads the snapshot, log and backup of the current program', async () => {
+  if (oldRules < 8)
+    it('refuses the commands of version 8 too', async () => {
+      const ann = await logInAsAnn();
+
+      expect(await ann.ask('add|#ops|bob')).toEqual([expect.stringContaining('"add" is no command')]);
+      expect(await ann.ask('follow|1|yes')).toEqual([expect.stringContaining('"follow" is no command')]);
+
+      await expect(webhook.edit(earlyPost, 'edited')).rejects.toThrow('cant_update_message');
+
+      for (const args of [
+        ['settings', 'teamName=Acme'],
+        ['invitations', 'create', '--each', '--to', 'eve@example.com'],
+      ])
+        expect(await conclave(...args)).toMatchObject({
+          code: 1,
+          stderr: expect.stringContaining('upgrade'),
+        });
+    });
+
+  it('goes back to that release, which reads the snapshot, log and backup of the current program', async () => {
+    // Under version 9, this invitation would store its address in a new field.
+    expect(await conclave('invitations', 'create', '--to', 'dan@example.com')).toMatchObject({ code: 0 });
     expect(await conclave('backup', 'before.backup')).toMatchObject({ code: 0 });
     expect(await conclave('snapshot')).toMatchObject({ code: 0 });
     const ann = await logInAsAnn();
@@ -115,17 +153,21 @@ describe('a cluster that release 0.7.1 created', () => {
     expect(await oldConclave('backup', '--verify', 'before.backup')).toMatchObject({ code: 0 });
   });
 
-  it('accepts the commands of version 8 after `conclave upgrade`, but no edit of an earlier post', async () => {
+  it('accepts the newer commands after `conclave upgrade`, but no edit of a post from before version 8', async () => {
     await restart(cluster.ids, BIN);
     await until('the upgrade succeeds', async () => (await conclave('upgrade')).code === 0);
     await cluster.untilNewestRules();
 
     expect(await (await logInAsAnn()).ask('add|#ops|bob')).toContain('[you added bob to #ops]');
     await webhook.edit(await webhook.post('#ops', 'posted after the switch'), 'edited');
-    await expect(webhook.edit(earlyPost, 'edited')).rejects.toThrow('message_not_found');
+    if (oldRules < 8) await expect(webhook.edit(earlyPost, 'edited')).rejects.toThrow('message_not_found');
+    else await webhook.edit(earlyPost, 'edited');
+
+    await expectOk(await logInAsAnn(), STRICT_HOOK);
+    expect(await conclave('limits', 'whenFull=refuse')).toMatchObject({ code: 0 });
   });
 
-  it('stops 0.7.1 on the upgraded data with an explanation, and keeps every entry', async () => {
+  it('stops that release on the upgraded data with an explanation, and keeps every entry', async () => {
     // n1 gets a snapshot in the new format. n2 has the switch only in its log.
     expect(await conclave('snapshot', 'n1')).toMatchObject({ code: 0 });
     await cluster.hashesAtOneIndex();
@@ -144,16 +186,20 @@ describe('a cluster that release 0.7.1 created', () => {
     cluster.startAll();
     await cluster.untilReady();
     const history = (await (await logInAsAnn()).ask('history|#ops')).join('\n');
-    expect(history).toMatch(/written by 0\.7\.1[^]*added bob to the room/);
+    expect(history).toMatch(/written by the old release[^]*added bob to the room/);
     expect(new Set(await cluster.hashesAtOneIndex()).size).toBe(1);
   });
 
-  it('writes backups that 0.7.1 refuses to restore, with an explanation', async () => {
+  it('writes backups that the old release refuses to restore, with an explanation', async () => {
     expect(await conclave('backup', 'after.backup')).toMatchObject({ code: 0 });
 
     const restored = await oldConclave('restore', 'after.backup', '--data', 'restored');
     expect(restored).toMatchObject({ code: 2, stderr: expect.stringContaining(`version ${NEWEST}`) });
-    expect(existsSync(join(cluster.folder, 'restored'))).toBe(false);
+
+    // 0.8.1 leaves an empty data folder behind.
+    const dataDir = join(cluster.folder, 'restored');
+    if (release === '0.8.1') expect(readdirSync(dataDir)).toEqual([]);
+    else expect(existsSync(dataDir)).toBe(false);
     expect(await conclave('backup', '--verify', 'after.backup')).toMatchObject({ code: 0 });
   });
 });

@@ -23,6 +23,7 @@ import {
   whilePaused,
 } from '../support/senders.ts';
 import { until } from '../support/until.ts';
+import { piecesOf } from '../chat/snapshot/snapshot-helpers.ts';
 import { Dialogue } from '../releases/dialogue.ts';
 import { expectStoredData } from '../releases/expect-stored-data.ts';
 import { openCopy } from '../releases/opened-state.ts';
@@ -57,6 +58,9 @@ export function testUpgradeFrom(version: string): void {
   const hasAdministrators = contents.version7 !== undefined;
   const hasRooms = contents.talk !== undefined;
   const hasVersion8 = contents.version8 !== undefined;
+  const hasVersion9 = contents.version9 !== undefined;
+  /** The chat in the stored data, before any node has run on it. */
+  let storedChat: ChatState;
   let cluster: RealCluster;
   let listener: CommandClient;
   let numberedSender: NumberedSender;
@@ -65,6 +69,8 @@ export function testUpgradeFrom(version: string): void {
   beforeAll(async () => {
     cluster = await RealCluster.prepare();
     unpackData(version, cluster.folder);
+    storedChat = stateOf(piecesOf((await openCopy(cluster.dataDir('n1'), 'n1', cluster.ids)).machine));
+
     const oldProgram = unpackProgram(version, join(cluster.folder, 'old'));
     const moved = contents.nodes.map(({ id, peer }) => [peer, cluster.node(id).peer]);
     vi.stubEnv('NODE_OPTIONS', `--import ${MOVED_PEERS}`);
@@ -131,6 +137,7 @@ export function testUpgradeFrom(version: string): void {
     expect(await client.ask('add|#hall|wayne')).toContain(
       hasVersion8 ? 'Please create or login your account first' : '"add" is no command',
     );
+    expect((await cluster.status('n1'))?.whenFull ?? null).toBe(hasVersion9 ? 'refuse' : null);
   }
 
   /**
@@ -199,6 +206,13 @@ export function testUpgradeFrom(version: string): void {
 
   it('keeps all stored data', async () => {
     await expectStoredData(contents, async () => new Dialogue(await cluster.connect('n2')));
+  });
+
+  // Releases with version 9 were recorded with `refuse`. Earlier ones always deleted.
+  const whenFull = hasVersion9 ? 'refuse' : 'delete-oldest';
+  it(`keeps whenFull=${whenFull} on every node`, async () => {
+    for (const id of cluster.ids)
+      expect(await cluster.status(id)).toMatchObject({ whenFull, versions: { behaviour: NEWEST } });
   });
 
   if (hasAdministrators)
@@ -316,6 +330,24 @@ export function testUpgradeFrom(version: string): void {
       await expectOk(await logIn('wayne', 'n3'), '3|#private|back again');
       expect(new Set(await cluster.hashesAtOneIndex()).size).toBe(1);
     });
+
+    it('has every stored account, webhook and audit entry', () => {
+      const recordsOf = ({ accounts, hooks, people }: ChatState) => [
+        ...Array.from(accounts.values(), ({ index, name }) => ({ index, name })),
+        ...Array.from(hooks.values(), ({ account, key }) => ({ account, key })),
+        ...people.auditLog.values(),
+      ];
+      expect(recordsOf(snapshot)).toEqual(expect.arrayContaining(recordsOf(storedChat)));
+    });
+
+    if (hasRooms)
+      it('has every stored line of history, with its text and file', () => {
+        const historyOf = (state: ChatState) =>
+          linesOf(state).map(({ id, kind, text, file }) => ({ id, kind, text, file }));
+        const stored = historyOf(storedChat);
+        expect(stored.length).toBeGreaterThan(0);
+        expect(historyOf(snapshot).slice(0, stored.length)).toEqual(stored);
+      });
 
     if (hasWebhook)
       it("counts a webhook's lines and files against its creator only from version 8 on", () => {

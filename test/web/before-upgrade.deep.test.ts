@@ -1,6 +1,6 @@
 /*
- * Browser tests of a cluster that runs this release, but is still on version 7 of the rules. Mia is the
- * administrator. The tests share her page, and run in order. The last one upgrades the cluster.
+ * Browser tests of clusters that run this release, but are still on an older version of the rules. The tests
+ * of a cluster share Mia's page, and run in order. The last one upgrades the cluster.
  */
 
 import { fileURLToPath } from 'node:url';
@@ -124,6 +124,81 @@ describe('a cluster on version 7 (needs Chromium)', () => {
     await mia.page.getByRole('combobox', { name: /^Add people/ }).fill('carla');
     await button('Add').click();
     await mia.page.getByText('carla was added.').waitFor();
+    expect(mia.errors).toEqual([]);
+  });
+});
+
+describe('a cluster on version 8 (needs Chromium)', () => {
+  const HOOK_CODE = 'a-code-from-mattermost';
+  const COMMANDS_OF_VERSION_9 = [
+    ['limits', 'whenFull=refuse'],
+    ['users', 'purge', 'ben'],
+  ];
+  let cluster: RealCluster;
+  let browser: Browser;
+  let mia: Person;
+
+  const conclave = (...args: readonly string[]) => Command.run(args, cluster.folder);
+
+  async function addWebhookTo(room: string): Promise<void> {
+    await mia.openConversation(room);
+    await mia.page.getByRole('button', { name: 'About this room' }).click();
+    const form = mia.page.getByRole('dialog');
+    await form.getByRole('tab', { name: 'Webhooks' }).click();
+    await form.getByText('Use an existing URL').click();
+    await form.getByLabel('Name of the program').fill('ci');
+    await form.getByLabel('Existing URL or code').fill(HOOK_CODE);
+    await form.getByRole('button', { name: 'Create', exact: true }).click();
+    await form.getByText('The URL for ci.').waitFor();
+    await form.getByRole('button', { name: 'Close' }).click();
+  }
+
+  async function postToUnknownRoom(): Promise<number> {
+    const url = `http://${formatAddress(cluster.node('n1').http)}/hooks/${HOOK_CODE}`;
+    const body = JSON.stringify({ channel: '#unknown', text: 'hi' });
+    return (await fetch(url, { method: 'POST', body })).status;
+  }
+
+  beforeAll(async () => {
+    [cluster, browser] = await Promise.all([launchWithRules(8), startChromium()]);
+    mia = await Person.open(cluster, 'n1', 'mia', browser);
+    await mia.createAccount();
+
+    const client = await cluster.connect('n1');
+    for (const line of [
+      '1|ben',
+      '0|mia123',
+      'create|#ops',
+      'create|#hr',
+      'create|#dev',
+      `hook|#ops|ci|${HOOK_CODE}`,
+    ])
+      await client.askAll(line);
+  });
+
+  afterAll(async () => {
+    await browser?.close();
+    await cluster?.remove();
+  });
+
+  it('adds a room to a webhook, which does not become strict', async () => {
+    await addWebhookTo('#hr');
+    expect(await postToUnknownRoom()).toBe(200);
+  });
+
+  it.each(COMMANDS_OF_VERSION_9)('refuses conclave %s %s, and names the remedy', async (...args) => {
+    const { code, stdout, stderr } = await conclave(...args);
+    expect(code).not.toBe(0);
+    expect(stdout + stderr).toMatch(/conclave(\.js)? upgrade/);
+  });
+
+  it('accepts those commands after conclave upgrade, and the open page makes a webhook strict', async () => {
+    expect((await conclave('upgrade')).code).toBe(0);
+    for (const args of COMMANDS_OF_VERSION_9) expect(await conclave(...args)).toMatchObject({ code: 0 });
+    expect(await postToUnknownRoom()).toBe(200);
+
+    await addWebhookTo('#dev');
+    expect(await postToUnknownRoom()).toBe(400);
     expect(mia.errors).toEqual([]);
   });
 });
