@@ -92,7 +92,7 @@ const DETAILS: Readonly<Record<string, readonly Details[]>> = {
     DECLARED,
     ...forms('#room|"name"|#{newName}', '#room|display|Büro {newName}', '#room|writes|nobody'),
   ],
-  hook: [{ form: '#room|{hookName}|code' }],
+  hook: forms('#room|{hookName}|code', '#room|{hookName}|code|strict'),
   unhook: [{ form: '#room|{hookName}', before: ['hook|#{room}|{hookName}|{newCode}'] }],
 
   history: forms('#room|before|17|50', '#room|after|17'),

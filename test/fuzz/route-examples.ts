@@ -164,6 +164,7 @@ export const DETAILS: Readonly<Record<string, readonly Details[]>> = {
   'POST /limits': [
     ...Object.keys(LimitsBody.omit({ whenFull: true }).shape).map((name) => ({ json: { [name]: 100 } })),
     { json: { historyDays: 1, filesMB: 1, dryRun: true } },
+    { json: { whenFull: 'refuse' } },
   ],
   'POST /settings': [...SHARED_SCHEMAS.keys()].map((name) => ({ json: { [name]: SETTINGS[name] ?? null } })),
   'GET /checks': [{ query: { mailTo: 'ann@example.com' } }],
@@ -171,7 +172,18 @@ export const DETAILS: Readonly<Record<string, readonly Details[]>> = {
   'POST /replay/links': [{ json: { token: TOKEN } }],
 
   'GET /people': [{ query: { ...PAGE, name: 'ann' } }],
-  'GET /rooms': [{ query: PAGE }],
+  'GET /rooms': [{ query: PAGE }, { query: { ...PAGE, abandoned: 'true' } }],
+  'POST /abandoned-rooms/:number/restore': [
+    { params: { number: '{abandonedNumber}' }, json: { name: '{user}', as: '{newName}' } },
+  ],
+  'DELETE /abandoned-rooms/:number': [{ params: { number: '{abandonedNumber}' } }],
+  'POST /people/:name/password': [{}, { json: { days: 1, revokeAll: true } }],
+  'POST /people/:name/purge': [{ since: '2020-01-01' }, {}].map((json) => ({
+    params: { name: '{user}' },
+    json,
+    before: ['react|{messageNumber}|👍', 'hook|#{room}|{hookName}|{newCode}'],
+  })),
+  'POST /webhooks': [{}, { json: { room: '{room}', name: '{hookName}', strict: true } }],
   'POST /people/:name/export': [
     { params: { name: '{user}' }, json: { after: 0 }, before: ['3|#{room}|hello'] },
   ],

@@ -74,6 +74,18 @@ const SLOTS: Readonly<Record<string, (scene: Scene) => Promise<unknown> | string
     const { people } = JSON.parse(text) as { people: { name: string; account: number }[] };
     return people.find((person) => person.name === name)!.account;
   },
+  async abandonedNumber(scene) {
+    // Only a chat that refuses keeps a room, and only one with another user's messages.
+    const { node } = scene;
+    const room = `#${node.newName('kept')}`;
+    await node.operate('/limits', { whenFull: 'refuse' });
+    const owner = await otherUser(scene, 'ida', `create|${room}`);
+    for (const line of [`join|${room}`, `3|${room}|hello`, `leave|${room}`]) await scene.run(line);
+
+    const { text } = await node.http('DELETE', `/people/${owner}`, { isOperator: true });
+    await node.undo('/limits');
+    return Number(extract(/rooms restore (\d+)/, text));
+  },
   messageNumber: async (scene) => Number(extract(/id=(\d+)/, await scene.run('3|#{room}|hello'))),
   invitationNumber: async ({ node }) => (await node.operate('/invitations'))['count'],
   invitation: async ({ node }) => (await node.operate('/invitations'))['secret'],
