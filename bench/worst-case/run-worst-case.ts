@@ -1,4 +1,17 @@
-/* Times the walk of test/end-to-end/worst-case, which runs every command and route against the worst chat. */
+/*
+ * Times the walk of test/end-to-end/worst-case, which runs every command and route against the worst chat.
+ * It measures the processor time of the main thread in each turn, and allows 50 ms.
+ *
+ * The walk's test counts entries and bytes instead. Only this benchmark sees the work that is not counted:
+ * - parsing requests, the bodies of webhooks, and the JSON of imports
+ * - matching patterns in `2|…`, `WHO` and `LIST`
+ * - building HTTP responses, and the bytes of files, snapshots and backups
+ * - cryptography for passwords, email, push notifications and single sign-on
+ * - the sum of several callbacks in one iteration of the event loop, such as those of 100 HTTP requests
+ *
+ * A step's best attempt counts. Most steps get three, with different accounts. If all exceed the limit, a
+ * repeatable step gets up to nine.
+ */
 
 import { ITINERARY } from '../../test/end-to-end/worst-case/itinerary.ts';
 import { anonymously, type Step } from '../../test/end-to-end/worst-case/steps.ts';

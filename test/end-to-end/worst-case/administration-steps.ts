@@ -112,5 +112,7 @@ export const ADMINISTRATION_STEPS: Readonly<Record<string, Step>> = {
   ),
   'GET /login/unlinked': request(({ http }) => http('GET', '/login/unlinked')),
   'POST /login/required': request(({ http }) => http('POST', '/login/required', { required: 'on' })),
+  'POST /login/unlink': request((it) => it.http('POST', '/login/unlink', { name: victim(0, it) })),
+  'unlinking all accounts': request(({ http }) => http('POST', '/login/unlink', { all: true })),
   'DELETE /people/:name/admin': request((it) => it.http('DELETE', `/people/${administrator(it)}/admin`)),
 };

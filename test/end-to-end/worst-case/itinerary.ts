@@ -3,6 +3,7 @@
 import { ADMINISTRATION_STEPS, FIRST_ADMINISTRATION_STEPS } from './administration-steps.ts';
 import { COUNT_BY_DATE_STEPS, DELETION_BY_DATE_STEPS, DELETION_STEPS } from './deletion-steps.ts';
 import { EXTERNAL_SERVICE_STEPS } from './external-service-steps.ts';
+import { FULL_CHAT_STEPS } from './full-chat-steps.ts';
 import { IMPORT_EXPORT_STEPS } from './import-export-steps.ts';
 import { MESSAGE_AND_PROFILE_STEPS } from './message-and-profile-steps.ts';
 import { HTTP_STEPS, IRC_STEPS, PIPE_STEPS, type Step } from './steps.ts';
@@ -33,6 +34,7 @@ export const ITINERARY: readonly TitledStep[] = [
   ...Object.entries(TOKEN_API_STEPS),
   ...Object.entries(COUNT_BY_DATE_STEPS),
   ...Object.entries(IRC_STEPS).map(([word, lines]): TitledStep => [`IRC ${word}`, ircStep(word, lines)]),
+  ...Object.entries(FULL_CHAT_STEPS),
   ...Object.entries(HTTP_STEPS),
   ...externalSteps.slice(0, 1),
   ...Object.entries(FIRST_ADMINISTRATION_STEPS),

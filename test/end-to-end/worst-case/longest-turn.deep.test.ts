@@ -2,6 +2,15 @@
  * No request may block a node's event loop for long. This runs the walk (walk.ts), and limits the counted
  * work of each turn (counted-turns.ts). The walk runs the most expensive known use of every command and
  * route, one step each, on a node whose chat is near its limits. A turn is one callback of the event loop.
+ *
+ * A unit of work is one entry of the store, a table or an index, or eight bytes of a message or a reply.
+ * Within a turn, the node's clock advances only by counted work, so a slow machine does as much in a turn as
+ * a fast one. Only the benchmark sees uncounted work (bench/worst-case/run-worst-case.ts). The last tests
+ * plant a slow command, and fail unless they find it.
+ *
+ * To print the longest turn of each step:
+ *
+ *     SHOW_TURNS=1 npm test -- longest-turn.deep.test.ts --reporter=default
  */
 
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';

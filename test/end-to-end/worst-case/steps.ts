@@ -222,6 +222,7 @@ export const PIPE_STEPS: Readonly<Record<string, Step>> = {
     ['shows|joining', 'shows|all', 'name|#large', 'name|#big'].map((it) => `room|#big|${it}`),
   ),
   hook: asDevice(MANY, (_, { name }) => `hook|#big|${name}|${randomCode()}`),
+  'a strict webhook': asDevice(MANY, (_, { name }) => `hook|#big|${name}|${randomCode()}|strict`),
   unhook: asDevice(MANY, (at, { round }) => `unhook|#room${at}|h${at}x${round}`),
   'make-pass': asDevice(MANY, () => `pass|${randomCode()}`),
   enter: anonymously(1, (_, { name }) => `enter|${name}123|${randomCode()}`, /^denied/),
@@ -428,6 +429,21 @@ export const HTTP_STEPS: Readonly<Record<string, Step>> = Object.fromEntries([
   ['POST /snapshot', request(({ http }) => untilDone(() => http('POST', '/snapshot', {})), SNAPSHOT_DONE)],
   post('/registration', { registration: 'open' }),
   post('/invitations', {}),
+  // These nearly reach `MAX_RECIPIENT_CHARACTERS`. Every later ban and new address searches them.
+  [
+    'invitations with the most addresses',
+    {
+      async run({ http }) {
+        let reply = '';
+        for (let list = 0; list < 19; list += 1)
+          reply = await http('POST', '/invitations', {
+            to: times(1_000, (at) => `a${list}x${at}@a.test`).join(),
+          });
+        return [reply];
+      },
+      expects: DONE,
+    },
+  ],
   [
     'DELETE /invitations/:number',
     request((attempt) => attempt.http('DELETE', `/invitations/${attempt.round + 2}`), /^\d/),
@@ -499,6 +515,7 @@ export const HTTP_STEPS: Readonly<Record<string, Step>> = Object.fromEntries([
   accountCommand('address', 2, { mail: '' }),
   accountCommand('logout', 2),
   accountCommand('password', 2),
+  ['a reset that revokes all ways in', accountCommand('password', 2, { revokeAll: true })[1]],
   accountCommand('ban', 2),
   accountCommand('unban', 2),
   accountCommand('unsay', 3),

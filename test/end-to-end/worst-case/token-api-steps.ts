@@ -132,7 +132,8 @@ async function editThroughSlack(attempt: Attempt): Promise<string> {
   const { ts } = bodyOf(posted) as { ts: string };
 
   let reply = '';
-  for (const text of [MOST_PARTS, MOST_PARTS.replaceAll('@all', '@ann'), 'a']) {
+  // The second edit changes nothing, which the rules find by comparing all parts.
+  for (const text of [MOST_PARTS, MOST_PARTS, MOST_PARTS.replaceAll('@all', '@ann'), 'a']) {
     reply = await postJson(attempt, '/api/chat.update', { ts, text });
     if (!SLACK_OK.test(reply)) break;
   }

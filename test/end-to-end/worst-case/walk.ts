@@ -2,6 +2,10 @@
  * The walk runs every command and route on one node, against a chat near its limits. A deep test
  * counts the work of the node's turns, and `npm run bench -- worst-case` times them.
  *
+ * The chat has 20,000 accounts, and a room of 1,800 members. The sender is in 10,300 rooms and group
+ * conversations. It has 3,000 direct conversations and 900 blocks, besides 8,500 lifted ones. The later steps
+ * run with email, push notifications and single sign-on turned on.
+ *
  * A step is one scenario. An actor is one of three identical accounts that run the steps. A flooder is a
  * client that sends many commands at once, over IRC or over the pipe protocol (the chat's own line protocol).
  * Landmarks are the IDs and names in the prepared chat that steps refer to.

@@ -6,6 +6,7 @@
 import { ChatMachine } from '../../../src/chat/chat-machine.ts';
 import type { CommandBody } from '../../../src/chat/commands/index.ts';
 import { messageId, type AccountIndex, type MessageId } from '../../../src/chat/ids.ts';
+import { MAX_CHECKED_LINES } from '../../../src/chat/rules/abandoned-rooms.ts';
 import type { Rules } from '../../../src/chat/versions.ts';
 import type { Change } from '../../../src/chat/state/changes/change.ts';
 import { DEFAULT_CONVERSATION_LIMITS } from '../../../src/chat/state/conversation.ts';
@@ -33,8 +34,16 @@ export const VICTIMS = times(15, (at) => `victim${at}`);
  * account deletes them all.
  */
 export const LONERS = times(3, (at) => `loner${at}`);
+/** Each has rooms like those of a loner, which a purge deletes. */
+export const SPAMMERS = times(3, (at) => `spammer${at}`);
+/** Each is the only member and author of `DIARIES` rooms, whose lines the rules read when the user leaves. */
+export const DIARISTS = times(3, (at) => `diarist${at}`);
+export const DIARIES = 150;
+export const diaryOf = (name: string, at: number): string => `#${name}x${at}`;
 export const person = (at: number): string => `user${at}x`;
 
+/** The limit `storedMessages`. */
+export const STORED_MESSAGES = 2_000_000;
 const PEOPLE = 20_000;
 /** The maximum that the default limits allow from rules version 6 on. */
 export const GROUP_CONVERSATIONS = 10_000;
@@ -67,8 +76,10 @@ const LONG_TEXTS = [
 ];
 export const longText = (at: number): string => LONG_TEXTS[at % LONG_TEXTS.length]!;
 
-/** Messages in #big that the steps refer to. */
+/** What the steps refer to. The messages are in #big. */
 export interface Landmarks {
+  /** The numbers of abandoned rooms, two for each actor. */
+  readonly abandoned: readonly number[];
   /** The root of a thread with 5,000 replies, each of which answers the previous one. */
   readonly thread: MessageId;
   /** Long messages with 940 reactions each. */
@@ -86,7 +97,12 @@ class Builder {
       : { result: { kind: 'noted' }, changes: this.#injected };
   readonly machine = new ChatMachine({ rules: [...THIS_RELEASE.rules.slice(0, -1), this.#newest] });
   readonly chat = new Chat(
-    { accounts: 200_000, storedMessages: 2_000_000, mailboxMessages: 10_000, clientsWithoutAccount: 1_000 },
+    {
+      accounts: 200_000,
+      storedMessages: STORED_MESSAGES,
+      mailboxMessages: 10_000,
+      clientsWithoutAccount: 1_000,
+    },
     this.machine,
   );
   /** Each user's connection, by name. */
@@ -94,7 +110,14 @@ class Builder {
 
   constructor() {
     this.machine.behaviourChanged(THIS_RELEASE.program.behaviour);
-    for (const name of [...ACTORS, ...VICTIMS, ...LONERS, ...times(PEOPLE, person)]) {
+    for (const name of [
+      ...ACTORS,
+      ...VICTIMS,
+      ...LONERS,
+      ...SPAMMERS,
+      ...DIARISTS,
+      ...times(PEOPLE, person),
+    ]) {
       this.#seats.set(name, this.chat.createUser(name, n2));
       this.do(name, { kind: 'profile', part: 'name', words: `${'Ünïcödé '.repeat(6)}${name}` });
     }
@@ -191,12 +214,37 @@ class Builder {
       this.do(person(at), { kind: 'invitation', key: `${at}`.padStart(32, '0') });
   }
 
-  /** Gives each loner 12 rooms, each with 2,000 invited users and no other member. */
-  abandonedRooms(): void {
-    for (const [at, name] of times(12, () => LONERS)
+  /** Creates rooms with a long history and no members, and returns their numbers. */
+  abandonedRooms(): readonly number[] {
+    this.#asNode({ kind: 'when-full', mode: 'refuse' });
+    const numbers = times(2 * ACTORS.length, (at) => {
+      const [name, room] = [person(at), `#kept${at}`];
+      this.do(name, { kind: 'found', room, entry: 'open', shows: 'all' });
+      const { index } = this.machine.exportViews().rooms().at(-1)!;
+      for (let line = 0; line < 5_000; line += 1) this.say(name, room, '@ann @ben @cleo');
+      this.do(name, { kind: 'leave', room });
+      return index;
+    });
+
+    this.#asNode({ kind: 'when-full', mode: 'delete-oldest' });
+    return numbers;
+  }
+
+  /** Gives the diarists their rooms. Each is just short enough for the rules to read all of it. */
+  diaries(): void {
+    for (const name of DIARISTS)
+      for (const room of times(DIARIES, (at) => diaryOf(name, at))) {
+        this.do(name, { kind: 'found', room, entry: 'invited', shows: 'all' });
+        for (let line = 1; line < MAX_CHECKED_LINES; line += 1) this.say(name, room, 'dear diary');
+      }
+  }
+
+  /** Gives each loner and spammer 12 rooms, each with 2,000 invited users and no other member. */
+  lonelyRooms(): void {
+    for (const [at, name] of times(12, () => [...LONERS, ...SPAMMERS])
       .flat()
       .entries()) {
-      const room = `#abandoned${at}`;
+      const room = `#lonely${at}`;
       this.do(name, { kind: 'found', room, entry: 'invited', shows: 'all' });
       const conversation = this.machine.exportViews().rooms().at(-1)!.index;
       const membership = { kind: 'invited', by: this.#account(name) } as const;
@@ -212,7 +260,7 @@ class Builder {
   }
 
   /** Creates group conversations of three users, which all but a loner then leave. */
-  abandonedGroups(): void {
+  lonelyGroups(): void {
     for (let at = 0; at < 2_400; at += 1) {
       const [first, second] = [person(10_000 + at), person(13_000 + at)];
       const names = [second, LONERS[at % LONERS.length]!];
@@ -223,7 +271,7 @@ class Builder {
   }
 
   /** Creates #big, with its members, invitations, a long thread, files, reactions and pins. */
-  bigRoom(): Landmarks {
+  bigRoom(): Omit<Landmarks, 'abandoned'> {
     const room = '#big';
     const owner = person(0);
     this.do(owner, { kind: 'found', room, entry: 'open', shows: 'all' });
@@ -283,11 +331,13 @@ class Builder {
  */
 export async function bootstrapWorstChat(config: ClusterConfig): Promise<Landmarks> {
   const builder = new Builder();
-  builder.abandonedRooms();
+  const abandoned = builder.abandonedRooms();
+  builder.lonelyRooms();
   builder.rooms();
+  builder.diaries();
   builder.people();
-  builder.abandonedGroups();
-  const landmarks = builder.bigRoom();
+  builder.lonelyGroups();
+  const landmarks = { ...builder.bigRoom(), abandoned };
   builder.goOffline();
 
   // The chat becomes the first state of a new cluster, which uses the newest format and rules.
