@@ -7,7 +7,8 @@ import { connectionNumber, messageId } from '../../../src/chat/ids.ts';
 import { NEWEST } from '../../../src/chat/version-table.ts';
 import { NO_MAIL, REFUSALS, chatResult, type ChatResult } from '../../../src/chat/state/result.ts';
 import { plainly } from '../../support/plain-command.ts';
-import { ALL_COMMANDS, AT_MS, KEY } from './released-commands.ts';
+import { AT_MS, KEY } from './first-commands.ts';
+import { ALL_COMMANDS } from './released-commands.ts';
 
 /**
  * Golden bytes of the results that releases have stored, in hexadecimal: the kind's code, a space, then the
