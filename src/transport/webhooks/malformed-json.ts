@@ -6,6 +6,8 @@ import { isCredential } from '../../chat/text/webhook-fields.ts';
 const FIELD_NAME = /(?:\\{0,7}["']([\w-]{1,64})\\{0,7}["']|(?<![\w-])([\w-]{1,64})) {0,9}: {0,9}/g;
 const OPENING_QUOTE = /\\{0,7}["']/y;
 const ONE_WORD = /[^\s"',{}[\]]*/y;
+/** A list without lists or objects inside. It may be cut off. */
+const FLAT_LIST = /\[[^{}[\]]*(?:\]|$)/y;
 const WORDS = /[^\r\n"',{}[\]]*/y;
 
 /** Removes fields such as `"token": "abc",`, `\"pwd\": 1234` and `token: abc`. */
@@ -21,9 +23,10 @@ export function withoutCredentials(json: string): string {
     const isBare = quotedName === undefined;
     if (isBare && (!beginsField(json, index) || (head.includes(' ') && !isInBraces(index)))) continue;
 
-    // A list or an object stays, and its own fields are checked.
+    // An object or a nested list stays, and its own fields are checked.
     const start = index + head.length;
-    const end = endOfQuoted(json, start) ?? start + matchAt(isBare ? WORDS : ONE_WORD, json, start).length;
+    const unquoted = matchAt(FLAT_LIST, json, start) || matchAt(isBare ? WORDS : ONE_WORD, json, start);
+    const end = endOfQuoted(json, start) ?? start + unquoted.length;
     if (end === start) continue;
 
     result += json.slice(from, index);

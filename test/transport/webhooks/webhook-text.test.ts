@@ -353,6 +353,7 @@ describe('postedText', () => {
     ['{"token": abc-123, "loss": 5}', '{ "loss": 5}'],
     ['{token:abc-123,loss:5}', '{loss:5}'],
     ['{token: abc}', '{}'],
+    ['{"Authorization": ["abc", "def"], oops', '{ oops'],
     [`'{token:abc,text:hi}'`, `'{text:hi}'`],
     [`'{"token":"abc","text":"hi"}'`, `'{"text":"hi"}'`],
     ['{ a: {b: 1}, Authorization : Bearer abc, pwd: "x, y" }', '{ a: {b: 1},   }'],
