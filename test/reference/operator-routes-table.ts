@@ -16,7 +16,7 @@ const withGeneratedRoute = (): readonly DeclaredOperatorCommand[] =>
 function valuesText({ type, max = 0, words = [] }: Parameter<unknown>): string {
   if (type === 'flag') return 'boolean';
   if (type === 'number') return `1 to ${count(max)}`;
-  return type === 'word' ? words.map(code).join(', ') : '';
+  return type === 'word' ? words.map(String).map(code).join(', ') : '';
 }
 
 function keysCell({ parameters = {}, switches }: DeclaredOperatorCommand): string {
