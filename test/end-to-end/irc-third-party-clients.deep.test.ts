@@ -301,7 +301,7 @@ it(
     const [zncPort = 0] = await portsForTest(1);
     const server = `\t<Network c>\n\t\tServer = 127.0.0.1 ${port} ${PASSWORD}\n\t</Network>\n`;
     const user = `<User zoe>\n\tNick = zoe\n\tPass = plain#through-znc\n${server}</User>\n`;
-    const listener = `<Listener l>\n\tPort = ${zncPort}\n\tIPv6 = false\n\tSSL = false\n</Listener>\n`;
+    const listener = `<Listener l>\n\tHost = 127.0.0.1\n\tPort = ${zncPort}\n\tIPv6 = false\n\tSSL = false\n</Listener>\n`;
     mkdirSync(join(folder, 'configs'));
     writeFileSync(
       join(folder, 'configs', 'znc.conf'),
