@@ -72,6 +72,7 @@ function visibleState(machine: ChatMachine) {
 
 it('restores the same chat from its own export', async () => {
   const driver = new TypingUsers('ann', 'Ben.B', 'cem').upgraded();
+  driver.wallTimeMs = START_TIME_MS;
   driver.asNode({ kind: 'clock', wallTimeMs: START_TIME_MS });
   const idOf = (text: string): number =>
     blocking(driver.views)

@@ -148,22 +148,30 @@ describe('conversations', () => {
     expect(chat.view(connectDevice(chat, 'phone', 'bob'))?.receivedUpTo).toBe(0);
   });
 
-  it('keep timestamps strictly increasing when clocks go back', () => {
-    const chat = upgradedChat();
-    const ann = newUser(chat, 'ann');
-    chat.do(ann, createRoom('#a'));
-    for (const wallTimeMs of [2e12, 1e12, 1e12]) {
-      chat.do({ node: n1, number: 0 }, { kind: 'clock', wallTimeMs });
-      chat.do(ann, { kind: 'send', to: '#a', text: 'hello', wallTimeMs });
-    }
+  // From version 9, a clock that goes back by over a minute counts as corrected.
+  it.each([
+    { version: 8, backMs: 1e12 },
+    { version: RULES.length, backMs: 50_000 },
+  ])(
+    'keep timestamps rising when clocks go back $backMs ms under version $version',
+    ({ version, backMs }) => {
+      const chat = version1Chat();
+      chat.machine.behaviourChanged(version);
+      const ann = newUser(chat, 'ann');
+      chat.do(ann, createRoom('#a'));
+      for (const wallTimeMs of [2e12, 2e12 - backMs, 2e12 - backMs]) {
+        chat.do({ node: n1, number: 0 }, { kind: 'clock', wallTimeMs });
+        chat.do(ann, { kind: 'send', to: '#a', text: 'hello', wallTimeMs });
+      }
 
-    const account = chat.view(ann)!.account!.index;
-    const times = blocking(chat.machine.conversations()!)
-      .linesAfter(account, 0, 10, 'all')
-      .map((line) => line.wallTimeMs);
-    // Sorting the times and removing duplicates changes nothing.
-    expect(times).toEqual([...new Set(times)].toSorted((a, b) => a - b));
-  });
+      const account = chat.view(ann)!.account!.index;
+      const times = blocking(chat.machine.conversations()!)
+        .linesAfter(account, 0, 10, 'all')
+        .map((line) => line.wallTimeMs);
+      // Sorting the times and removing duplicates changes nothing.
+      expect(times).toEqual([...new Set(times)].toSorted((a, b) => a - b));
+    },
+  );
 
   it("date the first message by its sender's wall clock", () => {
     const chat = upgradedChat();

@@ -18,6 +18,8 @@ export const ALL = { direction: 'before', from: Infinity, max: 100 } as const;
 export class TypingUsers extends NamedUsers {
   /** The version of the rules that a new instance starts with. */
   static readonly version: number = NEWEST;
+  /** The time of the node's clock, which each `send` reports. */
+  wallTimeMs = 0;
 
   constructor(...names: readonly string[]) {
     super(names, { version: new.target.version });
@@ -38,7 +40,7 @@ export class TypingUsers extends NamedUsers {
   type(name: string, line: string): string {
     const { request } = parseLine(line, { maxPatternLength: 100 });
     if (request.kind === 'invalid') return request.why;
-    const timed = request.kind === 'send' ? { ...request, wallTimeMs: 0 } : request;
+    const timed = request.kind === 'send' ? { ...request, wallTimeMs: this.wallTimeMs } : request;
     const body = request.kind === 'hook' ? { ...request, key: request.code } : timed;
     return replyOf(this.do(name, body as CommandBody));
   }
