@@ -15,7 +15,7 @@ import { mattermostClient, slackClient, taggedRequest } from './token-clients.ts
 const CODE = 'x8k3jq7wbfg9zr4tm1ncye6dha';
 const OTHER_CODE = 'the-code-of-another-webhook';
 
-describe("a webhook's token under version 8 of the rules", () => {
+describe("a webhook's token", () => {
   let cluster: RealCluster;
   let ann: LineClient;
 

@@ -86,9 +86,10 @@ describe("an edit of a webhook's post", () => {
   it('counts each part against the rate limit, and changes nothing unless all fit', () => {
     const chat = new PostingChat();
     const id = chat.posted(['a']);
-    for (let count = 0; count < 29; count += 1) chat.edit(id, ['b', 'c']);
+    // Each edit has a new text, because an unchanged one does not count.
+    for (let count = 0; count < 29; count += 1) chat.edit(id, [`b${count}`, `c${count}`]);
     expect(chat.edit(id, ['d', 'e'])).toBe('hook-busy');
-    expect(chat.texts).toEqual(['b', 'c']);
+    expect(chat.texts).toEqual(['b28', 'c28']);
     expect([chat.edit(id, ['f']), chat.edit(id, ['g'])]).toEqual(['edited', 'hook-busy']);
   });
 

@@ -242,10 +242,10 @@ describe("the team's name", () => {
   it('reaches a device at its login and after each change', () => {
     setName('"Acme"');
     const { device, first } = newDevice();
-    expect(noticesIn(first)).toEqual(['!rules|8', '!team|Acme']);
+    expect(noticesIn(first)).toEqual([`!rules|${RULES.length}`, '!team|Acme']);
 
     setName(null);
-    expect(noticesIn(device.read())).toEqual(['!rules|8']);
+    expect(noticesIn(device.read())).toEqual([`!rules|${RULES.length}`]);
   });
 
   it.each(['"a\\nb"', '"a\\u202eb"', '" "', '"\\u200b"', '7', 'no JSON', `"${'x'.repeat(65)}"`])(
