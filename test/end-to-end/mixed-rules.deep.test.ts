@@ -137,7 +137,7 @@ describe('a cluster in which one node supports newer rules', () => {
     cluster.start('n1', oldProgram);
     await cluster.untilEnded('n1');
     expect(cluster.process('n1').failure?.sentence).toMatch(
-      /^The cluster writes version 8 .* Nothing was changed\. Start this node with a program that reads version 8/,
+      /^The cluster writes version 9 .* Nothing was changed\. Start this node with a program that reads version 9/,
     );
 
     cluster.start('n1');
