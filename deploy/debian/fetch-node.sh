@@ -5,7 +5,7 @@
 # Node.js 24 gets security fixes until April 2028. Each build takes its newest release.
 node_line=24
 # Old releases keep their valid signatures, so a mirror could offer one with known holes as the newest.
-oldest_node=24.16.0
+oldest_node=24.24.0
 
 fail() { printf 'pack.sh: %s\n' "$*" >&2 && exit 1; }
 
