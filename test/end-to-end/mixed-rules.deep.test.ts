@@ -105,7 +105,9 @@ describe('a cluster in which one node supports newer rules', () => {
     });
     await untilRules(RULES.length);
 
-    expect(await conclave('people', 'unsay', 'spammer')).toBe('Deleted 50 messages from spammer.\n');
+    expect(await conclave('people', 'unsay', 'spammer')).toMatch(
+      /^Deleted 50 messages from spammer\.\nTo delete all .* users purge spammer\n$/,
+    );
     expect(await ann.nextLine()).toMatch(/^\[an operator removed what spammer wrote from \d+ to \d+\]$/);
     const history = await ann.askAll('history|#hall');
     expect(history.filter((line) => line.includes('buy'))).toEqual([]);
