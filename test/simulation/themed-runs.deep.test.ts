@@ -45,6 +45,10 @@ describe('simulated cluster under versions 7 and 8 of the chat rules', () => {
     expectPasses(drawPlan(71_077_700_004, { nodes: 5, steps: 12_000, budget: 'within', theme: 'webhooks' }));
   });
 
+  it("finds an import undone although the importer's node stops right after the undo", () => {
+    expectPasses(drawPlan(29_006_603_901, { nodes: 3, steps: 12_000, budget: 'within', theme: 'history' }));
+  });
+
   it('holds all invariants while webhooks post several parts, retry and edit', () => {
     const unusedFeatures = new Set(['post-parts', 'post-repeat', 'edit-post']);
     for (let run = 1; run <= MAX_RUNS && unusedFeatures.size > 0; run += 1) {

@@ -99,17 +99,21 @@ export class Importer {
   finish(done: () => void): void {
     const checkAndUndo = (): void => {
       this.#assertWhole();
-      this.#run(this.#undo(), () => {
-        const left = this.#undoableRooms(this.#facts());
-        if (left.length > 0)
-          throw new BrokenInvariant(
-            'An Import Ends Whole',
-            `${left.map(({ origin }) => origin).join()} is left`,
-          );
-        done();
-      });
+      this.#undoAndCheck(done);
     };
     this.#whenCurrent(() => this.#run(this.#import(), () => this.#whenCurrent(checkAndUndo)));
+  }
+
+  #undoAndCheck(done: () => void): void {
+    const { host } = this.#submitter;
+    this.#run(this.#undo(), () => {
+      // A misread history file can still stop the node. The next one may not have applied the undo yet.
+      if (this.#submitter.host !== host) return this.#whenCurrent(() => this.#undoAndCheck(done));
+
+      const left = this.#undoableRooms(this.#facts()).map(({ origin }) => origin);
+      if (left.length > 0) throw new BrokenInvariant('An Import Ends Whole', `${left.join()} is left`);
+      done();
+    });
   }
 
   /**
