@@ -94,6 +94,7 @@ const BODIES: Readonly<Record<string, object>> = {
   'POST /api/:method': { text: 'disk full' },
   'POST /api/v4/posts': { message: 'disk full' },
   'POST /rooms/:room/owner': { name: 'zoe' },
+  'POST /abandoned-rooms/:number/restore': { name: 'zoe' },
   'POST /login/required': { required: 'on' },
   'POST /people': { name: 'zoe' },
   'POST /people/:name/clear': { mail: 'kept' },
@@ -124,8 +125,8 @@ describe('HTTP idle timeout', () => {
     vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'performance'] });
     for (const { method, url } of routesOf(app)) {
       const name = `${method} ${url}`;
-      // Uploads have their own timeouts, and a purge (`/unsay`) reports progress while it runs.
-      if (method === 'GET' || method === 'HEAD' || url === '/files' || url.endsWith('/unsay')) continue;
+      // Uploads have their own timeouts, and so do both kinds of purge.
+      if (method === 'GET' || method === 'HEAD' || url === '/files' || /\/(unsay|purge)$/.test(url)) continue;
       // Counting and deleting messages by date report progress too.
       if (url.startsWith('/messages/')) continue;
       // Imports are refused at once, because this cluster's version does not support them.
