@@ -168,7 +168,9 @@ export class Play {
 
   /** Lets time pass until the node has no socket, and nothing in its queues. */
   async #untilQuiet(): Promise<void> {
-    const isThrottled = THROTTLED_BODIES.includes(this.#flood.body);
+    // The body after a long head is one chunk, but the webhooks' throttle lets only two through in a jump.
+    const { body } = this.#flood;
+    const isThrottled = THROTTLED_BODIES.includes(body) || body === 'long head';
     for (let jumps = 0; jumps < MAX_JUMPS; jumps++) {
       if (isThrottled) await this.#pass(THROTTLE_WAITS_MS);
       await this.#stage.passAndSendEmails(GIVE_UP_MS);
