@@ -12,6 +12,7 @@ import { isObject, type Fields } from '../../chat/text/webhook-fields.ts';
 import { isFileId } from '../../uploads/upload.ts';
 import { HookError } from './webhook-errors.ts';
 import type { Sender } from './webhook-senders.ts';
+import { asStep } from './webhook-turns.ts';
 import { isUnsent, type HookUploads, type PostedFile } from './webhook-uploads.ts';
 
 /** Captures the file's ID in a permalink such as `https://chat.example.com/files/ID/report.pdf`. */
@@ -52,7 +53,7 @@ export async function withNamedUploads(
   { text, messages, files }: Draft,
 ): Promise<Pick<Draft, 'text' | 'files'>> {
   const linked = new Set(idsIn(text, FILE_PATH));
-  const invisible = invisibleIdsIn(messages);
+  const invisible = await asStep(() => invisibleIdsIn(messages));
   const ids = new Set([...invisible, ...linked]);
   for (const { id } of files) ids.delete(id);
   if (ids.size === 0) return { text, files };
@@ -78,7 +79,7 @@ export async function contentOfEdit(
   { text, messages }: Omit<Draft, 'files'>,
   listedIds: readonly string[],
 ): Promise<{ readonly text: string; readonly invisibleFiles: readonly PostedFile[] }> {
-  const invisible = invisibleIdsIn(messages);
+  const invisible = await asStep(() => invisibleIdsIn(messages));
   const ids = new Set([...listedIds, ...invisible, ...idsIn(text, FILE_PATH)]);
   const files = await uploads.findOwn(sender, ids);
   if (files.some(isUnsent))

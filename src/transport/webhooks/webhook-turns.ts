@@ -16,6 +16,14 @@ export function ownTurn(): Promise<void> {
   return lastTurn;
 }
 
+/** Runs one pass over a body. If that took long, the caller continues in another iteration. */
+export async function asStep<Result>(pass: () => Result): Promise<Result> {
+  const startMs = performance.now();
+  const result = pass();
+  if (performance.now() - startMs >= BUDGET_MS) await ownTurn();
+  return result;
+}
+
 /** Runs a generator to its end. Each `yield` is a place where it can wait for another iteration. */
 export async function inTurns<Result>(
   steps: Generator<void, Result>,

@@ -17,6 +17,7 @@ import { contentOfEdit, withNamedUploads } from '../webhook-file-links.ts';
 import { convertWithNames } from '../webhook-names.ts';
 import type { Sender } from '../webhook-senders.ts';
 import type { HookServices } from '../webhook-services.ts';
+import { asStep } from '../webhook-turns.ts';
 import { messageText } from '../webhook-text.ts';
 
 const MESSAGE = z.object({
@@ -78,7 +79,8 @@ async function readMessage({ senders }: HookServices, sender: Sender, args: Fiel
 
   // Markdown alone is repeated as `text`. If it were in both fields, an edit would post it twice.
   const texts = message.text === '' ? { text: markdown } : { markdown_text: markdown || undefined };
-  return { channel, draft: { text, messages: [message] }, sent: echoOf({ ...message, ...texts }) };
+  const sent = await asStep(() => echoOf({ ...message, ...texts }));
+  return { channel, draft: { text, messages: [message] }, sent };
 }
 
 /** Clients send `file_ids` as a list, or as a text with commas or in JSON. */
