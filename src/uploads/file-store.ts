@@ -644,7 +644,9 @@ export class FileStore {
         if (!this.#unsent.accepts(account, file.bytes, arrival))
           throw new UploadError('too-many', TOO_MANY_UNSENT);
         arrival.wakeReaders();
-        await this.#throttle.pace(byteLength, folder.writeQueue.takeBusyMs());
+
+        // An aborted upload no longer counts against `MAX_ARRIVALS`, so it must free its piece and file now.
+        await unlessAborted(this.#throttle.pace(byteLength, folder.writeQueue.takeBusyMs()));
       }
     } catch (error) {
       if (error instanceof UploadError || error instanceof FileFolderError) throw error;
