@@ -125,7 +125,7 @@ describe('HTTP idle timeout', () => {
     vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'performance'] });
     for (const { method, url } of routesOf(app)) {
       const name = `${method} ${url}`;
-      // Uploads have their own timeouts, and so do both kinds of purge.
+      // Uploads have their own timeouts, and both kinds of purge report progress while they run.
       if (method === 'GET' || method === 'HEAD' || url === '/files' || /\/(unsay|purge)$/.test(url)) continue;
       // Counting and deleting messages by date report progress too.
       if (url.startsWith('/messages/')) continue;
@@ -166,8 +166,8 @@ describe('HTTP idle timeout', () => {
   });
 
   // Uses real delays of more than ten seconds.
-  it('does not cut off a slow backup, file download or mail server check', async () => {
-    // Each of the three operations below takes 12 seconds, which is longer than the idle timeout.
+  it('does not cut off a slow backup, file download, purge or mail server check', async () => {
+    // Each of the four operations below takes 12 seconds, which is longer than the idle timeout.
     const folder = mkdtempSync(join(tmpdir(), 'conclave-silences-'));
     const bytes = Buffer.from('the whole chat');
     const snapshot = {
@@ -188,13 +188,19 @@ describe('HTTP idle timeout', () => {
         limitConversations: neverAnswer,
         openBackup: () => sleep(12_000, snapshot),
         checkExternalServices: () => sleep(12_000, ['no mail goes out']),
+        people: {
+          views: () => ({ access: {}, byName: () => null, webhooksBy: () => [] }) as unknown as PeopleViews,
+          conversations: () => null,
+          operate: (_operator, _command, done) =>
+            void setTimeout(done, 12_000, 'done', { kind: 'ordered', subject: 'zoe', count: 3 }),
+        },
       }),
       files: { store, views: () => views },
     });
     try {
       const serverAddress = `127.0.0.1:${server.address.port}`;
       const saved = join(folder, 'saved');
-      const [backup, picture, checks] = await Promise.all([
+      const [backup, picture, checks, purge] = await Promise.all([
         // The client's timeout is shorter than the delay, so this passes only if the node reports progress.
         requestHttp(serverAddress, '/backup', {
           timeoutMs: 8_000,
@@ -202,8 +208,10 @@ describe('HTTP idle timeout', () => {
         }),
         fetch(`http://${serverAddress}/files/${file.id}/a.txt`),
         requestHttp(serverAddress, '/checks', { timeoutMs: 30_000 }),
+        requestHttp(serverAddress, '/people/zoe/purge', { method: 'POST', body: {}, timeoutMs: 30_000 }),
       ]);
       expect([backup.status, readFileSync(saved, 'utf8')]).toEqual([200, 'the whole chat']);
+      expect(purge.json()).toMatchObject({ count: 3 });
       expect(checks.json()).toEqual({ wrong: ['no mail goes out'], notes: [], senders: [] });
       expect([picture.status, await picture.text()]).toEqual([200, 'the whole chat']);
     } finally {
