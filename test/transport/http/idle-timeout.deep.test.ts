@@ -189,7 +189,13 @@ describe('HTTP idle timeout', () => {
         openBackup: () => sleep(12_000, snapshot),
         checkExternalServices: () => sleep(12_000, ['no mail goes out']),
         people: {
-          views: () => ({ access: {}, byName: () => null, webhooksBy: () => [] }) as unknown as PeopleViews,
+          views: () =>
+            ({
+              access: {},
+              byName: () => null,
+              webhooksBy: () => [],
+              presentOwnersOf: () => null,
+            }) as unknown as PeopleViews,
           conversations: () => null,
           operate: (_operator, _command, done) =>
             void setTimeout(done, 12_000, 'done', { kind: 'ordered', subject: 'zoe', count: 3 }),
