@@ -3,7 +3,7 @@
 import { isCredential } from '../../chat/text/webhook-fields.ts';
 
 /** A name and its colon. Captures a name in quotes, which may be escaped, or else a bare one. */
-const FIELD_NAME = /(?:\\{0,7}["']([\w-]{1,64})\\{0,7}["']|(?<![\w-])([\w-]{1,64})) {0,9}: {0,9}/g;
+const FIELD_NAME = /(?:["']([\w-]{1,64})\\{0,7}["']|(?<![\w-])([\w-]{1,64})) {0,9}: {0,9}/g;
 const OPENING_QUOTE = /\\{0,7}["']/y;
 const ONE_WORD = /[^\s"',{}[\]]*/y;
 /** A list without lists or objects inside. It may be cut off. */
@@ -29,7 +29,11 @@ export function withoutCredentials(json: string): string {
     const end = endOfQuoted(json, start) ?? start + unquoted.length;
     if (end === start) continue;
 
-    result += json.slice(from, index);
+    // The field begins at the backslashes that escape its first quote.
+    let fieldStart = index;
+    while (fieldStart > from && json[fieldStart - 1] === '\\') fieldStart -= 1;
+
+    result += json.slice(from, fieldStart);
     from = json[end] === ',' ? end + 1 : end;
   }
   return result + json.slice(from);
