@@ -6,7 +6,7 @@
 import { messageAround, partsOf } from '../../../chat/text/whole-message.ts';
 import type { ConversationLine } from '../../../client/server-line.ts';
 import { withQuoted, type ChatState } from '../model/chat-state.ts';
-import { loadedLine } from '../model/conversation.ts';
+import { keyOf, loadedLine } from '../model/conversation.ts';
 import { supports } from '../model/features.ts';
 import type { WholeLine } from '../model/rows.ts';
 import type { AnnotationLoader } from './annotation-loader.ts';
@@ -73,7 +73,11 @@ export async function loadMessage(
     if (id === undefined) return message;
     const found = loadedLine(state.value, line.conversation, id) ?? (await annotations.find(id));
     lines.set(id, found ?? undefined);
-    if (found !== null) state.change((now) => withQuoted(now, [found]));
+
+    // The next ID may be in a room that the user has not joined. The page would miss that line's changes.
+    const isTracked = found !== null && state.value.conversations.has(keyOf(found.conversation));
+    if (isTracked || found?.conversation === line.conversation)
+      state.change((now) => withQuoted(now, [found]));
   }
 }
 
