@@ -176,6 +176,8 @@ export class Comparison {
     // In the cluster, each further file of the first message begins a thread of its own.
     const files = screen.thread.flatMap(({ id, isContinued }) => (isContinued ? id : []));
     const stored = new Set([rootId, ...files].flatMap((id) => this.#stored.thread(id)));
+    // Exempt: the panel drops a purged reply at once, although the cluster may still have its empty line.
+    for (const id of this.#stored.purgedInFlight(name)) stored.delete(id);
 
     // If the first message replies to one that is gone, the panel has the other replies to that one too.
     const listed = screen.thread.flatMap(({ id }) => (stored.has(id) || root.about === 0 ? id : []));

@@ -8,8 +8,14 @@ import { messageId, type AccountIndex } from '../../../../src/chat/ids.ts';
 import { NOTHING_READ, isUnread } from '../../../../src/chat/text/unread.ts';
 import type { Line } from '../../../../src/chat/views/conversation-types.ts';
 import { fieldsOf } from '../../../../src/chat/views/format-lines.ts';
-import { parseConversationLine, type ConversationLine } from '../../../../src/client/server-line.ts';
+import {
+  clearingIn,
+  isCleared,
+  parseConversationLine,
+  type ConversationLine,
+} from '../../../../src/client/server-line.ts';
 import { withFileUrl } from '../../../../src/transport/pipe/files.ts';
+import { isText } from '../../../../src/web/chat/model/conversation.ts';
 import { ALL_IDS } from '../../../../src/web/chat/model/reloading.ts';
 import { blocking } from '../../../chat/views/blocking-views.ts';
 import type { Cluster } from './cluster.ts';
@@ -49,6 +55,15 @@ export class Stored {
   /** The same lines with their quotes and reactions. */
   rows(conversation: string, range = ALL_IDS): readonly string[] {
     return this.lines(conversation, range).map((line) => rowText(line, this.#details));
+  }
+
+  /** The IDs of purged messages that stay without their text until their recipient acknowledges them. */
+  purgedInFlight(conversation: string): readonly number[] {
+    const lines = this.lines(conversation);
+    const purges = lines.flatMap((line) => clearingIn(line) ?? []);
+    return lines.flatMap((line) =>
+      !isText(line) && purges.some((it) => isCleared(it, line)) ? line.id : [],
+    );
   }
 
   /** The IDs of a conversation's pinned messages. */
