@@ -32,7 +32,7 @@ const SPARE_FILES = 4;
 /** The queues that count a request after its client has left, and the least that they charge for one. */
 const ABANDONED_QUEUES = ['http-abandoned', 'webhooks-with-code'];
 const MIN_REQUEST_BYTES = 4 * KIB;
-/** The 50 ms that docs/performance.md promises. They hold the budgets of time, and one step beyond each. */
+/** The 50 ms that docs/architecture.md promises. They hold the budgets of time, and one step beyond each. */
 const MAX_TURN_UNITS = 50 * UNITS_PER_MS;
 /** The pipe service also has a budget of 2,048 lines. A line and its reply count up to 25 units. */
 const LINES_UNITS = 2_048 * 25;
