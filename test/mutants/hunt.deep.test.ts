@@ -4,7 +4,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { Control, hunt } from './hunt.ts';
 import { MUTANTS } from './planted/index.ts';
 import { Copies } from './project-copies.ts';
-import { verdictLine } from './results-table.ts';
+import { verdictLine } from './report.ts';
 
 let copies: Copies;
 
@@ -26,13 +26,19 @@ describe('hunt with a test file', () => {
       by: heldBy,
       what: expect.stringMatching(/ends when the leader sends a heartbeat/),
     });
-    expect(verdictLine({ mutant, verdict })).toMatch(/^held +hint-never-cleared: test\/raft/);
+    expect(verdictLine(mutant, verdict)).toMatch(/^held +hint-never-cleared: test\/raft/);
   });
 
   it('reports the bug as survived when the file passes with it', async () => {
     const heldBy = 'test/raft/core/log.test.ts';
     const verdict = await hunt({ ...mutant, heldBy }, copies, new Control(copies), options);
     expect(verdict).toMatchObject({ kind: 'survived' });
+  });
+
+  it('reports the bug as unchecked, and does not throw, when the file cannot be run', async () => {
+    const heldBy = 'test/raft/core/missing.test.ts';
+    const verdict = await hunt({ ...mutant, heldBy }, copies, new Control(copies), options);
+    expect(verdictLine(mutant, verdict)).toMatch(/^NOT CHECKED hint-never-cleared: .*missing\.test\.ts/);
   });
 });
 

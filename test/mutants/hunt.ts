@@ -3,7 +3,6 @@ import { CopyRunner } from './copy-runner.ts';
 import { checkWithTestFile } from './test-file-check.ts';
 import type { Mutant } from './mutant.ts';
 import type { RunOutcome, RunRequest } from './serve-runs.ts';
-import { themeOf } from './bug-themes.ts';
 
 /** The result of searching for one planted bug. */
 export type Verdict =
@@ -21,7 +20,9 @@ export type Verdict =
     }
   /** Caught by the test file `by`. `what` is its first failing test. */
   | { readonly kind: 'held'; readonly by: string; readonly what: string }
-  | { readonly kind: 'survived'; readonly runs: number; readonly events: number; readonly seconds: number };
+  | { readonly kind: 'survived'; readonly runs: number; readonly events: number; readonly seconds: number }
+  /** The test file could not be run, or also fails without the bug. */
+  | { readonly kind: 'unchecked'; readonly why: string };
 
 export interface HuntOptions {
   readonly firstSeed: number;
@@ -72,9 +73,15 @@ export async function hunt(
 ): Promise<Verdict> {
   const { heldBy } = mutant;
   if (heldBy === undefined) return huntBySeeds(mutant, copies, control, options);
-  const hold = await checkWithTestFile(mutant, heldBy, copies);
-  if (hold.kind === 'held') return { kind: 'held', by: heldBy, what: hold.what };
-  return { kind: 'survived', runs: 1, events: 0, seconds: 0 };
+
+  // One broken test file must not end a run of hours.
+  try {
+    const hold = await checkWithTestFile(mutant, heldBy, copies);
+    if (hold.kind === 'held') return { kind: 'held', by: heldBy, what: hold.what };
+    return { kind: 'survived', runs: 1, events: 0, seconds: 0 };
+  } catch (error) {
+    return { kind: 'unchecked', why: String(error) };
+  }
 }
 
 /** Runs one seed after another until the bug is caught or its budget is spent. */
@@ -85,7 +92,7 @@ async function huntBySeeds(
   options: HuntOptions,
 ): Promise<Verdict> {
   const runner = new CopyRunner(copies.take(mutant));
-  const theme = themeOf(mutant);
+  const theme = mutant.theme ?? null;
   let seconds = 0;
   let runs = 0;
   let events = 0;

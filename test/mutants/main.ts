@@ -3,21 +3,18 @@ import process from 'node:process';
 import { parseArgs } from 'node:util';
 import { Copies } from './project-copies.ts';
 import { Control, hunt, type HuntOptions } from './hunt.ts';
-import { listOf } from './list.ts';
 import type { Mutant } from './mutant.ts';
 import { MUTANTS } from './planted/index.ts';
-import { markdownTable, plainTable, verdictLine, type Hunted } from './results-table.ts';
-import { UNOBSERVABLE } from './unobservable.ts';
+import { listOf, verdictLine } from './report.ts';
 
-const HELP = `npm run mutants -- [--only NAME]... [--budget SECONDS] [--seed N] [--jobs N] [--markdown]
+const HELP = `npm run mutants -- [--only NAME]... [--budget SECONDS] [--seed N] [--jobs N] [--list]
 
-Plants known bugs in copies of the source, one at a time, and runs the simulator on each until it is caught; or, of a bug that a
-test file holds, that file, which must fail.
+Plants known bugs in copies of the source, one at a time. The simulator must catch each one, or else the test
+file that the bug names.
   --only NAME       only this bug, or those whose name begins so; may be given more than once
   --budget SECONDS  how long to try each bug, in seconds of one core (default 180)
   --seed N          the first seed (default 1)
   --jobs N          how many bugs at a time (default: one a core)
-  --markdown        print the table as Markdown
   --list            only list the bugs: what each breaks, where it comes from, and where it is looked for
 Exit code 1 if one was not caught, 2 if there is none of that name.
 `;
@@ -35,7 +32,6 @@ export async function main(args: readonly string[]): Promise<number> {
       budget: { type: 'string', default: '180' },
       seed: { type: 'string', default: '1' },
       jobs: { type: 'string', default: String(availableParallelism()) },
-      markdown: { type: 'boolean', default: false },
       list: { type: 'boolean', default: false },
       help: { type: 'boolean', default: false },
     },
@@ -44,42 +40,39 @@ export async function main(args: readonly string[]): Promise<number> {
     console.log(HELP);
     return 0;
   }
-  const known = values.list ? [...MUTANTS, ...UNOBSERVABLE] : MUTANTS;
-  const unknown = (values.only ?? []).find((name) => !known.some((mutant) => mutant.name.startsWith(name)));
+
+  const only = values.only ?? [];
+  const unknown = only.find((name) => !MUTANTS.some((mutant) => mutant.name.startsWith(name)));
   if (unknown !== undefined) {
     console.error(`Unknown planted bug "${unknown}". List the bugs with: npm run mutants -- --list`);
     return EXIT_MISUSE;
   }
-  const wanted = chosen(MUTANTS, values.only ?? []);
+
+  const wanted = MUTANTS.filter(({ name }) => only.length === 0 || only.some((it) => name.startsWith(it)));
   if (values.list) {
-    console.log(listOf(wanted, chosen(UNOBSERVABLE, values.only ?? [])));
+    console.log(listOf(wanted));
     return 0;
   }
+
   const options: HuntOptions = {
     firstSeed: Number(values.seed),
     budgetSeconds: Number(values.budget),
     runLimitMs: RUN_LIMIT_MS,
   };
-  const hunted = await huntAll(wanted, options, Number(values.jobs));
-  console.log(values.markdown ? markdownTable(hunted) : plainTable(hunted));
-  const survivors = hunted.filter(({ verdict }) => verdict.kind === 'survived');
-  if (survivors.length === 0) return 0;
-  console.error(`Not caught: ${survivors.map(({ mutant }) => mutant.name).join(', ')}`);
+  const missed = await huntAll(wanted, options, Number(values.jobs));
+
+  console.log(`\n${wanted.length - missed.length} of ${wanted.length} planted bugs were caught.`);
+  if (missed.length === 0) return 0;
+  console.error(`Not caught: ${missed.join(', ')}`);
   return 1;
 }
 
-/** The bugs whose names start with one of the `--only` prefixes, or all if there is none. */
-function chosen<Bug extends Mutant>(bugs: readonly Bug[], only: readonly string[]): readonly Bug[] {
-  if (only.length === 0) return bugs;
-  return bugs.filter(({ name }) => only.some((start) => name.startsWith(start)));
-}
-
-/** Checks `jobs` bugs at a time. The results are in the order of the list. */
+/** Checks `jobs` bugs at a time, and prints each result. Returns the names of those that were not caught. */
 async function huntAll(
   mutants: readonly Mutant[],
   options: HuntOptions,
   jobs: number,
-): Promise<readonly Hunted[]> {
+): Promise<readonly string[]> {
   const copies = new Copies();
   const control = new Control(copies);
   for (const signal of ['SIGINT', 'SIGTERM'] as const) {
@@ -88,17 +81,19 @@ async function huntAll(
       process.exit(EXIT_INTERRUPTED);
     });
   }
+
   const queue = [...mutants];
-  const hunted = new Map<string, Hunted>();
+  const missed: string[] = [];
   const worker = async (): Promise<void> => {
     for (let mutant = queue.shift(); mutant !== undefined; mutant = queue.shift()) {
-      const one = { mutant, verdict: await hunt(mutant, copies, control, options) };
-      hunted.set(mutant.name, one);
-      console.error(verdictLine(one));
+      const verdict = await hunt(mutant, copies, control, options);
+      console.log(verdictLine(mutant, verdict));
+      if (verdict.kind !== 'caught' && verdict.kind !== 'held') missed.push(mutant.name);
     }
   };
   await Promise.all(Array.from({ length: jobs }, worker));
+
   await control.stop();
   copies.remove();
-  return mutants.flatMap(({ name }) => hunted.get(name) ?? []);
+  return missed;
 }

@@ -21,19 +21,13 @@ export interface Mutant {
   readonly find: string;
   /** The replacement. */
   readonly replace: string;
+  /** The simulator's theme (a family of faults) that triggers the bug. Without one, the seed chooses. */
+  readonly theme?: string;
   /**
    * For a bug that the simulator rarely or never reaches: a test file that fails with the bug and passes
    * without it. The path starts at the project's root. The simulator is then not run.
    */
   readonly heldBy?: string;
-}
-
-/**
- * A bug without a visible effect, because another mechanism compensates. `proof` names it and explains why it
- * is enough.
- */
-export interface Unobservable extends Mutant {
-  readonly proof: string;
 }
 
 export const shippedBy = (by: string, reference: string): Origin => ({ kind: 'shipped', by, reference });

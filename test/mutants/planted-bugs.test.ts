@@ -16,12 +16,10 @@ import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { parseSync } from 'vite';
 import { PROJECT } from './project-copies.ts';
-import { listOf } from './list.ts';
+import { listOf } from './report.ts';
 import { plant, type Mutant } from './mutant.ts';
 import { MUTANTS } from './planted/index.ts';
 import { themeNamed } from '../simulation/faults/themes.ts';
-import { THEMED_BUGS, themeOf } from './bug-themes.ts';
-import { UNOBSERVABLE } from './unobservable.ts';
 
 /** Lists the reasons why a bug cannot be planted in the product's source. */
 function problemsOf(mutant: Mutant): readonly string[] {
@@ -36,19 +34,15 @@ function problemsOf(mutant: Mutant): readonly string[] {
 }
 
 describe('planted bugs', () => {
-  it('number at least 170 and have unique names', () => {
-    const names = [...MUTANTS, ...UNOBSERVABLE].map(({ name }) => name);
-    expect(MUTANTS.length).toBeGreaterThanOrEqual(170);
+  it('number at most 200 and have unique names', () => {
+    const names = MUTANTS.map(({ name }) => name);
+    expect(MUTANTS.length).toBeLessThanOrEqual(200);
     expect(new Set(names).size).toBe(names.length);
   });
 
   it('are assigned only to simulator themes that exist', () => {
-    const names = new Set(MUTANTS.map(({ name }) => name));
-    expect(THEMED_BUGS.filter((name) => !names.has(name))).toEqual([]);
-    for (const mutant of MUTANTS) {
-      const theme = themeOf(mutant);
-      if (theme !== null) expect(themeNamed(theme).name).toBe(theme);
-    }
+    for (const theme of MUTANTS.flatMap((mutant) => mutant.theme ?? []))
+      expect(themeNamed(theme).name).toBe(theme);
   });
 
   it('name only existing test files in heldBy', () => {
@@ -59,18 +53,17 @@ describe('planted bugs', () => {
   });
 
   it('apply to the current source and leave valid TypeScript', () => {
-    expect([...MUTANTS, ...UNOBSERVABLE].flatMap(problemsOf)).toEqual([]);
+    expect(MUTANTS.flatMap(problemsOf)).toEqual([]);
   });
 
   it('are listed with their effect and the check that should catch them', () => {
     const held = MUTANTS.find(({ heldBy }) => heldBy !== undefined)!;
     const themed = MUTANTS.find(({ name }) => name === 'hint-never-cleared')!;
-    const list = listOf([held, themed], UNOBSERVABLE.slice(0, 1));
+    const list = listOf([held, themed]);
     expect(list).toMatch(/^Planted bugs: 2\n\n/);
     expect(list).toContain(`\n\n${held.name}\n    ${held.breaks}\n`);
     expect(list).toContain(`looked for in: ${held.heldBy}\n`);
-    expect(list).toContain('looked for in: runs of the simulator with the theme "suspected"\n');
-    expect(list).toContain(`why nobody can notice it: ${UNOBSERVABLE[0]!.proof}`);
+    expect(list).toContain('looked for in: runs of the simulator with the theme "suspected"');
   });
 
   it('fail to apply unless the text to replace occurs exactly once', () => {

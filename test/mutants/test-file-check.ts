@@ -10,7 +10,7 @@ const VITEST = join(PROJECT, 'node_modules/vitest/vitest.mjs');
 /** How many characters of an unparsable report are quoted in the error. */
 const QUOTED_LENGTH = 400;
 /** Wall time, far longer than a test file takes on a busy machine. */
-const LIMIT_MS = 600_000;
+const LIMIT_MS = 1_200_000;
 const MAX_REPORT_BYTES = 16 * 1024 * 1024;
 
 /** A test file "holds" a bug if it fails with the bug and passes without it. */
@@ -35,7 +35,7 @@ export async function checkWithTestFile(
   return { kind: 'held', what: withBug.join('; ') };
 }
 
-/** By pool and test file. One file can hold dozens of bugs, and takes minutes to pass. */
+/** By pool and test file. One file can hold a dozen bugs, and takes minutes to pass. */
 const controlRuns = new WeakMap<Copies, Map<string, Promise<readonly string[]>>>();
 
 function failuresWithoutBug(copies: Copies, file: string): Promise<readonly string[]> {

@@ -1,9 +1,6 @@
-import { knownFrom, plantedByUs, shippedBy, type Mutant } from '../mutant.ts';
+import { plantedByUs, shippedBy, type Mutant } from '../mutant.ts';
 
-/**
- * Planted bugs in the chat's state machine, which must be deterministic, run each command once, and lose no
- * message.
- */
+/** Planted bugs in the chat's state machine, which must be deterministic, bounded and fair. */
 export const chatBugs: readonly Mutant[] = [
   {
     name: 'apply-reads-the-clock',
@@ -22,87 +19,55 @@ export const chatBugs: readonly Mutant[] = [
     replace: '  if (pushTo !== null && Math.random() < 0.9) {',
   },
   {
-    name: 'result-of-another-number',
-    origin: knownFrom('dissertation §6.3, pipelined clients'),
-    breaks: 'A new request gets the stored result of the previous request number, and is not executed.',
-    file: 'src/chat/versions.ts',
-    find: 'const stored = client.results.get(number);',
-    replace: 'const stored = client.results.get(number) ?? client.results.get(number - 1);',
-  },
-  {
-    name: 'result-not-remembered',
-    origin: knownFrom('dissertation §6.3'),
-    breaks: 'The stored result of a numbered command is ignored, so a resent command is executed twice.',
-    file: 'src/chat/versions.ts',
-    find: '  if (stored !== undefined) {',
-    replace: '  if (stored !== undefined && stored.fingerprint !== fingerprint) {',
-  },
-  {
-    name: 'floor-forgets-too-much',
+    name: 'flood-drowns-history',
     origin: plantedByUs,
     breaks:
-      'The server discards stored results that the client has not received yet, so a retry cannot get its result.',
-    file: 'src/chat/state/changes/accounts.ts',
-    find: '    if (number >= floor) continue;\n',
-    replace: '    if (number > floor + 1) continue;\n',
+      'Trimming history does not start with a flooded conversation, so a flood evicts the history of all others.',
+    file: 'src/chat/state/retention.ts',
+    find: 'if (people.countedFrom === NO_MESSAGE) return 0;',
+    replace: 'if (people.countedFrom >= NO_MESSAGE) return 0;',
+    heldBy: 'test/chat/conversations/history-and-devices.test.ts',
   },
   {
-    name: 'mail-dies-with-connection',
-    origin: plantedByUs,
-    breaks: 'Messages in flight do not return to the mailbox when their connection closes, so they are lost.',
-    file: 'src/chat/state/changes/accounts.ts',
-    find: '  returnAll(state, at);\n  removeConnection(state, at);',
-    replace: '  removeConnection(state, at);',
-  },
-  {
-    name: 'mail-put-back-out-of-order',
-    origin: plantedByUs,
-    breaks: 'Messages that return to a mailbox are not sorted, so they are delivered out of order.',
-    file: 'src/chat/state/containers/message-lists.ts',
-    find: '...sorted].sort((a, b) => a - b)) this.add(id);',
-    replace: '...sorted]) this.add(id);',
-  },
-  {
-    name: 'acknowledges-all-in-flight',
-    origin: plantedByUs,
-    breaks: 'An acknowledgement also covers messages pushed after the one it names, so those can be lost.',
-    file: 'src/chat/commands/delivery/acknowledge.ts',
-    find: "upTo: ordinal, by: 'push' }],",
-    replace: "upTo: ordinal * 1e6, by: 'push' }],",
-  },
-  {
-    name: 'password-of-an-earlier-account',
-    origin: plantedByUs,
-    breaks:
-      'A password check against a deleted account stays valid, so it logs in to a new account with the same name.',
-    file: 'src/chat/rules/logins.ts',
-    find: "  if (!isCurrent) return 'not-checked';\n",
-    replace: "  if (!isCurrent && proof.account < 0) return 'not-checked';\n",
-  },
-  {
-    name: 'two-logins-of-one-account',
-    origin: plantedByUs,
-    breaks: "A new login does not end the account's previous session, so the account has two.",
-    file: 'src/chat/rules/logins.ts',
-    find: 'if ((state.accounts.get(account)?.session ?? null) !== null) {',
-    replace: 'if ((state.accounts.get(account)?.session ?? null) !== null && state.nextAccount < 0) {',
-  },
-  {
-    name: 'state-hash-not-maintained',
-    origin: plantedByUs,
-    breaks: 'Discarded results stay in the incremental state hash, so the hash no longer matches the state.',
-    file: 'src/chat/state/changes/accounts.ts',
-    find: '    client.results.delete(number);\n    state.hash.remove(resultFact(key, number, storedResult));\n',
+    name: 'cache-of-mentions-unmetered',
+    origin: shippedBy('Conclave', '0.6.0'),
+    breaks: "Activity's index keeps a list for each room and mentioned account, which no bound counts.",
+    file: 'src/chat/views/activity-index.ts',
+    find: '      if (mentioned === undefined) continue;\n',
     replace:
-      "    client.results.delete(number);\n    if (storedResult.fingerprint === '') state.hash.remove(resultFact(key, number, storedResult));\n",
+      '      if (mentioned === undefined) continue;\n\n      const lists: Map<string, number[]> = ((this as any).lists ??= new Map());\n      const key = [this.#rooms.get(row), mentioned].join();\n      lists.set(key, [...(lists.get(key) ?? []), row]);\n',
+    heldBy: 'test/chat/caches/real-heap.ci.test.ts',
   },
   {
-    name: 'acknowledged-when-logged-out',
-    origin: plantedByUs,
+    name: 'cache-of-mentions-metered',
+    origin: shippedBy('Conclave', '0.6.0'),
     breaks:
-      'An acknowledgement from a logged-out client succeeds, although its messages have returned to the mailbox.',
-    file: 'src/chat/commands/delivery/acknowledge.ts',
-    find: "  if (source.login === null) return changeNothing({ kind: 'not-logged-in' });\n\n  for",
-    replace: '  for',
+      "Activity's index has an entry for each room and mentioned account, so hidden mentions decide when it is full.",
+    file: 'src/chat/views/activity-index.ts',
+    find: '      if (mentioned === undefined) continue;\n',
+    replace:
+      '      if (mentioned === undefined) continue;\n\n      ((this as any).pairs ??= new PairIndex(this.memory)).add(this.#rooms.get(row), Number(mentioned) || 0);\n',
+    heldBy: 'test/chat/caches/cache-bounds.ci.test.ts',
+  },
+  {
+    name: 'stall-edit-rewrites-later-rows',
+    origin: shippedBy('Conclave', '0.6.0'),
+    breaks: 'Indexing an edit rewrites every later row of the Activity index, so a few edits stall a node.',
+    file: 'src/chat/views/activity-index.ts',
+    find: "    if (kind === 'edit' || kind === 'deletion') return this.#indexNames(",
+    replace:
+      "    for (let row = kind === 'edit' ? this.#rowOf(messageId(about)) : 0; row > 0 && row <= this.#rowCount; row++)\n      this.#scanFilter.set(row, this.#scanFilter.get(row));\n    if (kind === 'edit' || kind === 'deletion') return this.#indexNames(",
+    heldBy: 'test/chat/fairness/fairness.ci.test.ts',
+  },
+  {
+    name: 'stall-unread-count-skips-comments',
+    origin: shippedBy('Conclave', '0.6.0'),
+    breaks:
+      'The unread count passes over comments without yielding, so `chats` stalls behind a long run of them.',
+    file: 'src/chat/views/unread-texts.ts',
+    find: 'Math.max(downTo, this.#readUpTo))) {\n      yield ids;',
+    replace:
+      'Math.max(downTo, this.#readUpTo))) {\n      if (!ids.every((id) => reader.head(id)?.flags === 0x40)) yield ids;',
+    heldBy: 'test/chat/fairness/fairness.ci.test.ts',
   },
 ];

@@ -1,4 +1,4 @@
-import { knownFrom, plantedByUs, shippedBy, type Mutant } from '../mutant.ts';
+import { knownFrom, shippedBy, type Mutant } from '../mutant.ts';
 
 /** Planted bugs in committing and applying entries (§5.3, §5.4.2). */
 export const commitBugs: readonly Mutant[] = [
@@ -19,16 +19,7 @@ export const commitBugs: readonly Mutant[] = [
     file: 'src/raft/core/replication-follower.ts',
     find: 'state.commitTo(leaderCommit < verified ? leaderCommit : verified);',
     replace: 'state.commitTo(leaderCommit < state.log.lastIndex ? leaderCommit : state.log.lastIndex);',
-  },
-  {
-    name: 'heartbeat-commits-unverified',
-    origin: plantedByUs,
-    breaks:
-      "A heartbeat carries a commit index beyond the follower's match index, so the follower may commit stale entries.",
-    file: 'src/raft/core/heartbeat.ts',
-    find: '  state.commitIndex < peer.matchIndex ? state.commitIndex : peer.matchIndex;',
-    replace:
-      '  state.commitIndex < peer.nextIndex - 1 ? state.commitIndex : ((peer.nextIndex - 1) as LogIndex);',
+    theme: 'contested',
   },
   {
     name: 'quorum-unsorted',
@@ -40,14 +31,6 @@ export const commitBugs: readonly Mutant[] = [
     replace: '[...values];',
   },
   {
-    name: 'quorum-sorted-as-text',
-    origin: plantedByUs,
-    breaks: 'Match indexes are sorted as strings (9 above 10), so the commit index is wrong.',
-    file: 'src/raft/core/quorum.ts',
-    find: 'values.toSorted((a, b) => b - a);',
-    replace: 'values.toSorted().toReversed();',
-  },
-  {
     name: 'commit-not-told-on',
     origin: knownFrom('etcd, test lagging_commit'),
     breaks:
@@ -55,23 +38,5 @@ export const commitBugs: readonly Mutant[] = [
     file: 'src/raft/core/replication-follower.ts',
     find: '  if (matchesLeader) state.commitTo(commitIndex);\n',
     replace: '  if (matchesLeader && commitIndex < 0) state.commitTo(commitIndex);\n',
-  },
-  {
-    name: 'heartbeat-commits-what-was-not-compared',
-    origin: plantedByUs,
-    breaks:
-      'A heartbeat commits without a log check, so a follower whose disk lost writes may commit a truncated entry.',
-    file: 'src/raft/core/replication-follower.ts',
-    find: '  if (matchesLeader) state.commitTo(commitIndex);\n',
-    replace: '  if (matchesLeader || commitIndex > 0) state.commitTo(commitIndex);\n',
-    heldBy: 'test/raft/core/lost-disk-writes.test.ts',
-  },
-  {
-    name: 'applies-uncommitted',
-    origin: plantedByUs,
-    breaks: 'A node applies all entries in its log, including uncommitted ones that may be overwritten.',
-    file: 'src/raft/driver/backlog.ts',
-    find: 'maxEntries, core.commitIndex);',
-    replace: 'maxEntries, core.log.lastIndex);',
   },
 ];

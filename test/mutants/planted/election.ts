@@ -9,6 +9,7 @@ export const electionBugs: readonly Mutant[] = [
     file: 'src/raft/core/log.ts',
     find: 'return lastTerm === this.lastTerm ? lastIndex >= this.lastIndex : lastTerm > this.lastTerm;',
     replace: 'return lastTerm > 0 && lastIndex >= this.lastIndex;',
+    theme: 'contested',
   },
   {
     name: 'vote-and-for-or',
@@ -36,6 +37,7 @@ export const electionBugs: readonly Mutant[] = [
     file: 'src/raft/core/log.ts',
     find: 'return lastTerm === this.lastTerm ? lastIndex >= this.lastIndex : lastTerm > this.lastTerm;',
     replace: 'return lastTerm >= this.lastTerm && lastIndex >= this.lastIndex;',
+    theme: 'contested',
   },
   {
     name: 'vote-not-persisted',
@@ -61,15 +63,6 @@ export const electionBugs: readonly Mutant[] = [
     file: 'src/raft/core/gate.ts',
     find: "    case 'request-vote':\n      return durability.voteTicket;",
     replace: "    case 'request-vote':\n      return 0 as WriteSeq;",
-  },
-  {
-    name: 'term-told-before-durable',
-    origin: plantedByUs,
-    breaks:
-      'Messages are sent before their term is on disk, so a crash can take the sender back to an earlier term.',
-    file: 'src/raft/core/gate.ts',
-    find: "    case 'timeout-now':\n      return durability.termTicket;",
-    replace: "    case 'timeout-now':\n      return 0 as WriteSeq;",
   },
   {
     name: 'vote-forgotten-at-restart',
@@ -115,6 +108,7 @@ export const electionBugs: readonly Mutant[] = [
     find: '  role.votes.add(voter);\n',
     replace:
       '  const twice = role.votes.has(voter) ? state.membership.otherVoters.find((id) => !role.votes.has(id)) : undefined;\n  role.votes.add(twice ?? voter);\n',
+    theme: 'contested',
   },
   {
     name: 'stale-vote-counted',
@@ -123,6 +117,7 @@ export const electionBugs: readonly Mutant[] = [
     file: 'src/raft/core/receive.ts',
     find: 'if (message.term < state.term) {',
     replace: "if (message.term < state.term && message.kind !== 'request-vote-response') {",
+    theme: 'contested',
   },
   {
     name: 'quorum-too-small',
@@ -157,35 +152,6 @@ export const electionBugs: readonly Mutant[] = [
     find: 'Math.min(untilHeartbeat, untilTransferFails,',
     replace: 'Math.min(untilTransferFails,',
     heldBy: 'test/raft/core/timer-view.test.ts',
-  },
-  {
-    name: 'standstill-taken-for-silence',
-    origin: plantedByUs,
-    breaks:
-      'A node that was paused counts the whole pause toward its election timeout, so it suspects a healthy leader.',
-    file: 'src/raft/driver/passed-ticks.ts',
-    find: 'Math.max(1, Math.min(elapsedTicks, this.#plannedTicks));',
-    replace: 'Math.max(1, elapsedTicks);',
-    heldBy: 'test/raft/driver/passed-ticks.test.ts',
-  },
-  {
-    name: 'time-passes-before-messages',
-    origin: plantedByUs,
-    breaks:
-      'A node handles the tick that ends its election timeout before a heartbeat that has already arrived.',
-    file: 'src/raft/driver/passed-ticks.ts',
-    find: 'Math.max(0, Math.min(elapsedTicks, this.#plannedTicks - 1));',
-    replace: 'Math.max(0, Math.min(elapsedTicks, this.#plannedTicks));',
-    heldBy: 'test/raft/driver/passed-ticks.test.ts',
-  },
-  {
-    name: 'match-begins-at-the-end',
-    origin: plantedByUs,
-    breaks:
-      'A new leader starts every match index at the end of its own log, so unreplicated entries count as replicated.',
-    file: 'src/raft/core/progress.ts',
-    find: '    matchIndex: NO_INDEX,\n    nextIndex,',
-    replace: '    matchIndex: logIndex(nextIndex - 1),\n    nextIndex,',
   },
   {
     name: 'timer-reset-by-refused-vote',

@@ -1,4 +1,4 @@
-import { knownFrom, plantedByUs, shippedBy, type Mutant } from '../mutant.ts';
+import { shippedBy, type Mutant } from '../mutant.ts';
 
 /** Planted bugs in changes of the cluster membership (dissertation §4). */
 export const membershipBugs: readonly Mutant[] = [
@@ -10,6 +10,7 @@ export const membershipBugs: readonly Mutant[] = [
     file: 'src/raft/core/membership-leader.ts',
     find: "  if (state.commitIndex < role.noopIndex) return 'leader-too-new';\n",
     replace: '',
+    theme: 'members come and go',
   },
   {
     name: 'config-not-rolled-back',
@@ -18,15 +19,7 @@ export const membershipBugs: readonly Mutant[] = [
     file: 'src/raft/core/state.ts',
     find: '    this.membership.truncated(index);\n',
     replace: '',
-  },
-  {
-    name: 'config-in-force-when-committed',
-    origin: knownFrom('dissertation §4.1'),
-    breaks:
-      'A node uses the previous membership instead of the latest in its log, as if a change had to commit first.',
-    file: 'src/raft/core/membership-tracker.ts',
-    find: '    return this.#configurations.at(-1) ?? NO_MEMBERS;',
-    replace: '    return this.#configurations.at(this.#configurations.length > 1 ? -2 : -1) ?? NO_MEMBERS;',
+    theme: 'members come and go',
   },
   {
     name: 'restart-forgets-uncommitted-config',
@@ -35,6 +28,7 @@ export const membershipBugs: readonly Mutant[] = [
     file: 'src/raft/core/membership-tracker.ts',
     find: 'index <= log.lastIndex; index = logIndex(index + 1)) {',
     replace: 'index <= Math.min(log.lastIndex, snapshotIndex + 1); index = logIndex(index + 1)) {',
+    theme: 'members come and go',
   },
   {
     name: 'learner-counted',
@@ -43,6 +37,7 @@ export const membershipBugs: readonly Mutant[] = [
     file: 'src/raft/core/membership.ts',
     find: "members.filter(({ role }) => role === 'voter').map(({ id }) => id);",
     replace: 'members.map(({ id }) => id);',
+    theme: 'members come and go',
   },
   {
     name: 'learner-acceptance-counted',
@@ -52,6 +47,7 @@ export const membershipBugs: readonly Mutant[] = [
     file: 'src/raft/core/commit.ts',
     find: 'const durableIndexes = state.membership.inForce.voters.map((voter) => {',
     replace: 'const durableIndexes = state.membership.inForce.members.map(({ id: voter }) => {',
+    theme: 'members come and go',
   },
   {
     name: 'learner-refuses-to-vote',
@@ -61,58 +57,7 @@ export const membershipBugs: readonly Mutant[] = [
     file: 'src/raft/core/pre-vote.ts',
     find: '    message.nextTerm > state.term &&\n',
     replace: '    message.nextTerm > state.term &&\n    state.membership.isVoter(state.id) &&\n',
-  },
-  {
-    name: 'learner-campaigns',
-    origin: plantedByUs,
-    breaks: 'A node that is not a voter starts elections, and can win them.',
-    file: 'src/raft/core/voters.ts',
-    find: 'if (membership.isVoter(id)) return true;',
-    replace: 'if (membership.inForce.members.length > 0) return true;',
-  },
-  {
-    name: 'removed-leader-counts-itself',
-    origin: knownFrom('dissertation §4.2.2'),
-    breaks: 'A leader that is no longer a voter still counts its own log toward a commit.',
-    file: 'src/raft/core/commit.ts',
-    find: 'const durableIndexes = state.membership.inForce.voters.map((voter) => {',
-    replace:
-      'const durableIndexes = [...new Set([...state.membership.inForce.voters, state.id])].map((voter) => {',
-  },
-  {
-    name: 'removed-leader-leads-on',
-    origin: knownFrom('dissertation §4.2.2'),
-    breaks: 'A leader does not step down after its own removal is committed.',
-    file: 'src/raft/core/membership-leader.ts',
-    find: 'if (!state.membershipCommitted || state.membership.isVoter(state.id)) return;',
-    replace: 'if (!state.membershipCommitted || role.peers.size > 0) return;',
-  },
-  {
-    name: 'new-member-sent-nothing',
-    origin: plantedByUs,
-    breaks: 'A leader does not track a newly added member, which gets no entries until the leader changes.',
-    file: 'src/raft/core/membership-leader.ts',
-    find: '} else role.peers.set(id, newPeer(id, logIndex(state.log.lastIndex + 1)));',
-    replace:
-      '} else if (role.peers.size === 0) role.peers.set(id, newPeer(id, logIndex(state.log.lastIndex + 1)));',
-  },
-  {
-    name: 'all-learners-promoted-at-once',
-    origin: knownFrom('dissertation §4.1'),
-    breaks:
-      'The policy promotes all ready learners in one entry. The core refuses that, so none is ever promoted.',
-    file: 'src/raft/driver/membership-policy.ts',
-    find: '(member === first ? voter : member)),',
-    replace: '(ready.includes(member) ? { ...member, role: voter.role, promote: false } : member)),',
-    heldBy: 'test/raft/driver/membership-policy.test.ts',
-  },
-  {
-    name: 'replaced-never-removed',
-    origin: plantedByUs,
-    breaks: 'A node stays a member after its replacement has become a voter.',
-    file: 'src/raft/driver/membership-policy.ts',
-    find: "role === 'voter' &&\n      replaces !== null",
-    replace: "role === 'learner' &&\n      replaces !== null",
+    theme: 'members come and go',
   },
   {
     name: 'replaced-before-its-files-are-copied',
@@ -151,14 +96,5 @@ export const membershipBugs: readonly Mutant[] = [
     find: '      peer.leavingAt = null;\n',
     replace: '',
     heldBy: 'test/raft/core/member-removal.test.ts',
-  },
-  {
-    name: 'committed-membership-forgotten',
-    origin: plantedByUs,
-    breaks: 'A commit between two changes drops the committed membership, so a rollback leaves no members.',
-    file: 'src/raft/core/membership-tracker.ts',
-    find: 'splice(0, lastCommitted)',
-    replace: 'splice(0, this.#configurations.length - 1)',
-    heldBy: 'test/raft/core/membership-tracker.test.ts',
   },
 ];

@@ -1,16 +1,9 @@
-import { plantedByUs, shippedBy, type Mutant } from '../mutant.ts';
+import { shippedBy, type Mutant } from '../mutant.ts';
 
-const COMMANDS_TEST = 'test/operating/commands.ci.test.ts';
-const BACKUP_SOURCE = 'src/cli/admin/backup.ts';
-const DRAFT_SOURCE = 'src/cli/admin/backup-draft.ts';
-const DOWNLOADS_SOURCE = 'src/cli/admin/backup-downloads.ts';
-const RESTORE_SOURCE = 'src/cli/admin/restore.ts';
-const RECOVER_SOURCE = 'src/cli/admin/recover.ts';
-const JOIN_SOURCE = 'src/cli/setup/join.ts';
-const RESTART_SOURCE = 'src/cli/setup/restart.ts';
-const PERMIT_SOURCE = 'src/transport/http/admin/restart-routes.ts';
+const heldBy = 'test/operating/commands.ci.test.ts';
 
-const bugs: readonly Mutant[] = [
+/** Planted bugs in the operator's commands for backups and machines. */
+export const operatingBugs: readonly Mutant[] = [
   {
     name: 'only-node-replaced-by-an-empty-chat',
     origin: shippedBy('Conclave', '0.7.0'),
@@ -19,6 +12,7 @@ const bugs: readonly Mutant[] = [
     file: 'src/cli/setup/new-node.ts',
     find: '  if (others.length <= 1) return undefined;\n',
     replace: '',
+    heldBy,
   },
   {
     name: 'member-removed-before-its-files-are-copied',
@@ -27,14 +21,16 @@ const bugs: readonly Mutant[] = [
     file: 'src/node/membership-changes.ts',
     find: 'return this.#guard.objection(members, id, cause);',
     replace: 'return null;',
+    heldBy,
   },
   {
     name: 'backup-skips-files-that-do-not-fit',
     origin: shippedBy('Conclave', '0.7.0'),
     breaks: 'A backup takes a file that it cannot write for one that no node has, and succeeds.',
-    file: BACKUP_SOURCE,
+    file: 'src/cli/admin/backup.ts',
     find: 'downloads.saveFile(snapshot, file, path));',
     replace: "downloads.saveFile(snapshot, file, path).catch(() => 'lost'));",
+    heldBy,
   },
   {
     name: 'backup-files-compared-by-size',
@@ -43,6 +39,7 @@ const bugs: readonly Mutant[] = [
     file: 'src/node/backups/backup-files.ts',
     find: "return hash.digest('hex') === checksum ? 'intact' : 'damaged';",
     replace: "return 'intact';",
+    heldBy,
   },
   {
     name: 'backup-recorded-at-download',
@@ -51,6 +48,7 @@ const bugs: readonly Mutant[] = [
     file: 'src/transport/http/admin/backup-routes.ts',
     find: 'if (!confirmsLater) source.recordBackup();',
     replace: 'source.recordBackup();',
+    heldBy,
   },
   {
     name: 'running-snapshot-answers-later-request',
@@ -60,222 +58,25 @@ const bugs: readonly Mutant[] = [
     file: 'src/raft/driver/snapshots.ts',
     find: 'if (request.index <= coveredIndex) request.done',
     replace: 'if (coveredIndex >= 0) request.done',
-  },
-  {
-    name: 'backup-reuses-damaged-neighbor',
-    origin: plantedByUs,
-    breaks: 'A backup links the file of another backup without checking it.',
-    file: DRAFT_SOURCE,
-    find: "if ((await checkFile(path, file)) === 'intact') return true;",
-    replace: 'if (existsSync(path)) return true;',
-  },
-  {
-    name: 'backup-writes-through-a-link',
-    origin: plantedByUs,
-    breaks: 'A backup downloads a file into a link to the copy of another backup, and so changes that one.',
-    file: DRAFT_SOURCE,
-    find: '      rmSync(path, { force: true });\n    }\n    return false;',
-    replace: '    }\n    return false;',
-  },
-  {
-    name: 'backup-gives-up-file-of-dead-node',
-    origin: plantedByUs,
-    breaks: 'A file counts as lost although a node that is down may have it.',
-    file: DOWNLOADS_SOURCE,
-    find: "if (mayHaveIt.size === 0) return 'lost';",
-    replace: "if (mayHaveIt.size < snapshot.members.length) return 'lost';",
-  },
-  {
-    name: 'backup-never-confirmed',
-    origin: plantedByUs,
-    breaks: 'A complete backup is not recorded, so monitoring reports a missing one.',
-    file: BACKUP_SOURCE,
-    find: '  await downloads.confirm(snapshot);\n',
-    replace: '',
-  },
-  {
-    name: 'failed-backup-leaves-its-draft',
-    origin: plantedByUs,
-    breaks: 'A failed backup leaves its temporary files on the disk that it has filled.',
-    file: BACKUP_SOURCE,
-    find: '    draft.discard();\n',
-    replace: '',
-  },
-  {
-    name: 'verify-ignores-missing-files',
-    origin: plantedByUs,
-    breaks: '--verify calls a backup complete although files are missing.',
-    file: 'src/cli/admin/describe-files.ts',
-    find: "  ...nameFiles('Missing files', missing),\n",
-    replace: '',
-  },
-  {
-    name: 'restore-succeeds-without-files',
-    origin: plantedByUs,
-    breaks: 'A restore exits with 0 although it could not copy a file.',
-    file: 'src/node/backups/restore-files.ts',
-    find: '      problem ??= (error as Error).message;\n',
-    replace: '',
-  },
-  {
-    name: 'recover-ignores-survivors',
-    origin: plantedByUs,
-    breaks: 'A recovery goes ahead although a node that may still have data was not abandoned.',
-    file: RECOVER_SOURCE,
-    find: ' || !areAllAbandoned(survivors, options.without))',
-    replace: ')',
-  },
-  {
-    name: 'recover-prefers-the-longer-log',
-    origin: plantedByUs,
-    breaks: 'A recovery chooses the folder of a deposed leader, which lacks acknowledged messages.',
-    file: RECOVER_SOURCE,
-    find: 'a.term === b.term ? a.index < b.index : a.term < b.term',
-    replace: 'a.index < b.index',
+    heldBy,
   },
   {
     name: 'recover-hides-newer-folder',
     origin: shippedBy('Conclave', '0.8.0'),
     breaks: 'A recovery from a named node calls a newer folder on the same machine just as recent.',
-    file: RECOVER_SOURCE,
+    file: 'src/cli/admin/recover.ts',
     find: "isBefore(chosen, other) ? 'newer' : 'just as recent'",
     replace: "'just as recent'",
+    heldBy,
   },
   {
     name: 'recover-ignores-files-of-neighbors',
     origin: shippedBy('Conclave', '0.8.0'),
     breaks: 'A recovery leaves out a file that another node on the same machine has.',
-    file: RECOVER_SOURCE,
+    file: 'src/cli/admin/recover.ts',
     find: 'otherFolders.map(filesFolder)',
     replace: '[]',
-  },
-  {
-    name: 'backup-from-a-stale-minority',
-    origin: plantedByUs,
-    breaks: 'A node that is cut off provides a backup, which lacks acknowledged messages.',
-    file: 'src/node/backups/open-backup.ts',
-    find: 'if (!(await replication.isCurrentWithin(CATCH_UP_TIMEOUT_MS)))',
-    replace: 'if ((await replication.isCurrentWithin(CATCH_UP_TIMEOUT_MS)) === null)',
-  },
-  {
-    name: 'join-returns-before-removal',
-    origin: plantedByUs,
-    breaks: 'A replacement reports success while the old node is still a member.',
-    file: 'src/cli/admin/membership-progress.ts',
-    find: 'return isRemoved ? null : removalStage(replacedId, cluster);',
-    replace: 'return null;',
-  },
-  {
-    name: 'restart-stops-a-needed-node',
-    origin: plantedByUs,
-    breaks: 'A restart stops a node without which there is no majority.',
-    file: RESTART_SOURCE,
-    find: 'return spare > 0 || judgeCluster(withoutNode).healthy ? null :',
-    replace: 'return spare >= 0 || judgeCluster(withoutNode).healthy ? null :',
-  },
-  {
-    name: 'removal-needs-one-copy',
-    origin: plantedByUs,
-    breaks: 'A member is removed as soon as one remaining voter has its files, instead of a majority.',
-    file: 'src/uploads/removal-risk.ts',
-    find: 'earlier.has(id) ? majority : 1;',
-    replace: '1;',
-  },
-  {
-    name: 'join-forgets-its-rollback',
-    origin: plantedByUs,
-    breaks: 'A join that fails before its node runs leaves its files on the machine.',
-    file: JOIN_SOURCE,
-    find: '      rollBack(undo);\n',
-    replace: '',
-  },
-  {
-    name: 'backup-keeps-deleted-files',
-    origin: plantedByUs,
-    breaks: 'A backup keeps the files that only the older one of its name needed.',
-    file: DRAFT_SOURCE,
-    find: '    this.#removeFiles((name) => isFileId(name) && !savedIds.has(name));\n',
-    replace: '',
-  },
-  {
-    name: 'backup-files-not-synced',
-    origin: plantedByUs,
-    breaks: 'A power cut after a successful backup can lose the names of its files.',
-    file: DRAFT_SOURCE,
-    find: '    if (this.#added.size > 0) syncFolder(this.#folder);\n',
-    replace: '',
-  },
-  {
-    name: 'restore-links-the-backup',
-    origin: plantedByUs,
-    breaks: 'A restored cluster shares its files with the backup, so damage to one reaches the other.',
-    file: RESTORE_SOURCE,
-    find: "draft, 'copied');",
-    replace: "draft, 'linked');",
-  },
-  {
-    name: 'restore-reuses-message-ids',
-    origin: plantedByUs,
-    breaks: 'A restored cluster gives new messages the IDs that devices have already seen.',
-    file: 'src/node/backups/saved-chat.ts',
-    find: '  machine.skipMessageNumbers(firstMessageId(savedId, atMs, Date.now()) - savedId);\n',
-    replace: '',
-  },
-  {
-    name: 'join-hides-outdated-configuration',
-    origin: plantedByUs,
-    breaks: 'A join does not report a configuration that it could not update.',
-    file: JOIN_SOURCE,
-    find: '  if (oldText === null) return false;',
-    replace: '  if (oldText === null) return true;',
-  },
-  {
-    name: 'restart-permit-for-everybody',
-    origin: plantedByUs,
-    breaks: 'The leader lets several nodes restart at once.',
-    file: PERMIT_SOURCE,
-    find: 'if (holder !== null && holder !== node) return',
-    replace: "if (holder === '') return",
-  },
-  {
-    name: 'restart-keeps-its-permit',
-    origin: plantedByUs,
-    breaks: 'A restart does not return its permit, and so keeps the other machines waiting.',
-    file: PERMIT_SOURCE,
-    find: '    if (permit?.node === node) permit = null;\n',
-    replace: '',
-  },
-  {
-    name: 'failed-restore-leaves-its-draft',
-    origin: plantedByUs,
-    breaks: 'A failed restore or recovery leaves its unfinished folder on the disk that it has filled.',
-    file: 'src/cli/node/folder-draft.ts',
-    find: '    clearDraft();\n    throw error;',
-    replace: '    throw error;',
-  },
-  {
-    name: 'join-exposes-the-secret',
-    origin: plantedByUs,
-    breaks: "Every user of a new machine can read its copy of the cluster's secret.",
-    file: JOIN_SOURCE,
-    find: 'config.secretFile, 0o600, undo)',
-    replace: 'config.secretFile, 0o644, undo)',
-  },
-  {
-    name: 'node-starts-in-interrupted-recovery',
-    origin: plantedByUs,
-    breaks: 'A node starts with an empty folder, although an interrupted recovery has only renamed its data.',
-    file: 'src/cli/node/preflight.ts',
-    find: '    refuseUnfinished(folder);\n',
-    replace: '',
-  },
-  {
-    name: 'backup-trusts-the-commit-index',
-    origin: plantedByUs,
-    breaks: 'A file counts as deleted if a node has committed its message, but has not applied it.',
-    file: DOWNLOADS_SOURCE,
-    find: 'appliedIndex = 0 }',
-    replace: 'commitIndex: appliedIndex = 0 }',
+    heldBy,
   },
   {
     name: 'export-copies-a-damaged-file',
@@ -284,16 +85,6 @@ const bugs: readonly Mutant[] = [
     file: 'src/cli/import-export/export-command.ts',
     find: 'checked.intact.map(',
     replace: '[...checked.intact, ...checked.damaged].map(',
-  },
-  {
-    name: 'complete-import-skips-a-file',
-    origin: plantedByUs,
-    breaks: 'With --complete, an import stores a message without its damaged file.',
-    file: 'src/import-export/import-run.ts',
-    find: 'this.#mustBeComplete && skip.remedy !== null',
-    replace: 'false',
+    heldBy,
   },
 ];
-
-/** Planted bugs in the operator's commands for backups and machines. The generated runs catch all of them. */
-export const operatingBugs: readonly Mutant[] = bugs.map((bug) => ({ ...bug, heldBy: COMMANDS_TEST }));

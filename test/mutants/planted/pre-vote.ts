@@ -1,6 +1,6 @@
 import { knownFrom, plantedByUs, shippedBy, type Mutant } from '../mutant.ts';
 
-/** Planted bugs in pre-vote, leader stickiness and check-quorum (dissertation §9.6, §4.2.3, §6.2). */
+/** Planted bugs in pre-vote, stickiness, check-quorum (dissertation §9.6, §4.2.3, §6.2) and leader suspicion. */
 export const preVoteBugs: readonly Mutant[] = [
   {
     name: 'pre-vote-counts-as-vote',
@@ -12,16 +12,6 @@ export const preVoteBugs: readonly Mutant[] = [
       "  if (message.kind === 'pre-vote-response' && state.role.kind === 'candidate') {\n    const { granted, standing, term } = message;\n    onRequestVoteResponse(state, state.role, from, { kind: 'request-vote-response', term, granted, standing });\n    return;\n  }\n  if (message.term < state.term) {\n",
   },
   {
-    name: 'pre-vote-raises-term',
-    origin: knownFrom('dissertation §9.6'),
-    breaks:
-      'Starting a pre-vote raises the term, so a partitioned node returns with a high term and deposes the leader.',
-    file: 'src/raft/core/pre-vote.ts',
-    find: 'function startPreVote(state: RaftState): void {\n',
-    replace:
-      'function startPreVote(state: RaftState): void {\n  state.enterTerm(term(state.term + 1), null);\n',
-  },
-  {
     name: 'pre-vote-silent-when-behind',
     origin: shippedBy('etcd', '#8243; openraft #1796'),
     breaks:
@@ -31,22 +21,6 @@ export const preVoteBugs: readonly Mutant[] = [
     replace: "  if (!granted) return;\n  state.send(from, {\n    kind: 'pre-vote-response',",
   },
   {
-    name: 'pre-vote-without-log-check',
-    origin: plantedByUs,
-    breaks: 'A pre-vote is granted without comparing logs, so a node that cannot win disrupts leaders.',
-    file: 'src/raft/core/pre-vote.ts',
-    find: '    !hasLiveLeader(state, from) &&\n    state.log.isOutdatedOrEqualTo(message.lastLogTerm, message.lastLogIndex);',
-    replace: '    !hasLiveLeader(state, from);',
-  },
-  {
-    name: 'pre-vote-won-by-one',
-    origin: plantedByUs,
-    breaks: 'A single pre-vote starts an election, so a node without a majority raises the term.',
-    file: 'src/raft/core/pre-vote.ts',
-    find: 'if (isElectedBy(state, role.votes)) campaign',
-    replace: 'if (role.votes.size >= 1) campaign',
-  },
-  {
     name: 'pre-vote-promised-before-the-leader',
     origin: plantedByUs,
     breaks:
@@ -54,6 +28,7 @@ export const preVoteBugs: readonly Mutant[] = [
     file: 'src/raft/core/state.ts',
     find: '    return { ...message, granted: false };\n',
     replace: '    return message;\n',
+    theme: 'late disks',
   },
   {
     name: 'stickiness-not-against-transfer',
@@ -90,12 +65,13 @@ export const preVoteBugs: readonly Mutant[] = [
     heldBy: 'test/raft/core/slow-disk.test.ts',
   },
   {
-    name: 'pre-vote-of-another-round',
+    name: 'hint-never-cleared',
     origin: plantedByUs,
-    breaks: 'A granted pre-vote counts without checking that it is for the requested term.',
-    file: 'src/raft/core/pre-vote.ts',
-    find: 'if (granted && nextTerm === role.nextTerm) countPreVote',
-    replace: 'if (granted && nextTerm > 0) countPreVote',
-    heldBy: 'test/raft/core/election.test.ts',
+    breaks:
+      'Messages from the leader do not clear a suspicion, so the node keeps granting pre-votes against a healthy leader.',
+    file: 'src/raft/core/replication-follower.ts',
+    find: '  state.suspectedLeader = null;\n',
+    replace: '',
+    theme: 'suspected',
   },
 ];

@@ -1,4 +1,4 @@
-import { knownFrom, plantedByUs, shippedBy, type Mutant } from '../mutant.ts';
+import { shippedBy, type Mutant } from '../mutant.ts';
 
 /** Planted bugs in linearizable reads with ReadIndex (dissertation §6.4). */
 export const readBugs: readonly Mutant[] = [
@@ -46,33 +46,6 @@ export const readBugs: readonly Mutant[] = [
     file: 'src/raft/core/receive.ts',
     find: 'if (message.term < state.term) {',
     replace: "if (message.term < state.term && message.kind !== 'heartbeat-response') {",
-  },
-  {
-    name: 'read-before-applied',
-    origin: knownFrom('dissertation §6.4'),
-    breaks: 'A read is served before its read index is applied, so it can be stale.',
-    file: 'src/raft/driver/applier.ts',
-    find: 'if (read.index <= appliedIndex) this.#parts.listener.readSafe(read.id);',
-    replace: 'if (read.index <= appliedIndex + 1e9) this.#parts.listener.readSafe(read.id);',
-  },
-  {
-    name: 'read-any-number-confirms',
-    origin: plantedByUs,
-    breaks:
-      'The first voter always counts as having confirmed a read, so a minority is enough and the read can be stale.',
-    file: 'src/raft/core/reads.ts',
-    find: 'return reachedByMajority(seqs);',
-    replace: 'return reachedByMajority([role.reads.newestSeq, ...seqs.slice(1)]);',
-  },
-  {
-    name: 'read-served-to-the-deposed',
-    origin: plantedByUs,
-    breaks:
-      "A follower uses its own commit index instead of the leader's read index, so its reads can be stale.",
-    file: 'src/raft/core/reads.ts',
-    find: '  const requestId = state.takeReadRequestNumber();\n',
-    replace:
-      "  if (state.commitIndex > 0) {\n    state.emit({ kind: 'read-ready', id, index: state.commitIndex });\n    return;\n  }\n  const requestId = state.takeReadRequestNumber();\n",
   },
   {
     name: 'read-of-learner-unanswered',

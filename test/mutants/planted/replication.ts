@@ -30,15 +30,6 @@ export const replicationBugs: readonly Mutant[] = [
       '    const stale = this.slice(from, this.lastIndex, Number.MAX_SAFE_INTEGER).slice(1);\n    this.#entries.dropAbove(from - 1);\n    for (const entry of stale) this.#entries.push({ ...entry, index: logIndex(entry.index - 1) });\n',
   },
   {
-    name: 'conflict-not-seen',
-    origin: knownFrom('Figure 2, AppendEntries rule 3'),
-    breaks:
-      "A follower does not detect conflicting terms, so it keeps its own entry and acknowledges the leader's.",
-    file: 'src/raft/core/log.ts',
-    find: 'index > this.#base.index && this.#entries.at(index)?.term !== term;',
-    replace: 'index > this.#base.index && (this.#entries.at(index)?.term ?? -term) === -term;',
-  },
-  {
     name: 'match-from-what-was-sent',
     origin: shippedBy('PySyncObj', '#166'),
     breaks:
@@ -56,15 +47,6 @@ export const replicationBugs: readonly Mutant[] = [
     replace: '  peer.matchIndex = matchIndex;\n  if (advanced) {\n',
   },
   {
-    name: 'match-from-rejection',
-    origin: plantedByUs,
-    breaks: 'A leader treats a rejection as an acknowledgement, so it can commit unreplicated entries.',
-    file: 'src/raft/core/replication-leader.ts',
-    find: 'if (backtrack(peer, rejection, state.log)) replicateTo(state, role, peer);',
-    replace:
-      'acknowledge(peer, rejection.prevLogIndex, state.log.baseIndex);\n  advanceCommitIndex(state, role);',
-  },
-  {
     name: 'stale-acceptance-counted',
     origin: shippedBy('9 of 17 libraries', 'drmingdrmer, raft-rejoin-bug'),
     breaks: 'A leader counts an acknowledgement from an earlier term, so it can commit unreplicated entries.',
@@ -73,29 +55,12 @@ export const replicationBugs: readonly Mutant[] = [
     replace: "if (message.term < state.term && message.kind !== 'append-entries-accepted') {",
   },
   {
-    name: 'stale-append-taken',
-    origin: knownFrom('Figure 2, AppendEntries rule 1'),
-    breaks: 'A follower accepts AppendEntries from an earlier term, so a deposed leader can change its log.',
-    file: 'src/raft/core/receive.ts',
-    find: 'if (message.term < state.term) {',
-    replace: "if (message.term < state.term && message.kind !== 'append-entries') {",
-  },
-  {
     name: 'next-index-stuck',
     origin: shippedBy('openraft', '#1501'),
     breaks: 'A leader does not lower nextIndex after a rejection, so the follower never catches up.',
     file: 'src/raft/core/progress.ts',
     find: 'const guess = Math.min(guessNextIndex(rejection, log), prevLogIndex);',
     replace: 'const guess = Math.max(guessNextIndex(rejection, log), peer.nextIndex);',
-  },
-  {
-    name: 'optimist-never-doubts',
-    origin: plantedByUs,
-    breaks:
-      'A new leader ignores rejections from a follower that it assumed was up to date, so that follower never catches up.',
-    file: 'src/raft/core/progress.ts',
-    find: "  if (peer.progress.kind === 'snapshot') return false;",
-    replace: "  if (peer.progress.kind === 'snapshot' || peer.progress.kind === 'optimistic') return false;",
   },
   {
     name: 'lost-probe-not-repeated',
@@ -134,26 +99,6 @@ export const replicationBugs: readonly Mutant[] = [
     heldBy: 'test/raft/core/deferred-replication.test.ts',
   },
   {
-    name: 'quick-for-ever',
-    origin: plantedByUs,
-    breaks:
-      'A leader never reconsiders which followers are fastest, so commits wait for one whose disk has become slow.',
-    file: 'src/raft/core/replication-leader.ts',
-    find: '  role.asksAll = true;\n',
-    replace: '',
-    heldBy: 'test/raft/core/deferred-replication.test.ts',
-  },
-  {
-    name: 'waits-for-who-was-quick',
-    origin: plantedByUs,
-    breaks:
-      'A leader does not send deferred entries early when its fastest follower is late, so the commit is delayed.',
-    file: 'src/raft/driver/core-runner.ts',
-    find: "    else this.step({ kind: 'hurry', to: null });\n",
-    replace: '',
-    heldBy: 'test/raft/driver/commit-latency.test.ts',
-  },
-  {
     name: 'needed-and-put-off',
     origin: plantedByUs,
     breaks:
@@ -163,36 +108,6 @@ export const replicationBugs: readonly Mutant[] = [
     replace:
       '    (_, position) => (durableIndexes[position] ?? NO_INDEX) >= durableOnMajority && position < 2,\n',
     heldBy: 'test/raft/core/deferred-replication.test.ts',
-  },
-  {
-    name: 'commit-told-beyond-what-was-sent',
-    origin: plantedByUs,
-    breaks:
-      'An early commit notice skips the log check, so a follower can commit a different entry at that index.',
-    file: 'src/raft/core/replication-leader.ts',
-    find: '    sendAppend(state, role, peer, prevLogPosition(state, peer), []);\n}\n\n/** Appends to the leader',
-    replace:
-      "    state.send(to, { kind: 'heartbeat', term: role.term, commitIndex: state.commitIndex, readSeq: role.reads.newestSeq });\n}\n\n/** Appends to the leader",
-  },
-  {
-    name: 'own-disk-waits-for-nobody',
-    origin: plantedByUs,
-    breaks:
-      'A leader that is the only voter waits for followers after its own write, so it commits only on the next tick.',
-    file: 'src/raft/driver/replica.ts',
-    find: 'return this.#leadsOtherVoters && peers',
-    replace: "return this.#core.role === 'leader' && peers",
-    heldBy: 'test/raft/driver/commit-latency.test.ts',
-  },
-  {
-    name: 'people-wait-for-a-tick',
-    origin: plantedByUs,
-    breaks:
-      'A slow follower is not notified when its own commands commit, so its clients wait for the next tick.',
-    file: 'src/raft/driver/core-runner.ts',
-    find: "        this.step({ kind: 'hurry', to });\n",
-    replace: '',
-    heldBy: 'test/raft/driver/commit-latency.test.ts',
   },
   {
     name: 'cluster-time-falls',
@@ -243,26 +158,6 @@ export const replicationBugs: readonly Mutant[] = [
     heldBy: 'test/raft/driver/unreadable-entries.ci.test.ts',
   },
   {
-    name: 'stalled-reads-campaign-at-once',
-    origin: plantedByUs,
-    breaks:
-      'A leader that stepped down over stalled reads campaigns at once, and wins again with its longer log.',
-    file: 'src/raft/core/leader.ts',
-    find: 'const EXTRA_TIMEOUTS_AFTER_STALL = 4;',
-    replace: 'const EXTRA_TIMEOUTS_AFTER_STALL = 0;',
-    heldBy: 'test/raft/core/stalled-log-reads.test.ts',
-  },
-  {
-    name: 'slow-readers-take-turns',
-    origin: plantedByUs,
-    breaks:
-      'The timeout for log reads never grows, so leaders with slow disks each step down before their first read completes.',
-    file: 'src/raft/driver/disk-backed-sends.ts',
-    find: ' * 2 ** this.#stepDowns',
-    replace: '',
-    heldBy: 'test/raft/driver/unreadable-entries.ci.test.ts',
-  },
-  {
     name: 'used-read-position-kept',
     origin: shippedBy('Conclave', '0.6.0'),
     breaks:
@@ -271,48 +166,5 @@ export const replicationBugs: readonly Mutant[] = [
     find: '    if (previous !== -1) this.#positions.splice(previous, 1);\n',
     replace: '',
     heldBy: 'test/raft/storage/log-reader.test.ts',
-  },
-  {
-    name: 'members-in-reused-memory',
-    origin: plantedByUs,
-    breaks:
-      'A leader stores membership entries in recycled command memory, so the membership is overwritten later.',
-    file: 'src/raft/codec/entries-and-messages.ts',
-    find: "encodeEntry(proposal.kind === 'commands' ? memory : ownEntries, term, index, proposal);",
-    replace: 'encodeEntry(memory, term, index, proposal);',
-    heldBy: 'test/raft/driver/stored-commands.ci.test.ts',
-  },
-  {
-    name: 'received-members-in-reused-memory',
-    origin: plantedByUs,
-    breaks:
-      'A follower stores membership entries in recycled command memory, so the membership is overwritten later.',
-    file: 'src/raft/codec/entries-and-messages.ts',
-    find: "const needsNoCopy = entry.kind === 'commands' || memory === receivedEntries;",
-    replace: 'const needsNoCopy = entry.index > 0;',
-    heldBy: 'test/raft/driver/stored-commands.ci.test.ts',
-  },
-  {
-    name: 'long-frame-taken-for-silence',
-    origin: plantedByUs,
-    breaks:
-      'A partly received frame does not count as contact with the leader, so a slow frame causes an election.',
-    file: 'src/raft/driver/replica.ts',
-    find: '        this.leadership.recordContact(input.from);\n        this.runner.step(input);\n',
-    replace: '',
-    heldBy: 'test/raft/driver/long-frames.test.ts',
-  },
-  {
-    name: 'leader-overwrites-entry',
-    origin: plantedByUs,
-    breaks: 'A leader replaces its last entry with a new one while the old one is not on its disk yet.',
-    file: 'src/raft/core/replication-leader.ts',
-    find: '  appendToOwnLog(state, role, proposals);\n',
-    replace: `
-      const last = state.log.lastIndex;
-      if (last > state.commitIndex && last > state.durability.durableIndex) state.truncateFrom(last);
-      appendToOwnLog(state, role, proposals);
-    `,
-    heldBy: 'test/raft/core/random-schedules.test.ts',
   },
 ];

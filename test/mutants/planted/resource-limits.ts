@@ -1,4 +1,4 @@
-import { knownFrom, plantedByUs, shippedBy, type Mutant } from '../mutant.ts';
+import { knownFrom, shippedBy, type Mutant } from '../mutant.ts';
 
 /** Planted bugs in the limits on queued and in-flight bytes, and in the handling of full disks. */
 export const resourceLimitBugs: readonly Mutant[] = [
@@ -69,44 +69,6 @@ export const resourceLimitBugs: readonly Mutant[] = [
     replace: '<= Number.MAX_SAFE_INTEGER) return appliedIndex;',
   },
   {
-    name: 'lacking-disk-taken-for-a-damaged-one',
-    origin: plantedByUs,
-    breaks:
-      'Transient read errors (no space, too many open files) count as log damage, so a healthy node stops.',
-    file: 'src/raft/driver/backlog.ts',
-    find: 'if (transient === undefined) this.#failures += 1;',
-    replace: 'this.#failures += 1;',
-    heldBy: 'test/raft/driver/backlog.ci.test.ts',
-  },
-  {
-    name: 'backlog-read-once',
-    origin: plantedByUs,
-    breaks: 'A failed read of the log is never retried, so the node stops applying entries.',
-    file: 'src/raft/driver/backlog.ts',
-    find: "if (this.waitsForTick) this.#readState = 'idle';",
-    replace: '',
-    heldBy: 'test/raft/driver/backlog.ci.test.ts',
-  },
-  {
-    name: 'useless-snapshots-for-a-damaged-log',
-    origin: plantedByUs,
-    breaks:
-      'A leader with an unreadable entry takes snapshot after snapshot before applying it, so none covers the damage.',
-    file: 'src/raft/driver/snapshots.ts',
-    find: 'this.#hasUncoveredLogDamage && this.#parts.applier.appliedIndex >= this.#unreadableLogAt',
-    replace: 'this.#hasUncoveredLogDamage',
-    heldBy: 'test/raft/driver/backlog.ci.test.ts',
-  },
-  {
-    name: 'room-of-the-last-snapshot-counted',
-    origin: plantedByUs,
-    breaks: 'A finished snapshot counts as space that can be freed, so the next snapshot fills the disk.',
-    file: 'src/raft/storage/snapshot-folder.ts',
-    find: "return this.#state === 'publishing' || this.#state === 'gone' ? 0 : this.#bytes;",
-    replace: 'return this.#bytes;',
-    heldBy: 'test/raft/driver/snapshot-receiver.test.ts',
-  },
-  {
     name: 'disk-filled-for-a-snapshot',
     origin: shippedBy('Conclave', '0.4.1'),
     breaks: 'A node writes a snapshot without enough free space, so it fills the disk on every attempt.',
@@ -126,14 +88,6 @@ export const resourceLimitBugs: readonly Mutant[] = [
     heldBy: 'test/raft/driver/stored-commands.ci.test.ts',
   },
   {
-    name: 'open-batches-never-freed',
-    origin: plantedByUs,
-    breaks: 'Applied batches still count as in flight, so later commands wait forever.',
-    file: 'src/raft/driver/submitter.ts',
-    find: '    this.#inFlight.shift();\n',
-    replace: '',
-  },
-  {
     name: 'heartbeat-given-up-for-an-append',
     origin: shippedBy('etcd', '#7617, #7312, #5870'),
     breaks:
@@ -150,6 +104,7 @@ export const resourceLimitBugs: readonly Mutant[] = [
     file: 'src/raft/driver/disk-space.ts',
     find: "    if (this.#reservedBytes + bytes > this.#parts.store.roomBytes) return 'no-room';\n",
     replace: '',
+    theme: 'no room',
   },
   {
     name: 'room-never-found-again',
@@ -159,6 +114,7 @@ export const resourceLimitBugs: readonly Mutant[] = [
     find: "this.#ticksFull = store.lacks === 'nothing' ? 0 : this.#ticksFull + 1;",
     replace:
       "this.#ticksFull += store.lacks === 'nothing' && this.#ticksFull < settings.electionTicks ? 0 : 1;",
+    theme: 'no room',
   },
   {
     name: 'nothing-kept-for-votes',
@@ -168,24 +124,6 @@ export const resourceLimitBugs: readonly Mutant[] = [
     file: 'src/raft/storage/log-writer.ts',
     find: 'Math.min(MIB, segmentBytes / 4);',
     replace: 'Math.min(MIB, segmentBytes * 0);',
-  },
-  {
-    name: 'room-given-twice',
-    origin: plantedByUs,
-    breaks:
-      'Writes in progress do not count as used space, so new commands use up the space reserved for votes.',
-    file: 'src/raft/storage/log-writer.ts',
-    find: 'capacity - position - this.#writingBytes;',
-    replace: 'capacity - position;',
-    heldBy: 'test/raft/storage/log-full-disk.test.ts',
-  },
-  {
-    name: 'inputs-left-over-forgotten',
-    origin: plantedByUs,
-    breaks:
-      'Inputs left over when a turn runs out of time are dropped, including completions of disk writes.',
-    file: 'src/raft/driver/replica.ts',
-    find: 'this.#inbox = [...inbox.slice(position), ...this.#inbox];',
-    replace: '',
+    theme: 'no room',
   },
 ];

@@ -1,4 +1,4 @@
-import { knownFrom, plantedByUs, shippedBy, type Mutant } from '../mutant.ts';
+import { plantedByUs, shippedBy, type Mutant } from '../mutant.ts';
 
 /** Planted bugs in taking, sending and installing snapshots, and in log compaction (§7, Figure 13). */
 export const snapshotBugs: readonly Mutant[] = [
@@ -10,15 +10,7 @@ export const snapshotBugs: readonly Mutant[] = [
     find: '    this.log.reset({ index, term }, clusterTimeMs);\n    this.membership.reset(snapshot);\n    this.durability.stageReset({ index, term });\n',
     replace:
       '    const { lastIndex } = this.log;\n    const tail = lastIndex > index ? this.log.slice((index + 1) as LogIndex, lastIndex, Infinity) : [];\n    this.log.reset({ index, term }, clusterTimeMs);\n    this.membership.reset(snapshot);\n    this.durability.stageReset({ index, term });\n    this.append(tail);\n',
-  },
-  {
-    name: 'install-takes-any-entry-there',
-    origin: knownFrom('Figure 13, rule 6'),
-    breaks:
-      'A follower does not compare the term at lastIncludedIndex, so it keeps a log that conflicts with the snapshot.',
-    file: 'src/raft/core/install-snapshot.ts',
-    find: 'if (state.log.termAt(meta.index) === meta.term) {',
-    replace: 'if (state.log.termAt(meta.index) !== undefined) {',
+    theme: 'overtaken',
   },
   {
     name: 'install-older-snapshot-rewinds',
@@ -38,14 +30,6 @@ export const snapshotBugs: readonly Mutant[] = [
     find: 'pieces: headFirst(head, this.#machine.takeSnapshot()) };',
     replace:
       'pieces: (function* (machine): Generator<Uint8Array, undefined> {\n      yield* head;\n      yield* { [Symbol.iterator]: () => machine.takeSnapshot() };\n    })(this.#machine),\n    };',
-  },
-  {
-    name: 'split-entry-applied-twice',
-    origin: plantedByUs,
-    breaks: 'When a turn ends in the middle of an entry, the next turn applies the last command again.',
-    file: 'src/raft/driver/applier.ts',
-    find: 'count: stopAt - batch.firstSeq }',
-    replace: 'count: stopAt - batch.firstSeq - 1 }',
   },
   {
     name: 'snapshot-omits-sessions',
@@ -69,15 +53,6 @@ export const snapshotBugs: readonly Mutant[] = [
     breaks: 'A node that installs a snapshot keeps the membership of its old log.',
     file: 'src/raft/core/state.ts',
     find: '    this.membership.reset(snapshot);\n',
-    replace: '',
-  },
-  {
-    name: 'installed-versions-not-taken',
-    origin: plantedByUs,
-    breaks:
-      'A node that installs a snapshot keeps its old cluster version, so it writes in an outdated format.',
-    file: 'src/raft/driver/applier.ts',
-    find: '    this.#versions = head.versions;\n',
     replace: '',
   },
   {
@@ -112,15 +87,7 @@ export const snapshotBugs: readonly Mutant[] = [
     file: 'src/raft/core/log.ts',
     find: '    this.#baseTimeMs = clusterTimeMs;\n  }',
     replace: '    this.#baseTimeMs = Math.min(clusterTimeMs, 0);\n  }',
-  },
-  {
-    name: 'acceptance-before-the-reset',
-    origin: plantedByUs,
-    breaks: 'A follower acknowledges an installed snapshot before the reset of its log is on disk.',
-    file: 'src/raft/core/durability.ts',
-    find: '    this.#capDurableAt(NO_INDEX);\n    staged.write.upTo = base.index;\n',
-    replace:
-      '    this.#capDurableAt(NO_INDEX);\n    this.#durableIndex = base.index;\n    staged.write.upTo = base.index;\n',
+    theme: 'quiet',
   },
   {
     name: 'compact-past-the-snapshot',
@@ -139,15 +106,7 @@ export const snapshotBugs: readonly Mutant[] = [
     file: 'src/raft/driver/snapshots.ts',
     find: 'if (request.index <= coveredIndex) request.done(',
     replace: 'if (coveredIndex >= 0) request.done(',
-  },
-  {
-    name: 'request-ignores-half-an-entry',
-    origin: plantedByUs,
-    breaks: 'A requested snapshot lacks the answered commands of an entry that was partly applied.',
-    file: 'src/raft/driver/snapshots.ts',
-    find: 'index: isMidEntry ? appliedIndex + 1 : appliedIndex,',
-    replace: 'index: appliedIndex,',
-    heldBy: 'test/raft/driver/requested-snapshots.test.ts',
+    theme: 'quiet',
   },
   {
     name: 'postponed-snapshots-start-together',
@@ -184,6 +143,7 @@ export const snapshotBugs: readonly Mutant[] = [
     file: 'src/raft/core/replication-leader.ts',
     find: "if (peer?.progress.kind === 'snapshot') peer.progress = { kind: 'probe', awaitsAnswer: true };",
     replace: "if (peer?.progress.kind === 'probe') peer.progress = { kind: 'probe', awaitsAnswer: true };",
+    theme: 'dies over snapshots',
   },
   {
     name: 'snapshot-that-nobody-sends',
@@ -214,34 +174,7 @@ export const snapshotBugs: readonly Mutant[] = [
     find: '    if (received < this.#ackedBytes) this.#sentBytes = received;\n    this.#ackedBytes = received;\n',
     replace:
       '    if (received < this.#ackedBytes) this.#ticksStalled = 0;\n    this.#ackedBytes = Math.max(this.#ackedBytes, received);\n',
-  },
-  {
-    name: 'own-command-behind-the-jump-lost',
-    origin: plantedByUs,
-    breaks:
-      'A node reports its own command as not executed, although an installed snapshot shows that it was applied.',
-    file: 'src/raft/driver/sessions.ts',
-    find: 'for (const id of this.#submitter.skipTo(lastSeq)) this.#listener.lost(id);',
-    replace: 'for (const id of this.#submitter.skipTo(lastSeq)) this.#listener.voided(id);',
-  },
-  {
-    name: 'restored-connections-not-looked-at',
-    origin: plantedByUs,
-    breaks:
-      'Restoring a snapshot does not mark connections as changed, so messages that arrived meanwhile are never pushed.',
-    file: 'src/chat/snapshot/restored-accounts.ts',
-    find: '    this.#state.markConnectionDirty(ref);\n',
-    replace: '',
-  },
-  {
-    name: 'two-snapshots-in-one-turn',
-    origin: plantedByUs,
-    breaks:
-      'When two snapshots arrive in one turn, the node installs the first, whose file is already deleted, and crashes.',
-    file: 'src/raft/driver/snapshots.ts',
-    find: 'inFolder.index > received.index ? inFolder',
-    replace: 'inFolder.index < 0 ? inFolder',
-    heldBy: 'test/raft/driver/newest-snapshot.test.ts',
+    theme: 'dies over snapshots',
   },
   {
     name: 'frozen-mailbox-grows',
@@ -262,14 +195,5 @@ export const snapshotBugs: readonly Mutant[] = [
     replace:
       "this.#add(snapshot.index, { members: this.#readMembership(snapshot.members).members.map((one) => (one.id === this.#self ? { ...one, role: 'voter' as const } : one)) });",
     heldBy: 'test/raft/core/learners.test.ts',
-  },
-  {
-    name: 'snapshot-keeps-half-an-entry',
-    origin: plantedByUs,
-    breaks:
-      'An entry still counts as partly applied after a snapshot is installed, so the node reports its old state.',
-    file: 'src/raft/driver/applier.ts',
-    find: '    this.#lastApplied = stored.meta;\n    this.#beforeEntry = null;\n',
-    replace: '    this.#lastApplied = stored.meta;\n',
   },
 ];

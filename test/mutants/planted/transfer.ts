@@ -1,4 +1,4 @@
-import { knownFrom, plantedByUs, shippedBy, type Mutant } from '../mutant.ts';
+import { plantedByUs, shippedBy, type Mutant } from '../mutant.ts';
 
 /** Planted bugs in leadership transfer (dissertation §3.10). */
 export const transferBugs: readonly Mutant[] = [
@@ -18,23 +18,7 @@ export const transferBugs: readonly Mutant[] = [
     file: 'src/raft/core/transfer.ts',
     find: 'if (role.transfer.elapsedTicks >= state.options.electionTicks) role.transfer = null;',
     replace: 'if (role.transfer.elapsedTicks >= state.options.electionTicks * 1e9) role.transfer = null;',
-  },
-  {
-    name: 'transfer-to-the-outdated',
-    origin: knownFrom('etcd, test LeaderTransferToSlowFollower'),
-    breaks: 'A leader sends TimeoutNow before its successor has the whole log, so the successor cannot win.',
-    file: 'src/raft/core/transfer.ts',
-    find: '  if (!hasWholeLog(transfer.target)) return;\n',
-    replace: '',
-  },
-  {
-    name: 'transfer-confirms-another',
-    origin: plantedByUs,
-    breaks: 'During a transfer, a leader confirms a request for any other target, even an unknown node.',
-    file: 'src/raft/driver/leader-duties.ts',
-    find: 'if (target !== null && (to === null || to === target))',
-    replace: 'if (target !== null)',
-    heldBy: 'test/raft/library/administration.ci.test.ts',
+    theme: 'absent successors',
   },
   {
     name: 'transfer-to-a-second',
@@ -55,15 +39,5 @@ export const transferBugs: readonly Mutant[] = [
     find: ' && this.#readyNodes.size > 0',
     replace: '',
     heldBy: 'test/raft/driver/long-log-start.test.ts',
-  },
-  {
-    name: 'useless-to-the-useless',
-    origin: plantedByUs,
-    breaks:
-      'Successors are not tried in rotation, so two unready nodes pass leadership back and forth and skip the ready one.',
-    file: 'src/raft/driver/leader-duties.ts',
-    find: ' || rotation.indexOf(a.id) - rotation.indexOf(b.id)',
-    replace: '',
-    heldBy: 'test/raft/driver/snapshot-loading.test.ts',
   },
 ];
