@@ -60,10 +60,10 @@ import { Series } from './series.ts';
 import { Stage } from './stage.ts';
 import { STALL_CONNECTIONS, missedSituations, planStalls } from './stalls.ts';
 import { CONTENT_KINDS, WebhookShares, hookFloods } from './webhook-shares.ts';
-import { SEED } from '../support/seed.ts';
+import { FIXED_SEED } from '../support/seed.ts';
 
 /** The hardest floods of each group. `floods.deep.test.ts` adds generated ones. */
-const FLOODS = planFloods(0, SEED);
+const FLOODS = planFloods(0, FIXED_SEED);
 
 let folder: string;
 let program: string;
@@ -74,7 +74,7 @@ beforeAll(async () => {
 });
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
-describe(`floods with the seed ${SEED}`, () => {
+describe(`floods with the seed ${FIXED_SEED}`, () => {
   let series: Series;
   beforeAll(() => void (series = new Series(program)));
   afterAll(() => series.close());
@@ -113,7 +113,7 @@ describe('valid, large requests that stall', () => {
   afterAll(() => series.close());
 
   it.each(
-    planStalls(SEED).map((stall) => [stall.fills, stall.flood.group.name, stall.phase, stall] as const),
+    planStalls(FIXED_SEED).map((stall) => [stall.fills, stall.flood.group.name, stall.phase, stall] as const),
   )(
     'fill the budget %s, and leave the node serving others: %s, at the %s',
     async (_budget, _routes, _phase, stall) => {
@@ -143,7 +143,12 @@ describe.each(SHARE_VERSIONS)("a flood through one member's webhooks, under vers
       // Each run leaves its posts behind, so a failure cannot be shrunk.
       const isHarmless = fc.asyncProperty(hookFloods(content), (flood) => shares.play(flood));
       const numRuns = IS_DEEP ? 3 : 1;
-      await fc.assert(isHarmless, { numRuns, seed: SEED, endOnFailure: true, includeErrorInReport: true });
+      await fc.assert(isHarmless, {
+        numRuns,
+        seed: FIXED_SEED,
+        endOnFailure: true,
+        includeErrorInReport: true,
+      });
     },
   );
 });

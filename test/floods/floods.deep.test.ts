@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { NEWEST } from '../../src/chat/version-table.ts';
-import { SEED } from '../support/seed.ts';
+import { FIXED_SEED } from '../support/seed.ts';
 import { GROUPS } from './entries/index.ts';
 import { describeFlood } from './flood.ts';
 import { buildNode } from './node/build.ts';
@@ -14,7 +14,7 @@ import { Series } from './series.ts';
 
 /** The generated floods, besides the hardest ones. */
 const COUNT = 157;
-const FLOODS = planFloods(COUNT, SEED);
+const FLOODS = planFloods(COUNT, FIXED_SEED);
 
 /**
  * No flood loads these meters, so `test/queues` has to. They need other nodes, except for the last, which
@@ -31,7 +31,7 @@ const UNLOADED_METERS = [
   'upload-tickets',
 ];
 
-describe(`floods with the seed ${SEED}`, () => {
+describe(`floods with the seed ${FIXED_SEED}`, () => {
   let folder: string;
   let series: Series;
   beforeAll(async () => {
