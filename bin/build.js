@@ -23,6 +23,7 @@ import {
 } from 'node:fs';
 import { dirname, join, relative, sep } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { brotliCompressSync } from 'node:zlib';
 import { hideDependencies, restoreDependencies } from './build/manifest.js';
 import { currentFile, digestOf, isBuilt, read, stampOf } from './clone.js';
 import { SOURCE, THREADS } from './program.js';
@@ -30,6 +31,8 @@ import { SOURCE, THREADS } from './program.js';
 const isPacking = process.argv.includes('--to-pack');
 /** How long files of earlier builds stay for processes that may still load them. A package contains none. */
 const KEPT_MS = isPacking ? 0 : 3_600_000;
+/** The build compresses these, because Brotli's best level takes too long while a browser waits. */
+const CHAT_ASSET = /^\/assets\/chat-\w+\.(js|css)$/;
 
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
 const dist = join(root, 'dist');
@@ -56,19 +59,12 @@ function removeStaleFiles(files) {
  * The web pages in the form that `src/transport/http/web-routes.ts` reads. Their index, `site.json`, is
  * written last.
  */
-function siteOf(pages, { files, brotli, gzip }) {
-  const inDist = (group, suffix) =>
-    [...group].map(([address, bytes]) => [`dist/web${address}${suffix}`, bytes]);
-  const index = {
-    pages: Object.fromEntries(pages),
-    files: [...files.keys()],
-    brotli: [...brotli.keys()],
-    gzip: [...gzip.keys()],
-  };
+function siteOf({ pages, files }) {
+  const compressed = [...files.keys()].filter((address) => CHAT_ASSET.test(address));
+  const index = { pages: Object.fromEntries(pages), files: [...files.keys()], brotli: compressed };
   return [
-    ...inDist(files, ''),
-    ...inDist(brotli, '.br'),
-    ...inDist(gzip, '.gz'),
+    ...[...files].map(([address, bytes]) => [`dist/web${address}`, bytes]),
+    ...compressed.map((address) => [`dist/web${address}.br`, brotliCompressSync(files.get(address))]),
     ['dist/web/site.json', Buffer.from(JSON.stringify(index))],
   ];
 }
@@ -106,7 +102,6 @@ async function describePackages(manifest, files) {
 async function make() {
   const { bundle } = await import('./build/bundle.js');
   const { declare } = await import('./build/declare.js');
-  const { shrinkChatPage } = await import('./build/shrink.js');
   const { LICENSES, bundleWeb } = await import('./build/web.js');
   const manifest = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));
   const library = Object.values(manifest.exports)
@@ -122,14 +117,13 @@ async function make() {
   );
   // The pages' own list lacks the program's packages.
   web.files.set(LICENSES, licenses);
-  const shrunk = await step('compress the chat page', () => shrinkChatPage(web.files));
 
   const sources = new Map([...program.sources, ...web.sources]);
   const outputs = new Map([
     ...program.outputs,
     ['dist/LICENSES.txt', licenses],
     ['dist/sbom.cdx.json', sbom],
-    ...siteOf(web.pages, shrunk),
+    ...siteOf(web),
   ]);
   const files = new Map([...types, ...outputs]);
   await step('write dist/', () => files.forEach((bytes, name) => writeAtomically(name, bytes)));
@@ -155,7 +149,7 @@ if (process.argv.includes('--after-install')) {
 }
 
 restoreDependencies(root);
-if (!['esbuild', '@swc/wasm', '@gfx/zopfli'].every((tool) => existsSync(join(root, 'node_modules', tool)))) {
+if (!existsSync(join(root, 'node_modules/esbuild'))) {
   process.stderr.write(`conclave: the build needs its dependencies. Run: cd ${root} && npm ci\n`);
   process.exit(1);
 }

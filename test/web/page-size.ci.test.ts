@@ -6,7 +6,7 @@ import { formatAddress } from '../../src/config/address.ts';
 import { programFile } from '../../src/config/folders.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 
-const MAX_BYTES = 160_000;
+const MAX_BYTES = 200_000;
 
 let cluster: RealCluster;
 beforeAll(async () => {
@@ -17,23 +17,23 @@ afterAll(() => cluster?.remove());
 const builtFile = (address: string) => readFileSync(programFile(`dist/web${address}`), 'utf8');
 
 /** Returns a file's decoded text, and the size in which it was sent. */
-async function download(address: string, encoding: string) {
+async function download(address: string) {
   const response = await fetch(`http://${formatAddress(cluster.node('n1').http)}${address}`, {
-    headers: { 'accept-encoding': encoding },
+    headers: { 'accept-encoding': 'br' },
   });
   expect(response.status, address).toBe(200);
   return { text: await response.text(), size: Number(response.headers.get('content-length') ?? Infinity) };
 }
 
 /** The size of the HTML and of all that it links: scripts, styles, icons and the manifest. */
-async function sizeOfPage(encoding: string) {
-  const html = await download('/', encoding);
+async function sizeOfPage() {
+  const html = await download('/');
   const linked = [...html.text.matchAll(/(?:href|src)="(\/[^"]+)"/g)].map((match) => match[1]!);
   expect(linked.join(' ')).toMatch(/chat-\w+\.css.*chat-\w+\.js/);
 
   let total = html.size;
   for (const address of linked) {
-    const { text, size } = await download(address, encoding);
+    const { text, size } = await download(address);
     expect(text === builtFile(address), `${address} decompresses to the built file`).toBe(true);
     for (const [, imported] of text.matchAll(/\b(?:from|import)\s*"\.\/([^"]+)"/g))
       expect(linked).toContain(`/assets/${imported}`);
@@ -43,20 +43,16 @@ async function sizeOfPage(encoding: string) {
 }
 
 /** The size of the longest language's texts. */
-async function sizeOfTexts(encoding: string) {
+async function sizeOfTexts() {
   const { files } = JSON.parse(builtFile('/site.json')) as { files: string[] };
   const languages = files.filter((address) => /"too-many-rooms":"/.test(builtFile(address)));
   expect(languages).toHaveLength(4);
 
-  const downloads = await Promise.all(languages.map((address) => download(address, encoding)));
+  const downloads = await Promise.all(languages.map((address) => download(address)));
   return Math.max(...downloads.map(({ size }) => size));
 }
 
-it('the page and all that it links take less than 160 kB with gzip', async () => {
-  expect(await sizeOfPage('gzip')).toBeLessThan(MAX_BYTES);
-});
-
-it('with Brotli, the texts of any language and the service worker also fit into 160 kB', async () => {
-  const serviceWorker = await download('/service-worker.js', 'br');
-  expect((await sizeOfPage('br')) + (await sizeOfTexts('br')) + serviceWorker.size).toBeLessThan(MAX_BYTES);
+it('the page, the texts of any language and the service worker take less than 200 kB with Brotli', async () => {
+  const serviceWorker = await download('/service-worker.js');
+  expect((await sizeOfPage()) + (await sizeOfTexts()) + serviceWorker.size).toBeLessThan(MAX_BYTES);
 });

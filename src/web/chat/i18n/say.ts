@@ -84,8 +84,6 @@ const LAST_ATTEMPT_MS = 60_000;
 
 interface Tables {
   readonly texts: Texts;
-  /** The texts whose keys the build has replaced with numbers (`bin/build/text-numbers.js`). */
-  readonly numbered?: readonly Texts[string][];
   readonly answers: Readonly<Record<string, string>>;
 }
 
@@ -103,7 +101,7 @@ async function loadTables(): Promise<Tables> {
   return tables as Tables;
 }
 
-const { texts: localTexts, numbered = [], answers: answerTexts } = await loadTables();
+const { texts: localTexts, answers: answerTexts } = await loadTables();
 
 /** Whether the page has a text with this key. */
 export const hasText = (key: string): boolean => Object.hasOwn(localTexts, key);
@@ -134,10 +132,10 @@ const PLACEHOLDER = /\{(\w+)\}/;
 
 /** Looks up a text and fills its placeholders. The value `n` selects the plural form. */
 function fillText(
-  name: string | number,
+  name: string,
   values: Readonly<Record<string, ComponentChildren>> = {},
 ): readonly ComponentChildren[] {
-  const text = (typeof name === 'number' ? numbered[name] : localTexts[name]) ?? String(name);
+  const text = localTexts[name] ?? name;
   const form =
     typeof text === 'string' ? text : (text[pluralRules.select(Number(values['n']))] ?? text.other);
   // `split` puts the placeholder names at odd indexes.
