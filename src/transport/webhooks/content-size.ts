@@ -5,7 +5,7 @@
  */
 
 import { asText, isObject } from '../../chat/text/webhook-fields.ts';
-import { LOOKS_LIKE_JSON, parseStrictJson } from './lenient-json.ts';
+import { LOOKS_LIKE_JSON, parseStrictJson } from './repair-json-escapes.ts';
 import type { Form } from './webhook-forms.ts';
 import { LIST_FIELDS } from './webhook-keys.ts';
 

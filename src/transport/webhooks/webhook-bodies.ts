@@ -13,7 +13,7 @@ import { bodyOf, isForm, type FormFile } from '../http/file-routes.ts';
 import { createFormParser, declaredBoundary, parseForm } from '../http/form-parser.ts';
 import { uploadName } from '../http/upload-names.ts';
 import { formSize, jsonSize } from './content-size.ts';
-import { LOOKS_LIKE_JSON } from './lenient-json.ts';
+import { LOOKS_LIKE_JSON } from './repair-json-escapes.ts';
 import { waitingBodyOf } from './waiting-bodies.ts';
 import { HookError } from './webhook-errors.ts';
 import {

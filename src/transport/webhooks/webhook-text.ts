@@ -23,9 +23,9 @@ import {
   withoutTerminalCodes,
   type Fields,
 } from '../../chat/text/webhook-fields.ts';
-import { LOOKS_LIKE_JSON, parseLenientJson } from './lenient-json.ts';
-import { withJsonSpelling } from './loose-json.ts';
-import { withoutCredentials } from './malformed-json.ts';
+import { LOOKS_LIKE_JSON, parseRepairingEscapes } from './repair-json-escapes.ts';
+import { withJsonSpelling } from './repair-json-spelling.ts';
+import { withoutCredentials } from './remove-json-credentials.ts';
 import { channelsIn, channelsInForm, isChannelField } from './webhook-channels.ts';
 import { type Body, type Form, type TextBody } from './webhook-forms.ts';
 import { hookKey, LIST_FIELDS, withHookKeys } from './webhook-keys.ts';
@@ -146,8 +146,8 @@ function textIn(text: string, type = ''): TextBody {
   const isJson = /^application\/(?:[\w.-]+\+)?json/i.test(type);
   if (!isJson && !LOOKS_LIKE_JSON.test(text)) return plainText(text, text);
 
-  const message = parseLenientJson(text);
-  if (message === undefined) return textInLooseJson(text) ?? textInMalformedJson(text);
+  const message = parseRepairingEscapes(text);
+  if (message === undefined) return textInRespelledJson(text) ?? textInMalformedJson(text);
   if (!isObject(message)) return plainText(asText(message), text);
   return textInMessages(Array.isArray(message) ? message : [parseLists(message)]);
 }
@@ -162,7 +162,7 @@ function plainText(text: string, body: string): TextBody {
 function parseLists(message: Record<string, unknown>): Fields {
   for (const name of LIST_FIELDS) {
     const value = message[name];
-    if (typeof value === 'string') message[name] = parseLenientJson(value);
+    if (typeof value === 'string') message[name] = parseRepairingEscapes(value);
   }
   return message;
 }
@@ -171,8 +171,8 @@ function parseLists(message: Record<string, unknown>): Fields {
  * Reads a message such as `{'text': 'hi',}`. Without one of Slack's fields it is left alone, because a
  * program may just have printed a value.
  */
-function textInLooseJson(text: string): TextBody | undefined {
-  const value = parseLenientJson(withJsonSpelling(text));
+function textInRespelledJson(text: string): TextBody | undefined {
+  const value = parseRepairingEscapes(withJsonSpelling(text));
   const found = textInMessages(Array.isArray(value) ? value : [value]);
   const isMessage = found.messages?.some((it) => 'text' in it || 'blocks' in it || 'attachments' in it);
   if (isMessage !== true) return undefined;

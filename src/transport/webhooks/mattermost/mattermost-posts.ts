@@ -10,7 +10,7 @@ import { MAX_FILES } from '../../../chat/commands/files/files.ts';
 import { NO_MESSAGE } from '../../../chat/ids.ts';
 import { isObject, type Fields } from '../../../chat/text/webhook-fields.ts';
 import { mattermostId, messageIdIn } from './mattermost-ids.ts';
-import { parseLenientJson } from '../lenient-json.ts';
+import { parseRepairingEscapes } from '../repair-json-escapes.ts';
 import { TEXT as TEXT_OR_NUMBER } from '../slack/slack-arguments.ts';
 import { checkJsonSize, readLargeBody, validated } from '../webhook-bodies.ts';
 import { channelsIn } from '../webhook-channels.ts';
@@ -104,7 +104,7 @@ async function readObject({ request }: Sender): Promise<Fields | null> {
   const json = decode(await readLargeBody(request), request.headers['content-type'] ?? '');
   checkJsonSize(json);
 
-  const parsed = parseLenientJson(json);
+  const parsed = parseRepairingEscapes(json);
   return isObject(parsed) ? withApiKeys(parsed) : null;
 }
 

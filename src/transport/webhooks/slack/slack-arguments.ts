@@ -16,7 +16,7 @@ import { decode, formFields } from '../webhook-forms.ts';
 import { LIST_FIELDS, withApiKeys } from '../webhook-keys.ts';
 import type { Thread } from '../webhook-poster.ts';
 import { bearerToken } from '../webhook-senders.ts';
-import { parseLenientJson } from '../lenient-json.ts';
+import { parseRepairingEscapes } from '../repair-json-escapes.ts';
 
 /** The token in the header or the query, which is checked before the body is read. Empty if there is none. */
 export function tokenInHead(request: FastifyRequest): string {
@@ -45,7 +45,7 @@ async function argumentsInBody(request: FastifyRequest): Promise<Fields> {
   }
 
   checkJsonSize(text);
-  const json = parseLenientJson(text);
+  const json = parseRepairingEscapes(text);
   if (!isObject(json)) throw new HookError('invalid', 'Nothing was done: the body is not valid JSON.');
   return json;
 }
@@ -59,7 +59,7 @@ export const TEXT = z
 function fromJson(value: unknown): unknown {
   if (typeof value !== 'string') return value;
   if (value === '') return null;
-  return parseLenientJson(value) ?? value;
+  return parseRepairingEscapes(value) ?? value;
 }
 
 export const LIST = z

@@ -1,4 +1,4 @@
-/* Parses the JSON of scripts that paste a text into a string without escaping it. */
+/* Repairs and parses the JSON of scripts that paste a text into a string without escaping it. */
 
 import { hexDigit } from './webhook-forms.ts';
 
@@ -26,7 +26,7 @@ const MAX_SECOND_REPAIR_BYTES = 32 * 1_024;
  * Parses JSON, or returns undefined. It tolerates raw line breaks and Windows paths in strings, which scripts
  * often send.
  */
-export const parseLenientJson = (text: string): unknown =>
+export const parseRepairingEscapes = (text: string): unknown =>
   parseStrictJson(text) ?? parseRepaired(Buffer.from(text.trim()));
 
 function parseRepaired(bytes: Buffer): unknown {

@@ -1,4 +1,7 @@
-/* Removes credentials from a text that looks like JSON but does not parse, in linear time. */
+/*
+ * Removes credentials from a text that looks like JSON but does not parse, in linear time. This is best
+ * effort, because malformed text has no grammar. Do not extend it: the reference states its limits.
+ */
 
 import { isCredential } from '../../chat/text/webhook-fields.ts';
 
