@@ -39,7 +39,7 @@ const EXAMPLES: Readonly<Record<string, string>> = {
 describe('command declarations', () => {
   const codes = LOGGED_COMMANDS.map(({ code }) => code);
 
-  it(`have unique codes (the next free code is ${Math.max(...codes) + 1})`, () => {
+  it('have unique codes', () => {
     expect(new Set(codes).size).toBe(codes.length);
   });
 

@@ -1,13 +1,15 @@
 /*
- * To add a command, copy this file. The log, the rules, the parser and `help` all derive from the
- * declaration. Paths start in `src/chat`, `src` or the repository's root.
+ * To add a command, copy `commands/messages/unpin.ts`. The log, the rules, the parser and `help` all derive
+ * from the declaration. Paths start in `src/chat`, `src` or the repository's root.
  *
  * Declare it:
  * 1. Name its feature in the unreleased row of `version-table.ts`, and use that as its `sinceVersion`. It
  *    stays off until that version is released.
- * 2. Take the next free `code`, which a test title in `test/chat/commands/declarations.test.ts` names. Set
- *    `slashCommand` to null, because the slash commands are frozen.
- * 3. List it in `commands/index.ts`, in the order of `help`. For a command that the leader repeats, see
+ * 2. Write its `syntax` with the placeholders of `schema/line.ts`, which parse the line into the fields. Only
+ *    a line that they cannot describe needs a `parse`, as below. Set `slashCommand` to null, because the
+ *    slash commands are frozen.
+ * 3. List it in `commands/index.ts`, in the order of `help`. Run `npm test -- test/chat/commands`, which
+ *    rejects the copied `code`, and names the next free one. For a command that the leader repeats, see
  *    `transport/pipe/recurring-commands.ts`.
  *
  * Write its rule:
