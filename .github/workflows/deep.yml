@@ -26,10 +26,10 @@ jobs:
       image: buildpack-deps:bookworm
       options: --init --privileged
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@fbc6f3992d24b796d5a048ff273f7fcc4a7b6c09 # v5.1.0
         with:
           persist-credentials: false
-      - uses: actions/setup-node@v5
+      - uses: actions/setup-node@a0853c24544627f65ddf259abe73b1d18a591444 # v5.0.0
         with:
           node-version: 24
       - run: npm ci
@@ -40,5 +40,8 @@ jobs:
           echo "$RUNNER_TEMP/tools" >> "$GITHUB_PATH"
       # The deep run lists the sources with git, and the checkout belongs to another user.
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
-      # A job that is run again keeps its seed.
-      - run: TEST_SEED=$((GITHUB_RUN_ID % 1000000 + 2)) npm run test:deep -- --shard ${{ matrix.shard }}
+      # Any other run has the committed seed. A nightly job that is run again keeps its seed.
+      - name: Give the generators a fresh seed
+        if: github.event_name == 'schedule'
+        run: echo "TEST_SEED=$((GITHUB_RUN_ID % 1000000 + 2))" >> "$GITHUB_ENV"
+      - run: npm run test:deep -- --shard ${{ matrix.shard }}
