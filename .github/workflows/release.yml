@@ -20,10 +20,10 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 30
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@fbc6f3992d24b796d5a048ff273f7fcc4a7b6c09 # v5.1.0
         with:
           persist-credentials: false
-      - uses: actions/setup-node@v5
+      - uses: actions/setup-node@a0853c24544627f65ddf259abe73b1d18a591444 # v5.0.0
         with:
           node-version: 24
           # A release uses nothing that another run could have written.
@@ -31,10 +31,11 @@ jobs:
       - name: Install the program that strips Node.js for arm64
         run: sudo apt-get update && sudo apt-get install -y binutils-aarch64-linux-gnu
       - run: npm ci
+      # Dependabot does not renew this pin. The release checklist in CONTRIBUTING.md does.
       - name: Download the release keys of Node.js
         run: |
           curl -fsSLo "$RUNNER_TEMP/nodejs.kbx" \
-            https://github.com/nodejs/release-keys/raw/HEAD/gpg-only-active-keys/pubring.kbx
+            https://github.com/nodejs/release-keys/raw/b28073028e6d6855cfb53bf7fa0137599c01f967/gpg-only-active-keys/pubring.kbx
       - run: .ci/release --keyring "$RUNNER_TEMP/nodejs.kbx" --tag "$GITHUB_REF_NAME" "$RUNNER_TEMP/release"
       - name: Start a cluster from the image's archive, and back it up
         working-directory: deploy
@@ -51,7 +52,7 @@ jobs:
           docker compose exec -T n1 conclave backup /var/backups/conclave/release.backup
           docker compose exec -T n2 conclave backup --verify /var/backups/conclave/release.backup
           docker compose down --volumes
-      - uses: actions/upload-artifact@v7
+      - uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
         with:
           name: release
           path: ${{ runner.temp }}/release
@@ -65,7 +66,7 @@ jobs:
     permissions:
       contents: write
     steps:
-      - uses: actions/download-artifact@v8
+      - uses: actions/download-artifact@3e5f45b2cfb9172054b4087a40e8e0b5a5461e7c # v8.0.1
         with:
           name: release
       - run: sha256sum --check SHA256SUMS

@@ -1,5 +1,5 @@
 import { spawnSync } from 'node:child_process';
-import { readFileSync, writeFileSync } from 'node:fs';
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
@@ -40,6 +40,25 @@ describe('the deep run', () => {
   it('has a nightly job for each shard', () => {
     const { jobs } = parse(read('.github/workflows/deep.yml'));
     expect(jobs.test.strategy.matrix.shard).toEqual(shards.map((_, at) => at + 1));
+  });
+});
+
+describe('the workflows', () => {
+  const names = readdirSync(join(ROOT, '.github/workflows'));
+  const usesOf = (name: string) =>
+    [...read(`.github/workflows/${name}`).matchAll(/uses: (\S+)/g)].map((it) => it[1]!);
+
+  it.each(names)('pin each action by commit: %s', (name) => {
+    expect(usesOf(name).filter((it) => !/^\.\/|@[0-9a-f]{40}$/.test(it))).toEqual([]);
+  });
+
+  it("pin Node's keyring by commit", () => {
+    expect(read('.github/workflows/release.yml')).toMatch(/nodejs\/release-keys\/raw\/[0-9a-f]{40}\//);
+  });
+
+  it('make a release wait only for CI and the deep run', () => {
+    const called = usesOf('release.yml').filter((it) => it.startsWith('./'));
+    expect(called).toEqual(['./.github/workflows/ci.yml', './.github/workflows/deep.yml']);
   });
 });
 
