@@ -1,14 +1,14 @@
 import { resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { Command } from 'commander';
-import { recordRelease } from './recording/record-release.ts';
+import { buildProgram, recordRelease } from './recording/record-release.ts';
 import { unpackData, unpackProgram } from './stored-release.ts';
 
 const PROJECT = fileURLToPath(new URL('../..', import.meta.url));
 
 /**
  * The command line for stored releases. `record` stores a release and its data for the compatibility tests,
- * and `unpack` extracts one.
+ * `unpack` extracts one, and `build` rebuilds its program for a comparison.
  */
 export async function main(argv: readonly string[]): Promise<void> {
   const program = new Command('releases');
@@ -27,6 +27,14 @@ export async function main(argv: readonly string[]): Promise<void> {
     .action((version: string, folder: string) => {
       unpackProgram(version, folder);
       unpackData(version, folder);
+    });
+  program
+    .command('build')
+    .description('bundle a release into a folder, to compare it with the stored program')
+    .argument('<checkout>', 'the folder of that release, with its dependencies installed')
+    .argument('<folder>')
+    .action(async (checkout: string, folder: string) => {
+      await buildProgram(resolve(checkout), folder);
     });
   await program.parseAsync([...argv]);
 }

@@ -33,6 +33,22 @@ const THREADS = [
   'node/history/search-thread',
 ];
 
+/** Writes the program of a checkout into a folder, as a release stores it. Returns the file to run. */
+export async function buildProgram(checkout: string, folder: string): Promise<string> {
+  const program = join(folder, PROGRAM);
+  mkdirSync(dirname(program), { recursive: true });
+  writeFileSync(program, await bundleProgram(checkout));
+
+  for (const entry of THREADS.filter((it) => existsSync(join(checkout, `src/${it}.ts`)))) {
+    const file = join(folder, `dist/${entry}.js`);
+    mkdirSync(dirname(file), { recursive: true });
+    writeFileSync(file, await bundleProgram(checkout, `import './src/${entry}.ts';`));
+  }
+
+  copyFileSync(join(checkout, 'package.json'), join(folder, 'package.json'));
+  return program;
+}
+
 /**
  * Bundles a checkout, runs the scenario on it, and stores the bundle and its data as a release. Returns a
  * message for the user.
@@ -40,15 +56,7 @@ const THREADS = [
 export async function recordRelease(checkout: string): Promise<string> {
   const folder = mkdtempSync(join(tmpdir(), 'conclave-release-'));
   try {
-    const program = join(folder, PROGRAM);
-    mkdirSync(dirname(program));
-    writeFileSync(program, await bundleProgram(checkout));
-    for (const entry of THREADS.filter((it) => existsSync(join(checkout, `src/${it}.ts`)))) {
-      const file = join(folder, `dist/${entry}.js`);
-      mkdirSync(dirname(file), { recursive: true });
-      writeFileSync(file, await bundleProgram(checkout, `import './src/${entry}.ts';`));
-    }
-    copyFileSync(join(checkout, 'package.json'), join(folder, 'package.json'));
+    const program = await buildProgram(checkout, folder);
     const contents = await recordData(program, folder);
 
     const { version } = JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8')) as { version: string };
