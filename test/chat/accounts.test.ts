@@ -12,6 +12,7 @@
 import { describe, expect, it } from 'vitest';
 import {
   Chat,
+  FIRST_AND_NEWEST,
   checkedLogin,
   collect,
   create,
@@ -24,28 +25,28 @@ import {
   textsOf,
 } from './harness.ts';
 
-describe('account creation', () => {
+describe.each(FIRST_AND_NEWEST)('account creation under rules version %i', (version) => {
   it('logs the connection in to the new account', () => {
-    const chat = new Chat();
+    const chat = new Chat({}, { version });
     const connection = chat.connect();
     expect(chat.do(connection, create('Mason'))).toEqual({ kind: 'created', name: 'Mason' });
     expect(chat.view(connection)?.account).toEqual({ index: 1, name: 'Mason' });
   });
 
   it('refuses a name that is taken, ignoring case', () => {
-    const chat = new Chat();
+    const chat = new Chat({}, { version });
     chat.createUser('Mason');
     expect(chat.do(chat.connect(), create('mASON'))).toEqual({ kind: 'name-taken', name: 'mASON' });
   });
 
   it("refuses a name that equals another account's login ID", () => {
-    const chat = new Chat();
+    const chat = new Chat({}, { version });
     chat.createUser('mason');
     expect(chat.do(chat.connect(), create('Mason123')).kind).toBe('name-taken');
   });
 
   it("refuses a name whose login ID equals another account's name", () => {
-    const chat = new Chat();
+    const chat = new Chat({}, { version });
     chat.createUser('mason123');
     expect(chat.do(chat.connect(), create('MASON')).kind).toBe('name-taken');
     expect(chat.do(chat.connect(), create('mason12')).kind).toBe('created');
@@ -54,7 +55,7 @@ describe('account creation', () => {
   it.each(['__proto__', 'constructor', 'toString', 'hasOwnProperty', 'valueOf'])(
     'treats %s as an ordinary name',
     (name) => {
-      const chat = new Chat();
+      const chat = new Chat({}, { version });
       const sender = chat.createUser('ann');
       expect(chat.do(sender, send(name, 'hi'))).toEqual({ kind: 'no-recipient', to: name });
       expect(chat.do(chat.connect(), login(`${name}123`)).kind).toBe('not-recognized');
@@ -67,7 +68,7 @@ describe('account creation', () => {
   );
 
   it('switches a logged-in connection to the new account, and takes the old one offline', () => {
-    const chat = new Chat();
+    const chat = new Chat({}, { version });
     const connection = chat.createUser('ann');
     const bob = chat.createUser('bob');
     chat.do(bob, send('ann', 'one'));
@@ -81,7 +82,7 @@ describe('account creation', () => {
   });
 
   it('is refused at the account limit, until an account is deleted', () => {
-    const chat = new Chat({ accounts: 1 });
+    const chat = new Chat({ accounts: 1 }, { version });
     const ann = chat.createUser('ann');
     expect(chat.do(chat.connect(), create('bob'))).toEqual({ kind: 'full', what: 'accounts', limit: 1 });
     chat.do(ann, deleteAccount('ann123'));
@@ -89,7 +90,7 @@ describe('account creation', () => {
   });
 
   it('lists names in creation order and original case, without deleted accounts', () => {
-    const chat = new Chat();
+    const chat = new Chat({}, { version });
     chat.createUser('Wayne');
     const gone = chat.createUser('gone');
     chat.createUser('ann');
@@ -109,9 +110,9 @@ describe('account creation', () => {
   });
 });
 
-describe('login', () => {
+describe.each(FIRST_AND_NEWEST)('login under rules version %i', (version) => {
   it('finds the account by its login ID only, ignoring case', () => {
-    const chat = new Chat();
+    const chat = new Chat({}, { version });
     chat.do(chat.createUser('Mason'), logout);
     const connection = chat.connect();
     expect(chat.do(connection, login('mason'))).toEqual({ kind: 'not-recognized', id: 'mason' });
@@ -121,19 +122,19 @@ describe('login', () => {
   });
 
   it('does not match Unicode letters that look like ASCII ones, such as the Kelvin sign', () => {
-    const chat = new Chat();
+    const chat = new Chat({}, { version });
     chat.createUser('kim');
     expect(chat.do(chat.connect(), login('\u212Aim123')).kind).toBe('not-recognized');
   });
 
   it('accepts any password for an account that has none', () => {
-    const chat = new Chat();
+    const chat = new Chat({}, { version });
     chat.createUser('ann');
     expect(chat.do(chat.connect(), checkedLogin(chat, 'ann123', false)).kind).toBe('logged-in');
   });
 
   it('requires a successful password check for an account with a password', () => {
-    const chat = new Chat();
+    const chat = new Chat({}, { version });
     chat.createUser('ann', n2, 'hash');
     const connection = chat.connect();
     expect(chat.do(connection, login('ann123')).kind).toBe('check-again');
@@ -146,7 +147,7 @@ describe('login', () => {
   });
 
   it('returns check-again if the password was checked for a deleted account of that name', () => {
-    const chat = new Chat();
+    const chat = new Chat({}, { version });
     const old = chat.createUser('ann', n2, 'hash');
     const proof = checkedLogin(chat, 'ann123', true);
     chat.do(old, deleteAccount('ann123'));
@@ -155,7 +156,7 @@ describe('login', () => {
   });
 
   it('logs the older connection out with a reason, and leaves it usable', () => {
-    const chat = new Chat();
+    const chat = new Chat({}, { version });
     const older = chat.createUser('ann');
     const newer = chat.connect(n2);
     chat.do(newer, login('ann123'));
@@ -169,7 +170,7 @@ describe('login', () => {
   });
 
   it("returns the older connection's undelivered messages to the mailbox, in order", () => {
-    const chat = new Chat();
+    const chat = new Chat({}, { version });
     const older = chat.createUser('ann');
     const bob = chat.createUser('bob');
     for (const text of ['one', 'two', 'three']) chat.do(bob, send('ann', text));
@@ -184,27 +185,32 @@ describe('login', () => {
     expect(textsOf(chat.do(newer, collect('ann123')))).toEqual(['two', 'three']);
   });
 
-  it('changes nothing if the connection is already logged in to the account', () => {
-    const chat = new Chat();
+  it('changes at most the login time if the connection is already logged in to the account', () => {
+    const chat = new Chat({}, { version });
+    // The first message sets the chat's wall clock.
+    chat.do(chat.createUser('bob'), send('bob', 'hi'));
     const ann = chat.createUser('ann');
     chat.do(ann, send('ann', 'to myself'));
     const before = chat.machine.stateHash();
+
+    // Each command takes a millisecond. Go back, so that this login has the same time as ann's first.
+    chat.advanceTime(-2);
     expect(chat.do(ann, login('ann123'))).toEqual({ kind: 'logged-in', name: 'ann' });
     expect(chat.machine.stateHash()).toBe(before);
     expect(chat.textsInFlight(ann)).toEqual(['to myself']);
   });
 });
 
-describe('account deletion', () => {
+describe.each(FIRST_AND_NEWEST)('account deletion under rules version %i', (version) => {
   it('returns no-account for an unknown login ID', () => {
-    const chat = new Chat();
+    const chat = new Chat({}, { version });
     expect(chat.do(chat.connect(), deleteAccount('ann'))).toEqual({ kind: 'no-account', id: 'ann' });
     chat.createUser('ann');
     expect(chat.do(chat.connect(), deleteAccount('ann')).kind).toBe('no-account');
   });
 
   it('needs only the login ID if there is no password, and logs the owner out', () => {
-    const chat = new Chat();
+    const chat = new Chat({}, { version });
     const ann = chat.createUser('ann');
     const other = chat.connect();
     expect(chat.do(other, deleteAccount('ANN123'))).toEqual({ kind: 'deleted' });
@@ -214,21 +220,21 @@ describe('account deletion', () => {
   });
 
   it('logs out the deleting connection without a logout reason', () => {
-    const chat = new Chat();
+    const chat = new Chat({}, { version });
     const ann = chat.createUser('ann');
     chat.do(ann, deleteAccount('ann123'));
     expect(chat.view(ann)).toMatchObject({ account: null, loggedOutBecause: null });
   });
 
   it('requires a login if the account has a password', () => {
-    const chat = new Chat();
+    const chat = new Chat({}, { version });
     const ann = chat.createUser('ann', n2, 'hash');
     expect(chat.do(chat.createUser('bob'), deleteAccount('ann123'))).toEqual({ kind: 'login-first' });
     expect(chat.do(ann, deleteAccount('ann123')).kind).toBe('deleted');
   });
 
   it('is refused while the mailbox is not empty', () => {
-    const chat = new Chat();
+    const chat = new Chat({}, { version });
     const bob = chat.createUser('bob');
     chat.do(chat.createUser('ann'), logout);
     chat.do(bob, send('ann', 'hi'));
@@ -236,7 +242,7 @@ describe('account deletion', () => {
   });
 
   it('treats messages in flight to the deleting connection as read', () => {
-    const chat = new Chat();
+    const chat = new Chat({}, { version });
     const ann = chat.createUser('ann');
     const bob = chat.createUser('bob');
     // One message returns to the mailbox at the logout and is collected, and the other is pushed.
@@ -249,11 +255,11 @@ describe('account deletion', () => {
 
     expect(chat.do(ann, deleteAccount('ann123')).kind).toBe('deleted');
     expect(chat.inFlight(ann)).toEqual([]);
-    expect(chat.machine.counts().messages).toBe(0);
+    expect(chat.undeliveredCount()).toBe(0);
   });
 
   it('is refused while messages are in flight to another connection', () => {
-    const chat = new Chat();
+    const chat = new Chat({}, { version });
     const ann = chat.createUser('ann');
     const bob = chat.createUser('bob');
     chat.do(bob, send('ann', 'hi'));
@@ -263,7 +269,7 @@ describe('account deletion', () => {
   });
 
   it('frees the name for a new account that inherits nothing', () => {
-    const chat = new Chat();
+    const chat = new Chat({}, { version });
     const old = chat.createUser('ann', n2, 'hash');
     const bob = chat.createUser('bob');
     chat.do(bob, send('ann', 'secret'));
@@ -284,7 +290,7 @@ describe('account deletion', () => {
   });
 
   it('frees a name whose login ID clashed with the deleted name', () => {
-    const chat = new Chat();
+    const chat = new Chat({}, { version });
     const ann = chat.createUser('ann123');
     chat.do(ann, deleteAccount('ann123123'));
     expect(chat.do(ann, create('ann')).kind).toBe('created');

@@ -127,8 +127,8 @@ it('replicas agree on random commands, and deleting all accounts leaves no data'
   reached.assert(
     fc.property(seeds, (seed) => {
       const random = new Dice(seed);
-      const { chat, state } = inspectedChat(SMALL_LIMITS);
-      let replica = inspectedChat(SMALL_LIMITS).chat;
+      const { chat, state } = inspectedChat(SMALL_LIMITS, 1);
+      let replica = inspectedChat(SMALL_LIMITS, 1).chat;
       const steps = themedSteps(chat, state, random);
       const [firstUpgradeStep, lastUpgradeStep] = [random.below(100), 100 + random.below(200)];
 
@@ -190,7 +190,6 @@ it('every object stays within the limits while they change', () => {
     fc.property(seeds, (seed) => {
       const dice = new Dice(seed);
       const { chat, state } = inspectedChat(SMALL_LIMITS);
-      chat.machine.behaviourChanged(NEXT);
       const steps = themedSteps(chat, state, dice);
       const checker = new LimitChecker(state, reached);
 
@@ -259,7 +258,6 @@ it("a personal value that should be gone is in neither the snapshot nor the admi
   reached.assert(
     fc.property(seeds, (seed) => {
       const { chat, state } = inspectedChat(SMALL_LIMITS);
-      chat.machine.behaviourChanged(NEXT);
       const steps = themedSteps(chat, state, new Dice(seed));
       const values = new PersonalValues(chat, state, reached);
 

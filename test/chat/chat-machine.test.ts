@@ -12,11 +12,11 @@ import { ChatMachine } from '../../src/chat/chat-machine.ts';
 import { encodeCommand } from '../../src/chat/command-codec.ts';
 import type { CommandBody } from '../../src/chat/commands/index.ts';
 import { connectionNumber } from '../../src/chat/ids.ts';
-import { RULES } from '../../src/chat/versions.ts';
 import { recomputeHash } from '../../src/chat/state/chat-state.ts';
 import { nodeId } from '../../src/base/ordered-log.ts';
 import {
   Chat,
+  FIRST_AND_NEWEST,
   create,
   delivered,
   hello,
@@ -29,9 +29,9 @@ import {
   send,
 } from './harness.ts';
 
-describe('ChatMachine', () => {
+describe.each(FIRST_AND_NEWEST)('ChatMachine under rules version %i', (version) => {
   it('ignores a command from a node incarnation that is not the current one', () => {
-    const chat = new Chat();
+    const chat = new Chat({}, { version });
     const body = encodeCommand({ connection: connectionNumber(1), request: null, body: create('ann') });
     const before = chat.machine.stateHash();
 
@@ -59,7 +59,7 @@ describe('ChatMachine', () => {
   });
 
   it('ignores a repeated or older incarnation', () => {
-    const chat = new Chat();
+    const chat = new Chat({}, { version });
     chat.restart(n1);
     const ann = chat.createUser('ann');
     // n1 is now in incarnation 2. A newer one would end ann's connection.
@@ -70,7 +70,7 @@ describe('ChatMachine', () => {
   });
 
   it('returns unreadable for undecodable bytes, and changes nothing', () => {
-    const chat = new Chat();
+    const chat = new Chat({}, { version });
     const before = chat.machine.stateHash();
     const body = Uint8Array.of(99, 1, 2, 3);
     const result = chat.machine.apply({
@@ -87,6 +87,7 @@ describe('ChatMachine', () => {
   it('has an account limit of 0 if its genesis bytes are undecodable', () => {
     const machine = new ChatMachine();
     machine.genesis(Uint8Array.of(7));
+    machine.behaviourChanged(version);
     machine.incarnationChanged({ index: 1, node: n1, incarnation: 1, clusterTimeMs: 0 });
     const body = encodeCommand({ connection: connectionNumber(1), request: null, body: create('ann') });
     expect(
@@ -99,9 +100,9 @@ describe('ChatMachine', () => {
   });
 
   it('has a 16-digit hex state hash that changes with every kind of command', () => {
-    const chat = new Chat();
+    const chat = new Chat({}, { version });
     // Start with the hash of a chat with other limits, which must differ too.
-    const seen = new Set([new Chat({ accounts: 7 }).machine.stateHash()]);
+    const seen = new Set([new Chat({ accounts: 7 }, { version }).machine.stateHash()]);
     const expectNewHash = () => {
       const hash = chat.machine.stateHash();
       expect(hash).toMatch(/^[0-9a-f]{16}$/);
@@ -131,7 +132,7 @@ describe('ChatMachine', () => {
 
   it('hashes the order in which clients were used, because it decides evictions', () => {
     const hashAfter = (...connectionNumbers: readonly number[]) => {
-      const chat = new Chat();
+      const chat = new Chat({}, { version });
       for (const number of connectionNumbers) chat.do({ node: n1, number }, hello(`k${number}`));
       return chat.machine.stateHash();
     };
@@ -140,7 +141,7 @@ describe('ChatMachine', () => {
   });
 
   it('reports each changed connection once', () => {
-    const chat = new Chat();
+    const chat = new Chat({}, { version });
     // `takeChangedConnections` returns the numbers of a node's connections that changed since the last call.
     const ann = chat.createUser('ann', n1);
     const bob = chat.createUser('bob', n2);
@@ -159,7 +160,7 @@ describe('ChatMachine', () => {
   });
 
   it('does not report closed connections as changed', () => {
-    const chat = new Chat();
+    const chat = new Chat({}, { version });
     chat.do(chat.createUser('ann', n1), logout);
     chat.createUser('bob', n2);
     chat.restart(n2);
@@ -168,7 +169,7 @@ describe('ChatMachine', () => {
   });
 
   it('counts accounts, messages, connections and clients', () => {
-    const chat = new Chat();
+    const chat = new Chat({}, { version });
     const ann = chat.createUser('ann');
     chat.do(ann, send('ann', 'x'));
     chat.connectClient('k');
@@ -176,7 +177,7 @@ describe('ChatMachine', () => {
   });
 
   it('keeps a frozen state unchanged while later commands are applied', () => {
-    const chat = new Chat();
+    const chat = new Chat({}, { version });
     const ann = chat.createUser('ann');
     const bot = chat.connectClient('k');
     chat.doNumbered(bot, 1, create('bot'));
@@ -208,7 +209,6 @@ describe('ChatMachine.wallTimeAt', () => {
     const chat = new Chat();
     expect(chat.machine.wallTimeAt(chat.nowMs)).toBeNull();
 
-    chat.machine.behaviourChanged(RULES.length);
     const ann = chat.createUser('ann');
     const setClock = (wallTimeMs: number): void => {
       chat.do({ node: n1, number: 0 }, { kind: 'clock', wallTimeMs });
@@ -230,7 +230,6 @@ describe('ChatMachine.wallTimeAt', () => {
 
   it('follows a corrected clock, although the newest message is dated later', () => {
     const chat = new Chat();
-    chat.machine.behaviourChanged(RULES.length);
     const ann = chat.createUser('ann');
     chat.do(ann, { ...send('ann', 'a note'), wallTimeMs: NOON + 500 * MINUTE_MS } as CommandBody);
     expect(minutesAfterNoon(chat)).toBe(500);

@@ -17,6 +17,7 @@ import { describe, expect, it } from 'vitest';
 import {
   acknowledge,
   Chat,
+  FIRST_AND_NEWEST,
   collect,
   create,
   delivered,
@@ -30,9 +31,9 @@ import {
   textsOf,
 } from './harness.ts';
 
-describe('message delivery to a client', () => {
+describe.each(FIRST_AND_NEWEST)('message delivery to a client under rules version %i', (version) => {
   it('completes on acknowledge, not when the socket write is confirmed', () => {
-    const chat = new Chat();
+    const chat = new Chat({}, { version });
     const bot = loggedInClient(chat, 'k', 'bot');
     const ann = chat.createUser('ann');
     for (const text of ['1', '2', '3']) chat.do(ann, send('bot', text));
@@ -42,7 +43,7 @@ describe('message delivery to a client', () => {
 
     expect(chat.doNumbered(bot, 2, acknowledge(2))).toEqual({ kind: 'acknowledged' });
     expect(chat.textsInFlight(bot)).toEqual(['3']);
-    expect(chat.machine.counts().messages).toBe(1);
+    expect(chat.undeliveredCount()).toBe(1);
 
     // Acknowledging an earlier message again succeeds, and changes nothing.
     expect(chat.doNumbered(bot, 3, acknowledge(1))).toEqual({ kind: 'acknowledged' });
@@ -50,7 +51,7 @@ describe('message delivery to a client', () => {
   });
 
   it('pushes the mailbox at login, before newer messages', () => {
-    const chat = new Chat();
+    const chat = new Chat({}, { version });
     const ann = chat.createUser('ann');
     chat.do(chat.createUser('bot'), logout);
     chat.do(ann, send('bot', '1'));
@@ -70,7 +71,7 @@ describe('message delivery to a client', () => {
   });
 
   it('keeps messages while disconnected, and pushes the same IDs after a reconnect', () => {
-    const chat = new Chat();
+    const chat = new Chat({}, { version });
     const ann = chat.createUser('ann');
     const bot = loggedInClient(chat, 'k', 'bot');
     chat.do(ann, send('bot', '1'));
@@ -83,7 +84,7 @@ describe('message delivery to a client', () => {
   });
 
   it('keeps the client logged in when its node restarts', () => {
-    const chat = new Chat();
+    const chat = new Chat({}, { version });
     const connection = chat.connectClient('k', 1, n2);
     chat.doNumbered(connection, 1, create('bot'));
     chat.restart(n2);
@@ -91,7 +92,7 @@ describe('message delivery to a client', () => {
   });
 
   it('refuses an acknowledge from a client whose login was taken over', () => {
-    const chat = new Chat();
+    const chat = new Chat({}, { version });
     const bot = loggedInClient(chat, 'k', 'bot');
     chat.doNumbered(bot, 2, send('bot', 'x'));
     const other = chat.connectClient('l');
@@ -101,7 +102,7 @@ describe('message delivery to a client', () => {
   });
 
   it('blocks account deletion until all messages are acknowledged', () => {
-    const chat = new Chat();
+    const chat = new Chat({}, { version });
     const bot = loggedInClient(chat, 'k', 'bot');
     chat.doNumbered(bot, 2, send('bot', 'x'));
     expect(chat.doNumbered(bot, 3, deleteAccount('bot123'))).toEqual({ kind: 'mailbox-not-empty' });
@@ -114,7 +115,7 @@ describe('message delivery to a client', () => {
   });
 
   it('pushes messages that return to the mailbox, and acknowledges them separately', () => {
-    const chat = new Chat();
+    const chat = new Chat({}, { version });
     const ann = chat.createUser('ann');
     chat.do(chat.createUser('bot'), logout);
     chat.do(ann, send('bot', 'old'));
@@ -135,7 +136,7 @@ describe('message delivery to a client', () => {
   });
 
   it('does not acknowledge messages that the connection collected before hello', () => {
-    const chat = new Chat();
+    const chat = new Chat({}, { version });
     const ann = chat.createUser('ann');
     chat.do(chat.createUser('bob'), logout);
     chat.do(ann, send('bob', 'collected'));
@@ -150,20 +151,21 @@ describe('message delivery to a client', () => {
   });
 });
 
-describe('messages that a client collects', () => {
+describe.each(FIRST_AND_NEWEST)('messages that a client collects under rules version %i', (version) => {
   /** Sends two messages to the offline bob. The client `bot` collects them with its request number 1. */
   function collectTwoMessages(chat: Chat) {
     const ann = chat.createUser('ann');
     chat.do(chat.createUser('bob'), logout);
     chat.do(ann, send('bob', '1'));
-    chat.do(ann, send('bob', '2'));
+    // It takes two senders to fill a mailbox, because a quota stops one at half of it.
+    chat.do(chat.createUser('carl'), send('bob', '2'));
     const bot = chat.connectClient('k');
     const result = chat.doNumbered(bot, 1, collect('bob123'));
     return { ann, bot, result };
   }
 
   it('are returned again for the same request number until the floor passes it', () => {
-    const chat = new Chat();
+    const chat = new Chat({}, { version });
     const { bot, result } = collectTwoMessages(chat);
     expect(textsOf(result)).toEqual(['1', '2']);
     expect(chat.inFlight(bot)).toEqual([]);
@@ -173,13 +175,13 @@ describe('messages that a client collects', () => {
     expect(chat.doNumbered(next, 1, collect('bob123'))).toEqual(result);
 
     // The stored result keeps both messages until the floor rises to 2.
-    expect(chat.machine.counts().messages).toBe(2);
+    expect(chat.undeliveredCount()).toBe(2);
     chat.do(next, hello('k', 2));
-    expect(chat.machine.counts().messages).toBe(0);
+    expect(chat.undeliveredCount()).toBe(0);
   });
 
   it('count toward the mailbox limit, and block account deletion', () => {
-    const chat = new Chat({ mailboxMessages: 2 });
+    const chat = new Chat({ mailboxMessages: 2 }, { version });
     const { ann, bot } = collectTwoMessages(chat);
     expect(chat.do(ann, send('bob', '3')).kind).toBe('mailbox-full');
     expect(chat.do(ann, deleteAccount('bob123')).kind).toBe('mailbox-not-empty');
@@ -191,7 +193,7 @@ describe('messages that a client collects', () => {
   });
 
   it('return to the mailbox when the client is evicted', () => {
-    const chat = new Chat({ clientsWithoutAccount: 1 });
+    const chat = new Chat({ clientsWithoutAccount: 1 }, { version });
     const { ann, bot } = collectTwoMessages(chat);
     chat.do(bot, logout);
     // There is room for one client without an account, so this one evicts `bot`.

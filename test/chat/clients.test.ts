@@ -15,6 +15,7 @@ import { describe, expect, it } from 'vitest';
 import {
   acknowledge,
   Chat,
+  FIRST_AND_NEWEST,
   collect,
   create,
   delivered,
@@ -30,16 +31,16 @@ import {
 import { messageId } from '../../src/chat/ids.ts';
 import { NamedUsers } from './conversations/named-users.ts';
 
-describe('hello', () => {
+describe.each(FIRST_AND_NEWEST)('hello under rules version %i', (version) => {
   it('turns the connection into a client', () => {
-    const chat = new Chat();
+    const chat = new Chat({}, { version });
     const connection = chat.connect();
     expect(chat.do(connection, hello('k'))).toEqual({ kind: 'hello' });
     expect(chat.view(connection)).toMatchObject({ client: 'current', account: null });
   });
 
   it('returns expired for an unknown client with a floor above 1, and blocks its commands', () => {
-    const chat = new Chat();
+    const chat = new Chat({}, { version });
     const connection = chat.createUser('ann');
     expect(chat.do(connection, hello('k', 2))).toEqual({ kind: 'expired' });
     expect(chat.doNumbered(connection, 2, send('ann', 'x'))).toEqual({ kind: 'expired' });
@@ -52,7 +53,7 @@ describe('hello', () => {
   });
 
   it("ends the connection's earlier login", () => {
-    const chat = new Chat();
+    const chat = new Chat({}, { version });
     const connection = chat.createUser('ann');
     chat.do(connection, send('ann', 'unread'));
     chat.do(connection, hello('k'));
@@ -65,7 +66,7 @@ describe('hello', () => {
   });
 
   it('moves the login and unacknowledged messages to a new connection, with ordinals from 1', () => {
-    const chat = new Chat();
+    const chat = new Chat({}, { version });
     const ann = chat.createUser('ann');
     const old = loggedInClient(chat, 'k', 'bot');
     for (const text of ['1', '2', '3']) chat.do(ann, send('bot', text));
@@ -90,14 +91,14 @@ describe('hello', () => {
   });
 
   it('returns conflict on a connection that belongs to another client', () => {
-    const chat = new Chat();
+    const chat = new Chat({}, { version });
     const connection = loggedInClient(chat, 'k', 'bot');
     expect(chat.do(connection, hello('other'))).toEqual({ kind: 'conflict' });
     expect(chat.view(connection)).toMatchObject({ client: 'current', account: { name: 'bot' } });
   });
 
   it('only raises the floor when repeated on the same connection', () => {
-    const chat = new Chat();
+    const chat = new Chat({}, { version });
     const connection = loggedInClient(chat, 'k', 'bot');
     chat.doNumbered(connection, 2, send('bot', 'x'));
     chat.do(connection, hello('k', 3));
@@ -107,7 +108,7 @@ describe('hello', () => {
   });
 
   it('lets `delivered` confirm messages that the connection collected before hello', () => {
-    const chat = new Chat();
+    const chat = new Chat({}, { version });
     const ann = chat.createUser('ann');
     chat.do(chat.createUser('bob'), logout);
     chat.do(ann, send('bob', 'x'));
@@ -115,13 +116,13 @@ describe('hello', () => {
     chat.do(connection, collect('bob123'));
     chat.do(connection, hello('k'));
     chat.do(connection, delivered(1));
-    expect(chat.machine.counts().messages).toBe(0);
+    expect(chat.undeliveredCount()).toBe(0);
   });
 });
 
-describe('numbered commands', () => {
+describe.each(FIRST_AND_NEWEST)('numbered commands under rules version %i', (version) => {
   it('run once, and return the same result on any connection', () => {
-    const chat = new Chat();
+    const chat = new Chat({}, { version });
     const ann = chat.createUser('ann');
     const first = loggedInClient(chat, 'k', 'bot');
     const result = chat.doNumbered(first, 2, send('ann', 'once'));
@@ -136,6 +137,75 @@ describe('numbered commands', () => {
     expect(chat.machine.counts().messages).toBe(1);
   });
 
+  it('return the stored refusal when repeated', () => {
+    const chat = new Chat({}, { version });
+    const bot = loggedInClient(chat, 'k', 'bot');
+    expect(chat.doNumbered(bot, 2, send('ann', 'x')).kind).toBe('no-recipient');
+    chat.createUser('ann');
+    expect(chat.doNumbered(bot, 2, send('ann', 'x')).kind).toBe('no-recipient');
+    expect(chat.doNumbered(bot, 3, send('ann', 'x')).kind).toBe('sent');
+  });
+
+  it('return conflict if the number was used for a different command', () => {
+    const chat = new Chat({}, { version });
+    const bot = loggedInClient(chat, 'k', 'bot');
+    const result = chat.doNumbered(bot, 2, send('bot', 'a'));
+    expect(chat.doNumbered(bot, 2, send('bot', 'b'))).toEqual({ kind: 'conflict' });
+    expect(chat.doNumbered(bot, 2, send('bot', 'a'))).toEqual(result);
+  });
+
+  it('never run with a number below the floor', () => {
+    const chat = new Chat({}, { version });
+    const bot = loggedInClient(chat, 'k', 'bot');
+    chat.do(bot, hello('k', 5));
+    expect(chat.doNumbered(bot, 4, send('bot', 'x'))).toEqual({ kind: 'below-floor', floor: 5 });
+    expect(chat.machine.counts().messages).toBe(0);
+  });
+
+  it('are refused from the floor plus outstandingPerClient upwards', () => {
+    const chat = new Chat({ outstandingPerClient: 4 }, { version });
+    const bot = loggedInClient(chat, 'k', 'bot');
+    expect(chat.doNumbered(bot, 4, send('bot', 'x')).kind).toBe('sent');
+    expect(chat.doNumbered(bot, 5, send('bot', 'x'))).toEqual({ kind: 'too-many-outstanding', limit: 4 });
+
+    chat.do(bot, hello('k', 2));
+    expect(chat.doNumbered(bot, 5, send('bot', 'x')).kind).toBe('sent');
+  });
+
+  it('do not store check-again, so the same number can be retried', () => {
+    const chat = new Chat({}, { version });
+    chat.do(chat.createUser('ann', n2, 'hash'), logout);
+    const connection = chat.connectClient('k');
+    // All three attempts have the fingerprint 'f', so they count as the same command.
+    expect(chat.doNumbered(connection, 1, login('ann123'), 'f').kind).toBe('check-again');
+    const proof = {
+      kind: 'checked',
+      account: 1 as never,
+      credentialVersion: 1,
+      passwordMatches: true,
+    } as const;
+    expect(chat.doNumbered(connection, 1, login('ann123', proof), 'f').kind).toBe('logged-in');
+    // The success is stored, so a repeat gets it even without the proof.
+    expect(chat.doNumbered(connection, 1, login('ann123'), 'f').kind).toBe('logged-in');
+  });
+
+  it('are refused on a connection that is not a client', () => {
+    const chat = new Chat({}, { version });
+    const ann = chat.createUser('ann');
+    expect(chat.doNumbered(ann, 1, send('ann', 'x'))).toEqual({ kind: 'not-a-client' });
+    expect(chat.do(ann, acknowledge(1))).toEqual({ kind: 'not-a-client' });
+    expect(chat.doNumbered(chat.connect(), 1, create('bob'))).toEqual({ kind: 'not-a-client' });
+  });
+
+  it('are mandatory for clients, whose unnumbered commands change nothing', () => {
+    const chat = new Chat({}, { version });
+    const bot = loggedInClient(chat, 'k', 'bot');
+    expect(chat.do(bot, send('bot', 'x'))).toEqual({ kind: 'unreadable' });
+    expect(chat.machine.counts().messages).toBe(0);
+  });
+});
+
+describe('numbered commands under the newest rules', () => {
   it.each([
     ['an edit', { kind: 'edit', message: messageId(1), text: 'second' }, ['second']],
     ['a deletion', { kind: 'erase', message: messageId(1) }, ['']],
@@ -153,78 +223,11 @@ describe('numbered commands', () => {
     expect(textsOf(chat.doNumbered(client, 1, collect('ben123')))).toEqual(expected);
     expect(textsOf(earlierRetry)).toEqual(['first']);
   });
-
-  it('return the stored refusal when repeated', () => {
-    const chat = new Chat();
-    const bot = loggedInClient(chat, 'k', 'bot');
-    expect(chat.doNumbered(bot, 2, send('ann', 'x')).kind).toBe('no-recipient');
-    chat.createUser('ann');
-    expect(chat.doNumbered(bot, 2, send('ann', 'x')).kind).toBe('no-recipient');
-    expect(chat.doNumbered(bot, 3, send('ann', 'x')).kind).toBe('sent');
-  });
-
-  it('return conflict if the number was used for a different command', () => {
-    const chat = new Chat();
-    const bot = loggedInClient(chat, 'k', 'bot');
-    const result = chat.doNumbered(bot, 2, send('bot', 'a'));
-    expect(chat.doNumbered(bot, 2, send('bot', 'b'))).toEqual({ kind: 'conflict' });
-    expect(chat.doNumbered(bot, 2, send('bot', 'a'))).toEqual(result);
-  });
-
-  it('never run with a number below the floor', () => {
-    const chat = new Chat();
-    const bot = loggedInClient(chat, 'k', 'bot');
-    chat.do(bot, hello('k', 5));
-    expect(chat.doNumbered(bot, 4, send('bot', 'x'))).toEqual({ kind: 'below-floor', floor: 5 });
-    expect(chat.machine.counts().messages).toBe(0);
-  });
-
-  it('are refused from the floor plus outstandingPerClient upwards', () => {
-    const chat = new Chat({ outstandingPerClient: 4 });
-    const bot = loggedInClient(chat, 'k', 'bot');
-    expect(chat.doNumbered(bot, 4, send('bot', 'x')).kind).toBe('sent');
-    expect(chat.doNumbered(bot, 5, send('bot', 'x'))).toEqual({ kind: 'too-many-outstanding', limit: 4 });
-
-    chat.do(bot, hello('k', 2));
-    expect(chat.doNumbered(bot, 5, send('bot', 'x')).kind).toBe('sent');
-  });
-
-  it('do not store check-again, so the same number can be retried', () => {
-    const chat = new Chat();
-    chat.do(chat.createUser('ann', n2, 'hash'), logout);
-    const connection = chat.connectClient('k');
-    // All three attempts have the fingerprint 'f', so they count as the same command.
-    expect(chat.doNumbered(connection, 1, login('ann123'), 'f').kind).toBe('check-again');
-    const proof = {
-      kind: 'checked',
-      account: 1 as never,
-      credentialVersion: 1,
-      passwordMatches: true,
-    } as const;
-    expect(chat.doNumbered(connection, 1, login('ann123', proof), 'f').kind).toBe('logged-in');
-    // The success is stored, so a repeat gets it even without the proof.
-    expect(chat.doNumbered(connection, 1, login('ann123'), 'f').kind).toBe('logged-in');
-  });
-
-  it('are refused on a connection that is not a client', () => {
-    const chat = new Chat();
-    const ann = chat.createUser('ann');
-    expect(chat.doNumbered(ann, 1, send('ann', 'x'))).toEqual({ kind: 'not-a-client' });
-    expect(chat.do(ann, acknowledge(1))).toEqual({ kind: 'not-a-client' });
-    expect(chat.doNumbered(chat.connect(), 1, create('bob'))).toEqual({ kind: 'not-a-client' });
-  });
-
-  it('are mandatory for clients, whose unnumbered commands change nothing', () => {
-    const chat = new Chat();
-    const bot = loggedInClient(chat, 'k', 'bot');
-    expect(chat.do(bot, send('bot', 'x'))).toEqual({ kind: 'unreadable' });
-    expect(chat.machine.counts().messages).toBe(0);
-  });
 });
 
-describe('client logins', () => {
+describe.each(FIRST_AND_NEWEST)('client logins under rules version %i', (version) => {
   it('are taken over by a newer login, from a plain connection or a client', () => {
-    const chat = new Chat();
+    const chat = new Chat({}, { version });
     const bot = loggedInClient(chat, 'k', 'bot');
     chat.doNumbered(bot, 2, send('bot', 'x'));
     const plain = chat.connect();
@@ -239,7 +242,7 @@ describe('client logins', () => {
   });
 
   it('report a takeover when the client reconnects', () => {
-    const chat = new Chat();
+    const chat = new Chat({}, { version });
     chat.do(loggedInClient(chat, 'k', 'bot'), logout);
     chat.do(chat.connect(), login('bot123'));
     expect(chat.view(chat.connectClient('k'))).toMatchObject({
@@ -249,7 +252,7 @@ describe('client logins', () => {
   });
 
   it('return unacknowledged messages to the old account when switching accounts', () => {
-    const chat = new Chat();
+    const chat = new Chat({}, { version });
     const ann = chat.createUser('ann');
     const bot = loggedInClient(chat, 'k', 'bot');
     chat.do(ann, send('bot', 'x'));
@@ -259,7 +262,7 @@ describe('client logins', () => {
   });
 
   it('end when another connection deletes the account, and the client stays usable', () => {
-    const chat = new Chat();
+    const chat = new Chat({}, { version });
     const bot = loggedInClient(chat, 'k', 'bot');
     const sent = chat.doNumbered(bot, 2, send('nobody', 'x'));
     chat.do(chat.connect(), deleteAccount('bot123'));
@@ -269,9 +272,9 @@ describe('client logins', () => {
   });
 });
 
-describe('client eviction', () => {
+describe.each(FIRST_AND_NEWEST)('client eviction under rules version %i', (version) => {
   it('evicts the oldest disconnected client above clientsWithoutAccount', () => {
-    const chat = new Chat({ clientsWithoutAccount: 2 });
+    const chat = new Chat({ clientsWithoutAccount: 2 }, { version });
     const first = chat.connectClient('first');
     chat.do(chat.connectClient('second'), logout);
     chat.connectClient('third');
@@ -283,7 +286,7 @@ describe('client eviction', () => {
   });
 
   it('evicts the oldest connected client if none is disconnected, and marks it replaced', () => {
-    const chat = new Chat({ clientsWithoutAccount: 2 });
+    const chat = new Chat({ clientsWithoutAccount: 2 }, { version });
     const first = chat.connectClient('first');
     const second = chat.connectClient('second');
     chat.connectClient('third');
@@ -294,7 +297,7 @@ describe('client eviction', () => {
   });
 
   it('enforces clientsPerAccount at login', () => {
-    const chat = new Chat({ clientsPerAccount: 2 });
+    const chat = new Chat({ clientsPerAccount: 2 }, { version });
     loggedInClient(chat, 'first', 'bot');
     const second = chat.connectClient('second');
     chat.doNumbered(second, 1, login('bot123'));
@@ -310,7 +313,7 @@ describe('client eviction', () => {
   });
 
   it('returns expired to an evicted client that resends everything, so nothing runs twice', () => {
-    const chat = new Chat({ clientsPerAccount: 1 });
+    const chat = new Chat({ clientsPerAccount: 1 }, { version });
     const ann = chat.createUser('ann');
     chat.do(chat.connect(), create('bot'));
     const first = chat.connectClient('first');
@@ -328,7 +331,7 @@ describe('client eviction', () => {
   });
 
   it('keeps the marker of the most recently evicted client longest', () => {
-    const chat = new Chat({ clientsPerAccount: 1, clientsWithoutAccount: 3 });
+    const chat = new Chat({ clientsPerAccount: 1, clientsWithoutAccount: 3 }, { version });
     // Each account keeps one client, so every further login evicts the one before it.
     for (const name of ['bot', 'cat']) chat.do(chat.connect(), create(name));
     const old = chat.connectClient('old');
@@ -345,7 +348,7 @@ describe('client eviction', () => {
   });
 
   it('keeps at most clientsWithoutAccount markers of evicted clients', () => {
-    const chat = new Chat({ clientsPerAccount: 1, clientsWithoutAccount: 2 });
+    const chat = new Chat({ clientsPerAccount: 1, clientsWithoutAccount: 2 }, { version });
     chat.do(chat.connect(), create('bot'));
     for (const name of ['a', 'b', 'c', 'd']) chat.doNumbered(chat.connectClient(name), 1, login('bot123'));
 
@@ -358,7 +361,7 @@ describe('client eviction', () => {
   });
 
   it('logs the evicted client out, and returns its messages to the mailbox', () => {
-    const chat = new Chat({ clientsPerAccount: 1 });
+    const chat = new Chat({ clientsPerAccount: 1 }, { version });
     const first = loggedInClient(chat, 'first', 'bot');
     chat.doNumbered(first, 2, send('bot', 'x'));
     const second = chat.connectClient('second');
@@ -369,7 +372,7 @@ describe('client eviction', () => {
   });
 
   it('does not count a logged-in client toward clientsWithoutAccount', () => {
-    const chat = new Chat({ clientsWithoutAccount: 1 });
+    const chat = new Chat({ clientsWithoutAccount: 1 }, { version });
     const bot = loggedInClient(chat, 'bot', 'bot');
     chat.connectClient('other');
     expect(chat.view(bot)?.client).toBe('current');

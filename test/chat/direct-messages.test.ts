@@ -7,81 +7,96 @@
  */
 
 import { describe, expect, it } from 'vitest';
-import { Chat, collect, delivered, login, logout, n1, n2, send, textsOf } from './harness.ts';
+import {
+  Chat,
+  FIRST_AND_NEWEST,
+  collect,
+  delivered,
+  login,
+  logout,
+  n1,
+  n2,
+  send,
+  textsOf,
+} from './harness.ts';
 
-describe('sending a direct message', () => {
+describe.each(FIRST_AND_NEWEST)('sending a direct message under rules version %i', (version) => {
   it('requires a login', () => {
-    const chat = new Chat();
+    const chat = new Chat({}, { version });
     chat.createUser('ann');
     expect(chat.do(chat.connect(), send('ann', 'hi'))).toEqual({ kind: 'not-logged-in' });
   });
 
   it('returns no-recipient for an unknown name', () => {
-    const chat = new Chat();
+    const chat = new Chat({}, { version });
     expect(chat.do(chat.createUser('ann'), send('Bob', 'hi'))).toEqual({ kind: 'no-recipient', to: 'Bob' });
   });
 
   it('accepts a name or login ID in any case, and replies with the original names', () => {
-    const chat = new Chat();
+    const chat = new Chat({}, { version });
     const mason = chat.createUser('Mason');
     const wayne = chat.createUser('Wayne', n2);
     const sent = {
       kind: 'sent',
       sender: 'Mason',
       recipient: 'Wayne',
-      // `send` gives every message this time.
-      wallTimeMs: 1_700_000_000_000,
       state: 'pushed',
     };
+    // `send` gives every command the same time. Version 1 stores it as it is, and the newest rules add the
+    // millisecond of cluster time that passes between the two commands.
+    const firstMs = 1_700_000_000_000;
+    const secondMs = version === 1 ? firstMs : firstMs + 1;
 
-    expect(chat.do(mason, send('wAYNE', 'a|b'))).toEqual({ ...sent, id: 1 });
-    expect(chat.do(mason, send('wayne123', 'c'))).toEqual({ ...sent, id: 2 });
+    expect(chat.do(mason, send('wAYNE', 'a|b'))).toEqual({ ...sent, id: 1, wallTimeMs: firstMs });
+    expect(chat.do(mason, send('wayne123', 'c'))).toEqual({ ...sent, id: 2, wallTimeMs: secondMs });
     expect(chat.inFlight(wayne)).toEqual([
       {
         ordinal: 1,
         by: 'push',
-        message: { id: 1, from: 'Mason', wallTimeMs: 1_700_000_000_000, text: 'a|b' },
+        message: { id: 1, from: 'Mason', wallTimeMs: firstMs, text: 'a|b' },
       },
       {
         ordinal: 2,
         by: 'push',
-        message: { id: 2, from: 'Mason', wallTimeMs: 1_700_000_000_000, text: 'c' },
+        message: { id: 2, from: 'Mason', wallTimeMs: secondMs, text: 'c' },
       },
     ]);
   });
 
   it('works with oneself as the recipient', () => {
-    const chat = new Chat();
+    const chat = new Chat({}, { version });
     const ann = chat.createUser('ann');
     expect(chat.do(ann, send('ann', 'note'))).toMatchObject({ state: 'pushed' });
     expect(chat.textsInFlight(ann)).toEqual(['note']);
   });
 
   it('keeps the message in the mailbox of an offline recipient', () => {
-    const chat = new Chat();
+    const chat = new Chat({}, { version });
     const ann = chat.createUser('ann');
     chat.do(chat.createUser('bob'), logout);
     expect(chat.do(ann, send('bob', 'hi'))).toMatchObject({ state: 'kept' });
   });
 
   it('is refused when kept and in-flight messages together reach the mailbox limit', () => {
-    const chat = new Chat({ mailboxMessages: 2 });
+    const chat = new Chat({ mailboxMessages: 2 }, { version });
     const ann = chat.createUser('ann');
     const bob = chat.createUser('bob');
+    // It takes two senders, because a quota stops one at half of the mailbox.
+    const carl = chat.createUser('carl');
     chat.do(ann, send('bob', '1'));
     // The logout returns "1" to the mailbox, and "2" will be in flight.
     chat.do(bob, logout);
     chat.do(bob, login('bob123'));
-    chat.do(ann, send('bob', '2'));
-    expect(chat.do(ann, send('bob', '3'))).toEqual({ kind: 'mailbox-full', recipient: 'bob', limit: 2 });
+    chat.do(carl, send('bob', '2'));
+    expect(chat.do(carl, send('bob', '3'))).toEqual({ kind: 'mailbox-full', recipient: 'bob', limit: 2 });
 
     // Confirming "2" makes room for one message.
     chat.do(bob, delivered(1));
-    expect(chat.do(ann, send('bob', '3')).kind).toBe('sent');
+    expect(chat.do(carl, send('bob', '3')).kind).toBe('sent');
   });
 
   it('is refused at the limit of stored messages', () => {
-    const chat = new Chat({ storedMessages: 1 });
+    const chat = new Chat({ storedMessages: 1 }, { version });
     const ann = chat.createUser('ann');
     chat.do(ann, send('ann', '1'));
     expect(chat.do(ann, send('ann', '2'))).toEqual({ kind: 'full', what: 'messages', limit: 1 });
@@ -90,9 +105,9 @@ describe('sending a direct message', () => {
   });
 });
 
-describe('collecting a mailbox', () => {
+describe.each(FIRST_AND_NEWEST)('collecting a mailbox under rules version %i', (version) => {
   it('reports an unknown login ID, and an empty mailbox', () => {
-    const chat = new Chat();
+    const chat = new Chat({}, { version });
     chat.createUser('ann');
     const connection = chat.connect();
     expect(chat.do(connection, collect('ann'))).toEqual({ kind: 'no-account', id: 'ann' });
@@ -100,7 +115,7 @@ describe('collecting a mailbox', () => {
   });
 
   it('requires a login only if the account has a password', () => {
-    const chat = new Chat();
+    const chat = new Chat({}, { version });
     const bob = chat.createUser('bob');
     chat.do(chat.createUser('open'), logout);
     chat.do(chat.createUser('locked', n2, 'hash'), logout);
@@ -111,7 +126,7 @@ describe('collecting a mailbox', () => {
   });
 
   it('puts all its messages in flight, after those already pushed', () => {
-    const chat = new Chat();
+    const chat = new Chat({}, { version });
     const bob = chat.createUser('bob');
     chat.do(chat.createUser('Ann'), logout);
     chat.do(bob, send('ann', 'one'));
@@ -136,11 +151,11 @@ describe('collecting a mailbox', () => {
     // The mailbox is empty now, and one confirmation covers both kinds of delivery.
     expect(chat.do(ann, collect('ann123')).kind).toBe('nothing-kept');
     chat.do(ann, delivered(3));
-    expect(chat.machine.counts().messages).toBe(0);
+    expect(chat.undeliveredCount()).toBe(0);
   });
 
   it('returns the messages to the mailbox if the connection closes before delivery', () => {
-    const chat = new Chat();
+    const chat = new Chat({}, { version });
     const bob = chat.createUser('bob');
     chat.do(chat.createUser('ann'), logout);
     chat.do(bob, send('ann', 'one'));
@@ -153,7 +168,7 @@ describe('collecting a mailbox', () => {
   });
 
   it('leaves the messages in flight if the connection switches accounts', () => {
-    const chat = new Chat();
+    const chat = new Chat({}, { version });
     const bob = chat.createUser('bob');
     chat.do(chat.createUser('ann'), logout);
     chat.do(bob, send('ann', 'one'));
@@ -163,28 +178,36 @@ describe('collecting a mailbox', () => {
     chat.do(ann, login('bob123'));
     expect(chat.textsInFlight(ann)).toEqual(['one']);
     chat.do(ann, delivered(1));
-    expect(chat.machine.counts().messages).toBe(0);
+    expect(chat.undeliveredCount()).toBe(0);
   });
 });
 
-describe('message delivery', () => {
+describe.each(FIRST_AND_NEWEST)('message delivery under rules version %i', (version) => {
   it('confirms all messages up to the given ordinal, and no later ones', () => {
-    const chat = new Chat();
+    const chat = new Chat({}, { version });
     const ann = chat.createUser('ann');
     for (const text of ['1', '2', '3']) chat.do(ann, send('ann', text));
     expect(chat.do(ann, delivered(2))).toEqual({ kind: 'noted' });
     chat.do(ann, delivered(1));
     expect(chat.textsInFlight(ann)).toEqual(['3']);
-    expect(chat.machine.counts().messages).toBe(1);
+    expect(chat.undeliveredCount()).toBe(1);
+  });
+
+  it(version === 1 ? 'deletes a delivered message' : 'keeps a delivered message as history', () => {
+    const chat = new Chat({}, { version });
+    const ann = chat.createUser('ann');
+    chat.do(ann, send('ann', 'hi'));
+    chat.do(ann, delivered(1));
+    expect(chat.machine.counts().messages).toBe(version === 1 ? 0 : 1);
   });
 
   it('ignores a confirmation from an unknown connection', () => {
-    const chat = new Chat();
+    const chat = new Chat({}, { version });
     expect(chat.do(chat.connect(), delivered(7))).toEqual({ kind: 'noted' });
   });
 
   it('returns undelivered messages to the mailbox on logout, ahead of newer ones', () => {
-    const chat = new Chat();
+    const chat = new Chat({}, { version });
     const bob = chat.createUser('bob');
     const ann = chat.createUser('ann');
     for (const text of ['1', '2', '3']) chat.do(bob, send('ann', text));
@@ -195,7 +218,7 @@ describe('message delivery', () => {
   });
 
   it("returns in-flight messages to the mailbox when the connection's node restarts", () => {
-    const chat = new Chat();
+    const chat = new Chat({}, { version });
     const bob = chat.createUser('bob', n1);
     const ann = chat.createUser('ann', n2);
     chat.do(bob, send('ann', '1'));
@@ -207,7 +230,7 @@ describe('message delivery', () => {
   });
 
   it('merges messages that several connections return, in ID order', () => {
-    const chat = new Chat();
+    const chat = new Chat({}, { version });
     const bob = chat.createUser('bob', n1);
     chat.do(chat.createUser('ann', n2), logout);
 
@@ -226,7 +249,7 @@ describe('message delivery', () => {
   });
 
   it('pages through in-flight messages by ordinal', () => {
-    const chat = new Chat();
+    const chat = new Chat({ mailboxMessages: 200 }, { version });
     const ann = chat.createUser('ann');
     // Each text is its message's ordinal. At the end, 1 to 150 are confirmed, and 151 to 200 are in flight.
     for (let i = 1; i <= 200; i++) {

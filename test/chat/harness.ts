@@ -6,8 +6,9 @@ import type { ChatResult, Message } from '../../src/chat/state/result.ts';
 import { ChatMachine } from '../../src/chat/chat-machine.ts';
 import { clientKey, connectionNumber, messageId, type NodeId } from '../../src/chat/ids.ts';
 import type { ConnectionView } from '../../src/chat/views/chat-views.ts';
+import { NEWEST } from '../../src/chat/version-table.ts';
 import { nodeId } from '../../src/base/ordered-log.ts';
-import { NEXT, NEXT_RULES } from '../support/next-rules.ts';
+import { NEXT_RULES } from '../support/next-rules.ts';
 import type { InFlight } from '../../src/chat/views/message-reader.ts';
 
 export const n1 = nodeId('n1');
@@ -24,6 +25,12 @@ export const LIMITS: ChatLimits = {
 };
 
 /**
+ * The versions of the rules for a test of accounts, clients or direct messages. Version 1 has its own code
+ * for these, with which stored logs must still replay.
+ */
+export const FIRST_AND_NEWEST = [1, NEWEST];
+
+/**
  * Identifies a connection by its node and number. Number 0 stands for the node itself, which submits operator
  * and maintenance commands.
  */
@@ -32,7 +39,20 @@ export interface TestConnection {
   readonly number: number;
 }
 
-/** Drives a `ChatMachine` without Raft. Commands are encoded to the same bytes that the log would carry. */
+interface ChatOptions {
+  /**
+   * The version of the rules to start with. Defaults to the newest that the machine knows. A chat can be
+   * upgraded later, but `behaviourChanged` ignores a lower version.
+   */
+  readonly version?: number;
+  /** Defaults to a machine that knows the released versions. */
+  readonly machine?: ChatMachine;
+}
+
+/**
+ * Drives a `ChatMachine` without Raft. Commands are encoded to the same bytes that the log would carry.
+ * `new Chat()` runs the newest released rules, and `new Chat({}, { version: 1 })` runs version 1.
+ */
 export class Chat {
   machine: ChatMachine;
   readonly incarnations = new Map<NodeId, number>();
@@ -40,11 +60,15 @@ export class Chat {
   #connections = 0;
   #passedMs = 0;
 
-  constructor(limits: Partial<ChatLimits> = {}, machine = new ChatMachine()) {
+  constructor(
+    limits: Partial<ChatLimits> = {},
+    { machine = new ChatMachine(), version = machine.newestBehaviour }: ChatOptions = {},
+  ) {
     this.machine = machine;
     this.machine.genesis(encodeGenesis({ ...LIMITS, ...limits }));
     this.restart(n1);
     this.restart(n2);
+    this.machine.behaviourChanged(version);
   }
 
   /** Returns a chat at the same log position that drives `machine`, which must be in the same state. */
@@ -121,6 +145,11 @@ export class Chat {
     return this.inFlight(connection).map((it) => it.message.text);
   }
 
+  /** Counts the stored messages that are not history. Under version 1, those are all stored messages. */
+  undeliveredCount(): number {
+    return this.machine.counts().messages - (this.machine.historyFigures()?.lines ?? 0);
+  }
+
   names(): readonly string[] {
     const names = this.machine.freezeNames();
     return Array.from({ length: names.length }, (_, position) => names.at(position)).filter(
@@ -143,18 +172,9 @@ export class Chat {
   }
 }
 
-/** A chat under the newest released version of the rules. */
-export function chatWithNewestRules(limits: Partial<ChatLimits> = {}): Chat {
-  const chat = new Chat(limits);
-  chat.machine.behaviourChanged(chat.machine.newestBehaviour);
-  return chat;
-}
-
 /** A chat under the rules of the next release, for tests of a feature that is not released. */
 export function chatWithNextRules(limits: Partial<ChatLimits> = {}): Chat {
-  const chat = new Chat(limits, new ChatMachine({ rules: NEXT_RULES }));
-  chat.machine.behaviourChanged(NEXT);
-  return chat;
+  return new Chat(limits, { machine: new ChatMachine({ rules: NEXT_RULES }) });
 }
 
 /** The byte range that covers all of `bytes`. */

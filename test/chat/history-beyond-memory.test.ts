@@ -9,7 +9,7 @@ import { describe, expect, it } from 'vitest';
 import { ChatMachine } from '../../src/chat/chat-machine.ts';
 import { accountIndex } from '../../src/chat/ids.ts';
 import { recomputeBytes } from '../../src/chat/state/chat-state.ts';
-import { Chat, n1, chatWithNewestRules } from './harness.ts';
+import { Chat, n1 } from './harness.ts';
 import { piecesOf, restore } from './snapshot/snapshot-helpers.ts';
 
 const STATE_BYTES = 200_000;
@@ -20,8 +20,7 @@ const STATE_BYTES = 200_000;
  */
 function machineWithLines(lines: number, version: number, characters = 200): ChatMachine {
   const machine = new ChatMachine();
-  const chat = new Chat({ stateBytes: STATE_BYTES, storedMessages: 1_000_000 }, machine);
-  machine.behaviourChanged(version);
+  const chat = new Chat({ stateBytes: STATE_BYTES, storedMessages: 1_000_000 }, { version, machine });
   const ann = chat.createUser('ann');
   chat.do(ann, { kind: 'found', room: '#tea', entry: 'open', shows: 'all' });
   for (let at = 0; at < lines; at += 1) {
@@ -63,7 +62,7 @@ describe('message text in history', () => {
   });
 
   it('can be imported in version 6 until its index nearly fills the memory', () => {
-    const chat = chatWithNewestRules({ stateBytes: STATE_BYTES, storedMessages: 1_000_000 });
+    const chat = new Chat({ stateBytes: STATE_BYTES, storedMessages: 1_000_000 });
     const node = { node: n1, number: 0 };
     chat.do(node, { kind: 'clock', wallTimeMs: 1_700_000_000_000 });
     const line = {

@@ -9,7 +9,6 @@ import type { ChatMachine } from '../../src/chat/chat-machine.ts';
 import { messageId, type AccountIndex, type MessageId } from '../../src/chat/ids.ts';
 import { decodeLine, type StoredLine } from '../../src/chat/state/messages/message-codec.ts';
 import { seededRandom } from '../../src/raft/core/random.ts';
-import { NEWEST } from '../../src/chat/version-table.ts';
 import { randomRuns } from '../support/test-depth.ts';
 import { AllCommands } from './all-commands.ts';
 import { Chat, n1, type TestConnection } from './harness.ts';
@@ -79,7 +78,6 @@ const lastMessageId = (chat: Chat): number => chat.machine.freeze().messages.len
 /** A chat with the newest rules, a wall clock, and space for only a few files. */
 function newChat(): Chat {
   const chat = new Chat({ accounts: 12 });
-  chat.machine.behaviourChanged(NEWEST);
   chat.do(NODE, { kind: 'clock', wallTimeMs: 1.7e12 });
   chat.do(NODE, { kind: 'limit-files', file: 30, inAll: 60, ofSender: 60 });
   return chat;

@@ -4,7 +4,7 @@ import type { ChatMachine } from '../../src/chat/chat-machine.ts';
 import type { MessageId } from '../../src/chat/ids.ts';
 import { expectEqual } from '../support/expect-equal.ts';
 
-/** Asserts the invariants of mailboxes, logins and clients. Returns the location of every stored message. */
+/** Asserts the invariants of mailboxes, logins and clients. Returns the locations of undelivered messages. */
 export function checkInvariants(machine: ChatMachine): ReadonlyMap<MessageId, MessageLocation> {
   const state = machine.freeze();
   const locations = messageLocations(state);
@@ -15,12 +15,13 @@ export function checkInvariants(machine: ChatMachine): ReadonlyMap<MessageId, Me
     if (location.kind !== 'kept')
       outstanding.set(location.account, (outstanding.get(location.account) ?? 0) + 1);
   }
-  const stored = [...state.messages.values()].map((it) => it.id).sort((a, b) => a - b);
-  expectEqual(
-    [...locations.keys()].sort((a, b) => a - b),
-    stored,
-    'every stored message has a location',
-  );
+
+  // Version 1 of the rules has no history, so there every stored message has a location.
+  const stored = new Set(Array.from(state.messages.values(), (it) => it.id));
+  const missing = [...locations.keys()].filter((id) => !stored.has(id));
+  expectEqual(missing, [], 'every message with a location is stored');
+  const historyLines = machine.historyFigures()?.lines ?? 0;
+  expectEqual(stored.size - locations.size, historyLines, 'every other stored message is history');
 
   // Check connections and clients, and record the account that each is logged in to or bound to.
   const logins = new Map<string, number>();

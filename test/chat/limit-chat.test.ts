@@ -5,7 +5,7 @@
 
 import { describe, expect, it } from 'vitest';
 import type { CommandBody } from '../../src/chat/commands/index.ts';
-import { chatWithNewestRules, logout, n1, send, type Chat } from './harness.ts';
+import { Chat, logout, n1, send } from './harness.ts';
 import { copyOf } from './snapshot/snapshot-helpers.ts';
 
 type Limits = Extract<CommandBody, { readonly kind: 'limit-chat' }>;
@@ -17,7 +17,7 @@ const setLimits = (chat: Chat, changes: Partial<Limits>) =>
 
 describe('the limit-chat command', () => {
   it('applies the given limits from the next command on, and keeps the others', () => {
-    const chat = chatWithNewestRules({ accounts: 1 });
+    const chat = new Chat({ accounts: 1 });
     const before = chat.machine.limits;
     const ann = chat.createUser('ann');
     const createBob = { kind: 'create', name: 'bob', passwordHash: null } as const;
@@ -34,13 +34,13 @@ describe('the limit-chat command', () => {
   });
 
   it('accepts the largest memory limit without breaking snapshots', () => {
-    const chat = chatWithNewestRules();
+    const chat = new Chat();
     setLimits(chat, { memoryMB: Number.MAX_SAFE_INTEGER });
     expect(copyOf(chat.machine).limits).toEqual(chat.machine.limits);
   });
 
   it('refuses a limit below current usage, reports the usage, and changes nothing', () => {
-    const chat = chatWithNewestRules();
+    const chat = new Chat();
     const ann = chat.createUser('ann');
     chat.do(chat.createUser('bob'), logout);
     for (let i = 0; i < 3; i += 1) chat.do(ann, send('bob', 'hi'));

@@ -13,6 +13,7 @@ import { recomputeBytes } from '../../src/chat/state/chat-state.ts';
 import {
   acknowledge,
   Chat,
+  FIRST_AND_NEWEST,
   collect,
   create,
   delivered,
@@ -32,9 +33,13 @@ const RESERVE = LIMIT / 8;
 const FULL = { kind: 'full', what: 'bytes', limit: LIMIT };
 const TEXT = 'x'.repeat(900);
 
-/** Sends messages until the chat is full. */
+/** Sends messages until the chat is full. Whenever a quota refuses the sender, a new account takes over. */
 const fill = (chat: Chat, from: TestConnection, to: string): void => {
-  while (chat.do(from, send(to, TEXT)).kind === 'sent');
+  let result;
+  do result = chat.do(from, send(to, TEXT));
+  while (result.kind === 'sent');
+
+  if (result.kind === 'refused') fill(chat, chat.createUser(`sender${chat.names().length}`), to);
 };
 
 /**
@@ -47,11 +52,11 @@ const fillReserve = (chat: Chat, client: TestConnection): number => {
   return number;
 };
 
-describe('memory accounting', () => {
+describe.each(FIRST_AND_NEWEST)('memory accounting under rules version %i', (version) => {
   it('equals the recomputed size after every step of a random log', () => {
     fc.assert(
       fc.property(randomLog, (log) => {
-        const chat = new Chat(TIGHT_LIMITS);
+        const chat = new Chat(TIGHT_LIMITS, { version });
         const fitter = new StepFitter(chat);
         for (const raw of log) {
           const step = fitter.fit(raw);
@@ -64,7 +69,7 @@ describe('memory accounting', () => {
   });
 
   it('returns to about its initial value when the chat is emptied', () => {
-    const chat = new Chat();
+    const chat = new Chat({ mailboxMessages: 200 }, { version });
     const emptyBytes = chat.machine.memoryUse().usedBytes;
     const ann = chat.createUser('ann');
     for (let i = 0; i < 90; i++) chat.do(ann, send('ann', TEXT));
@@ -77,7 +82,7 @@ describe('memory accounting', () => {
   });
 
   it('counts at least two bytes for a non-ASCII letter', () => {
-    const [ascii, wide] = [new Chat(), new Chat()];
+    const [ascii, wide] = [new Chat({}, { version }), new Chat({}, { version })];
     for (const [chat, letter] of [
       [ascii, 'x'],
       [wide, 'あ'],
@@ -91,9 +96,9 @@ describe('memory accounting', () => {
   });
 });
 
-describe('a chat at its memory limit', () => {
+describe.each(FIRST_AND_NEWEST)('a chat at its memory limit under rules version %i', (version) => {
   it('refuses messages and accounts, and reports the limit', () => {
-    const chat = new Chat({ stateBytes: LIMIT });
+    const chat = new Chat({ stateBytes: LIMIT }, { version });
     const ann = chat.createUser('ann');
     fill(chat, ann, 'ann');
     expect(chat.machine.memoryUse().usedBytes).toBeGreaterThanOrEqual(LIMIT);
@@ -106,7 +111,7 @@ describe('a chat at its memory limit', () => {
   });
 
   it('accepts commands that free memory, and then accepts messages again', () => {
-    const chat = new Chat({ stateBytes: LIMIT });
+    const chat = new Chat({ stateBytes: LIMIT }, { version });
     const ann = chat.createUser('ann');
     chat.do(chat.createUser('bob'), logout);
     const bot = loggedInClient(chat, 'k', 'bot');
@@ -126,7 +131,7 @@ describe('a chat at its memory limit', () => {
   });
 
   it('does not store the refusal, so the same request number can be retried', () => {
-    const chat = new Chat({ stateBytes: LIMIT });
+    const chat = new Chat({ stateBytes: LIMIT }, { version });
     const ann = chat.createUser('ann');
     const bot = loggedInClient(chat, 'k', 'bot');
     fill(chat, ann, 'ann');
@@ -136,7 +141,7 @@ describe('a chat at its memory limit', () => {
   });
 
   it('has a bounded reserve for clients that come to free memory', () => {
-    const chat = new Chat({ stateBytes: LIMIT });
+    const chat = new Chat({ stateBytes: LIMIT }, { version });
     const ann = chat.createUser('ann');
     const bot = loggedInClient(chat, 'k', 'bot');
     chat.do(ann, send('bot', TEXT));

@@ -119,8 +119,7 @@ const ADDITIONS: readonly Addition[] = [
 
 /** A chat on the current release, in a cluster that still uses an older version of the rules. */
 function chatOnVersion(version: number): Chat {
-  const chat = new Chat({}, new ChatMachine({ rules: NEXT_RULES }));
-  chat.machine.behaviourChanged(version);
+  const chat = new Chat({}, { version, machine: new ChatMachine({ rules: NEXT_RULES }) });
   return chat;
 }
 

@@ -9,27 +9,39 @@
 
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import type { Client } from '../../src/chat/state/records.ts';
 import type { ChatResult } from '../../src/chat/state/result.ts';
 import type { MessageId } from '../../src/chat/ids.ts';
 import { recomputeHash } from '../../src/chat/state/chat-state.ts';
 import { StepFitter } from './step-fitter.ts';
-import { Chat, fingerprintOf, byteRange, n1 } from './harness.ts';
+import {
+  Chat,
+  FIRST_AND_NEWEST,
+  collect,
+  fingerprintOf,
+  byteRange,
+  n1,
+  type TestConnection,
+} from './harness.ts';
 import { checkInvariants } from './invariants.ts';
 import type { MessageLocation } from './message-locations.ts';
 import { randomLog, applyStep, TIGHT_LIMITS, type RawStep, type Step } from './random-log.ts';
+import { copyOf } from './snapshot/snapshot-helpers.ts';
 
 const RUNS = { numRuns: 100 };
+/** A connection number that random logs never use. */
+const UNUSED_CONNECTION = 99;
 
 /** The results that a repeated request may get instead of its stored result. */
 const NOT_EXECUTED = new Set(['below-floor', 'replaced', 'expired', 'not-a-client']);
 /** The results that the machine does not store for a numbered command. */
 const NEVER_REMEMBERED = new Set([...NOT_EXECUTED, 'conflict', 'too-many-outstanding', 'check-again']);
 
-describe('ChatMachine on random logs', () => {
+describe.each(FIRST_AND_NEWEST)('ChatMachine on random logs under rules version %i', (version) => {
   it('gives the same results and state on two replicas', () => {
     fc.assert(
       fc.property(randomLog, (log) => {
-        const [a, b] = [new Chat(TIGHT_LIMITS), new Chat(TIGHT_LIMITS)];
+        const [a, b] = [new Chat(TIGHT_LIMITS, { version }), new Chat(TIGHT_LIMITS, { version })];
         for (const step of fitted(a, log)) {
           const result = applyStep(a, step);
           // These node-local calls must not affect the replicated state.
@@ -46,7 +58,7 @@ describe('ChatMachine on random logs', () => {
   it('maintains a state hash that equals the recomputed one', () => {
     fc.assert(
       fc.property(randomLog, (log) => {
-        const chat = new Chat(TIGHT_LIMITS);
+        const chat = new Chat(TIGHT_LIMITS, { version });
         for (const step of fitted(chat, log)) {
           applyStep(chat, step);
           expect(chat.machine.recomputeHash()).toBe(chat.machine.stateHash());
@@ -59,7 +71,7 @@ describe('ChatMachine on random logs', () => {
   it('never changes a frozen state', () => {
     fc.assert(
       fc.property(randomLog, fc.nat(100), (log, freezeAt) => {
-        const chat = new Chat(TIGHT_LIMITS);
+        const chat = new Chat(TIGHT_LIMITS, { version });
         for (const step of fitted(chat, log.slice(0, freezeAt))) applyStep(chat, step);
         const hash = chat.machine.stateHash();
         const frozen = chat.machine.freeze();
@@ -73,19 +85,18 @@ describe('ChatMachine on random logs', () => {
   it('keeps each message in one location, owned by one account, until it is delivered', () => {
     fc.assert(
       fc.property(randomLog, (log) => {
-        const chat = new Chat(TIGHT_LIMITS);
+        const chat = new Chat(TIGHT_LIMITS, { version });
 
         let before: ReadonlyMap<MessageId, MessageLocation> = new Map();
 
         for (const step of fitted(chat, log)) {
-          const hash = chat.machine.stateHash();
+          const isNew = !hasStoredResult(chat, step);
           const result = applyStep(chat, step);
           const after = checkInvariants(chat.machine);
-          const changed = chat.machine.stateHash() !== hash;
 
-          // A message appears only through a send that ran. A repeated request changes nothing.
+          // A message appears only through a send that ran. A repeated request does not run.
           const arrived = [...after.keys()].filter((id) => !before.has(id));
-          expect(arrived).toEqual(result?.kind === 'sent' && changed ? [result.id] : []);
+          expect(arrived).toEqual(result?.kind === 'sent' && isNew ? [result.id] : []);
 
           // A message disappears only through certain commands, and never changes its account.
           for (const [id, location] of before) {
@@ -93,7 +104,7 @@ describe('ChatMachine on random logs', () => {
             if (now === undefined) expect(mayRemoveMessage(step, result)).toBe(true);
             else expect(now.account).toBe(location.account);
           }
-          if (result?.kind === 'collected' && changed) expectCollectedFromOwnMailbox(chat, result, before);
+          if (result?.kind === 'collected' && isNew) expectCollectedFromOwnMailbox(chat, result, before);
           before = after;
         }
       }),
@@ -104,18 +115,18 @@ describe('ChatMachine on random logs', () => {
   it('runs a numbered command once, and repeats its result', () => {
     fc.assert(
       fc.property(randomLog, (log) => {
-        const chat = new Chat(TIGHT_LIMITS);
+        const chat = new Chat(TIGHT_LIMITS, { version });
         const storedResults = new Map<string, ChatResult>();
         for (const step of fitted(chat, log)) {
           const key = numberedKey(chat, step);
           const firstResult = key === null ? undefined : storedResults.get(key);
-          const before = chat.machine.stateHash();
+          const hashWithoutRequest = firstResult === undefined ? null : hashAfterIdleCommand(chat);
           const result = applyStep(chat, step);
 
-          // A repeated request changes nothing. The result of a first one is remembered for comparison.
+          // A repeated request has no effect. The result of a first one is remembered for comparison.
           if (key !== null && result !== null && firstResult !== undefined) {
             if (!NOT_EXECUTED.has(result.kind)) expect(result).toEqual(firstResult);
-            expect(chat.machine.stateHash()).toBe(before);
+            expect(chat.machine.stateHash()).toBe(hashWithoutRequest);
           } else if (key !== null && result !== null && !NEVER_REMEMBERED.has(result.kind)) {
             storedResults.set(key, result);
           }
@@ -129,13 +140,16 @@ describe('ChatMachine on random logs', () => {
   it('reaches the same state if every numbered command is submitted three times', () => {
     fc.assert(
       fc.property(randomLog, (log) => {
-        const [once, thrice] = [new Chat(TIGHT_LIMITS), new Chat(TIGHT_LIMITS)];
+        const [once, thrice] = [new Chat(TIGHT_LIMITS, { version }), new Chat(TIGHT_LIMITS, { version })];
         for (const step of fitted(once, log)) {
           const result = applyStep(once, step);
           expect(applyStep(thrice, step)).toEqual(result);
           if (step.kind !== 'command' || step.number === null) continue;
-          expect(applyStep(thrice, step)).toEqual(result);
-          expect(applyStep(thrice, step)).toEqual(result);
+
+          for (let repeat = 0; repeat < 2; repeat += 1) {
+            expect(applyStep(thrice, step)).toEqual(result);
+            applyIdleCommand(once);
+          }
         }
         expect(thrice.machine.stateHash()).toBe(once.machine.stateHash());
       }),
@@ -144,7 +158,7 @@ describe('ChatMachine on random logs', () => {
   });
 
   it('never throws on arbitrary command bytes', () => {
-    const chat = new Chat(TIGHT_LIMITS);
+    const chat = new Chat(TIGHT_LIMITS, { version });
     fc.assert(
       fc.property(
         fc.oneof(
@@ -177,6 +191,22 @@ function* fitted(chat: Chat, log: readonly RawStep[]): Generator<Step> {
 }
 
 /**
+ * Applies a command that has no effect of its own. Like a repeated request, it still advances the cluster
+ * time, and removes some old history if that is due.
+ */
+function applyIdleCommand(chat: Chat): void {
+  const result = chat.do({ node: n1, number: UNUSED_CONNECTION }, collect('nobody123'));
+  expect(result.kind).toBe('no-account');
+}
+
+/** The state hash that an idle command would lead to. Leaves the chat unchanged. */
+function hashAfterIdleCommand(chat: Chat): string {
+  const copy = chat.withMachine(copyOf(chat.machine));
+  applyIdleCommand(copy);
+  return copy.machine.stateHash();
+}
+
+/**
  * Only these may remove a message: `delivered`, `acknowledge`, a `hello` that raises the floor, and account
  * deletion.
  */
@@ -202,13 +232,19 @@ function expectCollectedFromOwnMailbox(
 /** Identifies a numbered command by its client, number and fingerprint. Null for other steps. */
 function numberedKey(chat: Chat, step: Step): string | null {
   if (step.kind !== 'command' || step.number === null) return null;
-  for (const client of chat.machine.freeze().clients.values()) {
-    const connection = client.connection;
-    if (connection?.node === step.connection.node && connection.number === step.connection.number) {
-      return `${client.key} ${step.number} ${fingerprintOf(step.body)}`;
-    }
-  }
-  return null;
+  const client = clientAt(chat, step.connection);
+  return client === undefined ? null : `${client.key} ${step.number} ${fingerprintOf(step.body)}`;
+}
+
+/** Whether the step is a numbered command for whose number the client already has a result. */
+function hasStoredResult(chat: Chat, step: Step): boolean {
+  if (step.kind !== 'command' || step.number === null) return false;
+  return clientAt(chat, step.connection)?.results.has(step.number) ?? false;
+}
+
+function clientAt(chat: Chat, { node, number }: TestConnection): Readonly<Client> | undefined {
+  const clients = [...chat.machine.freeze().clients.values()];
+  return clients.find(({ connection }) => connection?.node === node && connection.number === number);
 }
 
 /** Drops the results of evicted clients, because a `hello` with floor 1 then starts a new client. */

@@ -1,6 +1,6 @@
 /*
  * A cluster that is restored from a backup skips message IDs, because the old cluster may have used them.
- * `behaviourChanged(3)` selects version 3 of the rules, which keeps a history.
+ * The chat runs version 3 of the rules, which keeps a history.
  */
 
 import { describe, expect, it } from 'vitest';
@@ -15,8 +15,7 @@ const SKIPPED = 1e14;
 describe('ChatMachine.skipMessageNumbers', () => {
   /** A chat with 40 messages and then the gap, restored from a snapshot. */
   const chatWithGap = (): Chat => {
-    const chat = new Chat();
-    chat.machine.behaviourChanged(3);
+    const chat = new Chat({}, { version: 3 });
     const ann = chat.createUser('ann');
     chat.createUser('bob');
     for (let count = 0; count < 40; count += 1) chat.do(ann, send('bob', `old ${count}`));
@@ -35,7 +34,7 @@ describe('ChatMachine.skipMessageNumbers', () => {
     });
     expect(chat.machine.counts().messages).toBe(41);
     expect(chat.machine.recomputeHash()).toBe(chat.machine.stateHash());
-    checkInvariants(chat.machine);
+    expect(checkInvariants(chat.machine).size).toBe(chat.machine.counts().messages);
   });
 
   it('lets history expire across the gap without visiting each skipped ID', () => {
@@ -46,6 +45,6 @@ describe('ChatMachine.skipMessageNumbers', () => {
       chat.do(eve, send('eve', `day ${day}`));
     }
     expect(chat.machine.freeze().conversations.trimmedTo).toBeGreaterThan(SKIPPED);
-    checkInvariants(chat.machine);
+    expect(checkInvariants(chat.machine).size).toBe(chat.machine.counts().messages);
   });
 });

@@ -25,8 +25,7 @@ const RELEASED = [
 ];
 
 function chatUnder(version: number): Chat {
-  const chat = new Chat({}, new ChatMachine({ rules: NEXT_RULES }));
-  chat.machine.behaviourChanged(version);
+  const chat = new Chat({}, { version, machine: new ChatMachine({ rules: NEXT_RULES }) });
   return chat;
 }
 

@@ -18,7 +18,8 @@ const refuseAllMessages: Rules = (state, from, command) =>
 const rules = [...RULES, refuseAllMessages];
 const NEXT = rules.length;
 /** A chat that knows the made-up version, but has not switched to it. */
-const chatKnowingNext = (): Chat => new Chat({}, new ChatMachine({ rules }));
+const chatKnowingNext = (): Chat =>
+  new Chat({}, { version: RULES.length, machine: new ChatMachine({ rules }) });
 
 describe('the version of the rules', () => {
   it('takes effect at the log position where it changes', () => {

@@ -7,7 +7,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { expect } from 'vitest';
 import { ArchiveError } from '../../src/import-export/archive.ts';
 import type { Random } from '../../src/raft/core/random.ts';
-import { chatWithNewestRules, type Chat } from '../chat/harness.ts';
+import { Chat } from '../chat/harness.ts';
 import { copyOf } from '../chat/snapshot/snapshot-helpers.ts';
 import { ScratchFolder, slackWith, type Contents } from '../import-export/export-fixtures.ts';
 import { importInto } from '../import-export/import-target.ts';
@@ -86,7 +86,7 @@ function zip(scratch: ScratchFolder, contents: Contents): Promise<string> {
 }
 
 async function importAndRestore(path: string): Promise<Chat> {
-  const chat = chatWithNewestRules();
+  const chat = new Chat();
   await importInto(chat, path);
 
   expect(copyOf(chat.machine).stateHash()).toBe(chat.machine.stateHash());

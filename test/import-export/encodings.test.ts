@@ -5,7 +5,7 @@
 
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { openArchive } from '../../src/import-export/survey.ts';
-import { chatWithNewestRules } from '../chat/harness.ts';
+import { Chat } from '../chat/harness.ts';
 import { importInto } from './import-target.ts';
 import {
   READ_BYTES,
@@ -65,7 +65,7 @@ describe.each([
     ['UTF-32LE', (text) => utf32(`\ufeff${text}`), 'is UTF-32.*iconv -f UTF-32LE'],
     ['UTF-32BE', (text) => utf32(text).swap32(), 'is UTF-32.*iconv -f UTF-32BE'],
   ])('is refused before anything is stored if it is %s', async (_name, encode, message) => {
-    const chat = chatWithNewestRules();
+    const chat = new Chat();
     const hash = chat.machine.stateHash();
     const path = scratch.unpacked('export', exportOf(encode, 'Grüße'));
     await expect(importInto(chat, path)).rejects.toThrow(new RegExp(message));

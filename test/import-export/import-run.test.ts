@@ -15,7 +15,7 @@ import type { ImportResult } from '../../src/import-export/import-run.ts';
 import { writeMattermost } from '../../src/import-export/mattermost-writer.ts';
 import { originOf } from '../../src/import-export/plan.ts';
 import { accountIndex } from '../../src/chat/ids.ts';
-import { n1, chatWithNewestRules, send, type Chat, type TestConnection } from '../chat/harness.ts';
+import { Chat, n1, send, type TestConnection } from '../chat/harness.ts';
 import { blocking } from '../chat/views/blocking-views.ts';
 import { chatOfVersion5, importInto, type ImportChoices } from './import-target.ts';
 import { SLACK_PEOPLE, ScratchFolder, slackWith, type Contents } from './export-fixtures.ts';
@@ -30,7 +30,7 @@ let uploaded: string[];
 beforeEach(() => {
   uploaded = [];
   scratch = new ScratchFolder();
-  chat = chatWithNewestRules();
+  chat = new Chat();
   chat.do(NODE, { kind: 'clock', wallTimeMs: Date.now() });
 });
 afterEach(() => scratch.remove());
@@ -270,7 +270,7 @@ describe('ImportRun', () => {
   });
 
   it('skips the oldest messages if the limits leave too little space', async () => {
-    chat = chatWithNewestRules({ storedMessages: 8 });
+    chat = new Chat({ storedMessages: 8 });
     chat.do(NODE, { kind: 'clock', wallTimeMs: Date.now() });
     const later = [1, 2, 3].map((second): [string, string, number] => ['U1', `${second}`, second]);
     const path = await scratch.zip('a.zip', slackWith(day(...later)));
@@ -280,7 +280,7 @@ describe('ImportRun', () => {
   });
 
   it('fails before importing any message if the account limit is reached', async () => {
-    chat = chatWithNewestRules({ accounts: 1 });
+    chat = new Chat({ accounts: 1 });
     chat.do(NODE, { kind: 'clock', wallTimeMs: Date.now() });
     await expect(runImport(await scratch.zip('a.zip', slackWith()))).rejects.toThrow(
       /no account could be created for ben.*"accounts"/,
@@ -316,7 +316,7 @@ describe('ImportRun', () => {
       path,
     );
 
-    const other = chatWithNewestRules();
+    const other = new Chat();
     other.do(NODE, { kind: 'clock', wallTimeMs: Date.now() });
     await runImport(path, { into: other });
 
@@ -371,7 +371,7 @@ describe('ImportRun with files', () => {
   });
 
   it("imports more than one sender's allowance under whenFull=refuse", async () => {
-    chat = chatWithNewestRules();
+    chat = new Chat();
     for (const command of [
       { kind: 'clock', wallTimeMs: 1_700_000_000_000 },
       { kind: 'when-full', mode: 'refuse' },

@@ -114,8 +114,7 @@ export async function dryRunIn(chat: Chat, path: string): Promise<string> {
 
 /** A chat on version 5 of the rules, the last in which an import revokes no rights. */
 export function chatOfVersion5(limits: Partial<ChatLimits>): Chat {
-  const chat = new Chat(limits);
-  chat.machine.behaviourChanged(5);
+  const chat = new Chat(limits, { version: 5 });
   return chat;
 }
 

@@ -7,7 +7,7 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { planFor } from '../../src/import-export/plan.ts';
 import { dryRunReport } from '../../src/import-export/report.ts';
 import { openArchive, survey } from '../../src/import-export/survey.ts';
-import { n1, chatWithNewestRules, type Chat } from '../chat/harness.ts';
+import { Chat, n1 } from '../chat/harness.ts';
 import { chatOfVersion5, importInto } from './import-target.ts';
 import { READ_BYTES, ScratchFolder, mattermostWith, slackWith, type Contents } from './export-fixtures.ts';
 
@@ -16,7 +16,7 @@ beforeEach(() => (scratch = new ScratchFolder()));
 afterEach(() => scratch.remove());
 
 /** The report that a dry run prints for this export. */
-async function reportFor(contents: Contents, chat: Chat = chatWithNewestRules()): Promise<string> {
+async function reportFor(contents: Contents, chat: Chat = new Chat()): Promise<string> {
   const archive = await openArchive(await scratch.zip('export.zip', contents), READ_BYTES);
   const facts = chat.machine.exportViews().facts();
   const plan = planFor(archive, facts, { samePersonNames: null, takeNames: false });
@@ -90,7 +90,7 @@ describe('import report', () => {
 
 describe('import of a Slack user who is missing from users.json', () => {
   async function runImport(contents: Contents) {
-    const chat = chatWithNewestRules();
+    const chat = new Chat();
     chat.do({ node: n1, number: 0 }, { kind: 'clock', wallTimeMs: Date.now() });
     await importInto(chat, scratch.unpacked('export', slackWith(contents)), { guests: ['all'] });
     const view = chat.machine.exportViews();

@@ -7,7 +7,7 @@ import { afterEach, beforeEach, expect, it } from 'vitest';
 import { planFor } from '../../src/import-export/plan.ts';
 import { dryRunReport } from '../../src/import-export/report.ts';
 import { openArchive, survey, type Survey } from '../../src/import-export/survey.ts';
-import { chatWithNewestRules, n1 } from '../chat/harness.ts';
+import { Chat, n1 } from '../chat/harness.ts';
 import { READ_BYTES, ScratchFolder, slackWith } from './export-fixtures.ts';
 
 let scratch: ScratchFolder;
@@ -23,7 +23,7 @@ afterEach(() => scratch.remove());
 async function reportFor(
   storedMessages: number,
   size: Partial<Survey> = {},
-  chat = chatWithNewestRules({ storedMessages }),
+  chat = new Chat({ storedMessages }),
 ): Promise<string> {
   const archive = await openArchive(await scratch.zip('a.zip', slackWith()), READ_BYTES);
   const facts = chat.machine.exportViews().facts();
@@ -78,7 +78,7 @@ it('measures texts in bytes', async () => {
 });
 
 it('predicts no deletions under whenFull=refuse, and ignores historyLines', async () => {
-  const chat = chatWithNewestRules({ storedMessages: 4 });
+  const chat = new Chat({ storedMessages: 4 });
   chat.do({ node: n1, number: 0 }, { kind: 'when-full', mode: 'refuse' });
 
   const report = await reportFor(4, { linesPerRoom: [10 ** 9], largestSenderBytes: 2 ** 31 }, chat);

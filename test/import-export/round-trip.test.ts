@@ -13,7 +13,7 @@ import type { AccountIndex, ConversationIndex } from '../../src/chat/ids.ts';
 import { memberOf } from '../../src/chat/state/conversation.ts';
 import { parseFileText, textWithFile } from '../../src/chat/text/file-address.ts';
 import { TypingUsers } from '../chat/conversations/typing-users.ts';
-import { n1, chatWithNewestRules } from '../chat/harness.ts';
+import { Chat, n1 } from '../chat/harness.ts';
 import { blocking } from '../chat/views/blocking-views.ts';
 import { importInto } from './import-target.ts';
 import { ScratchFolder } from './export-fixtures.ts';
@@ -151,7 +151,7 @@ it('restores the same chat from its own export', async () => {
   const source = { chat: driver.chat.machine.exportViews(), identity: 'f00d', version: '1', files };
   await writeMattermost({ ...source, existingFileIds: new Set([FILE_ID]) }, path);
 
-  const importedChat = chatWithNewestRules();
+  const importedChat = new Chat();
   importedChat.do({ node: n1, number: 0 }, { kind: 'clock', wallTimeMs: START_TIME_MS + 3_600_000 });
   await importInto(importedChat, path);
   expect(visibleState(importedChat.machine)).toEqual(before);

@@ -8,7 +8,7 @@
 
 import fc from 'fast-check';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { n1, chatWithNewestRules, type Chat } from '../chat/harness.ts';
+import { Chat, n1 } from '../chat/harness.ts';
 import { ScratchFolder, slackWith, type Contents } from './export-fixtures.ts';
 import { dryRunIn, importInto, type ImportChoices } from './import-target.ts';
 import { Situations } from '../support/generated-runs.ts';
@@ -19,7 +19,7 @@ let chat: Chat;
 let exportCount = 0;
 
 function startChat(): void {
-  chat = chatWithNewestRules();
+  chat = new Chat();
   chat.do({ node: n1, number: 0 }, { kind: 'clock', wallTimeMs: Date.now() });
 }
 

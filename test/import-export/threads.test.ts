@@ -5,7 +5,7 @@
 
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { FLAG } from '../../src/chat/state/messages/message-codec.ts';
-import { n1, chatWithNewestRules, type Chat } from '../chat/harness.ts';
+import { Chat, n1 } from '../chat/harness.ts';
 import { chatOfVersion5, importInto } from './import-target.ts';
 import { ScratchFolder, mattermostWith, slackWith, type Contents } from './export-fixtures.ts';
 
@@ -14,7 +14,7 @@ let chat: Chat;
 let exportCount = 0;
 beforeEach(() => {
   scratch = new ScratchFolder();
-  chat = chatWithNewestRules();
+  chat = new Chat();
 });
 afterEach(() => scratch.remove());
 

@@ -5,7 +5,7 @@ import { describe, expect, it } from 'vitest';
 import type { OperatorCommand } from '../../src/chat/operator/index.ts';
 import { MAX_AUDIT_ENTRIES } from '../../src/chat/state/people.ts';
 import { InitialSignUp } from '../../src/node/initial-sign-up.ts';
-import { Chat, chatWithNewestRules, chatWithNextRules, n1 } from '../chat/harness.ts';
+import { Chat, chatWithNextRules, n1 } from '../chat/harness.ts';
 
 const KEY = 'a'.repeat(32);
 
@@ -42,12 +42,12 @@ async function lead(chat: Chat, { commits = Infinity, isBeingCreated = false } =
 const summaryOf = ({ machine }: Chat): string =>
   `${machine.people()?.registration}, ${machine.people()?.invitations.length} valid`;
 
-it('InitialSignUp is pending while the first rules have no invitations', async () => {
-  expect((await lead(new Chat())).isPending).toBe(true);
+it('InitialSignUp is pending under version 1 of the rules, which has no invitations', async () => {
+  expect((await lead(new Chat({}, { version: 1 }))).isPending).toBe(true);
 });
 
 describe.each([
-  ['newest', chatWithNewestRules],
+  ['newest', () => new Chat()],
   ['next', chatWithNextRules],
 ])('InitialSignUp under the %s rules', (_, newChat) => {
   it.each([0, 1])(

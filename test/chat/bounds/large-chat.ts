@@ -5,7 +5,7 @@ import type { ChatState } from '../../../src/chat/state/chat-state.ts';
 import type { ConversationLimits } from '../../../src/chat/state/conversation.ts';
 import type { ChatResult } from '../../../src/chat/state/result.ts';
 import { expectEqual } from '../../support/expect-equal.ts';
-import { NEXT, NEXT_RULES } from '../../support/next-rules.ts';
+import { NEXT_RULES } from '../../support/next-rules.ts';
 import { withTicket } from '../../support/with-ticket.ts';
 import { n1, send, type Chat, type TestConnection } from '../harness.ts';
 import { NODE, inspectedChat, isSuccess } from '../inspected-chat.ts';
@@ -34,7 +34,6 @@ export class LargeChat {
     });
     this.#chat = chat;
     this.state = state;
-    chat.machine.behaviourChanged(NEXT);
 
     this.configure({ rooms: UNLIMITED, roomMembers: UNLIMITED, roomsOfAccount: UNLIMITED });
     for (const name of ['ann', 'bob']) this.#connectionOf(name);

@@ -8,7 +8,6 @@
  */
 
 import { describe, expect, it } from 'vitest';
-import { ChatMachine } from '../../../src/chat/chat-machine.ts';
 import type { CommandBody } from '../../../src/chat/commands/index.ts';
 import { RULES } from '../../../src/chat/versions.ts';
 import { clientKey, messageId } from '../../../src/chat/ids.ts';
@@ -41,19 +40,9 @@ const edit = (message: number, text: string): CommandBody => ({
   text,
 });
 
-function version1Chat(): Chat {
-  return new Chat({}, new ChatMachine({ rules: RULES }));
-}
-
 /** Creates `count` users. Each may send one message, however small the quota per sender is. */
 const createSenders = (chat: Chat, count: number): readonly TestConnection[] =>
   Array.from({ length: count }, (_, position) => newUser(chat, `friend-${position}`));
-
-function upgradedChat(): Chat {
-  const chat = version1Chat();
-  chat.machine.behaviourChanged(RULES.length);
-  return chat;
-}
 
 /** Connects a device, and logs it in to an account without a password. */
 function connectDevice(chat: Chat, secret: string, name: string): TestConnection {
@@ -78,8 +67,8 @@ const newUser = (chat: Chat, name: string): TestConnection => {
 };
 
 describe('conversations', () => {
-  it('show a device an in-flight message from before the upgrade to conversations', () => {
-    const chat = version1Chat();
+  it('show a device an in-flight message from version 1, which has no conversations', () => {
+    const chat = new Chat({}, { version: 1 });
     const ann = newUser(chat, 'ann');
     chat.do(ann, send('ann', 'old'));
     chat.machine.behaviourChanged(RULES.length);
@@ -88,7 +77,7 @@ describe('conversations', () => {
   });
 
   it('do not return a message to the mailbox after a device has acknowledged it', () => {
-    const chat = upgradedChat();
+    const chat = new Chat();
     const ann = newUser(chat, 'ann');
     const phone = connectDevice(chat, 'phone', 'ann');
     chat.do(ann, send('ann', 'hello'));
@@ -98,7 +87,7 @@ describe('conversations', () => {
   });
 
   it('remove a deleted account from its rooms in the same order on all replicas', () => {
-    const chat = upgradedChat();
+    const chat = new Chat();
     const [ann, bob] = [newUser(chat, 'ann'), newUser(chat, 'bob')];
     for (const room of ['#a', '#b']) chat.do(bob, createRoom(room));
     // ann joins against the order of creation. A snapshot does not keep the order of her joins.
@@ -109,7 +98,7 @@ describe('conversations', () => {
   });
 
   it('report no-message for a line that the user may not read', () => {
-    const chat = upgradedChat();
+    const chat = new Chat();
     const [ann, bob] = [newUser(chat, 'ann'), newUser(chat, 'bob')];
     chat.do(ann, createRoom('#a'));
     chat.do(ann, send('#a', 'before bob came'));
@@ -122,7 +111,7 @@ describe('conversations', () => {
   });
 
   it("refuse a blocked user's edits, and do not count their lines as unread", () => {
-    const chat = upgradedChat();
+    const chat = new Chat();
     const [ann, bob] = [newUser(chat, 'ann'), newUser(chat, 'bob')];
     chat.do(ann, createRoom('#a'));
     chat.do(bob, join('#a'));
@@ -140,7 +129,7 @@ describe('conversations', () => {
   });
 
   it('start a new device before the messages that are still undelivered', () => {
-    const chat = upgradedChat();
+    const chat = new Chat();
     const ann = newUser(chat, 'ann');
     chat.do(newUser(chat, 'bob'), logout);
     chat.do(ann, send('bob', 'hello'));
@@ -155,8 +144,7 @@ describe('conversations', () => {
   ])(
     'keep timestamps rising when clocks go back $backMs ms under version $version',
     ({ version, backMs }) => {
-      const chat = version1Chat();
-      chat.machine.behaviourChanged(version);
+      const chat = new Chat({}, { version });
       const ann = newUser(chat, 'ann');
       chat.do(ann, createRoom('#a'));
       for (const wallTimeMs of [2e12, 2e12 - backMs, 2e12 - backMs]) {
@@ -174,14 +162,14 @@ describe('conversations', () => {
   );
 
   it("date the first message by its sender's wall clock", () => {
-    const chat = upgradedChat();
+    const chat = new Chat();
     const ann = newUser(chat, 'ann');
     const sent = { kind: 'send' as const, to: 'ann', text: 'x', wallTimeMs: 1_700_000_000_000 };
     expect(chat.do(ann, sent)).toMatchObject({ kind: 'sent', wallTimeMs: 1_700_000_000_000 });
   });
 
   it('remove a deleted message from the mailbox', () => {
-    const chat = upgradedChat();
+    const chat = new Chat();
     const [ann, bob] = [newUser(chat, 'ann'), newUser(chat, 'bob')];
     chat.do(bob, logout);
     for (const text of ['oops', 'hello']) chat.do(ann, send('bob', text));
@@ -192,7 +180,6 @@ describe('conversations', () => {
 
   it('trim history to make space, and refuse messages only when mailboxes fill the store', () => {
     const chat = new Chat({ storedMessages: 8, mailboxMessages: 100 });
-    chat.machine.behaviourChanged(RULES.length);
     const [ann, bob] = [newUser(chat, 'ann'), newUser(chat, 'bob')];
     chat.do(ann, createRoom('#a'));
     // Room messages are history, which is trimmed, so all 20 are accepted.
@@ -207,7 +194,6 @@ describe('conversations', () => {
 
   it('trim a flooded room before a quiet one', () => {
     const chat = new Chat({ storedMessages: 100 });
-    chat.machine.behaviourChanged(RULES.length);
     const [ann, spammer] = [newUser(chat, 'ann'), newUser(chat, 'mob')];
     const sent = Array.from({ length: 20 }, (_, n) => `${n}`);
     chat.do(ann, createRoom('#quiet'));
@@ -222,7 +208,6 @@ describe('conversations', () => {
 
   it('accept messages again as soon as a full store has been delivered', () => {
     const chat = new Chat({ storedMessages: 8, mailboxMessages: 100 });
-    chat.machine.behaviourChanged(RULES.length);
     const [ann, bob] = [newUser(chat, 'ann'), newUser(chat, 'bob')];
     chat.do(bob, logout);
     for (const sender of createSenders(chat, 8))
@@ -236,7 +221,7 @@ describe('conversations', () => {
   });
 
   it("keep a device's position when it logs in again", () => {
-    const chat = upgradedChat();
+    const chat = new Chat();
     const ann = newUser(chat, 'ann');
     const phone = connectDevice(chat, 'phone', 'ann');
     for (const text of ['one', 'two']) chat.do(ann, send('ann', text));
@@ -246,7 +231,7 @@ describe('conversations', () => {
   });
 
   it('keep messages sent during a block hidden after the unblock', () => {
-    const chat = upgradedChat();
+    const chat = new Chat();
     const [ann, bob] = [newUser(chat, 'ann'), newUser(chat, 'bob')];
     chat.do(ann, createRoom('#a'));
     chat.do(bob, join('#a'));
@@ -259,7 +244,7 @@ describe('conversations', () => {
   });
 
   it('page past a whole page of lines from a blocked user', () => {
-    const chat = upgradedChat();
+    const chat = new Chat();
     const [ann, bob] = [newUser(chat, 'ann'), newUser(chat, 'bob')];
     chat.do(ann, createRoom('#a'));
     chat.do(bob, join('#a'));
@@ -278,7 +263,7 @@ describe('conversations', () => {
   });
 
   it('show lines from before a join in history, but do not push them to devices', () => {
-    const chat = upgradedChat();
+    const chat = new Chat();
     const [ann, bob] = [newUser(chat, 'ann'), newUser(chat, 'bob')];
     chat.do(ann, createRoom('#a', 'all'));
     chat.do(ann, send('#a', 'early'));
@@ -296,7 +281,7 @@ describe('conversations', () => {
   });
 
   it("erase a deleted message's text from its edit lines too", () => {
-    const chat = upgradedChat();
+    const chat = new Chat();
     const ann = newUser(chat, 'ann');
     chat.do(ann, send('ann', 'first'));
     chat.do(ann, edit(1, 'second'));
@@ -308,7 +293,7 @@ describe('conversations', () => {
   });
 
   it('do not count deleted accounts toward the block limit', () => {
-    const chat = upgradedChat();
+    const chat = new Chat();
     const ann = newUser(chat, 'ann');
     const limits = { ...chat.machine.conversations()!.limits, blocked: 1 };
     chat.do({ node: n1, number: 0 }, { kind: 'configure', limits });

@@ -25,8 +25,7 @@ export class NamedUsers {
   readonly #connections: ReadonlyMap<string, TestConnection>;
 
   constructor(names: readonly string[], { version = RULES.length, limits = {} }: NamedUsersOptions = {}) {
-    this.chat = new Chat(limits, new ChatMachine({ rules: NEXT_RULES }));
-    this.chat.machine.behaviourChanged(version);
+    this.chat = new Chat(limits, { version, machine: new ChatMachine({ rules: NEXT_RULES }) });
     this.#connections = new Map(names.map((name) => [name, this.chat.createUser(name)]));
   }
 

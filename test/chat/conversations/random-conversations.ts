@@ -163,7 +163,7 @@ export const randomMetadataLog: fc.Arbitrary<readonly RawStep[]> = fc
     ).flat(),
   );
 
-/** Plays random logs on a chat, and checks each step against the reference model. */
+/** Plays random logs on a chat, and checks each step against the reference model. Starts on version 1. */
 export class ModelCheckedChat {
   readonly chat: Chat;
   readonly checker: ModelChecker;
@@ -172,7 +172,7 @@ export class ModelCheckedChat {
   readonly steps: Step[] = [];
 
   constructor(limits: Partial<ChatLimits> = TIGHT_LIMITS, rules: readonly Rules[] = RULES) {
-    this.chat = new Chat(limits, new ChatMachine({ rules }));
+    this.chat = new Chat(limits, { version: 1, machine: new ChatMachine({ rules }) });
     this.checker = new ModelChecker(this.chat, limits);
     this.#fitter = new StepFitter(this.chat);
   }

@@ -8,10 +8,8 @@
  */
 
 import { describe, expect, it } from 'vitest';
-import { ChatMachine } from '../../../src/chat/chat-machine.ts';
 import { finished } from '../../support/run-generator.ts';
 import type { CommandBody } from '../../../src/chat/commands/index.ts';
-import { RULES } from '../../../src/chat/versions.ts';
 import { foldForSearch } from '../../../src/chat/text/search-terms.ts';
 import { Chat, n1 } from '../harness.ts';
 import { blocking } from '../views/blocking-views.ts';
@@ -209,8 +207,7 @@ describe('welcome rooms', () => {
   });
 
   it('cannot be set under version 3 of the rules', () => {
-    const chat = new Chat({}, new ChatMachine({ rules: RULES }));
-    chat.machine.behaviourChanged(3);
+    const chat = new Chat({}, { version: 3 });
     const before = chat.machine.stateHash();
     expect(chat.do({ node: n1, number: 0 }, setWelcomeRooms('#den'))).toEqual({ kind: 'unreadable' });
     expect(chat.machine.stateHash()).toBe(before);
@@ -267,8 +264,7 @@ describe('user profiles', () => {
     const createAccount = { kind: 'create', name: 'All', passwordHash: null } as const;
     const addByOperator = { kind: 'add', name: 'all', passwordHash: 'x', forMs: 1 } as const;
     for (const version of [3, 4]) {
-      const chat = new Chat({}, new ChatMachine({ rules: RULES }));
-      chat.machine.behaviourChanged(version);
+      const chat = new Chat({}, { version });
       expect(chat.do(chat.connect(), createAccount).kind).toBe(version === 3 ? 'created' : 'name-taken');
       // The operator is refused under both: in version 3, "All" has just been created.
       const result = chat.do(

@@ -234,9 +234,8 @@ export class HostileChat {
     const limits = { mailboxMessages: UNLIMITED, storedMessages: UNLIMITED, accounts: UNLIMITED };
     this.chat = new Chat(
       { ...limits, ...options.limits },
-      options.machine ?? new ChatMachine({ rules: NEXT_RULES }),
+      { machine: options.machine ?? new ChatMachine({ rules: NEXT_RULES }) },
     );
-    this.chat.machine.behaviourChanged(this.chat.machine.newestBehaviour);
     this.#configure(options.conversationLimits);
 
     // Create the accounts. eve has a password, and is an administrator.

@@ -54,7 +54,7 @@ function proofOf(name: string) {
 
 beforeEach(() => {
   // The account `old` is from version 1 of the rules, which recorded no logins.
-  chat = new Chat();
+  chat = new Chat({}, { version: 1 });
   chat.createUser('old');
   chat.machine.behaviourChanged(NEWEST);
   chat.do(NODE, { kind: 'clock', wallTimeMs: 1_700_000_000_000 });

@@ -9,7 +9,6 @@ import { beforeEach, expect, it } from 'vitest';
 import type { OperatorCommand } from '../../../src/chat/operator/index.ts';
 import { accountIndex } from '../../../src/chat/ids.ts';
 import { MAX_INVITATIONS } from '../../../src/chat/state/people.ts';
-import { NEWEST } from '../../../src/chat/version-table.ts';
 import { Chat, n1, type TestConnection } from '../harness.ts';
 
 const HOUR_MS = 3_600_000;
@@ -33,7 +32,6 @@ function newAdministrator(name: string): TestConnection {
 
 beforeEach(() => {
   chat = new Chat();
-  chat.machine.behaviourChanged(NEWEST);
   ann = newAdministrator('ann');
 });
 

@@ -12,15 +12,7 @@ import type { OperatorCommand } from '../../../src/chat/operator/index.ts';
 import { clientKey } from '../../../src/chat/ids.ts';
 import { MAX_APPS } from '../../../src/chat/state/people.ts';
 import type { ChatResult } from '../../../src/chat/state/result.ts';
-import {
-  checkedLogin,
-  n1,
-  n2,
-  chatWithNewestRules,
-  deleteAccount,
-  type Chat,
-  type TestConnection,
-} from '../harness.ts';
+import { Chat, checkedLogin, n1, n2, deleteAccount, type TestConnection } from '../harness.ts';
 import { copyOf } from '../snapshot/snapshot-helpers.ts';
 
 const createApp = (name: string, key = `key of ${name}`): CommandBody => ({ kind: 'app', name, key });
@@ -34,7 +26,7 @@ let ann: TestConnection;
 
 // In each test, ann has the main password "own", and an app password whose key is "key of irssi".
 beforeEach(() => {
-  chat = chatWithNewestRules();
+  chat = new Chat();
   ann = chat.createUser('ann', n1, 'own');
   chat.do(ann, createApp('irssi'));
 });

@@ -15,15 +15,7 @@ import type { CommandBody } from '../../../src/chat/commands/index.ts';
 import type { OperatorCommand } from '../../../src/chat/operator/index.ts';
 import { clientKey, type AccountIndex } from '../../../src/chat/ids.ts';
 import type { ChatResult } from '../../../src/chat/state/result.ts';
-import {
-  checkedLogin,
-  n1,
-  n2,
-  chatWithNewestRules,
-  send,
-  type Chat,
-  type TestConnection,
-} from '../harness.ts';
+import { Chat, checkedLogin, n1, n2, send, type TestConnection } from '../harness.ts';
 import { copyOf } from '../snapshot/snapshot-helpers.ts';
 
 const HOUR_MS = 3_600_000;
@@ -46,7 +38,7 @@ const recordEmail = (name: string, upTo: number): ChatResult =>
 
 // In each test, ann exists, and has the password "own".
 beforeEach(() => {
-  chat = chatWithNewestRules();
+  chat = new Chat();
   ann = chat.createUser('ann', n1, 'own');
 });
 

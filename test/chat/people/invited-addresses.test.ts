@@ -4,7 +4,7 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { DAY_MS } from '../../../src/base/units.ts';
 import type { CommandBody } from '../../../src/chat/commands/index.ts';
 import type { OperatorCommand } from '../../../src/chat/operator/index.ts';
-import { chatWithNewestRules, n1, Chat } from '../harness.ts';
+import { Chat, n1 } from '../harness.ts';
 import { copyOf, drainSnapshot } from '../snapshot/snapshot-helpers.ts';
 
 let chat: Chat;
@@ -32,7 +32,7 @@ const usesLeft = () => chat.machine.people()?.invitations.map(({ uses }) => uses
 const auditNotes = () => chat.machine.people()?.auditLog.flatMap(({ note }) => note || []);
 
 beforeEach(() => {
-  chat = chatWithNewestRules();
+  chat = new Chat();
   setUp('login.example');
   chat.createUser('eve', n1, 'hash');
 });
@@ -83,8 +83,7 @@ describe('the invitations of an address', () => {
   });
 
   it('stay under version 8, and end with a ban after the upgrade', () => {
-    chat = new Chat();
-    chat.machine.behaviourChanged(8);
+    chat = new Chat({}, { version: 8 });
     for (const name of ['ann', 'eve']) chat.createUser(name);
     inviteEach(EVE);
     operate({ kind: 'invite', key: 'k', uses: 1, ...TERMS, note: EVE, inviter: personOf('ann').account });

@@ -1,17 +1,15 @@
 /*
  * A sign-up invitation remembers the user who asked for it, and is valid only while that user is active.
- *
- * `chatWithNewestRules()` is one state machine with the newest rules.
  */
 
 import { describe, expect, it } from 'vitest';
 import type { OperatorCommand } from '../../../src/chat/operator/index.ts';
-import { n1, chatWithNewestRules } from '../harness.ts';
+import { Chat, n1 } from '../harness.ts';
 
 describe('sign-up invitation from a user', () => {
   /** ann has an invitation with the key `k`. `register` creates ben's account with it. */
   function withInvitation() {
-    const chat = chatWithNewestRules();
+    const chat = new Chat();
     chat.createUser('ann');
     const inviter = chat.machine.credentialById('ann123')!.account;
 

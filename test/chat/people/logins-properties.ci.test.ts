@@ -13,7 +13,7 @@ import { recomputeBytes } from '../../../src/chat/state/chat-state.ts';
 import { checkConversations } from '../conversations/conversation-invariants.ts';
 import { TIGHT_CONVERSATION_LIMITS, randomConversationLog } from '../conversations/random-conversations.ts';
 import { StepFitter } from '../step-fitter.ts';
-import { n1, n2, chatWithNewestRules } from '../harness.ts';
+import { Chat, n1, n2 } from '../harness.ts';
 import { applyStep, type RawStep, type Step } from '../random-log.ts';
 import { copyOf } from '../snapshot/snapshot-helpers.ts';
 
@@ -113,7 +113,7 @@ const log = fc
 it('random login and email commands keep the invariants and survive a snapshot', () => {
   fc.assert(
     fc.property(log, fc.nat(300), (steps, at) => {
-      const chat = chatWithNewestRules({ accounts: 5, clientsPerAccount: 3 });
+      const chat = new Chat({ accounts: 5, clientsPerAccount: 3 });
       // Random logs lower the limits to these, which removes no members. Set them first, so that no room
       // exceeds them.
       chat.do({ node: n1, number: 0 }, { kind: 'configure', limits: TIGHT_CONVERSATION_LIMITS });

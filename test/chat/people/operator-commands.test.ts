@@ -35,7 +35,6 @@ const DAY_MS = 86_400_000;
 
 function newChat(limits: Partial<ChatLimits> = {}): Chat {
   const chat = new Chat(limits);
-  chat.machine.behaviourChanged(RULES.length);
   return chat;
 }
 

@@ -12,17 +12,7 @@ import type { CommandBody } from '../../../src/chat/commands/index.ts';
 import type { OperatorCommand } from '../../../src/chat/operator/index.ts';
 import { clientKey } from '../../../src/chat/ids.ts';
 import type { ChatResult } from '../../../src/chat/state/result.ts';
-import {
-  checkedLogin,
-  create,
-  login,
-  n1,
-  n2,
-  chatWithNewestRules,
-  send,
-  type Chat,
-  type TestConnection,
-} from '../harness.ts';
+import { Chat, checkedLogin, create, login, n1, n2, send, type TestConnection } from '../harness.ts';
 import { copyOf } from '../snapshot/snapshot-helpers.ts';
 
 const DAY_MS = 86_400_000;
@@ -70,7 +60,7 @@ function connectDevice(secret: string, body: CommandBody): TestConnection {
 
 // Each test starts with SSO turned on.
 beforeEach(() => {
-  chat = chatWithNewestRules();
+  chat = new Chat();
   expect(operate(PROVIDER)).toMatchObject({ kind: 'ordered', subject: 'https://login.example.com' });
 });
 
@@ -262,7 +252,7 @@ describe('configuring the identity provider', () => {
   });
 
   it('refuses to turn SSO on without an issuer', () => {
-    chat = chatWithNewestRules();
+    chat = new Chat();
     expect(operate({ ...PROVIDER, issuer: '' })).toMatchObject({
       why: 'no-such-provider',
       subject: '',

@@ -4,7 +4,7 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { DAY_MS } from '../../../src/base/units.ts';
 import type { CommandBody } from '../../../src/chat/commands/index.ts';
 import type { OperatorCommand } from '../../../src/chat/operator/index.ts';
-import { checkedLogin, chatWithNewestRules, n1, Chat, type TestConnection } from '../harness.ts';
+import { Chat, checkedLogin, n1, type TestConnection } from '../harness.ts';
 import { copyOf } from '../snapshot/snapshot-helpers.ts';
 
 let chat: Chat;
@@ -52,7 +52,7 @@ function useOneTimePassword(): string {
 // ann has a password, and has linked the identity `old-ann`, from which she got her address.
 let ann: TestConnection;
 beforeEach(() => {
-  chat = chatWithNewestRules();
+  chat = new Chat();
   setUp('old.example');
   ann = chat.createUser('ann', n1, 'hash');
   signOn('old-ann', ANN, ann);
@@ -197,8 +197,7 @@ describe('a move to a new issuer', () => {
 
 describe('an address from before version 9, which the user may have entered', () => {
   beforeEach(() => {
-    chat = new Chat();
-    chat.machine.behaviourChanged(8);
+    chat = new Chat({}, { version: 8 });
     setUp('old.example');
     signOn('ann');
     confirm('ann', ANN);

@@ -5,7 +5,7 @@ import type { CommandBody } from '../../../src/chat/commands/index.ts';
 import type { OperatorCommand } from '../../../src/chat/operator/index.ts';
 import { MAX_AUDIT_ENTRIES } from '../../../src/chat/state/people.ts';
 import { shownAuditEntry } from '../../../src/chat/views/audit-entries.ts';
-import { Chat, chatWithNewestRules, n1, type TestConnection } from '../harness.ts';
+import { Chat, n1, type TestConnection } from '../harness.ts';
 import { copyOf } from '../snapshot/snapshot-helpers.ts';
 
 let chat: Chat;
@@ -26,7 +26,7 @@ function start(newChat: Chat): void {
   ann = chat.createUser('ann', n1, 'hash');
   operate({ kind: 'grant-admin', name: 'ann' });
 }
-beforeEach(() => start(chatWithNewestRules({ accounts: 2 * MAX_AUDIT_ENTRIES })));
+beforeEach(() => start(new Chat({ accounts: 2 * MAX_AUDIT_ENTRIES })));
 
 it("an administrator's list that does not fit invites nobody, and leaves room for operators", () => {
   for (const prefix of 'abcd') invite(listOf(prefix));
@@ -78,8 +78,7 @@ it('a deactivated account cannot confirm an address', () => {
 });
 
 it('version 7 cannot read a list, and does not audit a sign-up', () => {
-  const older = new Chat();
-  older.machine.behaviourChanged(7);
+  const older = new Chat({}, { version: 7 });
   start(older);
   operate({ kind: 'invite', key: 'one', uses: 1, forMs: 1e9, note: '' });
 

@@ -7,7 +7,7 @@ import { beforeEach, expect, it } from 'vitest';
 import type { OperatorCommand } from '../../../src/chat/operator/index.ts';
 import { MAX_INVITATIONS } from '../../../src/chat/state/people.ts';
 import type { ChatResult } from '../../../src/chat/state/result.ts';
-import { n1, chatWithNewestRules, type Chat, type TestConnection } from '../harness.ts';
+import { Chat, n1, type TestConnection } from '../harness.ts';
 
 let chat: Chat;
 let ann: TestConnection;
@@ -23,7 +23,7 @@ const register = (invitation: string, name: string): ChatResult =>
   chat.do(chat.connect(), { kind: 'register', invitation, name, passwordHash: null });
 
 beforeEach(() => {
-  chat = chatWithNewestRules();
+  chat = new Chat();
   ann = chat.createUser('ann');
   setQuota('2');
 });

@@ -8,7 +8,6 @@ import { connectionNumber } from '../../../src/chat/ids.ts';
 import type { ChatState } from '../../../src/chat/state/chat-state.ts';
 import type { ChatResult } from '../../../src/chat/state/result.ts';
 import { sizeOf, takenOfRest, type SpaceLimit } from '../../../src/chat/state/space.ts';
-import { NEXT } from '../../support/next-rules.ts';
 import { withTicket } from '../../support/with-ticket.ts';
 import { AllCommands } from '../all-commands.ts';
 import { checkedLogin, logout, send, type Chat, type TestConnection } from '../harness.ts';
@@ -54,7 +53,6 @@ export class FloodedChat {
       text: () => 'x'.repeat(dice.pick(1, 1, 200, 4_000)),
     });
 
-    chat.machine.behaviourChanged(NEXT);
     chat.do(NODE, { kind: 'when-full', mode: 'refuse' });
     chat.do(NODE, {
       kind: 'limit-files',

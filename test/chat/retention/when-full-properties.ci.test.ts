@@ -12,7 +12,7 @@ import { messageId } from '../../../src/chat/ids.ts';
 import type { OperatorCommand } from '../../../src/chat/operator/index.ts';
 import { SPACE_LIMITS, sizeOf, takenOfRest, usageOf } from '../../../src/chat/state/space.ts';
 import { removalCommands } from '../../../src/node/history/purge-messages.ts';
-import { NEXT, NEXT_RULES } from '../../support/next-rules.ts';
+import { NEXT_RULES } from '../../support/next-rules.ts';
 import { randomRuns } from '../../support/test-depth.ts';
 import { send } from '../harness.ts';
 import { NODE, inspectedChat, isSuccess } from '../inspected-chat.ts';
@@ -37,7 +37,6 @@ it('a message or file goes only by a command that deletes it, or by historyDays'
         stateBytes: dice.pick(75_000, 500_000),
         accounts: 8,
       });
-      chat.machine.behaviourChanged(NEXT);
       const steps = themedSteps(chat, state, dice);
       const checker = new LossChecker(state, reached);
 

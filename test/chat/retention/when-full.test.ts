@@ -15,7 +15,7 @@ import { VERSION_WITH } from '../../../src/chat/version-table.ts';
 import { withTicket } from '../../support/with-ticket.ts';
 import { recomputeBytes } from '../../../src/chat/state/chat-state.ts';
 import { copyOf } from '../snapshot/snapshot-helpers.ts';
-import { chatWithNewestRules, hello, login, send } from '../harness.ts';
+import { Chat, hello, login, send } from '../harness.ts';
 import { NODE, isSuccess } from '../inspected-chat.ts';
 import { DAY_MS, RetentionChat } from './retention-chat.ts';
 
@@ -352,7 +352,7 @@ it.each(['ban', 'delete'] as const)(
 
 describe('open connections', () => {
   it('of one user leave the memory to the others', () => {
-    const chat = chatWithNewestRules({ stateBytes: MIB / 8 });
+    const chat = new Chat({ stateBytes: MIB / 8 });
     chat.do(NODE, { kind: 'when-full', mode: 'refuse' });
     const ann = chat.createUser('ann');
     chat.createUser('eve');

@@ -123,7 +123,7 @@ describe('released encodings', () => {
   });
 
   it('keep the snapshot bytes and hash of a state with every kind of item', () => {
-    const chat = new Chat();
+    const chat = new Chat({}, { version: 1 });
     const ann = chat.createUser('ann', undefined, 'a hash');
     chat.createUser('bob', n2);
     const bot = loggedInClient(chat, 'k', 'bot');

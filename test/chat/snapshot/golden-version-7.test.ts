@@ -99,8 +99,7 @@ const fileOf = (digit: string) => ({
 
 /** Plays the scenario. `beforeStep` may replace the machine with an equal one. */
 function play(beforeStep = (machine: ChatMachine): ChatMachine => machine) {
-  const chat = new Chat({ storedMessages: 200, mailboxMessages: 200 });
-  chat.machine.behaviourChanged(7);
+  const chat = new Chat({ storedMessages: 200, mailboxMessages: 200 }, { version: 7 });
   const { steps, step, operate, lastMessage } = recorderOf(chat, beforeStep);
 
   // These commands prepare the chat, and are not recorded.

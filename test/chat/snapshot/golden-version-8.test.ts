@@ -153,8 +153,7 @@ const importOf = (origin: string, beginning: Extract<CommandBody, { kind: 'bring
 
 /** Uses each feature. `beforeStep` may replace the machine with an equal one. */
 function playFeatures(beforeStep = ON_ONE_MACHINE) {
-  const chat = new Chat();
-  chat.machine.behaviourChanged(8);
+  const chat = new Chat({}, { version: 8 });
   const { steps, step, operate, lastMessage } = recorderOf(chat, beforeStep);
 
   // These commands prepare the chat, and are not recorded.
@@ -232,8 +231,7 @@ function playFeatures(beforeStep = ON_ONE_MACHINE) {
 
 /** Reaches the two limits that have fields of their own. */
 function playLimits(beforeStep = ON_ONE_MACHINE) {
-  const chat = new Chat({ storedMessages: 2_000 });
-  chat.machine.behaviourChanged(8);
+  const chat = new Chat({ storedMessages: 2_000 }, { version: 8 });
   const { steps, step } = recorderOf(chat, beforeStep);
   const [ann, bob] = [chat.createUser('ann'), chat.createUser('bob')];
   chat.do(NODE, { kind: 'clock', wallTimeMs: START_MS });

@@ -164,8 +164,7 @@ const sendAt = (wallTimeMs: number, to: string) => ({ kind: 'send', to, text: 'h
 
 /** Abandoned rooms, purges, webhooks and clocks. `beforeStep` may replace the machine with an equal one. */
 function playRooms(beforeStep = ON_ONE_MACHINE) {
-  const chat = new Chat();
-  chat.machine.behaviourChanged(9);
+  const chat = new Chat({}, { version: 9 });
   const { steps, step, operate, lastMessage } = recorderOf(chat, beforeStep);
   const [ann, bob, eve] = [chat.createUser('ann'), chat.createUser('bob'), chat.createUser('eve')];
   chat.do(NODE, { kind: 'clock', wallTimeMs: START_MS });
@@ -217,8 +216,7 @@ function playRooms(beforeStep = ON_ONE_MACHINE) {
 
 /** Invitations, forgotten details and single sign-on. */
 function playAccounts(beforeStep = ON_ONE_MACHINE) {
-  const chat = new Chat();
-  chat.machine.behaviourChanged(9);
+  const chat = new Chat({}, { version: 9 });
   const { steps, step, operate } = recorderOf(chat, beforeStep);
   const ann = chat.createUser('ann', n1, 'a hash');
   chat.createUser('eve');
@@ -265,8 +263,7 @@ function playAccounts(beforeStep = ON_ONE_MACHINE) {
 
 /** Fills a chat that refuses. Its last eighth begins at 280 lines, and each user may take 10 of it. */
 function playLimits(beforeStep = ON_ONE_MACHINE) {
-  const chat = new Chat({ storedMessages: 320 });
-  chat.machine.behaviourChanged(9);
+  const chat = new Chat({ storedMessages: 320 }, { version: 9 });
   const { steps, step, lastMessage } = recorderOf(chat, beforeStep);
   const [ann, ...others] = [
     chat.createUser('ann'),

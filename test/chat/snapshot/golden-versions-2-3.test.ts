@@ -168,8 +168,7 @@ interface Scenario {
 
 /** Runs commands that create every kind of item of version 2. */
 function playVersion2(): Scenario {
-  const chat = new Chat();
-  chat.machine.behaviourChanged(2);
+  const chat = new Chat({}, { version: 2 });
   const hashes: string[] = [];
   const step = (connection: TestConnection, body: CommandBody): void => {
     const result = chat.do(connection, body);

@@ -39,8 +39,7 @@ it('a state survives a snapshot after commands with the largest numbers', () => 
   reached.assert(
     fc.property(fc.noBias(fc.nat()), (seed) => {
       const dice = new Dice(seed);
-      const { chat, state } = inspectedChat({ storedMessages: 400 });
-      chat.machine.behaviourChanged(dice.pick(NEWEST, NEXT));
+      const { chat, state } = inspectedChat({ storedMessages: 400 }, dice.pick(NEWEST, NEXT));
       chat.advanceTime(1_000);
       const steps = themedSteps(chat, state, dice);
       const commands = new AllCommands(chat, dice, new Set());

@@ -2,7 +2,7 @@
  * Property tests of the chat's snapshots, taken after random logs of commands. A snapshot is a stream of byte
  * arrays ("pieces").
  *
- * `chatAfter(log)` is a chat that has run a log. `fitted` adapts generated steps to a chat's state, such as
+ * `chatAfter` returns a chat that has run a log. `fitted` adapts generated steps to a chat's state, such as
  * its accounts, and `applyStep` runs one. `damage` generates functions that corrupt bytes. `outcome` says
  * whether a restore succeeded or was refused. `recomputeHash` ignores the running hash, and reads all data.
  */
@@ -14,18 +14,18 @@ import { asBytes } from '../../../src/chat/bytes/byte-writer.ts';
 import { SnapshotError } from '../../../src/chat/snapshot/snapshot-format.ts';
 import { recomputeBytes } from '../../../src/chat/state/chat-state.ts';
 import { StepFitter } from '../step-fitter.ts';
-import { Chat, n1, n2 } from '../harness.ts';
+import { Chat, FIRST_AND_NEWEST, n1, n2 } from '../harness.ts';
 import { checkInvariants } from '../invariants.ts';
 import { randomLog, applyStep, TIGHT_LIMITS, type RawStep, type Step } from '../random-log.ts';
 import { copyOf, concatPieces, piecesOf, restore, drainSnapshot } from './snapshot-helpers.ts';
 
 const RUNS = { numRuns: 150 };
 
-describe('snapshots of random logs', () => {
+describe.each(FIRST_AND_NEWEST)('snapshots of random logs under rules version %i', (version) => {
   it('restore the same hash, counts and size', () => {
     fc.assert(
       fc.property(randomLog, (log) => {
-        const chat = chatAfter(log);
+        const chat = chatAfter(version, log);
         const copy = copyOf(chat.machine);
         expect(copy.stateHash()).toBe(chat.machine.stateHash());
         expect(copy.recomputeHash()).toBe(copy.stateHash());
@@ -41,7 +41,7 @@ describe('snapshots of random logs', () => {
   it('restore a replica that stays identical to the original', () => {
     fc.assert(
       fc.property(randomLog, fc.nat(120), (log, at) => {
-        const chat = chatAfter(log.slice(0, at));
+        const chat = chatAfter(version, log.slice(0, at));
         const other = chat.withMachine(copyOf(chat.machine));
 
         for (const step of fitted(chat, log.slice(at))) {
@@ -61,7 +61,7 @@ describe('snapshots of random logs', () => {
   it('exclude commands that are applied while the pieces are being read', () => {
     fc.assert(
       fc.property(randomLog, fc.nat(100), (log, at) => {
-        const chat = chatAfter(log.slice(0, at));
+        const chat = chatAfter(version, log.slice(0, at));
         const hash = chat.machine.stateHash();
         const snapshot = chat.machine.takeSnapshot();
 
@@ -79,7 +79,7 @@ describe('snapshots of random logs', () => {
   it('report every open connection as changed after a restore', () => {
     fc.assert(
       fc.property(randomLog, (log) => {
-        const chat = chatAfter(log);
+        const chat = chatAfter(version, log);
         const copy = copyOf(chat.machine);
         for (const node of [n1, n2]) {
           const connections =
@@ -100,12 +100,12 @@ describe('snapshots of random logs', () => {
   it('are refused without side effects when damaged, or else restore the same hash', () => {
     fc.assert(
       fc.property(randomLog, fc.array(damage, { minLength: 1, maxLength: 3 }), (log, damages) => {
-        const chat = chatAfter(log);
+        const chat = chatAfter(version, log);
         let bytes = concatPieces(piecesOf(chat.machine));
         for (const change of damages) bytes = change(bytes);
 
         // Restore the damaged bytes into a chat that has another state, which a refusal must leave as it was.
-        const target = chatAfter(log.slice(0, 5));
+        const target = chatAfter(version, log.slice(0, 5));
         const hash = target.machine.stateHash();
         const restoreOutcome = outcome(() => restore(target.machine, [bytes]));
         expect(target.machine.stateHash()).toBe(
@@ -124,7 +124,7 @@ describe('snapshots of random logs', () => {
   it('can be split into pieces of any length', () => {
     fc.assert(
       fc.property(randomLog, fc.infiniteStream(fc.integer({ min: 0, max: 40 })), (log, lengths) => {
-        const chat = chatAfter(log);
+        const chat = chatAfter(version, log);
         const bytes = concatPieces(piecesOf(chat.machine));
 
         const pieces: Uint8Array[] = [];
@@ -141,15 +141,15 @@ describe('snapshots of random logs', () => {
       { numRuns: 50 },
     );
   });
+});
 
-  it('refuse arbitrary bytes with a snapshot error', () => {
-    fc.assert(
-      fc.property(fc.array(fc.uint8Array({ maxLength: 80 }), { maxLength: 4 }), (pieces) => {
-        expect(outcome(() => restore(new ChatMachine(), pieces))).toBe('refused');
-      }),
-      { numRuns: 1000 },
-    );
-  });
+it('a restore refuses arbitrary bytes with a snapshot error', () => {
+  fc.assert(
+    fc.property(fc.array(fc.uint8Array({ maxLength: 80 }), { maxLength: 4 }), (pieces) => {
+      expect(outcome(() => restore(new ChatMachine(), pieces))).toBe('refused');
+    }),
+    { numRuns: 1000 },
+  );
 });
 
 const messageIdsOf = (machine: ChatMachine): readonly number[] =>
@@ -194,9 +194,9 @@ function outcome(act: () => void): 'restored' | 'refused' {
   }
 }
 
-/** A new chat after running this log. */
-function chatAfter(log: readonly RawStep[]): Chat {
-  const chat = new Chat(TIGHT_LIMITS);
+/** A new chat after running this log under this version of the rules. */
+function chatAfter(version: number, log: readonly RawStep[]): Chat {
+  const chat = new Chat(TIGHT_LIMITS, { version });
   for (const step of fitted(chat, log)) applyStep(chat, step);
   return chat;
 }

@@ -12,19 +12,31 @@ import { messageId } from '../../../src/chat/ids.ts';
 import { RULES } from '../../../src/chat/versions.ts';
 import { snapshotPieces } from '../../../src/chat/snapshot/encode-snapshot.ts';
 import { NEWEST_FORMAT } from '../../../src/chat/snapshot/snapshot-format.ts';
-import { Chat, collect, create, hello, loggedInClient, login, n1, n2, send, textsOf } from '../harness.ts';
+import {
+  Chat,
+  FIRST_AND_NEWEST,
+  collect,
+  create,
+  hello,
+  loggedInClient,
+  login,
+  n1,
+  n2,
+  send,
+  textsOf,
+} from '../harness.ts';
 import { copyOf, concatPieces, piecesOf, restore, drainSnapshot } from './snapshot-helpers.ts';
 
 const MAX_PIECE_BYTES = 64 * 1_024;
 
-describe('ChatMachine snapshot', () => {
-  it('round-trips the empty state before bootstrap', () => {
-    const empty = new ChatMachine();
-    expect(copyOf(empty).stateHash()).toBe(empty.stateHash());
-  });
+it('ChatMachine snapshot round-trips the empty state before bootstrap', () => {
+  const empty = new ChatMachine();
+  expect(copyOf(empty).stateHash()).toBe(empty.stateHash());
+});
 
+describe.each(FIRST_AND_NEWEST)('ChatMachine snapshot under rules version %i', (version) => {
   it('comes in pieces of at most 64 KiB, however long a message is', () => {
-    const chat = new Chat();
+    const chat = new Chat({}, { version });
     const ann = chat.createUser('ann');
     chat.createUser('bob', n2);
     for (const length of [1, 2_047, 2_048, 65_536, 500_000]) chat.do(ann, send('bob', 'é'.repeat(length)));
@@ -40,7 +52,7 @@ describe('ChatMachine snapshot', () => {
   });
 
   it("keeps a client's collected messages, so a repeated request returns them again", () => {
-    const chat = new Chat();
+    const chat = new Chat({}, { version });
     const bot = loggedInClient(chat, 'k', 'bot');
     chat.do(chat.createUser('ann'), send('carl', 'nobody'));
     const carl = chat.createUser('carl');
@@ -56,11 +68,11 @@ describe('ChatMachine snapshot', () => {
 
     // Raising the floor above request 2 frees its result, and with it the three messages.
     restored.do(bot, hello('k', 3));
-    expect(restored.machine.counts().messages).toBe(0);
+    expect(restored.undeliveredCount()).toBe(0);
   });
 
   it('restores although an older release wrote a too-new message ID into a mailbox', () => {
-    const chat = new Chat();
+    const chat = new Chat({}, { version });
     chat.do(chat.createUser('carl'), { kind: 'logout' });
     chat.do(chat.createUser('ann'), send('carl', 'hi'));
 
@@ -75,19 +87,19 @@ describe('ChatMachine snapshot', () => {
   });
 
   it('is unaffected when another snapshot is restored into its machine', () => {
-    const chat = new Chat();
+    const chat = new Chat({}, { version });
     chat.createUser('ann');
     const snapshot = chat.machine.takeSnapshot();
     const hash = chat.machine.stateHash();
 
-    restore(chat.machine, piecesOf(new Chat().machine));
+    restore(chat.machine, piecesOf(new Chat({}, { version }).machine));
     expect(chat.machine.stateHash()).not.toBe(hash);
     restore(chat.machine, drainSnapshot(snapshot));
     expect(chat.machine.stateHash()).toBe(hash);
   });
 
   it('replaces the state only when the restore finishes', () => {
-    const chat = new Chat();
+    const chat = new Chat({}, { version });
     const ann = chat.createUser('ann');
     const pieces = piecesOf(chat.machine);
     const restoring = chat.machine.beginRestore();
@@ -102,8 +114,8 @@ describe('ChatMachine snapshot', () => {
   });
 });
 
-describe('ChatMachine restore', () => {
-  const emptySnapshot = (): Uint8Array => concatPieces(piecesOf(new Chat().machine));
+describe.each(FIRST_AND_NEWEST)('ChatMachine restore under rules version %i', (version) => {
+  const emptySnapshot = (): Uint8Array => concatPieces(piecesOf(new Chat({}, { version }).machine));
 
   it('refuses an unknown format, and reports its number', () => {
     const bytes = emptySnapshot();
@@ -146,7 +158,7 @@ describe('ChatMachine restore', () => {
   });
 
   it('refuses a state whose hash differs, and keeps the old state', () => {
-    const chat = new Chat();
+    const chat = new Chat({}, { version });
     chat.createUser('ann');
     const bytes = concatPieces(piecesOf(chat.machine));
 
@@ -161,9 +173,11 @@ describe('ChatMachine restore', () => {
 
   it('refuses a version of the rules that this release lacks', () => {
     // Repeating the list of rules imitates a newer release, which has more versions.
-    const chat = new Chat({}, new ChatMachine({ rules: [...RULES, ...RULES] }));
-    chat.machine.behaviourChanged(RULES.length + 1);
-    const older = new Chat();
+    const chat = new Chat(
+      {},
+      { version: RULES.length + 1, machine: new ChatMachine({ rules: [...RULES, ...RULES] }) },
+    );
+    const older = new Chat({}, { version });
     expect(() => restore(older.machine, piecesOf(chat.machine))).toThrowError(
       `the cluster applies commands by version ${RULES.length + 1} of the chat's rules, and this program knows versions 1 to ${RULES.length}`,
     );

@@ -139,7 +139,6 @@ describe('restoring a snapshot', () => {
 
   it('accepts an orphaned invitation, which released rules can store', () => {
     const chat = new Chat();
-    chat.machine.behaviourChanged(NEWEST);
     const result = chat.do(NODE, {
       kind: 'operate',
       operator: 'root',

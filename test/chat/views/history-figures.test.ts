@@ -21,8 +21,7 @@ function chatAfterDays(
   limits: Partial<ConversationLimits>,
   chatLimits: Partial<ChatLimits> = {},
 ) {
-  const chat = new Chat({ storedMessages: 1_000_000, ...chatLimits });
-  chat.machine.behaviourChanged(5);
+  const chat = new Chat({ storedMessages: 1_000_000, ...chatLimits }, { version: 5 });
   chat.do(
     { node: n1, number: 0 },
     { kind: 'configure', limits: { ...DEFAULT_CONVERSATION_LIMITS, ...limits } },

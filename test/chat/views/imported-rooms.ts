@@ -16,11 +16,11 @@ type OperatorCommand = Extract<CommandBody, { readonly kind: 'operate' }>['comma
 const ANN = accountIndex(1);
 
 export class ImportedRooms {
-  readonly chat = new Chat();
+  readonly chat: Chat;
   readonly #ann;
 
   constructor(rules: number) {
-    this.chat.machine.behaviourChanged(rules);
+    this.chat = new Chat({}, { version: rules });
     this.asNode({ kind: 'clock', wallTimeMs: 1.7e12 });
     this.#ann = this.chat.createUser('ann');
   }

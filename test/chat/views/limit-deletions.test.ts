@@ -17,8 +17,7 @@ const UNCHANGED = { memoryMB: null, storedMessages: null, accounts: null, mailbo
 
 /** A chat in which ann has written 400 lines a day for ten days, a quarter of them in a second room. */
 function chatWithHistory(rulesVersion: number, lineLength = 90) {
-  const chat = new Chat({ storedMessages: 1_000_000 });
-  chat.machine.behaviourChanged(rulesVersion);
+  const chat = new Chat({ storedMessages: 1_000_000 }, { version: rulesVersion });
   chat.do(NODE, { kind: 'configure', limits: KEEP_ALL });
   const ann = chat.createUser('ann');
   for (const room of ['#tea', '#pie']) chat.do(ann, { kind: 'found', room, entry: 'open', shows: 'all' });

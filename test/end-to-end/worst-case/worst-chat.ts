@@ -103,13 +103,12 @@ class Builder {
       mailboxMessages: 10_000,
       clientsWithoutAccount: 1_000,
     },
-    this.machine,
+    { machine: this.machine },
   );
   /** Each user's connection, by name. */
   readonly #seats = new Map<string, TestConnection>();
 
   constructor() {
-    this.machine.behaviourChanged(THIS_RELEASE.program.behaviour);
     for (const name of [
       ...ACTORS,
       ...VICTIMS,

@@ -18,9 +18,7 @@ function newFolder(): string {
 
 describe('refreshing of cached status figures', () => {
   it('recounts the history lines of a large chat once a second, and no more often', () => {
-    const chat = new Chat();
-    // Use version 6 of the chat's rules.
-    chat.machine.behaviourChanged(6);
+    const chat = new Chat({}, { version: 6 });
     const ann = chat.createUser('ann');
     // `found` creates a room. Ann's join is the first line of its history.
     chat.do(ann, { kind: 'found', room: '#tea', entry: 'open', shows: 'all' });

@@ -15,7 +15,7 @@ import { NODE, inspectedChat } from '../../chat/inspected-chat.ts';
 import { Dice } from '../../chat/privacy/dice.ts';
 import { Situations } from '../../chat/situations.ts';
 import { copyOf } from '../../chat/snapshot/snapshot-helpers.ts';
-import { NEXT, NEXT_RULES } from '../../support/next-rules.ts';
+import { NEXT_RULES } from '../../support/next-rules.ts';
 import { randomRuns } from '../../support/test-depth.ts';
 import { checkNothingIsLost } from './full-chat-checks.ts';
 import type { ReferenceConversations } from './reference-conversations.ts';
@@ -31,7 +31,6 @@ function refusingChat() {
   const apply = (connection: TestConnection, body: CommandBody, number: number | null = null): void =>
     checker.apply({ kind: 'command', connection, number, body });
 
-  chat.machine.behaviourChanged(NEXT);
   model.enableVersion2(DEFAULT_CONVERSATION_LIMITS);
   for (const version of [3, 4, 5, 6, 7, 8, 9] as const) model[`enableVersion${version}`]();
   apply(NODE, { kind: 'when-full', mode: 'refuse' });

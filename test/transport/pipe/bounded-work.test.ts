@@ -16,7 +16,7 @@ import { IdList } from '../../../src/chat/state/containers/message-lists.ts';
 import { ConversationViews } from '../../../src/chat/views/conversation-views.ts';
 import { PipeServer } from '../../../src/transport/pipe/pipe-server.ts';
 import type { PipeService } from '../../../src/transport/pipe/pipe-service.ts';
-import { login, chatWithNewestRules, send } from '../../chat/harness.ts';
+import { Chat, login, send } from '../../chat/harness.ts';
 import { SmallHistory } from '../../support/history-in-file.ts';
 import { blocking } from '../../chat/views/blocking-views.ts';
 import { PipeHarness, type SimulatedConnection } from './pipe-harness.ts';
@@ -111,7 +111,7 @@ describe('large mailbox', () => {
   });
 
   it('is not read when an operator clears the unread messages that its owner sent', () => {
-    const chat = chatWithNewestRules();
+    const chat = new Chat();
     const [ann, bob] = [chat.createUser('ann'), chat.createUser('bob')];
 
     // bob leaves one unread message for ann, and has 30 from her in his own mailbox.

@@ -20,7 +20,7 @@ import type { CommandBody } from '../../../../src/chat/commands/index.ts';
 import { accountIndex, conversationIndex, messageId, type MessageId } from '../../../../src/chat/ids.ts';
 import type { ChatLimits } from '../../../../src/chat/state/records.ts';
 import { withTicket } from '../../../support/with-ticket.ts';
-import { Chat, n1, chatWithNewestRules, send, type TestConnection } from '../../harness.ts';
+import { Chat, n1, send, type TestConnection } from '../../harness.ts';
 import { copyOf } from '../../snapshot/snapshot-helpers.ts';
 import { withoutYielding } from '../../../../src/base/work.ts';
 import { blocking } from '../../views/blocking-views.ts';
@@ -77,7 +77,7 @@ const OPENING = {
 
 /** A chat with the users ann and ben, and its clock set to NOW. */
 function newChat(limits: Partial<ChatLimits> = {}): Chat {
-  const chat = chatWithNewestRules(limits);
+  const chat = new Chat(limits);
   chat.createUser('ann');
   chat.createUser('ben');
   chat.do(NODE, { kind: 'clock', wallTimeMs: NOW });
@@ -464,8 +464,7 @@ describe('import of a batch of lines', () => {
   });
 
   it('is unreadable under version 4 of the rules', () => {
-    const chat = new Chat();
-    chat.machine.behaviourChanged(4);
+    const chat = new Chat({}, { version: 4 });
     expect(chat.do(NODE, batch())).toEqual({ kind: 'unreadable' });
   });
 });

@@ -41,8 +41,10 @@ class TeaRoom {
 
   constructor(history = new SmallHistory({ slabBytes: 2_000, cachedPages: 512 })) {
     this.history = history;
-    this.chat = new Chat({ storedMessages: 10_000 }, new ChatMachine({ cold: history.file }));
-    this.chat.machine.behaviourChanged(5);
+    this.chat = new Chat(
+      { storedMessages: 10_000 },
+      { version: 5, machine: new ChatMachine({ cold: history.file }) },
+    );
     this.ann = this.chat.createUser('ann');
     this.chat.do(this.ann, { kind: 'found', room: '#tea', entry: 'open', shows: 'all' });
   }
@@ -106,8 +108,11 @@ describe('messages in the history file', () => {
         const random = seededRandom(seed);
         const history = new SmallHistory({ slabBytes: random.below(2) === 0 ? 300 : 1_500 });
         const machineWith = ({ file }: SmallHistory) => new ChatMachine({ rules: NEXT_RULES, cold: file });
-        const inMemory = new Chat(LIMITS, new ChatMachine({ rules: NEXT_RULES, cold: null }));
-        let cold = new Chat(LIMITS, machineWith(history));
+        const inMemory = new Chat(LIMITS, {
+          version: 1,
+          machine: new ChatMachine({ rules: NEXT_RULES, cold: null }),
+        });
+        let cold = new Chat(LIMITS, { version: 1, machine: machineWith(history) });
 
         // `AllCommands` generates random commands of every kind.
         const commands = new AllCommands(inMemory, random, NODE_COMMANDS);
@@ -305,8 +310,7 @@ describe('ColdMessages.eraseAfter', () => {
 
 describe('loading a snapshot with interleaved mailboxes', () => {
   it('reads each page of the history file once', () => {
-    const chat = new Chat({ storedMessages: 10_000, mailboxMessages: 1_000, accounts: 100 });
-    chat.machine.behaviourChanged(5);
+    const chat = new Chat({ storedMessages: 10_000, mailboxMessages: 1_000, accounts: 100 }, { version: 5 });
     const names = Array.from({ length: 20 }, (_, at) => `box${at}x`);
     for (const name of names) chat.do(chat.createUser(name), { kind: 'logout' });
 

@@ -16,7 +16,7 @@ import {
 } from '../../../../src/secrets/cluster-keys.ts';
 import { startHttpServer } from '../../../../src/transport/http/http-server.ts';
 import { addImportRoutes } from '../../../../src/transport/http/admin/import-routes.ts';
-import { chatWithNewestRules } from '../../../chat/harness.ts';
+import { Chat } from '../../../chat/harness.ts';
 import { adminSourceWith } from './stub-admin-source.ts';
 import { statusWith } from '../stub-status.ts';
 
@@ -65,7 +65,7 @@ it('POST /import answers 503 on a node that has not applied its log yet', async 
 it('POST /import?files=required refuses a batch whose file the rules would drop', async () => {
   const app = fastify();
   const source = adminSourceWith();
-  const views = chatWithNewestRules().machine.exportViews();
+  const views = new Chat().machine.exportViews();
   addImportRoutes(app, { ...source.imports, exportViews: () => views }, source);
 
   const file = {

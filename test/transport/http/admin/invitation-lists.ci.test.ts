@@ -2,7 +2,6 @@
 
 import Fastify from 'fastify';
 import { describe, expect, it } from 'vitest';
-import { ChatMachine } from '../../../../src/chat/chat-machine.ts';
 import { addPeopleRoutes } from '../../../../src/transport/http/admin/people-routes.ts';
 import { Chat, n1 } from '../../../chat/harness.ts';
 
@@ -11,8 +10,7 @@ import { Chat, n1 } from '../../../chat/harness.ts';
  * the addresses that were emailed (`sent`), and the number of `uses` of each invitation that now exists.
  */
 async function invite(to: string, queueSpace = Infinity) {
-  const chat = new Chat({}, new ChatMachine());
-  chat.machine.behaviourChanged(7);
+  const chat = new Chat({}, { version: 7 });
   const sent: string[] = [];
   const app = Fastify({ bodyLimit: 16 * 1_024 });
   addPeopleRoutes(

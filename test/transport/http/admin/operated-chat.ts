@@ -10,8 +10,10 @@ import { NEXT, NEXT_RULES } from '../../../support/next-rules.ts';
 
 /** The cluster uses version `rules`, and its release supports up to `newestRules`. */
 export function operatedChat(rules = NEXT, newestRules = rules) {
-  const chat = new Chat({ accounts: 1_000 }, new ChatMachine({ rules: NEXT_RULES }));
-  chat.machine.behaviourChanged(rules);
+  const chat = new Chat(
+    { accounts: 1_000 },
+    { version: rules, machine: new ChatMachine({ rules: NEXT_RULES }) },
+  );
   const submit = (body: CommandBody) => chat.do({ node: n1, number: 0 }, body);
   const operate = (command: OperatorCommand) => submit({ kind: 'operate', operator: 'root', command });
 
