@@ -105,6 +105,41 @@ describe.each(FIRST_AND_NEWEST)('sending a direct message under rules version %i
   });
 });
 
+describe('sending under the newest rules', () => {
+  it('refuses a direct message from a blocked sender, until the block is lifted', () => {
+    const chat = new Chat();
+    const [ann, bob] = [chat.createUser('Ann'), chat.createUser('bob')];
+    chat.do(ann, { kind: 'block', name: 'bob' });
+
+    const refusal = chat.do(bob, send('ann', 'blocked'));
+    expect(refusal).toMatchObject({ kind: 'refused', why: 'blocked-by', subject: 'Ann' });
+    expect(chat.machine.counts().messages).toBe(0);
+
+    // A block works in one direction only.
+    expect(chat.do(ann, send('bob', 'hi')).kind).toBe('sent');
+
+    chat.do(ann, { kind: 'unblock', name: 'bob' });
+    chat.do(bob, send('ann', 'unblocked'));
+    expect(chat.textsInFlight(ann)).toEqual(['unblocked']);
+  });
+
+  it("refuses a room's line while undelivered messages fill the store", () => {
+    const chat = new Chat({ storedMessages: 2 });
+    const [ann, bob] = [chat.createUser('ann'), chat.createUser('bob')];
+    // `found` creates a room.
+    chat.do(ann, { kind: 'found', room: '#tea', entry: 'open', shows: 'all' });
+    chat.do(ann, send('bob', '1'));
+    chat.do(bob, send('ann', '2'));
+
+    expect(chat.do(ann, send('#tea', 'hi'))).toEqual({ kind: 'full', what: 'messages', limit: 2 });
+    expect(chat.machine.counts().messages).toBe(2);
+
+    // A delivered message is history, which can be removed to make space.
+    chat.do(bob, delivered(1));
+    expect(chat.do(ann, send('#tea', 'hi'))).toMatchObject({ kind: 'done', subject: '#tea' });
+  });
+});
+
 describe.each(FIRST_AND_NEWEST)('collecting a mailbox under rules version %i', (version) => {
   it('reports an unknown login ID, and an empty mailbox', () => {
     const chat = new Chat({}, { version });
