@@ -11,6 +11,7 @@ import {
   Chat,
   FIRST_AND_NEWEST,
   collect,
+  deleteAccount,
   delivered,
   login,
   logout,
@@ -30,6 +31,15 @@ describe.each(FIRST_AND_NEWEST)('sending a direct message under rules version %i
   it('returns no-recipient for an unknown name', () => {
     const chat = new Chat({}, { version });
     expect(chat.do(chat.createUser('ann'), send('Bob', 'hi'))).toEqual({ kind: 'no-recipient', to: 'Bob' });
+  });
+
+  it("returns no-recipient once the recipient's account is deleted", () => {
+    const chat = new Chat({}, { version });
+    const [ann, bob] = [chat.createUser('ann'), chat.createUser('bob')];
+    expect(chat.do(ann, send('bob', 'hi')).kind).toBe('sent');
+
+    chat.do(bob, deleteAccount('bob123'));
+    expect(chat.do(ann, send('bob', 'hi'))).toEqual({ kind: 'no-recipient', to: 'bob' });
   });
 
   it('accepts a name or login ID in any case, and replies with the original names', () => {
