@@ -13,7 +13,7 @@
  * To release it:
  * 1. Set `isReleased`. From then on, the row's numbers and rules never change.
  * 2. Add it to `RELEASED` in `test/chat/version-table.test.ts`, and pin a snapshot of its records, as
- *    `test/chat/snapshot/golden-version-8.test.ts` does. Move its tests to `chatWithNewestRules()`.
+ *    `test/chat/snapshot/golden-version-8.test.ts` does. Move its tests to `new Chat()`.
  * 3. Do what the recipe of each new command and query asks for "at its release", and run `npm run reference`.
  * 4. Describe it under "What came with which version" in docs/reference/protocol.md, and in
  *    docs/guides/upgrading.md. Put its reasons in docs/design.md. Then follow "Releasing" in CONTRIBUTING.md.

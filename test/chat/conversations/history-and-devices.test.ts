@@ -192,7 +192,7 @@ describe('conversations', () => {
     expect(chat.do(ann, send('bob', 'too much'))).toEqual({ kind: 'full', what: 'messages', limit: 8 });
   });
 
-  it('trim a flooded room before a quiet one', () => {
+  it('trim the lines of a flooding user before those of a quiet room', () => {
     const chat = new Chat({ storedMessages: 100 });
     const [ann, spammer] = [newUser(chat, 'ann'), newUser(chat, 'mob')];
     const sent = Array.from({ length: 20 }, (_, n) => `${n}`);
@@ -205,6 +205,27 @@ describe('conversations', () => {
     expect(linesFor(chat, 'ann')).toEqual(expect.arrayContaining(sent));
     expect(linesFor(chat, 'mob').length).toBeGreaterThan(sent.length);
   });
+
+  it.each([3, RULES.length])(
+    'trim a room that a crowd floods before a quiet one, under version %i',
+    (version) => {
+      // Nobody has a quarter of the history, so the rule for flooding users does not apply.
+      const chat = new Chat({ storedMessages: 200 }, { version });
+      const ann = newUser(chat, 'ann');
+      const sent = Array.from({ length: 10 }, (_, n) => `${n}`);
+      chat.do(ann, createRoom('#quiet'));
+      for (const text of sent) chat.do(ann, send('#quiet', text));
+
+      const crowd = Array.from({ length: 10 }, (_, n) => newUser(chat, `mob${n}`));
+      chat.do(newUser(chat, 'host'), createRoom('#loud'));
+      for (const user of crowd) chat.do(user, join('#loud'));
+      for (let round = 0; round < 50; round += 1)
+        for (const user of crowd) expect(chat.do(user, send('#loud', 'spam')).kind).toBe('done');
+
+      expect(linesFor(chat, 'ann')).toEqual(expect.arrayContaining(sent));
+      expect(linesFor(chat, 'host').length).toBeLessThanOrEqual(100);
+    },
+  );
 
   it('accept messages again as soon as a full store has been delivered', () => {
     const chat = new Chat({ storedMessages: 8, mailboxMessages: 100 });
