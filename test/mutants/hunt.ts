@@ -8,8 +8,7 @@ import type { RunOutcome, RunRequest } from './serve-runs.ts';
 export type Verdict =
   | {
       readonly kind: 'caught';
-      /** The invariant that failed. */
-      readonly by: string;
+      /** The invariant that failed, and how. */
       readonly what: string;
       readonly seed: number;
       readonly runs: number;
@@ -103,8 +102,7 @@ async function huntBySeeds(
       events += outcome.events;
       seconds += outcome.cpuSeconds;
       if (outcome.failure === null || (await control.fails({ seed, theme }, options.runLimitMs))) continue;
-      const { invariant: by, what } = outcome.failure;
-      return { kind: 'caught', by, what, seed, runs, events, seconds };
+      return { kind: 'caught', what: outcome.failure.what, seed, runs, events, seconds };
     }
     return { kind: 'survived', runs, events, seconds };
   } finally {

@@ -31,5 +31,5 @@ export function verdictLine({ name }: Mutant, verdict: Verdict): string {
   if (verdict.kind === 'survived') return `NOT CAUGHT  ${name}: ${effort}`;
 
   const [what = ''] = verdict.what.split('\n');
-  return `caught      ${name}: seed ${verdict.seed}, ${effort}: ${verdict.by}: ${what}`;
+  return `caught      ${name}: seed ${verdict.seed}, ${effort}: ${what}`;
 }
