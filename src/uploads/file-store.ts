@@ -281,7 +281,7 @@ export class FileStore {
 
   /** Writes the upload to the disk, and waits until a majority has it. */
   async #storeUpload(arrival: Arrival, incoming: IncomingUpload): Promise<Upload> {
-    const { id, account, clusterMs, name, body, expectedBytes, maxBytes } = incoming;
+    const { id, account, clusterMs, name, expectedBytes } = incoming;
     const file = await this.#options.folder.begin(id, expectedBytes);
     this.#keeper.beginArrival(id);
 
@@ -293,7 +293,7 @@ export class FileStore {
       arrival.begin(file);
       const replicated = this.#waitForReplication(id);
       this.#keeper.replicate(id, Date.now());
-      await this.#writeBody(file, arrival, { account, body, maxBytes });
+      await this.#writeBody(file, arrival, incoming);
 
       const upload = {
         id,
@@ -626,7 +626,7 @@ export class FileStore {
   async #writeBody(
     file: IncomingFile,
     arrival: Arrival,
-    { account, body, maxBytes }: Pick<IncomingUpload, 'account' | 'body' | 'maxBytes'>,
+    { account, body, maxBytes, clientLeft }: IncomingUpload,
   ): Promise<void> {
     const { folder } = this.#options;
     const pieces = body[Symbol.asyncIterator]();
@@ -646,7 +646,8 @@ export class FileStore {
         arrival.wakeReaders();
 
         // An aborted upload no longer counts against `MAX_ARRIVALS`, so it must free its piece and file now.
-        await unlessAborted(this.#throttle.pace(byteLength, folder.writeQueue.takeBusyMs()));
+        // A client that has left sends nothing more, so a pause would only keep its file open.
+        await unlessAborted(this.#throttle.pace(byteLength, folder.writeQueue.takeBusyMs(), clientLeft));
       }
     } catch (error) {
       if (error instanceof UploadError || error instanceof FileFolderError) throw error;

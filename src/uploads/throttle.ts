@@ -23,12 +23,13 @@ export class Throttle {
   }
 
   /**
-   * Resolves when more bytes may be read. @param busyMs how long the disk was busy with files since the last
-   * call.
+   * Resolves when more bytes may be read.
+   * @param busyMs how long the disk was busy with files since the last call.
+   * @param signal ends the pause early. The bytes still count against the rate.
    */
-  async pace(bytes: number, busyMs = 0): Promise<void> {
+  async pace(bytes: number, busyMs = 0, signal?: AbortSignal): Promise<void> {
     const pauseMs = this.pauseAfter(bytes, busyMs, performance.now());
-    if (pauseMs >= MIN_PAUSE_MS) await sleep(pauseMs);
+    if (pauseMs >= MIN_PAUSE_MS) await sleep(pauseMs, undefined, { signal }).catch(() => undefined);
   }
 
   /** How long to pause before reading more. */

@@ -42,6 +42,8 @@ export interface IncomingUpload extends Pick<Upload, 'id' | 'account' | 'cluster
   /** The announced length; 0 if there is none. */
   readonly expectedBytes: number;
   readonly maxBytes: number;
+  /** Aborts when the client's connection closes. The upload is still stored if its body is complete. */
+  readonly clientLeft?: AbortSignal;
 }
 
 const ID = /^[0-9a-f]{32}$/;

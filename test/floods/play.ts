@@ -237,12 +237,7 @@ export class Play {
       const violations = [...check(now), ...excessAt(now, before, this.#flood)];
       if (violations.length === 0) return now;
       if (attempt === MAX_READINGS) fail(when, violations);
-
-      // An abandoned upload keeps its file during the throttle's pause, as it does while the disk stalls. If
-      // such files are the only excess, they must be closed once that pause has passed.
-      const asIfStalled = { ...this.#flood, trouble: 'a stalled disk' } as const;
-      const areUploadsPaused = check(now).length + excessAt(now, before, asIfStalled).length === 0;
-      await this.#stage.node.pass(areUploadsPaused ? CHUNK_WAIT_MS : 0);
+      await this.#stage.node.pass(0);
     }
   }
 

@@ -1,8 +1,14 @@
 /* An upload pauses in the throttle after each piece. Meanwhile it holds that piece and its partial file. */
 
+import { EventEmitter } from 'node:events';
 import { readdirSync } from 'node:fs';
-import { Readable } from 'node:stream';
+import { Socket } from 'node:net';
+import { PassThrough, Readable } from 'node:stream';
+import type { FastifyRequest } from 'fastify';
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
+import { DAY_MS } from '../../src/base/units.ts';
+import { signUploadTicket, storeUpload, type UploadSource } from '../../src/transport/http/file-routes.ts';
+import { SENDABLE_FOR_MS } from '../../src/uploads/file-keeper.ts';
 import { Throttle } from '../../src/uploads/throttle.ts';
 import { FileStoreCluster } from './file-store-cluster.ts';
 
@@ -12,6 +18,19 @@ let stores: FileStoreCluster;
 
 const bodyOf = (text: string): Readable => Readable.from([Buffer.from(text)]);
 const files = (): readonly string[] => readdirSync(stores.pathAt('n1')).toSorted();
+
+/** Uploads as the HTTP routes do, for a request on this socket. */
+function uploadOn(socket: Socket, body: Readable): Promise<unknown> {
+  const request = { raw: { socket }, server: { server: new EventEmitter() } } as unknown as FastifyRequest;
+  const views = { uploadKey: 'a key', limits: { file: 100, inAll: 100, ofSender: 100 } };
+  const source = { store: stores.at('n1'), views: () => views } as UploadSource;
+  const ticket = signUploadTicket(views.uploadKey, {
+    id: ID,
+    account: 1,
+    untilMs: Date.now() + SENDABLE_FOR_MS,
+  });
+  return storeUpload(request, source, { ticket, expectedBytes: 0, readFile: () => ({ name: 'a', body }) });
+}
 
 beforeEach(async () => {
   stores = await FileStoreCluster.open(1);
@@ -30,5 +49,22 @@ describe("an upload in the throttle's pause", () => {
     await stores.upload('n1', ID, bodyOf('second'));
     await expect.poll(files).toEqual([ID, `${ID}.json`]);
     expect(await first).toMatchObject({ code: 'broken-off' });
+  });
+
+  it.each([
+    ['stores its file if the body is complete', undefined, [ID, `${ID}.json`]],
+    ['removes its partial file if the body is incomplete', new Error('aborted'), []],
+  ])('continues when its client leaves, and %s', async (_result, bodyError, expected) => {
+    const pauseAfter = vi.spyOn(Throttle.prototype, 'pauseAfter').mockReturnValue(DAY_MS);
+    const [socket, body] = [new Socket(), new PassThrough()];
+    const upload = uploadOn(socket, body).catch(() => undefined);
+    body.write('a piece');
+    await expect.poll(() => pauseAfter).toHaveBeenCalled();
+
+    if (bodyError === undefined) body.end();
+    else body.destroy(bodyError);
+    socket.destroy();
+    await expect.poll(files).toEqual(expected);
+    await upload;
   });
 });

@@ -394,6 +394,11 @@ export async function storeUpload(
 
   const { socket } = request.raw;
   const { server } = request.server;
+  const clientLeft = new AbortController();
+  const onClose = (): void => clientLeft.abort();
+  if (socket.destroyed) onClose();
+  else socket.once('close', onClose);
+
   let resumeBodyTimeout: (() => void) | undefined;
   try {
     // Until its file begins, the request has the usual timeouts.
@@ -419,10 +424,12 @@ export async function storeUpload(
       body,
       expectedBytes,
       maxBytes,
+      clientLeft: clientLeft.signal,
     });
   } catch (error) {
     throw asUploadRefusal(error, maxBytes);
   } finally {
+    socket.off('close', onClose);
     resumeBodyTimeout?.();
     server.emit(TRANSFER_ENDED, socket);
   }

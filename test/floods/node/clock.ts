@@ -8,7 +8,9 @@
 import type { IncomingMessage, Server } from 'node:http';
 import { syncBuiltinESMExports } from 'node:module';
 import { Socket } from 'node:net';
+import type { TimerOptions } from 'node:timers';
 import promises from 'node:timers/promises';
+import { whenAborted } from '../../../src/base/arguments.ts';
 import { $register } from './counters.ts';
 import { UNITS_PER_MS } from './reading.ts';
 import { unitsDone } from './turns.ts';
@@ -74,6 +76,20 @@ export async function jump(ms: number): Promise<void> {
   }
 }
 
+/** Like `setTimeout` of `node:timers/promises`. */
+const sleep = (ms: number, value: unknown, { signal }: TimerOptions = {}): Promise<unknown> =>
+  new Promise((resolve, reject) => {
+    signal?.throwIfAborted();
+    const stopWatching = whenAborted(signal, () => {
+      clearTimeout(timer);
+      reject(signal?.reason as Error);
+    });
+    const timer = setTimeout(() => {
+      stopWatching();
+      resolve(value);
+    }, ms);
+  });
+
 /** Replaces this thread's timers for good. */
 export function installClock(): void {
   const start =
@@ -88,8 +104,6 @@ export function installClock(): void {
     clearInterval: clear,
   });
 
-  const sleep = (ms: number, value: unknown): Promise<unknown> =>
-    new Promise((resolve) => void setTimeout(resolve, ms, value));
   Object.assign(promises, { setTimeout: sleep });
   syncBuiltinESMExports();
 
