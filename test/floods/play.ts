@@ -3,7 +3,7 @@
 import { excessAt, leaksAt, unemptiedQueues, violationsAt } from './bounds.ts';
 import { Bystanders } from './bystanders.ts';
 import { forgetBodies } from './entries/http-bodies.ts';
-import { times, type BodyKind, type Flood } from './flood.ts';
+import { times, type Flood } from './flood.ts';
 import type { Reading } from './node/reading.ts';
 import { FLOODED_DOMAIN, INVITED_DOMAIN } from './population.ts';
 import { Sender } from './sender.ts';
@@ -16,12 +16,6 @@ const MAX_READINGS = 3;
 const MINUTE_MS = 60_000;
 /** After each wave of requests, the node's periodic work runs twice. */
 const POLL_WAITS_MS = [110, 110];
-/** A throttle sets a new timer after each chunk or body, so one jump of any length lets only one through. */
-const THROTTLE_WAITS_MS = times(6, () => 250);
-/** These bodies have several chunks, so a throttle may hold them back for many jumps. */
-const THROTTLED_BODIES: readonly BodyKind[] = ['large', 'dense', 'streamed', 'oversized'];
-/** Long enough for the files' throttle to let one chunk of every upload through. It divides a minute. */
-const CHUNK_WAIT_MS = 2_000;
 /** Each is shorter than any idle timeout. In all, they are twice the timeouts for a head and for a body. */
 const DRIP_WAITS_MS = times(6, () => 3_500);
 /** Some timeouts count their own checks, so a silence passes in jumps of at most a minute. */
@@ -74,6 +68,12 @@ export class Play {
       await this.#wave('At N', Math.ceil(size.connections / GROWTH), before);
       await this.#wave('At 10 N', size.connections, before);
 
+      // A streamed file reaches the phase in which it stalls only after the throttle has let it through.
+      if (this.#flood.body === 'streamed') {
+        await this.#drainThrottles();
+        await this.#read('Once the files stall', before, 'estimated', () => []);
+      }
+
       // Nobody can be served while the disk stalls.
       await stage.node.call('setDisk', 'working');
       await bystanders.duringFlood();
@@ -92,7 +92,7 @@ export class Play {
 
   async #wave(when: string, connections: number, before: Reading): Promise<void> {
     await this.#sender.sendUpTo(connections);
-    await this.#pass(this.#flood.body === 'streamed' ? THROTTLE_WAITS_MS : POLL_WAITS_MS);
+    for (const ms of POLL_WAITS_MS) await this.#stage.node.pass(ms);
 
     const { group, senders, credential } = this.#flood;
     const { maxCommands = Infinity } = group;
@@ -151,28 +151,32 @@ export class Play {
     fail('After a long silence', overdue);
   }
 
-  /**
-   * A connection is not idle while the node still reads what the client sent earlier. An oversized file has
-   * 24 chunks, and a throttle lets one through in each jump. In jumps of a minute, it would outlast the
-   * silence. So the jumps are short while such a connection is open.
-   */
+  /** A connection is not idle while the node still reads what the client sent earlier. */
   async #passSilentMinute(): Promise<void> {
-    const isThrottled = THROTTLED_BODIES.includes(this.#flood.body);
-    for (let leftMs = MINUTE_MS; leftMs > 0;) {
-      const mayBeReading = isThrottled && (await this.#overdue('silence')).length > 0;
-      const ms = mayBeReading ? CHUNK_WAIT_MS : leftMs;
-      await this.#stage.node.pass(ms);
-      leftMs -= ms;
+    const drainedMs = await this.#drainThrottles();
+    await this.#stage.node.pass(MINUTE_MS - drainedMs);
+  }
+
+  /**
+   * Lets time pass until no throttle is waiting, and returns that time. A throttle begins a new pause after
+   * each chunk or body, so one jump of any length would let only one through.
+   */
+  async #drainThrottles(): Promise<number> {
+    const { node } = this.#stage;
+    for (let drainedMs = 0; ;) {
+      const ms = await node.call('throttledMs');
+      if (ms === 0) return drainedMs;
+
+      drainedMs += ms;
+      if (drainedMs > MINUTE_MS) throw new Error('A throttle still holds back requests after a minute.');
+      await node.pass(ms);
     }
   }
 
   /** Lets time pass until the node has no socket, and nothing in its queues. */
   async #untilQuiet(): Promise<void> {
-    // The body after a long head is one chunk, but the webhooks' throttle lets only two through in a jump.
-    const { body } = this.#flood;
-    const isThrottled = THROTTLED_BODIES.includes(body) || body === 'long head';
     for (let jumps = 0; jumps < MAX_JUMPS; jumps++) {
-      if (isThrottled) await this.#pass(THROTTLE_WAITS_MS);
+      await this.#drainThrottles();
       await this.#stage.passAndSendEmails(GIVE_UP_MS);
 
       const state = await this.#stage.node.call('glance');
@@ -213,10 +217,6 @@ export class Play {
   recipientsAt(domain: string): readonly string[] {
     const emails = this.#stage.services.mail.mails.filter(({ to }) => to.join().endsWith(domain));
     return [...new Map(emails.map(({ headers, to }) => [headers.get('message-id'), to.join()])).values()];
-  }
-
-  async #pass(waitsMs: readonly number[]): Promise<void> {
-    for (const ms of waitsMs) await this.#stage.node.pass(ms);
   }
 
   /**

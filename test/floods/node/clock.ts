@@ -11,6 +11,7 @@ import { Socket } from 'node:net';
 import type { TimerOptions } from 'node:timers';
 import promises from 'node:timers/promises';
 import { whenAborted } from '../../../src/base/arguments.ts';
+import { Throttle } from '../../../src/uploads/throttle.ts';
 import { $register } from './counters.ts';
 import { UNITS_PER_MS } from './reading.ts';
 import { unitsDone } from './turns.ts';
@@ -18,9 +19,14 @@ import { unitsDone } from './turns.ts';
 const realSetTimeout = setTimeout;
 const pending = new Set<Timer>();
 let passedMs = 0;
+/** When the last pause that a throttle has begun ends. */
+let throttledUntilMs = 0;
 
 /** Waits for a millisecond of real time, in which the node runs. */
 export const realPause = (): Promise<void> => new Promise((resolve) => void realSetTimeout(resolve, 1));
+
+/** The time until all pauses of the throttles have ended. 0 if no throttle is waiting. */
+export const throttledMs = (): number => Math.max(0, throttledUntilMs - passedMs);
 
 /** The part of Node's `Timeout` that the node and its libraries use. */
 class Timer {
@@ -115,6 +121,16 @@ export function installClock(): void {
 
   Socket.prototype.setTimeout = setIdleTimeout;
   performance.now = () => passedMs + unitsDone() / UNITS_PER_MS;
+}
+
+/** Notes the pauses of all throttles from now on. */
+export function watchThrottles(): void {
+  const pauseAfter = Reflect.get(Throttle.prototype, 'pauseAfter');
+  Throttle.prototype.pauseAfter = function (this: Throttle, ...args) {
+    const pauseMs = pauseAfter.apply(this, args);
+    throttledUntilMs = Math.max(throttledUntilMs, passedMs + Math.ceil(pauseMs));
+    return pauseMs;
+  };
 }
 
 const idleTimers = new WeakMap<Socket, NodeJS.Timeout>();

@@ -20,7 +20,14 @@ import { startNode } from '../../../src/node/start-node.ts';
 import { routesOf } from '../../../src/transport/http/http-server.ts';
 import { loadHttpsLibrary } from '../../../src/transport/outgoing/outgoing-https.ts';
 import { NEXT_RULES } from '../../support/next-rules.ts';
-import { installClock, installHeadersTimeout, jump, realPause } from './clock.ts';
+import {
+  installClock,
+  installHeadersTimeout,
+  jump,
+  realPause,
+  throttledMs,
+  watchThrottles,
+} from './clock.ts';
 import { $register, censusBytes, countComponents, takeCensus } from './counters.ts';
 import { installMachine, openFilesIn, setDisk, trustAuthority } from './machine.ts';
 import { ENTRY_HEADER, type Reading } from './reading.ts';
@@ -44,6 +51,7 @@ const { config, configFile, ca, version, httpConnections, port } = workerData as
 };
 
 installClock();
+watchThrottles();
 await installMachine(httpConnections);
 trustAuthority(ca);
 // The library's code would otherwise count as memory that the first flood has left behind.
@@ -218,6 +226,7 @@ const calls = {
   settle,
   read,
   setDisk,
+  throttledMs,
   /** The parts of a reading that need no garbage collection. */
   glance: () => ({
     acceptedNames: sockets.acceptedNames,
