@@ -350,11 +350,11 @@ export class FileStore {
    * Reads and discards a refused upload, up to `maxBytes`. Closing at once would reset the connection before
    * the client reads the refusal.
    */
-  async discardBody(body: AsyncIterable<Uint8Array>, maxBytes: number): Promise<void> {
+  async discardBody(body: IncomingUpload['body'], maxBytes: number, clientLeft: AbortSignal): Promise<void> {
     let discardedBytes = 0;
     try {
       for await (const { byteLength } of body) {
-        await this.#throttle.pace(byteLength);
+        await this.#throttle.pace(byteLength, 0, clientLeft);
         discardedBytes += byteLength;
         if (discardedBytes > maxBytes) return;
       }

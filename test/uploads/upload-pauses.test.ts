@@ -7,7 +7,12 @@ import { PassThrough, Readable } from 'node:stream';
 import type { FastifyRequest } from 'fastify';
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { DAY_MS } from '../../src/base/units.ts';
-import { signUploadTicket, storeUpload, type UploadSource } from '../../src/transport/http/file-routes.ts';
+import {
+  discardBody,
+  signUploadTicket,
+  storeUpload,
+  type UploadSource,
+} from '../../src/transport/http/file-routes.ts';
 import { SENDABLE_FOR_MS } from '../../src/uploads/file-keeper.ts';
 import { Throttle } from '../../src/uploads/throttle.ts';
 import { FileStoreCluster } from './file-store-cluster.ts';
@@ -66,5 +71,16 @@ describe("an upload in the throttle's pause", () => {
     socket.destroy();
     await expect.poll(files).toEqual(expected);
     await upload;
+  });
+
+  it('stops discarding a refused body when its client leaves', async () => {
+    const pauseAfter = vi.spyOn(Throttle.prototype, 'pauseAfter').mockReturnValue(DAY_MS);
+    const raw = Object.assign(bodyOf('a piece'), { socket: new Socket() });
+    const discard = vi.spyOn(stores.at('n1'), 'discardBody');
+    discardBody({ raw } as unknown as FastifyRequest, stores.at('n1'), 0);
+    await expect.poll(() => pauseAfter).toHaveBeenCalled();
+
+    raw.socket.destroy();
+    await expect.poll(() => discard).toHaveResolved();
   });
 });

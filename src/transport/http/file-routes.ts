@@ -6,6 +6,7 @@
  */
 
 import type { IncomingHttpHeaders, IncomingMessage } from 'node:http';
+import type { Socket } from 'node:net';
 import fastifySend from '@fastify/send';
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import { createHmac, timingSafeEqual } from 'node:crypto';
@@ -394,11 +395,6 @@ export async function storeUpload(
 
   const { socket } = request.raw;
   const { server } = request.server;
-  const clientLeft = new AbortController();
-  const onClose = (): void => clientLeft.abort();
-  if (socket.destroyed) onClose();
-  else socket.once('close', onClose);
-
   let resumeBodyTimeout: (() => void) | undefined;
   try {
     // Until its file begins, the request has the usual timeouts.
@@ -424,15 +420,29 @@ export async function storeUpload(
       body,
       expectedBytes,
       maxBytes,
-      clientLeft: clientLeft.signal,
+      clientLeft: closeSignalOf(socket),
     });
   } catch (error) {
     throw asUploadRefusal(error, maxBytes);
   } finally {
-    socket.off('close', onClose);
     resumeBodyTimeout?.();
     server.emit(TRANSFER_ENDED, socket);
   }
+}
+
+const closeSignals = new WeakMap<Socket, AbortSignal>();
+
+/** Aborts when the socket closes. All requests of a connection share it, so its listeners do not add up. */
+function closeSignalOf(socket: Socket): AbortSignal {
+  if (socket.destroyed) return AbortSignal.abort();
+
+  const known = closeSignals.get(socket);
+  if (known !== undefined) return known;
+
+  const controller = new AbortController();
+  socket.once('close', () => controller.abort());
+  closeSignals.set(socket, controller.signal);
+  return controller.signal;
 }
 
 /** @throws {UploadRefusal} if the chat would refuse a message with a file of this size. */
@@ -463,7 +473,7 @@ function asUploadRefusal(error: unknown, maxBytes: number): unknown {
 export function discardBody({ raw }: FastifyRequest, store: FileStore, maxBytes: number): void {
   if (raw.destroyed) return;
   markBodyAsHandled(raw);
-  void store.discardBody(raw, maxBytes);
+  void store.discardBody(raw, maxBytes, closeSignalOf(raw.socket));
 }
 
 function refuse(reply: FastifyReply, status: number, code: string, message: string): FastifyReply {
