@@ -57,7 +57,7 @@ export const membershipBugs: readonly Mutant[] = [
     file: 'src/raft/core/pre-vote.ts',
     find: '    message.nextTerm > state.term &&\n',
     replace: '    message.nextTerm > state.term &&\n    state.membership.isVoter(state.id) &&\n',
-    theme: 'members come and go',
+    heldBy: 'test/raft/core/learners.test.ts',
   },
   {
     name: 'replaced-before-its-files-are-copied',

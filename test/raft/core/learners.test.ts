@@ -22,6 +22,7 @@ import {
   n2,
   n3,
   n4,
+  preVote,
   requestVote,
   sent,
   Server,
@@ -78,6 +79,12 @@ describe('learners (dissertation §4.2.1)', () => {
     expect(sent(nonMember.receiveDurably(n1, requestVote(1)), 'request-vote-response')).toMatchObject([
       { granted: true },
     ]);
+  });
+
+  it('grant pre-votes too, without which no election would begin', () => {
+    const server = new Server({ id: n3, snapshot: snapshotOf(0, 0, members) });
+    const responses = sent(server.receiveDurably(n1, preVote(1)), 'pre-vote-response');
+    expect(responses).toMatchObject([{ granted: true }]);
   });
 
   it('cannot be the target of a leadership transfer', () => {
