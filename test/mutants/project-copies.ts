@@ -8,7 +8,7 @@ import { plant, type Mutant } from './mutant.ts';
 export const PROJECT = fileURLToPath(new URL('../..', import.meta.url));
 
 /** The files that a simulator run or a test file needs. */
-const COPIED = ['src', 'test', 'package.json', 'tsconfig.json', 'vitest.config.ts'];
+const COPIED = ['src', 'test', 'docs', 'package.json', 'tsconfig.json', 'vitest.config.ts'];
 
 /** A copy of the project in a temporary folder, with or without a planted bug. */
 export interface Copy {
