@@ -119,6 +119,6 @@ export const openPageBugs: readonly Mutant[] = [
     file: 'src/chat/commands/imports/import-batch.ts',
     find: "[...changes, { kind: 'notifyMembers', room: index }]",
     replace: 'changes',
-    heldBy,
+    heldBy: 'test/web/chat/reload/imported-members.ci.test.ts',
   },
 ];
