@@ -15,6 +15,8 @@ export interface ShardResult {
   readonly seconds: number;
 }
 
+export const NOT_RUN: ShardResult = { hasPassed: false, seconds: 0 };
+
 /**
  * The folder for the results of these test files in the checkout at `root`. Its name is a digest of all that
  * they depend on, so that no run resumes with other sources, another seed or another Node.
@@ -37,10 +39,9 @@ export function saveResult(folder: string, shard: number, result: ShardResult): 
   writeFileSync(resultFile(folder, shard), JSON.stringify(result));
 }
 
-/** A shard that has not run yet has not passed, and has taken no time. */
 export function resultOf(folder: string, shard: number): ShardResult {
   const file = resultFile(folder, shard);
-  if (!existsSync(file)) return { hasPassed: false, seconds: 0 };
+  if (!existsSync(file)) return NOT_RUN;
   return JSON.parse(readFileSync(file, 'utf8')) as ShardResult;
 }
 

@@ -10,7 +10,7 @@ import { join, relative, resolve } from 'node:path';
 import process from 'node:process';
 import { Command } from 'commander';
 import { RELEASE_SEED } from '../support/seed.ts';
-import { resultOf, resultsFolder, saveResult, totalTime } from './deep-results.ts';
+import { NOT_RUN, resultOf, resultsFolder, saveResult, totalTime } from './deep-results.ts';
 import { shardsOf } from './shards.ts';
 import { allTestFiles, ROOT } from './test-files.ts';
 
@@ -49,8 +49,8 @@ function main(filters: string[], options: { shard?: string; fresh?: true }, comm
   if (chosen.length === 0) command.error(`Unknown shard ${options.shard} (shards: 1 to ${shards.length}).`);
 
   const folder = resultsFolder(ROOT, files, seed);
-  if (options.fresh) rmSync(folder, { recursive: true, force: true });
   mkdirSync(folder, { recursive: true });
+  if (options.fresh) for (const shard of chosen) saveResult(folder, shard, NOT_RUN);
   const hasPassed = (shard: number): boolean => resultOf(folder, shard).hasPassed;
 
   for (const shard of chosen) {
@@ -70,6 +70,6 @@ function main(filters: string[], options: { shard?: string; fresh?: true }, comm
 new Command('npm run test:deep --')
   .argument('[filters...]', 'run only the test files whose paths contain one of these')
   .option('--shard <number>', 'run only this shard')
-  .option('--fresh', 'discard the recorded results')
+  .option('--fresh', 'discard the results of the chosen shards')
   .action(main)
   .parse();
