@@ -42,7 +42,7 @@ export interface IncomingUpload extends Pick<Upload, 'id' | 'account' | 'cluster
   /** The announced length; 0 if there is none. */
   readonly expectedBytes: number;
   readonly maxBytes: number;
-  /** Aborts when the client's connection closes. The upload is still stored if its body is complete. */
+  /** Aborts when the client's connection closes. The upload is still stored if all of it was read. */
   readonly clientLeft?: AbortSignal;
 }
 

@@ -57,7 +57,7 @@ describe("an upload in the throttle's pause", () => {
   });
 
   it.each([
-    ['stores its file if the body is complete', undefined, [ID, `${ID}.json`]],
+    ['stores its file if the whole body was read', undefined, [ID, `${ID}.json`]],
     ['removes its partial file if the body is incomplete', new Error('aborted'), []],
   ])('continues when its client leaves, and %s', async (_result, bodyError, expected) => {
     const pauseAfter = vi.spyOn(Throttle.prototype, 'pauseAfter').mockReturnValue(DAY_MS);

@@ -40,7 +40,8 @@ describe('command declarations', () => {
   const codes = LOGGED_COMMANDS.map(({ code }) => code);
 
   it('have unique codes', () => {
-    expect(new Set(codes).size).toBe(codes.length);
+    const duplicates = codes.filter((code, at) => codes.indexOf(code) !== at);
+    expect(duplicates, `the next free code is ${Math.max(...codes) + 1}`).toEqual([]);
   });
 
   it('list their rules newest first, with at most one for each version', () => {

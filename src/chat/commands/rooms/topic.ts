@@ -3,11 +3,11 @@
  * from the declaration. Paths start in `src/chat`, `src` or the repository's root.
  *
  * Declare it:
- * 1. Name its feature in the unreleased row of `version-table.ts`, and use that as its `sinceVersion`. It
- *    stays off until that version is released.
+ * 1. Name its feature in the unreleased row of `version-table.ts`, or append such a row. Use that feature as
+ *    its `sinceVersion`. It stays off until that version is released.
  * 2. Write its `syntax` with the placeholders of `schema/line.ts`, which parse the line into the fields. Only
- *    a line that they cannot describe needs a `parse`, as below. Set `slashCommand` to null, because the
- *    slash commands are frozen.
+ *    a line that they cannot describe needs a `parse`, as below. Write its `help`. Set `slashCommand` to
+ *    null, because the slash commands are frozen.
  * 3. List it in `commands/index.ts`, in the order of `help`. Run `npm test -- test/chat/commands`, which
  *    rejects the copied `code`, and names the next free one. For a command that the leader repeats, see
  *    `transport/pipe/recurring-commands.ts`.
@@ -19,7 +19,7 @@
  *    in `views` and its text in `views/format-lines.ts`.
  * 6. Announce it in the conversation with `addLineTo` or `roomLine`. Every client shows a line of the kind
  *    `room` as text; only what clients must distinguish needs a new kind in
- *    `state/messages/message-codec.ts`.
+ *    `state/messages/message-codec.ts`. Set `needsSpaceFor: 'line'`, so that a full chat refuses it.
  * 7. The page offers it only if `supports(state, feature)`. See `web/chat/messages/message-menu.tsx`.
  *
  * Test it:
