@@ -1,6 +1,6 @@
 import { knownFrom, plantedByUs, shippedBy, type Mutant } from '../mutant.ts';
 
-/** Planted bugs in pre-vote, stickiness, check-quorum (dissertation §9.6, §4.2.3, §6.2) and leader suspicion. */
+/** Planted bugs in pre-vote, stickiness, check-quorum and suspicion (dissertation §9.6, §4.2.3, §6.2). */
 export const preVoteBugs: readonly Mutant[] = [
   {
     name: 'pre-vote-counts-as-vote',
