@@ -119,6 +119,8 @@ interface GrantContext {
 export class ConfigurableProvider extends SecureServer {
   /** How many seconds its clock is ahead. */
   skewS = 0;
+  /** How long its ID tokens are valid. */
+  tokenLifetimeS = 60;
   /** Claims that are added to its ID token, or replace the default ones. */
   readonly claims: Record<string, unknown> = {};
   /** If set, handles all requests instead of the normal endpoints. */
@@ -203,7 +205,7 @@ export class ConfigurableProvider extends SecureServer {
       aud: CLIENT.client,
       ...this.claims,
     };
-    const id_token = await new SignJWT({ ...claims, iat: nowS, exp: nowS + 60 })
+    const id_token = await new SignJWT({ ...claims, iat: nowS, exp: nowS + this.tokenLifetimeS })
       .setProtectedHeader({ alg: 'RS256' })
       .sign(privateKey);
     return json({ access_token: 'x', token_type: 'bearer', id_token });

@@ -64,6 +64,9 @@ export const mailTo = ({ servers }: Attempt, address: string): Promise<string> =
  */
 async function singleSignOn(attempt: Attempt, email: string): Promise<readonly string[]> {
   const { provider } = attempt.servers;
+  // Paced steps speed up the node's clock, so the cluster's time can be minutes ahead of the provider's.
+  provider.tokenLifetimeS = 24 * 3_600;
+
   const groups = times(1_000, (at) => `/a/group/with/a/long/name/${at}`);
   const name = 'é'.repeat(1_000);
   Object.assign(provider.claims, {
