@@ -5,6 +5,7 @@
  */
 
 import type { Readable } from 'node:stream';
+import { whenAborted } from '../base/arguments.ts';
 import type { ConnectionMeter, QueueMeter } from '../base/meters.ts';
 import { DAY_MS, HOUR_MS, MINUTE_MS } from '../base/units.ts';
 import { unlessStopped } from '../base/unless-stopped.ts';
@@ -634,6 +635,13 @@ export class FileStore {
     const unlessAborted = unlessStopped(arrival.stopped);
     const next = (): Promise<IteratorResult<Uint8Array>> => unlessAborted(pieces.next());
 
+    // An aborted upload must free its piece and file at once. A client that has left sends nothing more, so a
+    // pause would only keep its file open.
+    const pausing = new AbortController();
+    arrival.stopped.catch(() => pausing.abort());
+    const stopWatching = whenAborted(clientLeft, () => pausing.abort());
+    if (clientLeft?.aborted === true) pausing.abort();
+
     try {
       for (let piece = await next(); piece.done !== true; piece = await next()) {
         const { byteLength } = piece.value;
@@ -645,13 +653,13 @@ export class FileStore {
           throw new UploadError('too-many', TOO_MANY_UNSENT);
         arrival.wakeReaders();
 
-        // An aborted upload no longer counts against `MAX_ARRIVALS`, so it must free its piece and file now.
-        // A client that has left sends nothing more, so a pause would only keep its file open.
-        await unlessAborted(this.#throttle.pace(byteLength, folder.writeQueue.takeBusyMs(), clientLeft));
+        await unlessAborted(this.#throttle.pace(byteLength, folder.writeQueue.takeBusyMs(), pausing.signal));
       }
     } catch (error) {
       if (error instanceof UploadError || error instanceof FileFolderError) throw error;
       throw new UploadError('broken-off', 'the upload was interrupted', { cause: error });
+    } finally {
+      stopWatching();
     }
 
     if (arrival.isAborted) await arrival.stopped;

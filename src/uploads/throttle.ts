@@ -25,11 +25,21 @@ export class Throttle {
   /**
    * Resolves when more bytes may be read.
    * @param busyMs how long the disk was busy with files since the last call.
-   * @param signal ends the pause early. The bytes still count against the rate.
+   * @param signal ends the pause early.
    */
   async pace(bytes: number, busyMs = 0, signal?: AbortSignal): Promise<void> {
-    const pauseMs = this.pauseAfter(bytes, busyMs, performance.now());
-    if (pauseMs >= MIN_PAUSE_MS) await sleep(pauseMs, undefined, { signal }).catch(() => undefined);
+    const nowMs = performance.now();
+    const backlogMs = Math.max(0, this.#dueAtMs - nowMs);
+    const pauseMs = this.pauseAfter(bytes, busyMs, nowMs);
+    if (pauseMs < MIN_PAUSE_MS) return;
+
+    try {
+      await sleep(pauseMs, undefined, { signal });
+    } catch {
+      // Only callers that wait may add to the backlog. Otherwise, a client that keeps sending one piece and
+      // leaving could delay all other uploads without a bound.
+      this.#dueAtMs -= pauseMs - backlogMs;
+    }
   }
 
   /** How long to pause before reading more. */

@@ -56,6 +56,22 @@ describe("an upload in the throttle's pause", () => {
     expect(await first).toMatchObject({ code: 'broken-off' });
   });
 
+  it('does not delay its own retry, or any other upload', async () => {
+    const pauseAfter = vi.spyOn(Throttle.prototype, 'pauseAfter');
+    // The first piece counts as ten terabytes, so its pause lasts for days.
+    const { pace } = Object.getOwnPropertyDescriptors(Throttle.prototype);
+    vi.spyOn(Throttle.prototype, 'pace').mockImplementationOnce(function (this: Throttle, _bytes, ...rest) {
+      return pace.value!.call(this, 1e13, ...rest);
+    });
+    const first = stores.upload('n1', ID, bodyOf('first')).catch(() => undefined);
+    await expect.poll(() => pauseAfter).toHaveBeenCalled();
+
+    void stores.upload('n1', ID, bodyOf('second')).catch(() => undefined);
+    await expect.poll(() => pauseAfter).toHaveBeenCalledTimes(2);
+    expect(pauseAfter.mock.results[1]?.value).toBeLessThan(1_000);
+    await first;
+  });
+
   it.each([
     ['stores its file if the whole body was read', undefined, [ID, `${ID}.json`]],
     ['removes its partial file if the body is incomplete', new Error('aborted'), []],
