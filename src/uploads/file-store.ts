@@ -81,6 +81,8 @@ export class FileStore {
   readonly #scrubber: Scrubber;
   readonly #deleted: DeletedFiles;
   readonly #arrivals: Arrivals = new Map();
+  /** The owner of each unfinished upload, including aborted ones that still wait for the disk. */
+  readonly #unfinished = new Map<Arrival, number>();
   /** Callbacks that wait for a file to reach a majority, by file ID. */
   readonly #replicationWaiters = new Map<string, ((outcome: 'safe' | 'failed') => void)[]>();
   readonly #uploaders = new Uploaders(() => this.#options.referencedFiles());
@@ -214,6 +216,14 @@ export class FileStore {
     const { id, account } = incoming;
     this.#assertUnused(incoming);
 
+    // An aborted upload leaves `#arrivals` at once, but keeps its memory while the disk stalls.
+    const owner = this.#uploaders.ownerOf(account);
+    const busyError = new UploadError('too-many', TOO_MANY_UPLOADS);
+    if ([...this.#unfinished.values()].filter((it) => it === owner).length >= MAX_ARRIVALS) {
+      this.#droppedUploads += 1;
+      throw busyError;
+    }
+
     // A repeated upload replaces the first attempt.
     const earlierAttempt = this.#arrivals.get(id);
     if (earlierAttempt !== undefined)
@@ -221,8 +231,6 @@ export class FileStore {
 
     // Check the limits on unsent bytes, and on uploads in progress. The second may abort another upload.
     if (!this.#unsent.accepts(account, 0)) throw new UploadError('too-many', TOO_MANY_UNSENT);
-    const owner = this.#uploaders.ownerOf(account);
-    const busyError = new UploadError('too-many', TOO_MANY_UPLOADS);
     const abortOther = (otherId: string, other: Arrival): void => {
       this.#droppedUploads += 1;
       this.#abortUpload(otherId, other, busyError);
@@ -234,6 +242,7 @@ export class FileStore {
 
     const arrival = new Arrival(this.#options.folder.pathOf(id));
     this.#arrivals.set(id, { arrival, account: owner });
+    this.#unfinished.set(arrival, owner);
     // While it arrives, the upload counts against the account's limit under the key `arrival`.
     this.#unsent.add(arrival, account, 0);
 
@@ -243,6 +252,7 @@ export class FileStore {
       this.#abortUpload(id, arrival, error as Error);
       throw error;
     } finally {
+      this.#unfinished.delete(arrival);
       this.#unsent.forget(arrival);
       if (this.#arrivals.get(id)?.arrival === arrival) this.#arrivals.delete(id);
     }

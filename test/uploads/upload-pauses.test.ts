@@ -13,6 +13,7 @@ import {
   storeUpload,
   type UploadSource,
 } from '../../src/transport/http/file-routes.ts';
+import { FileFolder } from '../../src/uploads/file-folder.ts';
 import { SENDABLE_FOR_MS } from '../../src/uploads/file-keeper.ts';
 import { Throttle } from '../../src/uploads/throttle.ts';
 import { FileStoreCluster } from './file-store-cluster.ts';
@@ -99,4 +100,24 @@ describe("an upload in the throttle's pause", () => {
     raw.socket.destroy();
     await expect.poll(() => discard).toHaveResolved();
   });
+});
+
+it('retries of an upload that waits for the disk are refused once the account has 64 unfinished', async () => {
+  let resumeDisk!: () => void;
+  const stall = new Promise<never>((_, reject) => (resumeDisk = () => reject(new Error('the disk failed'))));
+  const begin = vi.spyOn(FileFolder.prototype, 'begin').mockReturnValue(stall);
+  const attempt = (account: number, id = ID) =>
+    stores.upload('n1', id, bodyOf('a'), account).catch((error: unknown) => error);
+
+  const attempts = Array.from({ length: 100 }, () => attempt(1));
+  const ofAnotherAccount = attempt(2, 'b'.repeat(32));
+  const begunCount = begin.mock.calls.length;
+  resumeDisk();
+  await Promise.all([...attempts, ofAnotherAccount]);
+
+  expect(begunCount).toBe(64 + 1);
+  expect(await attempts.at(-1)).toMatchObject({ code: 'too-many' });
+
+  begin.mockRestore();
+  expect(await attempt(1)).toMatchObject({ id: ID });
 });
