@@ -29,12 +29,8 @@ interface CodecEntry {
 const BY_KIND = new Map<string, CodecEntry>();
 const BY_CODE: (CodecEntry | undefined)[] = Array.from({ length: WITH_REQUEST });
 for (const { kind, code, codec } of LOGGED_COMMANDS) {
-  if (code >= WITH_REQUEST) throw new Error(`The command ${kind} needs a code below ${WITH_REQUEST}.`);
-  if (BY_CODE[code] !== undefined) {
-    const nextFree = Math.max(...LOGGED_COMMANDS.map((command) => command.code)) + 1;
-    throw new Error(`Two commands have the code ${code}. Give the new one the next free code, ${nextFree}.`);
-  }
-
+  if (code >= WITH_REQUEST || BY_CODE[code] !== undefined)
+    throw new Error(`The command ${kind} needs another code than ${code}.`);
   const entry = { code, codec: codec as unknown as Codec<CommandBody> };
   BY_KIND.set(kind, entry);
   BY_CODE[code] = entry;

@@ -8,7 +8,7 @@
  * 2. Write its `syntax` with the placeholders of `schema/line.ts`, which parse the line into the fields. Only
  *    a line that they cannot describe needs a `parse`, as below. Write its `help`. Set `slashCommand` to
  *    null, because the slash commands are frozen.
- * 3. List it in `commands/index.ts`, in the order of `help`. Run `npm test -- test/chat/commands`, which
+ * 3. List it in `commands/index.ts`, in the order of `help`. Run `npm test -- commands/declarations`, which
  *    rejects the copied `code`, and names the next free one. For a command that the leader repeats, see
  *    `transport/pipe/recurring-commands.ts`.
  *
