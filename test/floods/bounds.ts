@@ -59,6 +59,8 @@ const LASTING_SITES = [
   /DiskWatch|RecentEvents|RecentLog/,
   // These have an entry for each name in the code: of a queue's line, or of a kind of result.
   /FairQueue\.#lines$|Rotation$|PipeCounts\.results$/,
+  // This has the codes that a warning has named, up to `MAX_FALLBACK_WARNINGS`.
+  /HookRooms\.#warnedKeys$/,
   // This keeps a sample of each commit until its period ends.
   /^event-aggregator\.ts /,
 ];
