@@ -5,10 +5,8 @@
  */
 
 import type { Readable } from 'node:stream';
-import { whenAborted } from '../base/arguments.ts';
 import type { ConnectionMeter, QueueMeter } from '../base/meters.ts';
 import { DAY_MS, HOUR_MS, MINUTE_MS } from '../base/units.ts';
-import { unlessStopped } from '../base/unless-stopped.ts';
 import { WorkLimit } from '../base/work-limit.ts';
 import { Arrival, FileWaiters, MAX_ARRIVALS, admitUpload, type Arrivals } from './arrivals.ts';
 import { DeletedFiles } from './deleted-files.ts';
@@ -31,10 +29,11 @@ import {
   type MissingCounts,
   recentUntil,
 } from './file-keeper.ts';
-import type { HeldFile, IncomingFile, OnReadError } from './file-folder.ts';
+import type { HeldFile, OnReadError } from './file-folder.ts';
 import { openCopy } from './open-copy.ts';
 import { RestoredCopies } from './restored-copies.ts';
 import { Scrubber } from './scrubber.ts';
+import { writeBody } from './write-body.ts';
 
 const TOO_MANY_UPLOADS = 'too many uploads are in progress: try again in a moment';
 const ALREADY_SENT = 'this file was already sent';
@@ -293,7 +292,8 @@ export class FileStore {
   /** Writes the upload to the disk, and waits until a majority has it. */
   async #storeUpload(arrival: Arrival, incoming: IncomingUpload): Promise<Upload> {
     const { id, account, clusterMs, name, expectedBytes } = incoming;
-    const file = await this.#options.folder.begin(id, expectedBytes);
+    const { folder } = this.#options;
+    const file = await folder.begin(id, expectedBytes);
     this.#keeper.beginArrival(id);
 
     try {
@@ -304,7 +304,7 @@ export class FileStore {
       arrival.begin(file);
       const replicated = this.#waitForReplication(id);
       this.#keeper.replicate(id, Date.now());
-      await this.#writeBody(file, arrival, incoming);
+      await writeBody(file, arrival, incoming, { folder, throttle: this.#throttle, unsent: this.#unsent });
 
       const upload = {
         id,
@@ -628,51 +628,6 @@ export class FileStore {
       default:
         task satisfies never;
     }
-  }
-
-  /**
-   * Writes a client's bytes to the file, checks the limits after each piece, and slows the client down to the
-   * node's pace. The pause grows with the time for which the disk was busy (`takeBusyMs`).
-   */
-  async #writeBody(
-    file: IncomingFile,
-    arrival: Arrival,
-    { account, body, maxBytes, clientLeft }: IncomingUpload,
-  ): Promise<void> {
-    const { folder } = this.#options;
-    const pieces = body[Symbol.asyncIterator]();
-    // An abort must also end an upload whose client has stalled.
-    const unlessAborted = unlessStopped(arrival.stopped);
-    const next = (): Promise<IteratorResult<Uint8Array>> => unlessAborted(pieces.next());
-
-    // An aborted upload must free its piece and file at once. A client that has left sends nothing more, so a
-    // pause would only keep its file open.
-    const pausing = new AbortController();
-    arrival.stopped.catch(() => pausing.abort());
-    const stopWatching = whenAborted(clientLeft, () => pausing.abort());
-    if (clientLeft?.aborted === true) pausing.abort();
-
-    try {
-      for (let piece = await next(); piece.done !== true; piece = await next()) {
-        const { byteLength } = piece.value;
-        if (file.bytes + byteLength > maxBytes)
-          throw new UploadError('too-large', 'the file is larger than its upload allows');
-        await file.write(piece.value);
-        this.#unsent.add(arrival, account, file.bytes);
-        if (!this.#unsent.accepts(account, file.bytes, arrival))
-          throw new UploadError('too-many', TOO_MANY_UNSENT);
-        arrival.wakeReaders();
-
-        await unlessAborted(this.#throttle.pace(byteLength, folder.writeQueue.takeBusyMs(), pausing.signal));
-      }
-    } catch (error) {
-      if (error instanceof UploadError || error instanceof FileFolderError) throw error;
-      throw new UploadError('broken-off', 'the upload was interrupted', { cause: error });
-    } finally {
-      stopWatching();
-    }
-
-    if (arrival.isAborted) await arrival.stopped;
   }
 
   /** Records a file that has just been written. */
