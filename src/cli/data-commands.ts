@@ -61,7 +61,7 @@ function addRestore(program: Command, finish: Finish): void {
   program
     .command('restore')
     .description('create a new cluster from a backup; stop the nodes first')
-    .argument('<file>', 'the backup file, or a folder of nightly backups for its last good one')
+    .argument('<file>', 'the backup file, or a folder of nightly backups for its newest one')
     .option('--node <id>', 'the node to restore to (default: the first one on this machine)')
     .option(...CONFIG_OPTION)
     .option(...DATA_OPTION)

@@ -10,11 +10,19 @@
  */
 
 import { randomBytes } from 'node:crypto';
-import { existsSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import {
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { BackupDownloads } from '../../src/cli/admin/backup-downloads.ts';
 import { operatorCredentials } from '../../src/cli/api/credentials.ts';
 import { requestHttp } from '../../src/cli/api/query-node.ts';
@@ -163,6 +171,34 @@ it('a file that is deleted after the snapshot does not fail the backup', async (
   expect(await downloads.saveFile(snapshot, file, at('brief'))).toBe('lost');
 });
 
+it('a broken transfer is repeated, and a silent node is asked for only one file that no other sends', async () => {
+  const all = cluster.ids.map(addressOf);
+  const nodes = { sources: all, all, statuses: [], credentials: credentials() };
+  const snapshot = await new BackupDownloads(nodes, () => undefined).saveSnapshot(at('snapshot'));
+  const file = snapshot.files.find(({ name }) => name === 'a.bin')!;
+
+  // A stand-in for a node sends these bodies in turn, and breaks the connection in place of any other.
+  const status = JSON.stringify({ node: 'n1', clusterId: snapshot.clusterId, appliedIndex: snapshot.index });
+  const bodies = [null, status, readFileSync(copyOn('n1', 'a.bin'))];
+  let requests = 0;
+  const server = createServer((request, response) => {
+    const body = bodies[requests++] ?? null;
+    if (body === null) request.socket.destroy();
+    else response.end(body);
+  });
+  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
+  onTestFinished(() => void server.close());
+
+  const standIn = [`127.0.0.1:${(server.address() as AddressInfo).port}`];
+  const downloads = new BackupDownloads({ ...nodes, all: standIn, credentials: PLAIN }, () => undefined);
+  expect(await downloads.saveFile(snapshot, file, at('repeated'))).toBe('saved');
+
+  await expect(downloads.saveFile(snapshot, file, at('repeated'))).rejects.toThrow('may have it');
+  const requestsBefore = requests;
+  await expect(downloads.saveFile(snapshot, file, at('repeated'))).rejects.toThrow('may have it');
+  expect(requests).toBe(requestsBefore);
+});
+
 it('a node of an earlier release is asked again if it sends a snapshot that was already running', async () => {
   // `mon` predates the last test's messages. n1's status tells the backup how recent a snapshot must be.
   const stale = readFileSync(at('mon'));
@@ -261,6 +297,31 @@ describe('a file that nodes lack', () => {
     expect(saved.stderr).toContain('no node sent the file d.bin, but n3 may have it');
     expect(readFileSync(at('mon'))).toEqual(before);
     expect(await verify('mon')).toMatchObject({ code: 0, stderr: '' });
+  });
+
+  it('fails the nightly backup meanwhile, but only after it has saved the messages', async () => {
+    mkdirSync(at('nightly'));
+    const times = () => Promise.all(['n1', 'n2'].map(async (node) => (await cluster.status(node))?.backupAt));
+    const before = await times();
+
+    const saved = await conclave('backup', '--nightly', 'nightly');
+    expect(saved).toMatchObject({ code: 2, stdout: '' });
+    expect(saved.stderr).toMatch(/has all messages, but lacks 1 file: d\.bin\.\n.*n3 may have it/);
+    expect(await times()).toEqual(before);
+    await until(
+      'n1 reports the failure',
+      async () => (await cluster.status('n1'))?.nightlyBackup?.outcome === 'failed',
+    );
+
+    // The backup does not count as good, so it displaces no complete one.
+    const [name = ''] = readdirSync(at('nightly'));
+    expect(await verify(at('nightly', name))).toMatchObject({
+      code: 2,
+      stderr: expect.stringContaining('d.bin'),
+    });
+    expect(readdirSync(at('nightly', `${name}.files`)).toSorted()).toEqual(
+      readdirSync(at('mon.files')).toSorted(),
+    );
   });
 
   it('fails the backup while a node cannot tell whether it has it', async () => {

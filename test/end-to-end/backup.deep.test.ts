@@ -236,7 +236,9 @@ describe('recovery after two of three nodes have lost their data', () => {
     const asked = await conclave(cluster, 'recover');
     expect(asked.code).toBe(1);
     expect(asked.stdout).toMatch(/^n3 has 4 accounts and 2 messages, as of 2/);
-    expect(asked.stdout).toMatch(/All messages sent before .* are there\. Later ones may be missing\./);
+    expect(asked.stdout).toMatch(
+      /All messages sent before .* are there, if the clocks were right\. Later ones may be missing\./,
+    );
     expect(asked.stdout).toContain('conclave.js recover n3 --yes');
     expect(readdirSync(cluster.config.dataDir)).toEqual(['n3']);
   });

@@ -14,7 +14,7 @@ import type { NodeStatus } from '../../status/node-status.ts';
 import type { ReferencedFile } from '../../uploads/upload.ts';
 import { isForeign } from '../api/one-cluster.ts';
 import { RequestError, requestHttp, type HttpReply } from '../api/query-node.ts';
-import { CliError } from '../output.ts';
+import { CliError, describeChat } from '../output.ts';
 
 /** The cluster, as it was found when the command began. */
 export interface BackupNodes {
@@ -38,6 +38,8 @@ export interface SavedSnapshot {
   readonly clusterId: string;
   /** The names of all members. Any of them may have a file's only copy. */
   readonly members: readonly string[];
+  /** As `describeChat` words it. */
+  readonly summary: string;
   readonly files: readonly ReferencedFile[];
   /**
    * Whether the cluster still has to be told that the backup is complete, so that monitoring sees it. A node
@@ -54,7 +56,22 @@ type FileAnswer =
   /** This node has no intact copy. */
   | { readonly kind: 'lacking'; readonly node: string }
   /** The node may have it. `why` follows its address in a sentence. */
-  | { readonly kind: 'unknown'; readonly why: string };
+  | { readonly kind: 'unknown'; readonly why: string }
+  /** The node does not respond at all, and may have it. */
+  | { readonly kind: 'silent'; readonly why: string };
+
+/** No node has sent a file, but one may have it. */
+export class FileNotFetchedError extends CliError {
+  readonly file: ReferencedFile;
+  /** The cause and the remedy, as the end of a sentence. */
+  readonly why: string;
+
+  constructor(file: ReferencedFile, why: string) {
+    super(`nothing was saved: ${why}`);
+    this.file = file;
+    this.why = why;
+  }
+}
 
 /**
  * The timeout for a snapshot's first byte and for each later pause. It is long, because the node first writes
@@ -62,7 +79,8 @@ type FileAnswer =
  */
 const SNAPSHOT_TIMEOUT_MS = 120_000;
 const FILE_TIMEOUT_MS = 60_000;
-const CONFIRM_TIMEOUT_MS = 10_000;
+/** The timeout for a request that needs no disk. */
+const REQUEST_TIMEOUT_MS = 10_000;
 /**
  * A node before 0.7.1 may answer with a snapshot that it had begun earlier. Its next one begins after the
  * first request, so a second request is enough.
@@ -76,6 +94,8 @@ export class BackupDownloads {
   readonly #requireSpace: SpaceCheck;
   /** All addresses, beginning with the one that delivered last. So a dead node costs only one timeout. */
   #addresses: readonly string[];
+  /** The nodes that were silent when a file could not be fetched. Each later file would wait for them too. */
+  readonly #givenUp = new Map<string, FileAnswer>();
 
   constructor(
     nodes: BackupNodes,
@@ -137,6 +157,7 @@ export class BackupDownloads {
         clusterId,
         // A member without a folder ID has never connected, and so has no files.
         members: members.filter(({ folderId }) => folderId !== '').map(({ id }) => id),
+        summary: describeChat(chat),
         files: filesOf(chat),
         needsConfirmation: headers['conclave-confirm'] === 'later',
       };
@@ -147,15 +168,18 @@ export class BackupDownloads {
   /**
    * Saves a file from any node that has it intact. It is `lost` if it has been deleted meanwhile, or if every
    * member is known to lack it.
-   * @throws {CliError} if a node that gave no answer may have it.
+   * @throws {FileNotFetchedError} if a node that gave no answer may have it.
    */
   async saveFile(snapshot: SavedSnapshot, file: ReferencedFile, path: string): Promise<'saved' | 'lost'> {
     const mayHaveIt = new Set(snapshot.members);
-    const failures: string[] = [];
+    const failures = new Map<string, Extract<FileAnswer, { why: string }>>();
     for (const address of this.#addresses) {
-      const answer = await this.#fileFrom(address, snapshot, file, path).catch(
-        (error: unknown): FileAnswer => ({ kind: 'unknown', why: reasonOf(error) }),
-      );
+      const answer =
+        this.#givenUp.get(address) ??
+        (await this.#fileFrom(address, snapshot, file, path).catch((error: unknown): FileAnswer => ({
+          kind: 'unknown',
+          why: reasonOf(error),
+        })));
       switch (answer.kind) {
         case 'saved':
           this.#prefer(address);
@@ -166,7 +190,8 @@ export class BackupDownloads {
           mayHaveIt.delete(answer.node);
           break;
         case 'unknown':
-          failures.push(`${address} ${answer.why}.`);
+        case 'silent':
+          failures.set(address, answer);
           break;
         default:
           answer satisfies never;
@@ -174,10 +199,14 @@ export class BackupDownloads {
     }
 
     if (mayHaveIt.size === 0) return 'lost';
-    throw new CliError(
+
+    for (const [address, answer] of failures)
+      if (answer.kind === 'silent') this.#givenUp.set(address, answer);
+    throw new FileNotFetchedError(
+      file,
       [
-        `nothing was saved: no node sent the file ${visibleText(file.name)}, but ${joinWithAnd([...mayHaveIt])} may have it.`,
-        ...failures,
+        `no node sent the file ${visibleText(file.name)}, but ${joinWithAnd([...mayHaveIt])} may have it.`,
+        ...Array.from(failures, ([address, { why }]) => `${address} ${why}.`),
         'Try again when all nodes respond. If a node is permanently lost, replace or remove it first.',
       ].join(' '),
     );
@@ -194,11 +223,16 @@ export class BackupDownloads {
       (await this.#download(address, `${fileUrlPath(file)}?wait=0`, path, FILE_TIMEOUT_MS)).reply;
     const isSaved = async ({ status }: HttpReply): Promise<boolean> =>
       status === 200 && (await checkFile(path, file)) === 'intact';
-    if (await isSaved(await ask())) return { kind: 'saved' };
+
+    // A broken transfer may be the fault of this one copy, so it does not show that the node is down.
+    const first = await ask().catch(reasonOf);
+    if (typeof first !== 'string' && (await isSaved(first))) return { kind: 'saved' };
+
+    const request = { timeoutMs: REQUEST_TIMEOUT_MS, credentials: this.#nodes.credentials };
+    const statusReply = await requestHttp(address, '/status', request).catch(reasonOf);
+    if (typeof statusReply === 'string') return { kind: 'silent', why: statusReply };
 
     // A node that has not reached the snapshot, or belongs to another cluster, does not know the file.
-    const { credentials } = this.#nodes;
-    const statusReply = await requestHttp(address, '/status', { timeoutMs: FILE_TIMEOUT_MS, credentials });
     const { node = '', clusterId, appliedIndex = 0 } = (statusReply.json() ?? {}) as Partial<NodeStatus>;
     if (clusterId !== snapshot.clusterId || appliedIndex < snapshot.index)
       return { kind: 'unknown', why: 'has not caught up with the cluster' };
@@ -224,7 +258,7 @@ export class BackupDownloads {
     if (!needsConfirmation) return;
 
     const { credentials } = this.#nodes;
-    const request = { method: 'POST', body: {}, timeoutMs: CONFIRM_TIMEOUT_MS, credentials } as const;
+    const request = { method: 'POST', body: {}, timeoutMs: REQUEST_TIMEOUT_MS, credentials } as const;
     for (const address of this.#addresses) {
       const reply = await requestHttp(address, '/backup/confirm', request).catch(reasonOf);
       if (typeof reply !== 'string' && reply.status === 200) return;

@@ -14,6 +14,7 @@ import { basename, dirname, join } from 'node:path';
 import { adoptPath, publishFile, replaceFile, syncFolder } from '../../disk/durable-files.ts';
 import {
   backupFilesFolder,
+  backupOfFilesFolder,
   checkFile,
   encodeLostFiles,
   lostFilesNote,
@@ -45,6 +46,8 @@ export class BackupDraft {
   readonly #suffix = `.${randomBytes(4).toString('hex')}.part`;
   /** The IDs of the saved files that have a temporary name. */
   readonly #added = new Set<string>();
+  /** The IDs of the older backup's copies that could not be read. Each may be a file's last intact one. */
+  readonly #unreadable = new Set<string>();
   /** The `.files` folders of the other backups in the same folder. */
   #otherFolders: readonly string[] = [];
 
@@ -72,7 +75,7 @@ export class BackupDraft {
     this.#removeFiles((name) => isFileId(name.split('.', 1)[0]) && name.endsWith('.part'));
 
     this.#otherFolders = neighbors
-      .filter((name) => name.endsWith('.files') && name !== basename(this.#folder))
+      .filter((name) => backupOfFilesFolder(name) !== null && name !== basename(this.#folder))
       .map((name) => join(parent, name));
 
     // The size is not known yet, but the disk may be too full for any backup.
@@ -86,10 +89,12 @@ export class BackupDraft {
    * @param download stores the intact file durably at a path, unless no node has it.
    */
   async addFile(file: ReferencedFile, download: (path: string) => Promise<'saved' | 'lost'>): Promise<void> {
-    if ((await checkFile(join(this.#folder, file.id), file)) === 'intact') {
+    const older = await checkFile(join(this.#folder, file.id), file);
+    if (older === 'intact') {
       this.saved.push(file);
       return;
     }
+    if (older === 'unreadable') this.#unreadable.add(file.id);
 
     // `adoptPath` gives a path the owner of its parent folder. After a run as root, the user of the nightly
     // backup must still be able to read and delete the files.
@@ -97,9 +102,14 @@ export class BackupDraft {
     if (isNewFolder) adoptPath(this.#folder);
 
     const path = this.#draftPathOf(file.id);
-    if (!(await this.#reuse(file, path)) && (await download(path)) === 'lost') {
-      // A node may have sent a damaged copy.
-      rmSync(path, { force: true });
+    let isSaved = false;
+    try {
+      isSaved = (await this.#reuse(file, path)) || (await download(path)) === 'saved';
+    } finally {
+      // A node may have sent a damaged copy, or only a part.
+      if (!isSaved) rmSync(path, { force: true });
+    }
+    if (!isSaved) {
       this.lost.push(file);
       return;
     }
@@ -146,7 +156,7 @@ export class BackupDraft {
   /** After `publish`, removes what only the older backup needed from the files and the note. */
   removeOlderFiles(): void {
     const savedIds = new Set(this.saved.map(({ id }) => id));
-    this.#removeFiles((name) => isFileId(name) && !savedIds.has(name));
+    this.#removeFiles((name) => isFileId(name) && !savedIds.has(name) && !this.#unreadable.has(name));
 
     const note = lostFilesNote(this.path);
     if (this.lost.length > 0) replaceFile(note, encodeLostFiles(this.lost));

@@ -1,11 +1,12 @@
 /*
  * `conclave backup` saves the chat in three steps. It downloads a snapshot from one node. Then it collects
  * the uploaded files that this snapshot refers to. Only when it has all of them does it replace an older
- * backup, and tell the cluster that there is a new one.
+ * backup, and tell the cluster that there is a new one. A nightly backup replaces none, so it is saved even
+ * if some files cannot be fetched.
  */
 
 import { existsSync } from 'node:fs';
-import { dirname, resolve } from 'node:path';
+import { basename, dirname, resolve } from 'node:path';
 import { parseAddress } from '../../config/address.ts';
 import { diskErrorCode, systemCode } from '../../disk/disk.ts';
 import { backupFilesFolder, checkBackupFiles, lostFilesNote } from '../../node/backups/backup-files.ts';
@@ -18,13 +19,15 @@ import { clusterIdOf, runningNodes, statusAt, withinCluster } from '../api/one-c
 import { operatorCredentials } from '../api/credentials.ts';
 import {
   BackupDownloads,
+  FileNotFetchedError,
   type BackupNodes,
   type SavedSnapshot,
   type SpaceCheck,
 } from './backup-downloads.ts';
 import { BackupDraft } from './backup-draft.ts';
-import { describeFaults, describeLost } from './describe-files.ts';
-import { refuseFolder } from './last-good-backup.ts';
+import type { VerifiedBackup } from './backup-inventory.ts';
+import { describeFaults, describeLost, listNames } from './describe-files.ts';
+import { refuseFolder } from './restore-source.ts';
 
 export interface BackupOptions extends ClusterOptions {
   readonly verify?: boolean;
@@ -42,37 +45,77 @@ export async function backupCommand(file: string, options: BackupOptions): Promi
   return EXIT.ok;
 }
 
+/** What becomes of a backup if no node sends a file, but one may have it. */
+type IfNotFetched = 'fail' | 'leave-out';
+
+export interface SavedBackup extends VerifiedBackup {
+  /** Says which files were left out, and why. Null if the backup is complete. */
+  readonly failure: string | null;
+}
+
 /**
- * Saves a verified backup at an absolute path, tells the cluster, and prints the result.
+ * Saves a verified backup at an absolute path. If it is complete, tells the cluster and prints the result.
  * @throws {CliError} if nothing was saved, or what `requireSpace` throws.
  */
 export async function saveBackup(
   path: string,
   nodes: BackupNodes,
   requireSpace: SpaceCheck = () => undefined,
-): Promise<void> {
+  ifNotFetched: IfNotFetched = 'fail',
+): Promise<SavedBackup> {
   const downloads = new BackupDownloads(nodes, printWarning, requireSpace);
   const draft = new BackupDraft(path, requireSpace);
-  const snapshot = await save(draft, downloads);
+  const notFetched: FileNotFetchedError[] = [];
+  const snapshot = await save(draft, downloads, (error) => {
+    if (ifNotFetched === 'fail' || !(error instanceof FileNotFetchedError)) throw error;
+    notFetched.push(error);
+  });
+
   try {
     draft.removeOlderFiles();
   } catch (error) {
     printWarning(`some files of the older backup were not removed (${(error as Error).message}).`);
   }
 
-  await downloads.confirm(snapshot);
-  report(draft, snapshot);
+  if (notFetched.length === 0) {
+    await downloads.confirm(snapshot);
+    report(draft, snapshot);
+  }
+  for (const sentence of describeLost(draft.lost))
+    printWarning(`${sentence} Keep their list, ${shown(lostFilesNote(path))}, next to the backup.`);
+
+  const { summary, files } = snapshot;
+  return {
+    name: basename(path),
+    snapshot: { kind: 'intact', summary, files, lostIds: new Set(draft.lost.map(({ id }) => id)) },
+    intactIds: new Set(draft.saved.map(({ id }) => id)),
+    failure: describeNotFetched(path, notFetched),
+  };
 }
 
 const printWarning = (sentence: string): void => printError(`warning: ${sentence}`);
 
-/** Fills the draft and publishes it, or discards it. */
-async function save(draft: BackupDraft, downloads: BackupDownloads): Promise<SavedSnapshot> {
+const shown = (path: string): string => shellPath(path, process.cwd());
+
+function describeNotFetched(path: string, errors: readonly FileNotFetchedError[]): string | null {
+  const [first] = errors;
+  if (first === undefined) return null;
+
+  const names = listNames(errors.map(({ file }) => file));
+  return `${shown(path)} has all messages, but lacks ${filesText(errors.length)}: ${names}.\nThe backup has failed, because ${first.why}`;
+}
+
+/** Fills the draft and publishes it, or discards it. `onFileError` throws to end the backup. */
+async function save(
+  draft: BackupDraft,
+  downloads: BackupDownloads,
+  onFileError: (error: unknown) => void,
+): Promise<SavedSnapshot> {
   try {
     draft.begin();
     const snapshot = await downloads.saveSnapshot(draft.snapshotPath);
     for (const file of snapshot.files)
-      await draft.addFile(file, (path) => downloads.saveFile(snapshot, file, path));
+      await draft.addFile(file, (path) => downloads.saveFile(snapshot, file, path)).catch(onFileError);
     draft.publish();
     return snapshot;
   } catch (error) {
@@ -89,8 +132,7 @@ function writeErrorText(file: string, problem: unknown): string {
     : `nothing was saved: ${file} cannot be written (${systemCode(problem)}).`;
 }
 
-function report({ path, saved, lost }: BackupDraft, snapshot: SavedSnapshot): void {
-  const shown = (target: string): string => shellPath(target, process.cwd());
+function report({ path, saved }: BackupDraft, snapshot: SavedSnapshot): void {
   printLines(
     `Saved the whole chat to ${shown(path)} (${formatSize(snapshot.bytes)}).`,
     `To verify it:   npx --no conclave backup --verify ${shown(path)}`,
@@ -102,8 +144,6 @@ function report({ path, saved, lost }: BackupDraft, snapshot: SavedSnapshot): vo
     printLines(
       `Saved ${filesText(saved.length)} to ${shown(backupFilesFolder(path))} (${formatSize(fileBytes)}). Keep that folder next to the backup.`,
     );
-  for (const sentence of describeLost(lost))
-    printWarning(`${sentence} Keep their list, ${shown(lostFilesNote(path))}, next to the backup.`);
 }
 
 /**
@@ -122,7 +162,7 @@ async function verify(file: string): Promise<number> {
       [
         `${file} is incomplete. Its messages are intact, but not all files in ${backupFilesFolder(file)}.`,
         ...faults,
-        'Make a new backup if you can. Restoring this one restores everything else.',
+        'Make a new backup if you can. Restoring this one restores everything else, and looks for these files in the backups next to it.',
       ].join('\n'),
     );
 

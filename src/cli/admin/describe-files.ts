@@ -9,13 +9,27 @@ import type { ReferencedFile } from '../../uploads/upload.ts';
 /** The most names in one sentence. A backup without its folder can lack many thousands of files. */
 const MAX_NAMES = 200;
 
-/** Returns a sentence that names the files; none if there are no files. */
-function nameFiles(label: string, files: readonly ReferencedFile[]): readonly string[] {
-  if (files.length === 0) return [];
+/** The most files that one suggested command names. */
+const MAX_FILES_IN_COMMAND = 20;
+
+export function listNames(files: readonly ReferencedFile[]): string {
   // File names are user input.
   const names = files.slice(0, MAX_NAMES).map(({ name }) => visibleText(name));
   const others = files.length > MAX_NAMES ? ` and ${files.length - MAX_NAMES} more` : '';
-  return [`${label}: ${names.join(', ')}${others}.`];
+  return `${names.join(', ')}${others}`;
+}
+
+/** Returns a sentence that names the files; none if there are no files. */
+const nameFiles = (label: string, files: readonly ReferencedFile[]): readonly string[] =>
+  files.length === 0 ? [] : [`${label}: ${listNames(files)}.`];
+
+/** Names the files of which `folder` has the last copies, and says how to return them to the chat. */
+export function describeLastCopies(files: readonly ReferencedFile[], folder: string): readonly string[] {
+  const ids = files.length > MAX_FILES_IN_COMMAND ? 'all files' : files.map(({ id }) => id).join(' ');
+  return [
+    ...nameFiles('Last copies', files),
+    `To put them back, copy ${ids} from ${folder} into files/ in any node's data folder.`,
+  ];
 }
 
 export const describeLost = (lost: readonly ReferencedFile[]): readonly string[] =>

@@ -5,7 +5,7 @@
  */
 
 import { existsSync } from 'node:fs';
-import { nodeDataDir, type ClusterConfig } from '../../config/cluster-config.ts';
+import { nodeDataDir, type ClusterConfig, type NodeConfig } from '../../config/cluster-config.ts';
 import type { RestoredFiles } from '../../node/backups/restore-files.ts';
 import { CliError } from '../output.ts';
 import { buildDraft, publishDraft, removeDrafts } from '../node/folder-draft.ts';
@@ -65,6 +65,9 @@ export async function replaceFolders(
   return { files, oldPaths };
 }
 
+export const firstLocalNode = (config: ClusterConfig): NodeConfig | undefined =>
+  config.nodes.find(({ peer }) => isThisMachine(peer.host));
+
 /**
  * Returns the first node of the new cluster: the named one, or else the first configured node on this
  * machine.
@@ -73,7 +76,7 @@ export function chooseBootstrapNode(config: ClusterConfig, requestedId: string |
   const nodes = config.nodes.map(({ id }) => id).join(', ');
 
   if (requestedId === undefined) {
-    const local = config.nodes.find(({ peer }) => isThisMachine(peer.host));
+    const local = firstLocalNode(config);
     if (local !== undefined) return local.id;
     throw new CliError(`no node in ${config.file} is on this machine. Choose one of ${nodes} with --node.`);
   }

@@ -4,7 +4,7 @@
  * that stays free for the Raft log.
  */
 
-import { accessSync, closeSync, constants, existsSync, realpathSync, statSync } from 'node:fs';
+import { accessSync, closeSync, constants, existsSync, readdirSync, realpathSync, statSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isWithin } from '../../config/folders.ts';
@@ -19,10 +19,12 @@ import { configToRun } from '../node/preflight.ts';
 import { CliError, EXIT, formatSize, printError } from '../output.ts';
 import { onStopSignals } from '../process-end.ts';
 import { findNodes, saveBackup } from './backup.ts';
+import { chooseRotation, type Rotation } from './backup-choices.ts';
 import type { BackupNodes } from './backup-downloads.ts';
 import { lockBackupFolder } from './backup-folder-lock.ts';
-import { findLastGood } from './last-good-backup.ts';
-import { expiredBackups, futureBackup, nightlyName, removeLeftovers, rotate } from './nightly-rotation.ts';
+import { readInventory, type VerifiedBackup } from './backup-inventory.ts';
+import { deleteBackups, warnOfRetained } from './delete-backups.ts';
+import { expiredBackups, futureBackup, listBackups, nightlyName } from './nightly-rotation.ts';
 
 export interface NightlyOptions extends ClusterOptions {
   /** The operator copies the folder to another machine, so it may share the node's disk. */
@@ -37,6 +39,10 @@ interface Run {
   readonly isCopiedElsewhere: boolean;
   /** Null until a node has responded. */
   clusterId: string | null;
+  /** The name of the new backup. Null until the run has begun to save it. */
+  name: string | null;
+  /** The latest rotation that was carried out. */
+  rotation: Rotation | null;
 }
 
 /** A failure for which `doctor` has specific advice. */
@@ -53,20 +59,20 @@ class SkippedError extends CliError {
 const REPORT_TIMEOUT_MS = 3_000;
 const POLL_EVERY_MS = 250;
 
-/** @throws {CliError} if nothing was saved, or an expired backup cannot be deleted. */
+/** @throws {CliError} if the backup is not complete, or an expired one cannot be deleted. */
 export async function nightlyBackupCommand(folderArgument: string, options: NightlyOptions): Promise<number> {
   const folder = resolve(folderArgument);
   const { dataDir } = configToRun(options, process.cwd());
-  const run: Run = { folder, dataDir, isCopiedElsewhere: options.copiedElsewhere === true, clusterId: null };
+  const isCopiedElsewhere = options.copiedElsewhere === true;
+  const run: Run = { folder, dataDir, isCopiedElsewhere, clusterId: null, name: null, rotation: null };
   let lock: number | null = null;
 
   // systemd sends a stop signal at a shutdown and at the unit's timeout. The handler is synchronous, so no
-  // download can write between the cleanup and the exit. Without the lock, an unfinished backup in the
-  // folder is another run's, and must stay.
+  // download can write between the cleanup and the exit.
   const abort = (): never => {
     try {
       printError('conclave: the backup was interrupted.');
-      if (lock !== null) removeLeftovers(folder);
+      if (run.name !== null && !existsSync(join(folder, run.name))) deleteBackups(folder, [run.name]);
     } finally {
       reportRun(run, 'failed');
       process.exit(EXIT.failed);
@@ -95,6 +101,7 @@ export async function nightlyBackupCommand(folderArgument: string, options: Nigh
     throw error;
   } finally {
     stopListening();
+    if (run.rotation !== null) warnOfRetained(folder, run.rotation);
     const reportedAt = reportRun(run, outcome);
     if (lock !== null) closeSync(lock);
     if (reportedAt !== null) await untilNodeShows(reportedAt, options);
@@ -123,25 +130,33 @@ function requireUsableFolder(folder: string, dataDir: string): void {
  * Frees space, and deletes expired backups even if no new one can be saved. A failure here must not prevent
  * the new backup. If it persists, `saveAndRotate` reports it.
  */
-async function tryToRotate({ folder, clusterId }: Run): Promise<void> {
-  const present = { nowMs: Date.now(), clusterId };
-  await rotate(folder, present, (backups) => findLastGood(folder, backups)).catch(() => undefined);
+async function tryToRotate(run: Run): Promise<void> {
+  await rotate(run).catch(() => undefined);
 }
 
-async function saveAndRotate({ folder, clusterId }: Run, nodes: BackupNodes): Promise<void> {
-  const newName = nightlyName(Date.now(), clusterId ?? '0');
-  await saveBackup(join(folder, newName), nodes, (bytes) => requireSpace(folder, bytes));
+async function rotate(run: Run, newBackup?: VerifiedBackup): Promise<void> {
+  run.rotation = null;
+  const rotation = await chooseRotation(await readInventory(run.folder, newBackup), run.clusterId);
+  deleteBackups(run.folder, rotation.deleted);
+  run.rotation = rotation;
+}
 
-  // The new backup is now its cluster's last good one. It was verified as it was saved.
+async function saveAndRotate(run: Run, nodes: BackupNodes): Promise<void> {
+  const { folder, clusterId } = run;
+  run.name = nightlyName(Date.now(), clusterId ?? '0');
+
+  // A file that cannot be fetched must not cost the messages, least of all while a node is down.
+  const checkSpace = (bytes: number): void => requireSpace(folder, bytes);
+  const saved = await saveBackup(join(folder, run.name), nodes, checkSpace, 'leave-out');
+
   try {
-    const present = { nowMs: Date.now(), clusterId };
-    await rotate(folder, present, async (backups) => backups.find(({ name }) => name === newName));
+    await rotate(run, saved);
   } catch (cause) {
-    throw new CliError(
-      `the new backup is complete, but an expired one cannot be deleted (${(cause as Error).message}). Delete it yourself.`,
-      { cause },
-    );
+    const problem = `an expired one cannot be deleted (${(cause as Error).message}). Delete it yourself.`;
+    if (saved.failure === null) throw new CliError(`the new backup is complete, but ${problem}`, { cause });
+    printError(`warning: the new backup is saved, but ${problem}`);
   }
+  if (saved.failure !== null) throw new CliError(saved.failure);
 }
 
 /**
@@ -158,18 +173,20 @@ function requireSpace(folder: string, bytes: number): void {
 }
 
 function reportOf(
-  { folder, dataDir, isCopiedElsewhere, clusterId }: Run,
+  { folder, dataDir, isCopiedElsewhere, clusterId, rotation }: Run,
   outcome: Outcome,
 ): NightlyBackupStatus {
   const nowMs = Date.now();
   const result = { at: new Date(nowMs).toISOString(), outcome, folder, isCopiedElsewhere };
   if (outcome === 'no-folder') return { ...result, sharesDisk: false, overdue: null };
 
+  const backups = listBackups(readdirSync(folder));
+  const [spared] = rotation?.spared.keys() ?? [];
   return {
     ...result,
     sharesDisk: statSync(folder).dev === statSync(dataDir).dev,
-    overdue: expiredBackups(folder, { nowMs, clusterId })[0]?.name ?? null,
-    future: futureBackup(folder, nowMs)?.name,
+    overdue: expiredBackups(backups, { nowMs, clusterId })[0]?.name ?? spared ?? null,
+    future: futureBackup(backups, nowMs)?.name,
   };
 }
 

@@ -1,13 +1,11 @@
 /*
- * Names the nightly backups in a folder, and deletes the old ones. A name holds the time and the cluster, as
- * in `nightly-2026-12-30T031205Z-3fa94c01.backup`. Files with other names are never touched.
+ * Names the nightly backups, and tells from the names which have expired. A name holds the time and the
+ * cluster, as in `nightly-2026-12-30T031205Z-3fa94c01.backup`. Files with other names are never deleted.
  *
  * The file with that name is the backup's snapshot. Its other parts, such as the folder `NAME.files` with the
  * uploads, lie beside it. A backup is finished once its snapshot has that name (`backup-draft.ts`).
  */
 
-import { readdirSync, rmSync } from 'node:fs';
-import { join } from 'node:path';
 import { DAY_MS } from '../../base/units.ts';
 import { isInFuture } from '../../status/nightly-backup.ts';
 
@@ -37,23 +35,29 @@ export function nightlyName(atMs: number, clusterId: string): string {
   return `nightly-${time}Z-${clusterId.slice(0, CLUSTER_DIGITS)}.backup`;
 }
 
-/** Lists the finished backups, oldest first. */
-export function listBackups(folder: string): readonly NightlyBackup[] {
-  return readdirSync(folder)
-    .toSorted()
-    .flatMap((entry) => {
-      // `name` is the whole match. It equals `entry` only for a snapshot, because parts have a suffix.
-      const [name, dayAndHour, minute, second, cluster = ''] = NAME.exec(entry) ?? [];
-      const atMs = Date.parse(`${dayAndHour}:${minute}:${second}Z`);
-      return name === entry && !Number.isNaN(atMs) ? [{ name, atMs, cluster }] : [];
-    });
+/** Returns null unless this is the name of a nightly backup's snapshot. */
+export function parseNightlyName(entry: string): NightlyBackup | null {
+  // `name` is the whole match. It equals `entry` only for a snapshot, because parts have a suffix.
+  const [name, dayAndHour, minute, second, cluster = ''] = NAME.exec(entry) ?? [];
+  const atMs = Date.parse(`${dayAndHour}:${minute}:${second}Z`);
+  return name === entry && !Number.isNaN(atMs) ? { name, atMs, cluster } : null;
 }
 
-/** Lists each cluster's backups, oldest first. */
-export function backupsByCluster(folder: string): readonly (readonly NightlyBackup[])[] {
-  const backups = listBackups(folder);
-  const clusters = new Set(backups.map(({ cluster }) => cluster));
-  return [...clusters].map((cluster) => backups.filter((backup) => backup.cluster === cluster));
+/** Lists the finished backups among a folder's entries, oldest first. */
+export const listBackups = (entries: readonly string[]): readonly NightlyBackup[] =>
+  entries.toSorted().flatMap((entry) => parseNightlyName(entry) ?? []);
+
+/** Returns the name of the nightly backup that this is a part of; null for a snapshot or any other file. */
+export function backupOfPart(entry: string): string | null {
+  const [name] = NAME.exec(entry) ?? [];
+  return name !== undefined && PART_SUFFIX.test(entry.slice(name.length)) ? name : null;
+}
+
+/** Lists the backups that have parts among a folder's entries, but no snapshot. */
+export function leftoverNames(entries: readonly string[]): readonly string[] {
+  const names = new Set(entries.flatMap((entry) => backupOfPart(entry) ?? []));
+  for (const entry of entries) names.delete(entry);
+  return [...names];
 }
 
 /** What decides whether a backup has expired. */
@@ -64,10 +68,17 @@ export interface Present {
 }
 
 /** Lists the backups whose week is over, except for the running cluster's seven newest. Oldest first. */
-export const expiredBackups = (folder: string, present: Present): readonly NightlyBackup[] =>
-  backupsByCluster(folder)
-    .flatMap((backups) => expiredOfCluster(backups, present))
+export function expiredBackups(
+  backups: readonly NightlyBackup[],
+  present: Present,
+): readonly NightlyBackup[] {
+  // Clusters count separately, because the backup of an empty new cluster does not replace that of a lost one.
+  const clusters = [...new Set(backups.map(({ cluster }) => cluster))];
+  return clusters
+    .map((cluster) => backups.filter((backup) => backup.cluster === cluster))
+    .flatMap((ofCluster) => expiredOfCluster(ofCluster, present))
     .toSorted((a, b) => a.atMs - b.atMs);
+}
 
 function expiredOfCluster(
   backups: readonly NightlyBackup[],
@@ -83,40 +94,5 @@ function expiredOfCluster(
 }
 
 /** Returns the backup that is dated furthest in the future, if any is. */
-export const futureBackup = (folder: string, nowMs: number): NightlyBackup | undefined =>
-  listBackups(folder).findLast(({ atMs }) => isInFuture(atMs, nowMs));
-
-/**
- * Deletes the expired backups, except for each cluster's last good one. Clusters count separately, because
- * the backup of an empty new cluster does not replace that of a lost one.
- * @param lastGoodOf chooses among the backups of one cluster.
- */
-export async function rotate(
-  folder: string,
-  present: Present,
-  lastGoodOf: (backups: readonly NightlyBackup[]) => Promise<NightlyBackup | undefined>,
-): Promise<void> {
-  for (const backups of backupsByCluster(folder)) {
-    const expired = expiredOfCluster(backups, present);
-    if (expired.length === 0) continue;
-
-    // If none verifies, all stay, because a damaged backup may still restore most of the chat.
-    const lastGood = await lastGoodOf(backups);
-    if (lastGood === undefined) continue;
-
-    // The snapshot goes first. If the process dies then, the next run removes the other parts as leftovers.
-    for (const { name } of expired) if (name !== lastGood.name) rmSync(join(folder, name));
-  }
-
-  removeLeftovers(folder);
-}
-
-/** Removes every part that has no snapshot, because its backup was deleted or never finished. */
-export function removeLeftovers(folder: string): void {
-  const entries = readdirSync(folder);
-  for (const entry of entries) {
-    const [name] = NAME.exec(entry) ?? [];
-    if (name !== undefined && !entries.includes(name) && PART_SUFFIX.test(entry.slice(name.length)))
-      rmSync(join(folder, entry), { recursive: true, force: true });
-  }
-}
+export const futureBackup = (backups: readonly NightlyBackup[], nowMs: number): NightlyBackup | undefined =>
+  backups.findLast(({ atMs }) => isInFuture(atMs, nowMs));

@@ -11,7 +11,8 @@ import {
   type FolderChat,
   type FolderEnd,
 } from '../../node/backups/saved-chat.ts';
-import { findFiles, restoreFiles } from '../../node/backups/restore-files.ts';
+import { filesOf, findFiles } from '../../node/backups/backup-files.ts';
+import { restoreFiles } from '../../node/backups/restore-files.ts';
 import {
   CliError,
   EXIT,
@@ -115,8 +116,8 @@ export async function recoverCommand(id: string | undefined, options: RecoverOpt
   // Link the uploaded files from the old folders into the new one, which gets the old one's owner.
   const { files, oldPaths } = await replaceFolders(config, path, async (draft) => {
     await createClusterFrom(chat, config, node, draft);
-    const { checked, folderOf } = await findFiles(chat, filesFolder(path), otherFolders.map(filesFolder));
-    const linked = await restoreFiles(checked, folderOf, draft, 'linked');
+    const found = await findFiles(filesOf(chat), filesFolder(path), otherFolders.map(filesFolder));
+    const linked = await restoreFiles(found, draft, 'linked');
     adoptTree(draft, path);
 
     // Check that a node can load the result. The memory may not suffice for two copies of the chat.
@@ -210,7 +211,7 @@ function describeLoss({ atMs, problem }: FolderChat, { timings }: ClusterConfig)
   const completeness =
     completeUntilMs > Date.now()
       ? 'That time is in the future, so a clock is or was wrong. Recent messages may be missing.'
-      : `All messages sent before ${formatTime(completeUntilMs)} are there. Later ones may be missing.`;
+      : `All messages sent before ${formatTime(completeUntilMs)} are there, if the clocks were right. Later ones may be missing.`;
   return [completeness, ...lost];
 }
 

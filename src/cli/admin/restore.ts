@@ -1,9 +1,8 @@
 /* `conclave restore` creates a new cluster from a backup. */
 
-import { resolve } from 'node:path';
 import { nodeDataDir, type ClusterConfig } from '../../config/cluster-config.ts';
-import { createClusterFrom, readBackup } from '../../node/backups/saved-chat.ts';
-import { backupFilesFolder, checkBackupFiles } from '../../node/backups/backup-files.ts';
+import { createClusterFrom } from '../../node/backups/saved-chat.ts';
+import { backupFilesFolder } from '../../node/backups/backup-files.ts';
 import { restoreFiles } from '../../node/backups/restore-files.ts';
 import { suspendedWarning } from '../../chat/state/settings-and-hooks.ts';
 import type { ChatMachine } from '../../chat/chat-machine.ts';
@@ -30,11 +29,12 @@ import { belongsToCluster, refuseMountPoint, reserveDraft } from '../node/folder
 import { configToStart, type StartOptions } from '../node/preflight.ts';
 import { nightlyReminder } from '../setup/nightly-timer.ts';
 import { describeRestoredFiles } from './describe-files.ts';
-import { backupToRestore } from './last-good-backup.ts';
+import { readRestoreSource } from './restore-source.ts';
 import { joinWithAnd } from '../../base/join-with-and.ts';
 import {
   assertUnused,
   chooseBootstrapNode,
+  firstLocalNode,
   localNodeFolders,
   nextSteps,
   replaceFolders,
@@ -51,12 +51,16 @@ interface RestoreOptions extends StartOptions {
 export async function restoreCommand(source: string, options: RestoreOptions): Promise<number> {
   const folder = process.cwd();
   const config = configToStart(options, folder);
-  const bootstrapNode = chooseBootstrapNode(config, options.node);
-
   const localFolders = localNodeFolders(config);
+  const inCluster = localFolders.filter(({ path }) => belongsToCluster(path));
+
+  // The operator's next step is to start the nodes, and a script takes it even if the command has refused.
+  const guarded = config.nodes.find(({ id }) => id === options.node) ?? firstLocalNode(config);
+  if (guarded !== undefined && inCluster.length === 0) reserveDraft(nodeDataDir(config, guarded.id));
+
+  const bootstrapNode = chooseBootstrapNode(config, options.node);
   assertUnused(localFolders);
   for (const { path } of localFolders) refuseMountPoint(path);
-  const inCluster = localFolders.filter(({ path }) => belongsToCluster(path));
   if (inCluster.length > 0) {
     const paths = inCluster.map(({ path }) => shellPath(path, folder)).join(' ');
     throw new CliError(
@@ -64,13 +68,11 @@ export async function restoreCommand(source: string, options: RestoreOptions): P
     );
   }
 
-  const path = nodeDataDir(config, bootstrapNode);
-  // Verifying can take minutes. An empty draft keeps the node from starting without data meanwhile.
-  const { file, chat, checked } = await reserveDraft(path, async () => {
-    const chosen = await backupToRestore(source);
-    const saved = await readBackup(chosen);
-    return { file: resolve(chosen), chat: saved, checked: await checkBackupFiles(saved, resolve(chosen)) };
-  });
+  const nodeArgument = options.node === undefined ? '' : ` --node ${bootstrapNode}`;
+  const { file, chat, ...found } = await readRestoreSource(
+    source,
+    nodeArgument + locationArguments(config, options),
+  );
   const summary = describeChat(chat);
 
   // A restored copy must not send anything to users until an operator allows it. `undecided` lists the
@@ -80,9 +82,9 @@ export async function restoreCommand(source: string, options: RestoreOptions): P
   const externalServices = chat.machine.integrations();
   const suspension = externalServices === null ? null : suspendedWarning(externalServices.undecided);
 
-  const { files } = await replaceFolders(config, path, async (draft) => {
+  const { files } = await replaceFolders(config, nodeDataDir(config, bootstrapNode), async (draft) => {
     await createClusterFrom(chat, config, bootstrapNode, draft);
-    return restoreFiles(checked, () => backupFilesFolder(file), draft, 'copied');
+    return restoreFiles(found, draft, 'copied');
   });
 
   printLines(

@@ -86,8 +86,8 @@ function futureDate({ at, folder, future }: NightlyBackupStatus, nowMs: number):
 function overdueBackup({ folder, overdue }: NightlyBackupStatus): readonly string[] {
   if (overdue === null) return [];
   return [
-    `${join(folder, overdue)} keeps deleted text beyond a week, because no newer good backup of its cluster exists. ` +
-      'If that cluster is gone and you no longer need the file, delete it. Then run: systemctl start conclave-backup',
+    `${join(folder, overdue)} keeps deleted text beyond a week, because it has the last copy of a chat or a file. ` +
+      'Read what it has in "journalctl -u conclave-backup", and delete it once you no longer need that. Then run: systemctl start conclave-backup',
   ];
 }
 

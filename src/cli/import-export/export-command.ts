@@ -7,7 +7,7 @@ import { readBackup } from '../../node/backups/saved-chat.ts';
 import { THIS_RELEASE } from '../../node/release.ts';
 import { backupFilesFolder, checkBackupFiles, type CheckedFiles } from '../../node/backups/backup-files.ts';
 import { describeFaults, describeLost } from '../admin/describe-files.ts';
-import { refuseFolder } from '../admin/last-good-backup.ts';
+import { refuseFolder } from '../admin/restore-source.ts';
 import { CliError, EXIT, printError, printLines, shellPath } from '../output.ts';
 
 /**

@@ -70,21 +70,11 @@ export function refuseMountPoint(path: string): void {
 }
 
 /**
- * Creates an empty draft before `verify` reads a backup, which can take minutes. If the backup is refused, no
- * restore has begun, and the draft is removed again.
+ * Creates an empty draft, which keeps the node from starting without data. It stays even if the restore is
+ * refused, because the operator still expects a chat there.
  */
-export async function reserveDraft<Result>(path: string, verify: () => Promise<Result>): Promise<Result> {
-  const draft = draftOf(path, freeNumberOf(path));
-  // The draft of an earlier attempt stays in any case, because that restore is still unfinished.
-  if (existsSync(draft)) return verify();
-
-  makeFolder(draft);
-  try {
-    return await verify();
-  } catch (error) {
-    removeDraft(draft);
-    throw error;
-  }
+export function reserveDraft(path: string): void {
+  makeFolder(draftOf(path, freeNumberOf(path)));
 }
 
 /**
@@ -165,7 +155,7 @@ export function refuseUnfinished(path: string): void {
 
   const [folder, ...leftovers] = [path, ...drafts].map((it) => shellPath(it, process.cwd()));
   throw new CliError(
-    `${folder} has no chat, because a restore or recovery was interrupted, has failed, or is still running. Let it finish, or repeat it with the same options: npx --no conclave restore FILE. To start without that data instead, run: rm -r ${leftovers.join(' ')}`,
+    `${folder} has no chat, because a restore or recovery was interrupted, was refused, or is still running. Let it finish, or repeat it with the same options: npx --no conclave restore FILE. To start with an empty data folder instead, run: rm -r ${leftovers.join(' ')}`,
   );
 }
 

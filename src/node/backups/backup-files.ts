@@ -12,7 +12,13 @@ import { isNotFound } from '../../disk/disk.ts';
 import type { ReferencedFile } from '../../uploads/upload.ts';
 import type { SavedChat } from './saved-chat.ts';
 
-export const backupFilesFolder = (backup: string): string => `${backup}.files`;
+const FILES_SUFFIX = '.files';
+
+export const backupFilesFolder = (backup: string): string => `${backup}${FILES_SUFFIX}`;
+
+/** The inverse of `backupFilesFolder`. Null for any other name. */
+export const backupOfFilesFolder = (name: string): string | null =>
+  name.endsWith(FILES_SUFFIX) ? name.slice(0, -FILES_SUFFIX.length) : null;
 
 export const lostFilesNote = (backup: string): string => `${backup}.missing.json`;
 
@@ -41,17 +47,27 @@ export async function checkFile(path: string, { bytes, checksum }: ReferencedFil
 /** Files by their condition. `lost` ones are not intact either, but no node had them at the backup. */
 export type CheckedFiles = Readonly<Record<FileCondition | 'lost', readonly ReferencedFile[]>>;
 
-/**
- * Checks every file of a chat.
- * @param folder has each file under its ID.
- * @param lost the files that the folder is known to lack.
- */
-export async function checkFiles(
-  chat: SavedChat,
-  folder: string,
-  lost: readonly LostFile[] = [],
-): Promise<CheckedFiles> {
-  const lostIds = new Set(lost.map(({ id }) => id));
+export interface FoundFiles {
+  /** A file that is intact nowhere has the condition of its own copy. */
+  readonly checked: CheckedFiles;
+  /** Returns the place that has the intact copy. */
+  readonly placeOf: (file: ReferencedFile) => string;
+}
+
+interface Search {
+  /** The files that the own place is known to lack. */
+  readonly lostIds?: ReadonlySet<string>;
+  /** By default, a place is a folder that has each file under its ID. */
+  readonly conditionOf?: (place: string, file: ReferencedFile) => Promise<FileCondition>;
+}
+
+/** Checks files in their own place. The first intact copy in `others` replaces a faulty one. */
+export async function findFiles(
+  files: readonly ReferencedFile[],
+  own: string,
+  others: readonly string[],
+  { lostIds, conditionOf = (folder, file) => checkFile(join(folder, file.id), file) }: Search = {},
+): Promise<FoundFiles> {
   const checked: Record<keyof CheckedFiles, ReferencedFile[]> = {
     intact: [],
     missing: [],
@@ -59,18 +75,30 @@ export async function checkFiles(
     unreadable: [],
     lost: [],
   };
+  const foundIn = new Map<string, string>();
 
-  for (const file of filesOf(chat)) {
-    const condition = await checkFile(join(folder, file.id), file);
-    const isKnownLoss = condition !== 'intact' && lostIds.has(file.id);
+  for (const file of files) {
+    let condition = await conditionOf(own, file);
+    for (const other of others) {
+      if (condition === 'intact') break;
+      if ((await conditionOf(other, file)) !== 'intact') continue;
+      condition = 'intact';
+      foundIn.set(file.id, other);
+    }
+
+    const isKnownLoss = condition !== 'intact' && lostIds?.has(file.id) === true;
     checked[isKnownLoss ? 'lost' : condition].push(file);
   }
-  return checked;
+  return { checked, placeOf: ({ id }) => foundIn.get(id) ?? own };
 }
 
-/** Checks every file that a backup's snapshot refers to. */
-export const checkBackupFiles = (chat: SavedChat, backup: string): Promise<CheckedFiles> =>
-  checkFiles(chat, backupFilesFolder(backup), readLostFiles(backup));
+/** Checks every file that a backup's snapshot refers to, in that backup alone. */
+export async function checkBackupFiles(chat: SavedChat, backup: string): Promise<CheckedFiles> {
+  const found = await findFiles(filesOf(chat), backupFilesFolder(backup), [], {
+    lostIds: readLostIds(backup),
+  });
+  return found.checked;
+}
 
 /** The format of the note. `onNoNode` lists the files that no node had when the backup was made. */
 const LostFiles = z.object({ onNoNode: z.array(z.object({ id: z.string(), name: z.string() })) });
@@ -87,6 +115,9 @@ export function readLostFiles(backup: string): readonly LostFile[] {
     return [];
   }
 }
+
+export const readLostIds = (backup: string): ReadonlySet<string> =>
+  new Set(readLostFiles(backup).map(({ id }) => id));
 
 /** Returns the content of a note that lists these files. */
 export const encodeLostFiles = (files: readonly LostFile[]): string =>

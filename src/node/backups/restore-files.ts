@@ -5,8 +5,7 @@ import { join } from 'node:path';
 import { adoptTree, publishFile, syncFolder } from '../../disk/durable-files.ts';
 import { filesFolder } from '../node-files.ts';
 import type { ReferencedFile } from '../../uploads/upload.ts';
-import { checkFile, checkFiles, type CheckedFiles } from './backup-files.ts';
-import type { SavedChat } from './saved-chat.ts';
+import type { CheckedFiles, FoundFiles } from './backup-files.ts';
 
 /** The result of copying a chat's files. `intact` has only those that were copied. */
 export interface RestoredFiles extends CheckedFiles {
@@ -16,40 +15,12 @@ export interface RestoredFiles extends CheckedFiles {
   readonly problem: string | null;
 }
 
-/** Returns the folder that has the intact copy of a file. */
-type FolderOf = (file: ReferencedFile) => string;
-
-/** Checks a chat's files in `folder`. An intact copy in one of `otherFolders` replaces a faulty one. */
-export async function findFiles(
-  chat: SavedChat,
-  folder: string,
-  otherFolders: readonly string[],
-): Promise<{ readonly checked: CheckedFiles; readonly folderOf: FolderOf }> {
-  const { intact, missing, damaged, unreadable, lost } = await checkFiles(chat, folder);
-
-  const foundIn = new Map<ReferencedFile, string>();
-  const isStillFaulty = (file: ReferencedFile): boolean => !foundIn.has(file);
-  for (const other of otherFolders)
-    for (const file of [...missing, ...damaged, ...unreadable].filter(isStillFaulty))
-      if ((await checkFile(join(other, file.id), file)) === 'intact') foundIn.set(file, other);
-
-  const checked = {
-    intact: [...intact, ...foundIn.keys()],
-    missing: missing.filter(isStillFaulty),
-    damaged: damaged.filter(isStillFaulty),
-    unreadable: unreadable.filter(isStillFaulty),
-    lost,
-  };
-  return { checked, folderOf: (file) => foundIn.get(file) ?? folder };
-}
-
 /**
  * Copies the intact files of a saved chat into a node's data folder. The originals stay in place.
  * @param method `linked` uses hard links, which share the disk space and the owner.
  */
 export async function restoreFiles(
-  checked: CheckedFiles,
-  folderOf: FolderOf,
+  { checked, placeOf: folderOf }: FoundFiles,
   nodeFolder: string,
   method: 'linked' | 'copied',
 ): Promise<RestoredFiles> {

@@ -14,7 +14,13 @@ import type { Applier } from '../../raft/driver/applier.ts';
 import { decodeMembers, type ClusterMember } from '../../raft/driver/members-payload.ts';
 import { bootstrapFromState, replay, type SavedState } from '../../raft/runtime/raft-folder.ts';
 import { lastEntryPosition, readFolder } from '../../raft/storage/open-folder.ts';
-import { readSnapshotFile, resemblesSnapshot } from '../../raft/storage/snapshot-file.ts';
+import {
+  HEAD_START,
+  readHead,
+  readSnapshotFile,
+  readStart,
+  resemblesSnapshot,
+} from '../../raft/storage/snapshot-file.ts';
 import { bugSiteOf } from '../bug-site.ts';
 import { memberAddresses } from '../members.ts';
 import { THIS_RELEASE } from '../release.ts';
@@ -108,6 +114,26 @@ export async function verifyBackup(file: string): Promise<Verification> {
   return typeof stored === 'string'
     ? { kind: 'damaged', why: stored }
     : { kind: 'intact', bytes: stored.bytes, index: stored.meta.index };
+}
+
+export interface BackupHead {
+  readonly clusterId: string;
+  /** The index of its last entry. */
+  readonly index: number;
+}
+
+/** Reads only the start of a backup, which has its own checksum. Null if that fails for any reason. */
+export async function readBackupHead(file: string): Promise<BackupHead | null> {
+  const path = resolve(file);
+  const name = basename(path);
+  return withDisk(dirname(path), async (disk) => {
+    const start = readStart(disk.readRange(name, 0, new Uint8Array(HEAD_START)));
+    if (start.kind !== 'start') return null;
+
+    const head = disk.readRange(name, HEAD_START, new Uint8Array(start.headBytes));
+    const { index, members } = readHead(head, start.headChecksum);
+    return { clusterId: decodeMembers(members).clusterId, index };
+  }).catch(() => null);
 }
 
 /** Whether an existing file is a backup, even a damaged one. */

@@ -7,7 +7,16 @@
  */
 
 import { createHash } from 'node:crypto';
-import { chownSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import {
+  chownSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
@@ -136,6 +145,15 @@ describe('BackupDraft', () => {
 
     await backUp('mon', 'new', ['one']);
     expect(contents()).toEqual({ mon: 'new', 'mon.files/one': 'one' });
+  });
+
+  it("keeps the older backup's unreadable copy of a file that no node has", async () => {
+    await backUp('mon', 'old', ['one']);
+    // A link to itself cannot be read, even by root.
+    symlinkSync(idOf('lost1'), pathOf('mon', 'lost1'));
+
+    await backUp('mon', 'new', ['lost1']);
+    expect(readdirSync(join(folder, 'mon.files'))).toEqual([idOf('lost1')]);
   });
 
   it('removes what an interrupted or overlapping backup wrote, which then cannot be published', async () => {

@@ -126,9 +126,7 @@ describe('an interruption between the two renames', () => {
 describe('a node next to an unfinished restore', () => {
   const REFUSAL = /was interrupted.*conclave restore FILE.*rm -r \S+n1\.restoring-/;
   const start = () => refuseUnfinished(n1);
-  const reserve = () => reserveDraft(n1, async () => undefined);
-  const refuseBackup = () =>
-    expect(reserveDraft(n1, () => Promise.reject(new Error('no backup')))).rejects.toThrow('no backup');
+  const reserve = () => reserveDraft(n1);
 
   beforeEach(() => rmSync(n1, { recursive: true }));
 
@@ -144,7 +142,8 @@ describe('a node next to an unfinished restore', () => {
   );
 
   it('refuses from the reading of the backup until the draft is published', async () => {
-    await reserveDraft(n1, async () => expect(start).toThrow(REFUSAL));
+    reserve();
+    expect(start).toThrow(REFUSAL);
     await buildDraft(n1, async () => expect(start).toThrow(REFUSAL));
 
     publishDraft(n1, []);
@@ -152,7 +151,7 @@ describe('a node next to an unfinished restore', () => {
   });
 
   it('refuses after a full disk, although the files of the draft are removed', async () => {
-    await reserve();
+    reserve();
     const building = buildDraft(n1, async (draft) => {
       createFolder(draft, 'half');
       throw new Error('the disk is full');
@@ -163,16 +162,7 @@ describe('a node next to an unfinished restore', () => {
     expect(start).toThrow(REFUSAL);
   });
 
-  it('is not affected by a backup that is refused', async () => {
-    await refuseBackup();
-    expect(start).not.toThrow();
-
-    await reserve();
-    await refuseBackup();
-    expect(start).toThrow(REFUSAL);
-  });
-
-  it('starts in an existing folder only if that belongs to a cluster', async () => {
+  it('starts in an existing folder only if that belongs to a cluster', () => {
     const id = 'a'.repeat(32);
     const identity = {
       nodeId: 'n1',
@@ -182,7 +172,7 @@ describe('a node next to an unfinished restore', () => {
       forgotCluster: false,
       doubt: null,
     };
-    await reserve();
+    reserve();
     mkdirSync(n1);
     expect(start).toThrow(REFUSAL);
 
@@ -193,7 +183,7 @@ describe('a node next to an unfinished restore', () => {
     expect(start).not.toThrow();
   });
 
-  it('decides the same if it may not list the folder above its own', async () => {
+  it('decides the same if it may not list the folder above its own', () => {
     function startWithoutListing(): void {
       // Real permissions would not apply to root.
       const listing = vi.spyOn(fs, 'readdirSync').mockImplementation(() => {
@@ -210,12 +200,12 @@ describe('a node next to an unfinished restore', () => {
     }
 
     expect(startWithoutListing).not.toThrow();
-    await reserve();
+    reserve();
     expect(startWithoutListing).toThrow(REFUSAL);
   });
 
-  it('starts clean once the whole data folder is deleted', async () => {
-    await reserve();
+  it('starts clean once the whole data folder is deleted', () => {
+    reserve();
     rmSync(dataDir, { recursive: true });
     expect(start).not.toThrow();
   });

@@ -28,8 +28,8 @@ export const operatingBugs: readonly Mutant[] = [
     origin: shippedBy('Conclave', '0.7.0'),
     breaks: 'A backup takes a file that it cannot write for one that no node has, and succeeds.',
     file: 'src/cli/admin/backup.ts',
-    find: 'downloads.saveFile(snapshot, file, path));',
-    replace: "downloads.saveFile(snapshot, file, path).catch(() => 'lost'));",
+    find: 'downloads.saveFile(snapshot, file, path))',
+    replace: "downloads.saveFile(snapshot, file, path).catch(() => 'lost'))",
     heldBy,
   },
   {

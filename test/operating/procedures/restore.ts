@@ -45,10 +45,17 @@ export async function restore(operator: Operator, { name, namesNode, damages }: 
 
   const backup = shelf.inspect(name);
   if (!backup.isSnapshotIntact) {
-    await operator.expectRefusal(node, args, BAD_SNAPSHOT, root);
+    await operator.expectRefusal(node, args, BAD_SNAPSHOT, movedAway);
+    check(!(await node.start()), 'the node starts without a chat, although its restore was refused');
     for (const { id, dataFolder } of locals) renameSync(join(movedAway, id), dataFolder);
     return;
   }
+
+  // A file counts as intact if any backup on the shelf has it.
+  const onShelf = shelf.names.flatMap((other) => shelf.inspect(other).intact);
+  const files = [...backup.intact, ...backup.faulty, ...backup.excused];
+  const intact = files.filter((file) => onShelf.includes(file));
+  const leftOut = files.filter((file) => !onShelf.includes(file));
 
   const prepare: Task['prepare'] = async () => {
     // An attempt that failed late has left a cluster, and the message says to move that away.
@@ -68,7 +75,7 @@ export async function restore(operator: Operator, { name, namesNode, damages }: 
       }
       if (attempt.code !== 0) return 'not-done';
 
-      checkCopiedFiles(node, backup.intact, [...backup.faulty, ...backup.excused], attempt);
+      checkCopiedFiles(node, intact, leftOut, attempt);
       const isWarned = attempt.stderr.includes('the old cluster is still running');
       check(isWarned === site.running.length > 0, `${site.running.length} old nodes are running`);
       return 'again';
@@ -81,5 +88,5 @@ export async function restore(operator: Operator, { name, namesNode, damages }: 
 
   rmSync(movedAway, { recursive: true });
   await startFrom(world, node);
-  await adoptChat(world, node, backup.posts, backup.intact, highestId);
+  await adoptChat(world, node, backup.posts, intact, highestId);
 }

@@ -1,0 +1,35 @@
+/* Carries out a rotation of nightly backups, and says why expired ones have stayed. */
+
+import { readdirSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { backupFilesFolder } from '../../node/backups/backup-files.ts';
+import { printError, shellPath } from '../output.ts';
+import type { Rotation } from './backup-choices.ts';
+import { describeLastCopies } from './describe-files.ts';
+import { backupOfPart } from './nightly-rotation.ts';
+
+/** Deletes these nightly backups with all their parts. Throws the system's error. */
+export function deleteBackups(folder: string, names: readonly string[]): void {
+  for (const name of names) {
+    // The snapshot goes first. If the process dies then, the next run removes the other parts as leftovers.
+    rmSync(join(folder, name), { force: true });
+    for (const entry of readdirSync(folder))
+      if (backupOfPart(entry) === name) rmSync(join(folder, entry), { recursive: true, force: true });
+  }
+}
+
+export function warnOfRetained(folder: string, { kept, spared }: Rotation): void {
+  const shown = (name: string): string => shellPath(join(folder, name), process.cwd());
+
+  for (const name of kept)
+    printError(
+      `warning: ${shown(name)} is kept, because its cluster has no newer good backup. Delete it once you no longer need that chat.`,
+    );
+
+  for (const [name, files] of spared)
+    printError(
+      `warning: ${shown(name)} is kept, because the newest backup lacks files that it has. It also retains data that users have deleted since.`,
+      ...describeLastCopies(files, shown(backupFilesFolder(name))),
+      `It expires once a new backup has them. To give them up instead, run: rm -r ${shown(name)}*`,
+    );
+}

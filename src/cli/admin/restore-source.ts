@@ -1,0 +1,135 @@
+/* Reads the backup that `conclave restore PATH` means, or lists the choices that a folder offers. */
+
+import { readdirSync, statSync } from 'node:fs';
+import { basename, dirname, join, resolve } from 'node:path';
+import { joinWithAnd } from '../../base/join-with-and.ts';
+import { visibleText } from '../../chat/text/visible-text.ts';
+import { backupFilesFolder, filesOf, readLostIds, type FoundFiles } from '../../node/backups/backup-files.ts';
+import { readBackup, type SavedChat } from '../../node/backups/saved-chat.ts';
+import { filesText } from '../../status/file-copies.ts';
+import { CliError, printError, printLines, shellPath } from '../output.ts';
+import {
+  chooseCopies,
+  chooseRestore,
+  isSameCluster,
+  type FaultyBackup,
+  type IntactBackup,
+  type RestoreChoice,
+} from './backup-choices.ts';
+import { readFileCopies, readInventory, type Inventory } from './backup-inventory.ts';
+import { listNames } from './describe-files.ts';
+import { listBackups } from './nightly-rotation.ts';
+
+/** A chat, and where each of its files is intact. That may be in another backup of the same folder. */
+export interface RestoreSource extends FoundFiles {
+  /** The absolute path of the snapshot. */
+  readonly file: string;
+  readonly chat: SavedChat;
+}
+
+/**
+ * @param path a backup, or a folder of them.
+ * @param options the arguments that a repeated command needs after its path.
+ * @throws {CliError} if the operator has to choose; otherwise the errors of `readBackup`.
+ */
+export async function readRestoreSource(path: string, options: string): Promise<RestoreSource> {
+  const chosen = isFolder(path) ? await chooseInFolder(path, options) : path;
+  const chat = await readBackup(chosen);
+
+  const file = resolve(chosen);
+  const folder = dirname(file);
+  const backup = { name: basename(file), files: filesOf(chat), lostIds: readLostIds(file) };
+  const { checked, placeOf } = await chooseCopies(readFileCopies(folder), backup);
+  return { file, chat, checked, placeOf: (upload) => backupFilesFolder(join(folder, placeOf(upload))) };
+}
+
+async function chooseInFolder(folder: string, options: string): Promise<string> {
+  const inventory = await readInventory(folder).catch((cause: Error) => {
+    throw new CliError(`${folder} cannot be read (${cause.message}). Check its permissions.`, { cause });
+  });
+  const choice = await chooseRestore(inventory);
+  const shown = (name: string): string => shellPath(resolve(folder, name), process.cwd());
+
+  if (choice.chosen !== null) {
+    for (const backup of choice.faulty) printError(`warning: ${describeFault(backup)}`);
+    printLines(`The newest backup that can be restored is ${shown(choice.chosen.name)}.`);
+    return join(folder, choice.chosen.name);
+  }
+
+  const faults = choice.faulty.map(describeFault);
+  if (choice.intact.length === 0)
+    throw new CliError(
+      [
+        `${folder} has no backup that can be restored. Name another folder, or a backup file.`,
+        ...faults,
+      ].join('\n'),
+    );
+
+  const commands: string[] = [];
+  for (const backup of choice.intact.toSorted((a, b) => a.name.localeCompare(b.name, 'en'))) {
+    const loss = await describeLoss(inventory, backup, choice);
+    commands.push(
+      `  npx --no conclave restore ${shown(backup.name)}${options}   # this chat (${backup.summary}) ${loss}`,
+    );
+  }
+  const problem = `${folder} ${describeDoubt(choice)}. Run the command for the one that you want:`;
+  throw new CliError([problem, ...commands, ...faults].join('\n'));
+}
+
+/** Says why no backup was chosen. */
+function describeDoubt({ intact, faulty }: RestoreChoice): string {
+  // A nightly backup's name has the start of its cluster's ID.
+  const starts = new Set([...intact, ...faulty].flatMap(({ nightly }) => nightly?.cluster ?? []));
+  const others = intact
+    .filter(({ nightly }) => nightly === null)
+    .filter((backup) => !intact.some((other) => other.nightly !== null && isSameCluster(other, backup)))
+    .filter(({ head }) => ![...starts].some((start) => head?.clusterId.startsWith(start)));
+  const clusters = starts.size + others.length;
+
+  if (clusters > 1) return `has backups of ${clusters} clusters`;
+  if (intact.length > 1) return 'has a backup that is newer than the nightly ones';
+  if (others.length > 0 || intact[0]?.nightly === null) return 'has no nightly backup that can be restored';
+  return 'has a backup that cannot be read, and may be the newest';
+}
+
+/** Says what restoring this backup loses of all that the folder has. */
+async function describeLoss(
+  inventory: Inventory,
+  backup: IntactBackup,
+  { intact, faulty }: RestoreChoice,
+): Promise<string> {
+  const losses = intact.flatMap((other) => {
+    if (other === backup) return [];
+    if (!isSameCluster(other, backup)) return `what only ${visibleText(other.name)} has`;
+    return other.nightly === null ? `the later messages in ${visibleText(other.name)}` : [];
+  });
+  if (faulty.length > 0) losses.push('any later messages in the backups below');
+
+  const { missing, damaged, unreadable, lost } = (await chooseCopies(inventory, backup)).checked;
+  const lacking = [...missing, ...damaged, ...unreadable, ...lost];
+  if (lacking.length > 0) losses.push(`${filesText(lacking.length)} (${listNames(lacking)})`);
+
+  return losses.length === 0 ? 'loses nothing that the folder has' : `loses ${joinWithAnd(losses)}`;
+}
+
+const describeFault = ({ name, kind, why }: FaultyBackup): string =>
+  visibleText(kind === 'damaged' ? why : `${name} cannot be read: ${why}`);
+
+/** @throws {CliError} if a command that needs one backup was given a folder. */
+export function refuseFolder(path: string): void {
+  if (!isFolder(path)) return;
+
+  const latest = listBackups(readdirSync(path)).at(-1);
+  const example =
+    latest === undefined ? '' : `, such as ${shellPath(join(path, latest.name), process.cwd())}`;
+  throw new CliError(`${path} is a folder. Name a backup file${example}.`);
+}
+
+function isFolder(path: string): boolean {
+  try {
+    return statSync(path).isDirectory();
+  } catch {
+    // Reading it as a backup reports the cause.
+    return false;
+  }
+}

@@ -1,0 +1,257 @@
+/*
+ * Tests that the inventory of a real folder is true, and what `restore` and `backup --prune` make of it. A
+ * real node first makes three backups, which the tests copy: `0` without the file plan.pdf, and `1` and `2`
+ * with it. Each has one more account than the one before.
+ */
+
+import { randomBytes } from 'node:crypto';
+import fs, {
+  cpSync,
+  existsSync,
+  linkSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  truncateSync,
+  writeFileSync,
+} from 'node:fs';
+import { syncBuiltinESMExports } from 'node:module';
+import { join } from 'node:path';
+import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
+import { DAY_MS } from '../../../src/base/units.ts';
+import { readInventory, type IntactSnapshot } from '../../../src/cli/admin/backup-inventory.ts';
+import { nightlyName } from '../../../src/cli/admin/nightly-rotation.ts';
+import { formatAddress } from '../../../src/config/address.ts';
+import { encodeLostFiles } from '../../../src/node/backups/backup-files.ts';
+import { Command } from '../../support/command.ts';
+import { RealCluster } from '../../support/real-cluster.ts';
+import { until } from '../../support/until.ts';
+
+const CONTENT = randomBytes(5_000);
+
+let cluster: RealCluster;
+let clusterId: string;
+let fileId: string;
+/** The commands run here. It has the folder `backups`, and the data folder `data`. */
+let root: string;
+
+const conclave = (...args: string[]) => Command.run([...args, '--config', cluster.config.file], root);
+const restore = (...args: string[]) => conclave('restore', ...args, '--data', 'data');
+const at = (...names: string[]): string => join(root, 'backups', ...names);
+const copyIn = (backup: string): string => at(`${backup}.files`, fileId);
+const night = (daysAgo: number): string => nightlyName(Date.now() - daysAgo * DAY_MS, clusterId);
+const damage = (path: string): void => writeFileSync(path, randomBytes(CONTENT.length));
+
+/** Adds one of the node's backups to the folder, and returns its name. */
+function add(original: 0 | 1 | 2, name: string, file: 'intact' | 'missing' | 'lost' = 'intact'): string {
+  cpSync(join(cluster.folder, String(original)), at(name));
+  if (file === 'lost') writeFileSync(at(`${name}.missing.json`), encodeLostFiles([{ id: fileId, name: '' }]));
+  if (original === 0) return name;
+
+  mkdirSync(at(`${name}.files`));
+  if (file === 'intact') writeFileSync(copyIn(name), CONTENT);
+  return name;
+}
+
+beforeAll(async () => {
+  cluster = await RealCluster.launch({ nodes: 1 });
+  root = cluster.folder;
+  clusterId = (await cluster.status('n1'))!.clusterId!;
+  const ann = await cluster.connect('n1');
+  for (const line of ['1|ann', '0|ann123', 'create|#hall']) await ann.ask(line);
+  await conclave('backup', '0');
+
+  const ticket = await until(
+    'the node issues an upload ticket',
+    async () => /ticket=([\w.-]+)/.exec(await ann.ask(`upload|${CONTENT.length}`))?.[1],
+  );
+  const url = `http://${formatAddress(cluster.node('n1').http)}/files?name=plan.pdf&ticket=${ticket}`;
+  fileId = ((await (await fetch(url, { method: 'POST', body: CONTENT })).json()) as { id: string }).id;
+  await ann.ask(`file|#hall|${fileId}|`);
+
+  for (const name of ['1', '2']) {
+    await conclave('users', 'create', `user${name}`);
+    await conclave('backup', name);
+  }
+  await cluster.kill('n1');
+});
+beforeEach(() => {
+  root = mkdtempSync(join(cluster.folder, 'machine-'));
+  mkdirSync(at());
+});
+afterAll(() => cluster?.remove());
+
+describe('the inventory of a folder', () => {
+  it('lists backups of any name, and tells damaged snapshots from unreadable ones', async () => {
+    const nightly = add(1, night(1), 'lost');
+    add(2, 'mon');
+    truncateSync(at(add(2, 'cut.backup')), 500);
+    symlinkSync('loop.backup', at('loop.backup'));
+    writeFileSync(at('notes.txt'), 'This is no backup, although it is long enough for a head.');
+    const leftover = night(2);
+    mkdirSync(at(`${leftover}.files`));
+
+    const inventory = await readInventory(at());
+    const snapshots = await Promise.all(inventory.backups.map(({ name }) => inventory.snapshotOf(name)));
+    expect(inventory.backups).toMatchObject([
+      { name: 'cut.backup', nightly: null, head: { clusterId } },
+      { name: 'loop.backup', head: null },
+      { name: 'mon', nightly: null, head: { clusterId } },
+      { name: nightly, nightly: { cluster: clusterId.slice(0, 8) }, head: { clusterId } },
+    ]);
+    expect(inventory.backups[2]!.head!.index).toBeGreaterThan(inventory.backups[3]!.head!.index);
+    expect(snapshots).toMatchObject([
+      { kind: 'damaged' },
+      { kind: 'unreadable' },
+      { kind: 'intact', files: [{ id: fileId }], lostIds: new Set() },
+      { kind: 'intact', files: [{ id: fileId }], lostIds: new Set([fileId]) },
+    ]);
+    expect(inventory).toMatchObject({
+      leftovers: [leftover],
+      holders: ['cut.backup', 'mon', leftover, nightly],
+    });
+  });
+
+  it('has the condition of each copy, and reads each inode once', async () => {
+    for (const name of ['intact', 'damaged']) add(1, name);
+    for (const name of ['linked', 'missing', 'unreadable']) add(1, name, 'missing');
+    linkSync(copyIn('intact'), copyIn('linked'));
+    damage(copyIn('damaged'));
+    symlinkSync(fileId, copyIn('unreadable'));
+
+    const reading = vi.spyOn(fs, 'createReadStream');
+    syncBuiltinESMExports();
+    onTestFinished(() => {
+      reading.mockRestore();
+      syncBuiltinESMExports();
+    });
+
+    const inventory = await readInventory(at());
+    const [file] = ((await inventory.snapshotOf('intact')) as IntactSnapshot).files;
+    expect(reading).not.toHaveBeenCalled();
+
+    for (const name of ['intact', 'linked', 'damaged', 'damaged', 'missing', 'unreadable'])
+      expect(await inventory.conditionOf(name, file!)).toBe(name === 'linked' ? 'intact' : name);
+    expect(reading).toHaveBeenCalledTimes(2);
+  });
+});
+
+describe('conclave restore FOLDER', () => {
+  it('restores the newest messages although their file is damaged, and names that file', async () => {
+    add(0, night(3));
+    const [older, newest] = [add(1, night(2)), add(2, night(1), 'missing')];
+    linkSync(copyIn(older), copyIn(newest));
+    damage(copyIn(older));
+
+    const { code, stdout } = await restore('backups');
+    expect(code).toBe(0);
+    expect(stdout).toMatch(/It has 3 accounts[^]*Damaged files: plan\.pdf\./);
+  });
+
+  it('takes a file from any backup there, also for a backup that is named', async () => {
+    add(1, 'by hand');
+    const newest = add(2, night(1), 'lost');
+
+    for (const source of ['backups', at(newest)]) {
+      expect((await restore(source)).stdout).toMatch(/It has 3 accounts[^]*It includes 1 file/);
+      expect(readFileSync(join(root, 'data/n1/files', fileId))).toEqual(CONTENT);
+      rmSync(join(root, 'data'), { recursive: true });
+    }
+  });
+
+  it('warns of a newer backup whose snapshot is damaged', async () => {
+    add(1, night(2));
+    const damaged = add(2, night(1));
+    truncateSync(at(damaged), 500);
+
+    const { code, stdout, stderr } = await restore('backups');
+    expect({ code, stdout }).toEqual({ code: 0, stdout: expect.stringContaining('It has 2 accounts') });
+    expect(stderr).toContain(`${damaged} is not a backup, or is damaged`);
+  });
+
+  it('lists a command and a loss for each choice if a backup made by hand is newer', async () => {
+    const nightly = add(0, night(1));
+    add(2, 'before-move.backup', 'missing');
+
+    const { code, stderr } = await restore('backups', '--node', 'n1');
+    const [problem, ...choices] = stderr.trim().split('\n');
+    expect({ code, problem }).toEqual({
+      code: 2,
+      problem: expect.stringContaining('newer than the nightly'),
+    });
+    expect(choices).toEqual([
+      expect.stringMatching(
+        /restore \.\/backups\/before-move\.backup .*\(3 accounts.* loses 1 file \(plan\.pdf\)$/,
+      ),
+      expect.stringMatching(`${nightly} .*\\(1 account.* loses the later messages in before-move.backup$`),
+    ]);
+
+    const printed = /restore (.*?) +#/.exec(choices[0]!)![1]!.split(' ');
+    expect((await Command.run(['restore', ...printed], root)).stdout).toContain('It has 3 accounts');
+    expect(existsSync(join(root, 'data/n1'))).toBe(true);
+  });
+});
+
+describe('a refused restore', () => {
+  it.each([[['typo.backup']], [['backups']], [['../2', '--node', 'n9']]])(
+    'keeps the node from starting an empty chat (%j)',
+    async (args) => {
+      expect((await restore(...args)).code).toBe(2);
+      expect(await conclave('node', 'n1', '--data', 'data')).toMatchObject({
+        code: 2,
+        stderr: expect.stringMatching(/has no chat.*was refused.*rm -r \.\/data\/n1\.restoring-1/),
+      });
+    },
+  );
+
+  it('leaves no guard next to a node that has its data', async () => {
+    await restore('../2');
+    expect((await restore('typo.backup')).stderr).toContain('already has cluster data');
+    expect(readdirSync(join(root, 'data'))).toEqual(['n1']);
+  });
+});
+
+describe('conclave backup --prune', () => {
+  const prune = () => Command.run(['backup', '--prune', 'backups'], root);
+  const addWeek = (file: 'intact' | 'lost') => [6, 5, 4, 3, 2, 1, 0].map((age) => add(2, night(age), file));
+
+  it("spares the newest backup with a file's last copy, until a new backup has the file", async () => {
+    const [older, holder, damaged] = [10, 9, 8].map((age) => add(1, night(age))) as [string, string, string];
+    damage(copyIn(damaged));
+    const week = addWeek('lost');
+
+    const { code, stderr } = await prune();
+    expect(code).toBe(0);
+    expect(stderr).toMatch(
+      new RegExp(`${holder} is kept.*deleted.*\\n.*plan\\.pdf.*\\n.*${fileId}.*${holder}\\.files`),
+    );
+    expect([older, holder, damaged].map((name) => existsSync(copyIn(name)))).toEqual([false, true, false]);
+
+    writeFileSync(copyIn(week.at(-1)!), CONTENT);
+    expect(await prune()).toMatchObject({ code: 0, stderr: '' });
+    expect(existsSync(at(holder))).toBe(false);
+  });
+
+  it('removes the parts of expired and unfinished backups, and no other file', async () => {
+    addWeek('intact');
+    const foreign = ['Mon.backup', `${night(9)}.gpg`, 'nightly-2026-13-45T000000Z-3fa94c01.backup'];
+    for (const name of foreign) writeFileSync(at(name), '');
+    const before = readdirSync(at());
+
+    add(1, night(9), 'lost');
+    const unfinished = night(0.5);
+    mkdirSync(at(`${unfinished}.files`));
+    writeFileSync(at(`${unfinished}.0123abcd.part`), '');
+
+    expect(await prune()).toMatchObject({ code: 0, stdout: expect.stringContaining('kept: 7 of 8') });
+    expect(readdirSync(at())).toEqual(before);
+  });
+});
+
+it('backup --verify suggests the latest backup of a folder that was given in place of a file', async () => {
+  const [, latest = ''] = [add(0, night(2)), add(0, night(1))];
+  expect((await Command.run(['backup', '--verify', 'backups'], root)).stderr).toContain(latest);
+});
