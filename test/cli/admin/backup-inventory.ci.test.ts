@@ -14,6 +14,7 @@ import fs, {
   readdirSync,
   readFileSync,
   rmSync,
+  statSync,
   symlinkSync,
   truncateSync,
   writeFileSync,
@@ -233,6 +234,14 @@ describe('conclave backup --prune', () => {
     writeFileSync(copyIn(week.at(-1)!), CONTENT);
     expect(await prune()).toMatchObject({ code: 0, stderr: '' });
     expect(existsSync(at(holder))).toBe(false);
+  });
+
+  it('changes the time of a damaged file, so that rsync no longer takes it for the original', async () => {
+    const [older, newest] = [add(1, night(1)), add(2, night(0))];
+    damage(copyIn(newest));
+
+    expect((await prune()).stderr).toContain('the latest backup is not the last good one');
+    expect([older, newest].map((name) => statSync(copyIn(name)).mtimeMs === 0)).toEqual([false, true]);
   });
 
   it('removes the parts of expired and unfinished backups, and no other file', async () => {

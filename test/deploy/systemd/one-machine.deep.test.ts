@@ -160,14 +160,14 @@ describe.runIf(skipReason === null)(`the guide for one machine${skipNote}`, () =
     });
 
     it('doctor warns about the backups until they are copied, and then has nothing to do', async () => {
-      // The test's clients sign up without an invitation. The backup stands for that of the next night.
+      // The test's clients sign up without an invitation.
       await m1.run('conclave users registration open');
       files = await outside.run(client('files.mjs', 'send', m1));
       expect(files.split('\n')).toHaveLength(5);
-      await m1.run('systemctl start conclave-backup');
       expect((await m1.attempt('conclave doctor')).output).toContain("share the node's disk");
 
-      await outside.run('mkdir -p /etc/cron.d');
+      // The machine has neither cron nor a mail server.
+      await outside.run('mkdir -p /etc/cron.d && ln -s /bin/true /usr/sbin/sendmail');
       await type(commandsOf(SECTIONS.copy));
 
       // Doctor rightly complains if the test machine's disk, which is in memory, is too small for the files.
