@@ -29,6 +29,7 @@ import {
   lastCopyLines,
   removalStage,
   untilAdmitted,
+  withAlarms,
 } from './membership-progress.ts';
 
 /**
@@ -77,7 +78,9 @@ export async function removeMember(id: string, options: ClusterOptions): Promise
     await sleep(RETRY_REMOVAL_MS);
     const stuck = progress.report(removalStage(id, await target.refresh()));
     if (stuck !== null) {
-      printError(`conclave: ${stuck}. Correct that, and run the same command again.`);
+      printError(
+        `conclave: ${withAlarms(stuck, target.cluster)}. Correct that, and run the same command again.`,
+      );
       return EXIT.failed;
     }
   }

@@ -132,7 +132,7 @@ export async function untilAdmitted(
 }
 
 /** Appends the nodes' own warnings, which may name a cause that the stage lacks, such as a full disk. */
-function withAlarms(why: string, cluster: ClusterAnswers): string {
+export function withAlarms(why: string, cluster: ClusterAnswers): string {
   const alarms = groupByMessage(runningNodes(cluster), (status) => [
     ...status.alarms,
     ...uploadSpaceWarnings(status),
