@@ -142,7 +142,12 @@ function removeIfStale(folder: string, path: string, file: number): void {
     // A holder in another container or machine cannot be seen from here. Only its kernel lock shows that it
     // runs.
     const isHolderRunning = holder !== null && (isRunning(holder) || (isKernelLocked && isElsewhere(holder)));
-    if (isHolderRunning) throw lockedError(folder, path, holder);
+    if (isHolderRunning) {
+      // Without a kernel lock and both start times, as on macOS, the PID may be another program's by now.
+      const isCertain = isKernelLocked || (holder.started !== null && processStart(holder.pid) !== null);
+      const advice = isCertain ? '' : ` If that process is not a node, delete ${path}.`;
+      throw lockedError(folder, path, holder, advice);
+    }
 
     // The recorded holder has exited, so the kernel lock belongs to another process that is taking over.
     if (isKernelLocked) throw lockedError(folder, path, null);
@@ -210,7 +215,7 @@ function nullIfMissing<T>(operation: () => T): T | null {
   }
 }
 
-function lockedError(folder: string, path: string, holder: Holder | null): DiskError {
+function lockedError(folder: string, path: string, holder: Holder | null, advice = ''): DiskError {
   const who = holder === null ? 'another process that is just starting' : describeHolder(holder);
   const lockedAt = holder?.since ?? null;
   // The first 16 characters of an ISO time are the date, hour and minute, such as `2025-01-31T09:30`.
@@ -218,7 +223,7 @@ function lockedError(folder: string, path: string, holder: Holder | null): DiskE
   return new DiskError(
     'locked',
     path,
-    `${who} is already using the data folder ${resolve(folder)}${since}. Stop it first, or give this node its own folder.`,
+    `${who} is already using the data folder ${resolve(folder)}${since}. Stop it first, or give this node its own folder.${advice}`,
   );
 }
 

@@ -68,6 +68,23 @@ describe('lockFolder', () => {
     expect(() => lockFolder(folder)).toThrow(/already/);
   });
 
+  it('says how to remove a lock only if its PID may belong to another program', () => {
+    const folder = temporaryFolder();
+    writeLock(folder, { pid: process.pid, started: null });
+    expect(() => lockFolder(folder)).toThrow(`If that process is not a node, delete ${lockPath(folder)}.`);
+
+    writeLock(folder, { pid: process.pid, started: processStart(process.pid) });
+    expect(() => lockFolder(folder)).toThrow(/its own folder\.$/);
+  });
+
+  it('never advises removing a lock that the kernel holds', () => {
+    const folder = temporaryFolder();
+    const lock = lockFolder(folder);
+    writeLock(folder, { pid: process.pid, started: null });
+    expect(() => lockFolder(folder)).toThrow(/its own folder\.$/);
+    lock.release();
+  });
+
   it.each(['', '{', '{"pid":"x"}', '{"pid":-1}', 'null'])(
     'takes over a lock file with the invalid contents %j',
     (text) => {
