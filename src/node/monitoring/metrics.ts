@@ -248,7 +248,11 @@ const DISK: readonly Definition[] = [
   gauge('conclave_disk_full', '1 if this node has no disk space for its log, else 0.', ({ status }) =>
     Number(status.diskFull),
   ),
-  gauge('conclave_data_size_bytes', 'Size of the data folder.', ({ folderBytes }) => folderBytes),
+  gauge(
+    'conclave_data_size_bytes',
+    'Size of the data folder, without uploaded files.',
+    ({ folderBytes }) => folderBytes,
+  ),
   gauge(
     'conclave_data_set_aside_bytes',
     'Size of the files that were set aside during a repair.',

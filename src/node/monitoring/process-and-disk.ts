@@ -204,7 +204,7 @@ export class DiskWatch {
     return this.#newest === null ? null : diskStatusOf(this.#trendSamples, this.#newest);
   }
 
-  /** Bytes of all files in the folder; null if it cannot be read. */
+  /** Bytes of the files directly in the folder, so without uploads; null if it cannot be read. */
   async folderBytes(): Promise<number | null> {
     try {
       const names = await readdir(this.#folder);
