@@ -93,8 +93,12 @@ export interface PeerAddress {
  *   connection: an older one may belong to a former process with another folder.
  * - Call `connected` when frames can be sent to a peer, and `disconnected` when they no longer can.
  *   `unreachable` is an optional hint.
- * - Never call the listener from within `send` or `setPeers`, except for `mayOvertake`. Frames may be kept
- *   until they are written, but not changed.
+ * - Never call the listener from within `send` or `setPeers`, except for `mayOvertake`.
+ * - A network that loses or reorders frames within a connection must itself keep clusters apart, for example
+ *   with a secret for each. A node that greeted with an empty folder names its cluster in one frame, which
+ *   must arrive before its Raft messages.
+ * - On a bare `ClusterNode`, frames and greetings may be kept, but not changed or reused. `startReplica`
+ *   copies them in both directions.
  *
  * A frame has about 1 MiB at most, unless a single entry is larger: see `ReplicaNetwork.maxCommandBytes`.
  */
