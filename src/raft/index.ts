@@ -18,12 +18,8 @@ export type { AdminErrorCode, MemberOptions, ReplicaAdmin } from './library/admi
 export { WaitError } from './library/conditions.ts';
 export type { WaitErrorCode } from './library/conditions.ts';
 export { ReplicaOptionsError, replicaSettings } from './library/replica-options.ts';
-export type {
-  ReplicaMachine,
-  ReplicaNetwork,
-  ReplicaOptions,
-  ReplicaWarning,
-} from './library/replica-options.ts';
+export type { ReplicaMachine, ReplicaNetwork, ReplicaOptions } from './library/replica-options.ts';
+export type { ReplicaWarning } from './library/warnings.ts';
 export type { DiskAlarm, RaftFolderOptions } from './runtime/raft-folder.ts';
 export type { AbortSignalLike } from '../base/arguments.ts';
 export { ClusterNode, openRaftFolder, Raft } from './released.ts';

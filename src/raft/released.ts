@@ -12,6 +12,7 @@ import type { RaftOptions as CoreOptions } from './core/options.ts';
 import { Raft as Core } from './core/raft.ts';
 import { ClusterNode as Node, type ClusterNodeParts as NodeParts } from './driver/cluster-node.ts';
 import type { NodeSelf as Self } from './driver/bootstrap.ts';
+import { warnOfUnknownOptions, type OptionNames } from './library/warnings.ts';
 import {
   openRaftFolder as open,
   type RaftFolder as Folder,
@@ -89,11 +90,23 @@ interface ObsoleteMembers {
 export interface OpenedFolder extends Opened, ObsoleteMembers {}
 export interface RaftFolder extends Folder, ObsoleteMembers {}
 
+const FOLDER_OPTIONS: OptionNames<RaftFolderOptions> = {
+  path: true,
+  nodeId: true,
+  segmentBytes: true,
+  configured: true,
+  onAlarm: true,
+  onFailure: true,
+  onFolder: true,
+};
+
 /**
  * Opens a data folder, and creates it if it is missing. Throws `DiskError` if another process uses it, and
  * other errors if its contents are invalid. Each error has a message for the operator.
  */
 export async function openRaftFolder(options: RaftFolderOptions): Promise<RaftFolder> {
+  warnOfUnknownOptions('openRaftFolder', options, FOLDER_OPTIONS);
+
   const obsolete: ObsoleteMembers = {
     formerFolderIds: [],
     settledMembersIndex: 0,

@@ -3,12 +3,13 @@
  * promises. They fail with `AdminError`. Each method only builds its request, and `#request` does the rest.
  */
 
-import { describeValue, whenAborted } from '../../base/arguments.ts';
+import { describeValue, isAbortSignal, whenAborted } from '../../base/arguments.ts';
 import { nodeId, type NodeId } from '../../base/ordered-log.ts';
 import type { AdminAnswer, AdminDone, AdminRequest, NewMember } from '../driver/membership-policy.ts';
 import { MAX_NAME_CHARACTERS, classifyNodeName } from '../driver/node-name.ts';
 import { HAS_STOPPED, optionsProblem, signalIn, withFailure, type WaitOptions } from './promises.ts';
 import type { ReplicaNetwork } from './replica-options.ts';
+import { warnOfUnknownOptions, type OptionNames, type WarningListener } from './warnings.ts';
 
 /**
  * - `NOT_LEADER`: only the leader can do this. Retry on the replica that `leader` names.
@@ -53,6 +54,8 @@ export interface MemberOptions extends WaitOptions {
   readonly voter?: boolean;
 }
 
+const MEMBER_OPTIONS: OptionNames<MemberOptions> = { voter: true, signal: true };
+
 /**
  * The administrative operations of a replica. All except `takeSnapshot` must be called on the leader. All
  * reject with `AdminError`. To wait for what a request starts, use the replica's `waitFor`.
@@ -84,18 +87,27 @@ type NetworkRules = Pick<ReplicaNetwork, 'takesAddress' | 'nameProblem'>;
 export class PromisedAdmin implements ReplicaAdmin {
   readonly #administer: (request: AdminRequest, done: AdminDone) => void;
   readonly #network: NetworkRules;
+  readonly #onWarning: WarningListener | undefined;
   /** The function that settles each pending request. Null stands for success. */
   readonly #pending = new Set<(error: AdminError | null) => void>();
   #ended = false;
   /** The error that has stopped the replica, if any. */
   #failure: Error | null = null;
 
-  constructor(administer: (request: AdminRequest, done: AdminDone) => void, network: NetworkRules = {}) {
+  constructor(
+    administer: (request: AdminRequest, done: AdminDone) => void,
+    network: NetworkRules = {},
+    onWarning?: WarningListener,
+  ) {
     this.#administer = administer;
     this.#network = network;
+    this.#onWarning = onWarning;
   }
 
   addMember(id: string, address = '', options?: MemberOptions): Promise<void> {
+    if (!isAbortSignal(options))
+      warnOfUnknownOptions('addMember', options, MEMBER_OPTIONS, { onWarning: this.#onWarning });
+
     const { voter = true } = options ?? {};
     return this.#request(options, () => {
       if (typeof voter !== 'boolean')

@@ -4,6 +4,8 @@
  */
 
 import { describeValue, whenAborted } from '../../base/arguments.ts';
+import { copyData } from './copies.ts';
+import { catchRejection, isAsyncResult } from './machine-wrapper.ts';
 import { HAS_STOPPED, optionsProblem, signalIn, withFailure, type WaitOptions } from './promises.ts';
 import type { ReplicaStatus } from './replica-status.ts';
 
@@ -92,11 +94,11 @@ export class Conditions {
   #checkOne(waiter: Waiter, status: ReplicaStatus): void {
     try {
       // A promise is truthy, so an async condition would always seem to hold.
-      const holds: unknown = waiter.condition(status);
-      if (holds instanceof Promise) throw new WaitError('BAD_ARGUMENT', 'The condition must not be async.');
+      const holds: unknown = catchRejection(waiter.condition(status));
+      if (isAsyncResult(holds)) throw new WaitError('BAD_ARGUMENT', 'The condition must not be async.');
 
       // The copy computes the lazy fields now, while they still belong to this moment.
-      if (holds) this.#take(waiter).resolve({ ...status });
+      if (holds) this.#take(waiter).resolve(copyData(status));
     } catch (error) {
       this.#take(waiter).reject(error);
     }

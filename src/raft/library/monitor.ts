@@ -6,8 +6,10 @@
 import type { RaftEvent } from '../driver/node-status.ts';
 import { otherClusterMessage } from '../driver/other-clusters.ts';
 import type { LinkProblem } from '../driver/peers.ts';
-import type { ReplicaOptions, ReplicaWarning } from './replica-options.ts';
+import { copyData } from './copies.ts';
+import type { ReplicaOptions } from './replica-options.ts';
 import { refusalMessages } from './replica-status.ts';
+import { reportWarning, type ReplicaWarning } from './warnings.ts';
 
 /** What a replica has done since it started. Each number only grows. */
 export interface ReplicaCounters {
@@ -67,17 +69,11 @@ export class Monitor {
     this.#hasEnded = true;
   }
 
-  /**
-   * Reports a warning, unless it repeats the last one with this code. The listener runs in a microtask, so
-   * that neither its calls nor its errors happen inside the replica.
-   */
+  /** Reports a warning, unless it repeats the last one with this code. */
   warn(code: ReplicaWarning['code'], message: string): void {
     if (this.#hasEnded || this.#lastWarnings.get(code) === message) return;
     this.#lastWarnings.set(code, message);
-
-    const { onWarning } = this.#listeners;
-    if (onWarning === undefined) process.emitWarning(message, { type: 'ConclaveWarning', code });
-    else queueMicrotask(() => onWarning({ code, message }));
+    reportWarning({ code, message }, this.#listeners.onWarning);
   }
 
   /** Warns of other clusters and of refusals. A problem that ends and returns is reported again. */
@@ -130,7 +126,8 @@ export class Monitor {
       default:
     }
 
-    this.#listeners.observer?.(event);
+    // An event holds the replica's own messages, entries and members.
+    this.#listeners.observer?.(copyData(event));
   };
 
   #roleChanged({ role, leader, term }: Extract<RaftEvent, { kind: 'role-changed' }>): void {

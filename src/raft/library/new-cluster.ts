@@ -6,6 +6,7 @@
 
 import { existsSync, mkdirSync, renameSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
+import { setImmediate } from 'node:timers/promises';
 import { syncFolder } from '../../disk/durable-files.ts';
 import { lockFolder } from '../../disk/folder-lock.ts';
 import { NodeDisk } from '../../disk/node-disk.ts';
@@ -16,21 +17,38 @@ import { Applier } from '../driver/applier.ts';
 import { DEFAULT_SUPPORTED_VERSIONS } from '../driver/versions.ts';
 import { IGNORE_RESULTS, bootstrapFromState, type NewCluster, replay } from '../runtime/raft-folder.ts';
 import { lastEntryPosition, readFolder } from '../storage/open-folder.ts';
+import { wrapMachine } from './machine-wrapper.ts';
 import {
+  REPLICA_OPTIONS,
   ReplicaOptionsError,
   SEGMENT_BYTES,
   assertNodes,
   assertReplicaFolder,
   assertReplicaMachine,
-  withDefaultMethods,
   type ReplicaOptions,
 } from './replica-options.ts';
+import { reportWarning, warnOfUnknownOptions, type OptionNames } from './warnings.ts';
 
 /**
  * The options of `recoverReplica` and of `bootstrapCluster`, which the library exports as `foundCluster`.
  * They are a subset of those of `startReplica`.
  */
 export type RecoverOptions<Result> = Pick<ReplicaOptions<Result>, 'id' | 'nodes' | 'folder' | 'machine'>;
+
+const RECOVER_OPTIONS: OptionNames<RecoverOptions<unknown>> = {
+  id: true,
+  nodes: true,
+  folder: true,
+  machine: true,
+};
+
+/** Throws `ReplicaOptionsError`. A program may pass the same options as to `startReplica`. */
+function checkOptions(owner: string, options: RecoverOptions<unknown>): void {
+  warnOfUnknownOptions(owner, options, RECOVER_OPTIONS, { tolerated: REPLICA_OPTIONS });
+  assertNodes(options.id, options.nodes);
+  assertReplicaFolder(options.folder);
+  assertReplicaMachine(options.machine);
+}
 
 /** The result of `recoverReplica`. */
 export interface RecoveredReplica {
@@ -52,10 +70,7 @@ export interface RecoveredReplica {
  * `IdentityError`, `LogFormatError`, and whatever the state machine throws.
  */
 export async function recoverReplica<Result>(options: RecoverOptions<Result>): Promise<RecoveredReplica> {
-  const { id, nodes, machine } = options;
-  assertNodes(id, nodes);
-  assertReplicaFolder(options.folder);
-  assertReplicaMachine(machine);
+  checkOptions('recoverReplica', options);
 
   // `resolve` removes a trailing slash, which would put the new folder inside the old one.
   const folder = resolve(options.folder);
@@ -86,16 +101,26 @@ async function rebuildInto<Result>(
   folder: string,
   options: RecoverOptions<Result>,
 ): Promise<Pick<RecoveredReplica, 'index' | 'problem'>> {
+  const newCluster = newClusterOptions(newFolder, options);
+  const rejections: unknown[] = [];
+  const machine = wrapMachine(options.machine, {
+    warn: reportWarning,
+    fail: (error) => rejections.push(error),
+  });
+
   const disk = new NodeDisk(folder);
   try {
     const contents = readFolder(disk);
     if (contents === null || lastEntryPosition(contents).index === 0)
       throw new ReplicaOptionsError(`${folder} holds no state to recover.`);
 
-    const applier = await replay(contents, withDefaultMethods(options.machine), DEFAULT_SUPPORTED_VERSIONS);
-    const recovered = { index: applier.appliedIndex, problem: contents.problem?.summary ?? null };
+    const applier = await replay(contents, machine, DEFAULT_SUPPORTED_VERSIONS);
+    // Let the rejections of async methods arrive, which count as throws.
+    await setImmediate();
+    if (rejections.length > 0) throw rejections[0];
 
-    await bootstrapFromState(applier, newClusterOptions(newFolder, options));
+    const recovered = { index: applier.appliedIndex, problem: contents.problem?.summary ?? null };
+    await bootstrapFromState(applier, newCluster);
     return recovered;
   } finally {
     await disk.close();
@@ -118,10 +143,8 @@ function unusedOldFolderName(folder: string): string {
  * Throws `ReplicaOptionsError` if the folder exists, `DiskError`, and what `takeSnapshot` throws.
  */
 export async function bootstrapCluster<Result>(options: RecoverOptions<Result>): Promise<void> {
-  const { id, nodes, folder, machine } = options;
-  assertNodes(id, nodes);
-  assertReplicaFolder(folder);
-  assertReplicaMachine(machine);
+  checkOptions('foundCluster', options);
+  const { folder, machine } = options;
 
   if (existsSync(folder))
     throw new ReplicaOptionsError(`${folder} already exists. A new cluster needs a new folder.`);
@@ -134,7 +157,7 @@ export async function bootstrapCluster<Result>(options: RecoverOptions<Result>):
     clusterTimeMs: 0,
     payload: new Uint8Array(),
   });
-  const applier = new Applier(withDefaultMethods(machine), DEFAULT_SUPPORTED_VERSIONS);
+  const applier = new Applier(wrapMachine(machine), DEFAULT_SUPPORTED_VERSIONS);
   applier.apply(noop, IGNORE_RESULTS);
 
   await bootstrapFromState(applier, newClusterOptions(resolve(folder), options));

@@ -1,5 +1,5 @@
 /// <reference lib="esnext.disposable" preserve="true" />
-import { isPromise, isUint8Array } from 'node:util/types';
+import { isUint8Array } from 'node:util/types';
 import { describeValue } from '../../base/arguments.ts';
 import { MIB } from '../../base/units.ts';
 import type { Observer } from '../driver/node-status.ts';
@@ -9,6 +9,8 @@ import type { RaftSettings } from '../driver/cluster-node.ts';
 import { MAX_CHUNK_BYTES } from '../driver/frames.ts';
 import { MAX_NAME_CHARACTERS, classifyNodeName } from '../driver/node-name.ts';
 import type { NodeId, StateMachine } from '../../base/ordered-log.ts';
+import { copyData } from './copies.ts';
+import type { OptionNames, ReplicaWarning } from './warnings.ts';
 
 /*
  * What a caller passes to `startReplica`, and the code that checks and adapts it. In order: the options, the
@@ -25,21 +27,6 @@ export class ReplicaOptionsError extends Error {
 const MAX_NODES = 7;
 /** The longest delay that a Node timer supports. */
 const MAX_TICK_MS = 2 ** 31 - 1;
-
-/** A problem that does not stop the replica. */
-export interface ReplicaWarning {
-  /** Stable from release to release. */
-  readonly code:
-    | 'async-apply'
-    | 'joining-off'
-    | 'node-name'
-    | 'other-cluster'
-    | 'peer-refused'
-    | 'snapshot-failed'
-    | 'timings-differ';
-  /** What is wrong, and what to do. */
-  readonly message: string;
-}
 
 /** The options of `startReplica`. */
 export interface ReplicaOptions<Result> {
@@ -107,6 +94,38 @@ export interface ReplicaOptions<Result> {
    * command larger than a log file (16 MiB) gets its own file.
    */
   readonly snapshotEveryBytes?: number;
+}
+
+export const REPLICA_OPTIONS: OptionNames<ReplicaOptions<unknown>> = {
+  id: true,
+  nodes: true,
+  joining: true,
+  folder: true,
+  machine: true,
+  genesis: true,
+  network: true,
+  observer: true,
+  onDiskAlarm: true,
+  onLeaderChanged: true,
+  onWarning: true,
+  tickMs: true,
+  electionTimeoutMs: true,
+  heartbeatMs: true,
+  snapshotEveryBytes: true,
+};
+
+/**
+ * Copies valid options, because a replica reads them long after the call. They may be an instance of a class,
+ * so inherited ones count, and methods keep their `this`.
+ */
+export function copyOptions<Result>(options: ReplicaOptions<Result>): ReplicaOptions<Result> {
+  const copy: Record<string, unknown> = {};
+  for (const name of Object.keys(REPLICA_OPTIONS)) {
+    const value: unknown = Reflect.get(options, name);
+    if (name === 'machine') copy[name] = value;
+    else copy[name] = typeof value === 'function' ? value.bind(options) : copyData(value);
+  }
+  return copy as unknown as ReplicaOptions<Result>;
 }
 
 /** Throws `ReplicaOptionsError`. */
@@ -284,6 +303,9 @@ export type OptionalMethod = 'genesis' | 'incarnationChanged' | 'stateHash' | 'b
  * The state machine that `startReplica` needs. Only `apply`, `takeSnapshot` and `beginRestore` are required.
  * Without `stateHash`, replicas cannot be compared. Each call of the replica's `status()` calls
  * `stateHash`, so maintain the hash incrementally instead of recomputing it.
+ *
+ * Every method must be synchronous. Unlike a `StateMachine` on a `ClusterNode`, it gets copies of commands
+ * and pieces, which it may keep and change.
  */
 export interface ReplicaMachine<Result>
   extends
@@ -324,59 +346,6 @@ export function assertReplicaMachine(machine: unknown): void {
       throw new ReplicaOptionsError(`machine.${name} must be a method, not ${describeValue(methods[name])}.`);
 }
 
-/**
- * Wraps a machine, adding no-op defaults for its missing methods. `onAsyncApply` is called whenever `apply`
- * returns a promise.
- */
-export function withDefaultMethods<Result>(
-  machine: ReplicaMachine<Result>,
-  onAsyncApply = (): void => undefined,
-): StateMachine<Result> {
-  const withDefaults: StateMachine<Result> = {
-    genesis: (body) => machine.genesis?.(body),
-    apply(command) {
-      const result = machine.apply(command);
-      if (isPromise(result)) onAsyncApply();
-      return result;
-    },
-    incarnationChanged: (change) => machine.incarnationChanged?.(change),
-    stateHash: () => machine.stateHash?.() ?? '',
-    behaviourChanged: (version) => machine.behaviourChanged?.(version),
-    takeSnapshot: () => startIteration(machine.takeSnapshot()),
-    beginRestore: () => machine.beginRestore(),
-  };
-
-  // `takeConcerned`, a hint about which nodes' clients wait for output, is optional for the node too. So it
-  // needs no default.
-  return machine.takeConcerned === undefined
-    ? withDefaults
-    : { ...withDefaults, takeConcerned: () => machine.takeConcerned?.() ?? [] };
-}
-
-/**
- * Returns the snapshot's pieces as an iterator, and requests the first piece immediately. The body of a
- * generator does not run before that, and it must capture the state before another command is applied.
- */
-function startIteration(
-  snapshot: Iterable<Uint8Array> | Iterator<Uint8Array, unknown>,
-): Iterator<Uint8Array, undefined> {
-  if (isPromise(snapshot) || Symbol.asyncIterator in snapshot)
-    throw new TypeError('takeSnapshot must not be async');
-
-  const pieces: Iterator<Uint8Array, unknown> =
-    Symbol.iterator in snapshot ? snapshot[Symbol.iterator]() : snapshot;
-  return continueIteration(pieces, pieces.next());
-}
-
-/** Yields the piece that was already requested (`first`), and then the remaining ones. */
-function* continueIteration(
-  pieces: Iterator<Uint8Array, unknown>,
-  first: IteratorResult<Uint8Array, unknown>,
-): Generator<Uint8Array, undefined> {
-  for (let next = first; next.done !== true; next = pieces.next()) yield next.value;
-  return undefined;
-}
-
 /** A network for one replica. */
 export interface ReplicaNetwork extends PeerNetwork {
   /**
@@ -395,12 +364,37 @@ export interface ReplicaNetwork extends PeerNetwork {
 }
 
 /**
+ * The networks that neither change nor reuse a frame or a greeting. They are spared the copies, which for a
+ * large command would block the process.
+ */
+export const NETWORKS_WITHOUT_COPIES = new WeakSet<ReplicaNetwork>();
+
+/**
  * A proxy for the real network, which is created after the node because it needs the node as its listener.
+ * Frames and greetings pass between the two as copies, because the node shares them among peers, and reads
+ * them after the call.
  */
 export class DeferredNetwork implements PeerNetwork {
   #network: ReplicaNetwork | null = null;
   #peers: readonly PeerAddress[] | null = null;
   #closed: Promise<void> | null = null;
+
+  /** Returns the listener to give to the real network. */
+  listenerFor(node: Required<PeerNetworkListener>): Required<PeerNetworkListener> {
+    return {
+      greetingFor: (peer) => this.#copy(node.greetingFor(peer)),
+      admit: (greeting) => node.admit(greeting),
+      connected: (peer, greeting) => node.connected(peer, this.#copy(greeting)),
+      accepted: (peer, greeting) => node.accepted(peer, this.#copy(greeting)),
+      received: (from, frames) => node.received(from, this.#copy(frames)),
+      disconnected: (peer, why) => node.disconnected(peer, why),
+      refused: (peer, why) => node.refused(peer, why),
+      dialFailed: (peer, why) => node.dialFailed(peer, why),
+      unreachable: (peer) => node.unreachable(peer),
+      arriving: (from) => node.arriving(from),
+      mayOvertake: node.mayOvertake,
+    };
+  }
 
   /** Sets the real network. Throws `ReplicaOptionsError` if it lacks `send` or `setPeers`. */
   attach(network: ReplicaNetwork): void {
@@ -432,7 +426,7 @@ export class DeferredNetwork implements PeerNetwork {
   }
 
   send(to: NodeId, frames: readonly Uint8Array[]): void {
-    this.#network?.send(to, frames);
+    this.#network?.send(to, this.#copy(frames));
   }
 
   setPeers(peers: readonly PeerAddress[]): void {
@@ -443,6 +437,10 @@ export class DeferredNetwork implements PeerNetwork {
   /** Disposes of the network once, if it supports that. */
   close(): Promise<void> {
     return (this.#closed ??= this.#close());
+  }
+
+  #copy<Data>(data: Data): Data {
+    return this.#network !== null && NETWORKS_WITHOUT_COPIES.has(this.#network) ? data : copyData(data);
   }
 
   async #close(): Promise<void> {

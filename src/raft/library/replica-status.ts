@@ -43,7 +43,8 @@ export interface ReplicaStatus {
   readonly durableIndex: number;
   /**
    * A hash of the replicated state at `appliedIndex`, which includes the machine's `stateHash`. It is null
-   * while the next entry, a batch of commands, is partly applied.
+   * while the next entry, a batch of commands, is partly applied, or if the machine's hash is unusable,
+   * such as a promise.
    */
   readonly stateHash: string | null;
   /** The newest snapshot on its disk. */
@@ -85,7 +86,8 @@ export interface MemberStatus {
 /** The parts of a status that the node does not know. */
 interface StatusSources {
   readonly state: RunState;
-  readonly machineHash: () => string;
+  /** Null if the machine's hash is unusable, or no longer belongs to this status. */
+  readonly machineHash: () => string | null;
   readonly addressOf: (id: string) => string | undefined;
 }
 
@@ -95,6 +97,13 @@ export function lazyStatus<Result>(node: ClusterNode<Result>, sources: StatusSou
   const links = node.linkProblems;
   const { clusterId, role, term, votedFor, leader, membershipCommitted, removed } = own;
   const { commitIndex, appliedIndex, firstIndex, lastIndex, durableIndex } = own;
+
+  // In the library, the node's own hash leaves out the state machine, so the two are joined here.
+  let machineHash: string | null = null;
+  const stateHash = (): string | null => {
+    if (!node.isMidEntry) machineHash ??= sources.machineHash();
+    return machineHash === null ? null : machineHash + own.stateHash;
+  };
 
   return {
     id: own.node,
@@ -111,8 +120,7 @@ export function lazyStatus<Result>(node: ClusterNode<Result>, sources: StatusSou
     lastIndex,
     durableIndex,
     get stateHash() {
-      // In the library, the node's own hash leaves out the state machine, so the two are joined here.
-      return node.isMidEntry ? null : sources.machineHash() + own.stateHash;
+      return stateHash();
     },
     lastSnapshot: own.snapshot,
     members: own.members.map((member) => memberStatus(own, member, sources.addressOf(member.id))),

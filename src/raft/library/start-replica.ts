@@ -1,6 +1,6 @@
 /// <reference lib="esnext.disposable" preserve="true" />
 import { randomBytes, randomInt } from 'node:crypto';
-import { nodeId } from '../../base/ordered-log.ts';
+import { nodeId, type StateMachine } from '../../base/ordered-log.ts';
 import { seededRandom } from '../core/random.ts';
 import { ClusterNode, type ClusterNodeParts } from '../driver/cluster-node.ts';
 import { nodeNameProblem } from '../driver/node-name.ts';
@@ -17,21 +17,24 @@ import { Ticker, Turns } from '../runtime/ticks-and-turns.ts';
 import type { OpenedFolder } from '../storage/open-folder.ts';
 import { PromisedAdmin, type ReplicaAdmin } from './administration.ts';
 import { Conditions } from './conditions.ts';
+import { copyData } from './copies.ts';
 import { Failure } from './failure.ts';
+import { hashText, wrapMachine } from './machine-wrapper.ts';
 import { Monitor, type ReplicaCounters } from './monitor.ts';
 import { PromisedLog, type After, type WaitOptions } from './promises.ts';
 import {
   DEFAULT_TICK_MS,
   DeferredNetwork,
+  REPLICA_OPTIONS,
   SEGMENT_BYTES,
   assertReplicaOptions,
+  copyOptions,
   settingsFromOptions,
-  withDefaultMethods,
-  type ReplicaNetwork,
   type ReplicaOptions,
 } from './replica-options.ts';
 import { lazyStatus, type ReplicaStatus } from './replica-status.ts';
 import type { RunState } from './waiting-for.ts';
+import { warnOfUnknownOptions } from './warnings.ts';
 
 /*
  * `startReplica`, the entry point of the Raft library. It opens the data folder, and connects a `ClusterNode`
@@ -67,9 +70,6 @@ const REAL_PLATFORM: Platform = {
   turns: (turn) => new Turns(turn),
   ticker: (tickMs, tick, nextMs) => new Ticker(tickMs, tick, nextMs),
 };
-
-const ASYNC_APPLY_WARNING =
-  'apply returned a promise. It must be synchronous, or replicas may apply commands in different orders.';
 
 const joiningOffWarning = (id: string): string =>
   `${id} has other members, but its option nodes names only itself. If it loses its folder, it founds a second cluster. Start it with joining: true from now on.`;
@@ -137,22 +137,23 @@ export interface RunningReplica<Result> extends ReplicaAdmin {
  * `network` function.
  */
 export function startReplica<Result>(options: ReplicaOptions<Result>): Promise<RunningReplica<Result>> {
+  warnOfUnknownOptions('startReplica', options, REPLICA_OPTIONS, { onWarning: options?.onWarning });
   return startOn(REAL_PLATFORM, options);
 }
 
 /** Starts a replica on the given platform, which is either this process or a simulation. */
 export async function startOn<Result>(
   platform: Platform,
-  options: ReplicaOptions<Result>,
+  givenOptions: ReplicaOptions<Result>,
 ): Promise<RunningReplica<Result>> {
-  assertReplicaOptions(options);
+  assertReplicaOptions(givenOptions);
+  const options = copyOptions(givenOptions);
 
   const failure = new Failure(options.id);
   const folder = await openDataFolder(platform, options, failure);
   try {
-    // The network needs the node as its listener, so it is created second.
     const host = new ReplicaHost(platform, options, folder, failure);
-    host.start(await options.network(host.node));
+    await host.start();
     return publicInterfaceOf(host, failure);
   } catch (error) {
     failure.record(error);
@@ -186,6 +187,7 @@ async function openDataFolder<Result>(
 function buildNodeParts<Result>(
   platform: Platform,
   options: ReplicaOptions<Result>,
+  machine: StateMachine<Result>,
   folder: Folder,
   network: DeferredNetwork,
   monitor: Monitor,
@@ -207,7 +209,7 @@ function buildNodeParts<Result>(
     store,
     snapshots,
     machine: {
-      ...withDefaultMethods(options.machine, () => monitor.warn('async-apply', ASYNC_APPLY_WARNING)),
+      ...machine,
       // The node would call `stateHash` before each batch of commands, and a machine's hash may be slow. So
       // the node gets an empty one, and `ReplicaHost` adds the real hash when a status is requested.
       stateHash: () => '',
@@ -244,6 +246,7 @@ class ReplicaHost<Result> {
 
   readonly #platform: Platform;
   readonly #options: ReplicaOptions<Result>;
+  readonly #machine: StateMachine<Result>;
   readonly #folder: Folder;
   readonly #failure: Failure;
   readonly #network = new DeferredNetwork();
@@ -252,6 +255,8 @@ class ReplicaHost<Result> {
   #ticker: ReturnType<Platform['ticker']> | null = null;
   /** True while `#work` runs a task. */
   #isWorking = false;
+  /** The number of tasks that `#work` has begun. Only they change the state. */
+  #tasks = 0;
   #maintainedAtMs = 0;
   /** True once `stop` or `kill` was called. */
   #isStopping = false;
@@ -279,9 +284,22 @@ class ReplicaHost<Result> {
       if (problem !== null)
         this.monitor.warn('node-name', `A node cannot propose commands, because ${problem}.`);
 
+    this.#machine = wrapMachine(options.machine, {
+      warn: ({ code, message }) => this.monitor.warn(code, message),
+      fail: (error) => failure.record(error),
+    });
+
     // The node and its listener need each other, so the node's constructor creates the listener.
     const network = this.#network;
-    const parts = buildNodeParts(platform, options, folder, network, this.monitor, this.#turns);
+    const parts = buildNodeParts(
+      platform,
+      options,
+      this.#machine,
+      folder,
+      network,
+      this.monitor,
+      this.#turns,
+    );
     let requests!: PromisedLog<Result>;
     this.node = new ClusterNode<Result>(parts, (log) => {
       requests = new PromisedLog<Result>(log, () => network.maxCommandBytes, platform.after);
@@ -291,12 +309,16 @@ class ReplicaHost<Result> {
     releaseRecoveredLog(folder);
 
     this.requests = requests;
-    this.admin = new PromisedAdmin((request, done) => this.node.administer(request, done), network);
+    this.admin = new PromisedAdmin(
+      (request, done) => this.node.administer(request, done),
+      network,
+      options.onWarning,
+    );
   }
 
-  /** Attaches the network, and starts the ticks. Throws `ReplicaOptionsError` if it is no network. */
-  start(network: ReplicaNetwork): void {
-    this.#network.attach(network);
+  /** Creates the network, and starts the ticks. Throws `ReplicaOptionsError` if it is no network. */
+  async start(): Promise<void> {
+    this.#network.attach(await this.#options.network(this.#network.listenerFor(this.node)));
     this.#ticker = this.#platform.ticker(
       this.#options.tickMs ?? DEFAULT_TICK_MS,
       () => this.#tick(),
@@ -306,9 +328,11 @@ class ReplicaHost<Result> {
   }
 
   status(): ReplicaStatus {
+    // A condition of `waitFor` may keep its status, and read the hash when the state has moved on.
+    const tasks = this.#tasks;
     return lazyStatus(this.node, {
       state: this.#state,
-      machineHash: () => this.#machineHash(),
+      machineHash: () => (tasks === this.#tasks ? this.#machineHash() : null),
       addressOf: (id) => this.#network.addressOf(id),
     });
   }
@@ -325,8 +349,8 @@ class ReplicaHost<Result> {
     // this form must have a hash, so the rest of the entry is applied first.
     if (this.#options.machine.stateHash !== undefined) this.#work(() => this.node.finishEntry());
 
-    const own = this.node.status();
-    return { ...own, stateHash: this.#machineHash() + own.stateHash };
+    const own = copyData(this.node.status());
+    return { ...own, stateHash: (this.#machineHash() ?? '') + own.stateHash };
   }
 
   async stop(): Promise<void> {
@@ -351,6 +375,7 @@ class ReplicaHost<Result> {
     if (this.#isWorking || this.#failure.hasFailed) return;
 
     this.#isWorking = true;
+    this.#tasks += 1;
     try {
       task();
     } catch (error) {
@@ -397,8 +422,8 @@ class ReplicaHost<Result> {
     this.#folder.tend();
   }
 
-  #machineHash(): string {
-    return this.#options.machine.stateHash?.() ?? '';
+  #machineHash(): string | null {
+    return hashText(this.#machine.stateHash());
   }
 
   /** Stops all activity, and settles pending promises, which would otherwise wait forever. */

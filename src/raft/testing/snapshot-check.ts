@@ -7,7 +7,8 @@
 import { createHash } from 'node:crypto';
 import { isUint8Array } from 'node:util/types';
 import type { StateMachine } from '../../base/ordered-log.ts';
-import { withDefaultMethods, type ReplicaMachine } from '../library/replica-options.ts';
+import { hashText, wrapMachine } from '../library/machine-wrapper.ts';
+import type { ReplicaMachine } from '../library/replica-options.ts';
 
 /** The second snapshot is read after this many commands, unless something else needs it sooner. */
 const MAX_COMMANDS = 32;
@@ -45,8 +46,9 @@ export class SnapshotCheck<Result> {
   constructor(parts: SnapshotCheckParts<Result>) {
     this.#parts = parts;
 
-    // Wrap the machine, to see its commands, snapshots and restores.
-    const inner = withDefaultMethods(parts.machine);
+    // Wrap the machine, to see its commands, snapshots and restores. Async results pass through, so the
+    // replica reports them.
+    const inner = wrapMachine(parts.machine);
     this.machine = {
       ...inner,
       apply: (command) => {
@@ -122,14 +124,14 @@ export class SnapshotCheck<Result> {
 
   /** Restores the pieces into a new machine. Returns its `stateHash`, or else a digest of its snapshot. */
   #fingerprintOf(pieces: readonly Uint8Array[]): string {
-    const machine = withDefaultMethods(this.#parts.newMachine());
+    const machine = wrapMachine(this.#parts.newMachine());
     const restore = machine.beginRestore();
-    for (const piece of pieces) restore.add(new Uint8Array(piece));
+    for (const piece of pieces) restore.add(piece);
     restore.finish();
 
     // For a machine without `stateHash`, the hash is empty. The digests of its snapshot's pieces are used
     // then, sorted so that their order does not count.
-    const hash = machine.stateHash();
+    const hash = hashText(machine.stateHash());
     if (hash) return hash;
     return digestsOf(readAll(machine.takeSnapshot())).toSorted().join();
   }

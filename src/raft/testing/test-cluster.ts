@@ -2,13 +2,16 @@ import { setImmediate } from 'node:timers/promises';
 import { DiskError } from '../../disk/disk.ts';
 import { seededRandom, type Random } from '../core/random.ts';
 import { classifyNodeName } from '../driver/node-name.ts';
+import { copyData } from '../library/copies.ts';
 import {
+  REPLICA_OPTIONS,
   assertReplicaMachine,
   type ReplicaMachine,
   type ReplicaOptions,
 } from '../library/replica-options.ts';
 import type { ReplicaStatus } from '../library/replica-status.ts';
 import { startOn, type Platform, type RunningReplica } from '../library/start-replica.ts';
+import { warnOfUnknownOptions, type OptionNames } from '../library/warnings.ts';
 import { openFolder } from '../storage/open-folder.ts';
 import { SimDisk } from './sim-disk.ts';
 import { SnapshotCheck } from './snapshot-check.ts';
@@ -38,6 +41,23 @@ export interface TestClusterOptions<Machine> extends TestReplicaOptions {
    */
   readonly checkSnapshots?: boolean;
 }
+
+const {
+  id: _id,
+  nodes: _nodes,
+  folder: _folder,
+  machine: _machine,
+  network: _network,
+  ...CHOSEN_OPTIONS
+} = REPLICA_OPTIONS;
+const RESTART_OPTIONS: OptionNames<TestReplicaOptions> = CHOSEN_OPTIONS;
+const START_OPTIONS: OptionNames<TestClusterOptions<unknown>> = {
+  machine: true,
+  nodes: true,
+  seed: true,
+  checkSnapshots: true,
+  ...RESTART_OPTIONS,
+};
 
 type ResultOf<Machine extends ReplicaMachine<unknown>> = ReturnType<Machine['apply']>;
 
@@ -70,7 +90,7 @@ export class TestCluster<Machine extends ReplicaMachine<unknown>> {
 
   private constructor(options: TestClusterOptions<Machine>) {
     this.#options = options;
-    this.#initialNodes = options.nodes ?? ['n1', 'n2', 'n3'];
+    this.#initialNodes = copyData(options.nodes) ?? ['n1', 'n2', 'n3'];
     this.random = seededRandom(options.seed ?? 1);
     this.network = new TestNetwork(this.clock, this.random);
   }
@@ -82,6 +102,8 @@ export class TestCluster<Machine extends ReplicaMachine<unknown>> {
   static async start<Machine extends ReplicaMachine<unknown>>(
     options: TestClusterOptions<Machine>,
   ): Promise<TestCluster<Machine>> {
+    warnOfUnknownOptions('TestCluster.start', options, START_OPTIONS, { onWarning: options.onWarning });
+
     const cluster = new TestCluster(options);
     for (const id of cluster.#initialNodes) await cluster.restart(id);
     await cluster.settle();
@@ -143,6 +165,9 @@ export class TestCluster<Machine extends ReplicaMachine<unknown>> {
    * once the leader has added it.
    */
   async restart(id: string, options: TestReplicaOptions = {}): Promise<void> {
+    const { onWarning } = { ...this.#options, ...options };
+    warnOfUnknownOptions('TestCluster.restart', options, RESTART_OPTIONS, { onWarning });
+
     await this.crash(id);
 
     const machine = this.#options.machine(id);
@@ -217,7 +242,8 @@ export class TestCluster<Machine extends ReplicaMachine<unknown>> {
 
   /**
    * Advances time until there is a leader, and all running members have applied its whole log. Throws if
-   * their `stateHash` then differs. State machines without that method are not compared.
+   * their `stateHash` then differs, or cannot be compared. State machines without that method are not
+   * compared.
    */
   async settle(withinMs?: number): Promise<void> {
     let hashes: readonly (string | null)[] = [];
@@ -231,6 +257,11 @@ export class TestCluster<Machine extends ReplicaMachine<unknown>> {
     for (const { check } of this.#running.values()) check.conclude();
     this.#throwFailure();
 
+    // No entry is partly applied now, so only an unusable hash is null.
+    if (hashes.includes(null))
+      throw new Error(
+        'The replicas cannot be compared. stateHash must return a string, and must not be async.',
+      );
     if (new Set(hashes).size > 1)
       throw new Error(`The replicas applied the same log, and their states differ: ${hashes.join(', ')}.`);
   }

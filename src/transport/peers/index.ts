@@ -14,11 +14,17 @@ import {
 } from '../../secrets/cluster-keys.ts';
 import { nodeId } from '../../base/ordered-log.ts';
 import type { PeerAddress, PeerNetworkListener } from '../../raft/driver/peers.ts';
-import { ReplicaOptionsError, type ReplicaNetwork } from '../../raft/library/replica-options.ts';
+import {
+  NETWORKS_WITHOUT_COPIES,
+  ReplicaOptionsError,
+  type ReplicaNetwork,
+} from '../../raft/library/replica-options.ts';
+import { warnOfUnknownOptions, type OptionNames } from '../../raft/library/warnings.ts';
 import { isPeerName } from './protocol.ts';
-import { PeerLinks, type PeerLinkEvent } from './peer-links.ts';
+import type { PeerLinkEvent } from './link-event.ts';
+import { PeerLinks } from './peer-links.ts';
 
-export type { PeerLinkEvent } from './peer-links.ts';
+export type { PeerLinkEvent } from './link-event.ts';
 export { ListenError } from '../listen-error.ts';
 export { ReplicaOptionsError } from '../../raft/library/replica-options.ts';
 export type {
@@ -63,6 +69,13 @@ export interface TcpNetworkOptions {
   readonly observe?: (event: PeerLinkEvent) => void;
 }
 
+const TCP_OPTIONS: OptionNames<TcpNetworkOptions> = {
+  listenOn: true,
+  secrets: true,
+  plain: true,
+  observe: true,
+};
+
 /**
  * The network between replicas, over TCP, for the option `network` of `startReplica`:
  *
@@ -85,6 +98,8 @@ export function tcpNetwork(
   addresses: Readonly<Record<string, string>>,
   options: TcpNetworkOptions = {},
 ): (listener: PeerNetworkListener) => Promise<ReplicaNetwork> {
+  warnOfUnknownOptions('tcpNetwork', options, TCP_OPTIONS);
+
   const configured = new Map(Object.entries(readAddresses(addresses)));
   const { listenOn, observe = () => undefined } = options;
   const credentials = readCredentials(options);
@@ -113,7 +128,9 @@ export function tcpNetwork(
     });
     await links.open();
 
-    return replicaNetworkOf(links, configured);
+    const network = replicaNetworkOf(links, configured);
+    NETWORKS_WITHOUT_COPIES.add(network);
+    return network;
   };
 }
 

@@ -19,9 +19,12 @@ import type {
   VersionRange,
 } from '../../raft/driver/peers.ts';
 import { IncomingLinks } from './incoming-links.ts';
+import type { PeerLinkEvent } from './link-event.ts';
 import { PLAIN, credentialName, type Credentials } from '../../secrets/cluster-keys.ts';
 import type { PeerTimeouts } from './protocol.ts';
 import { OutgoingConnection, DialOrder, type ConnectionEnd, type DialTarget } from './outgoing-connection.ts';
+
+export type { PeerLinkEvent };
 
 /** The maximum number of connected nodes outside the peer list that are dialled back. */
 const MAX_UNLISTED = 8;
@@ -218,41 +221,6 @@ interface PeerClocks {
   /** Reports the wall-clock time that a peer has just sent. */
   onPeerClock(peer: NodeId, wallMs: number, by: 'greeting' | 'receipt'): void;
 }
-
-/**
- * Events of the links between nodes, for logs and tests. Connects and disconnects are also reported to the
- * listener.
- */
-export type PeerLinkEvent =
-  /** An outgoing connection to this peer was established. */
-  | { readonly kind: 'connected'; readonly peer: NodeId }
-  /** The outgoing connection has ended, and will be redialled. */
-  | { readonly kind: 'disconnected'; readonly peer: NodeId; readonly why: string }
-  /** The peer's process seems to have exited. The listener receives `unreachable`. */
-  | { readonly kind: 'gone'; readonly peer: NodeId }
-  /**
-   * The peer is unreachable at this and all other known addresses. Reported once for each new reason, not at
-   * each attempt.
-   */
-  | { readonly kind: 'unreachable'; readonly peer: NodeId; readonly at: string; readonly why: string }
-  /** The peer refused us. Reported once for each new reason. */
-  | { readonly kind: 'refused-by'; readonly peer: NodeId; readonly why: string }
-  /**
-   * We refused the node that answered at the peer's address, or that connected. Reported once for each new
-   * reason.
-   */
-  | { readonly kind: 'refused'; readonly peer: NodeId; readonly why: string }
-  /** An incoming connection from this peer was admitted. */
-  | { readonly kind: 'accepted'; readonly peer: NodeId }
-  /** We closed an incoming connection. `peer` is null if it had not identified itself. */
-  | {
-      readonly kind: 'closed-incoming';
-      readonly peer: NodeId | null;
-      readonly remote: string;
-      readonly why: string;
-    }
-  /** Frames were dropped because the queue is full. Not reported again until the queue has drained. */
-  | { readonly kind: 'queue-full'; readonly peer: NodeId };
 
 /**
  * A connection must last this long to count as stable. Otherwise two processes that displace each other would
