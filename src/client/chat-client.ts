@@ -10,7 +10,7 @@
 /// <reference lib="esnext.disposable" preserve="true" />
 import type { AbortSignalLike } from '../base/arguments.ts';
 import { idOfName } from '../chat/text/account-ids.ts';
-import type { ClientEvent, ClientReply, ClientStatus } from './client-types.ts';
+import { defaultLimits, type ClientEvent, type ClientReply, type ClientStatus } from './client-types.ts';
 import { ClientShell, type ClientPlatform, type CloseOutcome, type ShellOptions } from './client-shell.ts';
 import {
   ClientError,
@@ -28,6 +28,7 @@ import {
   type CommandSender,
   type CommandOptions,
   type KeptMessage,
+  type SendOptions,
   type SentMessage,
 } from './requests.ts';
 import type { FileClient, MessageClient } from './messages.ts';
@@ -42,7 +43,7 @@ import {
   type PushedMessage,
 } from './server-line.ts';
 import { escapeText } from '../chat/text/visible-text.ts';
-import { loginEffect } from './outbox.ts';
+import { loginEffect, validateLine } from './outbox.ts';
 import { Inbox } from './inbox.ts';
 
 /**
@@ -212,6 +213,7 @@ export class ChatShell implements AccountClient {
   readonly #showsOwnMessages: boolean;
   readonly #showsNotices: boolean;
   readonly #isBot: boolean;
+  readonly #maxCommandBytes: number;
   readonly #requestedKind: 'program' | 'device';
   /**
    * Messages that were being handled when a loop over `messages` ended. They are acknowledged at the next
@@ -228,6 +230,7 @@ export class ChatShell implements AccountClient {
     this.#showsOwnMessages = ownMessages;
     this.#showsNotices = notices;
     this.#isBot = bot;
+    this.#maxCommandBytes = { ...defaultLimits, ...options.limits }.maxCommandBytes;
     this.#requestedKind = options.as ?? 'program';
     // With `onMessage`, a message is acknowledged once it is passed on (`when-shown`). Otherwise it waits in
     // the inbox until `markRead` is called for it (`when-read`).
@@ -244,6 +247,7 @@ export class ChatShell implements AccountClient {
   get commandSender(): CommandSender {
     return {
       runCommand: (line, options) => this.#run(line, options),
+      assertCommand: (line, options) => this.#assertCommand(line, options),
       escapeField: (text) => this.#escape(text),
     };
   }
@@ -280,12 +284,11 @@ export class ChatShell implements AccountClient {
     return readSent(await this.#run(`3|${to}|${this.#escape(text ?? '')}`, options));
   }
 
-  async command(line: string, options: CommandOptions = {}): Promise<ClientReply> {
-    assertText('line', line);
-    assertSignal(options);
-    assertMessage(options.answers);
-    const { signal, answers } = options;
-    const reply = await this.#shell.request(line, { signal, answers: answers?.id });
+  async command(line: string, options: SendOptions = {}): Promise<ClientReply> {
+    this.#assertCommand(line, options);
+
+    const { signal, answers, finalLine } = options;
+    const reply = await this.#shell.request(line, { signal, answers: answers?.id, finalLine });
     // A logout interrupts the inbox. Reopen it, so that loops over `messages` work again after a new login.
     if (reply.code === 'ok' && this.account !== null) this.#inbox.open();
     if (reply.code === 'ok' && loginEffect(line).kind === 'login') this.#afterLogin();
@@ -334,8 +337,17 @@ export class ChatShell implements AccountClient {
   }
 
   /** Runs a command, and rejects with `ClientError` if it was refused. */
-  async #run(line: string, options: CommandOptions): Promise<ClientReply> {
+  async #run(line: string, options: SendOptions): Promise<ClientReply> {
     return assertOk(await this.command(line, options), this.#shell.lastError);
+  }
+
+  #assertCommand(line: string, options: CommandOptions): void {
+    assertText('line', line);
+    assertSignal(options);
+    assertMessage(options.answers);
+
+    const problem = validateLine(line, this.#maxCommandBytes);
+    if (problem !== undefined) throw new ClientError('INVALID_COMMAND', problem);
   }
 
   #escape(text: string): string {

@@ -311,7 +311,9 @@ export class ClientSession {
     const first = this.#outbox.waiting[0];
     const acknowledgement = this.#nextAcknowledgement(first, nowMs);
     if (acknowledgement !== undefined) return acknowledgement;
-    return first !== undefined && this.#maySend(first.line) ? this.#outbox.number(first) : undefined;
+
+    if (first === undefined || first.stage === 'draft') return undefined;
+    return this.#maySend(first.line) ? this.#outbox.number(first) : undefined;
   }
 
   /** Returns the next command that a client with `pipelining: 'queries'` may send. */
@@ -491,7 +493,10 @@ export class ClientSession {
   #reportSavedCommands(): void {
     const text = 'No reply yet. The command is saved, and will be retried at the next start.';
     for (const command of this.#outbox.numbered) this.#replyToUser(command, 'kept', text);
-    for (const command of this.#outbox.waiting) this.#emitReply(command, null, 'kept', [], text);
+    for (const command of this.#outbox.waiting) {
+      if (command.stage === 'draft') this.#emitReply(command, null, 'unavailable', [], GAVE_UP_NOT_RUN);
+      else this.#emitReply(command, null, 'kept', [], text);
+    }
   }
 
   #replyToUser(command: NumberedCommand, code: string, text: string): void {

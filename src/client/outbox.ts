@@ -95,6 +95,8 @@ export interface WaitingCommand {
   readonly line: string;
   /** When to give it up; null: never. */
   readonly deadlineMs: number | null;
+  /** See `CommandInput`. */
+  readonly stage?: 'draft' | 'final' | undefined;
 }
 
 /**
@@ -218,6 +220,11 @@ export class Outbox {
   }
 
   add(command: WaitingCommand): 'added' | 'full' {
+    if (command.stage === 'final') {
+      this.#waiting = this.#waiting.map((it) => (it.requestId === command.requestId ? command : it));
+      return 'added';
+    }
+
     if (this.#waiting.length >= this.#maxWaiting) return 'full';
     this.#waiting.push(command);
     return 'added';
