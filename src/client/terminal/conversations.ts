@@ -45,7 +45,7 @@ export class Conversations {
   readonly #shownRanges = new Map<string, { readonly oldest: number; readonly newest: number }>();
   /** For each conversation (in lowercase), the first line that was unread when the user opened it. */
   readonly #firstUnread = new Map<string, number>();
-  /** The last message that was typed in this terminal. Its `id` is `NO_MESSAGE` if it was not sent. */
+  /** The last message or file from this terminal. Its `id` is `NO_MESSAGE` if it was not sent. */
   lastSent: { readonly id: number; readonly text: string } | null = null;
   /** The account's name in its original case. */
   accountName: string | null = null;

@@ -12,6 +12,7 @@ import { NO_MESSAGE } from '../../chat/ids.ts';
 import { ID_SUFFIX, idOfName, nameOfId } from '../../chat/text/account-ids.ts';
 import { nameInLogin, namesInList } from '../../chat/text/read-replies.ts';
 import { escapeText, safeLine } from '../../chat/text/visible-text.ts';
+import { withFilesKept } from '../../chat/text/whole-message.ts';
 import type { ClientReply } from '../client-types.ts';
 import type { CommandClient } from '../create-client.ts';
 import { ClientError, assertOk } from '../requests.ts';
@@ -68,6 +69,8 @@ const UNREAD_LINES = 100;
 const ACCOUNT_NAME = /^[\w.-]{1,35}$/;
 /** Requests whose replies contain conversation lines or their IDs. */
 const SHOWS_LINES = /^(?:search|pins|reactions)\|/;
+/** Matches the fields before the text in a command that sends a message, such as `3|ann|` or `file|ann|ID|`. */
+const BEFORE_TEXT = /^\s*(?:3|reply|comment|notice|(?:files?|answer)\s*\|[^|]*)\s*\|[^|]*\|?/i;
 
 /**
  * Runs typed lines. The protocol's numbered commands are `0` (log in), `1` (create an account), `2` (list
@@ -126,6 +129,7 @@ export class TypedChat {
   sendPasted(text: string): Promise<LineOutcome> {
     if (this.currentConversation !== null)
       return this.#send(`3|${this.currentConversation}|${text}`, 'delivery');
+    this.conversations.lastSent = { id: NO_MESSAGE, text };
     this.#output.printError(
       'The pasted text was not sent, because no conversation is open. Type /to NAME first.',
     );
@@ -161,7 +165,7 @@ export class TypedChat {
       case 'file':
         return this.#sendFiles(parsed.typed);
       case 'raw':
-        return this.#printReply(await this.#request(parsed.line), 'reply');
+        return this.#sendRaw(parsed.line);
       case 'send':
         return this.#send(parsed.line, parsed.show);
       default:
@@ -178,6 +182,9 @@ export class TypedChat {
     text,
     first: setupCommand,
   }: Extract<TypedLine, { kind: 'partner' }>): Promise<LineOutcome> {
+    // If the conversation cannot be opened, `/undo` must not take an earlier message for this one.
+    if (text !== '') this.conversations.lastSent = { id: NO_MESSAGE, text };
+
     if (setupCommand !== null) {
       const outcome = await this.#send(setupCommand, 'reply');
       if (outcome === 'refused' && setupCommand.startsWith('join|') && this.#client.as === 'device')
@@ -221,11 +228,16 @@ export class TypedChat {
   async #sendFile(path: string): Promise<LineOutcome> {
     const to = this.currentConversation ?? '';
     const runCommand = async (line: string): Promise<ClientReply> => assertOk(await this.#client.send(line));
+
+    // The file is the last message even if it fails, so that `/undo` leaves the one before it alone.
+    const name = basename(path);
+    this.conversations.lastSent = { id: NO_MESSAGE, text: name };
     try {
       const file = await fileToSend(path);
       const { id } = await fileMethods({ runCommand, escapeField: escapeText }).sendFile(to, file);
       this.conversations.recordSent(id);
-      this.#printDelivery(`${basename(path)} was sent to ${to}`);
+      this.conversations.lastSent = { id, text: name };
+      this.#printDelivery(`${name} was sent to ${to}`);
       return 'answered';
     } catch (error) {
       if (!(error instanceof ClientError)) throw error;
@@ -412,9 +424,18 @@ export class TypedChat {
     return login === null ? null : nameOfId(login);
   }
 
-  /** Edits the last message that was typed here, or deletes it if `text` is null. */
-  async #editOrDeleteLast(line: string, text: string | null): Promise<LineOutcome> {
+  /** Edits the last message that was sent here, and keeps its file. Deletes the message if `text` is null. */
+  async #editOrDeleteLast(typedLine: string, text: string | null): Promise<LineOutcome> {
     const { lastSent } = this.conversations;
+
+    let line = typedLine;
+    if (text !== null && lastSent !== null) {
+      // `show` is `invalid` only under rules that have no files.
+      const shown = await this.#request(`show|${lastSent.id}`);
+      if (shown?.code !== 'ok' && shown?.code !== 'invalid') return this.#printReply(shown, 'reply');
+      line = `edit|${lastSent.id}|${withFilesKept(parseLines(shown)[0]?.text ?? '', text)}`;
+    }
+
     const reply = await this.#requestEscaped(line);
     if (reply?.code !== 'ok') return this.#printReply(reply, 'reply');
     this.conversations.recordSent(sentId(reply));
@@ -509,11 +530,8 @@ export class TypedChat {
       return 'not-sent';
     }
     const reply = await this.#requestEscaped(line);
-    const id = reply === null ? NO_MESSAGE : sentId(reply);
-    this.conversations.recordSent(id);
-    // In `3|ann|hello`, and likewise in a reply or a notice, the text follows the second field.
-    const isText = /^(?:3|reply|notice)\|/.test(line);
-    if (isText) this.conversations.lastSent = { id, text: line.replace(/^\w+\|[^|]*\|/, '') };
+    if (reply !== null) this.conversations.recordSent(sentId(reply));
+    this.#updateLastSent(line, reply);
 
     const context = SHOWS_LINES.test(line) ? await this.#loadContext(reply, 'shown') : undefined;
     const outcome = this.#printReply(reply, line.startsWith('reply|') ? 'delivery' : show, context);
@@ -534,6 +552,19 @@ export class TypedChat {
         'that was sent as a message; commands start with a slash, as in /help and /quit',
       );
     return outcome;
+  }
+
+  async #sendRaw(line: string): Promise<LineOutcome> {
+    const reply = await this.#request(line);
+    this.#updateLastSent(line, reply);
+    return this.#printReply(reply, 'reply');
+  }
+
+  /** If the command sends a message, makes that the one for `/edit` and `/undo`, even if it has failed. */
+  #updateLastSent(line: string, reply: ClientReply | null): void {
+    if (!BEFORE_TEXT.test(line)) return;
+    const id = reply === null ? NO_MESSAGE : sentId(reply);
+    this.conversations.lastSent = { id, text: line.replace(BEFORE_TEXT, '') };
   }
 
   #requestEscaped(line: string): Promise<ClientReply | null> {

@@ -178,7 +178,7 @@ interface ArgumentContext {
   readonly currentConversation: string | null;
   /** The ID of the logged-in account. */
   readonly login: string | null;
-  /** The last message that was typed here, if there is one. Its `id` is `NO_MESSAGE` if it was not sent. */
+  /** The last message or file from here, if there is one. Its `id` is `NO_MESSAGE` if it was not sent. */
   readonly last?: { readonly id: number } | null;
   /** Resolves a reference to a message into its ID; undefined if none matches. */
   readonly find: FindMessage;
@@ -261,7 +261,7 @@ const IMPLICIT_PLACEHOLDERS: Readonly<Record<string, ReadPlaceholder>> = {
     args.take() ?? login ?? { missing: 'You are not logged in. Type /login NAME, or name the account:' },
   /** A new secret, for a webhook or an app password. */
   CODE: () => newSecretCode(),
-  /** The ID of the last message that was typed here. */
+  /** The ID of the last message or file that was sent here. */
   MINE: (_, { last }) => {
     if (last === null || last === undefined) return { explain: 'You have not sent a message yet.' };
     return last.id === NO_MESSAGE

@@ -1,0 +1,207 @@
+/* The library's `edit`, and the terminal's `/edit` and `/undo`, against a real node that stores files. */
+
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { PassThrough, Readable } from 'node:stream';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { formatFileAddress } from '../../src/chat/text/file-address.ts';
+import { readStateFile } from '../../src/client/create-client.ts';
+import { createClient } from '../../src/client/index.ts';
+import type { ChatClient, ChatClientOptions, ConversationLine, MessageRef } from '../../src/client/index.ts';
+import { pipedChat } from '../../src/client/terminal/terminal-chat.ts';
+import { RealCluster } from '../support/real-cluster.ts';
+import { serveChat } from '../support/served-chat.ts';
+
+const FILE = { name: 'plan b.txt', bytes: new TextEncoder().encode('the plan') };
+
+let cluster: RealCluster;
+/** The owner of #den, who writes the messages. */
+let ann: ChatClient;
+
+beforeAll(async () => {
+  cluster = await RealCluster.launch({ nodes: 1 });
+  ann = createClient({ nodes: cluster.clientNodes('n1'), as: 'device' });
+  await ann.createAccount('ben');
+  await ann.createAccount('ann');
+  await ann.createRoom('#den');
+});
+
+afterAll(async () => {
+  await ann?.close();
+  await cluster?.remove();
+});
+
+function connect(options: Partial<ChatClientOptions> = {}): ChatClient {
+  const client = createClient({ nodes: cluster.clientNodes('n1'), ...options });
+  onTestFinished(async () => void (await client.close(0)));
+  return client;
+}
+
+const sendFile = async (to = '#den', client = ann): Promise<ConversationLine> =>
+  client.show(await client.sendFile(to, FILE, { caption: 'draft' }));
+
+/** Checks that the message has this caption, and that its file can still be read. */
+async function expectFile(message: MessageRef, caption: string): Promise<void> {
+  const { file } = await ann.show(message);
+  expect(file).toMatchObject({ caption, name: FILE.name, isGone: false });
+  expect(await ann.readFile(file!)).toEqual(FILE.bytes);
+}
+
+describe('ChatClient edit', () => {
+  it.each<[string, (line: ConversationLine) => MessageRef]>([
+    ['a line', (line) => line],
+    ['an ID', ({ id }) => id],
+    ['an object with an ID', ({ id }) => ({ id })],
+    ['the line of an earlier edit', ({ id }) => ({ id: id + 1, kind: 'edit', about: id })],
+  ])('keeps the file of a message that is given as %s', async (_, refer) => {
+    const line = await sendFile();
+    for (const caption of ['two\nlines \\n', '', 'final']) {
+      await ann.edit(refer(line), caption);
+      await expectFile(line, caption);
+    }
+  });
+
+  it('keeps the files of direct messages, of comments, and of messages with several', async () => {
+    const direct = await sendFile('ben');
+    const { id } = await ann.sendFiles('#den', [FILE, FILE], { replyTo: await sendFile(), inThread: true });
+    for (const message of [direct, id, id + 1]) await ann.edit(message, 'final');
+    for (const message of [direct, id, id + 1]) await expectFile(message, 'final');
+  });
+
+  it('keeps the file in a client that is no device', async () => {
+    const program = connect();
+    await program.createAccount('robot');
+    const line = await sendFile('ann', program);
+    await program.edit(line.id, 'final');
+    await expectFile(line, 'final');
+  });
+
+  it('adds no address that the text has, and finds it again in the middle of that text', async () => {
+    const line = await sendFile();
+    await ann.edit(line, line.text.replace('draft', 'second'));
+    await expectFile(line, 'second');
+
+    await ann.edit(line, `${line.text} (old)`);
+    expect((await ann.show(line)).text).toBe(`${line.text} (old)`);
+    await ann.edit(line.id, 'final');
+    await expectFile(line, 'final');
+  });
+
+  it('keeps all files of a forwarded message', async () => {
+    const addresses = [await sendFile(), await sendFile()].map(({ file }) => formatFileAddress(file!));
+    const forwarded = await ann.send('ben', `look ${addresses.join(' ')}`);
+    await ann.edit(forwarded, 'final');
+    await expectFile(forwarded, `final ${addresses[0]}`);
+  });
+
+  it('leaves it to the raw command to remove a file, which a stale line does not bring back', async () => {
+    const line = await sendFile();
+    await ann.command(`edit|${line.id}|no file`);
+    await expect(ann.readFile(line.file!)).rejects.toMatchObject({ code: 'NOT_FOUND' });
+    await ann.edit(line, 'final');
+    expect((await ann.show(line)).text).toBe('final');
+  });
+
+  it('needs the line of a message that its author can no longer read', async () => {
+    const cat = connect({ as: 'device' });
+    await cat.createAccount('cat');
+    await cat.joinRoom('#den');
+    const line = await sendFile('#den', cat);
+    await cat.leaveRoom('#den');
+    await cat.joinRoom('#den');
+
+    await expect(cat.edit(line.id, 'final')).rejects.toMatchObject({ code: 'NOT_FOUND' });
+    await expectFile(line, 'draft');
+    await cat.edit(line, 'final');
+    await expectFile(line, 'final');
+  });
+
+  it('rejects a text that leaves no room for the address, and continues', async () => {
+    const line = await sendFile();
+    await expect(ann.edit(line, 'x'.repeat(8_100))).rejects.toMatchObject({ code: 'INVALID_COMMAND' });
+    await expectFile(line, 'draft');
+  });
+
+  it('runs before later commands and before close, even if it is not awaited', async () => {
+    const device = connect({ as: 'device' });
+    await device.login('ann');
+    const line = await sendFile();
+
+    const [, shown, , outcome] = await Promise.all([
+      device.edit(line.id, 'second'),
+      device.show(line),
+      device.edit(line.id, 'final'),
+      device.close(60_000),
+    ]);
+    expect([shown.file?.caption, outcome]).toEqual(['second', 'all-answered']);
+    await expectFile(line, 'final');
+  });
+
+  it('is neither sent nor saved without the address if the wait for the message ends', async () => {
+    const stateFile = join(cluster.folder, 'state.json');
+    const device = connect({ as: 'device', stateFile });
+    await device.login('ann');
+    const line = await sendFile();
+
+    const controller = new AbortController();
+    const edit = device.edit(line, 'final', { signal: controller.signal });
+    expect(JSON.stringify(readStateFile(stateFile))).not.toContain('final');
+    controller.abort('too late');
+    await expect(edit).rejects.toMatchObject({ code: 'NOT_DONE', cause: 'too late' });
+    expect((await device.show(line)).file?.caption).toBe('draft');
+  });
+
+  it('works on version 3 of the rules, which cannot show a single message', async () => {
+    const chat = await serveChat(3);
+    const client = createClient({ nodes: [chat.address], as: 'device' });
+    onTestFinished(() => client.close().then(chat.stop));
+    await client.createAccount('ann');
+    await client.createRoom('#den');
+
+    await client.edit(await client.send('#den', 'draft'), 'final');
+    expect(await client.history('#den')).toContainEqual(expect.objectContaining({ kind: 'edited' }));
+  });
+});
+
+describe('terminal /edit and /undo', () => {
+  /** Types "first" in #den and then these lines. Returns the texts or captions from "first" on. */
+  async function type(...lines: readonly string[]): Promise<readonly string[]> {
+    const { id } = await ann.send('#den', 'start');
+    const path = join(cluster.folder, FILE.name);
+    writeFileSync(path, FILE.bytes);
+
+    const typed = ['/login ann', '/to #den first', ...lines].join('\n');
+    const input = Readable.from([typed.replace('PATH', path).replace('ID', `${id}`)]);
+    const output = new PassThrough().resume();
+    await pipedChat({ nodes: cluster.clientNodes('n1') }, { input, output, errors: output });
+
+    return (await ann.history('#den', { after: id }))
+      .filter(({ kind }) => kind === 'text' || kind === 'edited')
+      .map(({ text, file }) => (file === undefined ? text : `${file.caption} [${file.name}]`));
+  }
+
+  it.each([
+    'second',
+    '/send PATH',
+    '/reply ID second',
+    '/notice second',
+    '/to ben second',
+    '3|#den|second',
+    '/raw 3|#den|second',
+    '/raw Reply |ID|second',
+    '/raw comment|ID|second',
+    '/send /no/such/file',
+    '/raw comment|0|second',
+    '/to nobody second',
+  ])('leave an earlier message alone after %s', async (line) => {
+    expect(await type(line, '/edit changed', '/undo', '/undo')).toEqual(['first']);
+  });
+
+  it('give a file a caption, and keep the file', async () => {
+    expect(await type('/send PATH', '/edit one', '/edit two')).toEqual(['first', 'two [plan b.txt]']);
+  });
+
+  it('pass over commands that send no message', async () => {
+    expect(await type('/react ID +1', '/raw rooms', '/edit changed')).toEqual(['changed']);
+  });
+});
