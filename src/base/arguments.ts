@@ -19,7 +19,9 @@ export const isAbortSignal = (value: unknown): value is AbortSignalLike =>
   value !== null &&
   'aborted' in value &&
   'addEventListener' in value &&
-  typeof value.addEventListener === 'function';
+  typeof value.addEventListener === 'function' &&
+  'removeEventListener' in value &&
+  typeof value.removeEventListener === 'function';
 
 /** The callbacks that wait for one signal, and the one listener that calls them. */
 interface AbortWatch {
