@@ -20,6 +20,7 @@ import {
   assertMessage,
   assertSignal,
   assertText,
+  assertWholeNumber,
   readMailbox,
   readLogin,
   readNames,
@@ -192,6 +193,9 @@ export function runCallbacks(callbacks: ClientCallbacks, event: ClientEvent): vo
   }
 }
 
+/** The longest delay that `AbortSignal.timeout` accepts. */
+const MAX_CLOSE_WAIT_MS = 2 ** 32 - 1;
+
 export interface ChatShellOptions extends Omit<ShellOptions, 'acknowledge'> {
   /** Whether a device gets its own account's messages, from here and elsewhere. */
   readonly ownMessages?: boolean | undefined;
@@ -326,7 +330,9 @@ export class ChatShell implements AccountClient {
     await this.#run(`5|${this.#idOf(account)}`, options);
   }
 
-  close(waitMs?: number): Promise<CloseOutcome> {
+  async close(waitMs?: number): Promise<CloseOutcome> {
+    if (waitMs !== undefined) assertWholeNumber('waitMs', waitMs, 0, MAX_CLOSE_WAIT_MS);
+
     this.#acknowledgeInterrupted();
     this.#inbox.close();
     return this.#shell.close(waitMs);

@@ -7,6 +7,7 @@
 import { connect, isIP, type Socket } from 'node:net';
 import { connect as connectTls } from 'node:tls';
 import { existsSync, readFileSync } from 'node:fs';
+import { parseWhole } from '../base/whole-number.ts';
 import {
   ChatShell,
   runCallbacks,
@@ -98,6 +99,7 @@ function parseNodesOption(nodes: ChatClientOptions['nodes']): readonly ClientNod
     const all = nodes.flatMap((node: string | ClientNode) =>
       typeof node === 'string' ? parseNodeList([node]) : [node],
     );
+    for (const node of all) assertConnectable(node);
     assertUniformTls(all);
     return all;
   } catch (error) {
@@ -105,6 +107,13 @@ function parseNodesOption(nodes: ChatClientOptions['nodes']): readonly ClientNod
       cause: error,
     });
   }
+}
+
+/** A socket would reject such a node only when its turn comes, after the client has saved its state. */
+function assertConnectable({ host = 'localhost', port }: ClientNode): void {
+  const isPort = parseWhole(String(port), { max: 65_535, notation: 'padded' }) !== null;
+  if (typeof host !== 'string' || !isPort)
+    throw new RangeError("Invalid node: it needs a host and a port, as in '127.0.0.1:6666'.");
 }
 
 /** The options that both kinds of client share. */

@@ -4,24 +4,30 @@
  * node if this one dies.
  */
 
-import { createReadStream } from 'node:fs';
-import { stat } from 'node:fs/promises';
+import { constants, createReadStream } from 'node:fs';
+import { access, stat } from 'node:fs/promises';
 import { basename } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { describeValue } from '../base/arguments.ts';
 import { fileUrlPath } from '../chat/text/file-address.ts';
+import type { ClientReply } from './client-types.ts';
 import { describeConnectionError, kindOfError } from './connection-errors.ts';
 import {
   ClientError,
   assertConversation,
   assertMessageRef,
+  badArgument,
+  messageIdOf,
   readSent,
   type CommandSender,
   type CommandOptions,
   type ClientErrorCode,
 } from './requests.ts';
-import { messageIdOf, type FileClient, type FileContent } from './messages.ts';
+import type { FileClient, FileContent } from './messages.ts';
 
 const MAX_FILES = 10;
+/** As long as a real ID, for checking the length of a command. */
+const SAMPLE_UPLOAD_ID = '0'.repeat(32);
 const MAX_ATTEMPTS = 5;
 const RETRY_DELAY_MS = 1_000;
 /**
@@ -47,7 +53,7 @@ interface UploadSource {
   readonly body: () => unknown;
 }
 
-export function fileMethods({ runCommand, escapeField }: CommandSender): FileClient {
+export function fileMethods({ runCommand, assertCommand, escapeField }: CommandSender): FileClient {
   /** Requests an upload URL from the connected node, for a file of this size. */
   const requestUploadUrl = async (bytes: number, options: CommandOptions): Promise<URL> => {
     const { text } = await runCommand(`upload|${bytes}`, options);
@@ -56,8 +62,7 @@ export function fileMethods({ runCommand, escapeField }: CommandSender): FileCli
   };
 
   /** Resolves with the ID of the upload. */
-  const upload = async (file: string | FileContent, options: CommandOptions): Promise<string> => {
-    const source = await sourceOf(file);
+  const upload = async (source: UploadSource, options: CommandOptions): Promise<string> => {
     let brokenConnections = 0;
 
     return withRetries(options, async () => {
@@ -79,15 +84,34 @@ export function fileMethods({ runCommand, escapeField }: CommandSender): FileCli
     });
   };
 
+  /**
+   * Uploads files, and runs the command that `lineFor` builds from their IDs. The command and all files are
+   * checked before the first upload.
+   */
+  const runWithUploads = async (
+    files: readonly (string | FileContent)[],
+    lineFor: (ids: string) => string,
+    options: CommandOptions,
+  ): Promise<ClientReply> => {
+    assertCommand?.(lineFor(files.map(() => SAMPLE_UPLOAD_ID).join()), options);
+    const sources: UploadSource[] = [];
+    for (const file of files) sources.push(await sourceOf(file));
+
+    // Only the last command is the answer to `options.answers`, so the uploads get just the signal.
+    const ids: string[] = [];
+    for (const source of sources) ids.push(await upload(source, { signal: options.signal }));
+    return runCommand(lineFor(ids.join()), options);
+  };
+
   return {
     async sendFile(to, file, { caption = '', replyTo, ...options } = {}) {
       assertConversation(to);
       if (replyTo !== undefined) assertMessageRef(replyTo);
       const escapedCaption = caption === '' ? '' : escapeField(caption);
-      const id = await upload(file, options);
+
       // `answer` is the protocol's command for a reply with a file.
       const prefix = replyTo === undefined ? `file|${to}` : `answer|${messageIdOf(replyTo)}`;
-      return readSent(await runCommand(`${prefix}|${id}|${escapedCaption}`, options));
+      return readSent(await runWithUploads([file], (id) => `${prefix}|${id}|${escapedCaption}`, options));
     },
     async sendFiles(to, files, { caption = '', replyTo, inThread = false, ...options } = {}) {
       assertConversation(to);
@@ -95,24 +119,29 @@ export function fileMethods({ runCommand, escapeField }: CommandSender): FileCli
       if (!Array.isArray(files) || files.length === 0 || files.length > MAX_FILES)
         throw new ClientError('BAD_ARGUMENT', `files must be an array of 1 to ${MAX_FILES} files.`);
       const escapedCaption = caption === '' ? '' : escapeField(caption);
-      const ids: string[] = [];
-      for (const file of files as readonly (string | FileContent)[]) ids.push(await upload(file, options));
 
       // `comment` is the protocol's word for a reply that stays in its thread.
       const replyKind = inThread ? 'comment' : 'reply';
       const target = replyTo === undefined ? to : `${replyKind}=${messageIdOf(replyTo)}`;
-      return readSent(await runCommand(`files|${target}|${ids.join()}|${escapedCaption}`, options));
+      return readSent(
+        await runWithUploads(files, (ids) => `files|${target}|${ids}|${escapedCaption}`, options),
+      );
     },
     async setPicture(file, options = {}) {
-      await runCommand(`picture|${file === null ? '' : await upload(file, options)}`, options);
+      await runWithUploads(file === null ? [] : [file], (id) => `picture|${id}`, options);
     },
-    readFile: (file, options = {}) =>
-      withRetries(options, async () => {
+    async readFile(file, options = {}) {
+      if (typeof file?.id !== 'string')
+        throw badArgument(`file must be the file of a line, as in line.file, not ${describeValue(file)}.`);
+      const path = fileUrlPath(file);
+
+      return withRetries(options, async () => {
         // An upload URL for zero bytes is requested only to learn the HTTP address of the connected node.
-        const url = new URL(fileUrlPath(file), await requestUploadUrl(0, options));
+        const url = new URL(path, await requestUploadUrl(0, options));
         const response = await httpRequest(url, options, {});
         return new Uint8Array(await response.arrayBuffer());
-      }),
+      });
+    },
   };
 }
 
@@ -129,10 +158,15 @@ const brokenUploadText = (name: string): string =>
   `The connection broke ${MAX_BROKEN_CONNECTIONS} times during the upload of ${name}. Check the network and the nodes before you retry.`;
 
 async function sourceOf(file: string | FileContent): Promise<UploadSource> {
-  if (typeof file !== 'string')
-    return { name: file.name, size: file.bytes.byteLength, body: () => file.bytes };
+  if (typeof file !== 'string') {
+    if (typeof file?.bytes?.byteLength !== 'number')
+      throw badArgument('a file must be a path, or { name, bytes } with the bytes in a Uint8Array.');
+    return { name: String(file.name), size: file.bytes.byteLength, body: () => file.bytes };
+  }
+
   try {
     const stats = await stat(file);
+    await access(file, constants.R_OK);
     if (stats.isFile()) return { name: basename(file), size: stats.size, body: () => createReadStream(file) };
   } catch (cause) {
     throw new ClientError('BAD_ARGUMENT', `${file} cannot be read: ${(cause as Error).message}`, { cause });

@@ -14,6 +14,7 @@ import {
   assertMessageRef,
   assertText,
   assertWholeNumber,
+  messageIdOf,
   readSent,
   type CommandSender,
   type CommandOptions,
@@ -98,12 +99,6 @@ const THREAD_LIMIT = 100;
  */
 export type MessageRef =
   number | { readonly id: number; readonly kind?: string | undefined; readonly about?: number | undefined };
-
-/** The ID of the message that a `MessageRef` refers to. */
-export function messageIdOf(message: MessageRef): number {
-  if (typeof message === 'number') return message;
-  return message.kind === 'edit' ? (message.about ?? message.id) : message.id;
-}
 
 /** A file that was sent with a message. */
 export interface SentFile extends FileAddress {

@@ -6,6 +6,7 @@ import {
   namesInList,
   withoutBrackets,
 } from '../chat/text/read-replies.ts';
+import type { MessageRef } from './messages.ts';
 import { parseFields } from './rooms.ts';
 import type { PushedMessage } from './server-line.ts';
 import type { ClientReply } from './client-types.ts';
@@ -110,7 +111,7 @@ export class ClientError extends Error {
  * into another command.
  */
 
-const badArgument = (sentence: string): ClientError =>
+export const badArgument = (sentence: string): ClientError =>
   new ClientError('BAD_ARGUMENT', `Invalid argument: ${sentence}`);
 
 /** Checks an account name or ID, which must fit into one `|`-separated field. */
@@ -135,9 +136,10 @@ export function assertConversation(value: unknown): void {
     );
 }
 
-export function assertWholeNumber(argument: string, value: unknown, min: number): void {
-  if (!Number.isSafeInteger(value) || Number(value) < min)
-    throw badArgument(`${argument} must be a whole number from ${min}, not ${describeValue(value)}.`);
+export function assertWholeNumber(argument: string, value: unknown, min: number, max = Infinity): void {
+  if (Number.isSafeInteger(value) && Number(value) >= min && Number(value) <= max) return;
+  const range = max === Infinity ? `from ${min}` : `from ${min} to ${max}`;
+  throw badArgument(`${argument} must be a whole number ${range}, not ${describeValue(value)}.`);
 }
 
 export function assertOneOf(argument: string, value: unknown, choices: readonly string[]): void {
@@ -172,10 +174,16 @@ export function assertLine(value: unknown): void {
     );
 }
 
+/** The ID of the message that a `MessageRef` refers to. */
+export function messageIdOf(message: MessageRef): number {
+  if (typeof message === 'number') return message;
+  return message.kind === 'edit' ? (message.about ?? message.id) : message.id;
+}
+
 /** Checks that a value is a message or a message ID. */
 export function assertMessageRef(value: unknown): void {
-  if (typeof value === 'number') assertWholeNumber('the ID of a message', value, 1);
-  else assertMessage(value, 'needed');
+  if (typeof value !== 'number') assertMessage(value, 'needed');
+  assertWholeNumber('the ID of a message', messageIdOf(value as MessageRef), 1);
 }
 
 export function assertEmoji(value: unknown): void {

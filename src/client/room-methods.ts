@@ -7,8 +7,10 @@
  */
 
 import { formatPosition, positionOf } from '../chat/text/time-position.ts';
-import { messageIdOf, fetchPages, conversationLinesOf, type MessageRef } from './messages.ts';
+import { displayNameFault, nameFault, normalText } from '../chat/text/visible-text.ts';
+import { fetchPages, conversationLinesOf, type MessageRef } from './messages.ts';
 import {
+  ClientError,
   assertAccount,
   assertConversation,
   assertLine,
@@ -17,6 +19,7 @@ import {
   assertRoom,
   assertText,
   assertWholeNumber,
+  messageIdOf,
   type CommandSender,
   type CommandOptions,
 } from './requests.ts';
@@ -65,7 +68,10 @@ export interface RoomClient {
   outsiders(room: string, options?: CommandOptions): Promise<readonly Outsider[]>;
   /** Sets the topic, up to 250 characters. An empty text clears it. */
   setTopic(room: string, topic: string, options?: CommandOptions): Promise<void>;
-  /** Renames a room or changes its settings. For room operators. */
+  /**
+   * Renames a room or changes its settings. For room operators. If the cluster refuses one change, such as a
+   * name that is taken, those before it stay. The names come last.
+   */
   changeRoom(room: string, changes: RoomChanges): Promise<void>;
   /** Invites a user. Any member can. */
   invite(room: string, name: string, options?: CommandOptions): Promise<void>;
@@ -188,7 +194,7 @@ const HISTORY_LIMIT = 20;
 const SEARCH_LIMIT = 50;
 
 /** Implements `RoomClient`. In the helpers, `rest` holds any further fields, each with its leading `|`. */
-export function roomMethods({ runCommand, escapeField }: CommandSender): RoomClient {
+export function roomMethods({ runCommand, assertCommand, escapeField }: CommandSender): RoomClient {
   const sendForRoom = async (
     verb: string,
     room: string,
@@ -199,7 +205,13 @@ export function roomMethods({ runCommand, escapeField }: CommandSender): RoomCli
     await runCommand(`${verb}|${room}${rest}`, options);
   };
 
-  const sendForUser = (verb: string, room: string, name: string, rest: string, options: CommandOptions) => {
+  const sendForUser = async (
+    verb: string,
+    room: string,
+    name: string,
+    rest: string,
+    options: CommandOptions,
+  ): Promise<void> => {
     assertAccount('name', name);
     return sendForRoom(verb, room, `|${name}${rest}`, options);
   };
@@ -240,37 +252,40 @@ export function roomMethods({ runCommand, escapeField }: CommandSender): RoomCli
       assertRoom(room);
       const { name, displayName, entry, past, writes, topics } = options;
 
+      // Each setting is a command of its own. All are checked before the first is sent.
+      const lines: string[] = [];
       if (entry !== undefined) {
         assertOneOf('entry', entry, ['open', 'invited']);
-        await sendForRoom('room', room, `|entry|${entry}`, options);
+        lines.push(`room|${room}|entry|${entry}`);
       }
       if (past !== undefined) {
         assertOneOf('past', past, ['shown', 'hidden']);
-        await sendForRoom('room', room, `|shows|${past === 'shown' ? 'all' : 'joining'}`, options);
+        lines.push(`room|${room}|shows|${past === 'shown' ? 'all' : 'joining'}`);
       }
       if (writes !== undefined) {
         assertOneOf('writes', writes, ['all', 'operators', 'nobody']);
-        await sendForRoom('room', room, `|writes|${writes}`, options);
+        lines.push(`room|${room}|writes|${writes}`);
       }
       if (topics !== undefined) {
         assertOneOf('topics', topics, ['all', 'operators']);
-        await sendForRoom('room', room, `|topics|${topics}`, options);
+        lines.push(`room|${room}|topics|${topics}`);
       }
       if (name !== undefined) {
         assertRoom(name);
-        await sendForRoom('room', room, `|name|${name}`, options);
+        assertNoFault('name', nameFault(name.trim().slice(1), 'bad-room-name'));
+        lines.push(`room|${room}|name|${name}`);
       }
 
       // Set the display name last, because a rename clears it.
       if (displayName !== undefined) {
         assertText('displayName', displayName);
-        await sendForRoom(
-          'room',
-          name ?? room,
-          `|display|${displayName.replaceAll(/[\r\n]+/g, ' ')}`,
-          options,
-        );
+        const oneLine = displayName.replaceAll(/[\r\n]+/g, ' ');
+        assertNoFault('displayName', displayNameFault(normalText(oneLine.trim().replace(/^#/, ''))));
+        lines.push(`room|${name ?? room}|display|${oneLine}`);
       }
+      for (const line of lines) assertCommand?.(line, options);
+
+      for (const line of lines) await runCommand(line, options);
     },
     async invite(room, name, options = {}) {
       await sendForUser('invite', room, name, '', options);
@@ -345,6 +360,11 @@ export function roomMethods({ runCommand, escapeField }: CommandSender): RoomCli
       await runCommand(`star|${conversation}|no`, options);
     },
   };
+}
+
+/** Throws the error with which the cluster would refuse an invalid name. */
+function assertNoFault(argument: string, fault: string | null): void {
+  if (fault !== null) throw new ClientError('INVALID_COMMAND', `Invalid ${argument}: ${fault}`);
 }
 
 /**
