@@ -5,9 +5,16 @@
 
 import { describe, expect, it } from 'vitest';
 import * as fc from 'fast-check';
+import { clearingText } from '../../src/chat/text/room-events.ts';
 import { logoutReasonText } from '../../src/client/notices.ts';
-import { LineDecoder, parseServerLine } from '../../src/client/server-line.ts';
+import { LineDecoder, clearingIn, parseServerLine } from '../../src/client/server-line.ts';
 import { parseNodeList } from '../../src/client/nodes.ts';
+
+it('clearingIn reads the longest message IDs', () => {
+  const [first, last] = [Number.MAX_SAFE_INTEGER - 1, Number.MAX_SAFE_INTEGER];
+  const line = { kind: 'clearing', text: clearingText('ann', first, last) };
+  expect(clearingIn(line)).toEqual({ name: 'ann', first, last });
+});
 
 describe('parseServerLine', () => {
   it.each([

@@ -63,6 +63,6 @@ export const clearingText = (name: string, first: number, last: number): string 
   `removed what ${name} wrote from ${first} to ${last}`;
 
 export function parseClearingText(text: string): { name: string; first: number; last: number } | null {
-  const [, name, first, last] = /^removed what (\S+) wrote from (\d{1,15}) to (\d{1,15})$/.exec(text) ?? [];
+  const [, name, first, last] = /^removed what (\S+) wrote from (\d{1,16}) to (\d{1,16})$/.exec(text) ?? [];
   return name === undefined ? null : { name, first: Number(first), last: Number(last) };
 }

@@ -26,6 +26,7 @@ import {
 import { LOOKS_LIKE_JSON, parseRepairingEscapes } from './repair-json-escapes.ts';
 import { withJsonSpelling } from './repair-json-spelling.ts';
 import { withoutCredentials } from './remove-json-credentials.ts';
+import { withLongTsAsText } from './slack/slack-arguments.ts';
 import { channelsIn, channelsInForm, isChannelField } from './webhook-channels.ts';
 import { type Body, type Form, type TextBody } from './webhook-forms.ts';
 import { hookKey, LIST_FIELDS, withHookKeys } from './webhook-keys.ts';
@@ -149,7 +150,7 @@ function textIn(text: string, type = ''): TextBody {
   const message = parseRepairingEscapes(text);
   if (message === undefined) return textInRespelledJson(text) ?? textInMalformedJson(text);
   if (!isObject(message)) return plainText(asText(message), text);
-  return textInMessages(Array.isArray(message) ? message : [parseLists(message)]);
+  return textInMessages(Array.isArray(message) ? message : [parseLists(message)], text);
 }
 
 /** The plain text of a body. A body that is JSON inside quotes may still have channels and credentials. */
@@ -173,7 +174,7 @@ function parseLists(message: Record<string, unknown>): Fields {
  */
 function textInRespelledJson(text: string): TextBody | undefined {
   const value = parseRepairingEscapes(withJsonSpelling(text));
-  const found = textInMessages(Array.isArray(value) ? value : [value]);
+  const found = textInMessages(Array.isArray(value) ? value : [value], text);
   const isMessage = found.messages?.some((it) => 'text' in it || 'blocks' in it || 'attachments' in it);
   if (isMessage !== true) return undefined;
 
@@ -183,8 +184,11 @@ function textInRespelledJson(text: string): TextBody | undefined {
     : found;
 }
 
-/** Returns Slack-style messages, which `postedText` converts. The first one has the settings. */
-function textInMessages(list: readonly unknown[]): TextBody {
+/**
+ * Returns Slack-style messages, which `postedText` converts. The first one has the settings.
+ * @param json the text that they were parsed from, if any.
+ */
+function textInMessages(list: readonly unknown[], json = ''): TextBody {
   // The converter gets one more than it can read, so that it shows an ellipsis.
   const messages = list
     .filter(isObject)
@@ -194,7 +198,7 @@ function textInMessages(list: readonly unknown[]): TextBody {
     kind: 'text',
     text: '',
     messages,
-    settings: pick(messages[0] ?? {}, ['channel', 'thread_ts', 'reply_broadcast']),
+    settings: withLongTsAsText(pick(messages[0] ?? {}, ['channel', 'thread_ts', 'reply_broadcast']), json),
     channels: messages.flatMap(channelsIn),
   };
 }

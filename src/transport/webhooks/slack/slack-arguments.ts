@@ -47,7 +47,7 @@ async function argumentsInBody(request: FastifyRequest): Promise<Fields> {
   checkJsonSize(text);
   const json = parseRepairingEscapes(text);
   if (!isObject(json)) throw new HookError('invalid', 'Nothing was done: the body is not valid JSON.');
-  return json;
+  return withLongTsAsText(withApiKeys(json), text);
 }
 
 export const TEXT = z
@@ -74,10 +74,33 @@ export const slackId = (prefix: string, index: number): string =>
   `${prefix}${String(index).padStart(10, '0')}`;
 
 /** The `ts` of a post is its time in seconds, a period, and its ID, as in `1700000000.000042`. */
-const TS = /^(\d{1,12})\.(\d{6,15})$/;
+const TS = /^(\d{1,12})\.(\d{6,16})$/;
 
 export const tsOf = ({ id, wallTimeMs }: { readonly id: number; readonly wallTimeMs: number }): string =>
   `${Math.floor(wallTimeMs / 1_000)}.${String(id).padStart(6, '0')}`;
+
+/** Matches a `ts` or `thread_ts` that is a JSON number whose ID has more than six digits. */
+const LONG_TS_NUMBER = /["']((?:thread_)?ts)["']\s{0,64}:\s{0,64}(\d{1,12}\.[1-9]\d{6,15})(?![\de])/gi;
+
+/**
+ * Replaces a numeric `ts` or `thread_ts` by its spelling in the JSON text, if its ID is long. A script writes
+ * such a number with `"ts": $TS`, and parsing it leaves only six exact digits behind the period.
+ */
+export function withLongTsAsText(fields: Fields, json: string): Fields {
+  let result = fields;
+  for (const name of ['ts', 'thread_ts']) {
+    if (typeof fields[name] !== 'number') continue;
+
+    // An attachment can have a `ts` too. If that parses to the same number, the post's own is unknown.
+    const [spelling, ...others] = new Set(
+      [...json.matchAll(LONG_TS_NUMBER)]
+        .filter(([, key = '', text]) => key.toLowerCase() === name && Number(text) === fields[name])
+        .map(([, , text]) => text),
+    );
+    if (spelling !== undefined && others.length === 0) result = { ...result, [name]: spelling };
+  }
+  return result;
+}
 
 /** Reads a `ts`. Returns undefined if it is missing or malformed. */
 export function postOfTs(ts: unknown): { readonly id: number; readonly seconds: number } | undefined {

@@ -254,7 +254,7 @@ export interface Route {
 }
 
 /** Splits a hash such as `#ann/17` into the conversation and an optional line ID. */
-const ADDRESS = /^#(.*?)(?:\/(\d{1,15}))?$/;
+const ADDRESS = /^#(.*?)(?:\/(\d{1,16}))?$/;
 /** A room, a person, or a deleted account (`ann~17`). */
 const CONVERSATION = /^#?[A-Za-z0-9_.-]{1,32}(?:~\d{1,15})?$/;
 const LIST_ROUTE: Route = { conversation: null, line: null };

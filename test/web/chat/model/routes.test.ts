@@ -19,10 +19,13 @@ it.each(['ann', '#lobby', 'J.R_R-x', 'ann~17'])(
   },
 );
 
-it('parseRoute reads a message link as a line without a conversation', () => {
-  const { hash } = new URL(messageAddress(17), 'http://localhost:8001');
-  expect(parseRoute(hash)).toEqual({ conversation: null, line: 17 });
-});
+it.each([17, Number.MAX_SAFE_INTEGER])(
+  'parseRoute reads the link to message %d as a line without a conversation',
+  (line) => {
+    const { hash } = new URL(messageAddress(line), 'http://localhost:8001');
+    expect(parseRoute(hash)).toEqual({ conversation: null, line });
+  },
+);
 
 it.each([
   '',
