@@ -110,7 +110,7 @@ function parseNodesOption(nodes: ChatClientOptions['nodes']): readonly ClientNod
 }
 
 /** A socket would reject such a node only when its turn comes, after the client has saved its state. */
-function assertConnectable({ host = 'localhost', port }: ClientNode): void {
+function assertConnectable({ host = 'localhost', port }: Partial<ClientNode>): void {
   const isPort = parseWhole(String(port), { max: 65_535, notation: 'padded' }) !== null;
   if (typeof host !== 'string' || !isPort)
     throw new RangeError("Invalid node: it needs a host and a port, as in '127.0.0.1:6666'.");

@@ -161,7 +161,7 @@ async function sourceOf(file: string | FileContent): Promise<UploadSource> {
   if (typeof file !== 'string') {
     if (typeof file?.bytes?.byteLength !== 'number')
       throw badArgument('a file must be a path, or { name, bytes } with the bytes in a Uint8Array.');
-    return { name: String(file.name), size: file.bytes.byteLength, body: () => file.bytes };
+    return { name: file.name, size: file.bytes.byteLength, body: () => file.bytes };
   }
 
   try {

@@ -154,7 +154,7 @@ describe('ChatClient edit', () => {
   it('works on version 3 of the rules, which cannot show a single message', async () => {
     const chat = await serveChat(3);
     const client = createClient({ nodes: [chat.address], as: 'device' });
-    onTestFinished(() => client.close().then(chat.stop));
+    onTestFinished(() => client.close().then(() => chat.stop()));
     await client.createAccount('ann');
     await client.createRoom('#den');
 

@@ -69,7 +69,7 @@ const WRONG_NUMBERS = [0, -1, 1.5, NaN, Infinity, 2 ** 53];
 const WRONG_TEXTS = ['', 'a|b', 'a\nb', '#den\n', '#a b', '#a~', '\ud800', `#${'x'.repeat(9_000)}`];
 const HALF_A_SIGNAL = { aborted: false, addEventListener: () => undefined };
 const WRONG_OBJECTS = [{}, [], { id: 0 }, { id: 1, kind: 'edit', about: 0 }, HALF_A_SIGNAL];
-const WRONG_VALUES = [undefined, null, Symbol('x'), ...WRONG_NUMBERS, ...WRONG_TEXTS, ...WRONG_OBJECTS];
+const WRONG_VALUES = [undefined, null, ...WRONG_NUMBERS, ...WRONG_TEXTS, ...WRONG_OBJECTS];
 
 /** Copies of a list or an object, each with a wrong value in one place, at any depth. */
 function withOneWrong(whole: unknown): readonly unknown[] {

@@ -69,8 +69,8 @@ const UNREAD_LINES = 100;
 const ACCOUNT_NAME = /^[\w.-]{1,35}$/;
 /** Requests whose replies contain conversation lines or their IDs. */
 const SHOWS_LINES = /^(?:search|pins|reactions)\|/;
-/** Matches the fields before the text in a command that sends a message, such as `3|ann|` or `file|ann|ID|`. */
-const BEFORE_TEXT = /^\s*(?:3|reply|comment|notice|(?:files?|answer)\s*\|[^|]*)\s*\|[^|]*\|?/i;
+/** Matches the fields before the text of a message that is sent, such as `3|ann|` or `file|ann|ID|`. */
+const BEFORE_TEXT = /^\s*(?:(?:3|reply|comment|notice)\s*|(?:files?|answer)\s*\|[^|]*)\|[^|]*\|?/i;
 
 /**
  * Runs typed lines. The protocol's numbered commands are `0` (log in), `1` (create an account), `2` (list
