@@ -29,7 +29,6 @@ import {
   type CommandSender,
   type CommandOptions,
   type KeptMessage,
-  type SendOptions,
   type SentMessage,
 } from './requests.ts';
 import type { FileClient, MessageClient } from './messages.ts';
@@ -288,11 +287,11 @@ export class ChatShell implements AccountClient {
     return readSent(await this.#run(`3|${to}|${this.#escape(text ?? '')}`, options));
   }
 
-  async command(line: string, options: SendOptions = {}): Promise<ClientReply> {
+  async command(line: string, options: CommandOptions = {}): Promise<ClientReply> {
     this.#assertCommand(line, options);
 
-    const { signal, answers, finalLine } = options;
-    const reply = await this.#shell.request(line, { signal, answers: answers?.id, finalLine });
+    const { signal, answers } = options;
+    const reply = await this.#shell.request(line, { signal, answers: answers?.id });
     // A logout interrupts the inbox. Reopen it, so that loops over `messages` work again after a new login.
     if (reply.code === 'ok' && this.account !== null) this.#inbox.open();
     if (reply.code === 'ok' && loginEffect(line).kind === 'login') this.#afterLogin();
@@ -343,7 +342,7 @@ export class ChatShell implements AccountClient {
   }
 
   /** Runs a command, and rejects with `ClientError` if it was refused. */
-  async #run(line: string, options: SendOptions): Promise<ClientReply> {
+  async #run(line: string, options: CommandOptions): Promise<ClientReply> {
     return assertOk(await this.command(line, options), this.#shell.lastError);
   }
 

@@ -110,7 +110,7 @@ export class ClientMachine {
       clientId: this.#clientId,
       nextNumber: outbox.nextNumber,
       unanswered: outbox.numbered.filter(isKept).map(({ number, line }) => ({ number, line })),
-      waiting: outbox.waiting.filter((it) => isKept(it) && it.stage !== 'draft').map(({ line }) => line),
+      waiting: outbox.waiting.filter(isKept).map(({ line }) => line),
       shown: [...shown.remembered],
       login: shown.login,
       ...(this.#clientKind === 'device' ? { device: true } : {}),

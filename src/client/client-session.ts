@@ -17,6 +17,7 @@ import {
   type NumberedCommand,
   type WaitingCommand,
 } from './outbox.ts';
+import { completeEdit, lookupFor } from './pending-edit.ts';
 import { isQuery, nextQuery, nextWrite, unansweredWrite, type HelloState } from './query-pipelining.ts';
 import { isConversationLine, type PushedMessage, verdictOf } from './server-line.ts';
 import { ShownMessages, type LoginOutcome } from './shown-messages.ts';
@@ -311,8 +312,10 @@ export class ClientSession {
     const first = this.#outbox.waiting[0];
     const acknowledgement = this.#nextAcknowledgement(first, nowMs);
     if (acknowledgement !== undefined) return acknowledgement;
+    if (first === undefined) return undefined;
 
-    if (first === undefined || first.stage === 'draft') return undefined;
+    const lookup = lookupFor(first.line);
+    if (lookup !== null) return this.#outbox.numberLookup(lookup, first);
     return this.#maySend(first.line) ? this.#outbox.number(first) : undefined;
   }
 
@@ -416,8 +419,23 @@ export class ClientSession {
       return NO_ACTION;
     }
 
+    if (command.purpose.kind === 'lookup') this.#onLookupReply(command.purpose.edit, command, code, text);
     this.#replyToUser(command, code, text);
     return changesLogin(command.line) ? this.#onLoginReply(command.line, code, text, nowMs) : NO_ACTION;
+  }
+
+  /** Makes a pending edit ready to send, or refuses it, unless it was given up meanwhile. */
+  #onLookupReply(edit: WaitingCommand, { replyLines }: NumberedCommand, code: string, text: string): void {
+    if (!this.#outbox.waiting.includes(edit)) return;
+
+    // Rules for which the lookup is invalid have no files either.
+    const isAnswered = code === 'ok' || code === 'invalid';
+    const line = completeEdit(edit.line, replyLines);
+    const problem = isAnswered ? validateLine(line, this.#options.maxCommandBytes) : text;
+    if (problem === undefined) return this.#outbox.rewrite(edit, line);
+
+    this.#outbox.dropWaiting(new Set([edit]));
+    this.#emitReply(edit, null, isAnswered ? 'invalid' : code, [], problem);
   }
 
   /**
@@ -493,10 +511,7 @@ export class ClientSession {
   #reportSavedCommands(): void {
     const text = 'No reply yet. The command is saved, and will be retried at the next start.';
     for (const command of this.#outbox.numbered) this.#replyToUser(command, 'kept', text);
-    for (const command of this.#outbox.waiting) {
-      if (command.stage === 'draft') this.#emitReply(command, null, 'unavailable', [], GAVE_UP_NOT_RUN);
-      else this.#emitReply(command, null, 'kept', [], text);
-    }
+    for (const command of this.#outbox.waiting) this.#emitReply(command, null, 'kept', [], text);
   }
 
   #replyToUser(command: NumberedCommand, code: string, text: string): void {

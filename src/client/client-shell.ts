@@ -72,11 +72,6 @@ export interface RequestOptions {
   readonly signal?: AbortSignalLike | undefined;
   /** ID of the message that the command responds to. */
   readonly answers?: number | undefined;
-  /**
-   * The valid line to send instead, once it is known. Until then, later commands wait behind this one. If it
-   * rejects, the command is given up. Not supported with `pipelining: 'queries'`.
-   */
-  readonly finalLine?: Promise<string> | undefined;
 }
 
 /** Whether every command had its reply when the client closed. */
@@ -211,7 +206,7 @@ export class ClientShell {
   }
 
   /** Like `request`, but also works while the client is closing. */
-  #request(line: string, { signal, answers, finalLine }: RequestOptions = {}): Promise<ClientReply> {
+  #request(line: string, { signal, answers }: RequestOptions = {}): Promise<ClientReply> {
     if (this.#failure !== null) return Promise.reject(this.#failure);
 
     const { giveUpAfterMs } = this.#options;
@@ -236,18 +231,7 @@ export class ClientShell {
       });
 
       this.#pendingRequests.set(requestId, { resolve, reject, stopListening });
-
-      const command = { kind: 'command', requestId, line, deadlineMs } as const;
-      if (finalLine === undefined) return this.#handle({ ...command, answers });
-
-      this.#handle({ ...command, stage: 'draft' });
-      finalLine.then(
-        (text) => {
-          const isStillQueued = this.#pendingRequests.has(requestId);
-          if (isStillQueued) this.#handle({ ...command, line: text, answers, stage: 'final' });
-        },
-        () => this.#handle({ kind: 'give-up', requestId }),
-      );
+      this.#handle({ kind: 'command', requestId, line, deadlineMs, answers });
     });
   }
 

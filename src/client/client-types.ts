@@ -173,11 +173,6 @@ export interface CommandInput {
    * and both are saved together.
    */
   readonly answers?: number | undefined;
-  /**
-   * For a command whose line depends on an earlier reply. Its `draft` only holds its place in the order, and
-   * is neither sent nor saved. The `final` command has the same `requestId`, and replaces it.
-   */
-  readonly stage?: 'draft' | 'final' | undefined;
 }
 
 /** The caller no longer waits for this command. It is given up as if its deadline had passed. */

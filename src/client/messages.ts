@@ -23,6 +23,7 @@ import {
 import { parseConversationLine, withPlainAuthor, type ConversationLine } from './server-line.ts';
 import type { FileAddress } from '../chat/text/file-address.ts';
 import { withFilesKept } from '../chat/text/whole-message.ts';
+import { pendingEdit } from './pending-edit.ts';
 import type { ClientReply } from './client-types.ts';
 
 /** Methods for single messages. */
@@ -194,7 +195,7 @@ export async function fetchPages(
 }
 
 /** The methods for single messages. Each builds a protocol line and parses the reply. */
-export function messageMethods({ runCommand, assertCommand, escapeField }: CommandSender): MessageClient {
+export function messageMethods({ runCommand, escapeField }: CommandSender): MessageClient {
   /** Sends a command that takes a message ID and optional further fields. */
   const sendForMessage = async (
     verb: string,
@@ -233,28 +234,6 @@ export function messageMethods({ runCommand, assertCommand, escapeField }: Comma
     return line;
   };
 
-  /** Loads the text that an edit will replace, because the caller's copy may be stale. */
-  const textBeforeEdit = async (message: MessageRef, { signal }: CommandOptions): Promise<string> => {
-    try {
-      return (await show(message, { signal })).text;
-    } catch (error) {
-      const { code, cause } = error as ClientError;
-      // Rules without `show` have no files either.
-      if (code === 'INVALID_COMMAND') return '';
-
-      // An author who has left a room and joined it again may edit messages that they can no longer read.
-      const copy: unknown = Object(message).text;
-      if (code === 'NOT_FOUND' && typeof copy === 'string') return copy;
-
-      // These codes describe `show`. The edit itself was never sent.
-      if (code === 'IN_DOUBT' || code === 'KEPT')
-        throw new ClientError('NOT_DONE', 'The message was not edited, because it was not loaded in time.', {
-          cause,
-        });
-      throw error;
-    }
-  };
-
   const replyMethod =
     (verb: 'reply' | 'comment'): MessageClient['reply'] =>
     async (message, text, options = {}) => {
@@ -277,19 +256,15 @@ export function messageMethods({ runCommand, assertCommand, escapeField }: Comma
     async edit(message, text, options = {}) {
       assertText('text', text);
       assertMessageRef(message);
-      const editLine = (newText: string): string => {
-        const line = `edit|${messageIdOf(message)}|${escapeField(newText)}`;
-        assertCommand?.(line, options);
-        return line;
-      };
-      const draft = editLine(text);
 
-      // The edit is queued right behind its lookup, so that later commands and `close` do not overtake it.
-      const finalLine = textBeforeEdit(message, options).then((old) => editLine(withFilesKept(old, text)));
-      await Promise.all([
-        finalLine,
-        runCommand(draft, { signal: options.signal, answers: options.answers, finalLine }),
-      ]);
+      try {
+        await runCommand(pendingEdit(messageIdOf(message), escapeField(text)), options);
+      } catch (error) {
+        // An author who has left a room and joined it again may edit messages that the lookup cannot read.
+        const oldText: unknown = Object(message).text;
+        if ((error as ClientError).code !== 'NOT_FOUND' || typeof oldText !== 'string') throw error;
+        await sendWithText('edit', message, withFilesKept(oldText, text), options);
+      }
     },
     async delete(message, options = {}) {
       await sendForMessage('delete', message, '', options);

@@ -95,8 +95,6 @@ export interface WaitingCommand {
   readonly line: string;
   /** When to give it up; null: never. */
   readonly deadlineMs: number | null;
-  /** See `CommandInput`. */
-  readonly stage?: 'draft' | 'final' | undefined;
 }
 
 /**
@@ -120,10 +118,11 @@ export interface NumberedCommand {
   replyLength: number;
 }
 
-/** Whether the user issued a command, or the client itself to acknowledge messages. */
+/** Whether the user issued a command, or the client itself, to acknowledge messages or to prepare an edit. */
 type Purpose =
   | { readonly kind: 'user'; readonly command: WaitingCommand }
-  | { readonly kind: 'acknowledge'; readonly what: Acknowledgement };
+  | { readonly kind: 'acknowledge'; readonly what: Acknowledgement }
+  | { readonly kind: 'lookup'; readonly edit: WaitingCommand };
 
 export type SendState =
   | { readonly kind: 'to-send' }
@@ -220,11 +219,6 @@ export class Outbox {
   }
 
   add(command: WaitingCommand): 'added' | 'full' {
-    if (command.stage === 'final') {
-      this.#waiting = this.#waiting.map((it) => (it.requestId === command.requestId ? command : it));
-      return 'added';
-    }
-
     if (this.#waiting.length >= this.#maxWaiting) return 'full';
     this.#waiting.push(command);
     return 'added';
@@ -238,6 +232,18 @@ export class Outbox {
 
   numberAcknowledgement(what: Acknowledgement): NumberedCommand {
     return this.#assignNumber(`6|${what.id}`, { kind: 'acknowledge', what });
+  }
+
+  /** Numbers the lookup for a pending edit, which keeps waiting. Returns undefined if it has one already. */
+  numberLookup(line: string, edit: WaitingCommand): NumberedCommand | undefined {
+    if (this.#someNumbered(({ purpose }) => purpose.kind === 'lookup' && purpose.edit === edit))
+      return undefined;
+    return this.#assignNumber(line, { kind: 'lookup', edit });
+  }
+
+  /** Changes the line of a waiting command, which keeps its place. */
+  rewrite(command: WaitingCommand, line: string): void {
+    this.#waiting = this.#waiting.map((other) => (other === command ? { ...command, line } : other));
   }
 
   /** The lowest-numbered command to resend, unless it has to wait for its retry. */

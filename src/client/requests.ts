@@ -35,15 +35,10 @@ export interface CommandOptions {
   readonly answers?: Pick<PushedMessage, 'id'> | undefined;
 }
 
-/** The options with which a method sends a command. `finalLine` is explained in `RequestOptions`. */
-export interface SendOptions extends CommandOptions {
-  readonly finalLine?: Promise<string> | undefined;
-}
-
 /** The interface through which the client's methods send commands. */
 export interface CommandSender {
   /** Runs a command, and rejects with `ClientError` if it was refused. */
-  readonly runCommand: (line: string, options: SendOptions) => Promise<ClientReply>;
+  readonly runCommand: (line: string, options: CommandOptions) => Promise<ClientReply>;
   /**
    * Throws the `ClientError` with which `runCommand` would reject these arguments. A method with several
    * steps checks all its commands before the first step.

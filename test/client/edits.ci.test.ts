@@ -5,7 +5,6 @@ import { join } from 'node:path';
 import { PassThrough, Readable } from 'node:stream';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { formatFileAddress } from '../../src/chat/text/file-address.ts';
-import { readStateFile } from '../../src/client/create-client.ts';
 import { createClient } from '../../src/client/index.ts';
 import type { ChatClient, ChatClientOptions, ConversationLine, MessageRef } from '../../src/client/index.ts';
 import { pipedChat } from '../../src/client/terminal/terminal-chat.ts';
@@ -137,19 +136,39 @@ describe('ChatClient edit', () => {
     await expectFile(line, 'final');
   });
 
-  it('is neither sent nor saved without the address if the wait for the message ends', async () => {
-    const stateFile = join(cluster.folder, 'state.json');
-    const device = connect({ as: 'device', stateFile });
-    await device.login('ann');
+  it('is not sent if the wait ends during the lookup of the message', async () => {
     const line = await sendFile();
 
     const controller = new AbortController();
-    const edit = device.edit(line, 'final', { signal: controller.signal });
-    expect(JSON.stringify(readStateFile(stateFile))).not.toContain('final');
+    const edit = ann.edit(line, 'final', { signal: controller.signal });
     controller.abort('too late');
     await expect(edit).rejects.toMatchObject({ code: 'NOT_DONE', cause: 'too late' });
-    expect((await device.show(line)).file?.caption).toBe('draft');
+    expect((await ann.show(line)).file?.caption).toBe('draft');
   });
+
+  it.each(['during the lookup', 'without a connection'])(
+    'is completed by the next run with the state file if the client closes %s',
+    async (when) => {
+      const options = { as: 'device', stateFile: join(cluster.folder, `${when}.json`) } as const;
+      let device = connect(options);
+      await device.login('ann');
+      const line = await sendFile();
+      if (when === 'without a connection') {
+        await device.close();
+        device = connect(options);
+      }
+
+      // Frozen, the node answers nothing before the client has closed.
+      cluster.signal('n1', 'SIGSTOP');
+      const edit = device.edit(line.id, 'final').catch((error: unknown) => error);
+      await device.close(0);
+      cluster.signal('n1', 'SIGCONT');
+      expect(await edit).toMatchObject({ code: 'KEPT' });
+
+      expect(await connect(options).close(60_000)).toBe('all-answered');
+      await expectFile(line, 'final');
+    },
+  );
 
   it('works on version 3 of the rules, which cannot show a single message', async () => {
     const chat = await serveChat(3);

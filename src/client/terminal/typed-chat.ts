@@ -12,9 +12,9 @@ import { NO_MESSAGE } from '../../chat/ids.ts';
 import { ID_SUFFIX, idOfName, nameOfId } from '../../chat/text/account-ids.ts';
 import { nameInLogin, namesInList } from '../../chat/text/read-replies.ts';
 import { escapeText, safeLine } from '../../chat/text/visible-text.ts';
-import { withFilesKept } from '../../chat/text/whole-message.ts';
 import type { ClientReply } from '../client-types.ts';
 import type { CommandClient } from '../create-client.ts';
+import { pendingEdit } from '../pending-edit.ts';
 import { ClientError, assertOk } from '../requests.ts';
 import { fileMethods } from '../file-methods.ts';
 import type { Change } from '../notices.ts';
@@ -425,18 +425,12 @@ export class TypedChat {
   }
 
   /** Edits the last message that was sent here, and keeps its file. Deletes the message if `text` is null. */
-  async #editOrDeleteLast(typedLine: string, text: string | null): Promise<LineOutcome> {
+  async #editOrDeleteLast(line: string, text: string | null): Promise<LineOutcome> {
     const { lastSent } = this.conversations;
+    const field = (typed: string): string => (this.#client.as === 'device' ? escapeText(typed) : typed);
 
-    let line = typedLine;
-    if (text !== null && lastSent !== null) {
-      // `show` is `invalid` only under rules that have no files.
-      const shown = await this.#request(`show|${lastSent.id}`);
-      if (shown?.code !== 'ok' && shown?.code !== 'invalid') return this.#printReply(shown, 'reply');
-      line = `edit|${lastSent.id}|${withFilesKept(parseLines(shown)[0]?.text ?? '', text)}`;
-    }
-
-    const reply = await this.#requestEscaped(line);
+    const isEdit = text !== null && lastSent !== null;
+    const reply = await this.#request(isEdit ? pendingEdit(lastSent.id, field(text)) : line);
     if (reply?.code !== 'ok') return this.#printReply(reply, 'reply');
     this.conversations.recordSent(sentId(reply));
     this.conversations.lastSent = text === null || lastSent === null ? null : { ...lastSent, text };

@@ -7,6 +7,7 @@ import { describe, expect, it } from 'vitest';
 import { ClientError } from '../../../src/client/requests.ts';
 import type { ClientReply } from '../../../src/client/client-types.ts';
 import { TypedChat, type LineOutcome } from '../../../src/client/terminal/typed-chat.ts';
+import { pendingEdit } from '../../../src/client/pending-edit.ts';
 import type { ChatOutput } from '../../../src/client/terminal/chat-output.ts';
 
 interface ChatFixture {
@@ -125,7 +126,10 @@ describe('TypedChat', () => {
     // message.
     for (const typed of ['/undo', '/to wayne', 'first', '/edit 6 pm is better', '/undo', 'lost', '/undo'])
       await conversation.enter(typed);
-    expect(sent.filter((line) => /^(edit|delete)/.test(line))).toEqual(['edit|7|6 pm is better', 'delete|7']);
+    expect(sent.filter((line) => /^(edt|delete)/.test(line))).toEqual([
+      pendingEdit(7, '6 pm is better'),
+      'delete|7',
+    ]);
     expect(shown[0]).toBe('! You have not sent a message yet.');
     expect(shown.slice(-3)).toEqual([
       '(deleted: "6 pm is better")',
