@@ -155,7 +155,7 @@ export class FileCopier {
     return 2 * lacking > members().length;
   }
 
-  /** Replaces a corrupt file with another node's copy. The corrupt file is still served until then. */
+  /** Replaces a corrupt file with another node's copy. It counts as missing until then. */
   repair(file: ReferencedFile): Promise<void> {
     // The folder may be listed again, and the damage noticed again, before a large file has arrived.
     const repair =
@@ -165,7 +165,7 @@ export class FileCopier {
   }
 
   async #repair({ id, name }: ReferencedFile): Promise<void> {
-    const { members, self, warn } = this.#options;
+    const { members, self, warn, folder } = this.#options;
     this.#keeper.markDamaged(id, Date.now());
 
     const withoutCopy: NodeId[] = [];
@@ -183,21 +183,13 @@ export class FileCopier {
       }
     }
 
-    this.#keeper.onNoIntactCopy(id, withoutCopy);
-    if (this.#findReferenced(id) !== null)
-      warn(`the file ${name} is corrupt on this node's disk, and no reachable node has a copy`);
-  }
+    // The copy may have been put back, or its message deleted, while the other nodes were asked.
+    if (this.#keeper.hasUsable(id) || this.#findReferenced(id) === null) return;
 
-  /**
-   * Replaces the local file if its checksum differs from the message's. Two nodes can each have received a
-   * different upload under one ID. Returns false if it still differs.
-   */
-  async repairIfDifferent(id: string): Promise<boolean> {
-    const storedChecksum = await this.#options.folder.storedChecksum(id);
-    const referenced = this.#findReferenced(id);
-    if (storedChecksum === null || referenced === null || storedChecksum === referenced.checksum) return true;
-    await this.repair(referenced);
-    return (await this.#options.folder.storedChecksum(id)) === referenced.checksum;
+    this.#keeper.onNoIntactCopy(id, withoutCopy);
+    warn(
+      `the file ${name} is corrupt on this node's disk, and no reachable node has a copy. Replace ${folder.pathOf(id)} from a backup`,
+    );
   }
 
   #findReferenced(id: string): ReferencedFile | null {

@@ -3,14 +3,32 @@
  * name, and renames it once it is complete and durable.
  */
 
-import { existsSync } from 'node:fs';
-import { mkdir, open, readFile, readdir, rename, rm, stat, statfs, type FileHandle } from 'node:fs/promises';
+import { constants, existsSync } from 'node:fs';
+import {
+  access,
+  mkdir,
+  open,
+  readFile,
+  readdir,
+  rename,
+  rm,
+  stat,
+  statfs,
+  type FileHandle,
+} from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { createHash, randomBytes } from 'node:crypto';
 import { MIB } from '../base/units.ts';
 import { diskSpace } from '../disk/disk-space.ts';
 import { isNotFound } from '../disk/disk.ts';
-import { FileFolderError, rethrowAsFolderError, isFileId, readUpload, type Upload } from './upload.ts';
+import {
+  FileFolderError,
+  rethrowAsFolderError,
+  isFileId,
+  readUpload,
+  type ReferencedFile,
+  type Upload,
+} from './upload.ts';
 import { SerialQueue } from './serial-queue.ts';
 
 /** Disk space reserved for the Raft log. Uploads are refused before the chat has to stop. */
@@ -95,6 +113,14 @@ export class FileFolder {
     }
   }
 
+  /** Like `statFile`, but throws unless this process may read the file. One that root has copied may not be. */
+  async statReadable(id: string): Promise<HeldFile | null> {
+    await access(this.pathOf(id), constants.R_OK).catch((error: unknown) => {
+      if (!isNotFound(error)) throw error;
+    });
+    return this.statFile(id, 'throw');
+  }
+
   /** A value that changes when the folder is removed or replaced. It is empty while the folder is missing. */
   async identity(): Promise<string> {
     try {
@@ -118,7 +144,27 @@ export class FileFolder {
     }
   }
 
-  /** The checksum recorded when the file arrived; null if the file or its metadata is missing. */
+  /**
+   * The metadata of a message's file. The message decides, because the metadata on disk may be lost or wrong.
+   * Only the dimensions and the uploader come from there.
+   */
+  async metadataOf({ id, name, type, bytes, checksum }: ReferencedFile): Promise<Upload> {
+    const stored = await this.readMetadata(id);
+    return { width: null, height: null, account: 0, ...stored, id, name, type, bytes, checksum };
+  }
+
+  /** Updates a file's metadata with the checksum that its bytes were found to have. */
+  recordChecksum(file: ReferencedFile, checksum: string): Promise<void> {
+    return this.writeQueue.run(async () => {
+      const recorded = (await this.readMetadata(file.id)) ?? file;
+      if (recorded.checksum === checksum || (await this.statFile(file.id)) === null) return;
+
+      const metadata = { ...(await this.metadataOf(file)), checksum };
+      await writeAtomically(`${this.pathOf(file.id)}${METADATA_SUFFIX}`, JSON.stringify(metadata));
+    });
+  }
+
+  /** The checksum that was last recorded; null if the file or its metadata is missing. */
   async storedChecksum(id: string): Promise<string | null> {
     const metadata = await this.readMetadata(id);
     return metadata === null || (await this.statFile(id)) === null ? null : metadata.checksum;

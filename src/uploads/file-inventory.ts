@@ -46,11 +46,6 @@ export class FileInventory {
   readonly #store: FileStore;
   readonly #folder: FileFolder;
   readonly #findReferenced: (id: string) => ReferencedFile | null;
-  /**
-   * The modification times of the damaged files on this disk, by ID. If a file's time differs from the
-   * recorded one, the file has been replaced, and no longer counts as damaged.
-   */
-  readonly #damaged = new Map<string, number>();
   /** The last failure that was this node's own fault, and the last that was not. */
   readonly #problems = new Map<'local' | 'remote', { readonly why: string; readonly atMs: number }>();
   readonly #verifier = new CopyVerifier(
@@ -59,7 +54,7 @@ export class FileInventory {
     VERIFIED_BYTES_PER_SECOND,
   );
   #listing: Promise<Listing> | null = null;
-  /** When a repair was last started. */
+  /** When the repairs were last repeated. */
   #repairedAtMs = 0;
 
   constructor(store: FileStore, folder: FileFolder, findReferenced: (id: string) => ReferencedFile | null) {
@@ -75,7 +70,7 @@ export class FileInventory {
     });
     const { files, arriving } = await this.#listing;
 
-    const isUsable = (file: HeldFile): boolean => !this.#isDamaged(file);
+    const isUsable = ({ id }: HeldFile): boolean => !this.#store.isDamaged(id);
     const unverified =
       check === 'checksums' ? await this.#verifier.verify(files.filter(isUsable)) : undefined;
 
@@ -96,40 +91,19 @@ export class FileInventory {
 
   /** Like `FileStore.open`, and verifies the file of a message while it is read. */
   async open(id: string, onVerdict?: OnVerdict): Promise<OpenFile | null> {
-    // An unreadable file must not look absent, or the other nodes would conclude that it is lost.
-    const held = await this.#folder.statFile(id, 'throw');
-    const referenced = this.#findReferenced(id);
     const file = await this.#store.open(id);
-    if (held === null || referenced === null) return file;
+    const referenced = this.#findReferenced(id);
+    if (file === null || referenced === null) return file;
 
     return withCheck(file, referenced, (isIntact) => {
-      this.#record(id, held.modifiedAtMs, isIntact);
+      if (!isIntact) this.#store.reportDamage(id);
       onVerdict?.(isIntact);
     });
-  }
-
-  #isDamaged({ id, modifiedAtMs }: HeldFile): boolean {
-    return this.#damaged.get(id) === modifiedAtMs;
   }
 
   #recentProblem(fault: 'local' | 'remote'): string | null {
     const failure = this.#problems.get(fault);
     return failure !== undefined && performance.now() - failure.atMs < PROBLEM_LASTS_MS ? failure.why : null;
-  }
-
-  /** Records whether the file with this modification time has passed its check. */
-  #record(id: string, modifiedAtMs: number, isIntact: boolean): void {
-    if (isIntact) return void this.#damaged.delete(id);
-
-    // Repair only at the first notice. Two nodes with damaged copies would otherwise fetch from each other in
-    // a loop.
-    if (this.#damaged.get(id) !== modifiedAtMs) this.#repair(id);
-    this.#damaged.set(id, modifiedAtMs);
-  }
-
-  #repair(id: string): void {
-    this.#repairedAtMs = performance.now();
-    this.#store.repair(id);
   }
 
   async #list(): Promise<Listing> {
@@ -140,15 +114,12 @@ export class FileInventory {
       arriving.set(id, (await stat(path).catch(() => null))?.size ?? 0);
     }
 
-    // Drop the marks of damaged files that were replaced or removed.
-    const files = await this.#store.rescan();
-    const damaged = files.filter((file) => this.#isDamaged(file));
-    this.#damaged.clear();
-    for (const { id, modifiedAtMs } of damaged) this.#damaged.set(id, modifiedAtMs);
-
     // A repair can fail, as on a full disk. The removal may be waiting for that file, so try again.
-    if (performance.now() - this.#repairedAtMs >= REPEAT_REPAIR_AFTER_MS)
-      for (const { id } of damaged) this.#repair(id);
+    const files = await this.#store.rescan();
+    if (performance.now() - this.#repairedAtMs >= REPEAT_REPAIR_AFTER_MS) {
+      this.#repairedAtMs = performance.now();
+      for (const { id } of files) if (this.#store.isDamaged(id)) this.#store.repair(id);
+    }
 
     return { files, arriving };
   }

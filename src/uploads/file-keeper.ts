@@ -146,6 +146,16 @@ export class FileKeeper {
     return this.#held.has(id);
   }
 
+  /** When the copy on this disk arrived; undefined if there is none. */
+  arrivedAtMs(id: string): number | undefined {
+    return this.#held.get(id);
+  }
+
+  /** Whether the file is held, and not known to be damaged. */
+  hasUsable(id: string): boolean {
+    return this.#held.has(id) && !this.#missing.has(id);
+  }
+
   isReferenced(id: string): boolean {
     return this.#referenced.has(id);
   }
@@ -205,6 +215,7 @@ export class FileKeeper {
 
   /** The copy on this disk is damaged. The caller tries to replace it now, and `tick` again later. */
   markDamaged(id: string, nowMs: number): void {
+    if (!this.#held.has(id)) this.#held.set(id, nowMs);
     if (!this.#missing.has(id))
       this.#missing.set(id, { tries: 0, notBeforeMs: nowMs + MAX_ROUND_PAUSE_MS, withoutCopy: [] });
   }

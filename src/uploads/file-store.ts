@@ -1,10 +1,11 @@
 /*
  * The uploaded files on one node. `FileKeeper` decides what to copy, fetch and remove, and `FileStore` does
- * the I/O. It uses `FileCopier` for transfers between nodes, and `Scrubber` to verify checksums in the
- * background. A file is *sent* when a chat message with it is posted. An *arrival* is an upload in progress.
+ * the I/O. It uses `FileCopier` for transfers between nodes, `CopyChecker` to keep damaged copies from
+ * readers, and `Scrubber` to verify checksums in the background. A file is *sent* when a chat message with it
+ * is posted. An *arrival* is an upload in progress.
  */
 
-import type { Readable } from 'node:stream';
+import { createReadStream } from 'node:fs';
 import type { ConnectionMeter, QueueMeter } from '../base/meters.ts';
 import { DAY_MS, HOUR_MS, MINUTE_MS } from '../base/units.ts';
 import { WorkLimit } from '../base/work-limit.ts';
@@ -30,8 +31,8 @@ import {
   recentUntil,
 } from './file-keeper.ts';
 import type { HeldFile, OnReadError } from './file-folder.ts';
-import { openCopy } from './open-copy.ts';
-import { RestoredCopies } from './restored-copies.ts';
+import { CopyChecker } from './copy-checker.ts';
+import type { OpenFile } from './copy-verifier.ts';
 import { Scrubber } from './scrubber.ts';
 import { writeBody } from './write-body.ts';
 
@@ -77,6 +78,7 @@ export class FileStore {
   readonly #options: FileStoreOptions;
   readonly #keeper: FileKeeper;
   readonly #copier: FileCopier;
+  readonly #checker: CopyChecker;
   readonly #scrubber: Scrubber;
   readonly #deleted: DeletedFiles;
   readonly #arrivals: Arrivals = new Map();
@@ -87,11 +89,6 @@ export class FileStore {
   readonly #uploaders = new Uploaders(() => this.#options.referencedFiles());
   readonly #unsent = new UnsentUploads(this.#uploaders.shareOf);
   readonly #throttle = new Throttle(BYTES_PER_SECOND);
-  readonly #restored = new RestoredCopies({
-    open: async (id) => (this.#state === 'open' ? this.open(id) : null),
-    findReferenced: (id) => this.#findReferenced(id),
-    onIntact: (id) => this.#recordHeld(id, Date.now()),
-  });
   readonly #waiters = new FileWaiters();
   readonly #checks = new WorkLimit(CHECKS_IN_PROGRESS);
   readonly #tickets = new WorkLimit(TICKETS_IN_PROGRESS);
@@ -120,10 +117,17 @@ export class FileStore {
       arrivalOf: (id) => this.#arrivals.get(id)?.arrival,
       receiveCopy: (id, body, metadata) => this.#receiveCopy(id, body, metadata),
     });
+    this.#checker = new CopyChecker(options.folder, this.#keeper, {
+      findReferenced: (id) => this.#findReferenced(id),
+      hasBegun: () => this.#ticker !== null,
+      recordHeld: (id, sinceMs) => this.#recordHeld(id, sinceMs),
+      repair: (id) => this.repair(id),
+      warn: options.warn,
+    });
     this.#scrubber = new Scrubber(
       options.folder,
       () => this.#heldAndReferenced(),
-      ({ id }) => this.repair(id),
+      ({ id }) => this.reportDamage(id),
     );
   }
 
@@ -178,11 +182,9 @@ export class FileStore {
     return this.#track(this.#rescanFolder('throw'));
   }
 
-  /**
-   * Whether looking for the file fails with an error such as EIO, so that it is unknown whether it exists.
-   */
+  /** Whether an error such as EACCES or EIO leaves it unknown whether this node has the file. */
   isUnreadable(id: string): Promise<boolean> {
-    return this.#options.folder.statFile(id, 'throw').then(
+    return this.#options.folder.statReadable(id).then(
       () => false,
       () => true,
     );
@@ -198,6 +200,7 @@ export class FileStore {
       this.#abortUpload(id, arrival, new UploadError('not-spread', 'this node is shutting down'));
     for (const id of this.#replicationWaiters.keys()) this.#settle(id, 'failed');
     this.#waiters.close();
+    this.#checker.close();
     await this.#scrubber.close();
     await Promise.allSettled(this.#operations);
   }
@@ -424,10 +427,11 @@ export class FileStore {
   async #replicateUnsent(id: string, account: number): Promise<Upload | 'unavailable' | null> {
     const { folder } = this.#options;
 
-    // Get the file from another node if it is not here.
+    // Get the file from another node if it is not here, or if the copy is damaged.
+    if ((await folder.statFile(id)) !== null && !(await this.#isUsable(id))) this.#keeper.removeHeld(id);
     const isAbsenceFinal = this.#keeper.has(id) || (await this.#copier.fetchUnsent(id));
     const upload = await folder.readMetadata(id);
-    const held = upload === null ? null : await folder.statFile(id);
+    const held = (await this.#isUsable(id)) ? await folder.statFile(id) : null;
     // A missing file is final if this node had it and lost it, or if `fetchUnsent` found that a majority
     // lacks it. Otherwise, a node that is unreachable now may still have it.
     if (upload === null || held === null) return isAbsenceFinal ? null : 'unavailable';
@@ -445,29 +449,39 @@ export class FileStore {
    */
   async holdsUnsent(id: string, checksum: string | null): Promise<boolean> {
     if (this.wasDeleted(id) || !this.#keeper.has(id) || this.#keeper.isReferenced(id)) return false;
+    if (!(await this.#isUsable(id))) return false;
     return checksum === null || checksum === (await this.#options.folder.storedChecksum(id));
   }
 
   /** Resolves with the path of a message's file, and fetches it if necessary; null after the timeout. */
   async find(id: string, withinMs: number): Promise<string | null> {
     const path = this.#options.folder.pathOf(id);
-    const held = await this.#options.folder.statFile(id);
-    // Just after a start, the scan of the folder may not have reached this file.
-    if (held !== null && !this.#keeper.has(id)) this.#recordHeld(id, held.modifiedAtMs);
-    if (held !== null) return (await this.#track(this.#copier.repairIfDifferent(id))) ? path : null;
+    if (await this.#isUsable(id)) return path;
 
-    // The file is not on this disk. Fetch it before all other missing files, and wait for it.
-    if (this.#keeper.has(id)) this.#keeper.removeHeld(id);
+    // The copy is absent or damaged. Fetch the file before all other missing ones, and wait for it.
+    if ((await this.#options.folder.statFile(id)) === null) this.#keeper.removeHeld(id);
     this.#readLogChanges();
-    const arrived = this.#waiters.wait(id, withinMs);
-    this.#keeper.prioritize(id, Date.now());
-    await arrived;
-    return this.#keeper.has(id) ? path : null;
+    if (!this.#keeper.hasUsable(id)) {
+      const arrived = this.#waiters.wait(id, withinMs);
+      this.#keeper.prioritize(id, Date.now());
+      await arrived;
+    }
+    return (await this.#isUsable(id)) ? path : null;
   }
 
-  /** Opens a file for another node. Returns null if it is not here. */
-  open(id: string): Promise<{ readonly upload: Upload; readonly body: Readable } | null> {
-    return openCopy(this.#options.folder, id, () => this.#findReferenced(id));
+  /** Opens a file for another node. Returns null if it is absent or damaged, and rejects if it is unreadable. */
+  async open(id: string): Promise<OpenFile | null> {
+    const { folder } = this.#options;
+    if (!(await this.#track(this.#checker.isUsable(id)))) return null;
+
+    const referenced = this.#findReferenced(id);
+    const upload = await (referenced === null ? folder.readMetadata(id) : folder.metadataOf(referenced));
+    return upload && { upload, body: createReadStream(folder.pathOf(id)) };
+  }
+
+  /** Whether this node has a copy that it can read, and that is not known to be damaged. */
+  #isUsable(id: string): Promise<boolean> {
+    return this.#track(this.#checker.isUsable(id)).catch(() => false);
   }
 
   /** Returns the file if a message in the log refers to it, otherwise null. */
@@ -556,14 +570,16 @@ export class FileStore {
       const ids = Array.from(referenced.all(), ({ id }) => id);
       for (const id of ids) this.#unsent.forget(id);
       this.#inBackground(this.#deleted.add(this.#keeper.setReferenced(ids)));
+      this.#inBackground(this.#checker.checkEach(ids));
     } else {
       this.#inBackground(this.#deleted.add(changes.removed));
       for (const id of changes.removed) this.#keeper.discard(id);
       for (const id of changes.added) {
         this.#unsent.forget(id);
         this.#keeper.addReferenced(id, wasCaughtUp ? recentUntil(referenced.sentMs(id), Date.now()) : null);
-        this.#inBackground(this.#copier.repairIfDifferent(id));
       }
+      // Two nodes can each have received a different upload under one ID.
+      this.#inBackground(this.#checker.checkEach(changes.added));
     }
   }
 
@@ -587,13 +603,7 @@ export class FileStore {
     for (const id of this.#keeper.held)
       if (!listedIds.has(id) && (await folder.statFile(id)) === null) this.#keeper.removeHeld(id);
 
-    for (const { id, bytes, modifiedAtMs } of files) {
-      const referenced = this.#findReferenced(id);
-      if (!this.#keeper.has(id)) this.#recordHeld(id, modifiedAtMs);
-      if (referenced !== null && referenced.bytes !== bytes) this.repair(id);
-    }
-
-    this.#inBackground(this.#restored.check(files.filter(({ id }) => this.#keeper.isDamaged(id))));
+    this.#inBackground(this.#checker.checkListing(files));
     return files;
   }
 
@@ -643,10 +653,20 @@ export class FileStore {
     this.#waiters.notifyArrived(id);
   }
 
+  /** Whether this node's copy is known to be damaged. */
+  isDamaged(id: string): boolean {
+    return this.#keeper.isDamaged(id);
+  }
+
+  /** Call this when reading a copy has given wrong bytes. It then counts as missing, and is repaired. */
+  reportDamage(id: string): void {
+    this.#inBackground(this.#checker.reportDamage(id));
+  }
+
   /** Replaces a damaged file with another node's copy, in the background. */
   repair(id: string): void {
     const referenced = this.#findReferenced(id);
-    if (referenced !== null) this.#inBackground(this.#copier.repair(referenced));
+    if (referenced !== null && this.#state === 'open') this.#inBackground(this.#copier.repair(referenced));
   }
 
   /** Resolves with the outcome of copying the file to a majority. */
