@@ -100,6 +100,15 @@ export function shellPath(path: string, folder: string): string {
 }
 
 /**
+ * Returns a command that moves a data folder away. The new name has a dot, so it is no node's ID. It also has
+ * the time, because `mv` would put the folder inside one that an earlier move has left.
+ */
+export function moveAwayCommand(path: string, folder: string): string {
+  const shown = shellPath(path, folder);
+  return `mv ${shown} ${shown}.before-$(date +%F-%H%M%S)`;
+}
+
+/**
  * Prefixes a command with `cd`, because another terminal may open in a folder where `npx` does not find
  * Conclave.
  */

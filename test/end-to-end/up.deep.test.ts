@@ -82,7 +82,7 @@ describe('conclave up', () => {
       );
     }
     expect(stdout).toContain(
-      'Data is stored in ./data. To start clean, stop the nodes and run rm -r ./data.',
+      'Data is stored in ./data. To start clean, stop the nodes and run mv ./data ./data.before-$(date +%F-%H%M%S).',
     );
     const pids = await Promise.all(cluster.ids.map(async (id) => (await cluster.status(id))?.pid));
     expect(nodePids(first)).toEqual(pids);

@@ -18,6 +18,7 @@ import { countSpareNodes, countSpareVotes, findLeader, followersOf, quorumOf } f
 import { LOG_RESERVE_BYTES } from '../../uploads/file-folder.ts';
 import { membersOf, type NodeAnswer } from '../api/query-node.ts';
 import { formatSize } from '../output.ts';
+import { differentClusters, splitClusterAdvice } from './split-clusters.ts';
 import { compareSecrets, restartHints, secretHints, upgradeHints } from './status-hints.ts';
 
 /** The health of the cluster, computed from the status of all nodes. */
@@ -116,33 +117,6 @@ export function rejectedKeyLine(answers: readonly NodeAnswer[]): string | null {
 function clusterTimeHint(up: readonly NodeStatus[]): readonly string[] {
   const reporter = up.find(({ wrongClocks }) => wrongClocks.length > 0);
   return reporter === undefined ? [] : [`the cluster's time, used for messages, is ${reporter.time}`];
-}
-
-/**
- * Detects several clusters with a leader each, whose chats can never be merged. Returns advice, or null if
- * there is at most one.
- */
-export function splitClusterAdvice(up: readonly NodeStatus[]): string | null {
-  const leaders = new Map(
-    up.filter(({ role }) => role === 'leader').map(({ clusterId, node }) => [clusterId, node]),
-  );
-  if (leaders.size < 2) return null;
-
-  const nodesOf = (id: string | null): readonly string[] =>
-    up.filter(({ clusterId }) => clusterId === id).map(({ node }) => node);
-  // Keep the largest cluster, and break ties by ID. The choice must be the same on every machine.
-  const [clusterToKeep = null, ...otherClusters] = [...leaders.keys()].toSorted(
-    (a, b) => nodesOf(b).length - nodesOf(a).length || (String(a) < String(b) ? -1 : 1),
-  );
-
-  // Each of the other clusters is backed up through the HTTP address of its leader.
-  const backupCommands = otherClusters.map((id) => {
-    const { node, members = [] } = up.find((candidate) => candidate.node === leaders.get(id)) ?? {};
-    const address = members.find((member) => member.id === node)?.http ?? 'ADDRESS';
-    return `npx --no conclave backup ${node}.backup --ask ${address}`;
-  });
-  const nodesToEmpty = otherClusters.flatMap(nodesOf);
-  return `there are ${leaders.size} clusters, led by ${joinWithAnd([...leaders.values()])}. Keep that of ${joinWithAnd(nodesOf(clusterToKeep))}, and change nothing there. Back up the other (${backupCommands.join('; ')}). Then, on the ${nodesToEmpty.length === 1 ? 'machine' : 'machines'} of ${joinWithAnd(nodesToEmpty)}, stop the node, move its data folder away, and start it`;
 }
 
 /** Returns the voters according to the log, or all queried nodes while the members are unknown. */
@@ -281,8 +255,8 @@ function collectWarnings(up: readonly NodeStatus[]): readonly string[] {
 }
 
 /**
- * Filters out the nodes' own warnings about a second cluster. Each side advises emptying the other, and
- * following both would delete everything.
+ * Filters out the nodes' own warnings about a second cluster. Each side advises moving the other's data
+ * away, and following both would leave no chat.
  */
 const isNotAboutSplit = (alarm: string): boolean => !alarm.includes('belongs to another cluster');
 
@@ -324,17 +298,6 @@ function unreachablePeerWarnings({ unreached }: NodeStatus, up: readonly NodeSta
 function recoveryWarnings({ standing, doubt }: NodeStatus): readonly string[] {
   if (doubt !== null) return [doubt];
   return standing === 'recovering' ? ['recovering, and not voting until the other nodes readmit it'] : [];
-}
-
-function differentClusters(up: readonly NodeStatus[]): readonly string[] {
-  const nodesByCluster = new Map<string, string[]>();
-  for (const { clusterId, node } of up)
-    if (clusterId !== null) nodesByCluster.set(clusterId, [...(nodesByCluster.get(clusterId) ?? []), node]);
-  if (nodesByCluster.size < 2) return [];
-  const groups = [...nodesByCluster.values()].map((nodes) => joinWithAnd(nodes));
-  return [
-    `the nodes belong to different clusters (${groups.join('; ')}). A data folder is misplaced, or predates a recover or restore`,
-  ];
 }
 
 /**

@@ -15,6 +15,7 @@ import { EXIT, coloursFor, commandToStart, printLines, formatSize, type Colours 
 import { queryCluster, type ClusterAnswers, type ClusterOptions } from '../api/query-cluster.ts';
 import { MAX_BACKUP_AGE_MS, isInFuture } from '../../status/nightly-backup.ts';
 import { mountPointAdvice } from '../node/folder-draft.ts';
+import { otherChatProblems } from '../node/other-chats.ts';
 import { checkExposure, fetchRegistration } from './exposure.ts';
 import { checkNightlyBackups } from './nightly-backups.ts';
 import { nodeJsAdvice } from './node-js-support.ts';
@@ -31,13 +32,8 @@ import { readAsOperator } from '../admin/people.ts';
 import { requestHttp, type NodeAnswer } from '../api/query-node.ts';
 import type { DiskStatus, MemberStatus, NodeStatus } from '../../status/node-status.ts';
 import { connectionBounds } from '../../node/monitoring/process-and-disk.ts';
-import {
-  TWO_VOTERS_ADVICE,
-  groupByMessage,
-  judgeCluster,
-  splitClusterAdvice,
-  type Verdict,
-} from './cluster-health.ts';
+import { TWO_VOTERS_ADVICE, groupByMessage, judgeCluster, type Verdict } from './cluster-health.ts';
+import { splitClusterAdvice } from './split-clusters.ts';
 import { unreportedFaults } from './status.ts';
 import { compareSecrets, restartHints, secretHints, upgradeHints } from './status-hints.ts';
 import { filesText, lackingText } from '../../status/file-copies.ts';
@@ -103,7 +99,11 @@ export async function diagnose(options: DoctorOptions, scope: 'all' | 'nodes-onl
 
   const findings = {
     ...examined,
-    toDo: [...unreportedFaults(faults, cluster.answers), ...examined.toDo],
+    toDo: [
+      ...unreportedFaults(faults, cluster.answers),
+      ...(config === null ? [] : otherChatProblems(config)),
+      ...examined.toDo,
+    ],
     known: [
       ...(examined.known ?? []),
       ...notes,
@@ -353,6 +353,8 @@ function differentVersions(examination: Examination): readonly string[] {
 function outdatedFile(examination: Examination): readonly string[] {
   const { config, members } = examination;
   if (config === null || members.length === 0) return [];
+  // With several clusters, `members` are those of only one, which may be the wrong one.
+  if (splitClusterAdvice(runningNodes(examination)) !== null) return [];
   // A node that uses this same file has already reported the difference.
   if (runningNodes(examination).some(({ disagreement }) => disagreement?.includes(config.file) === true))
     return [];

@@ -14,12 +14,14 @@ import {
   coloursFor,
   configArgument,
   inFolder,
+  moveAwayCommand,
   shellPath,
   type Colours,
   type Style,
 } from '../output.ts';
 import { onStopSignals, makeTerminalNonBlocking } from '../process-end.ts';
 import { formatLogLine, isLogin, isRoutine, writeIfRoom } from '../node/node-log.ts';
+import { refuseChangedId } from '../node/other-chats.ts';
 import { configToRun, howToStop, preflight, stillRunning, type StartOptions } from '../node/preflight.ts';
 import type { ClusterConfig, NodeConfig } from '../../config/cluster-config.ts';
 import { NODE_PLACEHOLDER, leaveUpNote, upVariables } from '../../config/started-by-up.ts';
@@ -47,6 +49,7 @@ import { NodeControls, LinkTokens } from './node-controls.ts';
 export async function upCommand(options: StartOptions): Promise<number> {
   makeTerminalNonBlocking();
   const config = configToRun(options, process.cwd());
+  refuseChangedId(config);
   await preflight(config, config.nodes);
 
   // In a terminal, the routine lines of a start would push the summary off the screen, and so would logins.
@@ -351,7 +354,7 @@ export function renderBanner(input: BannerInput, paint: Colours): string {
   const dataPath = shellPath(config.dataDir, folder);
   lines.push(
     '',
-    `  Data is stored in ${dataPath}. To start clean, stop the nodes and run ${paint('cyan', `rm -r ${dataPath}`)}.`,
+    `  Data is stored in ${dataPath}. To start clean, stop the nodes and run ${paint('cyan', moveAwayCommand(config.dataDir, folder))}.`,
     '  Ctrl-C stops all nodes.',
   );
   return lines.join('\n');

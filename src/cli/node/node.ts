@@ -28,6 +28,7 @@ import { joinCluster, type AddressOptions } from './join-cluster.ts';
 import { NetworkCable } from './network-cable.ts';
 import { checkedNodeId, configToRun, configToStart, preflight, withConfigKey } from './preflight.ts';
 import { optimizeEarly } from './node-flags.ts';
+import { refuseChangedId } from './other-chats.ts';
 import { openNodeLog } from './node-log.ts';
 import { feedWatchdog, journalPrefix, notifyReady } from './systemd.ts';
 import { untilStarted } from './until-started.ts';
@@ -66,7 +67,10 @@ export async function nodeCommand(
     if (variableFault !== null) throw new CliError(variableFault);
 
     const { config, node, sentences: startupMessages } = await configFor(id, options, release);
-    if (options.join === undefined) refuseMisspelledDataDir(config, node.id);
+    if (options.join === undefined) {
+      refuseMisspelledDataDir(config, node.id);
+      refuseChangedId(config);
+    }
     const secretMessage = options.createSecret === true ? createSecretIfMissing(config) : null;
     await preflight(config, [node]);
 

@@ -244,7 +244,7 @@ describe('judgeCluster', () => {
 
   it('warns about different cluster IDs, but not about a node that has none yet', () => {
     expect(judgeCluster([up('n1', { clusterId: 'aa' }), leader]).warnings).toEqual([
-      'the nodes belong to different clusters (n1; n2). A data folder is misplaced, or predates a recover or restore',
+      'the nodes belong to different clusters (n1: 5 accounts and 9 messages; n2: 5 accounts and 9 messages). A data folder is misplaced, or predates a recover or restore',
     ]);
     expect(judgeCluster([up('n1', { clusterId: null }), leader]).warnings).toEqual([]);
   });

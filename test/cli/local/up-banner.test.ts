@@ -35,7 +35,7 @@ it('shows the leader, how to chat, how to kill each node, and the data folder', 
   n2  clients 127.0.0.1:6667  http 127.0.0.1:8002  kill it: kill -9 4712
   n3  clients 127.0.0.1:6668  http 127.0.0.1:8003  kill it: kill -9 4713
 
-  Data is stored in ./data. To start clean, stop the nodes and run rm -r ./data.
+  Data is stored in ./data. To start clean, stop the nodes and run mv ./data ./data.before-$(date +%F-%H%M%S).
   Ctrl-C stops all nodes.
 `,
   );
