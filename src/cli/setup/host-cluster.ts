@@ -8,7 +8,8 @@ import type { ClusterConfig } from '../../config/cluster-config.ts';
 import type { NodeStatus } from '../../status/node-status.ts';
 import { clusterIdOf, runningNodes, statusAt } from '../api/one-cluster.ts';
 import type { ClusterAnswers } from '../api/query-cluster.ts';
-import { isThisMachine } from '../node/preflight.ts';
+import { countsOf, countsText } from '../diagnose/split-clusters.ts';
+import { canListenOn, isThisMachine } from '../node/preflight.ts';
 import { CliError } from '../output.ts';
 import { isLocal } from './new-node.ts';
 
@@ -38,30 +39,37 @@ export async function requireClusterOf(
   ownId: string,
 ): Promise<string | null> {
   const clusterId = clusterIdOf(cluster);
-  const hostClusterIds = await clusterIdsOn(host, config, cluster, ownId);
-  if (clusterId !== null && hostClusterIds.includes(clusterId)) return clusterId;
+  const hostNodes = await nodesOn(host, config, cluster, ownId);
+  if (hostNodes.some((it) => it.clusterId === clusterId)) return clusterId;
 
   // HOST gives no ID if its node is down, or if only ssh knows that name. The file is then accepted
   // if its cluster has a running node other than this machine's.
   const hasOtherNodes = runningNodes(cluster).some((it) => it.node !== ownId && it.clusterId === clusterId);
-  if (hostClusterIds.length === 0 && hasOtherNodes) return clusterId;
+  if (hostNodes.length === 0 && hasOtherNodes) return clusterId;
 
+  if (hostNodes.length === 0 && (await canListenOn(host)))
+    throw new CliError(
+      `${ownId} on this machine has a cluster of its own, and ${host} is this machine. Run the command on the new machine.`,
+    );
+
+  // The command may have been typed on the machine that has the chat, so neither side is assumed to be right.
+  const ownCounts = countsText(countsOf(runningNodes(cluster).filter((it) => it.clusterId === clusterId)));
   const problem =
-    hostClusterIds.length === 0
-      ? `${ownId} on this machine has a cluster of its own, and no node responds on ${host}`
-      : `${config.file} leads to another cluster than the one on ${host}`;
+    hostNodes.length === 0
+      ? `${ownId} on this machine has a cluster of its own (${ownCounts}), and no node responds on ${host}`
+      : `${config.file} leads to another cluster (${ownCounts}) than the one on ${host} (${countsText(countsOf(hostNodes))})`;
   throw new CliError(
-    `${problem}. Keep the data on ${host}. To join its cluster, stop any node on this machine, and move its data folder, configuration and secret away.`,
+    `${problem}. If your chat is here, run join on the new machine, with the address of this one. If it is on ${host}, keep the data there. Then stop any node on this machine, and move its data folder, configuration and secret away.`,
   );
 }
 
-/** The cluster IDs that other nodes report at `host`, on any of the configured HTTP ports. */
-async function clusterIdsOn(
+/** The other nodes that report a cluster at `host`, on any of the configured HTTP ports. */
+async function nodesOn(
   host: string,
   { nodes }: ClusterConfig,
   cluster: ClusterAnswers,
   ownId: string,
-): Promise<readonly string[]> {
+): Promise<readonly NodeStatus[]> {
   // Ask by IP address, because a node refuses requests under a host name that it does not know.
   const addresses = await lookup(host, { all: true }).catch(() => []);
   const ports = [...new Set(nodes.map(({ http }) => http.port))].filter((port) => port !== 0);
@@ -76,5 +84,5 @@ async function clusterIdsOn(
   const isOwnNode = ({ node, startedAt }: NodeStatus): boolean =>
     node === ownId && startedAt === own?.startedAt;
   const others = statuses.filter((status) => status !== null).filter((status) => !isOwnNode(status));
-  return others.flatMap(({ clusterId }) => clusterId ?? []);
+  return others.filter(({ clusterId }) => clusterId !== null);
 }
