@@ -216,7 +216,7 @@ export function disagreementWith(
 
 /** The advice for a node that was removed. */
 export function removalSentence(node: string): string {
-  return `${node} is no longer in the cluster. Stop it, then delete its data folder when you no longer need it`;
+  return `${node} is no longer in the cluster. Stop it, then move its data folder away`;
 }
 
 const isAmong = (nodes: readonly MemberAddresses[], node: MemberAddresses): boolean =>

@@ -127,8 +127,6 @@ describe('MembershipMonitor on a removed node', () => {
     isRemoved = true;
     monitor.warnIfRemoved();
     monitor.check();
-    expect(warnings).toEqual([
-      'n1 is no longer in the cluster. Stop it, then delete its data folder when you no longer need it',
-    ]);
+    expect(warnings).toEqual(['n1 is no longer in the cluster. Stop it, then move its data folder away']);
   });
 });

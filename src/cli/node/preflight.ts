@@ -120,7 +120,7 @@ function withLegacyDataFolder(
 
   const warning = `An earlier release stored messages in ${legacyFolder}, where the next install will delete them.`;
   if (hasNodeData(localFolder))
-    return { ...withLocalFolder, notices: [`${warning} Move that folder to a safe place, or delete it.`] };
+    return { ...withLocalFolder, notices: [`${warning} Move that folder to a safe place.`] };
   const target = shellPath(localFolder, folder);
   throw new CliError(
     `${warning} Stop any nodes that use them, then run: mkdir -p ${target} && mv ${shellQuote(legacyFolder)}/* ${target}/ (or start without them: --data ${target})`,
