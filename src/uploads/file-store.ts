@@ -463,7 +463,8 @@ export class FileStore {
     this.#readLogChanges();
     if (!this.#keeper.hasUsable(id)) {
       const arrived = this.#waiters.wait(id, withinMs);
-      this.#keeper.prioritize(id, Date.now());
+      if (this.#keeper.isDamaged(id)) this.repair(id);
+      else this.#keeper.prioritize(id, Date.now());
       await arrived;
     }
     return (await this.#isUsable(id)) ? path : null;
