@@ -60,7 +60,8 @@ export function judgeCluster(answers: readonly NodeAnswer[]): Verdict {
   const splitAdvice = splitClusterAdvice(up);
   const spareVotes = countSpareVotes(writable.length, voters.size);
   const healthy = splitAdvice === null && leader !== null && spareVotes >= 0;
-  const copies = copiesAmong(answers);
+  // Nodes of another cluster would seem to lack files, and the advice to keep them running would be wrong.
+  const copies = copiesAmong(splitAdvice === null ? answers : []);
 
   const summaryLine = (): string => {
     // A split or a rejected key explains a failure better than the count of votes does.

@@ -53,6 +53,15 @@ describe('the advice about two clusters', () => {
     expect(line).not.toContain('Keep');
   });
 
+  it('does not wait for one cluster to copy the files of the other', () => {
+    const files = { count: 0, bytes: 0, missing: 0 };
+    const { copies } = verdictOf(
+      { ...CHAT, appliedIndex: 121, files: { ...files, count: 1 } },
+      { ...EMPTY, files },
+    );
+    expect(copies.lacking).toEqual([]);
+  });
+
   it('is only a warning if a restore has left a node behind', () => {
     const { healthy, warnings } = verdictOf({ accounts: 4, messages: 900, ...LEADERLESS }, CHAT);
     expect(healthy).toBe(true);
