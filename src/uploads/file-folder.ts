@@ -113,7 +113,7 @@ export class FileFolder {
     }
   }
 
-  /** Like `statFile`, but throws unless this process may read the file. One that root has copied may not be. */
+  /** Like `statFile`, but throws if this process may not read the file, as after a copy by root. */
   async statReadable(id: string): Promise<HeldFile | null> {
     await access(this.pathOf(id), constants.R_OK).catch((error: unknown) => {
       if (!isNotFound(error)) throw error;

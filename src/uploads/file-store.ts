@@ -470,7 +470,7 @@ export class FileStore {
     return (await this.#isUsable(id)) ? path : null;
   }
 
-  /** Opens a file for another node. Returns null if it is absent or damaged, and rejects if it is unreadable. */
+  /** Opens a file for another node; null if it is absent or damaged. Rejects if it is unreadable. */
   async open(id: string): Promise<OpenFile | null> {
     const { folder } = this.#options;
     if (!(await this.#track(this.#checker.isUsable(id)))) return null;

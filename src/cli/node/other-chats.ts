@@ -62,7 +62,7 @@ function findChats({ nodes, origin, file, dataDir }: ClusterConfig): {
   readonly own: ChatFolder | null;
   readonly others: readonly ChatFolder[];
 } {
-  // A node that has joined a cluster, or whose cluster has grown, waits for the others if its folder is empty.
+  // An empty node that has joined a cluster, or whose cluster has grown, waits for the others.
   const [node] = nodes;
   if (node === undefined || nodes.length > 1 || origin !== 'file' || existsSync(grownMarkerOf(file)))
     return { own: null, others: [] };
