@@ -17,6 +17,7 @@ import { CliError, EXIT, printError, describeChat, printLines, shellPath, format
 import { queryCluster, type ClusterOptions } from '../api/query-cluster.ts';
 import { clusterIdOf, runningNodes, statusAt, withinCluster } from '../api/one-cluster.ts';
 import { operatorCredentials } from '../api/credentials.ts';
+import { splitClusterAdvice } from '../diagnose/split-clusters.ts';
 import {
   BackupDownloads,
   FileNotFetchedError,
@@ -191,6 +192,10 @@ export async function findNodes(options: ClusterOptions): Promise<BackupNodes> {
   // nodes of other clusters count as down. With `--ask`, the node at that address decides which one is meant.
   const askedAddress = parseAddress(options.ask ?? '');
   const asked = askedAddress === undefined ? null : await statusAt(askedAddress, credentials);
+  const splitAdvice = asked === null ? splitClusterAdvice(runningNodes(found)) : null;
+  if (splitAdvice !== null)
+    throw new CliError(`nothing was saved, because the nodes belong to different clusters: ${splitAdvice}.`);
+
   const { answers, members } = withinCluster(found, asked?.clusterId ?? clusterIdOf(found));
   const statuses = runningNodes({ answers });
 
