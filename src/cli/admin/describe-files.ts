@@ -8,9 +8,9 @@ import type { ReferencedFile } from '../../uploads/upload.ts';
 
 /** The most names in one sentence. A backup without its folder can lack many thousands of files. */
 const MAX_NAMES = 200;
-
 /** The most files that one suggested command names. */
 const MAX_FILES_IN_COMMAND = 20;
+const GUIDE = 'docs/guides/troubleshooting.md#pictures-are-missing';
 
 export function listNames(files: readonly ReferencedFile[]): string {
   // File names are user input.
@@ -25,11 +25,13 @@ const nameFiles = (label: string, files: readonly ReferencedFile[]): readonly st
 
 /** Names the files of which `folder` has the last copies, and says how to return them to the chat. */
 export function describeLastCopies(files: readonly ReferencedFile[], folder: string): readonly string[] {
-  const ids = files.length > MAX_FILES_IN_COMMAND ? 'all files' : files.map(({ id }) => id).join(' ');
-  return [
-    ...nameFiles('Last copies', files),
-    `To put them back, copy ${ids} from ${folder} into files/ in any node's data folder.`,
-  ];
+  // Unlike `cp` as root, `install` leaves a copy that the node's user can read.
+  const ids = files.map(({ id }) => id).join(' ');
+  const advice =
+    files.length > MAX_FILES_IN_COMMAND
+      ? `To put them back, copy them from ${folder} to any node (${GUIDE}).`
+      : `To put them back, copy them into any node's data folder (${GUIDE}): cd ${folder} && install -m 644 ${ids} NODE_FOLDER/files/`;
+  return [...nameFiles('Last copies', files), advice];
 }
 
 export const describeLost = (lost: readonly ReferencedFile[]): readonly string[] =>
@@ -53,8 +55,8 @@ export function describeRestoredFiles(files: RestoredFiles, source: string): rea
   ];
   if (leftOut.length === 0) return included;
 
-  const advice = "Correct that error, and copy them by hand into files/ in any node's data folder.";
-  const remedy = `They were expected in ${source}. If you have them in a backup, copy the contents of its .files folder into files/ in any node's data folder.`;
+  const advice = `Correct that error, and copy them by hand into files/ in any node's data folder (${GUIDE}).`;
+  const remedy = `They were expected in ${source}. If you have them in a backup, copy the contents of its .files folder into files/ in any node's data folder (${GUIDE}).`;
   return [
     ...included,
     ...leftOut,

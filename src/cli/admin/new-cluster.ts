@@ -91,5 +91,5 @@ export function nextSteps(config: ClusterConfig, bootstrapNode: NodeId): string 
   const others = config.nodes.filter(({ id }) => id !== bootstrapNode);
   if (others.every(({ peer }) => isThisMachine(peer.host))) return 'Now start the nodes as usual.';
   const names = joinWithAnd(others.map(({ id }) => id));
-  return `Now start ${bootstrapNode} here. Then start ${names} with empty data folders, and they will copy everything from ${bootstrapNode}. Until then, this is the only copy.`;
+  return `Now start ${bootstrapNode} here. Then start ${names} with empty data folders, after moving any old ones away. They will copy everything from ${bootstrapNode}. Until then, this is the only copy.`;
 }

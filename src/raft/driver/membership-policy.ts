@@ -491,7 +491,7 @@ function replacement(old: NodeId, member: NewMember, current: MembersPayload): M
   if (member.id === old) {
     return {
       kind: 'refused',
-      why: `a node cannot replace itself under the same name: start ${old} with an empty data folder, and it rejoins`,
+      why: `a node cannot replace itself under the same name: move the data folder of ${old} away and start it, and it rejoins`,
     };
   }
   if (!current.members.some(({ id }) => id === old)) return notAMember(old, current);

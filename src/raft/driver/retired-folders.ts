@@ -40,4 +40,4 @@ export function successorOf(
 /** Explains to both sides why the replaced machine is refused. */
 export const replacedMachineText = ({ from, address }: Greeting, successor: ClusterMember): string =>
   `${from} at ${address} was replaced by ${from} at ${successor.peer}. Stop the old node. ` +
-  'To use its machine instead, stop both, and start it with an empty data folder';
+  'To use its machine instead, stop both, move its data folder away, and start it';

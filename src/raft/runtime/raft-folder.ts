@@ -199,7 +199,7 @@ class FolderMonitor {
       case 'written-again':
         this.#reportMissing(state.what);
         return this.#reportPresent(
-          'the data folder was rewritten completely, and nothing is lost. To start with an empty chat, stop all nodes first, then remove it',
+          'the data folder was rewritten completely, and nothing is lost. To start with an empty chat, stop all nodes first, then move it away',
         );
       default:
         state satisfies never;

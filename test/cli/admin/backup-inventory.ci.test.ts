@@ -227,7 +227,7 @@ describe('conclave backup --prune', () => {
     const { code, stderr } = await prune();
     expect(code).toBe(0);
     expect(stderr).toMatch(
-      new RegExp(`${holder} is kept.*deleted.*\\n.*plan\\.pdf.*\\n.*${fileId}.*${holder}\\.files`),
+      new RegExp(`${holder} is kept.*deleted.*\\n.*plan\\.pdf.*\\n.*${holder}\\.files.*${fileId}`),
     );
     expect([older, holder, damaged].map((name) => existsSync(copyIn(name)))).toEqual([false, true, false]);
 
@@ -261,6 +261,6 @@ describe('conclave backup --prune', () => {
 });
 
 it('backup --verify suggests the latest backup of a folder that was given in place of a file', async () => {
-  const [, latest = ''] = [add(0, night(2)), add(0, night(1))];
+  const [, latest] = [add(0, night(2)), add(0, night(1))];
   expect((await Command.run(['backup', '--verify', 'backups'], root)).stderr).toContain(latest);
 });
