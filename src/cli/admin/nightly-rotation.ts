@@ -72,7 +72,7 @@ export function expiredBackups(
   backups: readonly NightlyBackup[],
   present: Present,
 ): readonly NightlyBackup[] {
-  // Clusters count separately, because the backup of an empty new cluster does not replace that of a lost one.
+  // Clusters count separately, because an empty new cluster's backup does not replace that of a lost one.
   const clusters = [...new Set(backups.map(({ cluster }) => cluster))];
   return clusters
     .map((cluster) => backups.filter((backup) => backup.cluster === cluster))
