@@ -17,7 +17,7 @@ import {
   type NumberedCommand,
   type WaitingCommand,
 } from './outbox.ts';
-import { completeEdit, lookupFor } from './pending-edit.ts';
+import { afterLookup, lookupFor } from './pending-edit.ts';
 import { isQuery, nextQuery, nextWrite, unansweredWrite, type HelloState } from './query-pipelining.ts';
 import { isConversationLine, type PushedMessage, verdictOf } from './server-line.ts';
 import { ShownMessages, type LoginOutcome } from './shown-messages.ts';
@@ -314,8 +314,7 @@ export class ClientSession {
     if (acknowledgement !== undefined) return acknowledgement;
     if (first === undefined) return undefined;
 
-    const lookup = lookupFor(first.line);
-    if (lookup !== null) return this.#outbox.numberLookup(lookup, first);
+    if (lookupFor(first.line) !== null) return this.#outbox.numberLookup();
     return this.#maySend(first.line) ? this.#outbox.number(first) : undefined;
   }
 
@@ -419,23 +418,26 @@ export class ClientSession {
       return NO_ACTION;
     }
 
-    if (command.purpose.kind === 'lookup') this.#onLookupReply(command.purpose.edit, command, code, text);
+    if (command.purpose.kind === 'lookup') this.#onLookupReply(command, code, text);
     this.#replyToUser(command, code, text);
     return changesLogin(command.line) ? this.#onLoginReply(command.line, code, text, nowMs) : NO_ACTION;
   }
 
-  /** Makes a pending edit ready to send, or refuses it, unless it was given up meanwhile. */
-  #onLookupReply(edit: WaitingCommand, { replyLines }: NumberedCommand, code: string, text: string): void {
-    if (!this.#outbox.waiting.includes(edit)) return;
+  /** Advances the pending edits that wait for this lookup. */
+  #onLookupReply({ line: lookup, replyLines }: NumberedCommand, code: string, text: string): void {
+    for (const edit of this.#outbox.waitingForThisLogin.filter(({ line }) => lookupFor(line) === lookup)) {
+      const line = afterLookup(edit.line, code, replyLines);
 
-    // Rules for which the lookup is invalid have no files either.
-    const isAnswered = code === 'ok' || code === 'invalid';
-    const line = completeEdit(edit.line, replyLines);
-    const problem = isAnswered ? validateLine(line, this.#options.maxCommandBytes) : text;
-    if (problem === undefined) return this.#outbox.rewrite(edit, line);
+      // The line may have no room for the address.
+      const problem = line === null ? text : validateLine(line, this.#options.maxCommandBytes);
+      if (line !== null && problem === undefined) {
+        this.#outbox.rewrite(edit, line);
+        continue;
+      }
 
-    this.#outbox.dropWaiting(new Set([edit]));
-    this.#emitReply(edit, null, isAnswered ? 'invalid' : code, [], problem);
+      this.#outbox.dropWaiting(new Set([edit]));
+      this.#emitReply(edit, null, line === null ? code : 'invalid', [], problem ?? text);
+    }
   }
 
   /**

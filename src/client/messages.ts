@@ -22,7 +22,6 @@ import {
 } from './requests.ts';
 import { parseConversationLine, withPlainAuthor, type ConversationLine } from './server-line.ts';
 import type { FileAddress } from '../chat/text/file-address.ts';
-import { withFilesKept } from '../chat/text/whole-message.ts';
 import { pendingEdit } from './pending-edit.ts';
 import type { ClientReply } from './client-types.ts';
 
@@ -256,15 +255,7 @@ export function messageMethods({ runCommand, escapeField }: CommandSender): Mess
     async edit(message, text, options = {}) {
       assertText('text', text);
       assertMessageRef(message);
-
-      try {
-        await runCommand(pendingEdit(messageIdOf(message), escapeField(text)), options);
-      } catch (error) {
-        // An author who has left a room and joined it again may edit messages that the lookup cannot read.
-        const oldText: unknown = Object(message).text;
-        if ((error as ClientError).code !== 'NOT_FOUND' || typeof oldText !== 'string') throw error;
-        await sendWithText('edit', message, withFilesKept(oldText, text), options);
-      }
+      await runCommand(pendingEdit(messageIdOf(message), escapeField(text)), options);
     },
     async delete(message, options = {}) {
       await sendForMessage('delete', message, '', options);

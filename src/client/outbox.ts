@@ -10,6 +10,7 @@
 
 import { idOfName } from '../chat/text/account-ids.ts';
 import type { Acknowledgement } from './shown-messages.ts';
+import { lookupFor } from './pending-edit.ts';
 import type { SavedState } from './saved-state.ts';
 
 /** Why a line cannot be sent as a command, in a sentence for the user; undefined if it can. */
@@ -122,7 +123,7 @@ export interface NumberedCommand {
 type Purpose =
   | { readonly kind: 'user'; readonly command: WaitingCommand }
   | { readonly kind: 'acknowledge'; readonly what: Acknowledgement }
-  | { readonly kind: 'lookup'; readonly edit: WaitingCommand };
+  | { readonly kind: 'lookup' };
 
 export type SendState =
   | { readonly kind: 'to-send' }
@@ -156,14 +157,17 @@ export class Outbox {
    */
   restore(saved: SavedState): void {
     this.#nextNumber = saved.nextNumber;
-    for (const { number, line } of saved.unanswered) {
+    const lookups = new Set(saved.waiting.map(lookupFor));
+    const purposeOf = (line: string): Purpose => {
       const acknowledgedId = /^6\|(\d+)$/.exec(line)?.[1];
-      const purpose: Purpose =
-        acknowledgedId === undefined
-          ? { kind: 'user', command: { requestId: null, line, deadlineMs: null } }
-          : { kind: 'acknowledge', what: { id: Number(acknowledgedId), covers: [] } };
-      this.#numbered.set(number, { ...newCommand(number, line, purpose), doubt: 'possible' });
-    }
+      if (acknowledgedId !== undefined)
+        return { kind: 'acknowledge', what: { id: Number(acknowledgedId), covers: [] } };
+      if (lookups.has(line)) return { kind: 'lookup' };
+      return { kind: 'user', command: { requestId: null, line, deadlineMs: null } };
+    };
+
+    for (const { number, line } of saved.unanswered)
+      this.#numbered.set(number, { ...newCommand(number, line, purposeOf(line)), doubt: 'possible' });
     this.#waiting = saved.waiting.map((line) => ({ requestId: null, line, deadlineMs: null }));
   }
 
@@ -234,16 +238,27 @@ export class Outbox {
     return this.#assignNumber(`6|${what.id}`, { kind: 'acknowledge', what });
   }
 
-  /** Numbers the lookup for a pending edit, which keeps waiting. Returns undefined if it has one already. */
-  numberLookup(line: string, edit: WaitingCommand): NumberedCommand | undefined {
-    if (this.#someNumbered(({ purpose }) => purpose.kind === 'lookup' && purpose.edit === edit))
-      return undefined;
-    return this.#assignNumber(line, { kind: 'lookup', edit });
+  /** The waiting commands up to the first change of the login. A lookup holds only for one account. */
+  get waitingForThisLogin(): readonly WaitingCommand[] {
+    const end = this.#waiting.findIndex(({ line }) => changesLogin(line));
+    return end === -1 ? this.#waiting : this.#waiting.slice(0, end);
+  }
+
+  /** Numbers the next lookup that a pending edit needs. They travel together, so edits share a round trip. */
+  numberLookup(): NumberedCommand | undefined {
+    const asked = new Set(
+      this.numbered.flatMap(({ purpose, line }) => (purpose.kind === 'lookup' ? line : [])),
+    );
+    for (const { line } of this.waitingForThisLogin) {
+      const lookup = lookupFor(line);
+      if (lookup !== null && !asked.has(lookup)) return this.#assignNumber(lookup, { kind: 'lookup' });
+    }
+    return undefined;
   }
 
   /** Changes the line of a waiting command, which keeps its place. */
   rewrite(command: WaitingCommand, line: string): void {
-    this.#waiting = this.#waiting.map((other) => (other === command ? { ...command, line } : other));
+    this.#waiting[this.#waiting.indexOf(command)] = { ...command, line };
   }
 
   /** The lowest-numbered command to resend, unless it has to wait for its retry. */

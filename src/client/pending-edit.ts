@@ -1,29 +1,32 @@
 /*
- * An edit that keeps its message's files. It waits in the outbox and in the state file as a line with a verb
- * that no node knows. When its turn comes, the client looks up the message, and sends an ordinary `edit`.
+ * An edit that keeps its message's file. It waits in the outbox and in the state file as a line with a verb
+ * that no node knows. The client first looks up the file, and then sends an ordinary `edit`.
  */
 
-import { decodeDeviceText } from '../chat/text/visible-text.ts';
-import { withFilesKept } from '../chat/text/whole-message.ts';
+import { formatFileAddress, parseFileText } from '../chat/text/file-address.ts';
 import { parseConversationLine } from './server-line.ts';
 
-/** The verb is as long as `edit`, so the same texts fit into a line. */
-const PENDING_EDIT = /^edt\+\|(\d+)\|(.*)$/s;
+/** The verbs are as long as `edit`, so the same texts fit into a line. */
+const PENDING_EDIT = /^edt([+-])\|(\d+)\|(.*)$/s;
 
 export const pendingEdit = (id: number, escapedText: string): string => `edt+|${id}|${escapedText}`;
 
 /** Returns the query that must be answered before this line is sent. Null unless it is a pending edit. */
 export function lookupFor(line: string): string | null {
-  const id = PENDING_EDIT.exec(line)?.[1];
-  return id === undefined ? null : `show|${id}`;
+  const [, sign, id] = PENDING_EDIT.exec(line) ?? [];
+  if (id === undefined) return null;
+  return `${sign === '+' ? 'attachment' : 'show'}|${id}`;
 }
 
-/** Returns the `edit` command for a pending edit, given the lines of the reply to its lookup. */
-export function completeEdit(line: string, [shown = '']: readonly string[]): string {
-  const [, id = '', escapedText = ''] = PENDING_EDIT.exec(line) ?? [];
+/** Returns the line that replaces a pending edit after its lookup; null if the edit is refused with it. */
+export function afterLookup(line: string, code: string, [found = '']: readonly string[]): string | null {
+  const [, sign, id = '', text = ''] = PENDING_EDIT.exec(line) ?? [];
 
-  // An address has no character that needs escaping.
-  const text = decodeDeviceText(escapedText);
-  const addresses = withFilesKept(parseConversationLine(shown)?.text ?? '', text).slice(text.length);
-  return `edit|${id}|${escapedText}${addresses}`;
+  // Nodes up to 0.9.0 do not know `attachment`. The file is then taken to be the one that ends the message.
+  if (sign === '+' && code === 'invalid') return `edt-|${id}|${text}`;
+  if (sign === '+' && code !== 'ok') return null;
+
+  const { file } = (sign === '+' ? parseFileText(found) : parseConversationLine(found)) ?? {};
+  if (file === undefined || text.includes(`/files/${file.id}/`)) return `edit|${id}|${text}`;
+  return `edit|${id}|${text === '' ? '' : `${text} `}${formatFileAddress(file)}`;
 }

@@ -134,6 +134,7 @@ export class AllQueries {
       chats: () => 'chats',
       activity: () => line(this.#pick('activity', 'activity|watch'), cursor()),
       threads: () => line('threads', cursor()),
+      attachment: () => line('attachment', message()),
       show: () => line('show', message()),
       thread: () => line('thread', message(), cursor()),
       upload: () => line('upload', this.#pick(0, 10, 1e12)),

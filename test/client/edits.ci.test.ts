@@ -67,6 +67,13 @@ describe('ChatClient edit', () => {
     for (const message of [direct, id, id + 1]) await expectFile(message, 'final');
   });
 
+  it("keeps a picture's dimensions", async () => {
+    const bytes = Buffer.from('R0lGODlhAQABAAAAACH5BAEKAAEALAAAAAABAAEAAAICTAEAOw==', 'base64');
+    const sent = await ann.sendFile('#den', { name: 'dot.gif', bytes });
+    await ann.edit(sent, 'final');
+    expect((await ann.show(sent)).file).toMatchObject({ caption: 'final', width: 1, height: 1 });
+  });
+
   it('keeps the file in a client that is no device', async () => {
     const program = connect();
     await program.createAccount('robot');
@@ -80,17 +87,19 @@ describe('ChatClient edit', () => {
     await ann.edit(line, line.text.replace('draft', 'second'));
     await expectFile(line, 'second');
 
-    await ann.edit(line, `${line.text} (old)`);
-    expect((await ann.show(line)).text).toBe(`${line.text} (old)`);
+    const inWord = `see (${formatFileAddress(line.file!)}).`;
+    await ann.edit(line, inWord);
+    expect((await ann.show(line)).text).toBe(inWord);
     await ann.edit(line.id, 'final');
     await expectFile(line, 'final');
   });
 
-  it('keeps all files of a forwarded message', async () => {
-    const addresses = [await sendFile(), await sendFile()].map(({ file }) => formatFileAddress(file!));
-    const forwarded = await ann.send('ben', `look ${addresses.join(' ')}`);
-    await ann.edit(forwarded, 'final');
-    await expectFile(forwarded, `final ${addresses[0]}`);
+  it("removes a link to another message's file, which stays there", async () => {
+    const line = await sendFile();
+    const mistake = await ann.send('ben', `look ${formatFileAddress(line.file!)}`);
+    await ann.edit(mistake, 'wrong link');
+    expect((await ann.show(mistake)).text).toBe('wrong link');
+    await expectFile(line, 'draft');
   });
 
   it('leaves it to the raw command to remove a file, which a stale line does not bring back', async () => {
@@ -101,17 +110,18 @@ describe('ChatClient edit', () => {
     expect((await ann.show(line)).text).toBe('final');
   });
 
-  it('needs the line of a message that its author can no longer read', async () => {
+  it('keeps the file of a message that rejoining has hidden, and tells only its author of it', async () => {
     const cat = connect({ as: 'device' });
     await cat.createAccount('cat');
     await cat.joinRoom('#den');
     const line = await sendFile('#den', cat);
-    await cat.leaveRoom('#den');
-    await cat.joinRoom('#den');
+    expect((await ann.command(`attachment|${line.id}`)).lines).toEqual([]);
 
-    await expect(cat.edit(line.id, 'final')).rejects.toMatchObject({ code: 'NOT_FOUND' });
-    await expectFile(line, 'draft');
-    await cat.edit(line, 'final');
+    await cat.leaveRoom('#den');
+    await expect(cat.edit(line.id, 'final')).rejects.toMatchObject({ code: 'DENIED' });
+
+    await cat.joinRoom('#den');
+    await cat.edit(line.id, 'final');
     await expectFile(line, 'final');
   });
 
@@ -165,7 +175,10 @@ describe('ChatClient edit', () => {
       cluster.signal('n1', 'SIGCONT');
       expect(await edit).toMatchObject({ code: 'KEPT' });
 
-      expect(await connect(options).close(60_000)).toBe('all-answered');
+      const lateLines: string[] = [];
+      const next = connect({ ...options, onLateReply: (reply) => lateLines.push(reply.line) });
+      expect(await next.close(60_000)).toBe('all-answered');
+      expect(lateLines).toEqual([expect.stringMatching(/^edit\|/)]);
       await expectFile(line, 'final');
     },
   );

@@ -94,6 +94,7 @@ import { unpin } from './messages/unpin.ts';
 import { unpush } from './notifications/unpush.ts';
 import { unreact } from './messages/unreact.ts';
 import { deleteBefore, purgeMessages } from './administration/purge-messages.ts';
+import { attachment } from './files/attachment.ts';
 import { quota } from './files/quota.ts';
 import { upload } from './files/upload.ts';
 import { expireSsoLogins, ssoLogin } from './logins/sso-login.ts';
@@ -163,6 +164,7 @@ export const PROTOCOL_REQUESTS = [
   files,
   upload,
   quota,
+  attachment,
   react,
   unreact,
   reactions,

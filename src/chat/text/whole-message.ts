@@ -115,23 +115,15 @@ export const captionEdits = (
     const oldCaption = parseAllFiles(text).caption;
     const newCaption = at === 0 ? caption : '';
     if (oldCaption === newCaption) return [];
-    return { id, text: withFilesKept(text.slice(oldCaption.length), newCaption) };
+    return { id, text: [newCaption, ...addressesAfter(oldCaption, text)].filter(isNotEmpty).join(' ') };
   });
 
-/**
- * Appends the file addresses of a line's old text that its new text lacks. An edit that drops the address of
- * the line's file deletes that file.
- */
-export function withFilesKept(oldText: string, newText: string): string {
-  const keptIds = new Set(newText.split(/\s/).map((word) => parseFileText(word)?.file.id));
+/** The file addresses behind a line's caption: all but the last as one text, and then the last one. */
+function addressesAfter(caption: string, text: string): readonly string[] {
+  const last = parseFileText(text);
+  if (last === null) return [];
 
-  // An earlier edit may have added words behind an address, so addresses count anywhere in the text.
-  const missing = oldText.split(/\s/).flatMap((word, at, words) => {
-    const file = parseFileText(word)?.file;
-    if (file === undefined || keptIds.has(file.id)) return [];
-
-    // A node adds its origin to the last address when it sends a text, so that one is made relative again.
-    return at === words.length - 1 ? formatFileAddress(file) : word;
-  });
-  return [newText, ...missing].filter(isNotEmpty).join(' ');
+  // `parseFileText` takes only the last address, so its caption still has the others. A node adds its origin
+  // to the last address when it sends a text, so that address is made relative again.
+  return [last.caption.slice(caption.length).trim(), formatFileAddress(last.file)];
 }

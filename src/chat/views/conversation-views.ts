@@ -66,7 +66,7 @@ import {
 } from './room-views.ts';
 import { ActivityIndexer } from './activity-index.ts';
 import { mapInSteps, sortInSteps } from './in-steps.ts';
-import { MessageReader, readWithoutBlocking, type ReadScope } from './message-reader.ts';
+import { MessageReader, type AttachedFile, readWithoutBlocking, type ReadScope } from './message-reader.ts';
 import { withUnreadMentions } from './unread-mentions.ts';
 import { UnreadTexts } from './unread-texts.ts';
 import {
@@ -128,6 +128,11 @@ export class ConversationViews {
   /** The size of an account's own files, and their limit. */
   fileQuota(account: AccountIndex): { readonly bytes: number; readonly limitBytes: number } {
     return { bytes: this.#state.files.bytesOf(account), limitBytes: fileLimits(this.#state).ofSender };
+  }
+
+  /** The file of the account's own message. */
+  attachedFile(account: AccountIndex, id: MessageId): AttachedFile {
+    return this.#reader(account).attachedFile(id);
   }
 
   get limits(): ConversationLimits {

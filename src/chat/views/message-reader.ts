@@ -16,13 +16,14 @@ import { refuseIfNoSpaceForLine } from '../rules/limits.ts';
 import { addMember, roomToJoin } from '../rules/rooms.ts';
 import { firstLineSince, type Run } from '../state/time-runs.ts';
 import type { ChatState } from '../state/chat-state.ts';
-import { blocksOf, firstReadable } from '../state/conversation.ts';
+import { blocksOf, firstReadable, memberOf } from '../state/conversation.ts';
 import type { Reaction } from '../state/message-metadata.ts';
 import type { Shortlist } from '../state/messages/cold-messages.ts';
 import { decodeText, type LineHead, type TextOrigin } from '../state/messages/message-codec.ts';
 import { unreceivedBy } from '../state/presence.ts';
 import type { Connection } from '../state/records.ts';
 import type { Message } from '../state/result.ts';
+import { parseFileText, type FileAddress } from '../text/file-address.ts';
 import { Turn, budgets } from '../state/budgets.ts';
 import { countEntries } from '../../base/work.ts';
 import type { Line, ReactionPage } from './conversation-types.ts';
@@ -46,6 +47,12 @@ export type Access = Omit<Viewer, 'state' | 'edits'>;
  * that the account could join. Only the query `preview` asks for it.
  */
 export type ReadScope = 'own' | 'with-open-rooms';
+
+/** `none` also stands for a message that does not exist, or that another account wrote. */
+export type AttachedFile =
+  | { readonly kind: 'file'; readonly file: FileAddress }
+  | { readonly kind: 'none' }
+  | { readonly kind: 'not-a-member'; readonly room: string };
 
 /**
  * Reads messages as one account. It always applies the current rights, so a query may keep it across yields.
@@ -164,6 +171,28 @@ export class MessageReader {
     const reactions = this.state.messageMetadata.get(id)?.reactions ?? [];
     for (const { by } of reactions) countEntries(by.length);
     return reactions;
+  }
+
+  /** The file of the account's own message. An author may edit one that rejoining its room has hidden. */
+  attachedFile(id: MessageId): AttachedFile {
+    const { messages, messageMetadata, conversations } = this.state;
+    const stored = messageMetadata.get(id)?.file ?? null;
+    const line =
+      stored !== null && this.#storedHead(id)?.sender === this.account ? messages.line(id) : undefined;
+    const conversation = line && conversations.table.get(line.conversation);
+    if (stored === null || line === undefined || conversation === undefined) return { kind: 'none' };
+
+    // `none` would be wrong for a room that the account has left, because it may join again before it edits.
+    if (conversation.kind === 'room' && memberOf(conversation, this.account) === null)
+      return conversation.members === 0
+        ? { kind: 'none' }
+        : { kind: 'not-a-member', room: conversation.name };
+
+    // Only the text has a picture's dimensions.
+    const [address = ''] = line.text.slice(line.text.lastIndexOf(`/files/${stored.id}/`)).split(/\s/, 1);
+    const { width = null, height = null } = parseFileText(address)?.file ?? {};
+    const { name, type, bytes } = stored;
+    return { kind: 'file', file: { id: stored.id, name, type, bytes, width, height, isGone: false } };
   }
 
   /** False if a message certainly has no reactions. That saves reading it from the disk. */

@@ -93,6 +93,7 @@ const CONVERSATION_VIEWS = {
   rooms: 'in a query',
   members: 'in a query',
   fileQuota: 'in a query',
+  attachedFile: 'in a query',
   outsiders: 'in a query',
   hooks: 'in a query',
   apps: 'in a query',

@@ -612,6 +612,9 @@ class Script {
       this.#command(owner, { kind: 'invite', room: room.name, name: 'fay' });
       this.#command(owner, { kind: 'hook', room: room.name, name: 'news', key: 'k0' });
       this.#commandOfKind(OBSERVER, 'app');
+      this.#commandOfKind(OBSERVER, 'file');
+      const line = `attachment|${this.#chat.lastId}`;
+      this.#request({ kind: 'query', by: OBSERVER, line, as: 'program', budgetSeed: 0 });
     }
     for (const kind of this.#queries.kinds.filter((it) => this.#hasPreviews || it !== 'preview'))
       this.#query(this.#dice.oneIn(6) ? 'person' : 'program', kind);

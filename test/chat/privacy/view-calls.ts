@@ -130,6 +130,7 @@ const CONVERSATION_CALLS: Calls<ConversationViews> = {
   marks: (views, { account, indexes, finish }) =>
     [...indexes, ...views.conversationsOf(account)].map((it) => finish(views.marks(account, it))),
   members: (views, { account, room, finish }) => finish(views.members(account, room)),
+  attachedFile: (views, { account, messages }) => messages.map((id) => views.attachedFile(account, id)),
   fileQuota: (views, { account }) => views.fileQuota(account),
   outsiders: (views, { account, room, finish }) => finish(views.outsiders(account, room)),
   leftRooms: (views, { account, finish }) => finish(views.leftRooms(account)),

@@ -60,6 +60,7 @@ export const QUERY_WEIGHTS: Weights<QueryKind> = {
   hooks: 1,
   upload: 1,
   quota: 1,
+  attachment: 2,
   blocked: 1,
   who: 1,
   people: 1,

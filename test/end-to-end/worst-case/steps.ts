@@ -164,6 +164,7 @@ export const PIPE_STEPS: Readonly<Record<string, Step>> = {
   reply: asDevice(MANY, (at, { reactedTo }) => `reply|${reactedTo[at]}|${longText(at)}`),
   edit: asDevice(MANY, (at, attempt) => `edit|${ownMessage(at, attempt)}|${longText(at + 1)}`),
   erase: asDevice(MANY, (at, attempt) => `delete|${ownMessage(at, attempt)}`),
+  attachment: asDevice(MANY, (at, { reactedTo }) => `attachment|${reactedTo[at]}`),
   quota: asDevice(MANY, () => 'quota'),
   upload: asDevice(MANY, () => 'upload|1000'),
   file: withFile((id) => `file|#big|${id}|${longText(1).slice(0, 7_000)}`),

@@ -159,6 +159,13 @@ function rewrite(
   const old = conversations.lines.get(id);
   if (old === undefined || old.conversation.status !== 'living') return refused('no-message', `${id}`);
   const { conversation } = old;
+
+  // An imported room has no members until the import opens it.
+  const isEmptyRoom =
+    conversation.kind === 'room' &&
+    ![...conversation.memberships.values()].some(({ kind }) => kind === 'member');
+  if (isEmptyRoom) return refused('no-message', `${id}`);
+
   if (
     conversations.hasVersion5 &&
     as === 'deleted' &&
