@@ -54,7 +54,10 @@ function checkOptions(owner: string, options: RecoverOptions<unknown>): void {
 export interface RecoveredReplica {
   /** The last entry of the old log that the recovered state includes. */
   readonly index: number;
-  /** Describes damage to the old log, after which all entries are lost. Null if the log is intact. */
+  /**
+   * Describes damage to the old log, after which all entries are lost, or an async method of the state
+   * machine, which may have lost state. Null if there is neither.
+   */
   readonly problem: string | null;
   /** Where the old folder is now. */
   readonly oldFolder: string;
@@ -103,8 +106,12 @@ async function rebuildInto<Result>(
 ): Promise<Pick<RecoveredReplica, 'index' | 'problem'>> {
   const newCluster = newClusterOptions(newFolder, options);
   const rejections: unknown[] = [];
+  const mistakes: string[] = [];
   const machine = wrapMachine(options.machine, {
-    warn: reportWarning,
+    warn: (warning) => {
+      reportWarning(warning);
+      mistakes.push(warning.message);
+    },
     fail: (error) => rejections.push(error),
   });
 
@@ -119,7 +126,10 @@ async function rebuildInto<Result>(
     await setImmediate();
     if (rejections.length > 0) throw rejections[0];
 
-    const recovered = { index: applier.appliedIndex, problem: contents.problem?.summary ?? null };
+    const recovered = {
+      index: applier.appliedIndex,
+      problem: contents.problem?.summary ?? mistakes[0] ?? null,
+    };
     await bootstrapFromState(applier, newCluster);
     return recovered;
   } finally {

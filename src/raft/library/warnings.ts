@@ -47,6 +47,17 @@ export function warnOfUnknownOptions(
     if (Object.hasOwn(known, name) || Object.hasOwn(tolerated, name)) continue;
 
     const message = `${owner} ignores the unknown option ${describeValue(name)}. Use one of these: ${Object.keys(known).join(', ')}.`;
-    reportWarning({ code: 'unknown-option', message }, onWarning);
+    const warning: ReplicaWarning = { code: 'unknown-option', message };
+
+    // A listener may throw because it uses the replica, which does not exist yet. That must not end a program
+    // that ran before unknown options were reported.
+    const tryListener = (listener: WarningListener): void => {
+      try {
+        listener(warning);
+      } catch {
+        reportWarning(warning);
+      }
+    };
+    reportWarning(warning, typeof onWarning === 'function' ? () => tryListener(onWarning) : undefined);
   }
 }

@@ -157,7 +157,8 @@ describe('recoverReplica', () => {
   it.each(RESTORE_METHODS)('warns of an async %s', async (method) => {
     const warnings = collectProcessWarnings();
     const machine = machineWith(method, async () => undefined);
-    await recover(machine, join(temporaryFolder(), 'n1'));
+    const recovered = await recover(machine, join(temporaryFolder(), 'n1'));
+    expect(recovered).toMatchObject({ problem: expect.stringContaining(`${method} is async`) });
     expect(warnings).toEqual([expect.stringMatching(`^async-apply: ${method} is async`)]);
   });
 

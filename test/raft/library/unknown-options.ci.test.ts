@@ -37,6 +37,14 @@ describe('an unknown option', () => {
     expect(warnings).toEqual([warningOf('startReplica', 'join', 'joining')]);
   });
 
+  it('of startReplica is a process warning if onWarning needs the replica', async () => {
+    const warnings = collectProcessWarnings();
+    const options = { ...replicaOptions(), join: true, onWarning: (): void => void replica.status() };
+    const replica = await startReplica(options);
+    await replica.kill();
+    expect(warnings).toEqual([warningOf('startReplica', 'join', 'joining')]);
+  });
+
   it('of startReplica goes to onWarning, even if the start fails', async () => {
     const seen: ReplicaWarning[] = [];
     const onWarning = (warning: ReplicaWarning): void => void seen.push(warning);
