@@ -140,11 +140,20 @@ export function withCheck(
     return file;
   }
 
-  const body = Readable.from(checkedBytes(file.body, referenced, onVerdict), { objectMode: false });
+  return { upload: file.upload, body: verifiedWhileRead(file.body, referenced, onVerdict) };
+}
+
+/** Wraps the stream of a whole file. */
+export function verifiedWhileRead(
+  source: Readable,
+  referenced: ReferencedFile,
+  onVerdict: OnVerdict,
+): Readable {
+  const body = Readable.from(checkedBytes(source, referenced, onVerdict), { objectMode: false });
   // The file is opened before the generator starts, and must be closed even if that never happens.
-  file.body.on('error', () => undefined);
-  body.once('close', () => file.body.destroy());
-  return { upload: file.upload, body };
+  source.on('error', () => undefined);
+  body.once('close', () => source.destroy());
+  return body;
 }
 
 /** Passes a file's bytes on, and reports whether they match the checksum. */

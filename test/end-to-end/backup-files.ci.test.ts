@@ -17,6 +17,7 @@ import {
   readFileSync,
   rmSync,
   symlinkSync,
+  utimesSync,
   writeFileSync,
 } from 'node:fs';
 import { createServer } from 'node:http';
@@ -276,9 +277,14 @@ describe('a node that has founded another cluster at the address of a member', (
 describe('a file that nodes lack', () => {
   it('is taken from another node if the first has a damaged copy', async () => {
     await post('c.bin');
+    // Decay leaves the file's time unchanged, so only its checksum shows it.
     damage(copyOn('n1', 'c.bin'));
+    utimesSync(copyOn('n1', 'c.bin'), 1, 1);
     expect(await conclave('backup', 'mon', '--ask', addressOf('n1'))).toMatchObject({ code: 0, stderr: '' });
     expect(readFileSync(at('mon.files', ids['c.bin']!))).toEqual(readFileSync(copyOn('n2', 'c.bin')));
+
+    const intact = readFileSync(copyOn('n2', 'c.bin'));
+    await until('n1 has replaced its copy', () => readFileSync(copyOn('n1', 'c.bin')).equals(intact));
   });
 
   it('fails the backup, and keeps the older one, while an unreachable node may have it', async () => {

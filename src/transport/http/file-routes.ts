@@ -6,6 +6,7 @@
  */
 
 import type { IncomingHttpHeaders, IncomingMessage } from 'node:http';
+import type { Readable } from 'node:stream';
 import type { Socket } from 'node:net';
 import fastifySend from '@fastify/send';
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
@@ -27,6 +28,7 @@ import {
 import { conversationReply } from '../../chat/protocol/replies.ts';
 import { withoutBrackets } from '../../chat/text/read-replies.ts';
 import { SENDABLE_FOR_MS } from '../../uploads/file-keeper.ts';
+import { verifiedWhileRead } from '../../uploads/copy-verifier.ts';
 import type { FileStore } from '../../uploads/file-store.ts';
 import { TooManyPartsError, createFormParser, declaredBoundary, parseForm } from './form-parser.ts';
 import { TRANSFER_ENDED, TRANSFER_STARTED, markBodyAsHandled, pauseBodyTimeout } from './http-limits.ts';
@@ -206,7 +208,15 @@ async function serveDownload(
     // The browser takes the file name from the URL.
     'content-disposition': isInline ? 'inline' : 'attachment',
   });
-  return sendBytes(request, reply, source.store, id, etag);
+
+  // A backup compares the bytes with the checksum. This node does so too, or it would keep serving a copy
+  // that the backup has found damaged.
+  const onVerdict = (isIntact: boolean): void => {
+    if (!isIntact) source.store.reportDamage(id);
+  };
+  const checkWhole = (body: Readable): Readable =>
+    wait === '0' ? verifiedWhileRead(body, file, onVerdict) : body;
+  return sendBytes(request, reply, source.store, id, etag, checkWhole);
 }
 
 /**
@@ -273,6 +283,7 @@ async function sendBytes(
   store: FileStore,
   id: string,
   etag: string,
+  checkWhole: (body: Readable) => Readable,
 ): Promise<FastifyReply> {
   const { raw } = request;
   const { range, 'if-range': ifRange = etag } = raw.headers;
@@ -287,7 +298,11 @@ async function sendBytes(
     etag: false,
     lastModified: false,
   });
-  return reply.code(statusCode).headers(headers).send(stream);
+  const isWhole = statusCode === 200 && request.method === 'GET';
+  return reply
+    .code(statusCode)
+    .headers(headers)
+    .send(isWhole ? checkWhole(stream) : stream);
 }
 
 /** Why an upload was not stored, as the response of `POST /files`. */
