@@ -1,6 +1,6 @@
 /* The grammar of the subcommands that copy the chat's data in or out. `commands.ts` declares the others. */
 
-import { type Command, InvalidArgumentError, Option } from 'commander';
+import { type Command, CommanderError, InvalidArgumentError, Option } from 'commander';
 import { parsePositive } from '../base/whole-number.ts';
 import type { Finish } from './admin/people-commands.ts';
 import type { BackupOptions } from './admin/backup.ts';
@@ -11,6 +11,16 @@ import type { StartOptions } from './node/preflight.ts';
 import { CONFIG_OPTION, DATA_OPTION, wholeNumber, withAdminOptions } from './shared-options.ts';
 
 type AllBackupOptions = BackupOptions & NightlyOptions & { nightly?: boolean; prune?: boolean };
+
+/** A usage error of `restore`, with the options that were understood. */
+export class RefusedRestoreError extends CommanderError {
+  readonly options: StartOptions;
+
+  constructor({ exitCode, code, message }: CommanderError, options: StartOptions) {
+    super(exitCode, code, message);
+    this.options = options;
+  }
+}
 
 function entryIndex(text: string): number {
   const index = parsePositive(text);
@@ -58,7 +68,7 @@ function addBackup(program: Command, finish: Finish): void {
 }
 
 function addRestore(program: Command, finish: Finish): void {
-  program
+  const restore = program
     .command('restore')
     .description('create a new cluster from a backup; stop the nodes first')
     .argument('<file>', 'the backup file, or a folder of nightly backups for its newest one')
@@ -68,6 +78,10 @@ function addRestore(program: Command, finish: Finish): void {
     .action(async (file: string, options: StartOptions & { node?: string }) =>
       finish((await import('./admin/restore.ts')).restoreCommand(file, options)),
     );
+
+  restore.exitOverride((error) => {
+    throw error.exitCode === 0 ? error : new RefusedRestoreError(error, restore.opts());
+  });
 }
 
 function addRecover(program: Command, finish: Finish): void {

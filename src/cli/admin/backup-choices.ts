@@ -10,7 +10,7 @@ import { findFiles, type FoundFiles } from '../../node/backups/backup-files.ts';
 import { MAX_BACKUP_AGE_MS, isInFuture } from '../../status/nightly-backup.ts';
 import type { ReferencedFile } from '../../uploads/upload.ts';
 import type { Backup, FaultySnapshot, FileCopies, IntactSnapshot, Inventory } from './backup-inventory.ts';
-import { expiredBackups, type NightlyBackup } from './nightly-rotation.ts';
+import { backupOfPart, expiredBackups, type NightlyBackup } from './nightly-rotation.ts';
 
 export type IntactBackup = Backup & IntactSnapshot;
 export type FaultyBackup = Backup & FaultySnapshot;
@@ -50,7 +50,7 @@ export const chooseCopies = (
 ): Promise<FoundFiles> =>
   findFiles(files, name, holders.filter((other) => other !== name).toReversed(), { lostIds, conditionOf });
 
-/** The fate of the expired backups and the leftovers. Each is in one of the three. */
+/** The fate of the expired backups and the leftovers. Each is deleted, or else kept, spared or both. */
 export interface Rotation {
   /** Those that stay for their messages. */
   readonly kept: readonly string[];
@@ -75,9 +75,12 @@ export async function chooseRotation(inventory: Inventory, clusterId: string | n
     const needed = await neededForMessages(inventory, backups);
     for (const name of names) (needed.has(name) ? kept : surplus).push(name);
   }
-  surplus.push(...inventory.leftovers.toReversed());
 
-  const spared = await findLastCopies(inventory, surplus);
+  const interrupted = await interruptedAfterSnapshot(inventory);
+  for (const name of inventory.leftovers.toReversed()) (interrupted.has(name) ? kept : surplus).push(name);
+
+  // The operator is invited to delete a kept backup, and so must learn of its last copies too.
+  const spared = await findLastCopies(inventory, [...kept, ...surplus]);
   return { kept, spared, deleted: surplus.filter((name) => !spared.has(name)) };
 }
 
@@ -125,17 +128,31 @@ async function neededForMessages(inventory: Inventory, backups: readonly Backup[
   return new Set([lastGood, ...newer].map(({ name }) => name));
 }
 
+/** Returns the unfinished backups whose draft of the snapshot has a cluster's newest messages. */
+async function interruptedAfterSnapshot(inventory: Inventory): Promise<Set<string | null>> {
+  const drafts = inventory.backups.filter(({ name }) =>
+    inventory.leftovers.includes(backupOfPart(name) ?? ''),
+  );
+  if (drafts.length === 0) return new Set();
+
+  const { intact } = await findNewest(inventory, [...nightlyByCluster(inventory).flat(), ...drafts]);
+  return new Set(intact.map(({ name }) => backupOfPart(name)));
+}
+
 /**
- * Finds the files of the newest chats that would be lost with the `surplus` backups, which are given newest
- * first. Returns them under the backups that must stay for them.
+ * Finds the files of the newest chats that would be lost with these backups, which are given in the order of
+ * preference. Returns them under the backups that must stay for them.
  */
-async function findLastCopies(inventory: Inventory, surplus: readonly string[]): Promise<Rotation['spared']> {
+async function findLastCopies(inventory: Inventory, names: readonly string[]): Promise<Rotation['spared']> {
   const spared = new Map<string, ReferencedFile[]>();
-  const leaving = surplus.filter((name) => inventory.holders.includes(name));
+  const leaving = names.filter((name) => inventory.holders.includes(name));
   if (leaving.length === 0) return spared;
 
-  // A restored cluster has the files of the one before it.
-  const staying = { ...inventory, holders: inventory.holders.filter((name) => !leaving.includes(name)) };
+  const conditionOf: FileCopies['conditionOf'] = async (name, file) =>
+    inventory.isSymlinked(name, file) ? 'missing' : inventory.conditionOf(name, file);
+  const staying = { holders: inventory.holders.filter((name) => !leaving.includes(name)), conditionOf };
+
+  // A restored cluster has the files of the one before it, so all clusters are searched together.
   const lacking = new Map<string, ReferencedFile>();
   for (const backup of await newestNightly(inventory)) {
     const { missing, damaged, unreadable, lost } = (await chooseCopies(staying, backup)).checked;
@@ -143,7 +160,7 @@ async function findLastCopies(inventory: Inventory, surplus: readonly string[]):
   }
 
   for (const file of lacking.values()) {
-    for (const name of await holdersToSpare(inventory, leaving, file)) {
+    for (const name of await holdersToSpare({ holders: leaving, conditionOf }, file)) {
       const files = spared.get(name) ?? [];
       files.push(file);
       spared.set(name, files);
@@ -154,12 +171,11 @@ async function findLastCopies(inventory: Inventory, surplus: readonly string[]):
 
 /** Returns the first backup with an intact copy. Failing that, any unreadable copy may be the intact one. */
 async function holdersToSpare(
-  { conditionOf }: FileCopies,
-  names: readonly string[],
+  { holders, conditionOf }: FileCopies,
   file: ReferencedFile,
 ): Promise<readonly string[]> {
   const unreadable: string[] = [];
-  for (const name of names) {
+  for (const name of holders) {
     const condition = await conditionOf(name, file);
     if (condition === 'intact') return [name];
     if (condition === 'unreadable') unreadable.push(name);

@@ -3,7 +3,7 @@
  * is hashed, when a choice in `backup-choices.ts` first asks for it.
  */
 
-import { readdirSync, statSync } from 'node:fs';
+import { existsSync, readdirSync, realpathSync, statSync } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import {
@@ -58,6 +58,8 @@ export interface Inventory extends FileCopies {
   readonly backups: readonly Backup[];
   /** The names of nightly backups that have parts but no snapshot, because they are deleted or unfinished. */
   readonly leftovers: readonly string[];
+  /** Whether a backup has only a symbolic link to this file, which ends with its target. */
+  readonly isSymlinked: (backup: string, file: ReferencedFile) => boolean;
   readonly snapshotOf: (backup: string) => Promise<IntactSnapshot | FaultySnapshot>;
 }
 
@@ -70,6 +72,7 @@ export interface VerifiedBackup {
 
 /** Throws the system's error if the folder cannot be listed. */
 export async function readInventory(folder: string, verified?: VerifiedBackup): Promise<Inventory> {
+  const realFolder = realpathSync.native(folder);
   const entries = readdirSync(folder).toSorted();
   const { holders, conditionOf } = copiesAmong(folder, entries);
 
@@ -94,6 +97,10 @@ export async function readInventory(folder: string, verified?: VerifiedBackup): 
     holders,
     conditionOf: async (backup, file) =>
       backup === verified?.name && verified.intactIds.has(file.id) ? 'intact' : conditionOf(backup, file),
+    isSymlinked: (backup, { id }) => {
+      const path = join(realFolder, backupFilesFolder(backup), id);
+      return existsSync(path) && realpathSync.native(path) !== path;
+    },
     snapshotOf: async (backup) => {
       const snapshot = snapshots.get(backup) ?? (await loadSnapshot(join(folder, backup)));
       snapshots.set(backup, snapshot);

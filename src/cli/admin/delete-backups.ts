@@ -21,15 +21,17 @@ export function deleteBackups(folder: string, names: readonly string[]): void {
 export function warnOfRetained(folder: string, { kept, spared }: Rotation): void {
   const shown = (name: string): string => shellPath(join(folder, name), process.cwd());
 
-  for (const name of kept)
+  for (const name of kept.filter((other) => !spared.has(other)))
     printError(
-      `warning: ${shown(name)} is kept, because its cluster has no newer good backup. Delete it once you no longer need that chat.`,
+      `warning: ${shown(name)} is kept, because its cluster has no newer good backup. Once you no longer need that chat, run: rm -r ${shown(name)}*`,
     );
 
   for (const [name, files] of spared)
     printError(
       `warning: ${shown(name)} is kept, because the newest backup lacks files that it has. It also retains data that users have deleted since.`,
       ...describeLastCopies(files, shown(backupFilesFolder(name))),
-      `It expires once a new backup has them. To give them up instead, run: rm -r ${shown(name)}*`,
+      kept.includes(name)
+        ? 'It stays after that too, because its cluster has no newer good backup.'
+        : `It expires once a new backup has them. To give them up instead, run: rm -r ${shown(name)}*`,
     );
 }

@@ -11,6 +11,8 @@ const MAX_NAMES = 200;
 /** The most files that one suggested command names. */
 const MAX_FILES_IN_COMMAND = 20;
 const GUIDE = 'docs/guides/troubleshooting.md#pictures-are-missing';
+const UNREADABLE_ADVICE =
+  'An unreadable copy may be intact, and may be in a folder next to that one. Check the permissions and the disk.';
 
 export function listNames(files: readonly ReferencedFile[]): string {
   // File names are user input.
@@ -25,12 +27,13 @@ const nameFiles = (label: string, files: readonly ReferencedFile[]): readonly st
 
 /** Names the files of which `folder` has the last copies, and says how to return them to the chat. */
 export function describeLastCopies(files: readonly ReferencedFile[], folder: string): readonly string[] {
-  // Unlike `cp` as root, `install` leaves a copy that the node's user can read.
+  // The node's folder for files may be gone too, and the node cannot read a copy that belongs to root.
+  const target = '/var/lib/conclave/n1/files';
   const ids = files.map(({ id }) => id).join(' ');
   const advice =
     files.length > MAX_FILES_IN_COMMAND
       ? `To put them back, copy them from ${folder} to any node (${GUIDE}).`
-      : `To put them back, copy them into any node's data folder (${GUIDE}): cd ${folder} && install -m 644 ${ids} NODE_FOLDER/files/`;
+      : `To put them back, copy them into files/ in any node's data folder, as in: cd ${folder} && mkdir -p ${target} && cp ${ids} ${target} && chown -R conclave ${target}`;
   return [...nameFiles('Last copies', files), advice];
 }
 
@@ -63,5 +66,6 @@ export function describeRestoredFiles(files: RestoredFiles, source: string): rea
     ...(files.problem === null ? [] : [advice]),
     'These files were left out. Their messages are intact.',
     ...(faults.length === 0 ? [] : [remedy]),
+    ...(files.unreadable.length === 0 ? [] : [UNREADABLE_ADVICE]),
   ];
 }

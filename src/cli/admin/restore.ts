@@ -51,16 +51,13 @@ interface RestoreOptions extends StartOptions {
 export async function restoreCommand(source: string, options: RestoreOptions): Promise<number> {
   const folder = process.cwd();
   const config = configToStart(options, folder);
-  const localFolders = localNodeFolders(config);
-  const inCluster = localFolders.filter(({ path }) => belongsToCluster(path));
-
-  // The operator's next step is to start the nodes, and a script takes it even if the command has refused.
-  const guarded = config.nodes.find(({ id }) => id === options.node) ?? firstLocalNode(config);
-  if (guarded !== undefined && inCluster.length === 0) reserveDraft(nodeDataDir(config, guarded.id));
-
+  guardAgainstEmptyStart(config, options);
   const bootstrapNode = chooseBootstrapNode(config, options.node);
+
+  const localFolders = localNodeFolders(config);
   assertUnused(localFolders);
   for (const { path } of localFolders) refuseMountPoint(path);
+  const inCluster = localFolders.filter(({ path }) => belongsToCluster(path));
   if (inCluster.length > 0) {
     const paths = inCluster.map(({ path }) => shellPath(path, folder)).join(' ');
     throw new CliError(
@@ -99,6 +96,26 @@ export async function restoreCommand(source: string, options: RestoreOptions): P
 
   await warnIfOldClusterRuns(config, options);
   return files.problem === null ? EXIT.ok : EXIT.failed;
+}
+
+/**
+ * Keeps the node from starting without data until a restore succeeds. Starting it is the operator's next
+ * step, and a script takes that step even after a refusal.
+ */
+function guardAgainstEmptyStart(config: ClusterConfig, options: RestoreOptions): void {
+  if (localNodeFolders(config).some(({ path }) => belongsToCluster(path))) return;
+
+  const node = config.nodes.find(({ id }) => id === options.node) ?? firstLocalNode(config);
+  if (node !== undefined) reserveDraft(nodeDataDir(config, node.id));
+}
+
+/** Call this if the command line was refused, as for a wildcard that matches several backups. */
+export function guardAfterUsageError(options: RestoreOptions): void {
+  try {
+    guardAgainstEmptyStart(configToStart(options, process.cwd()), options);
+  } catch {
+    // The usage error is printed already, and the corrected command reports this one.
+  }
 }
 
 async function warnIfOldClusterRuns(config: ClusterConfig, options: StartOptions): Promise<void> {

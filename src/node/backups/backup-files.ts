@@ -48,7 +48,7 @@ export async function checkFile(path: string, { bytes, checksum }: ReferencedFil
 export type CheckedFiles = Readonly<Record<FileCondition | 'lost', readonly ReferencedFile[]>>;
 
 export interface FoundFiles {
-  /** A file that is intact nowhere has the condition of its own copy. */
+  /** A file that is intact nowhere is `unreadable` if another copy is, and otherwise like its own copy. */
   readonly checked: CheckedFiles;
   /** Returns the place that has the intact copy. */
   readonly placeOf: (file: ReferencedFile) => string;
@@ -78,16 +78,19 @@ export async function findFiles(
   const foundIn = new Map<string, string>();
 
   for (const file of files) {
-    let condition = await conditionOf(own, file);
+    const ownCondition = await conditionOf(own, file);
+    const isKnownLoss = ownCondition !== 'intact' && lostIds?.has(file.id) === true;
+    let condition: keyof CheckedFiles = isKnownLoss ? 'lost' : ownCondition;
+
     for (const other of others) {
       if (condition === 'intact') break;
-      if ((await conditionOf(other, file)) !== 'intact') continue;
-      condition = 'intact';
-      foundIn.set(file.id, other);
-    }
 
-    const isKnownLoss = condition !== 'intact' && lostIds?.has(file.id) === true;
-    checked[isKnownLoss ? 'lost' : condition].push(file);
+      // An unreadable copy may be intact, so the operator must not give the file up.
+      const found = await conditionOf(other, file);
+      if (found === 'intact' || found === 'unreadable') condition = found;
+      if (found === 'intact') foundIn.set(file.id, other);
+    }
+    checked[condition].push(file);
   }
   return { checked, placeOf: ({ id }) => foundIn.get(id) ?? own };
 }

@@ -57,6 +57,7 @@ function inventoryOf(all: readonly Given[], asked = new Set<string>()): Inventor
       })),
     leftovers: sorted.filter(({ snapshot }) => snapshot === 'gone').map(({ name }) => name),
     holders: sorted.map(({ name }) => name),
+    isSymlinked: () => false,
     snapshotOf: async (name) => {
       asked.add(name);
       const { snapshot, copies } = byName.get(name)!;
@@ -115,12 +116,16 @@ function checkRotation(backups: readonly Given[], expired: readonly Given[], rot
   );
 
   const spared = FILES.slice(0, newest?.copies.length ?? 0).flatMap(({ id }, at) => {
-    if (forMessages.some(({ copies }) => copies[at] === 'intact')) return [];
+    const staying = [newest!, ...forMessages.filter((backup) => inWeek.includes(backup))];
+    if (staying.some(({ copies }) => copies[at] === 'intact')) return [];
 
-    // A leftover may be unfinished, so a whole backup is spared in preference.
-    const others = backups.filter((backup) => !forMessages.includes(backup));
+    // One that stays for its messages is named in preference. A leftover comes last, as it may be unfinished.
+    const others = backups.filter((backup) => !(inWeek.includes(backup) && forMessages.includes(backup)));
     const intact = others.filter(({ copies }) => copies[at] === 'intact');
-    const holder = intact.findLast(({ snapshot }) => snapshot !== 'gone') ?? intact.at(-1);
+    const holder =
+      intact.findLast((backup) => forMessages.includes(backup)) ??
+      intact.findLast(({ snapshot }) => snapshot !== 'gone') ??
+      intact.at(-1);
     const holders =
       holder === undefined ? others.filter(({ copies }) => copies[at] === 'unreadable') : [holder];
     return holders.map(({ name }) => `${name}/${id}`);
@@ -169,7 +174,9 @@ describe('in all 23,625 folders of three backups', () => {
       for (const [at, file] of chosen.files.entries()) {
         const conditions = COPIES.filter((condition) => checked[condition].includes(file));
         const isAnywhere = backups.some(({ copies }) => copies[at] === 'intact');
-        checkEqual(conditions, [isAnywhere ? 'intact' : newest!.copies[at]], backups);
+        const mayBeSomewhere = backups.some(({ copies }) => copies[at] === 'unreadable');
+        const fault = mayBeSomewhere ? 'unreadable' : newest!.copies[at];
+        checkEqual(conditions, [isAnywhere ? 'intact' : fault], backups);
         if (isAnywhere) checkEqual(await inventory.conditionOf(placeOf(file), file), 'intact', backups);
       }
     }

@@ -197,16 +197,20 @@ describe('conclave restore FOLDER', () => {
 });
 
 describe('a refused restore', () => {
-  it.each([[['typo.backup']], [['backups']], [['../2', '--node', 'n9']]])(
-    'keeps the node from starting an empty chat (%j)',
-    async (args) => {
-      expect((await restore(...args)).code).toBe(2);
-      expect(await conclave('node', 'n1', '--data', 'data')).toMatchObject({
-        code: 2,
-        stderr: expect.stringMatching(/has no chat.*was refused.*rm -r \.\/data\/n1\.restoring-1/),
-      });
-    },
-  );
+  it.each([
+    [['typo.backup']],
+    [['backups']],
+    [['../2', '--node', 'n9']],
+    [['../1', '../2']],
+    [['../2', '--yes']],
+    [[]],
+  ])('keeps the node from starting an empty chat (%j)', async (args) => {
+    expect((await restore(...args)).code).toBe(2);
+    expect(await conclave('node', 'n1', '--data', 'data')).toMatchObject({
+      code: 2,
+      stderr: expect.stringMatching(/has no chat.*was refused.*rm -r \.\/data\/n1\.restoring-1/),
+    });
+  });
 
   it('leaves no guard next to a node that has its data', async () => {
     await restore('../2');
@@ -234,6 +238,26 @@ describe('conclave backup --prune', () => {
     writeFileSync(copyIn(week.at(-1)!), CONTENT);
     expect(await prune()).toMatchObject({ code: 0, stderr: '' });
     expect(existsSync(at(holder))).toBe(false);
+  });
+
+  it('does not count a symbolic link as a copy', async () => {
+    const holder = add(1, night(9));
+    symlinkSync(`${holder}.files`, at('keep.files'));
+    symlinkSync(copyIn(holder), copyIn(addWeek('lost').at(-1)!));
+
+    expect((await prune()).stderr).toContain(`${holder} is kept`);
+    expect(readFileSync(copyIn(holder))).toEqual(CONTENT);
+  });
+
+  it('keeps an interrupted backup while it has the newest messages', async () => {
+    add(1, night(1));
+    const draft = add(2, `${night(0.5)}.0123abcd.part`, 'missing');
+    await prune();
+    expect(existsSync(at(draft))).toBe(true);
+
+    add(2, night(0));
+    await prune();
+    expect(existsSync(at(draft))).toBe(false);
   });
 
   it('changes the time of a damaged file, so that rsync no longer takes it for the original', async () => {
