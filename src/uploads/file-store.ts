@@ -428,10 +428,11 @@ export class FileStore {
     const { folder } = this.#options;
 
     // Get the file from another node if it is not here, or if the copy is damaged.
-    if ((await folder.statFile(id)) !== null && !(await this.#isUsable(id))) this.#keeper.removeHeld(id);
+    const isOnDisk = this.#keeper.has(id) && (await folder.statFile(id)) !== null;
+    if (isOnDisk && !(await this.#isUsable(id))) this.#keeper.removeHeld(id);
     const isAbsenceFinal = this.#keeper.has(id) || (await this.#copier.fetchUnsent(id));
     const upload = await folder.readMetadata(id);
-    const held = (await this.#isUsable(id)) ? await folder.statFile(id) : null;
+    const held = upload !== null && (await this.#isUsable(id)) ? await folder.statFile(id) : null;
     // A missing file is final if this node had it and lost it, or if `fetchUnsent` found that a majority
     // lacks it. Otherwise, a node that is unreachable now may still have it.
     if (upload === null || held === null) return isAbsenceFinal ? null : 'unavailable';
