@@ -10,7 +10,7 @@ import { counted, defineQuery } from '../../views/query.ts';
 export const attachment = defineQuery<'attachment', { readonly message: MessageId }>('attachment', {
   syntax: 'attachment|17',
   sinceVersion: VERSION_WITH.files,
-  help: { coveredBy: 'edit|17|text' },
+  help: null,
   slashCommand: null,
   *answer(context, { message }) {
     const found = yield* context.views.read(() => context.views.attachedFile(context.account, message));
