@@ -25,12 +25,14 @@ export function tokenInHead(request: FastifyRequest): string {
 }
 
 /** Reads the arguments in the query and the body, with their names in lower case. */
-export const readArguments = async (request: FastifyRequest): Promise<Fields> =>
-  withApiKeys({ ...Object(request.query), ...(await argumentsInBody(request)) });
+export async function readArguments(request: FastifyRequest): Promise<Fields> {
+  const { fields, json = '' } = await argumentsInBody(request);
+  return withLongTsAsText(withApiKeys({ ...Object(request.query), ...fields }), json);
+}
 
-/** Reads a body that is JSON or a form. */
-async function argumentsInBody(request: FastifyRequest): Promise<Fields> {
-  if (isForm(request)) return Object.fromEntries(await readFormFields(request));
+/** Reads a body that is JSON or a form. `json` is the text of the former. */
+async function argumentsInBody(request: FastifyRequest): Promise<{ fields: Fields; json?: string }> {
+  if (isForm(request)) return { fields: Object.fromEntries(await readFormFields(request)) };
 
   const type = request.headers['content-type'] ?? '';
 
@@ -41,13 +43,13 @@ async function argumentsInBody(request: FastifyRequest): Promise<Fields> {
   if (!text.startsWith('{')) {
     const form = formFields(text, type);
     checkFormSize(form, LIST_FIELDS);
-    return Object.fromEntries(form);
+    return { fields: Object.fromEntries(form) };
   }
 
   checkJsonSize(text);
   const json = parseRepairingEscapes(text);
   if (!isObject(json)) throw new HookError('invalid', 'Nothing was done: the body is not valid JSON.');
-  return withLongTsAsText(withApiKeys(json), text);
+  return { fields: json, json: text };
 }
 
 export const TEXT = z
@@ -81,6 +83,8 @@ export const tsOf = ({ id, wallTimeMs }: { readonly id: number; readonly wallTim
 
 /** Matches a `ts` or `thread_ts` that is a JSON number whose ID has more than six digits. */
 const LONG_TS_NUMBER = /["']((?:thread_)?ts)["']\s{0,64}:\s{0,64}(\d{1,12}\.[1-9]\d{6,15})(?![\de])/gi;
+/** How many of those are read, so that a body full of them costs no more than a usual one. */
+const MAX_LONG_TS_NUMBERS = 256;
 
 /**
  * Replaces a numeric `ts` or `thread_ts` by its spelling in the JSON text, if its ID is long. A script writes
@@ -93,13 +97,19 @@ export function withLongTsAsText(fields: Fields, json: string): Fields {
 
     // An attachment can have a `ts` too. If that parses to the same number, the post's own is unknown.
     const [spelling, ...others] = new Set(
-      [...json.matchAll(LONG_TS_NUMBER)]
+      longTsNumbersIn(json)
         .filter(([, key = '', text]) => key.toLowerCase() === name && Number(text) === fields[name])
         .map(([, , text]) => text),
     );
     if (spelling !== undefined && others.length === 0) result = { ...result, [name]: spelling };
   }
   return result;
+}
+
+function longTsNumbersIn(json: string): readonly RegExpExecArray[] {
+  const found: RegExpExecArray[] = [];
+  for (const match of json.matchAll(LONG_TS_NUMBER)) if (found.push(match) === MAX_LONG_TS_NUMBERS) break;
+  return found;
 }
 
 /** Reads a `ts`. Returns undefined if it is missing or malformed. */
