@@ -6,7 +6,7 @@
  * from a wrong clock. Different clusters have no order, because the latest may be an empty chat.
  */
 
-import { findFiles, type FoundFiles } from '../../node/backups/backup-files.ts';
+import { filesNotIntact, findFiles, type FoundFiles } from '../../node/backups/backup-files.ts';
 import { MAX_BACKUP_AGE_MS, isInFuture } from '../../status/nightly-backup.ts';
 import type { ReferencedFile } from '../../uploads/upload.ts';
 import type { Backup, FaultySnapshot, FileCopies, IntactSnapshot, Inventory } from './backup-inventory.ts';
@@ -155,8 +155,8 @@ async function findLastCopies(inventory: Inventory, names: readonly string[]): P
   // A restored cluster has the files of the one before it, so all clusters are searched together.
   const lacking = new Map<string, ReferencedFile>();
   for (const backup of await newestNightly(inventory)) {
-    const { missing, damaged, unreadable, lost } = (await chooseCopies(staying, backup)).checked;
-    for (const file of [...missing, ...damaged, ...unreadable, ...lost]) lacking.set(file.id, file);
+    const { checked } = await chooseCopies(staying, backup);
+    for (const file of filesNotIntact(checked)) lacking.set(file.id, file);
   }
 
   for (const file of lacking.values()) {

@@ -4,7 +4,13 @@ import { readdirSync, statSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
 import { joinWithAnd } from '../../base/join-with-and.ts';
 import { visibleText } from '../../chat/text/visible-text.ts';
-import { backupFilesFolder, filesOf, readLostIds, type FoundFiles } from '../../node/backups/backup-files.ts';
+import {
+  backupFilesFolder,
+  filesNotIntact,
+  filesOf,
+  readLostIds,
+  type FoundFiles,
+} from '../../node/backups/backup-files.ts';
 import { readBackup, type SavedChat } from '../../node/backups/saved-chat.ts';
 import { filesText } from '../../status/file-copies.ts';
 import { CliError, printError, printLines, shellPath } from '../output.ts';
@@ -105,8 +111,7 @@ async function describeLoss(
   });
   if (faulty.length > 0) losses.push('any later messages in the backups below');
 
-  const { missing, damaged, unreadable, lost } = (await chooseCopies(inventory, backup)).checked;
-  const lacking = [...missing, ...damaged, ...unreadable, ...lost];
+  const lacking = filesNotIntact((await chooseCopies(inventory, backup)).checked);
   if (lacking.length > 0) losses.push(`${filesText(lacking.length)} (${listNames(lacking)})`);
 
   return losses.length === 0 ? 'loses nothing that the folder has' : `loses ${joinWithAnd(losses)}`;

@@ -4,9 +4,9 @@
  */
 
 import { joinWithAnd } from '../../base/join-with-and.ts';
-import { countWithNoun } from '../../import-export/report.ts';
 import type { NodeStatus } from '../../status/node-status.ts';
 import { findLeader } from '../../status/verdict.ts';
+import { pluralize } from '../output.ts';
 
 interface Counts extends Pick<NodeStatus, 'accounts' | 'messages'> {
   /** The node has yet to apply a part of its log, so the chat may have more. */
@@ -100,7 +100,7 @@ function sideToKeep(sides: readonly Side[]): Side | undefined {
 export function countsText(counts: Counts | null): string {
   if (counts === null) return 'an unknown number of accounts and messages';
 
-  const text = `${countWithNoun(counts.accounts, 'account')} and ${countWithNoun(counts.messages, 'message')}`;
+  const text = `${pluralize(counts.accounts, 'account')} and ${pluralize(counts.messages, 'message')}`;
   return counts.isPartial ? `at least ${text}` : text;
 }
 
