@@ -428,7 +428,7 @@ export class ClientSession {
     for (const edit of this.#outbox.waitingForThisLogin.filter(({ line }) => lookupFor(line) === lookup)) {
       const line = afterLookup(edit.line, code, replyLines);
 
-      // The line may have no room for the address.
+      // With the address, the line may be too long.
       const problem = line === null ? text : validateLine(line, this.#options.maxCommandBytes);
       if (line !== null && problem === undefined) {
         this.#outbox.rewrite(edit, line);

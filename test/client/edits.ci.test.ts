@@ -125,7 +125,7 @@ describe('ChatClient edit', () => {
     await expectFile(line, 'final');
   });
 
-  it('rejects a text that leaves no room for the address, and continues', async () => {
+  it('rejects a text that is too long with the address, and continues', async () => {
     const line = await sendFile();
     await expect(ann.edit(line, 'x'.repeat(8_100))).rejects.toMatchObject({ code: 'INVALID_COMMAND' });
     await expectFile(line, 'draft');

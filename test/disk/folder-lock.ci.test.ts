@@ -68,7 +68,7 @@ describe('lockFolder', () => {
     expect(() => lockFolder(folder)).toThrow(/already/);
   });
 
-  it('says how to remove a lock only if its PID may belong to another program', () => {
+  it('advises deleting a lock only if its PID may belong to another program', () => {
     const folder = temporaryFolder();
     writeLock(folder, { pid: process.pid, started: null });
     expect(() => lockFolder(folder)).toThrow(`If that process is not a node, delete ${lockPath(folder)}.`);

@@ -178,7 +178,7 @@ describe('a copy that an operator puts back', () => {
     expect(await readersOf('n1')).toEqual(MISSING);
   });
 
-  it('does not count while the node may not read it, and the log says so', async () => {
+  it('does not count while the node may not read it, and causes a warning', async () => {
     await sendTo('n1');
     // Root can read every file, so the refusal is simulated.
     const refusal = Object.assign(new Error('permission denied'), { code: 'EACCES' });

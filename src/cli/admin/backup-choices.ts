@@ -1,6 +1,6 @@
 /*
  * Chooses what to restore from a folder of backups, and what to delete from it. These functions are pure:
- * they see only the inventory, and ask it no more than they need.
+ * they read only the inventory, and only the parts that a choice needs.
  *
  * Of two backups of one cluster, the newer one has the higher log index, because the date in a name may come
  * from a wrong clock. Different clusters have no order, because the latest may be an empty chat.

@@ -1,6 +1,6 @@
 /*
  * What a folder of backups holds. The listing reads only each snapshot's head. A chat is loaded, and a file
- * is hashed, when a choice in `backup-choices.ts` first asks for it.
+ * is hashed, when a choice in `backup-choices.ts` first needs it.
  */
 
 import { existsSync, readdirSync, realpathSync, statSync } from 'node:fs';

@@ -1,4 +1,4 @@
-/* Carries out a rotation of nightly backups, and says why expired ones have stayed. */
+/* Deletes nightly backups, and warns of expired ones that are kept. */
 
 import { readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';

@@ -25,7 +25,7 @@ export function listNames(files: readonly ReferencedFile[]): string {
 const nameFiles = (label: string, files: readonly ReferencedFile[]): readonly string[] =>
   files.length === 0 ? [] : [`${label}: ${listNames(files)}.`];
 
-/** Names the files of which `folder` has the last copies, and says how to return them to the chat. */
+/** Returns the names of the files whose last copies are in `folder`, and the command that puts them back. */
 export function describeLastCopies(files: readonly ReferencedFile[], folder: string): readonly string[] {
   // The node's folder for files may be gone too, and the node cannot read a copy that belongs to root.
   const target = '/var/lib/conclave/n1/files';

@@ -83,7 +83,7 @@ export const tsOf = ({ id, wallTimeMs }: { readonly id: number; readonly wallTim
 
 /** Matches a `ts` or `thread_ts` that is a JSON number whose ID has more than six digits. */
 const LONG_TS_NUMBER = /["']((?:thread_)?ts)["']\s{0,64}:\s{0,64}(\d{1,12}\.[1-9]\d{6,15})(?![\de])/gi;
-/** How many of those are read, so that a body full of them costs no more than a usual one. */
+/** The maximum number of `LONG_TS_NUMBER` matches that are read from one body, which bounds the work. */
 const MAX_LONG_TS_NUMBERS = 256;
 
 /**
