@@ -91,6 +91,10 @@ export const texts = {
   chooseConversation: 'Choose a conversation, or search for a person by name.',
   findMessages: 'Find messages by person, room or date',
   draft: 'Draft',
+  unsent: 'Not sent',
+  unsentYet: 'Not sent yet',
+  showUnsent: 'Show the message',
+  unsentInThread: 'Your reply in a thread is not sent yet.',
   favourites: 'Favourites',
   unreadConversations: 'Unread',
   /** Follows a number, for screen readers. */

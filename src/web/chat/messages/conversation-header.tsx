@@ -9,6 +9,7 @@ import { supports } from '../model/features.ts';
 import { displayName, groupInitials, conversationName } from '../model/names.ts';
 import { isDeactivated } from '../model/roles.ts';
 import { sidebarActions } from '../navigation/sidebar-actions.ts';
+import { BackLink } from '../navigation/unsent-signs.tsx';
 import { NotifyChoice } from '../rooms/conversation-dialogs.tsx';
 import type { ChatSession } from '../session/chat-session.ts';
 import { useAsyncEffect } from '../ui/async-effect.ts';
@@ -54,9 +55,7 @@ export function ConversationHeader({
 
   return (
     <header>
-      <a class="back" href="#" aria-label={say('allConversations')}>
-        <Icon name="back" />
-      </a>
+      <BackLink session={session} name={name} />
       <Avatar
         name={name}
         shown={shown}

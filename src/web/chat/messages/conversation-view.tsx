@@ -44,6 +44,7 @@ import { withPendingReactions } from '../model/pending.ts';
 import type { VisibleRange } from '../model/reading.ts';
 import { threadDraftKey } from '../model/threads.ts';
 import { JoinRoom, ReadOnlyNotice } from '../navigation/join-room.tsx';
+import { UnsentOutOfSight } from '../navigation/unsent-signs.tsx';
 import { PersonDialog, RoomDialog } from '../rooms/conversation-dialogs.tsx';
 import { useWebhookBots, WebhookBotsContext } from '../rooms/webhook-bots.ts';
 import type { ChatSession, Outcome } from '../session/chat-session.ts';
@@ -145,6 +146,14 @@ export function ConversationView(props: ConversationViewProps): JSX.Element {
     />
   ) : null;
 
+  const unsentOutOfSight = (
+    <UnsentOutOfSight
+      {...{ conversation, state, session }}
+      threadId={thread.rootId}
+      hasComposer={!isNonMember && readOnlyRoom === null}
+    />
+  );
+
   /** Returns the composer, or what replaces it for a user who cannot write here. */
   const renderFooter = (): JSX.Element => {
     if (joinPrompt !== null) return joinPrompt;
@@ -183,6 +192,7 @@ export function ConversationView(props: ConversationViewProps): JSX.Element {
           </p>
         )}
         {!isNonMember && <Problem text={problem} />}
+        {unsentOutOfSight}
         {renderFooter()}
         {sheet}
       </MessageActionsContext.Provider>
@@ -207,6 +217,7 @@ export function ConversationView(props: ConversationViewProps): JSX.Element {
           onDetails={hasDetails ? setDetailsTab : null}
         />
         {renderBody()}
+        {!showsMessages && unsentOutOfSight}
         <DetailsDialog view={view} tab={detailsTab} onClose={() => setDetailsTab(null)} />
       </section>
       {isThreadOpen && showsMessages && (

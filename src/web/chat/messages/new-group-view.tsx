@@ -12,10 +12,11 @@ import { formatList, say } from '../i18n/say.ts';
 import type { ChatState } from '../model/chat-state.ts';
 import { conversationAddress, newGroupAddress } from '../model/conversation.ts';
 import { displayName } from '../model/names.ts';
+import { BackLink } from '../navigation/unsent-signs.tsx';
 import type { ChatSession } from '../session/chat-session.ts';
 import type { Drafts, HeldText } from '../session/drafts.ts';
 import type { RecentEmoji } from '../session/recent-emoji.ts';
-import { Icon, Problem } from '../ui/elements.tsx';
+import { Problem } from '../ui/elements.tsx';
 import { NamesContext } from '../ui/names-context.ts';
 import { WaitingMessage } from './unsent-messages.tsx';
 
@@ -50,9 +51,7 @@ export function NewGroupView(props: NewGroupViewProps): JSX.Element {
   return (
     <section class="conversation" aria-label={say('conversationWith', { name: title })}>
       <header>
-        <a class="back" href="#" aria-label={say('allConversations')}>
-          <Icon name="back" />
-        </a>
+        <BackLink session={session} />
         <div class="who">
           <h2 dir="auto">{title}</h2>
         </div>

@@ -9,13 +9,13 @@
  */
 
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
-import { MINUTE_MS } from '../../../base/units.ts';
 import type { ConversationLine } from '../../../client/server-line.ts';
 import { SENT_EVENT } from '../composer/composer.tsx';
 import type { Route, Conversation } from '../model/conversation.ts';
 import { lastId, type Page } from '../model/history.ts';
 import type { Outgoing } from '../model/outgoing.ts';
 import { NOTHING_VISIBLE, hasUnreadBefore, type VisibleRange } from '../model/reading.ts';
+import { isIdle } from '../session/attention.ts';
 import type { ReadPosition } from './read-position.ts';
 import { startArrowKeysAt } from './row-events.ts';
 import { useVisibleRows, type VisibleRows } from './visible-rows.ts';
@@ -334,19 +334,5 @@ function showUnread(scroller: HTMLElement | null): void {
   if (dividerBox.top < viewBox.top) divider.scrollIntoView({ block: 'start', behavior: 'instant' });
 }
 
-/** After this long without input, the user counts as away, even if the page is visible. */
-const IDLE_MS = 5 * MINUTE_MS;
-
-let lastInputMs = Date.now();
-for (const eventType of ['pointermove', 'pointerdown', 'keydown', 'wheel', 'focus'])
-  addEventListener(
-    eventType,
-    () => {
-      lastInputMs = Date.now();
-    },
-    { capture: true, passive: true },
-  );
-
 /** Whether the user is away, and so does not see new messages. */
-const isAway = (): boolean =>
-  document.visibilityState === 'hidden' || (!document.hasFocus() && Date.now() - lastInputMs > IDLE_MS);
+const isAway = (): boolean => document.visibilityState === 'hidden' || isIdle();

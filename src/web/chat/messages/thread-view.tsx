@@ -34,7 +34,7 @@ import { ReadOnlyNotice } from '../navigation/join-room.tsx';
 import type { ChatSession, Outcome } from '../session/chat-session.ts';
 import type { Drafts } from '../session/drafts.ts';
 import type { RecentEmoji } from '../session/recent-emoji.ts';
-import { hasUserFocus } from '../session/tab.ts';
+import { isUserWatching, returns } from '../session/attention.ts';
 import { useWaitUntil } from '../ui/async-effect.ts';
 import { oncePerDoubleClick } from '../ui/dialog-parts.tsx';
 import { hasKeyboard, IconButton, Problem } from '../ui/elements.tsx';
@@ -342,7 +342,7 @@ function useReadInActivity(
   scroller: RefObject<HTMLElement | null>,
 ): () => void {
   const visibleRows = useVisibleRows(scroller, true, ({ first, last }) => {
-    if (!hasUserFocus()) return;
+    if (!isUserWatching()) return;
     session.activity.markRead(({ id }) => ids.has(id) && id >= first && id <= last);
 
     // This clears the room's mark for new replies, also in a thread that has no entries.
@@ -353,8 +353,7 @@ function useReadInActivity(
 
   useEffect(() => {
     visibleRows.checkSoon();
-    addEventListener('focus', visibleRows.checkSoon);
-    return () => removeEventListener('focus', visibleRows.checkSoon);
+    return returns.listen(visibleRows.checkSoon);
   }, [lines, state.activity?.lines]);
   return visibleRows.checkSoon;
 }

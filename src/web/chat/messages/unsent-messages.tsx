@@ -63,17 +63,22 @@ export function RefusedMessages({ refusals }: { readonly refusals: Refusals }): 
         <li key={`${index} ${message.text}`} class="message me first refused">
           <span class="gutter" />
           <div class="body">
-            <Text text={message.text} />
+            {message.text === '' ? <p class="text soft">{say('aFile')}</p> : <Text text={message.text} />}
             <p class="problem" role="alert">
               {say(message.changes === undefined ? 'notSent' : 'notEdited', { why: message.why })}
             </p>
             <span class="actions">
-              <button type="button" onClick={() => onRetry(message)}>
-                {say('tryAgain')}
-              </button>
-              <button type="button" onClick={() => onEdit(message)}>
-                {say('rewrite')}
-              </button>
+              {/* The page that had the file has been closed. */}
+              {message.text !== '' && (
+                <>
+                  <button type="button" onClick={() => onRetry(message)}>
+                    {say('tryAgain')}
+                  </button>
+                  <button type="button" onClick={() => onEdit(message)}>
+                    {say('rewrite')}
+                  </button>
+                </>
+              )}
               <ConfirmButton
                 variant=""
                 question={say('confirmDiscard')}

@@ -22,6 +22,8 @@ export interface Attachment {
   readonly caption: string;
   /** The message that it replies to, if any. */
   readonly replyTo: ReplyTarget | null;
+  /** The newest line that the page showed when the user pressed Send (`OwnPost.seenUpTo`). */
+  readonly seenUpTo?: number | undefined;
   /** The URL of a preview image; null for other files. */
   readonly preview: string | null;
   readonly state:

@@ -25,6 +25,7 @@ import {
   isRoom,
   isText,
   keyOf,
+  lineInHistory,
   linesOf,
   newConversation,
   marksAllRead,
@@ -33,6 +34,7 @@ import {
 import { notifiedCount, applyChange, unreadIn, withGap, withLine } from './history.ts';
 import { withLinesMoved } from './line-copies.ts';
 import type { Outgoing, Refused } from './outgoing.ts';
+import type { OwnPost } from './own-posts.ts';
 
 /** A room, with its previous address if the page has seen the rename or looked that address up. */
 type KnownRoom = Room & { readonly formerName?: string | undefined };
@@ -110,6 +112,8 @@ export interface ChatState {
   readonly isLoaded: boolean;
   /** The user's messages that the cluster has not confirmed yet. */
   readonly outgoing: readonly Outgoing[];
+  /** The user's posts that may hide unseen messages, in the order of sending. */
+  readonly ownPosts: readonly OwnPost[];
   /** The user's other commands that have no reply yet, such as `react|17|👍`, oldest first. */
   readonly pendingCommands: readonly string[];
   /** The user's messages that the cluster has rejected. */
@@ -156,6 +160,7 @@ export const emptyState: ChatState = {
   activity: null,
   isLoaded: false,
   outgoing: [],
+  ownPosts: [],
   pendingCommands: [],
   refused: [],
   pushedEarly: new Set(),
@@ -197,7 +202,8 @@ export function withNewLine(
   return withConversation({ ...next, pushedEarly, found, quoted }, line.conversation, (conversation) => {
     const unread = unreadAfter(conversation, line, { isMine, where });
     const mentions = conversation.mentions + (isMention && unread > conversation.unread ? 1 : 0);
-    return { ...withLine(conversation, line), unread, mentions: Math.min(mentions, unread) };
+    const unpushed = conversation.unpushed?.filter((id) => id > line.id);
+    return { ...withLine(conversation, line), unread, mentions: Math.min(mentions, unread), unpushed };
   });
 }
 
@@ -210,11 +216,16 @@ export function withConfirmedLine(state: ChatState, line: ConversationLine): Cha
   // The user may have left the room since.
   if (isRoom(name) && !state.conversations.has(keyOf(name))) return state;
 
+  // A request for history loads a line together with those before it.
+  const isAhead = ({ older }: Conversation): boolean =>
+    older !== 'unknown' && line.kind === 'text' && lineInHistory(state, name, line.id) === undefined;
+
   const quoted = withQuotesChanged(state.quoted, line);
   return withConversation({ ...state, quoted }, name, (conversation) => ({
     ...withLine(conversation, { ...line, conversation: name }),
     last: conversation.last,
     time: conversation.time,
+    ...(isAhead(conversation) && { unpushed: [...(conversation.unpushed ?? []), line.id] }),
   }));
 }
 

@@ -72,6 +72,11 @@ export interface Conversation {
    * may also have stored a lower mark than the page sent.
    */
   readonly hasUncertainMark?: true | undefined;
+  /**
+   * The IDs of the user's lines in `pages` that the cluster has confirmed, but not pushed yet. Lines before
+   * them may still be on their way.
+   */
+  readonly unpushed?: readonly number[] | undefined;
 }
 
 /** The cluster counts unread messages up to this number. */

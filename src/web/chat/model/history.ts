@@ -96,6 +96,7 @@ export const withGap = (conversation: Conversation): Conversation => ({
   gaps: conversation.gaps + 1,
   deletions: new Map(),
   excerpt: null,
+  unpushed: undefined,
 });
 
 /** Lines from the middle of a conversation. Some lines between them and the newest ones are not loaded. */

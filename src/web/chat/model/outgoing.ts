@@ -100,8 +100,8 @@ export const conversationsById = (outgoing: readonly Outgoing[]): ConversationsB
   );
 
 /**
- * Returns the message that a server's reply permanently refuses, or null. A file without a caption has no
- * text to keep, so it also yields null.
+ * Returns the message that a server's reply permanently refuses, or null. A file without a caption has an
+ * empty text.
  */
 export function refusedBy(
   reply: ClientReply,
@@ -110,8 +110,7 @@ export function refusedBy(
 ): Refused | null {
   const message = readSendLine(reply.line, conversationById);
   // `kept` means that the client was closed, and sends the message on its next start.
-  if (reply.code === 'ok' || reply.code === 'kept' || message === undefined || message.text === '')
-    return null;
+  if (reply.code === 'ok' || reply.code === 'kept' || message === undefined) return null;
   return { ...message, why: sendFailureText(reply, message.to) ?? explain(reply.text) };
 }
 

@@ -23,6 +23,7 @@ import type { ChatProps } from '../session/chat-session.ts';
 import { Icon, IconButton } from '../ui/elements.tsx';
 import { Loading, LoadMore } from '../ui/loading.tsx';
 import { useActivityRows } from './activity-rows.ts';
+import { BackLink } from './unsent-signs.tsx';
 import { EmptyState } from './empty-state.tsx';
 import { MessageEntry } from './message-entry.tsx';
 
@@ -79,9 +80,7 @@ export function ActivityView({ state, session }: ChatProps): JSX.Element {
   return (
     <section class="conversation" aria-label={say('activity')}>
       <header>
-        <a class="back" href="#" aria-label={say('allConversations')}>
-          <Icon name="back" />
-        </a>
+        <BackLink session={session} />
         <div class="who">
           <h2>{say('activity')}</h2>
           <p class="soft">{say(showsThreads ? threadsSubtitle : 'activitySubtitle')}</p>

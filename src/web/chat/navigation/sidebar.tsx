@@ -11,32 +11,31 @@ import { AddressReminder } from '../account/address-reminder.tsx';
 import { NotificationOffer } from '../account/notification-offer.tsx';
 import { SsoReminder } from '../account/single-sign-on.tsx';
 import { AdministrationDialog } from '../administration/administration-dialog.tsx';
-import { shortTime } from '../i18n/dates.ts';
 import { locale, say } from '../i18n/say.ts';
 import type { ChatState } from '../model/chat-state.ts';
 import {
-  previewOf,
   lastMessageTime,
   isDirectOrGroup,
   keyOf,
   listedConversations,
   conversationAddress,
+  newConversation,
   type Conversation,
 } from '../model/conversation.ts';
 import { supports } from '../model/features.ts';
 import { notifiedCount } from '../model/history.ts';
 import { groupInitials, shownName, conversationName } from '../model/names.ts';
-import { isAdministrator, isDeactivated } from '../model/roles.ts';
+import { isAdministrator } from '../model/roles.ts';
 import { chatName } from '../model/titles.ts';
 import { NewRoomDialog } from '../rooms/room-naming.tsx';
 import { browserStorage } from '../session/device-storage.ts';
 import type { Drafts } from '../session/drafts.ts';
 import { useStore } from '../session/store.ts';
 import type { Tab } from '../session/tab.ts';
-import { UnreadCount, PausedSign, QuietSign } from '../ui/badges.tsx';
+import { namesIn, placeOf } from '../session/unsent.ts';
+import { QuietSign } from '../ui/badges.tsx';
 import { Avatar, Icon, hasKeyboard, IconButton, isImeKey } from '../ui/elements.tsx';
 import { Loading } from '../ui/loading.tsx';
-import { memo } from '../ui/memo.ts';
 import { useIsNarrowScreen } from '../ui/narrow-screen.ts';
 import { useSteadyValue } from '../ui/steady-value.ts';
 import { ActivityEntry } from './activity.tsx';
@@ -44,7 +43,9 @@ import { Directory, Suggestions } from './directory.tsx';
 import { NewMessageDialog } from './new-message.tsx';
 import { SearchDialog } from './search-dialog.tsx';
 import { useSidebarActions } from './sidebar-actions.ts';
+import { PersonLink, RoomLink, additionText, type RoomLinkProps } from './sidebar-links.tsx';
 import { ShortcutList, Switcher, SwitcherButton } from './switcher.tsx';
+import { UnsentButton } from './unsent-signs.tsx';
 
 const BY_NAME = new Intl.Collator(locale);
 /** A user with fewer conversations than this gets suggestions for more. */
@@ -113,6 +114,7 @@ export function Sidebar(props: SidebarProps): JSX.Element {
             <h1 dir="auto" title={chatName(state)}>
               {chatName(state)}
             </h1>
+            <UnsentButton session={tab.session} />
             <button class="account" type="button" title={shownName(state.people, me)} onClick={onAccount}>
               <Avatar name={me} shown={shownName(state.people, me)} />
               <span class="for-readers">{say('yourAccount')} </span>
@@ -263,13 +265,23 @@ interface ConversationSectionsProps extends SidebarProps {
   readonly onDialog: (dialog: SidebarDialog) => void;
 }
 
+/** Lists these conversations too. A message can be unsent in one that the user has left, or just begun. */
+function listedWith(state: ChatState, names: readonly string[]): readonly Conversation[] {
+  const listed = listedConversations(state);
+  const missing = names.filter((key) => !listed.some(({ name }) => keyOf(name) === key));
+  return [...listed, ...missing.map(newConversation)];
+}
+
 function ConversationSections(props: ConversationSectionsProps): JSX.Element {
-  const { state, open, drafts, hasUnreadSection, onDialog } = props;
-  const conversations = listedConversations(state);
+  const { state, tab, open, drafts, hasUnreadSection, onDialog } = props;
+  const unsent = useStore(tab.session.unsent.shown);
+  const conversations = listedWith(state, namesIn(unsent));
   const unread = hasUnreadSection ? conversations.filter((one) => isUnread(state, one)).sort(byUrgency) : [];
   const others = conversations.filter((one) => !unread.includes(one));
   const { starred, rooms, people, archived } = sectionsOf(state, others);
   const isOpen = ({ name }: Conversation): boolean => open !== null && keyOf(open) === keyOf(name);
+  const isAlwaysShown = (it: Conversation): boolean =>
+    isOpen(it) || isUnread(state, it) || unsent.has(placeOf(it.name));
 
   const renderLink = (conversation: Conversation): JSX.Element => {
     const { name } = conversation;
@@ -278,6 +290,7 @@ function ConversationSections(props: ConversationSectionsProps): JSX.Element {
       shown: conversationName(state, name),
       isOpen: isOpen(conversation),
       hasDraft: !isOpen(conversation) && drafts.hasDraft(name),
+      unsent: unsent.get(placeOf(name)),
     };
     return (
       <li key={keyOf(name)}>
@@ -317,8 +330,7 @@ function ConversationSections(props: ConversationSectionsProps): JSX.Element {
         name="Rooms"
         title={say('rooms')}
         conversations={rooms}
-        isNew={({ name }) => additionText(state, name) !== ''}
-        isOpen={isOpen}
+        isAlwaysShown={isAlwaysShown}
         renderLink={renderLink}
       >
         <IconButton icon="list" label={say('allRooms')} onClick={() => onDialog('rooms')} />
@@ -328,7 +340,7 @@ function ConversationSections(props: ConversationSectionsProps): JSX.Element {
         name="People"
         title={say('people')}
         conversations={people}
-        isOpen={isOpen}
+        isAlwaysShown={isAlwaysShown}
         renderLink={renderLink}
       >
         <IconButton icon="person" label={say('allPeople')} onClick={() => onDialog('people')} />
@@ -341,7 +353,7 @@ function ConversationSections(props: ConversationSectionsProps): JSX.Element {
           name="Archived"
           title={say('archived')}
           conversations={archived}
-          isOpen={isOpen}
+          isAlwaysShown={isAlwaysShown}
           renderLink={renderLink}
         />
       )}
@@ -398,24 +410,19 @@ interface ConversationListProps {
   readonly name: 'Rooms' | 'People' | 'Archived';
   readonly title: string;
   readonly conversations: readonly Conversation[];
-  readonly isOpen: (conversation: Conversation) => boolean;
-  /** Whether a conversation counts as unread even without a message. */
-  readonly isNew?: (conversation: Conversation) => boolean;
+  /** Whether a conversation is shown even while the list is collapsed. */
+  readonly isAlwaysShown: (conversation: Conversation) => boolean;
   readonly renderLink: (conversation: Conversation) => JSX.Element;
   /** Buttons beside the title. */
   readonly children?: ComponentChildren;
 }
 
-/**
- * A collapsible section of the sidebar. While collapsed, it shows only the open conversation and the unread
- * ones that are not muted.
- */
+/** A collapsible section of the sidebar. */
 function ConversationList({
   name,
   title,
   conversations,
-  isOpen,
-  isNew,
+  isAlwaysShown,
   renderLink,
   children,
 }: ConversationListProps): JSX.Element {
@@ -428,11 +435,7 @@ function ConversationList({
     setIsCollapsed(!isCollapsed);
   };
 
-  const shown = isCollapsed
-    ? conversations.filter(
-        (conversation) => isOpen(conversation) || hasUnread(conversation) || isNew?.(conversation),
-      )
-    : conversations;
+  const shown = isCollapsed ? conversations.filter(isAlwaysShown) : conversations;
 
   return (
     <>
@@ -448,115 +451,6 @@ function ConversationList({
       <ul>{shown.map(renderLink)}</ul>
     </>
   );
-}
-
-interface RoomLinkProps {
-  readonly conversation: Conversation;
-  /** The display name. */
-  readonly shown: string;
-  readonly isOpen: boolean;
-  /** Whether the conversation has an unsent draft. */
-  readonly hasDraft: boolean;
-}
-
-/** Who added the user to a room that they have not opened yet; empty for other rooms. */
-function additionText({ rooms, people }: ChatState, name: string): string {
-  const { isUnopened, addedBy } = rooms.get(keyOf(name)) ?? {};
-  if (!isUnopened) return '';
-  return addedBy === undefined ? say('youWereAdded') : say('addedBy', { name: shownName(people, addedBy) });
-}
-
-/**
- * A room in the list. It takes only one line, so that many rooms fit on the screen. An unopened room has its
- * `addition` as a second one.
- */
-const RoomLink = memo(
-  ({
-    conversation,
-    shown,
-    isPrivate,
-    addition,
-    isOpen,
-    hasDraft,
-  }: RoomLinkProps & { readonly isPrivate: boolean; readonly addition: string }): JSX.Element => {
-    const { name } = conversation;
-    return (
-      <a
-        class={`entry room ${unreadClass(conversation) || (addition && 'unread')}`}
-        href={`./${conversationAddress(name)}`}
-        aria-current={isOpen ? 'page' : undefined}
-      >
-        <span class="sign" aria-hidden="true">
-          {isPrivate ? <Icon name="lock" /> : '#'}
-        </span>
-        <span class="name">
-          {shown.slice(1)}
-          {addition !== '' && <span class="preview"> {addition}</span>}
-        </span>
-        {isPrivate && <span class="for-readers">, {say('private')}</span>}
-        {hasDraft && <DraftSign />}
-        <UnreadCount conversation={conversation} />
-      </a>
-    );
-  },
-);
-
-interface PersonLinkProps extends RoomLinkProps {
-  /** The initials for a group conversation; empty for a person. */
-  readonly letters: string;
-  readonly isOnline: boolean;
-  readonly people: ChatState['people'];
-}
-
-/** A person in the list, with a preview of the last message. */
-const PersonLink = memo(
-  ({ conversation, shown, letters, isOnline, people, isOpen, hasDraft }: PersonLinkProps): JSX.Element => {
-    const { name } = conversation;
-    const preview = previewOf(conversation, (account) => shownName(people, account));
-    const time = lastMessageTime(conversation);
-
-    return (
-      <a
-        class={`entry person ${unreadClass(conversation)}`}
-        href={`./${conversationAddress(name)}`}
-        aria-current={isOpen ? 'page' : undefined}
-      >
-        <Avatar name={name} shown={shown} letters={letters} presence={isOnline ? 'online' : 'offline'} />
-        <span class="about">
-          <span class="name">
-            {shown}
-            {isDeactivated(people, name) && <small class="soft"> {say('deactivated')}</small>}
-            <PausedSign person={people.get(keyOf(name))} />
-          </span>
-          {isOnline && <span class="for-readers">, {say('online')}</span>}
-          {/* Reserves the space until the preview is loaded. */}
-          {(preview !== '' || conversation.older === 'unknown') && (
-            <span class="preview" dir="auto">
-              {preview}
-            </span>
-          )}
-        </span>
-        {hasDraft && <DraftSign />}
-        <span class="aside">
-          <time dateTime={time}>{shortTime(time)}</time>
-          <UnreadCount conversation={conversation} />
-        </span>
-      </a>
-    );
-  },
-);
-
-/** Marks a conversation that has an unsent draft. */
-const DraftSign = (): JSX.Element => (
-  <span class="draft" title={say('draft')}>
-    <Icon name="edit" />
-    <span class="for-readers">, {say('draft')}</span>
-  </span>
-);
-
-function unreadClass({ unread, notify }: Conversation): string {
-  if (notify === 'none') return 'muted';
-  return unread > 0 ? 'unread' : '';
 }
 
 /** Escape ends a search. The browser empties the field, and the conversation is back by the next frame. */

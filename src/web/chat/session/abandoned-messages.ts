@@ -5,39 +5,59 @@
 
 import { ClientShell } from '../../../client/client-shell.ts';
 import { refusedBy, type Refused } from '../model/outgoing.ts';
+import type { OwnPost } from '../model/own-posts.ts';
 import { connectWeb, webClientOptions } from './connection.ts';
 import { isFree, type Device, type DeviceStorage } from './device-storage.ts';
+import { postsAfter } from './post-checker.ts';
 
-/** Time allowed for sending a closed tab's messages. The next tab sends any that remain. */
+/** Time allowed for sending a closed tab's messages. The next connection sends any that remain. */
 const DELIVERY_TIMEOUT_MS = 60_000;
 
-type OnRefused = (account: string, message: Refused) => void;
+/** The open tab, which takes over what a closed tab would have done after sending. */
+export interface Heir {
+  readonly onRefused: (account: string, message: Refused) => void;
+  /** Offers confirmed posts for checking. Returns false if this account is not signed in. */
+  readonly onPosts: (account: string, posts: readonly OwnPost[]) => boolean;
+}
+
+/** Whether a device has messages to send, or posts to check. */
+export const hasWorkLeft = ({ outgoing, ownPosts }: Device): boolean => outgoing.length + ownPosts.length > 0;
 
 /**
  * Sends the unsent messages of closed tabs, each through its own device. Its saved command numbers let the
  * cluster drop duplicates, so nothing is sent twice.
  * @param open the IDs of the other open tabs.
- * @param own the name of this tab's device.
  */
-export function deliverAbandoned(
-  devices: DeviceStorage,
-  open: ReadonlySet<string>,
-  own: string,
-  onRefused: OnRefused,
-): void {
+export function deliverAbandoned(devices: DeviceStorage, open: ReadonlySet<string>, heir: Heir): void {
+  // This tab holds its own device, and those whose messages it is sending already.
+  const tabs = new Set([...open, devices.tab]);
   for (const device of devices.all())
-    if (device.name !== own && device.outgoing.length > 0 && isFree(device, open))
-      void deliver(devices, device, onRefused);
+    if (hasWorkLeft(device) && isFree(device, tabs)) void deliver(devices, device, heir);
 }
 
-async function deliver(devices: DeviceStorage, { name }: Device, onRefused: OnRefused): Promise<void> {
-  const { account, saved, conversationById } = devices.claim(name);
+async function deliver(devices: DeviceStorage, { name }: Device, heir: Heir): Promise<void> {
+  const { account, saved, outgoing, ownPosts, conversationById } = devices.claim(name);
+
+  // A post that this tab cannot check stays in the device, until a tab of its author finds it.
+  let posts = ownPosts;
+  const handOverPosts = (): void => {
+    const confirmed = posts.filter(({ id }) => id > 0);
+    if (heir.onPosts(account?.name ?? '', confirmed)) posts = posts.filter(({ id }) => id === 0);
+    devices.savePosts(name, posts);
+  };
+  handOverPosts();
+  if (outgoing.length === 0) return devices.release(name, Date.now());
+
   const client = new ClientShell(
     { ...webClientOptions(), acknowledge: 'when-shown' },
     { connect: connectWeb, saved, save: (state) => devices.save(name, account, state, conversationById) },
     (event) => {
-      const refused = event.kind === 'reply' ? refusedBy(event.reply, conversationById) : null;
-      if (refused !== null && account !== null) onRefused(account.name, refused);
+      if (event.kind !== 'reply' || account === null) return;
+      const refused = refusedBy(event.reply, conversationById);
+      if (refused !== null) heir.onRefused(account.name, refused);
+
+      posts = postsAfter(posts, event.reply);
+      handOverPosts();
     },
   );
 

@@ -6,7 +6,8 @@
  *    its ID.
  * 3. Wait for the other files of its message (`uploaded`).
  * 4. Post the message (`being-saved`), with a protocol command that names the IDs.
- * A step can end in `failed`. The user can then retry, unless the failure `isFinal`.
+ * A step can end in `failed`. The user can then retry, unless the failure `isFinal`. An upload that a broken
+ * link has ended is first tried once more.
  */
 
 import { escapeText } from '../../../chat/text/visible-text.ts';
@@ -25,7 +26,9 @@ import { Store } from './store.ts';
 /** The part of the session that sending files needs. */
 export interface FileSession {
   /** Sends a request to the cluster. @param replyTo the message that the file replies to. */
-  readonly request: (line: string, replyTo?: ReplyTarget | null) => Promise<ClientReply>;
+  readonly request: (line: string, replyTo?: ReplyTarget | null, seenUpTo?: number) => Promise<ClientReply>;
+  /** The newest line that the page shows of a conversation. It is passed to the request that posts a file. */
+  readonly seenUpTo?: (conversation: string) => number;
   /** Turns a node's refusal into a sentence for the user. */
   readonly explain: (text: string) => string;
   /** Whether the cluster supports a feature. */
@@ -36,6 +39,13 @@ export interface FileSession {
 
 /** The unsent files of each conversation, by `keyOf` its name, in the order in which they were added. */
 export type FilesByConversation = ReadonlyMap<string, readonly Attachment[]>;
+
+/** A file on its way to the conversation `to`. `composer` is its key in `FilesByConversation`. */
+export interface SentFile {
+  readonly file: Attachment;
+  readonly composer: string;
+  readonly to: string;
+}
 
 /** The maximum number of files in one command. Further ones start another message. */
 const MAX_FILES = 10;
@@ -78,7 +88,16 @@ export class Attachments {
 
   /** Whether closing the page now would lose files. */
   get hasUnsent(): boolean {
-    return [...this.waiting.value.values()].flat().some(({ state }) => state.kind !== 'failed');
+    return this.sent.length > 0 || [...this.waiting.value.values()].flat().some(isAttached);
+  }
+
+  /** The files for which the user has pressed Send, and that have not been posted. */
+  get sent(): readonly SentFile[] {
+    return [...this.waiting.value].flatMap(([composer, files]) =>
+      files
+        .filter((file) => !isAttached(file) && this.#messageKeys.has(file.key))
+        .map((file) => ({ file, composer, to: file.replyTo?.to ?? composer })),
+    );
   }
 
   /** Adds files to the message that is being written. */
@@ -125,12 +144,14 @@ export class Attachments {
     const keys = this.of(conversation)
       .filter(isAttached)
       .map(({ key }) => key);
+    const seenUpTo = this.#session.seenUpTo?.(conversation);
+
     for (const [index, key] of keys.entries()) {
       // Each full message is posted by itself, because nodes limit the uploads that wait for one.
       const first = index - (index % MAX_FILES);
       this.#messageKeys.set(key, keys.slice(first, first + MAX_FILES));
       const caption = index === 0 ? text : '';
-      this.#change(key, { caption, replyTo, state: { kind: 'waiting' } });
+      this.#change(key, { caption, replyTo, seenUpTo, state: { kind: 'waiting' } });
       this.#holdCaption(conversation, key, caption);
       this.#queueUpload(conversation, key);
     }
@@ -181,14 +202,24 @@ export class Attachments {
     const setState = (state: Attachment['state']): void => this.#change(key, { state });
     setState({ kind: 'on-its-way', part: 0 });
 
-    try {
+    const attempt = async (): Promise<string> => {
       const ticket = await requestUploadTicket(this.#session, content.size);
       // The upload would miss an `abort` event that was sent during the request.
       controller.signal.throwIfAborted();
-      const id = await this.#tools.upload(content, uploadName(file), ticket, {
+      return this.#tools.upload(content, uploadName(file), ticket, {
         onPart: (part) => setState({ kind: 'on-its-way', part }),
         signal: controller.signal,
       });
+    };
+    // The second attempt starts once the link is back, because its request for a ticket waits until then.
+    const attemptAgain = async (error: unknown): Promise<string> => {
+      if (!(error instanceof BrokenUpload) || (await whyUnreadable(content)) !== null) throw error;
+      setState({ kind: 'on-its-way', part: 0 });
+      return attempt();
+    };
+
+    try {
+      const id = await attempt().catch(attemptAgain);
       if (!controller.signal.aborted) setState({ kind: 'uploaded', id });
     } catch (error) {
       if (controller.signal.aborted) return;
@@ -221,7 +252,7 @@ export class Attachments {
   /** Posts uploaded files with one command. Only the first can have a caption. */
   async #post(files: readonly Attachment[]): Promise<void> {
     if (files[0] === undefined) return;
-    const { key, replyTo, caption } = files[0];
+    const { key, replyTo, caption, seenUpTo } = files[0];
     const [conversation] = this.#find(key);
     const keys = files.map((file) => file.key);
     const ids = files.flatMap(({ state }) => (state.kind === 'uploaded' ? state.id : []));
@@ -233,7 +264,7 @@ export class Attachments {
     }
 
     const command = commandFor(conversation, replyTo, ids.length);
-    const reply = this.#session.request(`${command}|${ids.join()}|${escapeText(caption)}`, replyTo);
+    const reply = this.#session.request(`${command}|${ids.join()}|${escapeText(caption)}`, replyTo, seenUpTo);
     // From here on, the client library stores the caption.
     this.#releaseCaption(key);
 
@@ -390,6 +421,13 @@ export class UploadFailure extends Error {
   }
 }
 
+/** An upload that ended with its connection. */
+class BrokenUpload extends UploadFailure {
+  constructor() {
+    super(say('connectionLost'), false);
+  }
+}
+
 interface UploadResponse {
   readonly id?: string;
   readonly code?: string;
@@ -397,15 +435,12 @@ interface UploadResponse {
 }
 
 /** The keys of the error texts, by the code of the node's response. */
-const UPLOAD_REFUSALS = new Map<string, 'uploadTooLarge' | 'uploadNoSpace' | 'uploadBusy' | 'connectionLost'>(
-  [
-    ['too-large', 'uploadTooLarge'],
-    ['full', 'uploadNoSpace'],
-    ['too-many', 'uploadBusy'],
-    ['not-spread', 'uploadBusy'],
-    ['broken-off', 'connectionLost'],
-  ],
-);
+const UPLOAD_REFUSALS = new Map<string, 'uploadTooLarge' | 'uploadNoSpace' | 'uploadBusy'>([
+  ['too-large', 'uploadTooLarge'],
+  ['full', 'uploadNoSpace'],
+  ['too-many', 'uploadBusy'],
+  ['not-spread', 'uploadBusy'],
+]);
 
 interface Uploader extends Pick<FileSession, 'explain'> {
   readonly request: (line: string) => Promise<ClientReply>;
@@ -469,11 +504,12 @@ function postFile(
     request.upload.addEventListener('progress', ({ loaded, total }) =>
       onProgress(total === 0 ? 1 : loaded / total),
     );
-    request.addEventListener('error', () => fail(say('connectionLost'), false));
+    request.addEventListener('error', () => reject(new BrokenUpload()));
     request.addEventListener('abort', () => fail(say('cancelled'), true));
     request.addEventListener('load', () => {
       const { id, code = '', message = '' } = (request.response ?? {}) as UploadResponse;
       if (request.status === 200 && id !== undefined) resolve(id);
+      else if (code === 'broken-off') reject(new BrokenUpload());
       // The chat's refusal stands between "Nothing was uploaded: " and a full stop.
       else if (code === 'limit-reached')
         fail(refusalSentence(message.slice(message.indexOf(': ') + 2, -1)), true);

@@ -9,6 +9,7 @@ import { ClientError, type Account } from '../../../client/requests.ts';
 import { parseSavedState, type SavedState } from '../../../client/saved-state.ts';
 import { say } from '../i18n/say.ts';
 import { outgoingOf, type Outgoing, type ConversationsById } from '../model/outgoing.ts';
+import type { OwnPost } from '../model/own-posts.ts';
 
 /** The part of the browser's storage that is used. */
 export type BrowserStorage = Pick<Storage, 'getItem' | 'setItem' | 'removeItem' | 'key' | 'length'>;
@@ -26,6 +27,8 @@ export interface Device {
   readonly outgoing: readonly Outgoing[];
   /** The conversations of the messages that its pending commands reply to or edit. */
   readonly conversationById: ConversationsById;
+  /** Its posts that may hide unseen messages. */
+  readonly ownPosts: readonly OwnPost[];
   /**
    * The tab that claimed the device last, and when that tab released it. `leftAtMs` is null if the tab may
    * still be open.
@@ -35,6 +38,7 @@ export interface Device {
 
 const DEVICE_KEY = 'conclave.device.';
 const HOLDER_KEY = 'conclave.holder.';
+const POSTS_KEY = 'conclave.posts.';
 
 /** The devices of this browser, in its storage. A tab writes only to the one that it holds. */
 export class DeviceStorage {
@@ -64,12 +68,19 @@ export class DeviceStorage {
     // `places` is the stored name of `conversationById`.
     const { account = null, state = '', places: conversationById = {} } = stored;
     const saved = parseSavedState(state) ?? null;
+
+    // A post is saved just before its command. Without that command, it would never be confirmed.
+    const { posts = [] } = this.#json<{ posts: readonly OwnPost[] }>(POSTS_KEY + name);
+    const isPending = ({ line }: OwnPost): boolean =>
+      saved !== null && (saved.waiting.includes(line) || saved.unanswered.some((it) => it.line === line));
+
     return {
       name,
       account,
       saved,
       outgoing: saved === null ? [] : outgoingOf(saved, conversationById),
       conversationById,
+      ownPosts: posts.filter((post) => post.id > 0 || isPending(post)),
       holder: this.#holderOf(name),
     };
   }
@@ -105,6 +116,16 @@ export class DeviceStorage {
     }
   }
 
+  savePosts(name: string, posts: readonly OwnPost[]): void {
+    if (!this.holds(name)) return;
+    try {
+      if (posts.length === 0) this.#storage.removeItem(POSTS_KEY + name);
+      else this.#storage.setItem(POSTS_KEY + name, JSON.stringify({ posts }));
+    } catch {
+      // The storage is full, so the posts are checked only if the page stays open.
+    }
+  }
+
   holds(name: string): boolean {
     return this.#holderOf(name)?.tab === this.tab;
   }
@@ -115,8 +136,7 @@ export class DeviceStorage {
   }
 
   remove(name: string): void {
-    this.#storage.removeItem(DEVICE_KEY + name);
-    this.#storage.removeItem(HOLDER_KEY + name);
+    for (const prefix of [DEVICE_KEY, HOLDER_KEY, POSTS_KEY]) this.#storage.removeItem(prefix + name);
   }
 
   #holderOf(name: string): Device['holder'] {

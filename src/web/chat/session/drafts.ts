@@ -90,6 +90,11 @@ export class Drafts {
     };
   }
 
+  /** The keys of the drafts that have held texts. */
+  get heldKeys(): readonly string[] {
+    return [...this.#held].flatMap(([key, texts]) => (texts.length > 0 ? key : []));
+  }
+
   /** Puts a text back into its field, above what was typed since. */
   restore(conversation: string, text: string): void {
     if (text.trim() === '') return;
@@ -155,6 +160,13 @@ export class Drafts {
 
   refused(): readonly Refused[] {
     return this.#json<readonly Refused[]>(REFUSED_SUFFIX, []);
+  }
+
+  /** Returns the refused messages if this storage key, which another tab has changed, is theirs. */
+  refusedAfterChange(key: string): readonly Refused[] | null {
+    if (key !== this.#prefix + REFUSED_SUFFIX) return null;
+    this.#written.delete(REFUSED_SUFFIX);
+    return this.refused();
   }
 
   saveRefused(messages: readonly Refused[]): void {

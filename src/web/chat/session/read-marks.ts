@@ -20,6 +20,7 @@ import { withConversation, type ChatState } from '../model/chat-state.ts';
 import { isForMe, isRoom, keyOf, loadedLine, type Conversation } from '../model/conversation.ts';
 import { supports } from '../model/features.ts';
 import { unreadLines, withRead } from '../model/history.ts';
+import { mayHideBefore } from '../model/own-posts.ts';
 import { canMarkLate, hasUnreadBefore, othersMessagesAfter, type VisibleRange } from '../model/reading.ts';
 import type { Store } from './store.ts';
 
@@ -38,6 +39,8 @@ interface HeldMark {
 
 /** Moves the account's read marks, and keeps the unread counts in step with them. */
 export class ReadMarks {
+  /** The name of the conversation on the screen; null if there is none. */
+  shown: string | null = null;
   readonly #state: Store<ChatState>;
   readonly #request: (line: string, signal?: AbortSignal) => Promise<ClientReply>;
   readonly #loadCounts: () => Promise<void>;
@@ -48,7 +51,8 @@ export class ReadMarks {
   readonly #queuedCommands = new Map<string, string | null>();
   /**
    * The key of the open conversation, if it was already marked as unread when the user opened it. Only then
-   * does seeing its lines clear that marking. One that the user marks while it is open stays unread.
+   * does seeing its lines clear that marking, or if the page has made it (`keepUnread`). One that the user
+   * marks while it is open stays unread.
    */
   #reopened: string | null = null;
   /** There is at most one, because the user watches one conversation at a time. */
@@ -71,6 +75,11 @@ export class ReadMarks {
     this.#loadCounts = loadCounts;
 
     state.listen(() => this.#onStateChange());
+  }
+
+  /** Aborts when the connection is lost, after which the page may miss the marks of other devices. */
+  get upToDate(): AbortSignal {
+    return this.#upToDate.signal;
   }
 
   /** Records which conversation the user has opened. */
@@ -97,6 +106,7 @@ export class ReadMarks {
     if (staysUnread || last <= conversation.readUpTo || hasUnreadBefore(conversation, from, this.#me)) return;
 
     if (conversation.unreadFrom === 0) {
+      if (mayHideBefore(this.#state.value, conversation, from)) return;
       if (canMarkLate(this.#state.value, conversation, last)) return this.#holdMark(conversation, last);
       if (this.#isCatchingUp) {
         this.#lateMarks.set(name, last);
@@ -114,6 +124,21 @@ export class ReadMarks {
 
     this.#reopened = null;
     this.#moveMark(conversation, last, `read|${name}|${last}|seen`);
+  }
+
+  /**
+   * Marks a conversation as unread from a message that the user has not seen. Seeing it clears the marking.
+   * The command is withdrawn if the connection is lost, because another device may read the message meanwhile.
+   */
+  keepUnread(conversation: Conversation, id: number): Promise<ClientReply> {
+    const { name } = conversation;
+    if (keyOf(this.shown ?? '') === keyOf(name)) this.#reopened = keyOf(name);
+    // A `read` behind this command would clear the marking.
+    if (this.#queuedCommands.has(name)) this.#queuedCommands.set(name, null);
+
+    this.#showMark(conversation, id - 1, id);
+    this.recount(name, 'after-check');
+    return this.#request(`unread|${id}`, this.upToDate);
   }
 
   /** Marks the whole conversation as read, unless it is already. */

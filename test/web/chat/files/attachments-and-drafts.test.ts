@@ -311,8 +311,10 @@ it('refusedBy recovers the text of a refused message, reply, edit or caption', (
   expect(refused('edit|17|better')).toEqual({ to: '#lobby', text: 'better', about: 0, changes: 17, why });
   expect(refused('file|#lobby|id|look|here')).toEqual({ to: '#lobby', text: 'look|here', about: 0, why });
 
-  // There is nothing to recover without a text, or after a success.
-  expect(refused('file|#lobby|id|')).toBeNull();
+  // A file without a caption has no text to recover, but its author must learn that it was not sent.
+  expect(refused('file|#lobby|id|')).toMatchObject({ to: '#lobby', text: '' });
+
+  // There is nothing to recover from another command, or after a success.
   expect(refused('react|17|👍')).toBeNull();
   expect(refused('3|#lobby|a', 'ok')).toBeNull();
 });

@@ -92,8 +92,17 @@ describe('DeviceStorage', () => {
     const storage = new MemoryStorage();
     storage.setItem('conclave.device.d1', '{"state":');
     storage.setItem('conclave.holder.d1', 'null');
+    storage.setItem('conclave.posts.d1', '[');
     expect(new DeviceStorage(storage, 'tab-1').all()).toEqual([
-      { name: 'd1', account: null, saved: null, outgoing: [], conversationById: {}, holder: null },
+      {
+        name: 'd1',
+        account: null,
+        saved: null,
+        outgoing: [],
+        ownPosts: [],
+        conversationById: {},
+        holder: null,
+      },
     ]);
   });
 });

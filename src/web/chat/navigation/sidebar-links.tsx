@@ -1,0 +1,142 @@
+/* The rows of the sidebar, each of which links to a room, a person or a group conversation. */
+
+import type { JSX } from 'preact';
+import { shortTime } from '../i18n/dates.ts';
+import { say } from '../i18n/say.ts';
+import type { ChatState } from '../model/chat-state.ts';
+import {
+  conversationAddress,
+  keyOf,
+  lastMessageTime,
+  previewOf,
+  type Conversation,
+} from '../model/conversation.ts';
+import { shownName } from '../model/names.ts';
+import { isDeactivated } from '../model/roles.ts';
+import type { UnsentState } from '../session/unsent.ts';
+import { PausedSign, UnreadCount } from '../ui/badges.tsx';
+import { Avatar, Icon } from '../ui/elements.tsx';
+import { memo } from '../ui/memo.ts';
+import { UnsentSign } from './unsent-signs.tsx';
+
+export interface RoomLinkProps {
+  readonly conversation: Conversation;
+  /** The display name. */
+  readonly shown: string;
+  readonly isOpen: boolean;
+  /** Whether the conversation has an unsent draft. */
+  readonly hasDraft: boolean;
+  readonly unsent: UnsentState | undefined;
+}
+
+/** Who added the user to a room that they have not opened yet; empty for other rooms. */
+export function additionText({ rooms, people }: ChatState, name: string): string {
+  const { isUnopened, addedBy } = rooms.get(keyOf(name)) ?? {};
+  if (!isUnopened) return '';
+  return addedBy === undefined ? say('youWereAdded') : say('addedBy', { name: shownName(people, addedBy) });
+}
+
+/**
+ * A room in the list. It takes only one line, so that many rooms fit on the screen. An unopened room has its
+ * `addition` as a second one.
+ */
+export const RoomLink = memo(
+  ({
+    conversation,
+    shown,
+    isPrivate,
+    addition,
+    isOpen,
+    hasDraft,
+    unsent,
+  }: RoomLinkProps & { readonly isPrivate: boolean; readonly addition: string }): JSX.Element => {
+    const { name } = conversation;
+    return (
+      <a
+        class={`entry room ${unreadClass(conversation) || (addition && 'unread')}`}
+        href={`./${conversationAddress(name)}`}
+        aria-current={isOpen ? 'page' : undefined}
+      >
+        <span class="sign" aria-hidden="true">
+          {isPrivate ? <Icon name="lock" /> : '#'}
+        </span>
+        <span class="name">
+          {shown.slice(1)}
+          {addition !== '' && <span class="preview"> {addition}</span>}
+        </span>
+        {isPrivate && <span class="for-readers">, {say('private')}</span>}
+        {hasDraft && <DraftSign />}
+        <UnsentSign state={unsent} />
+        <UnreadCount conversation={conversation} />
+      </a>
+    );
+  },
+);
+
+interface PersonLinkProps extends RoomLinkProps {
+  /** The initials for a group conversation; empty for a person. */
+  readonly letters: string;
+  readonly isOnline: boolean;
+  readonly people: ChatState['people'];
+}
+
+/** A person in the list, with a preview of the last message. */
+export const PersonLink = memo(
+  ({
+    conversation,
+    shown,
+    letters,
+    isOnline,
+    people,
+    isOpen,
+    hasDraft,
+    unsent,
+  }: PersonLinkProps): JSX.Element => {
+    const { name } = conversation;
+    const preview = previewOf(conversation, (account) => shownName(people, account));
+    const time = lastMessageTime(conversation);
+
+    return (
+      <a
+        class={`entry person ${unreadClass(conversation)}`}
+        href={`./${conversationAddress(name)}`}
+        aria-current={isOpen ? 'page' : undefined}
+      >
+        <Avatar name={name} shown={shown} letters={letters} presence={isOnline ? 'online' : 'offline'} />
+        <span class="about">
+          <span class="name">
+            {shown}
+            {isDeactivated(people, name) && <small class="soft"> {say('deactivated')}</small>}
+            <PausedSign person={people.get(keyOf(name))} />
+          </span>
+          {isOnline && <span class="for-readers">, {say('online')}</span>}
+          {/* Reserves the space until the preview is loaded. */}
+          {(preview !== '' || conversation.older === 'unknown') && (
+            <span class="preview" dir="auto">
+              {preview}
+            </span>
+          )}
+        </span>
+        {hasDraft && <DraftSign />}
+        <UnsentSign state={unsent} />
+        <span class="aside">
+          <time dateTime={time}>{shortTime(time)}</time>
+          <UnreadCount conversation={conversation} />
+        </span>
+      </a>
+    );
+  },
+);
+
+/** Marks a conversation that has an unsent draft. */
+const DraftSign = (): JSX.Element => (
+  <span class="draft" title={say('draft')}>
+    <Icon name="edit" />
+    <span class="for-readers">, {say('draft')}</span>
+  </span>
+);
+
+function unreadClass({ unread, notify }: Conversation): string {
+  if (notify === 'none') return 'muted';
+  return unread > 0 ? 'unread' : '';
+}

@@ -1,0 +1,41 @@
+/* Decides whether anybody is looking at this tab. */
+
+import { MINUTE_MS } from '../../../base/units.ts';
+import { Store } from './store.ts';
+
+/** After this long without input, the user counts as away, even if the tab has the focus. */
+const IDLE_MS = 5 * MINUTE_MS;
+
+/** Dictation and screen readers can produce `input` and `click` without a key or a pointer. */
+const INPUT_EVENTS = ['pointermove', 'pointerdown', 'keydown', 'wheel', 'input', 'click'];
+
+/** Counts how often the user has come back to the tab, from another window or from a pause. */
+export const returns = new Store(0);
+
+/** The wall clock, because the monotonic one stops while a laptop sleeps. */
+let lastInputMs = Date.now();
+
+/** Whether the tab has had no input for five minutes. */
+export const isIdle = (): boolean => Date.now() - lastInputMs >= IDLE_MS;
+
+export const hasUserFocus = (): boolean => document.visibilityState === 'visible' && document.hasFocus();
+
+/** Whether what is on the screen counts as seen. */
+export const isUserWatching = (): boolean => hasUserFocus() && !isIdle();
+
+/** Starts to watch the user's input. Loading the page counts as one. */
+export function watchInput(): void {
+  const onReturn = (): void => {
+    lastInputMs = Date.now();
+    returns.change((count) => count + 1);
+  };
+  const onInput = (): void => {
+    if (isIdle()) onReturn();
+    else lastInputMs = Date.now();
+  };
+
+  lastInputMs = Date.now();
+  for (const type of INPUT_EVENTS) addEventListener(type, onInput, { capture: true, passive: true });
+  // This is the window's event. The page also focuses its fields by itself, which is no input.
+  addEventListener('focus', onReturn);
+}

@@ -1,0 +1,89 @@
+/* Tracks where the user has sent something that the cluster has not stored: texts, edits and files. */
+
+import { conversationAddress, keyOf, parseRoute } from '../model/conversation.ts';
+import type { ChatSession } from './chat-session.ts';
+import type { Drafts } from './drafts.ts';
+import { Store } from './store.ts';
+
+/** Sending is shown outside its conversation only once it takes longer than this. */
+const LATE_MS = 2_000;
+
+/** `waiting` is sent without the user's help, and `failed` needs a decision. */
+export type UnsentState = 'waiting' | 'failed';
+
+/**
+ * The conversations with unsent messages, by their address, such as `#%23lobby`. A group conversation that
+ * does not exist yet has only that.
+ */
+export type UnsentPlaces = ReadonlyMap<string, UnsentState>;
+
+/** The key of a conversation in `UnsentPlaces`. */
+export const placeOf = (name: string): string => conversationAddress(keyOf(name));
+
+/** The names of the conversations in `UnsentPlaces`. */
+export const namesIn = (places: UnsentPlaces): readonly string[] =>
+  [...places.keys()].flatMap((address) => parseRoute(address).conversation ?? []);
+
+type Parts = Pick<ChatSession, 'state' | 'files'>;
+
+export class Unsent {
+  /** What the page marks as unsent. That leaves out messages which have been waiting only briefly. */
+  readonly shown = new Store<UnsentPlaces>(new Map());
+  readonly #parts: Parts;
+  readonly #draftsOf: (account: string) => Drafts;
+  /** The timer of each place that is waiting, and not shown yet. */
+  readonly #timers = new Map<string, ReturnType<typeof setTimeout>>();
+
+  constructor(parts: Parts, draftsOf: (account: string) => Drafts) {
+    this.#parts = parts;
+    this.#draftsOf = draftsOf;
+    parts.state.listen(() => this.#update());
+    parts.files.waiting.listen(() => this.#update());
+    this.#update();
+  }
+
+  /** Every place with an unsent message, however recent. */
+  get all(): UnsentPlaces {
+    const { account, outgoing, refused, renamed } = this.#parts.state.value;
+    const places = new Map<string, UnsentState>();
+    if (account === null) return places;
+
+    const add = (name: string, state: UnsentState): void => {
+      const place = placeOf(renamed.get(keyOf(name)) ?? name);
+      if (places.get(place) !== 'failed') places.set(place, state);
+    };
+    for (const { to } of refused) add(to, 'failed');
+    for (const { to } of outgoing) add(to, 'waiting');
+    for (const { to, file } of this.#parts.files.sent)
+      add(to, file.state.kind === 'failed' ? 'failed' : 'waiting');
+
+    // The first messages of a group conversation are held in its draft, whose key is its address.
+    for (const key of this.#draftsOf(account.name).heldKeys)
+      if (parseRoute(`#${key}`).newGroup !== undefined) places.set(`#${key}`, 'waiting');
+    return places;
+  }
+
+  /** @param late the place whose timer has just run out. */
+  #update(late?: string): void {
+    const { all } = this;
+    const before = this.shown.value;
+    const shown = new Map(
+      [...all].filter(([place, state]) => state === 'failed' || place === late || before.has(place)),
+    );
+
+    for (const [place, timer] of this.#timers) {
+      if (all.has(place) && !shown.has(place)) continue;
+      clearTimeout(timer);
+      this.#timers.delete(place);
+    }
+    for (const place of all.keys())
+      if (!shown.has(place) && !this.#timers.has(place))
+        this.#timers.set(
+          place,
+          setTimeout(() => this.#update(place), LATE_MS),
+        );
+
+    const isSame = shown.size === before.size && [...shown].every(([place, it]) => before.get(place) === it);
+    if (!isSame) this.shown.change(() => shown);
+  }
+}
