@@ -6,6 +6,7 @@ import { listedConversations, loadedLine } from '../../../../src/web/chat/model/
 import { search } from '../../../../src/web/chat/navigation/search.ts';
 import { threadRootOf } from '../../../../src/web/chat/session/related-lines.ts';
 import type { Dice } from '../../../chat/privacy/dice.ts';
+import { writeOnBadLink } from './bad-link.ts';
 import { COMMON_WORD, NAMES, ROOMS, type CommandDraw } from './commands.ts';
 import { copiesOf, loadedLines } from './shown.ts';
 import type { World } from './world.ts';
@@ -227,6 +228,10 @@ export const ACTIONS = {
   disconnect: ({ browser }) => browser.setNetwork('down'),
 
   stall: ({ browser }) => browser.setNetwork('stalled'),
+
+  'go silent': ({ browser }) => browser.setNetwork('silent'),
+
+  'write on a bad link': writeOnBadLink,
 
   /** The delays last until the next check. */
   'slow down': ({ browser }, dice) => {

@@ -21,8 +21,8 @@ const TICK_MS = 50;
 
 const doNothing = (): void => undefined;
 
-/** `stalled` connections stay open, but the page receives nothing. */
-export type Network = 'up' | 'stalled' | 'down';
+/** `stalled` connections stay open, but the page receives nothing. On `silent` ones, neither does the node. */
+export type Network = 'up' | 'stalled' | 'silent' | 'down';
 
 /** The time that text takes in each direction. */
 interface Delays {
@@ -118,7 +118,7 @@ export class Browser {
     this.#network = network;
     for (const socket of this.#sockets) {
       if (network === 'down') this.#end(socket);
-      else if (network === 'stalled') socket.connection?.stopReading();
+      else if (network !== 'up') socket.connection?.stopReading();
       else this.#cluster.pipe.stuck.clear();
     }
   }
@@ -137,7 +137,7 @@ export class Browser {
       socket.toNode.add(socket.unsent, this.delays?.toNodeMs ?? 0);
       socket.unsent = '';
 
-      const text = socket.toNode.take(dueByMs);
+      const text = this.#network === 'silent' ? '' : socket.toNode.take(dueByMs);
       if (socket.isClosedByPage) this.#end(socket);
       else if (text !== '') socket.connection?.sendRaw(text);
       hasSent ||= text !== '';
@@ -205,7 +205,7 @@ export class Browser {
   }
 
   #deliver(socket: Socket, dueByMs: number): boolean {
-    if (this.#network === 'stalled' || socket.isClosedByPage) return false;
+    if (this.#network === 'stalled' || this.#network === 'silent' || socket.isClosedByPage) return false;
     if (this.#network === 'down') {
       this.#end(socket);
       return true;

@@ -12,6 +12,7 @@ import type { ConversationLine } from '../../../../src/client/server-line.ts';
 import { entriesOf, unreadEntries } from '../../../../src/web/chat/model/activity.ts';
 import { isRoom, keyOf, type Conversation } from '../../../../src/web/chat/model/conversation.ts';
 import { isMemberOf } from '../../../../src/web/chat/model/membership.ts';
+import { namesIn } from '../../../../src/web/chat/session/unsent.ts';
 import type { Browser } from './browser.ts';
 import type { Page } from './page.ts';
 import {
@@ -45,6 +46,7 @@ export class Check {
     this.#checkConversation();
     this.#checkActivity();
     this.#checkSearchResults();
+    this.#checkUnsent();
   }
 
   #expect(what: string, shown: readonly string[], stored: readonly string[]): void {
@@ -159,6 +161,16 @@ export class Check {
     );
     this.checked.push(...own.map((line) => `result ${lineText(line)}`));
     this.#expect('search results', own.map(lineText), this.#textsOf(own.map(({ id }) => id)));
+  }
+
+  /** At rest, nothing is waiting any more, so only refused messages are marked. */
+  #checkUnsent(): void {
+    const { outgoing, ownPosts, refused, renamed } = this.#page.state;
+    expect([...outgoing, ...ownPosts], 'messages that are still being sent or checked').toEqual([]);
+
+    const marked = namesIn(this.#page.session.unsent.shown.value).map((name) => `unsent in ${name}`);
+    const places = refused.map(({ to }) => `unsent in ${keyOf(renamed.get(keyOf(to)) ?? to)}`);
+    this.#expect('the signs for unsent messages', marked.sort(), [...new Set(places)].sort());
   }
 
   #isOwn(conversation: string): boolean {

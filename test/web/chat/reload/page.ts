@@ -15,6 +15,7 @@ interface Storages {
 
 export class Page {
   readonly screen = new Screen();
+  readonly loadedAtMs = Date.now();
   readonly storages: Storages;
   readonly #tab: Tab;
   /** Preact needs a parent, but touches it only to add elements, and these components have none. */

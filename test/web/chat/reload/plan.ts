@@ -86,6 +86,7 @@ const WEIGHTS: Readonly<Partial<Record<StepKind, number>>> = {
   flood: 2,
   disconnect: 5,
   stall: 2,
+  'go silent': 2,
   reconnect: 8,
   'load a snapshot': 2,
   wait: 4,
@@ -95,6 +96,8 @@ const WEIGHTS: Readonly<Partial<Record<StepKind, number>>> = {
 const TURBULENT: readonly StepKind[] = [
   'disconnect',
   'stall',
+  'go silent',
+  'write on a bad link',
   'slow down',
   'reconnect',
   'wait',
@@ -111,7 +114,7 @@ const MAX_CALM_WEIGHT = 5;
 
 /**
  * A run has this many rounds. Each begins with calm steps, after each of which the page is checked. Then come
- * a race, steps that overlap, and a comparison with a new page.
+ * a race, writing on a bad link, steps that overlap, and a comparison with a new page.
  */
 const ROUNDS = 3;
 const CALM_STEPS = 16;
@@ -144,6 +147,7 @@ function drawPlan(seed: number): Plan {
   const drawRound = (): readonly StepKind[] => [
     ...Array.from({ length: CALM_STEPS }, drawCalm).flat(),
     'race with replies',
+    'write on a bad link',
     ...dice.among(BUSY_STARTS)!,
     ...Array.from({ length: OVERLAPPING_STEPS }, () => dice.weighted(overlapping)),
     'compare',

@@ -21,6 +21,7 @@
  *    Activity. The new page must also equal the cluster's views.
  * 5. At the end, a message is edited and deleted in each place that shows one, such as a pin, a search result
  *    or the composer's quote.
+ * 6. Each round also has the user write on a link that breaks, goes silent and returns (`bad-link.ts`).
  *
  * A failure shrinks the run, and prints its seed, its steps and the lines that differ. The test adds runs
  * until every kind of step, notice and row has occurred, and fails if one never does. Other users' commands,
@@ -31,6 +32,7 @@
 import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { randomRuns } from '../../../support/test-depth.ts';
+import { BAD_LINK_OUTCOMES } from './bad-link.ts';
 import { STEP_KINDS, plans } from './plan.ts';
 import { play } from './world.ts';
 import { SEED } from '../../../support/seed.ts';
@@ -95,6 +97,7 @@ const SHOWN: Readonly<Record<string, RegExp>> = {
   'a user whose notifications are paused': /^profile .*"isPaused":true/,
   'a quote in the composer': /^the composer quotes/,
   'a quote that the composer has lost': /^the composer has lost/,
+  'a sign for an unsent message': /^unsent in /,
   'a search result': /^result /,
 };
 
@@ -104,7 +107,9 @@ function missing(reached: ReadonlySet<string>): readonly string[] {
     text.startsWith('shown: ') ? text.slice('shown: '.length) : [],
   );
   return [
-    ...[...STEP_KINDS, ...NOTICES, ...DELAYED].filter((situation) => !reached.has(situation)),
+    ...[...STEP_KINDS, ...NOTICES, ...DELAYED, ...BAD_LINK_OUTCOMES].filter(
+      (situation) => !reached.has(situation),
+    ),
     ...Object.keys(SHOWN).filter((situation) => !shown.some((text) => SHOWN[situation]!.test(text))),
   ];
 }

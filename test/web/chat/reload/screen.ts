@@ -45,6 +45,10 @@ export class Screen {
   composer: ComposerTarget | null = null;
   /** The message that the user has chosen to reply to since the conversation was opened, or 0. */
   repliedToId = 0;
+  /** How many of the newest loaded lines fit on the screen. */
+  height = Infinity;
+  /** The IDs of the lines that have been on the screen. */
+  readonly displayed = new Set<number>();
   /** How often the address has followed a rename since the user opened a place. */
   #redirects = 0;
 
@@ -133,7 +137,7 @@ function ConversationView(props: ConversationProps) {
   ];
 }
 
-/** The screen is as tall as the loaded lines, and never near their top. */
+/** The screen shows the end of the loaded lines, and is never near their top. */
 function Messages(props: ConversationProps & { readonly conversation: Conversation }): null {
   const { name, conversation, state, session, tab, screen } = props;
   const { pages, older } = conversation.excerpt ?? conversation;
@@ -145,7 +149,10 @@ function Messages(props: ConversationProps & { readonly conversation: Conversati
   }, [isExcerpt, older, conversation.name, pages[0]?.key]);
 
   useEffect(() => {
-    const ids = pages.flatMap(({ lines }) => lines.flatMap(({ id, isComment }) => (isComment ? [] : id)));
+    const rows = pages.flatMap(({ lines }) => lines.flatMap(({ id, isComment }) => (isComment ? [] : id)));
+    const ids = rows.slice(-screen.height);
+    for (const id of ids) screen.displayed.add(id);
+
     const [first = Infinity] = ids;
     tab.setView(name, { first, from: first, last: ids.at(-1) ?? 0, isAtEnd: !isExcerpt });
   }, [pages, state.isLoaded]);

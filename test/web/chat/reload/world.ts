@@ -190,6 +190,7 @@ export class World {
     const { screen, storages } = this.page;
     this.page.close();
     this.page = await Page.load(storages);
+    this.page.screen.height = screen.height;
     this.page.screen.go(screen.place.value);
   }
 
@@ -224,6 +225,12 @@ export class World {
     await comparison?.run();
     for (const text of comparison?.compared ?? []) this.#reached.add(`shown: ${text}`);
     browser.hasFocus = hasFocus;
+  }
+
+  /** Notes an event for the report of a failure, and for the test of coverage. */
+  note(event: string): void {
+    this.#reached.add(event);
+    this.#log.push(`  ${event}`);
   }
 
   /** Applies a command, and records it if it has an effect. Returns whether it has. */
