@@ -87,7 +87,7 @@ class Episode {
 
   readonly #events = {
     'the user writes': () => this.#write(),
-    'another user writes': () => this.#othersWrite(this.#dice.pick(1, 1, 1, 2, 5, 40)),
+    'another user writes': () => this.#othersWrite(this.#dice.pick(1, 1, 2, 5, 25, 40)),
     'the user leaves': () => this.#world.page.screen.go({ kind: 'list' }),
     'the user returns': () => this.#open(),
     'time passes': () => this.#world.browser.pass(this.#dice.pick(400, 1_100, 3_000, 20_000)),
