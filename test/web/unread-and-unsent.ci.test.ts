@@ -79,36 +79,39 @@ describe('unread and unsent messages on a bad link (needs Chromium)', () => {
       .last()
       .setInputFiles({ name, mimeType: 'application/zip', buffer: Buffer.alloc(5_000) });
 
-  it('keeps unread what others wrote before the texts from an offline page were stored', async () => {
+  it.each(['broken', 'silent'] as const)(
+    'keeps unread what others wrote while the link was %s',
+    async (state) => {
+      link.set(state);
+      await ben.send('on the train');
+      await ben.openConversation(devName);
+      await ben.send('back soon');
+      await ben.openConversation(ben.name);
+      for (const name of [room, devName]) await rowOf(name).getByTitle('Not sent yet').waitFor();
+      expect(await asksBeforeClosing()).toBe(true);
+
+      for (const text of ['one', 'two']) await dev.askAll(`3|${ben.name}|${text}`);
+      await dev.askAll(`3|${room}|@${ben.name} do NOT deploy today`);
+      link.set('open');
+      await page.locator('nav .unsent').first().waitFor({ state: 'detached' });
+      expect(await asksBeforeClosing()).toBe(false);
+
+      await untilUnread(devName, 2);
+      await untilUnread(room, 1);
+      await rowOf(devName).locator('.count', { hasText: '2' }).waitFor();
+      await rowOf(room).locator('.count', { hasText: '@ 1' }).waitFor();
+      await page
+        .getByRole('link', { name: /^Activity/ })
+        .locator('.count', { hasText: '1' })
+        .waitFor();
+
+      await ben.openConversation(room);
+      await untilUnread(room, 0);
+    },
+  );
+
+  it('keeps unread what arrives above the screen, until the user scrolls through it', async () => {
     link.set('broken');
-    await ben.send('on the train');
-    await ben.openConversation(devName);
-    await ben.send('back soon');
-    await ben.openConversation(ben.name);
-    for (const name of [room, devName]) await rowOf(name).getByTitle('Not sent yet').waitFor();
-    expect(await asksBeforeClosing()).toBe(true);
-
-    for (const text of ['one', 'two']) await dev.askAll(`3|${ben.name}|${text}`);
-    await dev.askAll(`3|${room}|@${ben.name} do NOT deploy today`);
-    link.set('open');
-    await page.locator('nav .unsent').first().waitFor({ state: 'detached' });
-    expect(await asksBeforeClosing()).toBe(false);
-
-    await untilUnread(devName, 2);
-    await untilUnread(room, 1);
-    await rowOf(devName).locator('.count', { hasText: '2' }).waitFor();
-    await rowOf(room).locator('.count', { hasText: '@ 1' }).waitFor();
-    await page
-      .getByRole('link', { name: /^Activity/ })
-      .locator('.count', { hasText: '1' })
-      .waitFor();
-
-    await ben.openConversation(room);
-    await untilUnread(room, 0);
-  });
-
-  it('keeps unread what a resumed link pushes off the screen, until the user scrolls through it', async () => {
-    link.set('silent');
     await ben.send('anything new?');
     for (let line = 1; line <= 60; line += 1) dev.send(`3|${room}|line ${line}`);
     await untilUnread(room, 60);

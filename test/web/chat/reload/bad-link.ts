@@ -68,7 +68,7 @@ class Episode {
     this.#open();
     if (!(await world.check())) return;
 
-    await this.#events['the link fails']();
+    await (dice.oneIn(4) ? this.#failBehindReply() : this.#events['the link fails']());
     for (let count = 0; count < EVENTS; count += 1) {
       const event = dice.weighted(WEIGHTS);
       world.note(`${event} in ${this.#name}`);
@@ -114,6 +114,19 @@ class Episode {
       return this.#world.reload();
     },
   };
+
+  /** The link goes silent between the confirmation of a text, and the lines that were stored before it. */
+  async #failBehindReply(): Promise<void> {
+    const { browser } = this.#world;
+    this.#world.note('the link goes silent behind a reply');
+    this.#write();
+    await browser.runTasks();
+    this.#othersWrite(2 * SCREEN_HEIGHT);
+
+    browser.send();
+    await browser.receiveOneReply();
+    browser.setNetwork('silent');
+  }
 
   #open(): void {
     this.#world.page.screen.go({ kind: 'conversation', name: this.#name, thread: 0 });

@@ -18,6 +18,8 @@ const MAX_ROUND_TRIPS = 3_000;
 const MAX_RETRY_MS = 30_000;
 const RETRY_STEP_MS = 1_000;
 const TICK_MS = 50;
+/** Matches a text up to the last line of its first reply, such as `#7|ok|end`. */
+const FIRST_REPLY = /^(?:.*\n)*?#\d+\|[a-z].*\n/;
 
 const doNothing = (): void => undefined;
 
@@ -155,6 +157,12 @@ export class Browser {
     return hasReceived;
   }
 
+  /** Gives each page what the node has written up to the end of a reply. The rest stays under way. */
+  async receiveOneReply(): Promise<void> {
+    for (const socket of this.#sockets) this.#deliver(socket, Infinity, FIRST_REPLY);
+    await this.runTasks();
+  }
+
   /** Lets a moment pass, and delivers only what has had its delay. */
   async tick(work: 'fully' | 'briefly'): Promise<void> {
     await this.pass(TICK_MS);
@@ -204,7 +212,8 @@ export class Browser {
     return vi.getTimerCount() !== before;
   }
 
-  #deliver(socket: Socket, dueByMs: number): boolean {
+  /** @param part matches the part of the text that arrives. Without a match, all of it does. */
+  #deliver(socket: Socket, dueByMs: number, part?: RegExp): boolean {
     if (this.#network === 'stalled' || this.#network === 'silent' || socket.isClosedByPage) return false;
     if (this.#network === 'down') {
       this.#end(socket);
@@ -218,7 +227,10 @@ export class Browser {
     }
 
     socket.toPage.add(socket.connection.readRaw(), this.delays?.toPageMs ?? 0);
-    const data = socket.toPage.take(dueByMs);
+    const due = socket.toPage.take(dueByMs);
+    const data = part?.exec(due)?.[0] ?? due;
+    socket.toPage.add(due.slice(data.length), 0);
+
     for (const [notice] of data.matchAll(/^![a-z-]+\|.?/gm)) this.notices.add(noticeName(notice));
     if (data !== '') socket.dispatchEvent(Object.assign(new Event('message'), { data }));
     if (socket.connection.isClosed && socket.toPage.text === '') this.#end(socket);
