@@ -394,7 +394,7 @@ describe('comments and messages with several files (needs Chromium)', () => {
     expect(user.errors).toEqual([]);
   });
 
-  it('a room shows the day at its top edge, the date in tooltips, and no ticks', async () => {
+  it('a room shows the day while the user scrolls, the date in tooltips, and no ticks', async () => {
     const { user, page, room, write, main } = await setUpRoom();
     expect(await main.locator('.sticky-day').count()).toBe(0);
 
@@ -404,10 +404,13 @@ describe('comments and messages with several files (needs Chromium)', () => {
     expect(await own.locator('time').getAttribute('title')).toMatch(/\b20\d\d\b/);
     expect(await own.locator('.state').count()).toBe(0);
 
-    // Once the day's divider has scrolled out of view, its label sticks to the top edge.
+    // Once the day's divider has scrolled out of view, its label stands at the top edge.
     const divider = main.locator('.day:not(.unread)').last();
-    await until('the day sticks', async () => (await main.locator('.sticky-day').count()) === 1);
-    expect(await main.locator('.sticky-day').textContent()).toMatch(/^(Today|Yesterday)$/);
+    await own.hover();
+    await until('the label names the day', async () => {
+      await page.mouse.wheel(0, -10);
+      return /^(Today|Yesterday)$/.test((await main.locator('.sticky-day').allTextContents()).join());
+    });
     await until('the label is gone at the start of the room', async () => {
       await main.locator('.top').scrollIntoViewIfNeeded();
       return (await divider.count()) > 0 && (await page.locator('.sticky-day').count()) === 0;

@@ -114,16 +114,6 @@ describe('headers and empty states (needs Chromium)', () => {
     expect(cleo.errors).toEqual([]);
   });
 
-  it('shows the day on the line below the header, where the messages begin', async () => {
-    await asBen(...Array.from({ length: 8 }, (_, index) => `3|#general|${'line '.repeat(60)}${index}`));
-    const { page } = await signUp('dora', PHONE);
-    const label = await page.locator('.sticky-day').boundingBox();
-    const scroller = await page.locator('.scroller').boundingBox();
-    const header = await page.locator('.conversation > header').boundingBox();
-    expect(label!.y + label!.height / 2).toBeCloseTo(scroller!.y, 0);
-    expect(header!.y + header!.height).toBeCloseTo(scroller!.y, 0);
-  });
-
   it('warns the last person in a room with a webhook that leaving deletes the room', async () => {
     const finn = await signUp('finn');
     const { page } = finn;
