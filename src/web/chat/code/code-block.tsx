@@ -9,7 +9,7 @@ import { copyText } from '../ui/clipboard.ts';
 import { Icon } from '../ui/elements.tsx';
 import { isLongCode, measureCode, useFolding } from './folding.ts';
 import { Highlighter } from './highlighter.ts';
-import { useHasBeenInView } from './in-view.ts';
+import { useHasBeenNear } from './in-view.ts';
 import { grammarOf } from '../../../chat/text/languages.ts';
 import { startWorker } from './start-worker.ts';
 import type { Token } from './tokenize.ts';
@@ -39,15 +39,15 @@ export function CodeBlock({ code, language }: CodeProps): JSX.Element {
   );
 }
 
-/** The code itself. It is plain at first, and gets its colors once it is in view. */
+/** The code itself. It is plain at first, and gets its colors once it is near the view. */
 export function Code({ code, language }: CodeProps): JSX.Element {
   const element = useRef<HTMLPreElement>(null);
   const grammar = useMemo(() => grammarOf(language), [language]);
-  const isInView = useHasBeenInView(element, grammar !== null);
+  const isNear = useHasBeenNear(element, grammar !== null);
 
   const [colored, setColored] = useState<{ readonly code: string; readonly parts: ComponentChildren }>();
-  useAsyncEffect([code, grammar, isInView], async (isCurrent) => {
-    if (grammar === null || !isInView) return;
+  useAsyncEffect([code, grammar, isNear], async (isCurrent) => {
+    if (grammar === null || !isNear) return;
     const tokens = await highlighter.tokensOf(code, grammar);
     if (isCurrent()) setColored({ code, parts: withColors(code, tokens) });
   });

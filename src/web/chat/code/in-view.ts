@@ -1,19 +1,22 @@
-/* Lets a component put off its work until it is on the screen. */
+/* Lets a component put off its work until it is about to be seen. */
 
 import type { RefObject } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 
-/** Returns whether the element has come into view. Once true, it stays true. */
-export function useHasBeenInView(element: RefObject<Element | null>, isWanted = true): boolean {
-  const [hasBeenInView, setHasBeenInView] = useState(false);
+/** Returns whether the element has come within a screen of the view. Once true, it stays true. */
+export function useHasBeenNear(element: RefObject<Element | null>, isWanted = true): boolean {
+  const [hasBeenNear, setHasBeenNear] = useState(false);
   useEffect(() => {
-    if (!isWanted || hasBeenInView || element.current === null) return undefined;
+    if (!isWanted || hasBeenNear || element.current === null) return undefined;
 
-    const observer = new IntersectionObserver((entries) => {
-      if (entries.some(({ isIntersecting }) => isIntersecting)) setHasBeenInView(true);
-    });
+    const observer = new IntersectionObserver(
+      (entries) => {
+        if (entries.some(({ isIntersecting }) => isIntersecting)) setHasBeenNear(true);
+      },
+      { root: element.current.closest('.scroller'), rootMargin: '100% 0px' },
+    );
     observer.observe(element.current);
     return () => observer.disconnect();
-  }, [isWanted, hasBeenInView]);
-  return hasBeenInView;
+  }, [isWanted, hasBeenNear]);
+  return hasBeenNear;
 }

@@ -1,7 +1,4 @@
-/*
- * Shows the beginning of a text file in its message. The file is read when the preview comes into view. The
- * preview has its height from the start, so that the list does not shift then.
- */
+/* Shows the beginning of a text file in its message. The file is read when the preview nears the view. */
 
 import type { JSX } from 'preact';
 import { useRef, useState } from 'preact/hooks';
@@ -12,12 +9,9 @@ import { useStore } from '../session/store.ts';
 import { useAsyncEffect } from '../ui/async-effect.ts';
 import { Code, CopyButton, FoldButton } from './code-block.tsx';
 import { measureCode, useFolding } from './folding.ts';
-import { useHasBeenInView } from './in-view.ts';
+import { useHasBeenNear } from './in-view.ts';
+import { usePreviewRows } from './preview-rows.ts';
 import { extensionOf, readBeginning, type Beginning } from './text-file.ts';
-
-const MAX_ROWS = 4;
-/** A small file gets one row for each of this many bytes, because its lines are not known yet. */
-const BYTES_PER_ROW = 12;
 
 interface TextPreviewProps {
   readonly file: FileAddress;
@@ -30,18 +24,19 @@ interface TextPreviewProps {
 export function TextPreview(props: TextPreviewProps): JSX.Element {
   const { file } = props;
   const block = useRef<HTMLDivElement>(null);
-  const beginning = useBeginning(props, useHasBeenInView(block));
+  const beginning = useBeginning(props, useHasBeenNear(block));
   const [isUnfolded, toggle] = useFolding(block, file.id);
-  const rows = Math.min(MAX_ROWS, Math.ceil(file.bytes / BYTES_PER_ROW));
+
+  // PowerShell's tables begin with empty lines, which would fill the preview.
+  const code = beginning?.kind === 'text' ? beginning.text.replace(/^\n+/, '').trimEnd() : '';
+  const size = measureCode(code);
+  const rows = usePreviewRows(block, file, beginning?.kind === 'text' ? size.rows : null);
 
   const renderContent = (): JSX.Element => {
     if (beginning?.kind !== 'text')
       return <p dir="auto">{say(beginning === null ? 'loading' : 'textNotReachable')}</p>;
 
     const { text, isWhole } = beginning;
-    // PowerShell's tables begin with empty lines, which would fill the preview.
-    const code = text.replace(/^\n+/, '').trimEnd();
-    const size = measureCode(code);
     const isLong = !isWhole || size.wraps || size.rows > rows;
     const unfoldLabel = say(isWhole ? 'showAll' : 'showMore');
     return (
