@@ -206,6 +206,7 @@ async function takeMessages(desktop: Page, phone: Page, shoot: Shoot): Promise<v
   await desktop.getByRole('button', { name: 'Close the replies' }).click();
 
   await shoot(phone, '23-phone-reply');
+  await phone.locator('.message .gutter, .message > .avatar').last().tap();
   await phone.locator('.message').last().getByRole('button', { name: 'More' }).tap();
   await phone.getByRole('button', { name: 'Copy link' }).waitFor();
   await shoot(phone, '24-phone-menu');

@@ -29,7 +29,7 @@ import { MessageActionsContext } from './message-actions.ts';
 import { RepliesButton } from './reply-summary.tsx';
 import { RawText, ErrorBoundary, Text } from './text.tsx';
 
-/** False on touch screens, where each message always shows the button for its menu. */
+/** False on touch screens, where each message always has the button for its menu. A tap reveals it. */
 const CAN_HOVER = matchMedia('(hover: hover)').matches;
 
 interface MessageProps {
