@@ -113,6 +113,7 @@ function MessageContent(props: MessageProps): JSX.Element {
         {renderText()}
         {(line.kind === 'edited' || line.isEdited) && <span class="edited">{say('edited')}</span>}
         {hasSeveralFiles && <FileTiles lines={parts} />}
+        {author === 'me' && !isDeleted && <Marks line={line} state={state} />}
         {/* Each file is a line of its own, which other clients can react and reply to. */}
         {parts.map((part) => (
           <Fragment key={part.id}>
@@ -121,7 +122,6 @@ function MessageContent(props: MessageProps): JSX.Element {
           </Fragment>
         ))}
       </div>
-      <Marks line={line} author={author} state={state} />
       {showsTools && <MessageTools line={line} />}
     </li>
   );
@@ -131,17 +131,13 @@ function MessageContent(props: MessageProps): JSX.Element {
 export const LastSentContext = createContext(0);
 
 /** The mark beside the user's own message that shows how far it has got. */
-function Marks({ line, author, state }: Pick<MessageProps, 'line' | 'author' | 'state'>): JSX.Element {
+function Marks({ line, state }: Pick<MessageProps, 'line' | 'state'>): JSX.Element | null {
   // Messages are saved and delivered in order, so the tick on the last one stands for all. Rooms do not
   // report who has received a message, so they show only that it is being sent.
   const isLastSent = useContext(LastSentContext) === line.id;
   const hasState = state === 'sending' || (isLastSent && !isRoom(line.conversation));
 
-  return (
-    <span class="meta">
-      {author === 'me' && line.kind !== 'deleted' && hasState && <MessageState name={state} />}
-    </span>
-  );
+  return hasState ? <MessageState name={state} /> : null;
 }
 
 interface GutterProps extends Pick<MessageProps, 'line'> {
@@ -281,9 +277,12 @@ const ICONS = { sending: 'clock', saved: 'saved', delivered: 'delivered' } as co
 /** The icon that shows whether the user's own message is being sent, saved or delivered. */
 export function MessageState({ name }: { readonly name: keyof typeof ICONS }): JSX.Element {
   return (
-    <span class={`state ${name}`} title={say(name)}>
-      <Icon name={ICONS[name]} />
-      <span class="for-readers">{say(name)}</span>
+    <span class="meta">
+      {' '}
+      <span class={`state ${name}`} title={say(name)}>
+        <Icon name={ICONS[name]} />
+        <span class="for-readers">{say(name)}</span>
+      </span>
     </span>
   );
 }

@@ -15,7 +15,7 @@ import type { Page } from '../model/history.ts';
 import { plainTextWithNames } from '../model/mentions.ts';
 import type { Outgoing } from '../model/outgoing.ts';
 import type { VisibleRange } from '../model/reading.ts';
-import { lineBefore, sharesQuote, continuesGroup } from '../model/rows.ts';
+import { lineBefore } from '../model/rows.ts';
 import { rootlessThreads } from '../model/threads.ts';
 import { Icon } from '../ui/elements.tsx';
 import { Loading } from '../ui/loading.tsx';
@@ -26,7 +26,7 @@ import { RepliesContext } from './reply-summary.tsx';
 import { copyMessages, moveAmongMessages, onLongPress, openRowMenu } from './row-events.ts';
 import { useScrollPosition } from './scroll-position.ts';
 import { StickyDay } from './sticky-day.tsx';
-import { RefusedMessages, type Refusals, WaitingMessage } from './unsent-messages.tsx';
+import { RefusedMessages, type Refusals, WaitingMessages } from './unsent-messages.tsx';
 
 /** Pages within this margin of the viewport are rendered. The others are empty placeholders. */
 const RENDER_MARGIN = '1200px 0px';
@@ -127,7 +127,16 @@ export function Messages(props: MessagesProps): JSX.Element {
           <div ref={bottom} class="bottom">
             {isExcerpt && loadMoreControl}
           </div>
-          {!isExcerpt && <UnsentMessages {...props} lastLine={lineBefore(pages, pages.length, replies)} />}
+          {!isExcerpt && (
+            <ol class="lines">
+              <WaitingMessages
+                waiting={props.waiting}
+                lastLine={lineBefore(pages, pages.length, replies)}
+                quoted={quoted}
+              />
+              <RefusedMessages refusals={props.refusals} />
+            </ol>
+          )}
         </div>
       </div>
       <StickyDay scroller={scroller} />
@@ -173,29 +182,6 @@ function toEndLabel({ unread, excerpt }: Conversation): string {
   // The cluster counts only up to `MAX_COUNTED`. In an excerpt, the lines to count further may not be loaded.
   const isLowerBound = excerpt !== null && unread >= MAX_COUNTED;
   return say(isLowerBound ? 'newMany' : 'newSome', { n: unread });
-}
-
-interface UnsentMessagesProps extends Pick<MessagesProps, 'me' | 'waiting' | 'refusals' | 'quoted'> {
-  /** The last line that is shown above them. */
-  readonly lastLine: ConversationLine | undefined;
-}
-
-/** The user's pending and refused messages, below the history. */
-function UnsentMessages({ me, waiting, refusals, quoted, lastLine }: UnsentMessagesProps): JSX.Element {
-  return (
-    <ol class="lines">
-      {waiting.map(({ text, about }, index) => (
-        <WaitingMessage
-          key={index}
-          text={text}
-          quoted={quoted.get(about)}
-          repeatsQuote={index > 0 ? waiting[index - 1]?.about === about : sharesQuote(lastLine, about)}
-          follows={index > 0 || continuesGroup(lastLine, me, Date.now())}
-        />
-      ))}
-      {refusals.all.length > 0 && <RefusedMessages refusals={refusals} />}
-    </ol>
-  );
 }
 
 interface ListEnds {

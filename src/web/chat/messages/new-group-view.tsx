@@ -18,7 +18,7 @@ import type { Drafts, HeldText } from '../session/drafts.ts';
 import type { RecentEmoji } from '../session/recent-emoji.ts';
 import { Problem } from '../ui/elements.tsx';
 import { NamesContext } from '../ui/names-context.ts';
-import { WaitingMessage } from './unsent-messages.tsx';
+import { WaitingMessages } from './unsent-messages.tsx';
 
 interface NewGroupViewProps {
   /** The accounts of the other members. */
@@ -61,15 +61,11 @@ export function NewGroupView(props: NewGroupViewProps): JSX.Element {
           <div class="content">
             <p class="top">{say('groupStartsWithMessage')}</p>
             <ol class="lines">
-              {waiting.map((text, at) => (
-                <WaitingMessage
-                  key={at}
-                  text={text}
-                  quoted={undefined}
-                  repeatsQuote={false}
-                  follows={at > 0}
-                />
-              ))}
+              <WaitingMessages
+                waiting={waiting.map((text) => ({ to: draftKey, text, about: 0 }))}
+                lastLine={undefined}
+                quoted={state.quoted}
+              />
             </ol>
           </div>
         </div>

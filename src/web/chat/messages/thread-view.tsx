@@ -27,7 +27,6 @@ import { supports } from '../model/features.ts';
 import { followActionFor } from '../model/following.ts';
 import { mayPreview } from '../model/membership.ts';
 import { conversationName } from '../model/names.ts';
-import { sharesQuote, continuesGroup } from '../model/rows.ts';
 import { threadDraftKey } from '../model/threads.ts';
 import { MuteThread } from '../navigation/activity.tsx';
 import { ReadOnlyNotice } from '../navigation/join-room.tsx';
@@ -49,7 +48,7 @@ import { moveAmongMessages, openRowMenu, onLongPress } from './row-events.ts';
 import { highlight } from './scroll-position.ts';
 import { StickyDay } from './sticky-day.tsx';
 import { useThread, type Thread } from './thread-lines.ts';
-import { RefusedMessages, type Refusals, WaitingMessage } from './unsent-messages.tsx';
+import { RefusedMessages, type Refusals, WaitingMessages } from './unsent-messages.tsx';
 import { useVisibleRows } from './visible-rows.ts';
 
 interface ThreadViewProps {
@@ -246,9 +245,6 @@ function ThreadMessages(props: ThreadMessagesProps): JSX.Element {
 
   const isInThread = ({ about }: { readonly about: number }): boolean => thread.ids.has(about);
   const waiting = unconfirmedIn(state, conversation).filter(isInThread);
-  const lastLine = thread.lines.at(-1);
-  // A reply is never grouped with the first message, whose `about` is 0.
-  const followsOwnReply = lastLine?.about !== 0 && continuesGroup(lastLine, me, Date.now());
 
   return (
     <div class="messages">
@@ -286,16 +282,12 @@ function ThreadMessages(props: ThreadMessagesProps): JSX.Element {
           />
           <p class="bottom">{!thread.isLoaded && <Loading text="" />}</p>
           <ol class="lines">
-            {waiting.map(({ text, about }, at) => (
-              // A direct reply to the first message does not quote it.
-              <WaitingMessage
-                key={at}
-                text={text}
-                quoted={about === rootId ? null : state.quoted.get(about)}
-                repeatsQuote={at === 0 && sharesQuote(lastLine, about)}
-                follows={at > 0 || followsOwnReply}
-              />
-            ))}
+            <WaitingMessages
+              waiting={waiting}
+              lastLine={thread.lines.at(-1)}
+              quoted={state.quoted}
+              rootId={rootId}
+            />
             <RefusedMessages refusals={{ ...refusals, all: refusals.all.filter(isInThread) }} />
           </ol>
         </div>
