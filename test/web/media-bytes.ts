@@ -64,8 +64,8 @@ export function withPhoneExif(jpeg: Buffer): Buffer {
   return Buffer.concat([jpeg.subarray(0, 2), marker, exif, jpeg.subarray(2)]);
 }
 
-/** A grey picture of 48 by 32 pixels, as a PNG. */
-export function picture(): Buffer {
+/** A grey picture, as a PNG. */
+export function picture(width = 48, height = 32): Buffer {
   /** A PNG chunk: the length, the name, the content, and a checksum of the last two. */
   const chunk = (name: string, content: Buffer): Buffer => {
     const body = Buffer.concat([Buffer.from(name), content]);
@@ -76,9 +76,11 @@ export function picture(): Buffer {
   };
 
   // The header has the width, the height, and 8 bits of grey. Each row starts with a 0, for "no filter".
-  const header = Buffer.from([0, 0, 0, 48, 0, 0, 0, 32, 8, 0, 0, 0, 0]);
+  const header = Buffer.from([0, 0, 0, 0, 0, 0, 0, 0, 8, 0, 0, 0, 0]);
+  header.writeUInt32BE(width, 0);
+  header.writeUInt32BE(height, 4);
   const rows = Buffer.concat(
-    Array.from({ length: 32 }, () => Buffer.concat([Buffer.alloc(1), Buffer.alloc(48, 99)])),
+    Array.from({ length: height }, () => Buffer.concat([Buffer.alloc(1), Buffer.alloc(width, 99)])),
   );
   return Buffer.concat([
     Buffer.from('\x89PNG\r\n\x1a\n', 'latin1'),
