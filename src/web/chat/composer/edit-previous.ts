@@ -6,7 +6,7 @@ import { unconfirmedIn, type ChatState } from '../model/chat-state.ts';
 import { isText, keyOf, newConversation } from '../model/conversation.ts';
 import type { ChatSession } from '../session/chat-session.ts';
 import { expectsReplies, waitForState, type Wait } from '../session/waits.ts';
-import { postponeKey } from '../ui/type-ahead.ts';
+import { cutWaitShort, postponeKey } from '../ui/type-ahead.ts';
 import type { ComposerTarget } from './composer-target.ts';
 
 interface EditPlace {
@@ -35,7 +35,10 @@ export function editPrevious(event: KeyboardEvent, place: EditPlace): void {
   };
 
   const wait = (): Wait => {
-    const last = waitForState(session, isLastKnown);
+    // If the page goes offline, no edit begins. The held keys must then not send their text as a message.
+    const last =
+      waitForState(session, isLastKnown)?.then(() => isLastKnown(session.state.value) || cutWaitShort()) ??
+      null;
     return loading !== null && expectsReplies(session.state.value) ? Promise.all([last, loading]) : last;
   };
   if (postponeKey(event, wait)) return;

@@ -4,7 +4,8 @@
  * it are held, as in a terminal, and all are then replayed in their order.
  *
  * Input that cannot be replayed, such as a click or a paste, cuts the wait short, and so does a timeout. The
- * key that has waited then acts on what the page knows. The held keys are typed, but send nothing.
+ * key that has waited then acts on what the page knows, except for Enter in a form, which might send. The
+ * held keys are typed, but send nothing.
  */
 
 import { options } from 'preact';
@@ -17,15 +18,23 @@ const MODIFIERS = ['Shift', 'Control', 'Alt', 'AltGraph', 'Meta', 'CapsLock'];
 const CUT_SHORT_EVENT = 'cutshort';
 const INTERRUPTIONS = ['pointerdown', 'beforeinput', 'pagehide', CUT_SHORT_EVENT];
 
+type Field = HTMLInputElement | HTMLTextAreaElement;
+
 /** The replayed key that has already waited, and must act now. */
 let keyAfterWait: Event | null = null;
+/** The field whose Enter was dropped, with its text. Another Enter on that text acts without waiting. */
+let dropped: { readonly field: Field; readonly text: string } | null = null;
 
 /**
  * Postpones a key until a wait is over, and returns whether it did. The handler must then return, and gets
  * the key again later.
  */
 export function postponeKey(event: KeyboardEvent, startWait: () => Wait): boolean {
-  const wait = event === keyAfterWait ? null : startWait();
+  const isRepeated =
+    event.key === 'Enter' && dropped?.field === event.target && dropped.text === dropped.field.value;
+  dropped = null;
+
+  const wait = event === keyAfterWait || isRepeated ? null : startWait();
   if (wait === null) return false;
 
   consume(event);
@@ -43,9 +52,11 @@ export function holdKeys(wait: Promise<unknown>, postponed?: KeyboardEvent): voi
     holding.abort();
 
     // If the field is gone, its keys would act on another conversation.
-    const field = postponed?.target as Element | undefined;
+    const field = postponed?.target as Field | undefined;
     const isFieldGone = field?.isConnected === false;
-    if (postponed !== undefined && !isFieldGone) {
+    if (how === 'cut-short' && postponed?.key === 'Enter' && field?.form) {
+      dropped = { field, text: field.value };
+    } else if (postponed !== undefined && !isFieldGone) {
       keyAfterWait = new KeyboardEvent('keydown', postponed);
       replay(keyAfterWait as KeyboardEvent, field);
     }
