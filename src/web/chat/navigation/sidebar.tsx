@@ -75,11 +75,13 @@ interface SidebarProps {
 export function Sidebar(props: SidebarProps): JSX.Element {
   const { state, tab, open, showsActivity, query, onSearch, onAccount } = props;
   const me = state.account?.name ?? '';
-  const hasPushStopped = useStore(tab.push.hasStopped);
   const visited = useVisited(open);
 
   const fillsScreen = useIsNarrowScreen() && props.showsList;
-  const listedState = useSteadyValue(state, fillsScreen && state.isLoaded ? STEADY_MS : null);
+  const [isPointedAt, setIsPointedAt] = useState(false);
+  const restMs = fillsScreen && state.isLoaded ? STEADY_MS : null;
+  const listedState = useSteadyValue(state, restMs, isPointedAt);
+  const hasPushStopped = useSteadyValue(useStore(tab.push.hasStopped), null, isPointedAt);
 
   const list = useRef<HTMLDivElement>(null);
   useEffect(() => {
@@ -141,7 +143,7 @@ export function Sidebar(props: SidebarProps): JSX.Element {
           </div>
           <div class="above">
             <ActivityEntry state={state} isOpen={showsActivity} />
-            {mayAdminister && (
+            {isAdministrator(listedState) && (
               <button class="entry room" type="button" onClick={() => setDialog('administration')}>
                 <span class="sign">
                   <Icon name="shield" />
@@ -150,19 +152,25 @@ export function Sidebar(props: SidebarProps): JSX.Element {
               </button>
             )}
           </div>
-          <div class="list" ref={list}>
+          <div
+            class="list"
+            ref={list}
+            onPointerMove={() => setIsPointedAt(state.isLoaded)}
+            onPointerLeave={() => setIsPointedAt(false)}
+          >
             {hasPushStopped && (
               <button class="notice" type="button" onClick={onAccount}>
                 {say('pushStopped')}
               </button>
             )}
             <NotificationOffer tab={tab} account={me} />
-            <SsoReminder state={state} session={tab.session} />
-            <AddressReminder state={state} />
+            <SsoReminder state={listedState} session={tab.session} />
+            <AddressReminder state={listedState} />
             <Invitations state={listedState} />
             <ConversationSections
               {...props}
               state={listedState}
+              current={state}
               hasUnreadSection={fillsScreen}
               onDialog={setDialog}
             />
@@ -261,6 +269,8 @@ const isUnread = (state: ChatState, conversation: Conversation): boolean =>
   hasUnread(conversation) || additionText(state, conversation.name) !== '';
 
 interface ConversationSectionsProps extends SidebarProps {
+  /** The state that fills the rows. `state` arranges them, and may be older so that they stay put. */
+  readonly current: ChatState;
   readonly hasUnreadSection: boolean;
   readonly onDialog: (dialog: SidebarDialog) => void;
 }
@@ -273,7 +283,7 @@ function listedWith(state: ChatState, names: readonly string[]): readonly Conver
 }
 
 function ConversationSections(props: ConversationSectionsProps): JSX.Element {
-  const { state, tab, open, drafts, hasUnreadSection, onDialog } = props;
+  const { state, current, tab, open, drafts, hasUnreadSection, onDialog } = props;
   const unsent = useStore(tab.session.unsent.shown);
   const conversations = listedWith(state, namesIn(unsent));
   const unread = hasUnreadSection ? conversations.filter((one) => isUnread(state, one)).sort(byUrgency) : [];
@@ -283,28 +293,34 @@ function ConversationSections(props: ConversationSectionsProps): JSX.Element {
   const isAlwaysShown = (it: Conversation): boolean =>
     isOpen(it) || isUnread(state, it) || unsent.has(placeOf(it.name));
 
-  const renderLink = (conversation: Conversation): JSX.Element => {
-    const { name } = conversation;
+  // While the rows stay put, new conversations wait below them.
+  const listed = new Set(conversations.map(({ name }) => keyOf(name)));
+  const arrivals = listedConversations(current).filter(({ name }) => !listed.has(keyOf(name)));
+
+  const renderLink = (arranged: Conversation): JSX.Element => {
+    const { name } = arranged;
+    const conversation = current.conversations.get(keyOf(name)) ?? arranged;
+    const named = current.rooms.has(keyOf(name)) ? current : state;
     const link: RoomLinkProps = {
       conversation,
-      shown: conversationName(state, name),
+      shown: conversationName(named, name),
       isOpen: isOpen(conversation),
       hasDraft: !isOpen(conversation) && drafts.hasDraft(name),
       unsent: unsent.get(placeOf(name)),
     };
     return (
       <li key={keyOf(name)}>
-        {isDirectOrGroup(state, name) ? (
+        {isDirectOrGroup(named, name) ? (
           <PersonLink
             {...link}
-            letters={groupInitials(state, name)}
-            isOnline={state.online.has(keyOf(name))}
-            people={state.people}
+            letters={groupInitials(named, name)}
+            isOnline={current.online.has(keyOf(name))}
+            people={current.people}
           />
         ) : (
           <RoomLink
             {...link}
-            isPrivate={state.rooms.get(keyOf(name))?.entry === 'invited'}
+            isPrivate={named.rooms.get(keyOf(name))?.entry === 'invited'}
             addition={additionText(state, name)}
           />
         )}
@@ -360,6 +376,13 @@ function ConversationSections(props: ConversationSectionsProps): JSX.Element {
       {state.isLoaded && conversations.length < SUGGEST_BELOW && (
         <Suggestions state={state} conversations={conversations} />
       )}
+      {arrivals.length > 0 && (
+        <>
+          <h2>{say('new')}</h2>
+          <ul>{arrivals.toReversed().map(renderLink)}</ul>
+        </>
+      )}
+      <Invitations state={current} except={state} />
       {!state.isLoaded && conversations.length === 0 && (
         <p class="soft hint">
           <Loading text={say('loadingConversations')} />
@@ -377,8 +400,17 @@ function useVisited(open: string | null): readonly string[] {
   return visited.current;
 }
 
-function Invitations({ state }: { readonly state: ChatState }): JSX.Element | null {
-  const invitations = [...state.rooms.values()].filter(({ role }) => role === 'invited');
+/** The open invitations, without those that the state `except` has too. */
+function Invitations({
+  state,
+  except,
+}: {
+  readonly state: ChatState;
+  readonly except?: ChatState;
+}): JSX.Element | null {
+  const invitations = [...state.rooms.values()].filter(
+    ({ name, role }) => role === 'invited' && except?.rooms.get(keyOf(name))?.role !== 'invited',
+  );
   if (invitations.length === 0) return null;
 
   return (

@@ -13,12 +13,13 @@ const POINTER_EVENTS = [
 /**
  * Returns `value`, but delays its changes while the user presses or scrolls, and for `restMs` afterwards. A
  * layout that depends on the result does not move under a finger, which would then tap the wrong thing.
- * @param restMs null passes every change on at once.
+ * @param restMs null ignores presses and scrolling.
+ * @param isPointedAt delays the changes too, for as long as it is true.
  */
-export function useSteadyValue<Value>(value: Value, restMs: number | null): Value {
+export function useSteadyValue<Value>(value: Value, restMs: number | null, isPointedAt = false): Value {
   const [isHeld, setIsHeld] = useState(false);
   const steady = useRef(value);
-  if (!isHeld || restMs === null) steady.current = value;
+  if (!isPointedAt && (!isHeld || restMs === null)) steady.current = value;
 
   useEffect(() => {
     setIsHeld(false);
