@@ -158,7 +158,7 @@ export function Gutter({ line: { from, time }, position }: GutterProps): JSX.Ele
 }
 
 /** The message that a reply quotes. `hidden` means that the account cannot see it. */
-type QuotedLine = ConversationLine | 'loading' | 'hidden';
+export type QuotedLine = ConversationLine | 'loading' | 'hidden';
 
 /** Looks up the message that a line replies to. */
 export function quotedBy({ about }: ConversationLine, quoted: ChatState['quoted']): QuotedLine {

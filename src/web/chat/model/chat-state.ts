@@ -424,7 +424,7 @@ export function withBlocked(state: ChatState, blocked: ChatState['blocked']): Ch
  * Renames a room, and keeps everything that is loaded for it. Lines and lists use a room's current name, so
  * the page may know the new name already. It then has nothing to move, and `from` may be another room by now.
  */
-function withRename(state: ChatState, from: string, to: string): ChatState {
+export function withRename(state: ChatState, from: string, to: string): ChatState {
   const [fromKey, toKey] = [keyOf(from), keyOf(to)];
   const conversation = state.conversations.get(fromKey);
   const room = state.rooms.get(fromKey);

@@ -31,11 +31,20 @@ export function useDebouncedEffect(dependencies: Inputs, delayMs: number, effect
  * The results appear in `state.people`.
  * @returns a function that searches at once, for a key that needs the results.
  */
-export function usePeopleSearch(session: ChatSession, typed: string, delayMs: number): () => Wait {
+export function usePeopleSearch(
+  session: ChatSession,
+  typed: string,
+  delayMs: number,
+  onFound?: () => void,
+): () => Wait {
   const searched = useRef('');
   const search = (): Wait => {
     if (typed === '' || typed === searched.current) return null;
-    return waitForPeople(session, [typed])?.then(() => (searched.current = typed)) ?? null;
+    const onReply = (): void => {
+      searched.current = typed;
+      onFound?.();
+    };
+    return waitForPeople(session, [typed])?.then(onReply) ?? null;
   };
 
   useDebouncedEffect([typed, session], delayMs, async () => search());
