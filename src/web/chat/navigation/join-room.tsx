@@ -151,7 +151,8 @@ export function JoinRoom(props: JoinRoomProps): JSX.Element {
 
   const element = useRef<HTMLDivElement>(null);
   useEffect(() => {
-    if (mayJoin && !isBelowMessages) element.current?.querySelector('button')?.focus();
+    // A user who was removed while typing would press the button with the next space.
+    if (mayJoin && !isBelowMessages && draft === '') element.current?.querySelector('button')?.focus();
   }, [mayJoin]);
 
   const decline = (): void => {

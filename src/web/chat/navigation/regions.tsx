@@ -62,7 +62,7 @@ export function sidebarEntries(): readonly HTMLElement[] {
 export const mainEntries = (panel: Element): readonly HTMLElement[] =>
   findInOrder(
     panel,
-    '.composer textarea',
+    'textarea',
     '.scroller',
     '.activity a.entry',
     ':is(.activity, .join-prompt, .placeholder) :is(a, button)',

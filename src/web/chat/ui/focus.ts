@@ -35,3 +35,9 @@ export function focusFirst(candidates: readonly HTMLElement[], options?: FocusOp
 /** Whether focusing this element would open an on-screen keyboard, which covers half of the page. */
 export const opensKeyboard = (element: Element): boolean =>
   element.matches(TEXT_FIELD_SELECTOR) && !hasKeyboard();
+
+/** Whether the focus is in a text field outside this element. A late reply must then not move it. */
+export function isTypingOutside(element: Element | null): boolean {
+  const focused = document.activeElement;
+  return focused?.matches(TEXT_FIELD_SELECTOR) === true && element?.contains(focused) !== true;
+}
