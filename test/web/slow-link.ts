@@ -29,6 +29,26 @@ export async function withRepliesHeld(page: Page, action: () => Promise<unknown>
   await page.evaluate((key) => sessionStorage.removeItem(key), HOLD_KEY);
 }
 
+/** Breaks the page's connection, runs an action during which it gets no other, and waits until it has one. */
+export async function whileOffline(page: Page, action: () => Promise<unknown>): Promise<void> {
+  const RealSocket = await page.evaluateHandle(() => {
+    const working = WebSocket;
+    globalThis.WebSocket = class extends working {
+      constructor(url: string | URL) {
+        super(url);
+        this.close();
+      }
+    };
+    dispatchEvent(new Event('test.cut'));
+    return working;
+  });
+  await page.locator('.link-line p').waitFor();
+
+  await action();
+  await RealSocket.evaluate((working) => void (globalThis.WebSocket = working));
+  await page.locator('.link-line.connected').waitFor({ state: 'attached' });
+}
+
 /** Runs in the page, so it can use nothing else from this file. */
 function delaySockets({ delayMs, holdKey }: { delayMs: number; holdKey: string }): void {
   // Some tests replace the page's timers.
@@ -37,6 +57,7 @@ function delaySockets({ delayMs, holdKey }: { delayMs: number; holdKey: string }
   globalThis.WebSocket = class extends WebSocket {
     constructor(url: string | URL) {
       super(url);
+      addEventListener('test.cut', () => this.close());
       const delayed = new WeakSet<Event>();
       let delivered = Promise.resolve();
 

@@ -99,8 +99,8 @@ export const openPageBugs: readonly Mutant[] = [
     origin: shippedBy('Conclave', '0.7.1'),
     breaks: 'The composer quotes the old text of an edited message.',
     file: 'src/web/chat/composer/composer-target.ts',
-    find: 'useCurrentVersion(repliedTo ?? null, session);',
-    replace: 'useCurrentVersion(repliedTo ?? null, session) && repliedTo!;',
+    find: 'quote = useCurrentVersion(repliedTo, name, session);',
+    replace: 'quote = existingLine(useCurrentVersion(repliedTo, name, session)) && repliedTo!.line!;',
     heldBy,
   },
   {

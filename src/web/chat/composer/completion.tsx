@@ -106,11 +106,13 @@ export function useCompletion(props: CompletionProps): Completion {
     const isFullyTyped = !isSelectedByUser && best !== undefined && isWholeName(typedWord, best);
     const activeOrFirst = Math.max(activeIndex, 0);
 
+    // If the selected option has just vanished, Enter only selects another.
     const { key } = event;
     if (key === 'ArrowDown') select(activeIndex + 1);
     else if (key === 'ArrowUp') select(activeOrFirst - 1);
     else if (key === 'Tab') choose(choices[activeOrFirst]);
     else if (key === 'Enter' && activeIndex !== NO_OPTION && !isFullyTyped) choose(choices[activeIndex]);
+    else if (key === 'Enter' && isSelectedByUser) select(0);
     else if (key === 'Escape') setClosedAt(typedWord.start);
     else return false;
     return true;
@@ -140,13 +142,15 @@ function useActiveOption(
 ): ActiveOption {
   // A selection holds only for the word at which it was made, so that typing on resets it.
   const wordKey = `${typedWord?.start} ${typedWord?.word}`;
-  const [selection, setSelection] = useState<{ readonly wordKey: string; readonly index: number } | null>(
-    null,
-  );
+  const [selection, setSelection] = useState<{ readonly wordKey: string; readonly text: string }>();
   const select = (index: number): void =>
-    setSelection({ wordKey, index: (index + choices.length) % choices.length });
-  if (selection?.wordKey === wordKey)
-    return { activeIndex: Math.min(selection.index, choices.length - 1), isSelectedByUser: true, select };
+    setSelection({ wordKey, text: choices.at(index % choices.length)?.text ?? '' });
+
+  // The selection stays on its option when the list changes. Without that option, the index is `NO_OPTION`.
+  if (selection?.wordKey === wordKey) {
+    const activeIndex = choices.findIndex(({ text }) => text === selection.text);
+    return { activeIndex, isSelectedByUser: true, select };
+  }
 
   // Without a selection, the first option is active if it begins with the word. But `@Ben ok` may be a whole
   // message to the account `ben`, so Enter does not make it `@Ben Okafor`.

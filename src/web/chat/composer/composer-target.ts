@@ -1,200 +1,159 @@
 /*
  * Tracks the composer's target, which is the message that the user is replying to or editing. A
- * `ConversationLine` is one stored message.
+ * `ConversationLine` is one stored message. Only the user changes the target. It stays even if its message is
+ * gone, because Enter would otherwise post the text as a new message.
  */
 
 import { useCallback, useEffect, useMemo, useState } from 'preact/hooks';
 import { captionEdits, contentOf } from '../../../chat/text/whole-message.ts';
 import type { ConversationLine } from '../../../client/server-line.ts';
-import { lineInHistory, linesOf, type Conversation } from '../model/conversation.ts';
+import type { QuotedLine } from '../messages/message.tsx';
+import { lineInHistory, type Conversation } from '../model/conversation.ts';
 import { withShownMentions, type ShownMentions } from '../model/edited-mentions.ts';
 import { withPendingEdits } from '../model/pending.ts';
 import type { ChatSession, Outcome } from '../session/chat-session.ts';
 import type { Drafts, Edit } from '../session/drafts.ts';
 import { deleteMessage } from '../session/related-lines.ts';
-import { useAsyncEffect } from '../ui/async-effect.ts';
 
-/**
- * A message that is being edited. Its `text` is only the caption, without the addresses of its files, and has
- * display names in its `mentions`.
- */
-export type EditedMessage = ConversationLine & {
-  readonly hasFiles: boolean;
-  readonly mentions: ShownMentions;
-};
+/** The message that the user has chosen. One that was restored with a draft has only its ID. */
+interface Chosen {
+  readonly id: number;
+  readonly line?: ConversationLine;
+}
+
+/** A message that is being edited. */
+interface EditedMessage extends Chosen {
+  /**
+   * The text from which the edit began; absent if it was resumed. It is only the caption, without the
+   * addresses of files, and has display names in its `mentions`.
+   */
+  readonly text?: string;
+  readonly mentions?: ShownMentions;
+}
 
 /** The composer's target, if any: the message being replied to, or the user's own message being edited. */
 export interface ComposerTarget {
-  readonly replyingTo: ConversationLine | null;
-  /** The ID of the message being replied to, even while it is still being loaded; 0 if none. */
+  /** The ID of the message being replied to; 0 if none. */
   readonly replyId: number;
-  readonly editing: ConversationLine | null;
-  /** Whether the user has left an edit unfinished. */
-  readonly hasUnfinishedEdit: boolean;
-  readonly replyTo: (line: ConversationLine | null) => void;
+  /** That message as it is now; null if there is none. */
+  readonly quote: QuotedLine | null;
+  /** The same; also null while it is loading, and once it is gone. */
+  readonly replyingTo: ConversationLine | null;
+  readonly editing: EditedMessage | null;
+  /** The message being edited as it is now; null if there is none. */
+  readonly editedLine: QuotedLine | null;
+  /** The edit that the user has left unfinished; null if there is none, and during another edit. */
+  readonly unfinishedEdit: Edit | null;
+  readonly replyTo: (message: Pick<ConversationLine, 'id'> | ConversationLine | null) => void;
   readonly edit: (line: ConversationLine) => void;
-  /** Resumes the unfinished edit. */
-  readonly resumeEdit: () => void;
+  /** Goes on with an edit that was left unfinished, or refused. */
+  readonly resumeEdit: (edit: Edit) => void;
   /** Ends the edit. With `unfinished`, the typed text is kept so that it can be resumed. */
   readonly stopEditing: (how: 'unfinished' | 'done') => void;
 }
 
-type PausedEdit = Edit & { readonly line: ConversationLine };
+/** Returns a message if it is loaded and still exists. */
+export const existingLine = (line: QuotedLine | null): ConversationLine | null =>
+  typeof line === 'object' && line?.kind !== 'deleted' ? line : null;
 
-/** Tracks the message being replied to or edited in a conversation. Like the draft, it survives a reload. */
+/**
+ * Tracks the message being replied to or edited in a conversation, or in the thread with this `draftKey`.
+ * Like the draft, it survives a reload.
+ */
 export function useComposerTarget(
-  conversation: Conversation,
+  { name }: Conversation,
   session: ChatSession,
   drafts: Drafts,
+  draftKey = name,
 ): ComposerTarget {
-  const { name } = conversation;
-  // The edit in progress is saved with the drafts, which hold one for each conversation. `pausedEdit` is an
+  const [repliedTo, setRepliedTo] = useState<Chosen | null>(() => {
+    const id = drafts.replyIn(draftKey);
+    return id === 0 ? null : { id };
+  });
+  // The edit in progress is saved with the drafts, which hold one for each composer. `pausedEdit` is an
   // earlier one that the user has left unfinished.
-  const [pausedEdit, setPausedEdit] = useState<PausedEdit | null>(null);
-  const saved = useSavedTarget(conversation, session, drafts, setPausedEdit);
-  const { replyingTo, replyId, editing, setRepliedTo, setEdited } = saved;
+  const [editing, setEditing] = useState<EditedMessage | null>(() => {
+    const savedEdit = drafts.editIn(draftKey);
+    return savedEdit && { id: savedEdit.id };
+  });
+  const [pausedEdit, setPausedEdit] = useState<Edit | null>(null);
+
+  const quote = useCurrentVersion(repliedTo, name, session);
+  const editedLine = useCurrentVersion(editing, name, session);
 
   /** Keeps a changed edit in memory, so that the user can resume it. */
   const pauseEdit = (): void => {
-    const savedEdit = drafts.editIn(name);
-    const isChanged =
-      savedEdit !== null && editing !== null && savedEdit.text !== asEdited(session, editing).text;
-    if (isChanged) setPausedEdit({ ...savedEdit, line: editing });
-    drafts.saveEdit(name, null);
+    const savedEdit = drafts.editIn(draftKey);
+    if (savedEdit !== null && savedEdit.text !== editing?.text) setPausedEdit(savedEdit);
+    drafts.saveEdit(draftKey, null);
   };
 
-  const replyTo = useCallback(
-    (line: ConversationLine | null): void => {
-      drafts.saveReply(name, line?.id ?? 0);
-      setRepliedTo(line);
+  const replyTo: ComposerTarget['replyTo'] = useCallback(
+    (message) => {
+      drafts.saveReply(draftKey, message?.id ?? 0);
+      setRepliedTo(message !== null && 'text' in message ? { id: message.id, line: message } : message);
     },
-    [drafts, name],
+    [drafts, draftKey],
   );
 
   return {
-    replyingTo,
-    replyId,
+    replyId: repliedTo?.id ?? 0,
+    quote,
+    replyingTo: existingLine(quote),
     editing,
-    hasUnfinishedEdit: pausedEdit !== null && editing === null,
+    editedLine,
+    unfinishedEdit: editing === null ? pausedEdit : null,
     replyTo,
     edit: (line) => {
       if (line.id !== editing?.id) pauseEdit();
-      setEdited(line);
+      const { caption } = contentOf(withPendingEdits(session.state.value, line));
+      setEditing({ id: line.id, line, ...withShownMentions(caption, session.state.value.people) });
     },
-    resumeEdit: () => {
-      if (pausedEdit === null) return;
-      drafts.saveEdit(name, pausedEdit);
-      setEdited(pausedEdit.line);
-      setPausedEdit(null);
+    resumeEdit: (edit) => {
+      if (edit === pausedEdit) setPausedEdit(null);
+      pauseEdit();
+      drafts.saveEdit(draftKey, edit);
+      setEditing({ id: edit.id });
     },
     stopEditing: (how) => {
       if (how === 'unfinished') pauseEdit();
       else setPausedEdit(null);
-      drafts.saveEdit(name, null);
-      setEdited(null);
+      drafts.saveEdit(draftKey, null);
+      setEditing(null);
     },
   };
 }
 
-interface SavedTarget extends Pick<ComposerTarget, 'replyingTo' | 'replyId' | 'editing'> {
-  readonly setRepliedTo: (line: ConversationLine | null) => void;
-  readonly setEdited: (line: ConversationLine | null) => void;
-}
-
-/**
- * Holds the target. On opening, it restores the target that is saved with the draft. `repliedTo` and `edited`
- * are what the user has chosen, and `replyingTo` and `editing` are null once that message is gone.
- * `replyingTo` has the current text.
- * @param onLateEdit gets the saved edit if the user has begun to write while its message was loading.
- */
-function useSavedTarget(
-  conversation: Conversation,
+/** Returns a message as it is now; null if there is none. */
+function useCurrentVersion(
+  chosen: Chosen | null,
+  conversation: string,
   session: ChatSession,
-  drafts: Drafts,
-  onLateEdit: (edit: PausedEdit) => void,
-): SavedTarget {
-  const { name } = conversation;
-  // This is undefined until the saved reply is restored, or the user has chosen otherwise.
-  const [repliedTo, setRepliedTo] = useState<ConversationLine | null | undefined>(undefined);
-  const [edited, setEdited] = useState<ConversationLine | null>(null);
-
-  // An edit keeps the version from which it began. The current one only shows that the message still exists.
-  const editing = useCurrentVersion(edited, session) && edited;
-  const replyingTo = useCurrentVersion(repliedTo ?? null, session);
-
-  /** Moves the typed text into the draft when the message being edited is gone. */
-  const moveEditToDraft = (): void => {
-    const text = drafts.editIn(name)?.text ?? '';
-    drafts.saveEdit(name, null);
-    drafts.restore(name, text);
-  };
-
-  useAsyncEffect([name], async (isCurrent) => {
-    const find = async (id: number): Promise<ConversationLine | null> => {
-      const line = linesOf(conversation).find((one) => one.id === id) ?? (await session.annotations.find(id));
-      return line?.kind === 'deleted' ? null : line;
-    };
-
-    // Restores the saved reply. An ID of 0 means that there is none.
-    const savedId = drafts.replyIn(name);
-    const edit = drafts.editIn(name);
-    if (savedId === 0) setRepliedTo(null);
-    else void find(savedId).then((line) => setRepliedTo((chosen) => (chosen === undefined ? line : chosen)));
-
-    // Restores the saved edit.
-    if (edit === null) return;
-    const draftBefore = drafts.of(name);
-    const line = await find(edit.id);
-    if (!isCurrent() || drafts.editIn(name)?.id !== edit.id) return;
-
-    // The edit must not take over a field in which the user has begun a new message.
-    if (line === null) moveEditToDraft();
-    else if (drafts.of(name) !== draftBefore) onLateEdit({ ...edit, line });
-    else setEdited(line);
-  });
-
-  useEffect(() => {
-    const isEditedMessageDeleted = edited !== null && editing === null;
-    if (!isEditedMessageDeleted) return;
-
-    setEdited(null);
-    moveEditToDraft();
-  }, [edited, editing]);
-
-  const replyId = repliedTo === undefined ? drafts.replyIn(name) : (replyingTo?.id ?? 0);
-  return { replyingTo, replyId, editing, setRepliedTo, setEdited };
-}
-
-/** Returns a message as it is now; null if it was deleted or removed, or if there is none. */
-function useCurrentVersion(line: ConversationLine | null, session: ChatSession): ConversationLine | null {
+): QuotedLine | null {
   const state = session.state.value;
 
   // The loaded history may lack the message, so it is loaded as a quote, which the session keeps current.
   // `quote` is undefined while it has to be loaded (again), and null if the user can no longer see it.
-  const quote = line === null ? null : state.quoted.get(line.id);
+  const quote = chosen === null ? null : state.quoted.get(chosen.id);
   useEffect(() => {
-    if (line !== null && quote === undefined)
-      void session.annotations.loadQuote({ kind: 'text', about: line.id, conversation: line.conversation });
-  }, [line, quote === undefined, state.reloads]);
-  if (line === null) return null;
+    if (chosen !== null && quote === undefined)
+      void session.annotations.loadQuote({ kind: 'text', about: chosen.id, conversation });
+  }, [chosen, quote === undefined, state.reloads, state.rules]);
 
-  const current = lineInHistory(state, line.conversation, line.id) ?? (quote === undefined ? line : quote);
-  return current?.kind === 'deleted' ? null : current;
-}
+  // While the quote is being loaded again, the last version stays.
+  const last = useMemo((): { version: QuotedLine } => ({ version: chosen?.line ?? 'loading' }), [chosen]);
+  if (chosen === null) return null;
 
-function asEdited(session: ChatSession, line: ConversationLine): EditedMessage {
-  const { caption, files } = contentOf(withPendingEdits(session.state.value, line));
-  return { ...line, ...withShownMentions(caption, session.state.value.people), hasFiles: files.length > 0 };
+  const loaded = lineInHistory(state, conversation, chosen.id) ?? quote;
+  if (loaded !== undefined) last.version = loaded ?? 'hidden';
+  return last.version;
 }
 
 /** The composer's props for replying and editing. */
-export interface TargetProps {
+export interface TargetProps extends Pick<ComposerTarget, 'replyId' | 'quote' | 'editing' | 'editedLine'> {
   /** The conversation of the messages, even in a thread view. */
   readonly conversation: string;
-  /** The message that is being replied to. */
-  readonly replyingTo: ConversationLine | null;
   readonly onCancelReply: () => void;
-  readonly editing: EditedMessage | null;
   readonly onSaveEdit: (text: string) => void;
   readonly onDelete: () => void;
   readonly onStopEditing: () => void;
@@ -203,36 +162,39 @@ export interface TargetProps {
 }
 
 /** Turns a target into props for the composer. `onOutcome` receives the outcome of a deletion. */
-export function useTargetProps(
+export function targetPropsOf(
   target: ComposerTarget,
   conversation: string,
   session: ChatSession,
   onOutcome: (outcome: Outcome) => void,
 ): TargetProps {
-  const { replyingTo, editing } = target;
-  const edited = useMemo(() => editing && asEdited(session, editing), [editing]);
+  const { replyId, quote, editing, editedLine, unfinishedEdit } = target;
+  const line = existingLine(editedLine);
+  const message = line && withPendingEdits(session.state.value, line);
 
   const onSaveEdit = (caption: string): void => {
+    if (message === null) return;
     target.stopEditing('done');
-    if (editing === null) return;
 
     // A message with several files is stored as several lines, so a new caption may take several edits. Each
     // is sent like a message that is no reply (`about: 0`), with the edited line's ID in `changes`.
-    const edits = captionEdits(withPendingEdits(session.state.value, editing), caption);
-    for (const { id, text } of edits) session.send({ to: conversation, text, about: 0, changes: id });
+    for (const { id, text } of captionEdits(message, caption))
+      session.send({ to: conversation, text, about: 0, changes: id });
   };
 
   return {
     conversation,
-    replyingTo,
+    replyId,
+    quote,
     onCancelReply: () => target.replyTo(null),
-    editing: edited,
+    editing,
+    editedLine: message ?? editedLine,
     onSaveEdit,
     onDelete: () => {
       target.stopEditing('done');
-      if (editing !== null) void deleteMessage(session, editing).then(onOutcome);
+      if (message !== null) void deleteMessage(session, message).then(onOutcome);
     },
     onStopEditing: () => target.stopEditing('unfinished'),
-    onResumeEdit: target.hasUnfinishedEdit ? target.resumeEdit : null,
+    onResumeEdit: unfinishedEdit && (() => target.resumeEdit(unfinishedEdit)),
   };
 }

@@ -15,6 +15,7 @@
 import type { ComponentChildren, JSX, RefObject } from 'preact';
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { escapeText } from '../../../chat/text/visible-text.ts';
+import { contentOf } from '../../../chat/text/whole-message.ts';
 import { defaultLimits } from '../../../client/client-types.ts';
 import { FileButton, pasteFiles, type FileField } from '../files/file-field.tsx';
 import { say } from '../i18n/say.ts';
@@ -22,6 +23,7 @@ import { Quote } from '../messages/message.tsx';
 import { withStaleMentionsRestored, type ShownMentions } from '../model/edited-mentions.ts';
 import type { Mentionable } from '../model/names.ts';
 import { resolveMentions, type ResolvedText } from '../model/typed-mentions.ts';
+import { isFocusInOtherPanel } from '../navigation/focus-keeper.ts';
 import { keyLabel } from '../navigation/switcher.tsx';
 import type { ChatSession } from '../session/chat-session.ts';
 import type { Drafts } from '../session/drafts.ts';
@@ -38,7 +40,7 @@ import {
   IconButton,
 } from '../ui/elements.tsx';
 import { useCompletion } from './completion.tsx';
-import type { TargetProps } from './composer-target.ts';
+import { existingLine, type TargetProps } from './composer-target.ts';
 import { EmojiPicker } from './emoji.tsx';
 import { FormatBar, formatByShortcut } from './format-bar.tsx';
 import {
@@ -134,6 +136,7 @@ export function Composer(props: ComposerProps): JSX.Element {
   });
   const commands = useSlashCommands({
     text,
+    field,
     isEdit: editing !== null,
     conversation,
     session,
@@ -156,7 +159,7 @@ export function Composer(props: ComposerProps): JSX.Element {
   const hasFiles = files?.hasFiles === true;
   const bytesLeft = bytesLeftAfter(text, hasFiles);
   const isUnchangedEdit = editing?.text === text;
-  const isSendable = hasContent(text, editing, hasFiles) && bytesLeft >= 0 && !isUnchangedEdit;
+  const isSendable = hasContent(text, props, hasFiles) && bytesLeft >= 0 && !isUnchangedEdit;
   const submit = (): void => {
     if (isSendable) commands.submit();
   };
@@ -247,7 +250,7 @@ function useSavedText(
   // A layout effect, so that the text is set before the next key press.
   useLayoutEffect(() => {
     const savedEdit = drafts.editIn(draftKey);
-    if (editing !== null) setText(savedEdit?.id === editing.id ? savedEdit.text : editing.text);
+    if (editing !== null) setText(savedEdit?.id === editing.id ? savedEdit.text : (editing.text ?? ''));
   }, [draftKey, editing]);
 }
 
@@ -255,7 +258,7 @@ function useSavedText(
 function mentionsInEdit({ draftKey, drafts, editing }: ComposerProps): ShownMentions {
   if (editing === null) return [];
   const savedEdit = drafts.editIn(draftKey);
-  return savedEdit?.id === editing.id ? (savedEdit.mentions ?? []) : editing.mentions;
+  return (savedEdit?.id === editing.id ? savedEdit : editing).mentions ?? [];
 }
 
 /** Returns a text in which the mentions that an edit began with still mean the same people. */
@@ -267,17 +270,22 @@ function restoreMentions(text: string, props: ComposerProps): string {
 }
 
 /** Focuses the field when a conversation opens, and when an edit or a reply begins. */
-function useFieldFocus({ draftKey, editing, replyingTo }: ComposerProps, field: Field): void {
+function useFieldFocus({ editing, replyId }: ComposerProps, field: Field): void {
+  const isAppearing = useRef(true);
   useLayoutEffect(() => {
     // The conversation also returns when the user erases a query, perhaps in order to type another.
     if (focusedSearchField() !== null) return;
+    // When a room becomes writable again, its composer and that of its thread return together.
+    if (isAppearing.current && isFocusInOtherPanel(field.current)) return;
 
     // A phone would cover half of the conversation with its keyboard.
     if (editing !== null || hasKeyboard()) field.current?.focus();
-  }, [draftKey, editing]);
+  }, [editing]);
+
   useEffect(() => {
-    if (replyingTo !== null) field.current?.focus();
-  }, [replyingTo?.id]);
+    if (replyId !== 0 && !isAppearing.current) field.current?.focus();
+    isAppearing.current = false;
+  }, [replyId]);
 }
 
 interface Typing {
@@ -339,9 +347,13 @@ function usePosting(props: ComposerProps, typing: Typing): Posting {
 }
 
 /** Whether there is something to send. A message with files needs no text, also when it is edited. */
-function hasContent(text: string, editing: ComposerProps['editing'], hasAttachedFiles: boolean): boolean {
-  if (text.trim() !== '') return true;
-  return editing === null ? hasAttachedFiles : editing.hasFiles;
+function hasContent(text: string, { editedLine }: TargetProps, hasAttachedFiles: boolean): boolean {
+  const hasText = text.trim() !== '';
+  if (editedLine === null) return hasText || hasAttachedFiles;
+
+  // An edit can be saved only while its message exists.
+  const line = existingLine(editedLine);
+  return line !== null && (hasText || contentOf(line).files.length > 0);
 }
 
 /** Returns how many more bytes fit into the message. It is negative if the text is too long. */
@@ -402,37 +414,41 @@ function onEscape(event: FieldKeyEvent): void {
 
 /** The lines above the field that show the reply or the edit. Escape presses a button with `data-closes`. */
 function TargetLines(props: ComposerProps & { readonly text: string }): JSX.Element {
-  const { text, files, replyingTo, editing, onCancelReply, onDelete, onStopEditing, onResumeEdit } = props;
+  const { text, files, quote, editing, editedLine } = props;
+  const { onCancelReply, onDelete, onStopEditing, onResumeEdit } = props;
+  const isEditedGone = editedLine !== 'loading' && existingLine(editedLine) === null;
   const hasFilesThatCannotReply = files?.hasFiles === true && !files.canReply;
 
   return (
     <>
-      {replyingTo !== null && editing === null && (
+      {quote !== null && editing === null && (
         <div class="editing">
           <span class="for-readers">{say('replyingTo')}</span>
-          <Quote line={replyingTo} />
+          <Quote line={quote} />
           <button type="button" data-closes onClick={onCancelReply}>
             {say('cancel')}
           </button>
         </div>
       )}
-      {replyingTo !== null && hasFilesThatCannotReply && (
+      {quote !== null && hasFilesThatCannotReply && (
         <p class="hint" role="status">
           {say(text.trim() === '' ? 'replyNeedsText' : 'filesFollowReply')}
         </p>
       )}
       {editing !== null && (
         <div class="editing">
-          <span>{say('editingMessage')}</span>
-          <ConfirmButton
-            key={editing.id}
-            question={say('deleteForAll')}
-            yes={say('delete')}
-            no={say('keepIt')}
-            onYes={onDelete}
-          >
-            {say('deleteIt')}
-          </ConfirmButton>
+          <span role="status">{say(isEditedGone ? 'messageGone' : 'editingMessage')}</span>
+          {existingLine(editedLine) !== null && (
+            <ConfirmButton
+              key={editing.id}
+              question={say('deleteForAll')}
+              yes={say('delete')}
+              no={say('keepIt')}
+              onYes={onDelete}
+            >
+              {say('deleteIt')}
+            </ConfirmButton>
+          )}
           <button type="button" data-closes onClick={onStopEditing}>
             {say('cancel')}
           </button>

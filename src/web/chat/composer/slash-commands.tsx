@@ -3,7 +3,7 @@
  * `readSlashCommand` parses a command into an `Effect`, which this file carries out.
  */
 
-import type { JSX } from 'preact';
+import type { JSX, RefObject } from 'preact';
 import { useContext, useRef, useState } from 'preact/hooks';
 import { language, say } from '../i18n/say.ts';
 import { keyOf } from '../model/conversation.ts';
@@ -17,6 +17,7 @@ import type { ChatSession } from '../session/chat-session.ts';
 import { waitForLists, waitForPeople } from '../session/waits.ts';
 import { announce } from '../ui/announce.ts';
 import { useDebouncedEffect, useIsMounted } from '../ui/async-effect.ts';
+import { isTypingOutside } from '../ui/focus.ts';
 import { Loading } from '../ui/loading.tsx';
 import { NamesContext } from '../ui/names-context.ts';
 import { cutWaitShort, holdKeys } from '../ui/type-ahead.ts';
@@ -26,6 +27,7 @@ const OR_LIST = new Intl.ListFormat(language, { type: 'disjunction' });
 const BRIEF_MS = 4_000;
 
 interface SlashCommandsProps {
+  readonly field: RefObject<HTMLTextAreaElement | null>;
   readonly text: string;
   /** Whether the user is editing a message. The text is then never treated as a command. */
   readonly isEdit: boolean;
@@ -67,8 +69,12 @@ export function useSlashCommands(props: SlashCommandsProps): {
   const [feedback, setFeedback] = useState<Feedback | null>(null);
   useDebouncedEffect([feedback], BRIEF_MS, async () => feedback?.isBrief === true && setFeedback(null));
 
-  /** The running command that decides where the next words go. Closing the status line stops waiting. */
+  /**
+   * The running command that decides where the next words go. Closing the status line stops waiting, and so
+   * does an edit.
+   */
   const awaited = useRef<Promise<void> | null>(null);
+  if (isEdit) awaited.current = null;
   const close = (): void => {
     awaited.current = null;
     setFeedback(null);
@@ -81,7 +87,7 @@ export function useSlashCommands(props: SlashCommandsProps): {
 
   const submit = (): void => {
     // Keys are no longer held after a paste or a timeout, but their text is still not meant for here.
-    if (awaited.current !== null && !isEdit) {
+    if (awaited.current !== null) {
       onType(`${text}\n`);
       return setFeedback({ text: say('oneMoment') });
     }
@@ -236,11 +242,13 @@ async function sendDirectMessage(submission: Submission, typed: string, words: s
 }
 
 /** Opens a conversation with the text that was typed for it, unless the user has stopped waiting. */
-function goTo({ isMounted, isAwaited, onMoveDraft, setFeedback }: Submission, conversation: string): void {
+function goTo(submission: Submission, conversation: string): void {
+  const { field, isMounted, isAwaited, onMoveDraft, setFeedback } = submission;
   const isList = conversation === '';
   if (!isMounted() || !(isList || isAwaited())) return;
 
   setFeedback(null);
+  if (isTypingOutside(field.current)) return;
   if (!isList) onMoveDraft(conversation);
   openConversation(conversation);
 }

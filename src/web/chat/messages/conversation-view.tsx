@@ -14,7 +14,7 @@ import type { Room } from '../../../client/rooms.ts';
 import type { ConversationLine } from '../../../client/server-line.ts';
 import {
   useComposerTarget,
-  useTargetProps,
+  targetPropsOf,
   type ComposerTarget,
   type TargetProps,
 } from '../composer/composer-target.ts';
@@ -55,6 +55,7 @@ import { threadRootOf } from '../session/related-lines.ts';
 import { expectsReplies } from '../session/waits.ts';
 import { useAsyncEffect } from '../ui/async-effect.ts';
 import { Problem } from '../ui/elements.tsx';
+import { isTypingOutside } from '../ui/focus.ts';
 import { Loading } from '../ui/loading.tsx';
 import { holdKeys } from '../ui/type-ahead.ts';
 import { ConversationHeader, type DetailsTab } from './conversation-header.tsx';
@@ -107,7 +108,7 @@ export function ConversationView(props: ConversationViewProps): JSX.Element {
   const target = useComposerTarget(conversation, session, drafts);
   const showOutcome = (outcome: Outcome): void =>
     setProblem(outcome.kind === 'done' ? '' : say('editFailed', { why: outcome.why }));
-  const targetProps = useTargetProps(target, conversation.name, session, showOutcome);
+  const targetProps = targetPropsOf(target, conversation.name, session, showOutcome);
 
   // A user who is not a member sees a prompt to join. It replaces the messages, unless they can be previewed.
   const { isNonMember, readOnlyRoom, joinOrCreate } = useMembership(view, setProblem);
@@ -130,7 +131,7 @@ export function ConversationView(props: ConversationViewProps): JSX.Element {
   useEffect(() => () => session.history.showNewest(name), [session.history, name]);
 
   const files = useFiles(conversation.name, session, supports(state, 'files') && !isNonMember, setProblem);
-  const refusals = refusalsIn(view, thread);
+  const refusals = refusalsIn(view, thread, target);
 
   const joinPrompt = isNonMember ? (
     <JoinRoom
@@ -139,7 +140,7 @@ export function ConversationView(props: ConversationViewProps): JSX.Element {
       state={state}
       session={session}
       refusals={refusals}
-      draft={drafts.of(conversation.name)}
+      draft={drafts.typedIn(conversation.name, threadDraftKey(thread.rootId))}
       isBelowMessages={showsMessages}
       problem={problem}
       onEnter={(command) => void joinOrCreate(command)}
@@ -158,7 +159,7 @@ export function ConversationView(props: ConversationViewProps): JSX.Element {
   const renderFooter = (): JSX.Element => {
     if (joinPrompt !== null) return joinPrompt;
     if (readOnlyRoom !== null)
-      return <ReadOnlyNotice room={readOnlyRoom} draft={drafts.of(conversation.name)} />;
+      return <ReadOnlyNotice room={readOnlyRoom} draft={drafts.typedIn(conversation.name)} />;
     return <ConversationComposer view={view} target={target} targetProps={targetProps} files={files} />;
   };
 
@@ -278,17 +279,31 @@ function useMembership({ name, state, session }: View, setProblem: (why: string)
   };
 }
 
+/**
+ * Returns a function that tells whether the user has typed into the conversation's composer since this call.
+ * A thread that opened then would take the rest of the words.
+ */
+function watchWriting({ name, drafts }: View): () => boolean {
+  const before = drafts.typedIn(name);
+  return () => drafts.typedIn(name) !== before;
+}
+
 /** Returns the actions of the messages, and the popup (`sheet`) that one has opened, such as a menu. */
 function useSheets(
-  { name, conversation, state, session, recentEmoji }: View,
+  view: View,
   target: ComposerTarget,
   thread: OpenThread,
   setProblem: (why: string) => void,
 ): ReturnType<typeof useMessageSheets> {
+  const { name, conversation, state, session, recentEmoji } = view;
   const replyInThread = useCallback(
-    (line: ConversationLine): void =>
-      holdKeys(threadRootOf(session, line).then(({ id }) => thread.open(id, { shouldFocusComposer: true }))),
-    [session],
+    (line: ConversationLine): void => {
+      const isWriting = watchWriting(view);
+      const open = ({ id }: ConversationLine) =>
+        isWriting() || thread.open(id, { shouldFocusComposer: true });
+      holdKeys(threadRootOf(session, line).then(open));
+    },
+    [session, name],
   );
 
   return useMessageSheets({
@@ -310,16 +325,18 @@ function useSheets(
  * 17, a link to 20 opens the thread at 20, and the room scrolls to 17.
  */
 function useLinkedLine(
-  { name, route, session }: View,
+  view: View,
   showsMessages: boolean,
   thread: OpenThread,
 ): { readonly shownRoute: Route; readonly isLoadingLine: boolean } {
+  const { name, route, session } = view;
   const [redirect, setRedirect] = useState<{ readonly from: Route; readonly to: Route } | null>(null);
   // The route that has been followed. A link into a room may have to wait for the preview, or for the join.
   const followed = useRef<Route | null>(null);
   const [loadedFor, setLoadedFor] = useState<Route | null>(null);
 
   const follow = async (id: number, isCurrent: () => boolean): Promise<void> => {
+    const isWriting = watchWriting(view);
     await session.history.open(name, id);
     if (isCurrent()) setLoadedFor(route);
     const line = loadedLine(session.state.value, name, id);
@@ -329,7 +346,7 @@ function useLinkedLine(
 
     const root = await threadRootOf(session, line);
     if (!isCurrent()) return;
-    thread.open(root.id, { replyId: id });
+    if (!isWriting()) thread.open(root.id, { replyId: id });
 
     // If the user cannot see the thread's first message, `root` is a comment too, and has no row in the room.
     const isRootShown = root.isComment !== true;
@@ -352,7 +369,11 @@ function useLinkedLine(
 }
 
 /** Returns this conversation's messages that the cluster refused, with what the user can do about them. */
-function refusalsIn({ name, conversation, state, session, drafts }: View, thread: OpenThread): Refusals {
+function refusalsIn(
+  { name, conversation, state, session, drafts }: View,
+  thread: OpenThread,
+  target: ComposerTarget,
+): Refusals {
   return {
     all: state.refused.filter(({ to }) => keyOf(to) === keyOf(name)),
     onRetry: (message) => {
@@ -363,12 +384,17 @@ function refusalsIn({ name, conversation, state, session, drafts }: View, thread
       session.dismiss(message);
       const text = parseFileText(message.text)?.caption ?? message.text;
 
-      // A refused comment returns to its thread's composer.
-      if (message.isComment === true && message.about > 0) {
-        drafts.restore(threadDraftKey(message.about), text);
-        thread.open(message.about, { shouldFocusComposer: true });
+      const { changes, about } = message;
+
+      // The text keeps its target: an edit stays an edit, and a reply returns to its thread or its quote.
+      if (changes !== undefined) {
+        target.resumeEdit({ id: changes, text });
+      } else if (about > 0 && hasComments(state, name)) {
+        drafts.restore(threadDraftKey(about), text);
+        thread.open(about, { shouldFocusComposer: true });
       } else {
         drafts.restore(conversation.name, text);
+        if (about > 0) target.replyTo({ id: about });
       }
     },
     onDismiss: (message) => session.dismiss(message),
@@ -411,7 +437,9 @@ function History({ view, route, readPosition, refusals, onMenu, onDetails }: His
     const addressBefore = location.hash;
     const id = await history.findUnread(name);
     // The user may have gone elsewhere during the search.
-    if (id > 0 && location.hash === addressBefore) location.replace(lineAddress(name, id));
+    const hasMovedOn =
+      location.hash !== addressBefore || isTypingOutside(document.querySelector('.conversation'));
+    if (id > 0 && !hasMovedOn) location.replace(lineAddress(name, id));
   };
 
   return (

@@ -10,14 +10,15 @@ import { MAX_COMMENT, forwardedTexts } from '../model/forward.ts';
 import { findNames, groupInitials, conversationName } from '../model/names.ts';
 import type { WholeLine } from '../model/rows.ts';
 import { activePeople } from '../model/roles.ts';
+import { useMatches } from '../navigation/matches.ts';
+import { useMoves } from '../navigation/open-conversation.ts';
 import type { ChatSession } from '../session/chat-session.ts';
-import { useIsMounted, usePeopleSearch } from '../ui/async-effect.ts';
+import { useIsMounted } from '../ui/async-effect.ts';
 import { Avatar, Dialog, Field, InputField, isImeKey } from '../ui/elements.tsx';
 import { postponeKey } from '../ui/type-ahead.ts';
 import { Quote } from './message.tsx';
 
 const MAX_SHOWN = 6;
-const DEBOUNCE_MS = 150;
 
 interface ForwardDialogProps {
   readonly line: WholeLine;
@@ -35,16 +36,8 @@ export function ForwardDialog({ line, state, session, onClose }: ForwardDialogPr
   const [chosen, setChosen] = useState('');
   const [comment, setComment] = useState('');
   const word = typed.trim().replace(/^[@#]/, '');
-  const searchNow = usePeopleSearch(session, word, DEBOUNCE_MS);
-
-  // A person with whom the user has a conversation is in both lists, and the map keeps one entry.
-  const names = new Map(
-    [...listedConversations(state), ...activePeople(state.people)].map(({ name }) => [keyOf(name), name]),
-  );
-  const targets = [...names]
-    .filter(([key]) => state.rooms.get(key)?.mayWrite !== false)
-    .map(([, name]) => ({ name, displayName: conversationName(state, name).replace(/^#/, '') }));
-  const matches = findNames(targets, word, MAX_SHOWN).map(({ name }) => name);
+  const { names: matches, searchNow } = useMatches(session, word, () => findTargets(state, word));
+  useMoves(session, (from, to) => setChosen((name) => (keyOf(name) === from ? to : name)));
 
   // Nothing is preselected until the user searches. Otherwise Enter would forward the message to whatever is
   // listed first.
@@ -115,4 +108,16 @@ export function ForwardDialog({ line, state, session, onClose }: ForwardDialogPr
       </form>
     </Dialog>
   );
+}
+
+/** Returns the names of the conversations and people that match a word, and to which the user may write. */
+function findTargets(state: ChatState, word: string): readonly string[] {
+  // A person with whom the user has a conversation is in both lists, and the map keeps one entry.
+  const names = new Map(
+    [...listedConversations(state), ...activePeople(state.people)].map(({ name }) => [keyOf(name), name]),
+  );
+  const targets = [...names]
+    .filter(([key]) => state.rooms.get(key)?.mayWrite !== false)
+    .map(([, name]) => ({ name, displayName: conversationName(state, name).replace(/^#/, '') }));
+  return findNames(targets, word, MAX_SHOWN).map(({ name }) => name);
 }

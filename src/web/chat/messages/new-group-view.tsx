@@ -16,6 +16,7 @@ import { BackLink } from '../navigation/unsent-signs.tsx';
 import type { ChatSession } from '../session/chat-session.ts';
 import type { Drafts, HeldText } from '../session/drafts.ts';
 import type { RecentEmoji } from '../session/recent-emoji.ts';
+import { useIsMounted } from '../ui/async-effect.ts';
 import { Problem } from '../ui/elements.tsx';
 import { NamesContext } from '../ui/names-context.ts';
 import { WaitingMessages } from './unsent-messages.tsx';
@@ -33,8 +34,10 @@ const doNothing = (): void => undefined;
 
 /** Without messages, there is nothing to reply to or to edit. */
 const NO_TARGET: Omit<TargetProps, 'conversation'> = {
-  replyingTo: null,
+  replyId: 0,
+  quote: null,
   editing: null,
+  editedLine: null,
   onResumeEdit: null,
   onCancelReply: doNothing,
   onSaveEdit: doNothing,
@@ -107,9 +110,11 @@ function useFirstMessages({ others, state, session, drafts }: NewGroupViewProps)
   // A waiting message stays in the stored draft, so that a reload cannot lose it.
   const { current: queue } = useRef<{ readonly text: string; readonly held: HeldText }[]>([]);
 
+  const isMounted = useIsMounted();
   const moveOnTo = (room: string): void => {
     drafts.move(draftKey, room);
-    const hasLeftView = location.hash !== address;
+    // Search results replace the view without changing the address.
+    const hasLeftView = location.hash !== address || !isMounted();
     if (hasLeftView) return;
 
     // The browser's own event comes later, and a key pressed before it would go to the old draft.

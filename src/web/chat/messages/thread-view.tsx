@@ -8,7 +8,7 @@ import type { JSX, RefObject } from 'preact';
 import { useContext, useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
 import type { ConversationLine } from '../../../client/server-line.ts';
 import { Button } from '../../shared/controls.tsx';
-import { useComposerTarget, useTargetProps } from '../composer/composer-target.ts';
+import { useComposerTarget, targetPropsOf } from '../composer/composer-target.ts';
 import { Composer } from '../composer/composer.tsx';
 import { editPrevious } from '../composer/edit-previous.ts';
 import { useFiles } from '../files/file-field.tsx';
@@ -36,7 +36,7 @@ import type { RecentEmoji } from '../session/recent-emoji.ts';
 import { isUserWatching, returns } from '../session/attention.ts';
 import { useWaitUntil } from '../ui/async-effect.ts';
 import { oncePerDoubleClick } from '../ui/dialog-parts.tsx';
-import { hasKeyboard, IconButton, Problem } from '../ui/elements.tsx';
+import { focusedSearchField, hasKeyboard, IconButton, Problem } from '../ui/elements.tsx';
 import { Loading } from '../ui/loading.tsx';
 import { NamesContext } from '../ui/names-context.ts';
 import { MessageActionsContext, type MessageActions } from './message-actions.ts';
@@ -84,8 +84,8 @@ export function ThreadView(props: ThreadViewProps): JSX.Element {
   // The thread has its own draft, target and files. They are stored under this key instead of the room's
   // name.
   const draftKey = threadDraftKey(rootId);
-  const target = useComposerTarget({ ...conversation, name: draftKey }, session, drafts);
-  const targetProps = useTargetProps(target, conversation.name, session, showOutcome);
+  const target = useComposerTarget(conversation, session, drafts, draftKey);
+  const targetProps = targetPropsOf(target, conversation.name, session, showOutcome);
   const isPreview = mayPreview(state, conversation.name);
   const files = useFiles(draftKey, session, supports(state, 'fileReplies') && !isPreview, setProblem);
 
@@ -129,7 +129,7 @@ export function ThreadView(props: ThreadViewProps): JSX.Element {
   const renderFooter = (): JSX.Element => {
     if (props.joinPrompt) return props.joinPrompt;
     const room = state.rooms.get(keyOf(conversation.name));
-    if (room?.mayWrite === false) return <ReadOnlyNotice room={room} draft={drafts.of(draftKey)} />;
+    if (room?.mayWrite === false) return <ReadOnlyNotice room={room} draft={drafts.typedIn(draftKey)} />;
 
     return (
       <Composer
@@ -358,6 +358,8 @@ function usePanelFocus(purpose: ThreadPurpose): RefObject<HTMLElement | null> {
   const [focusedBefore] = useState(() => document.activeElement);
   useLayoutEffect(() => {
     if (!hasKeyboard()) panel.current?.focus();
+    else if (focusedSearchField() === null) panel.current?.querySelector('textarea')?.focus();
+
     return () => {
       if (focusedBefore instanceof HTMLElement) focusedBefore.focus();
     };

@@ -17,29 +17,36 @@ interface Step {
   readonly index: number;
 }
 
+/**
+ * The way up from the element that had the focus last, which is `lastSteps[0].child`. It is empty after a
+ * click on the background.
+ */
+let lastSteps: readonly Step[] = [];
+
+/** Whether the focus is, or was last, in a conversation or thread beside the one that has this element. */
+export function isFocusInOtherPanel(element: Element | null): boolean {
+  const panel = lastSteps.find(({ child }) => child.matches('.conversation'))?.child;
+  return panel?.isConnected === true && !panel.contains(element);
+}
+
 /** Starts watching the focus, for the life of the page. */
 export function keepFocus(): void {
-  /**
-   * The way up from the element that had the focus last, which is `steps[0].child`. It is empty after a click
-   * on the background.
-   */
-  let steps: readonly Step[] = [];
-  /** Whether that element has lost the focus, and no other has accepted it yet. */
+  /** Whether the last focused element has lost the focus, and no other has accepted it yet. */
   let isLost = false;
 
   const recordFocus = (): void => {
     const { activeElement } = document;
     if (!(activeElement instanceof HTMLElement) || activeElement === document.body) return;
-    steps = stepsFrom(activeElement);
+    lastSteps = stepsFrom(activeElement);
     isLost = false;
   };
 
   const restoreIfLost = (): void => {
     // A window in the background gets no `focusin`, so the focus may have moved unnoticed.
-    const hasFocusMoved = document.activeElement !== steps[0]?.child;
+    const hasFocusMoved = document.activeElement !== lastSteps[0]?.child;
     if (hasFocusMoved) recordFocus();
 
-    const lastFocused = steps[0]?.child;
+    const lastFocused = lastSteps[0]?.child;
     if (lastFocused === undefined) return;
 
     // The keyboard's focus waits on `<main>` while that is loading. It moves on as soon as there is a place
@@ -53,7 +60,7 @@ export function keepFocus(): void {
     // The element itself may be usable again since an earlier attempt. Otherwise each of its ancestors is
     // searched, the nearest first.
     const isRestored =
-      focusQuietly([lastFocused]) || steps.some((step) => focusQuietly(candidatesAt(step, steps)));
+      focusQuietly([lastFocused]) || lastSteps.some((step) => focusQuietly(candidatesAt(step, lastSteps)));
     if (isRestored) recordFocus();
   };
 
@@ -61,7 +68,7 @@ export function keepFocus(): void {
   // waits for the next frame, which needs the layout anyway.
   let frame = 0;
   const onPageChange = (): void => {
-    const focused = steps[0]?.child;
+    const focused = lastSteps[0]?.child;
     if (focused?.isConnected === false || focused?.matches(':disabled') === true) restoreIfLost();
     cancelAnimationFrame(frame);
     frame = requestAnimationFrame(restoreIfLost);
@@ -69,7 +76,7 @@ export function keepFocus(): void {
 
   addEventListener('focusin', recordFocus);
   addEventListener('pointerdown', () => {
-    steps = [];
+    lastSteps = [];
   });
   addEventListener('resize', onPageChange);
   new MutationObserver(onPageChange).observe(document.body, {

@@ -37,6 +37,7 @@ import { ConnectionBanner, useOutage } from './connection-banner.tsx';
 import { EmptyState } from './empty-state.tsx';
 import { FailoverTip } from './failover-tip.tsx';
 import { RoomByDisplayName } from './join-room.tsx';
+import { useOpenConversation, useUnreportedMoves } from './open-conversation.ts';
 import { SkipLink } from './regions.tsx';
 import { SearchResults } from './search-results.tsx';
 import { Sidebar } from './sidebar.tsx';
@@ -58,12 +59,14 @@ export function Layout({ tab, state }: LayoutProps): JSX.Element {
   const outage = useOutage(state.connection);
 
   const route = useRoute();
-  const openName = route.conversation;
+  const { name: openName, key: viewKey } = useOpenConversation(route, session);
+  useUnreportedMoves(openName, session, drafts);
   const showsActivity = route === ACTIVITY;
-  // The text to show while a link with only a message ID is resolved; null for any other route.
-  const linkStatus = useMessageLink(route, session, state.account !== null);
   const showsList = isListRoute(route);
   const search = useSearch(route, showsList);
+  // The text to show while a link with only a message ID is resolved; null for any other route. The link
+  // waits during a search, because its conversation would take the focus.
+  const linkStatus = useMessageLink(route, session, state.account !== null && !search.isShown);
 
   const names = useMemo(() => namesOf(state), [state.account, state.people, state.online, state.rooms]);
   const portrait = useCallback(
@@ -75,7 +78,6 @@ export function Layout({ tab, state }: LayoutProps): JSX.Element {
   );
 
   useStatusExpiry(state.people, session);
-  useFollowRename(state, openName);
   useReopenLast(tab, state, search.query);
 
   // Reports which conversation is on the screen, unless search results take its place. Its view then reports
@@ -127,7 +129,7 @@ export function Layout({ tab, state }: LayoutProps): JSX.Element {
     return (
       <NamesContext.Provider value={names}>
         <ConversationView
-          key={keyOf(openName)}
+          key={viewKey}
           name={openName}
           route={route}
           state={state}
@@ -203,14 +205,6 @@ const isListRoute = (route: Route): boolean =>
   route.line === null &&
   route.displayName === undefined &&
   route.newGroup === undefined;
-
-/** If the open room is renamed, the address follows. */
-function useFollowRename({ renamed }: ChatState, openName: string | null): void {
-  const newName = openName === null ? undefined : renamed.get(keyOf(openName));
-  useEffect(() => {
-    if (newName !== undefined) location.replace(conversationAddress(newName));
-  }, [newName]);
-}
 
 /** On a wide screen, reopens the last conversation after loading, unless the user is already elsewhere. */
 function useReopenLast(tab: Tab, state: ChatState, query: string): void {
@@ -312,13 +306,13 @@ function useStatusExpiry(people: ChatState['people'], session: ChatSession): voi
 function useMessageLink(
   { conversation, line }: Route,
   session: ChatSession,
-  isSignedIn: boolean,
+  mayFollow: boolean,
 ): JSX.Element | string | null {
   const [missingId, setMissingId] = useState<number | null>(null);
   const id = conversation === null ? line : null;
 
-  useAsyncEffect([id, session, isSignedIn], async (isCurrent) => {
-    if (id === null || !isSignedIn) return;
+  useAsyncEffect([id, session, mayFollow], async (isCurrent) => {
+    if (id === null || !mayFollow) return;
     const found = await session.annotations.find(id);
     if (!isCurrent()) return;
     if (found === null) setMissingId(id);
@@ -357,11 +351,5 @@ function useRoute(): Route {
     addEventListener('hashchange', onHashChange);
     return () => removeEventListener('hashchange', onHashChange);
   }, []);
-
-  useEffect(() => {
-    // Drops the line from the address, so that the same link works again and a reload shows the newest lines.
-    if (route.conversation !== null && route.line !== null)
-      history.replaceState(history.state, '', conversationAddress(route.conversation));
-  }, [route]);
   return route;
 }

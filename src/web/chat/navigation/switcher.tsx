@@ -4,7 +4,7 @@
  */
 
 import type { JSX } from 'preact';
-import { useEffect, useId, useMemo, useRef, useState } from 'preact/hooks';
+import { useEffect, useId, useRef, useState } from 'preact/hooks';
 import { openAddress, openConversation } from '../composer/first-message.tsx';
 import { say } from '../i18n/say.ts';
 import type { ChatState } from '../model/chat-state.ts';
@@ -13,15 +13,14 @@ import { findNames, groupInitials, conversationName } from '../model/names.ts';
 import { activePeople } from '../model/roles.ts';
 import type { ChatSession } from '../session/chat-session.ts';
 import { waitForLists, type Wait } from '../session/waits.ts';
-import { usePeopleSearch } from '../ui/async-effect.ts';
 import { UnreadCount } from '../ui/badges.tsx';
 import { Avatar, Dialog, Icon, hasKeyboard, isImeKey } from '../ui/elements.tsx';
 import { shortcutKey } from '../ui/shortcut-key.ts';
 import { isCharacter, postponeKey } from '../ui/type-ahead.ts';
 import { conversationsMatching } from './directory.tsx';
+import { useMatches } from './matches.ts';
 
 const MAX_SHOWN = 8;
-const DEBOUNCE_MS = 200;
 
 const isApple = (): boolean => /Mac|iPhone|iPad/.test(navigator.userAgent);
 
@@ -109,17 +108,17 @@ export function Switcher(props: SwitcherProps): JSX.Element {
   // Focuses the field even on a tablet, because the user has just used a keyboard.
   useEffect(() => field.current?.focus(), []);
 
-  // The list is computed once, so that a new message cannot reorder it just before the user presses Enter.
-  const recent = useMemo(() => recentConversations(state, visited, open), [state.isLoaded]);
-  const query = typed.trim();
-  const searchNow = usePeopleSearch(session, query, DEBOUNCE_MS);
   useEffect(() => list.current?.children[selected]?.scrollIntoView({ block: 'nearest' }), [selected]);
 
   // The options are the conversations, followed by the search once the user has typed something.
-  const people = findNames(activePeople(state.people), query.replace(/^@/, ''), MAX_SHOWN).map(
-    (person) => person.name,
-  );
-  const names = (query === '' ? recent : conversationsMatching(state, query, people)).slice(0, MAX_SHOWN);
+  const query = typed.trim();
+  const { names, searchNow } = useMatches(session, query, () => {
+    if (query === '') return recentConversations(state, visited, open).slice(0, MAX_SHOWN);
+    const people = findNames(activePeople(state.people), query.replace(/^@/, ''), MAX_SHOWN).map(
+      ({ name }) => name,
+    );
+    return conversationsMatching(state, query, people).slice(0, MAX_SHOWN);
+  });
   const optionCount = names.length + (query === '' ? 0 : 1);
 
   const choose = (index: number): void => {

@@ -148,12 +148,18 @@ export class Drafts {
     this.#write(conversation + EDIT_SUFFIX, edit === null ? '' : JSON.stringify(edit));
   }
 
-  /** Moves the drafts of a room that was renamed. */
+  /** Returns all that was typed under these keys, in drafts and edits, for a user who cannot send it. */
+  typedIn(...keys: readonly string[]): string {
+    const texts = keys.flatMap((key) => [this.of(key), this.editIn(key)?.text]);
+    return texts.filter(Boolean).join('\n');
+  }
+
+  /** Moves the drafts of a conversation that has another name now. */
   move(from: string, to: string): void {
     this.restore(to, this.of(from));
     this.save(from, '');
     for (const suffix of [REPLY_SUFFIX, EDIT_SUFFIX]) {
-      this.#write(to + suffix, this.#read(from + suffix));
+      this.#write(to + suffix, this.#read(from + suffix) || this.#read(to + suffix));
       this.#write(from + suffix, '');
     }
   }
