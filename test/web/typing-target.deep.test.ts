@@ -200,7 +200,7 @@ describe('the target of typed words (needs Chromium)', () => {
     await edit();
     await type(' one');
     await happen();
-    const notice = page.locator('.composer').getByText('This message was deleted');
+    const notice = page.getByText('The message that you are editing was deleted.');
     await notice.waitFor();
     await type(' two\n');
     await page.reload();
@@ -408,6 +408,19 @@ describe('rows under the pointer (needs Chromium)', () => {
 
     await page.locator('.composer').hover();
     await page.getByRole('heading', { name: 'Favourites' }).waitFor();
+  });
+
+  it('a click after the link breaks opens the row that the pointer was on', async () => {
+    await run(owner, `create|${room}b`, `add|${room}b|${ann.name}`);
+    await open(ownerName);
+    await settle();
+    await page.locator(`nav a[href$="${room.slice(1)}b"]`).hover({ position: { x: 50, y: 15 } });
+
+    await whileOffline(page, async () => {
+      await page.mouse.down();
+      await page.mouse.up();
+    });
+    expect(await page.locator('.conversation').getAttribute('data-conversation')).toBe(`${room}b`);
   });
 
   it.each([1280, 390])('the connection banner moves and covers no control at %d pixels', async (width) => {

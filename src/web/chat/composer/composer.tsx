@@ -437,7 +437,7 @@ function TargetLines(props: ComposerProps & { readonly text: string }): JSX.Elem
       )}
       {editing !== null && (
         <div class="editing">
-          <span role="status">{say(isEditedGone ? 'messageGone' : 'editingMessage')}</span>
+          <span role="status">{say(isEditedGone ? 'editedMessageGone' : 'editingMessage')}</span>
           {existingLine(editedLine) !== null && (
             <ConfirmButton
               key={editing.id}

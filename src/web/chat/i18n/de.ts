@@ -196,6 +196,7 @@ export const texts: Language['texts'] = {
   // Writing
   bytesLeft: { one: 'Noch 1 Byte.', other: 'Noch {n} Bytes.' },
   editingMessage: 'Nachricht ändern',
+  editedMessageGone: 'Die Nachricht, die gerade bearbeitet wird, wurde gelöscht.',
   delete: 'Löschen',
   deleteForAll: 'Diese Nachricht für alle löschen?',
   deleteIt: 'Löschen',

@@ -203,6 +203,7 @@ export const texts = {
   // Writing
   bytesLeft: { one: '1 byte left.', other: '{n} bytes left.' },
   editingMessage: 'Editing a message',
+  editedMessageGone: 'The message that you are editing was deleted.',
   delete: 'Delete',
   deleteForAll: 'Delete this message for everyone?',
   deleteIt: 'Delete it',

@@ -196,6 +196,7 @@ export const texts: Language['texts'] = {
   // Writing
   bytesLeft: { one: 'Queda {n} byte.', other: 'Quedan {n} bytes.' },
   editingMessage: 'Cambiando un mensaje',
+  editedMessageGone: 'El mensaje que se está editando se eliminó.',
   delete: 'Eliminar',
   deleteForAll: '¿Eliminar este mensaje para todo el mundo?',
   deleteIt: 'Eliminarlo',

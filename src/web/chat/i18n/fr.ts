@@ -196,6 +196,7 @@ export const texts: Language['texts'] = {
   // Writing
   bytesLeft: { one: 'Encore {n} octet.', other: 'Encore {n} octets.' },
   editingMessage: 'Modification d’un message',
+  editedMessageGone: 'Le message en cours de modification a été supprimé.',
   delete: 'Supprimer',
   deleteForAll: 'Supprimer ce message pour tout le monde ?',
   deleteIt: 'Le supprimer',
