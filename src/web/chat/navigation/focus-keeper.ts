@@ -26,7 +26,7 @@ let lastSteps: readonly Step[] = [];
 /** Whether the focus is, or was last, in a conversation or thread beside the one that has this element. */
 export function isFocusInOtherPanel(element: Element | null): boolean {
   const panel = lastSteps.find(({ child }) => child.matches('.conversation'))?.child;
-  return panel?.isConnected === true && !panel.contains(element);
+  return panel !== undefined && isUsable(panel) && !panel.contains(element);
 }
 
 /** Starts watching the focus, for the life of the page. */
