@@ -11,19 +11,16 @@ import { AddressReminder } from '../account/address-reminder.tsx';
 import { NotificationOffer } from '../account/notification-offer.tsx';
 import { SsoReminder } from '../account/single-sign-on.tsx';
 import { AdministrationDialog } from '../administration/administration-dialog.tsx';
-import { locale, say } from '../i18n/say.ts';
+import { say } from '../i18n/say.ts';
 import type { ChatState } from '../model/chat-state.ts';
 import {
-  lastMessageTime,
   isDirectOrGroup,
   keyOf,
   listedConversations,
-  conversationAddress,
   newConversation,
   type Conversation,
 } from '../model/conversation.ts';
 import { supports } from '../model/features.ts';
-import { notifiedCount } from '../model/history.ts';
 import { groupInitials, shownName, conversationName } from '../model/names.ts';
 import { isAdministrator } from '../model/roles.ts';
 import { chatName } from '../model/titles.ts';
@@ -32,7 +29,7 @@ import { browserStorage } from '../session/device-storage.ts';
 import type { Drafts } from '../session/drafts.ts';
 import { useStore } from '../session/store.ts';
 import type { Tab } from '../session/tab.ts';
-import { namesIn, placeOf } from '../session/unsent.ts';
+import { namesIn, placeOf, type UnsentPlaces } from '../session/unsent.ts';
 import { QuietSign } from '../ui/badges.tsx';
 import { Avatar, Icon, hasKeyboard, IconButton, isImeKey } from '../ui/elements.tsx';
 import { Loading } from '../ui/loading.tsx';
@@ -40,14 +37,15 @@ import { useIsNarrowScreen } from '../ui/narrow-screen.ts';
 import { useSteadyValue } from '../ui/steady-value.ts';
 import { ActivityEntry } from './activity.tsx';
 import { Directory, Suggestions } from './directory.tsx';
+import { Invitations } from './invitations.tsx';
 import { NewMessageDialog } from './new-message.tsx';
 import { SearchDialog } from './search-dialog.tsx';
 import { useSidebarActions } from './sidebar-actions.ts';
 import { PersonLink, RoomLink, additionText, type RoomLinkProps } from './sidebar-links.tsx';
+import { byUrgency, sectionsOf } from './sidebar-order.ts';
 import { ShortcutList, Switcher, SwitcherButton } from './switcher.tsx';
 import { UnsentButton } from './unsent-signs.tsx';
 
-const BY_NAME = new Intl.Collator(locale);
 /** A user with fewer conversations than this gets suggestions for more. */
 const SUGGEST_BELOW = 4;
 /** After a touch or a swipe, a phone's list stays as it is for this long, because a tap often follows. */
@@ -81,6 +79,8 @@ export function Sidebar(props: SidebarProps): JSX.Element {
   const [isPointedAt, setIsPointedAt] = useState(false);
   const restMs = fillsScreen && state.isLoaded ? STEADY_MS : null;
   const listedState = useSteadyValue(state, restMs, isPointedAt);
+  const unsent = useStore(tab.session.unsent.shown);
+  const listedUnsent = useSteadyValue(unsent, restMs, isPointedAt);
   const hasPushStopped = useSteadyValue(useStore(tab.push.hasStopped), null, isPointedAt);
 
   const list = useRef<HTMLDivElement>(null);
@@ -155,7 +155,7 @@ export function Sidebar(props: SidebarProps): JSX.Element {
           <div
             class="list"
             ref={list}
-            onPointerMove={() => setIsPointedAt(state.isLoaded)}
+            onPointerMove={({ pointerType }) => setIsPointedAt(state.isLoaded && pointerType !== 'touch')}
             onPointerLeave={() => setIsPointedAt(false)}
           >
             {hasPushStopped && (
@@ -170,7 +170,9 @@ export function Sidebar(props: SidebarProps): JSX.Element {
             <ConversationSections
               {...props}
               state={listedState}
-              current={state}
+              current={isPointedAt ? state : listedState}
+              unsent={unsent}
+              listedUnsent={listedUnsent}
               hasUnreadSection={fillsScreen}
               onDialog={setDialog}
             />
@@ -233,35 +235,6 @@ function OpenDialog(props: OpenDialogProps): JSX.Element {
   }
 }
 
-/** Sorts conversations into the sidebar's sections. A favourite appears only among the favourites. */
-function sectionsOf(
-  state: ChatState,
-  conversations: readonly Conversation[],
-): Record<'starred' | 'rooms' | 'people' | 'archived', readonly Conversation[]> {
-  const others = conversations.filter(({ isStarred }) => !isStarred);
-  const rooms = others
-    .filter(({ name }) => !isDirectOrGroup(state, name))
-    .sort((a, b) => BY_NAME.compare(conversationName(state, a.name), conversationName(state, b.name)));
-  const isArchived = ({ name }: Conversation): boolean => state.rooms.get(keyOf(name))?.writes === 'nobody';
-
-  return {
-    starred: conversations.filter(({ isStarred }) => isStarred),
-    rooms: rooms.filter((room) => !isArchived(room)),
-    people: others.filter(({ name }) => isDirectOrGroup(state, name)).sort(byNewestMessage),
-    archived: rooms.filter(isArchived),
-  };
-}
-
-/** Puts the conversation with the newer message first. The times are ISO strings, which sort as text. */
-function byNewestMessage(a: Conversation, b: Conversation): number {
-  if (lastMessageTime(a) === lastMessageTime(b)) return 0;
-  return lastMessageTime(a) > lastMessageTime(b) ? -1 : 1;
-}
-
-/** Puts conversations that notify the user first, such as direct messages and rooms with a mention. */
-const byUrgency = (a: Conversation, b: Conversation): number =>
-  Math.sign(notifiedCount(b)) - Math.sign(notifiedCount(a)) || byNewestMessage(a, b);
-
 const hasUnread = ({ unread, notify }: Conversation): boolean => unread > 0 && notify !== 'none';
 
 /** A room to which the user was added counts as unread even without a message. */
@@ -271,6 +244,9 @@ const isUnread = (state: ChatState, conversation: Conversation): boolean =>
 interface ConversationSectionsProps extends SidebarProps {
   /** The state that fills the rows. `state` arranges them, and may be older so that they stay put. */
   readonly current: ChatState;
+  /** The same for unsent messages: `unsent` marks the rows, and `listedUnsent` arranges them. */
+  readonly unsent: UnsentPlaces;
+  readonly listedUnsent: UnsentPlaces;
   readonly hasUnreadSection: boolean;
   readonly onDialog: (dialog: SidebarDialog) => void;
 }
@@ -283,15 +259,14 @@ function listedWith(state: ChatState, names: readonly string[]): readonly Conver
 }
 
 function ConversationSections(props: ConversationSectionsProps): JSX.Element {
-  const { state, current, tab, open, drafts, hasUnreadSection, onDialog } = props;
-  const unsent = useStore(tab.session.unsent.shown);
-  const conversations = listedWith(state, namesIn(unsent));
+  const { state, current, unsent, listedUnsent, open, drafts, hasUnreadSection, onDialog } = props;
+  const conversations = listedWith(state, namesIn(listedUnsent));
   const unread = hasUnreadSection ? conversations.filter((one) => isUnread(state, one)).sort(byUrgency) : [];
   const others = conversations.filter((one) => !unread.includes(one));
   const { starred, rooms, people, archived } = sectionsOf(state, others);
   const isOpen = ({ name }: Conversation): boolean => open !== null && keyOf(open) === keyOf(name);
   const isAlwaysShown = (it: Conversation): boolean =>
-    isOpen(it) || isUnread(state, it) || unsent.has(placeOf(it.name));
+    isOpen(it) || isUnread(state, it) || listedUnsent.has(placeOf(it.name));
 
   // While the rows stay put, new conversations wait below them.
   const listed = new Set(conversations.map(({ name }) => keyOf(name)));
@@ -398,40 +373,6 @@ function useVisited(open: string | null): readonly string[] {
   if (open !== null && keyOf(open) !== visited.current[0])
     visited.current = [...new Set([keyOf(open), ...visited.current])];
   return visited.current;
-}
-
-/** The open invitations, without those that the state `except` has too. */
-function Invitations({
-  state,
-  except,
-}: {
-  readonly state: ChatState;
-  readonly except?: ChatState;
-}): JSX.Element | null {
-  const invitations = [...state.rooms.values()].filter(
-    ({ name, role }) => role === 'invited' && except?.rooms.get(keyOf(name))?.role !== 'invited',
-  );
-  if (invitations.length === 0) return null;
-
-  return (
-    <ul class="invitations">
-      {invitations.map(({ name, invitedBy }) => (
-        <li key={name}>
-          <a class="entry" href={`./${conversationAddress(name)}`}>
-            <Avatar name={name} />
-            <span class="about">
-              <span class="name">{conversationName(state, name)}</span>
-              <span class="preview">
-                {invitedBy === undefined
-                  ? say('youAreInvited')
-                  : say('invitedBy', { name: shownName(state.people, invitedBy) })}
-              </span>
-            </span>
-          </a>
-        </li>
-      ))}
-    </ul>
-  );
 }
 
 /** Prefix of the storage keys that record whether a section is collapsed. */
