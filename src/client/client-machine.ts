@@ -9,6 +9,7 @@ import type {
 import { ClientSession, type LinkAction } from './client-session.ts';
 import { LineCredit } from './line-credit.ts';
 import { attemptOf, dueAtMs, type Link, type ReadyLink } from './link-state.ts';
+import { LinkTimeouts } from './link-timeouts.ts';
 import { FailedNodes, NodeRotation, parseNodesNotice } from './nodes.ts';
 import { LineDecoder, shouldFailOver, parseServerLine, type ServerLine } from './server-line.ts';
 import type { HelloState } from './query-pipelining.ts';
@@ -28,6 +29,7 @@ export class ClientMachine {
   readonly #options: ClientMachineOptions;
   readonly #rotation: NodeRotation;
   readonly #session: ClientSession;
+  readonly #timeouts: LinkTimeouts;
   readonly #failedNodes = new FailedNodes();
   /** Flow control: how many more lines the node may push, given the backlog that the user has not taken. */
   readonly #credit = new LineCredit();
@@ -48,6 +50,7 @@ export class ClientMachine {
     const { backoffMinMs: minMs, backoffMaxMs: maxMs, random } = options;
     this.#options = options;
     this.#rotation = new NodeRotation(options.nodes, { minMs, maxMs, random }, options.begin);
+    this.#timeouts = new LinkTimeouts(options);
     this.#session = new ClientSession(options, (event) => this.#events.push(event));
     this.#clientId = options.saved?.clientId ?? options.newClientId();
     this.#clientKind = initialKind(options);
@@ -166,20 +169,23 @@ export class ClientMachine {
   #connect(): void {
     this.#attempts += 1;
     const node = this.#rotation.current;
-    const untilMs = this.#nowMs + this.#options.connectTimeoutMs;
+    const untilMs = this.#nowMs + this.#timeouts.startAttempt(this.#rotation.size, this.#nowMs);
     this.#link = { kind: 'connecting', attempt: this.#attempts, node, untilMs };
     this.#emitStatus({ kind: 'connecting', node });
     this.#networkEffects.push({ kind: 'connect', attempt: this.#attempts, node });
   }
 
   #startHandshake({ attempt, node }: { readonly attempt: number; readonly node: ReadyLink['node'] }): void {
+    this.#timeouts.opened(this.#nowMs);
+    this.#timeouts.requested(this.#nowMs);
+
     const splitter = new LineDecoder(this.#options.maxLineBytes);
     this.#link = {
       kind: 'greeting',
       attempt,
       node,
       splitter,
-      untilMs: this.#nowMs + this.#options.silenceMs,
+      untilMs: this.#nowMs + this.#timeouts.silenceMs,
     };
 
     if (this.#usesCredit) {
@@ -256,6 +262,7 @@ export class ClientMachine {
   }
 
   #resetReplyTimeout(): void {
+    this.#timeouts.replied(this.#nowMs);
     if (this.#link.kind !== 'ready') return;
     this.#link.silentSinceMs = this.#nowMs;
     this.#link.lastReplyMs = this.#nowMs;
@@ -280,7 +287,8 @@ export class ClientMachine {
       this.#session.outbox.connectionLost();
       return this.#sendHello(link.attempt, this.#session.confirmReplies());
     }
-    if (code !== 'ok') return this.#failOver(text === '' ? `it answered hello with ${code}` : text, 'close');
+    if (code !== 'ok')
+      return this.#failOver(text === '' ? `it answered hello with ${code}` : text, 'close', 'up');
 
     const { attempt, node, splitter } = link;
     const times = { sinceMs: this.#nowMs, lastReplyMs: this.#nowMs, silentSinceMs: this.#nowMs };
@@ -379,7 +387,7 @@ export class ClientMachine {
   /**
    * Drops the connection and moves to the next node.
    * @param socket whether the connection still has to be closed.
-   * @param nodeState `up` if the current node still responds, but cannot run commands.
+   * @param nodeState `up` if the current node still responds, but cannot run commands. `why` is then its reply.
    */
   #failOver(why: string, socket: 'close' | 'closed-already', nodeState: 'gone' | 'up' = 'gone'): void {
     const link = this.#link;
@@ -391,12 +399,19 @@ export class ClientMachine {
       this.#emitStatus({ kind: 'lost', node: link.node, why, ...(nodeState === 'up' ? { isUp: true } : {}) });
 
     // A node that was reached but did not serve the client explains an outage better than a silent one.
-    const isRefusal = link.kind === 'greeting' || nodeState === 'up';
-    this.#failedNodes.record(link.node, isRefusal ? 'refused' : 'not-reached', why);
+    const withoutReply = link.kind === 'greeting' ? 'reached' : 'not-reached';
+    this.#failedNodes.record(link.node, nodeState === 'up' ? 'refused' : withoutReply, why);
+
     const delayMs = this.#rotation.advanceAfterFailure();
     if (delayMs === 0) return this.#connect();
     this.#link = { kind: 'waiting', untilMs: this.#nowMs + delayMs };
-    this.#emitStatus({ kind: 'waiting', delayMs, why: this.#failedNodes.why });
+    const { why: summary, refusal } = this.#failedNodes;
+    this.#emitStatus({
+      kind: 'waiting',
+      delayMs,
+      why: summary,
+      ...(refusal === undefined ? {} : { refusal }),
+    });
   }
 
   #stop(why: string): void {
@@ -420,6 +435,8 @@ export class ClientMachine {
   #checkTimeouts(): void {
     if (this.#nowMs < this.#linkDueAtMs()) return;
     const link = this.#link;
+    if (link.kind === 'connecting') this.#timeouts.attemptTimedOut();
+
     if (link.kind === 'waiting') this.#connect();
     else if (link.kind !== 'ready') this.#failOver('it did not respond', 'close');
     else if (this.#awaitsReply(link)) this.#failOver('it stopped responding', 'close');
@@ -454,7 +471,10 @@ export class ClientMachine {
 
     // While nothing is outstanding, keep moving the start of the reply timeout forward.
     const isIdle = !this.#awaitsReply(link);
-    if (isIdle) link.silentSinceMs = this.#nowMs;
+    if (isIdle) {
+      link.silentSinceMs = this.#nowMs;
+      this.#timeouts.requested(this.#nowMs);
+    }
 
     if (link.helloPending === 'no') {
       if (this.#session.helloIsDue(this.#nowMs)) this.#sendHelloAgain(link, this.#session.confirmReplies());
@@ -479,7 +499,8 @@ export class ClientMachine {
 
   #linkDueAtMs(): number {
     const link = this.#link;
-    return dueAtMs(link, link.kind === 'ready' && this.#awaitsReply(link), this.#options);
+    const limits = { silenceMs: this.#timeouts.silenceMs, pingMs: this.#options.pingMs };
+    return dueAtMs(link, link.kind === 'ready' && this.#awaitsReply(link), limits);
   }
 
   #emitStatus(status: ClientStatus): void {

@@ -103,6 +103,11 @@ export interface ClientLimits {
    * `commandTimeoutMs`.
    */
   readonly silenceMs: number;
+  /**
+   * The slowest round trip to adapt to. `connectTimeoutMs` and `silenceMs` then grow to six measured round
+   * trips, if that is longer. With 0, the default, they are fixed.
+   */
+  readonly maxRoundTripMs?: number;
   /** The client checks its node after this long without a reply. */
   readonly pingMs: number;
   /** A connection that lasts this long resets the backoff, so the next failure is retried at once. */
@@ -145,6 +150,7 @@ export const defaultLimits: Required<ClientLimits> = {
   maxReplyBytes: 64 * MIB,
   connectTimeoutMs: 3_000,
   silenceMs: 6_000,
+  maxRoundTripMs: 0,
   pingMs: 15_000,
   stableMs: 3_000,
   backoffMinMs: 200,
@@ -157,6 +163,9 @@ export const defaultLimits: Required<ClientLimits> = {
   helloAfterReplies: 64,
   maxReplaced: 5,
 };
+
+/** The `maxRoundTripMs` of the clients that people use, who may be on a train. */
+export const SLOW_ROUND_TRIP_MS = 3_000;
 
 /** A command to send, as a line of protocol part 1. */
 export interface CommandInput {
@@ -289,9 +298,10 @@ export type ClientStatus =
   | { readonly kind: 'lost'; readonly node: ClientNode; readonly why: string; readonly isUp?: true }
   /**
    * No node is available, and the client retries after `delayMs`. `why` lists the addresses, and the replies
-   * of the nodes that were reached.
+   * of the nodes that were reached. `refusal` is such a reply, and is missing if no node replied to its
+   * latest attempt.
    */
-  | { readonly kind: 'waiting'; readonly delayMs: number; readonly why: string }
+  | { readonly kind: 'waiting'; readonly delayMs: number; readonly why: string; readonly refusal?: string }
   /** A node cannot run a command at the moment. The client keeps retrying it. */
   | { readonly kind: 'held'; readonly code: string; readonly text: string }
   /** Disconnected after `bye`. The next command reconnects. */

@@ -120,6 +120,10 @@ export class NodeRotation {
     this.#index = begin === 'anywhere' ? Math.floor(backoff.random() * nodes.length) % nodes.length : 0;
   }
 
+  get size(): number {
+    return this.#nodes.length;
+  }
+
   get current(): ClientNode {
     const node = this.#nodes[this.#index];
     if (node === undefined) throw new RangeError(`There is no node at place ${this.#index}.`);
@@ -177,8 +181,8 @@ function hasSameAddress(one: ClientNode, other: ClientNode): boolean {
   return one.host === other.host && one.port === other.port;
 }
 
-/** `refused` means that the node was reached, but did not serve the client. */
-export type Failure = 'refused' | 'not-reached';
+/** `refused`: the node replied that it cannot serve. `reached`: a connection opened, but gave no reply. */
+export type Failure = 'refused' | 'reached' | 'not-reached';
 
 /**
  * Records each node's latest failure since the last successful connection, to explain why no node is
@@ -196,12 +200,17 @@ export class FailedNodes {
     this.#failures.clear();
   }
 
-  /** A readable summary with addresses. It lists the refusals, or all failures if no node was reached. */
+  /** The reply of a node whose latest failure was a refusal; undefined if there is none. */
+  get refusal(): string | undefined {
+    return [...this.#failures.values()].find(({ failure }) => failure === 'refused')?.why;
+  }
+
+  /** A readable summary with addresses. It lists the nodes that were reached, or all if none was. */
   get why(): string {
     const all = [...this.#failures];
-    const refused = all.filter(([, { failure }]) => failure === 'refused');
+    const reached = all.filter(([, { failure }]) => failure !== 'not-reached');
     const addressesByReason = new Map<string, string[]>();
-    for (const [address, { why }] of refused.length > 0 ? refused : all)
+    for (const [address, { why }] of reached.length > 0 ? reached : all)
       addressesByReason.set(why, [...(addressesByReason.get(why) ?? []), address]);
     return [...addressesByReason].map(([why, addresses]) => `${addresses.join(', ')}: ${why}`).join('; ');
   }
