@@ -298,6 +298,7 @@ const NODE_REFUSALS = {
   'lookup-slow': 'this node is too busy to look it up within {limit} s, try again',
   'list-slow': 'the list could not be made within {limit} s, use a simpler pattern',
   // unavailable, unknown
+  'cut-off': 'this node lost touch with the others, try again',
   'no-leader': 'no leader could be reached within {limit} s',
   'no-majority': 'the cluster did not answer within {limit} s',
   'disks-full': 'the disks of most nodes are full, the cluster can only be read until there is room',

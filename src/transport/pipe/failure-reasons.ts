@@ -3,7 +3,7 @@
 import type { OrderedLog, SubmitAnswer } from '../../base/ordered-log.ts';
 import { refusalText } from '../../chat/text/refusals.ts';
 
-export const NODE_CUT_OFF = 'this node lost touch with the others, try again';
+export const NODE_CUT_OFF = refusalText('cut-off');
 export const CATCHING_UP = 'this node has just started and is still catching up, try another one';
 export const NOT_A_MEMBER = 'this node does not belong to the cluster, try another one';
 export const RESULT_SKIPPED_BY_SNAPSHOT =

@@ -634,5 +634,7 @@ export type Trouble =
   | { readonly kind: 'electing' }
   /** Fewer than a majority of the servers are running. */
   | { readonly kind: 'too-few' }
+  /** A server has refused for a reason of its own, as while it starts or stops. */
+  | { readonly kind: 'unavailable' }
   /** Anything else, as a sentence. */
   | { readonly kind: 'other'; readonly why: string };

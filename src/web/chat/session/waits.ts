@@ -11,7 +11,9 @@ export const MAX_WAIT_MS = 4_000;
 
 /** Whether the page has a working connection, or may have one in a moment, as during an election. */
 export const expectsReplies = ({ connection }: ChatState): boolean =>
-  connection.kind === 'held' ? connection.trouble.kind === 'electing' : connection.kind !== 'alone';
+  connection.kind === 'held'
+    ? ['electing', 'unavailable'].includes(connection.trouble.kind)
+    : connection.kind !== 'alone';
 
 /** Waits until the state meets a condition, unless the page is offline. */
 export function waitForState({ state }: ChatSession, isMet: (state: ChatState) => boolean): Wait {
