@@ -78,6 +78,7 @@ export const texts: Language['texts'] = {
   loadsLater: 'Der Inhalt erscheint, sobald die Verbindung wieder steht.',
   waitsForConnection: 'Alles, was einen Server braucht, wartet, bis die Verbindung wieder steht.',
   reconnecting: 'Verbindung wird wiederhergestellt …',
+  serverUnavailable: 'Der Server ist gerade nicht verfügbar.',
   tooFewServers: 'Es laufen zu wenige Server, um etwas zu speichern.',
   tryingAgain: 'Es wird weiter versucht …',
   // The list of conversations

@@ -81,6 +81,7 @@ export const texts = {
   loadsLater: 'This will load when the connection is back.',
   waitsForConnection: 'Anything that needs a server will wait until the connection is back.',
   reconnecting: 'Reconnecting…',
+  serverUnavailable: 'The server is not available right now.',
   tooFewServers: 'Too few servers are running to save anything.',
   tryingAgain: 'Trying again…',
   // The list of conversations

@@ -78,6 +78,7 @@ export const texts: Language['texts'] = {
   loadsLater: 'Esto se cargará cuando vuelva la conexión.',
   waitsForConnection: 'Todo lo que necesite un servidor esperará a que vuelva la conexión.',
   reconnecting: 'Reconectando…',
+  serverUnavailable: 'El servidor no está disponible ahora.',
   tooFewServers: 'Hay demasiado pocos servidores en marcha para guardar nada.',
   tryingAgain: 'Se sigue intentando…',
   // The list of conversations

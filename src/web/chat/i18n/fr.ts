@@ -78,6 +78,7 @@ export const texts: Language['texts'] = {
   loadsLater: 'Le contenu s’affichera au retour de la connexion.',
   waitsForConnection: 'Tout ce qui nécessite un serveur attendra le retour de la connexion.',
   reconnecting: 'Reconnexion…',
+  serverUnavailable: 'Le serveur n’est pas disponible pour le moment.',
   tooFewServers: 'Trop peu de serveurs fonctionnent pour enregistrer quoi que ce soit.',
   tryingAgain: 'Nouvelle tentative…',
   // The list of conversations

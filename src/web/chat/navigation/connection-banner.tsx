@@ -8,9 +8,9 @@ import { useEffect, useState } from 'preact/hooks';
 import { say } from '../i18n/say.ts';
 import type { ConnectionState, Trouble } from '../model/chat-state.ts';
 
-/** After this time without a leader, the page assumes that too few servers are running. */
+/** An ordinary failover is over within this time. */
 const LONG_MS = 5_000;
-/** The client gives up a silent connection within this time, which covers its `pingMs` and `silenceMs`. */
+/** The client gives up a silent connection within this time, unless the link was slow before. */
 const DEAD_CONNECTION_MS = 25_000;
 
 /** A thin line that reports problems with the connection to the cluster. It disappears by itself. */
@@ -21,10 +21,11 @@ export function ConnectionBanner({
   readonly connection: ConnectionState;
   readonly waiting: number;
 }): JSX.Element {
-  // A short election or switch is normal. Only one that lasts gets the more serious text.
+  // A short election or switch is normal. Only one that lasts gets another text.
   const isElecting = connection.kind === 'held' && connection.trouble.kind === 'electing';
-  const hasLastedLong = useHasLastedLong(isElecting || connection.kind === 'moving');
-  const text = bannerText(connection, waiting, hasLastedLong);
+  const isLongElection = useHasLastedLong(isElecting);
+  const isLongSwitch = useHasLastedLong(connection.kind === 'moving');
+  const text = bannerText(connection, waiting, isLongElection || isLongSwitch);
 
   return (
     <div
@@ -45,8 +46,10 @@ export function useOutage(connection: ConnectionState): string {
 
   if (hasJustGoneOffline) return say('offline');
   if (connection.kind === 'connected') return '';
-  if (connection.kind === 'held')
-    return hasLastedLong && connection.trouble.kind !== 'other' ? say('tooFewServers') : '';
+  if (connection.kind === 'held') {
+    if (!hasLastedLong || connection.trouble.kind === 'other') return '';
+    return say(connection.trouble.kind === 'too-few' ? 'tooFewServers' : 'serverUnavailable');
+  }
 
   // A node on this machine can be reached without a network, so the first attempt gets its time.
   const isOffline = !navigator.onLine;
@@ -104,7 +107,8 @@ function bannerText(connection: ConnectionState, waiting: number, hasLastedLong:
     case 'alone':
       return `${say(navigator.onLine ? 'noServer' : 'offline')} ${sendLaterText}`;
     case 'held':
-      return troubleText(hasLastedLong ? { kind: 'too-few' } : connection.trouble, sendLaterText);
+      // An election would be over by now. If too few servers are running, one of them will say so.
+      return troubleText(hasLastedLong ? { kind: 'unavailable' } : connection.trouble, sendLaterText);
     default:
       return connection satisfies never;
   }
@@ -116,6 +120,8 @@ function troubleText(trouble: Trouble, sendLaterText: string): string {
       return say('choosingLeader');
     case 'too-few':
       return `${say('tooFewServers')} ${sendLaterText}`;
+    case 'unavailable':
+      return `${say('serverUnavailable')} ${sendLaterText}`;
     case 'other':
       return trouble.why;
     default:

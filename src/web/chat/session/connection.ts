@@ -9,7 +9,7 @@ import type {
   ConnectionListener,
   ShellOptions,
 } from '../../../client/client-shell.ts';
-import type { ClientNode } from '../../../client/client-types.ts';
+import { SLOW_ROUND_TRIP_MS, type ClientNode } from '../../../client/client-types.ts';
 import { openSocket, siteNodes } from '../../shared/connections/open-connection.ts';
 import { MAX_QUERIES } from './scheduling.ts';
 import { Store } from './store.ts';
@@ -34,7 +34,7 @@ export const webClientOptions = (): Pick<
   learnNodes: 'never',
   passwords: 'in-queue',
   pipelining: 'queries',
-  limits: { maxInFlight: MAX_QUERIES },
+  limits: { maxInFlight: MAX_QUERIES, maxRoundTripMs: SLOW_ROUND_TRIP_MS },
 });
 
 /** Opens a WebSocket connection to a node for the client library. */
@@ -88,7 +88,7 @@ const normalizeOrigin = (url: string): string =>
 const MAX_MESSAGE_LENGTH = 20_000;
 
 /** The reason for every closed connection, because browsers do not report the real one. */
-export const NOT_REACHED = 'the connection ended';
+const NOT_REACHED = 'the connection ended';
 
 /** Counts the connections that have been opened. */
 export const connectionCount = new Store(0);

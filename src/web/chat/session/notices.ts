@@ -1,11 +1,10 @@
 /* Derives the page's state of the connection from the client's events and notices. */
 
-import { refusalIn, type Reason } from '../../../chat/text/refusals.ts';
+import { refusalIn } from '../../../chat/text/refusals.ts';
 import type { ClientStatus } from '../../../client/client-types.ts';
 import { say } from '../i18n/say.ts';
 import type { ConnectionState, Trouble } from '../model/chat-state.ts';
 import { keyOf, refusalSentence } from '../model/conversation.ts';
-import { NOT_REACHED } from './connection.ts';
 import { ssoProviderName } from './page-parameters.ts';
 
 /** The translation key for each reason in a `!logged-out` notice. */
@@ -36,7 +35,7 @@ export function withPresence(
 /**
  * Returns the state of the connection after the client reports a new status. `moving` means that the page is
  * switching to another node, `alone` that it reaches none, and `held` that a node is reached but cannot save
- * anything.
+ * anything. Only a node's own reply leads to `held`, because silence may be the fault of the link.
  */
 export function connectionAfter(connection: ConnectionState, status: ClientStatus): ConnectionState {
   switch (status.kind) {
@@ -46,20 +45,13 @@ export function connectionAfter(connection: ConnectionState, status: ClientStatu
     case 'connected':
       return { kind: 'connected', node: status.node.id };
     case 'lost':
-      // A node that still responds has lost its leader, and the connection to it was fine.
-      if (status.isUp === true) return { kind: 'held', node: status.node.id, trouble: { kind: 'electing' } };
-      return { kind: 'moving' };
+      return status.isUp === true ? heldBy(connection, 'unavailable', status.why) : { kind: 'moving' };
     case 'waiting':
-      // `NOT_REACHED` means that no node was reached. Any other reason comes from a node.
-      return status.why.endsWith(NOT_REACHED)
+      return status.refusal === undefined
         ? { kind: 'alone' }
-        : { kind: 'held', node: '', trouble: troubleOf('unavailable', status.why) };
+        : heldBy(connection, 'unavailable', status.refusal);
     case 'held':
-      return {
-        kind: 'held',
-        node: 'node' in connection ? connection.node : '',
-        trouble: troubleOf(status.code, status.text),
-      };
+      return heldBy(connection, status.code, status.text);
     case 'stopped':
       return { kind: 'stopped', why: status.why };
     default:
@@ -67,19 +59,21 @@ export function connectionAfter(connection: ConnectionState, status: ClientStatu
   }
 }
 
-/** Refusals that mean that the servers are overloaded. The page retries the command automatically. */
-const OVERLOADS: ReadonlySet<Reason | undefined> = new Set([
-  'passwords-busy',
-  'guessed-too-often',
-  'too-many-commands',
-] as const);
+/** Returns the state of the connection after a node's temporary refusal. */
+function heldBy(connection: ConnectionState, code: string, text: string): ConnectionState {
+  const trouble = troubleOf(code, text);
+
+  // A node gives the cause for one command, and refuses those behind it without repeating that cause.
+  if (trouble.kind === 'unavailable' && connection.kind === 'held') return connection;
+  return { kind: 'held', node: 'node' in connection ? connection.node : '', trouble };
+}
 
 /** Classifies a temporary refusal. @param text the reply of a node that could not carry out a command. */
 export function troubleOf(code: string, text: string): Trouble {
   const reason = refusalIn(text)?.reason;
+  if (reason === 'cut-off') return { kind: 'electing' };
   if (reason === 'no-leader' || reason === 'no-majority') return { kind: 'too-few' };
   if (reason === 'disks-full') return { kind: 'other', why: refusalSentence(text) };
-  if (code === 'busy' || OVERLOADS.has(reason))
-    return { kind: 'other', why: `${refusalSentence(text)} ${say('tryingAgain')}` };
-  return { kind: 'electing' };
+  if (reason === undefined && code !== 'busy') return { kind: 'unavailable' };
+  return { kind: 'other', why: `${refusalSentence(text)} ${say('tryingAgain')}` };
 }

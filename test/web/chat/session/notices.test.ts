@@ -7,7 +7,11 @@ import { expect, it } from 'vitest';
 import { inDoubtReply, nothingDone, busyReply } from '../../../../src/chat/protocol/replies.ts';
 import type { OrderedLog } from '../../../../src/base/ordered-log.ts';
 import {
+  CATCHING_UP,
+  EARLIER_COMMAND_TIMED_OUT,
   guessedTooOften,
+  NOT_A_MEMBER,
+  SHUTTING_DOWN,
   NODE_CUT_OFF,
   noAnswerIn,
   refusedBecause,
@@ -25,6 +29,9 @@ it.each([
     { kind: 'too-few' },
   ],
   ['the leader finds no majority', inDoubtReply(noAnswerIn(5_000, logWithLeader('n1'))), { kind: 'too-few' }],
+  ['it is catching up', nothingDone(CATCHING_UP), { kind: 'unavailable' }],
+  ['it was removed', nothingDone(NOT_A_MEMBER), { kind: 'unavailable' }],
+  ['it is shutting down', nothingDone(SHUTTING_DOWN), { kind: 'unavailable' }],
   [
     'disks are full',
     nothingDone(refusedBecause({ kind: 'refused', reason: 'no-room' })),
@@ -43,16 +50,32 @@ it.each([
   ],
 ])("troubleOf classifies the node's refusal when %s", (_when, { code, text }, trouble) => {
   expect(troubleOf(code, text)).toEqual(trouble);
-  // A refusal of `hello` has the same text, prefixed with the node's address.
-  expect(troubleOf(code, `127.0.0.1:8001: ${text}`)).toEqual(trouble);
+
+  // The same refusal of `hello` makes the client wait.
+  const waiting = { kind: 'waiting', delayMs: 1, why: '', refusal: text } as const;
+  expect(connectionAfter({ kind: 'moving' }, waiting)).toEqual({ kind: 'held', node: '', trouble });
 });
 
 it('reports an election, not a lost connection, when the page leaves a node that still responds', () => {
   const node = { id: 'n2', host: '127.0.0.1', port: 1 };
   const connected = { kind: 'connected', node: 'n2' } as const;
-  expect(connectionAfter(connected, { kind: 'lost', node, why: '', isUp: true })).toMatchObject({
+  expect(
+    connectionAfter(connected, { kind: 'lost', node, why: nothingDone(NODE_CUT_OFF).text, isUp: true }),
+  ).toMatchObject({
     kind: 'held',
     trouble: { kind: 'electing' },
   });
   expect(connectionAfter(connected, { kind: 'lost', node, why: '' })).toEqual({ kind: 'moving' });
+});
+
+const TOO_FEW = { kind: 'held', node: 'n1', trouble: { kind: 'too-few' } } as const;
+
+it('stops blaming the cluster once no node replies', () => {
+  const why = '127.0.0.1:1: it did not respond';
+  expect(connectionAfter(TOO_FEW, { kind: 'waiting', delayMs: 1, why })).toEqual({ kind: 'alone' });
+});
+
+it('keeps the cause of a refusal when the commands behind it are refused too', () => {
+  const { code, text } = nothingDone(EARLIER_COMMAND_TIMED_OUT);
+  expect(connectionAfter(TOO_FEW, { kind: 'held', code, text })).toEqual(TOO_FEW);
 });

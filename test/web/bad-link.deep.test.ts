@@ -1,0 +1,168 @@
+/*
+ * Tests what the chat page says and does on a silent link and on a slow one, and when the cluster itself
+ * fails. The page reaches each cluster only through one proxy, which stands for the link.
+ */
+
+import { connect, createServer, type Socket } from 'node:net';
+import type { Browser, Page } from 'playwright-core';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { RealCluster } from '../support/real-cluster.ts';
+import { ReservedPorts } from '../support/reserved-ports.ts';
+import { startChromium } from './browsers/installed-browsers.ts';
+
+const NO_SERVER = 'No server can be reached.';
+const TOO_FEW = 'Too few servers are running';
+const BLAMES_CLUSTER = /electing|Too few|not available/;
+
+/** A proxy whose `state` and `roundTripMs` a test can change. A silent one drops all data. */
+class Link {
+  state: 'open' | 'silent' | 'bad-gateway' = 'open';
+  roundTripMs = 0;
+  readonly #sockets = new Set<Socket>();
+
+  constructor(port: number, nodePort: number) {
+    const server = createServer((client) => this.#accept(client, nodePort)).listen(port, '127.0.0.1');
+    onTestFinished(() => {
+      server.close();
+      this.cut();
+    });
+  }
+
+  cut(): void {
+    for (const socket of this.#sockets) socket.destroy();
+  }
+
+  #accept(client: Socket, nodePort: number): void {
+    if (this.state === 'bad-gateway') {
+      client.on('error', () => undefined).end('HTTP/1.1 502 Bad Gateway\r\nContent-Length: 0\r\n\r\n');
+      return;
+    }
+
+    // The handshakes of TCP and TLS take one round trip each.
+    const node = connect(nodePort, '127.0.0.1');
+    this.#forward(client, node, 2 * this.roundTripMs);
+    this.#forward(node, client, 0);
+  }
+
+  #forward(from: Socket, to: Socket, handshakesMs: number): void {
+    const after = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
+    let delivered: Promise<unknown> = Promise.resolve();
+    let extraMs = handshakesMs;
+    const delay = (action: () => unknown): void => {
+      delivered = Promise.all([delivered, after(extraMs + this.roundTripMs / 2)]).then(action);
+      extraMs = 0;
+    };
+
+    this.#sockets.add(from);
+    from.on('error', () => undefined);
+    from.on('data', (bytes) => this.state === 'silent' || delay(() => to.write(bytes)));
+    from.on('close', () => delay(() => to.destroy()));
+  }
+}
+
+describe('the chat page on a bad link (needs Chromium)', () => {
+  let browser: Browser;
+  beforeAll(async () => {
+    browser = await startChromium();
+  });
+  afterAll(() => browser?.close());
+
+  /** Opens the page through a link to n1. `banners` has every text that the banner has shown. */
+  async function open(nodes: number) {
+    const ports = new ReservedPorts();
+    const [port = 0] = await ports.take(1);
+    const publicUrl = `http://127.0.0.1:${port}`;
+    const cluster = await RealCluster.launch({ nodes, publicUrl, timings: { commandTimeoutMs: 5_000 } });
+    onTestFinished(() => cluster.remove());
+    ports.release();
+    const link = new Link(port, cluster.node('n1').http.port);
+
+    const page = await (await browser.newContext()).newPage();
+    onTestFinished(() => page.context().close());
+    const banners = new Set<string>();
+    await page.exposeFunction('noteBanner', (text: string) => banners.add(text));
+    await page.addInitScript(`new MutationObserver(() => noteBanner(document.querySelector('.link-line')?.textContent ?? ''))
+      .observe(document, { subtree: true, childList: true, characterData: true })`);
+    await page.goto(publicUrl);
+    return { cluster, link, page, banners };
+  }
+
+  async function signUp(page: Page): Promise<void> {
+    await page.getByLabel('Name').fill('ann');
+    await page.getByRole('button', { name: 'Create account' }).click();
+  }
+
+  async function send(page: Page, text: string): Promise<void> {
+    await page.getByRole('textbox', { name: /^Message to/ }).fill(text);
+    await page.keyboard.press('Enter');
+  }
+
+  const untilStored = (page: Page, text: string): Promise<void> =>
+    page.locator('.message[data-id]', { hasText: text }).waitFor();
+  const untilBanner = (page: Page, text: string): Promise<void> =>
+    page.locator('.link-line', { hasText: text }).waitFor();
+  const untilConnected = (page: Page): Promise<void> =>
+    page.locator('[data-link="connected"]').waitFor({ state: 'attached' });
+
+  it('does not blame the cluster for silence, or for a proxy that answers 502', async () => {
+    const { link, page, banners } = await open(1);
+    await untilConnected(page);
+    link.state = 'silent';
+    await signUp(page);
+    await untilBanner(page, NO_SERVER);
+    link.state = 'open';
+    await send(page, 'one');
+    await untilStored(page, 'one');
+
+    link.state = 'silent';
+    await send(page, 'two');
+    await untilBanner(page, `${NO_SERVER} Reconnecting… Your message will be sent later.`);
+    link.state = 'open';
+    await untilStored(page, 'two');
+
+    link.state = 'bad-gateway';
+    link.cut();
+    await untilBanner(page, NO_SERVER);
+    link.state = 'open';
+    await untilConnected(page);
+    expect([...banners].filter((text) => BLAMES_CLUSTER.test(text))).toEqual([]);
+  });
+
+  it('reports a lost majority, but only while a node says so', async () => {
+    const { cluster, link, page } = await open(3);
+    await signUp(page);
+    await send(page, 'one');
+    await untilStored(page, 'one');
+
+    await Promise.all([cluster.kill('n2'), cluster.kill('n3')]);
+    await send(page, 'two');
+    await untilBanner(page, TOO_FEW);
+    link.state = 'silent';
+    await untilBanner(page, NO_SERVER);
+    link.state = 'open';
+    await untilBanner(page, TOO_FEW);
+
+    cluster.start('n2');
+    await untilStored(page, 'two');
+  });
+
+  it('connects, signs up, sends and reconnects at a round trip of three seconds', async () => {
+    const { link, page } = await open(1);
+    await untilConnected(page);
+    link.roundTripMs = 3_000;
+    link.cut();
+    await untilBanner(page, NO_SERVER);
+    await signUp(page);
+    await send(page, 'one');
+    await untilStored(page, 'one');
+
+    let sockets = 0;
+    page.on('websocket', () => (sockets += 1));
+    link.cut();
+    await send(page, 'two');
+    await untilStored(page, 'two');
+    await send(page, 'three');
+    await untilStored(page, 'three');
+    expect(sockets).toBe(1);
+  });
+});
