@@ -59,11 +59,13 @@ export function useOpenConversation(route: Route, session: ChatSession): OpenCon
     Object.assign(open, { route, name });
   }
 
+  // Drops the line from the address, so that the same link works again and a reload shows the newest lines.
+  // Until the page has loaded, the login may turn out to have expired, and the link must outlast that.
+  const { isLoaded } = session.state.value;
   useEffect(() => {
-    // Drops the line from the address, so that the same link works again and a reload shows the newest lines.
-    if (open.name !== null && (route.line !== null || open.name !== route.conversation))
+    if (isLoaded && open.name !== null && (route.line !== null || open.name !== route.conversation))
       history.replaceState(history.state, '', conversationAddress(open.name));
-  }, [route]);
+  }, [route, isLoaded]);
 
   useMoves(session, (from, to) => {
     // The user may have just followed a link, which the route does not show yet.
