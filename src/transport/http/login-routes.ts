@@ -29,6 +29,9 @@ const ATTEMPTS_PER_SECOND = 0.2;
 const FALLBACK_ADVICE =
   'People who are signed in stay signed in. To sign in now, ask an operator for a password.';
 
+/** Leads back without a ticket. The chat page then restores the link with which the sign-in began. */
+const FAILED_SIGN_IN: NoticeOptions = { chatUrl: '/#entry=' };
+
 /**
  * Adds the single sign-on routes. `GET /login?for=HASH` redirects to the provider. With `ask=who`, the
  * provider shows its account chooser. `GET /login/done` is the callback. It redirects to the chat page with a
@@ -53,6 +56,7 @@ export function addLoginRoutes(app: FastifyInstance, logins: SingleSignOn, addre
         reply.header('retry-after', '10'),
         429,
         'Too many sign-in attempts from this address. Try again in a minute.',
+        FAILED_SIGN_IN,
       );
     attemptLimiter.consume(limitKey, nowMs);
 
@@ -65,8 +69,18 @@ export function addLoginRoutes(app: FastifyInstance, logins: SingleSignOn, addre
       if (!(error instanceof ProviderError)) throw error;
       const { name = 'your company' } = logins.provider ?? {};
       return error.code === 'unreachable'
-        ? sendNotice(reply, 503, `Sign-in with ${name} is unavailable: ${error.message}. ${FALLBACK_ADVICE}`)
-        : sendNotice(reply, 403, `Sign-in failed: ${error.message}. Go back to the chat and try again.`);
+        ? sendNotice(
+            reply,
+            503,
+            `Sign-in with ${name} is unavailable: ${error.message}. ${FALLBACK_ADVICE}`,
+            FAILED_SIGN_IN,
+          )
+        : sendNotice(
+            reply,
+            403,
+            `Sign-in failed: ${error.message}. Go back to the chat and try again.`,
+            FAILED_SIGN_IN,
+          );
     }
   };
 
@@ -253,6 +267,8 @@ const escapeHtml = (text: string): string =>
 interface NoticeOptions {
   /** The label of a button that posts to the current URL. */
   readonly button?: string;
+  /** The target of the link to the chat. */
+  readonly chatUrl?: string;
 }
 
 /** Responds with a page that has one sentence and a link to the chat. */
@@ -260,7 +276,7 @@ const sendNotice = (
   reply: FastifyReply,
   status: number,
   sentence: string,
-  { button, language = 'en' }: NoticeOptions & { readonly language?: MailLanguage } = {},
+  { button, chatUrl = '/', language = 'en' }: NoticeOptions & { readonly language?: MailLanguage } = {},
 ): FastifyReply =>
   reply
     .code(status)
@@ -273,5 +289,5 @@ const sendNotice = (
       `<!doctype html><html lang="${language}"><head><meta name="viewport" content="width=device-width"><title>Conclave</title>` +
         `<style>${STYLE}</style></head><body><main><h1>Conclave</h1><p>${escapeHtml(sentence)}</p>` +
         (button === undefined ? '' : `<form method="post"><button>${escapeHtml(button)}</button></form>`) +
-        `<p><a href="/">${escapeHtml(MAIL_TEXTS[language].toChat)}</a></p></main></body></html>`,
+        `<p><a href="${chatUrl}">${escapeHtml(MAIL_TEXTS[language].toChat)}</a></p></main></body></html>`,
     );
