@@ -9,6 +9,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { createClient } from '../../src/client/index.ts';
 import { Command } from '../support/command.ts';
 import { CLIENT, CertifiedProvider } from '../support/identity-providers.ts';
 import { TestMailServer } from '../support/mail-server.ts';
@@ -263,6 +264,104 @@ describe('single sign-on and password reset in the browser', () => {
     await page.getByLabel('Email address').fill('robert@example.com');
     await button('Save').click();
     await page.getByText('Open the link that was sent to robert@example.com').waitFor();
+  });
+
+  describe('a link that was opened before single sign-on', () => {
+    const ids = { message: 0, reply: 0 };
+    let users = 0;
+    beforeAll(async () => {
+      const lea = createClient({ nodes: cluster.clientNodes('n1'), as: 'device' });
+      await lea.createAccount('lea');
+      await lea.welcome();
+      await lea.createRoom('#shed');
+      ids.message = (await lea.send('#general', 'The linked text')).id;
+      ids.reply = (await lea.comment(ids.message, 'The linked reply')).id;
+
+      // The room opens at its end, from where the page does not load the linked text.
+      await Promise.all(Array.from({ length: 200 }, (_, n) => lea.send('#general', `Later ${n}`)));
+      await lea.close();
+    });
+
+    /** Opens a link as a user who has no account yet. */
+    async function openLink(hash: string): Promise<Page> {
+      users += 1;
+      provider.currentUser = {
+        sub: `u${users}`,
+        email: `u${users}@example.com`,
+        email_verified: true,
+        name: `User ${users}`,
+      };
+      const tab = await (await browser.newContext({ ignoreHTTPSErrors: true })).newPage();
+      await tab.goto(`${site}/${hash}`);
+      return tab;
+    }
+    const signIn = (tab: Page): Promise<void> => button('Sign in with Example Ltd', tab).click();
+
+    /** Makes the next sign-in end as if the user had canceled it, and waits for the page that says so. */
+    async function cancelSignIn(tab: Page): Promise<void> {
+      await tab.route(
+        '**/login?*',
+        (route) => route.fulfill({ status: 302, headers: { location: '/login/done?error=access_denied' } }),
+        { times: 1 },
+      );
+      await signIn(tab);
+      await tab.getByText('Sign-in failed').waitFor();
+    }
+
+    it.each([
+      ['a message', () => `#/${ids.message}`, 'main >> text=The linked text'],
+      ['a reply in a thread', () => `#/${ids.reply}`, 'text=The linked reply'],
+      ['a room', () => '#%23shed', 'main >> text=#shed'],
+      ['a person', () => '#lea', '[data-conversation="lea"]'],
+      ['Activity', () => '#/activity', 'role=heading[name="Activity"]'],
+    ])('opens %s after the sign-in that creates the account', async (_, hash, target) => {
+      const tab = await openLink(hash());
+      await signIn(tab);
+      await tab.locator(target).first().waitFor();
+    });
+
+    it('opens after a canceled attempt, and after one whose ticket is refused', async () => {
+      const tab = await openLink('#lea');
+      await cancelSignIn(tab);
+      await tab.getByRole('link').click();
+
+      await tab.route(
+        '**/login?*',
+        (route) => route.fulfill({ status: 302, headers: { location: '/#entry=not.valid' } }),
+        { times: 1 },
+      );
+      await signIn(tab);
+      await tab.locator('.problem:not(:empty)').waitFor();
+
+      await signIn(tab);
+      await tab.locator('[data-conversation="lea"]').waitFor();
+    });
+
+    it('does not open after a later visit without it', async () => {
+      const tab = await openLink('#lea');
+      await cancelSignIn(tab);
+      await tab.goto(site);
+      await signIn(tab);
+      await tab.locator('[data-conversation="#general"]').waitFor();
+    });
+
+    it('does not come back if it is an invitation', async () => {
+      const tab = await openLink('#invitation=secret');
+      await signIn(tab);
+      await tab.locator('[data-conversation="#general"]').waitFor();
+    });
+
+    it('opens its message if the saved login has ended meanwhile', async () => {
+      const tab = await openLink('');
+      await signIn(tab);
+      await tab.locator('[data-conversation="#general"]').waitFor();
+      await tab.goto('about:blank');
+      await runConclave('users', 'logout', `u${users}`);
+
+      await tab.goto(`${site}/#%23general/${ids.message}`);
+      await signIn(tab);
+      await tab.getByRole('main').getByText('The linked text', { exact: true }).waitFor();
+    });
   });
 
   it('focuses the sign-in card after a failed single sign-on', async () => {

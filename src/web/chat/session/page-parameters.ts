@@ -3,6 +3,8 @@
  * expiring token) in the URL's hash.
  */
 
+import { readInvitationLink } from '../../../chat/text/invitation-link.ts';
+import { browserStorage } from './device-storage.ts';
 import { Store } from './store.ts';
 
 type SettingName =
@@ -48,8 +50,10 @@ export interface ResetLink {
 
 /** Matches the hash of a password reset link, such as `#password=ann|TICKET`. */
 const RESET_LINK = /^#password=([\w.-]+)(?:\||%7C)([\w.-]+)$/;
-/** `#entry=TICKET`, with which the browser returns from the single sign-on provider. */
-const SSO_TICKET = /^#entry=([\w.-]+)$/;
+/** `#entry=TICKET`, with which the browser returns from single sign-on. A failed one has no ticket. */
+const SSO_TICKET = /^#entry=([\w.-]*)$/;
+/** Storage key for the hash that the page had when this tab last left for single sign-on. */
+const LINK_KEY = 'conclave.link';
 
 const isSecret = (hash: string): boolean => RESET_LINK.test(hash) || SSO_TICKET.test(hash);
 
@@ -64,13 +68,29 @@ if ('document' in globalThis) {
   const { hash } = location;
   const [, name, ticket] = RESET_LINK.exec(hash) ?? [];
   if (name !== undefined && ticket !== undefined) resetLink.change(() => ({ name, ticket }));
-  ssoTicket = SSO_TICKET.exec(hash)?.[1] ?? null;
+  ssoTicket = SSO_TICKET.exec(hash)?.[1] || null;
+
   // Removes the secret from the address bar and the history.
-  if (isSecret(hash)) history.replaceState(null, '', location.pathname);
+  const link = SSO_TICKET.test(hash) ? takeSavedLink() : '';
+  if (isSecret(hash)) history.replaceState(null, '', location.pathname + link);
+
   // An installed page that is already open gets only a hash change, and is not reloaded.
   addEventListener('hashchange', () => {
     if (isSecret(location.hash)) location.reload();
   });
+}
+
+/** Saves the open link until the browser returns from single sign-on. An invitation's code is not saved. */
+export function saveLink(): void {
+  const { hash } = location;
+  browserStorage('sessionStorage').setItem(LINK_KEY, readInvitationLink(hash) === null ? hash : '');
+}
+
+function takeSavedLink(): string {
+  const storage = browserStorage('sessionStorage');
+  const link = storage.getItem(LINK_KEY) ?? '';
+  storage.removeItem(LINK_KEY);
+  return link;
 }
 
 /** Whether the browser has just returned from the single sign-on provider. */

@@ -6,7 +6,7 @@
 import { newSecretCode } from '../../../client/saved-state.ts';
 import type { ChatSession, SignInOutcome } from './chat-session.ts';
 import { browserStorage } from './device-storage.ts';
-import { takeSsoTicket } from './page-parameters.ts';
+import { saveLink, takeSsoTicket } from './page-parameters.ts';
 
 /**
  * Storage key for a random code that ties a single sign-on to this tab. The login ticket that the browser
@@ -34,6 +34,7 @@ export function forceSsoPrompt(isWanted: boolean): void {
 export async function redirectToProvider(): Promise<void> {
   const code = newSecretCode();
   sessionStorage.setItem(CODE_KEY, code);
+  saveLink();
 
   const hash = new Uint8Array(await crypto.subtle.digest('SHA-256', new TextEncoder().encode(code)));
   const base64 = btoa(String.fromCharCode(...hash));
