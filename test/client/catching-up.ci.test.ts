@@ -42,7 +42,10 @@ async function sendNumbered(to: string, count: number): Promise<readonly string[
   return texts;
 }
 
-/** Creates a room and an account that joins it, then disconnects the account. */
+/**
+ * Creates a room and an account that joins it, then disconnects the account. The account has a second room, so
+ * that the terminal opens neither by itself.
+ */
 async function createRoomWithMember(
   name: string,
   room: string,
@@ -52,6 +55,7 @@ async function createRoomWithMember(
   const client = createClient({ nodes: nodes(), as: 'device', ...options });
   await client.createAccount(name);
   await client.joinRoom(room);
+  await client.createRoom(`#of-${name}`);
   await client.close();
 }
 

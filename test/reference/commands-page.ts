@@ -11,7 +11,7 @@ const COMMON_FROM = 10;
 /** Paragraphs that follow a command's options, for what its help does not say. */
 const NOTES: Readonly<Record<string, readonly string[]>> = {
   'conclave chat': [
-    'Enter a name, open a conversation with `/to NAME` or `/to #ROOM`, and type. `/help` lists the other commands. The client shows display names and renders markup. With `NO_COLOR=1`, markup stays as typed.',
+    'Enter a name, open a conversation with `/to NAME` or `/to #ROOM`, and type. If you are in only one room, it opens by itself. `/help` lists the other commands. The client shows display names and renders markup. With `NO_COLOR=1`, markup stays as typed.',
     '`/undo` deletes the last message or file that you sent from this terminal, also with `/raw`. `/edit` changes its text, and keeps its file. If that message failed, both leave the earlier ones alone.',
     'In a [script](protocol.md#an-example-session), each line is a command, and the exit code is 0 if all of them succeeded.',
   ],

@@ -32,7 +32,7 @@ import type { Paint } from './styled-text.ts';
 import { Conversations, isSameName } from './conversations.ts';
 import { passwordPromptFor } from './typed-line.ts';
 import { accountName, nameFault, visibleText } from '../../chat/text/visible-text.ts';
-import type { ClientStatus } from '../client-types.ts';
+import { SLOW_ROUND_TRIP_MS, type ClientStatus } from '../client-types.ts';
 
 const CLOSE_WAIT_MS = 3_000;
 const NAME_PROMPT = 'Your name: ';
@@ -83,6 +83,7 @@ class InteractiveChat {
   #pendingTypedLines = 0;
   #queueTail: Promise<unknown> = Promise.resolve();
   #previousLine = '';
+  #hasConnected = false;
   /**
    * The input at the latest password prompt. It is read before the line is queued, and `askPassword` returns
    * it when the line runs.
@@ -165,7 +166,7 @@ class InteractiveChat {
       ...options,
       as: 'device',
       flags: true,
-      limits: { maxInFlight: 1 },
+      limits: { maxInFlight: 1, maxRoundTripMs: SLOW_ROUND_TRIP_MS },
       ...printers,
       onNotice: (name, text) => {
         printers.onNotice?.(name, text);
@@ -284,7 +285,14 @@ class InteractiveChat {
   /** Reloads the display names and conversations, because nodes do not repeat missed notices. */
   #onConnected(): void {
     this.#displayNames.reset();
-    if (this.#client.login !== null) this.#chat.onChange({ kind: 'chats' });
+    const isFirst = !this.#hasConnected;
+    this.#hasConnected = true;
+    if (this.#client.login === null) return;
+
+    this.#chat.onChange({ kind: 'chats' });
+    // A login at the first connection comes from the state file.
+    if (isFirst && this.#client.as === 'device')
+      void this.#afterLine(this.#enqueue(() => this.#chat.openOnlyRoom().then(() => 'answered')));
   }
 
   #onNotice(name: string, text: string): void {
@@ -531,7 +539,8 @@ export class StatusReporter {
         return this.#connected(status.node.id);
       case 'lost':
         this.#lostNode = status.node.id;
-        this.#lossPhrase = status.isUp === true ? 'is cut off from the others' : 'is gone';
+        // Silence does not show whether the node or the link has failed.
+        this.#lossPhrase = status.isUp === true ? 'is unavailable' : 'stopped answering';
         return null;
       case 'waiting':
         return this.#waiting(status.why);
@@ -561,7 +570,7 @@ export class StatusReporter {
 
     if (previousNode === null) return `connected to ${node}`;
     if (lostNode === null) return followsOutage ? `connected to ${node}, nothing was lost` : null;
-    if (lostNode === node) return `${node} is back, nothing was lost`;
+    if (lostNode === node) return `connected to ${node} again, nothing was lost`;
     return `${lostNode} ${this.#lossPhrase}; connected to ${node}, nothing was lost`;
   }
 

@@ -455,11 +455,27 @@ export class TypedChat {
   /** Joins the default rooms for new users. An older cluster rejects the `welcome` command. */
   async #welcome(): Promise<void> {
     if ((await this.#request('welcome'))?.code !== 'ok') return;
-    const reply = await this.#request('rooms');
-    const rooms = (reply?.code === 'ok' ? reply.lines : []).map(readRoom);
-    const joined = rooms.filter(({ rank }) => rank === 'owner' || rank === 'member').map(({ name }) => name);
-    if (joined.length > 0)
+
+    const joined = await this.openOnlyRoom();
+    if (joined.length > 1)
       this.#output.printHint(`you are in ${joined.join(', ')}; type /to ${joined[0]} to start`);
+  }
+
+  /**
+   * Opens the user's room if there is only one, and no conversation is open. Group conversations do not count
+   * as rooms. Returns the names of the user's rooms.
+   */
+  async openOnlyRoom(): Promise<readonly string[]> {
+    const reply = await this.#request('rooms');
+    const joined = (reply?.code === 'ok' ? reply.lines : [])
+      .map(readRoom)
+      .filter(({ role, talk }) => (role === 'owner' || role === 'member') && talk === null)
+      .map(({ name }) => name);
+
+    const [name] = joined;
+    if (name !== undefined && joined.length === 1 && this.currentConversation === null)
+      await this.#openConversation({ kind: 'partner', name, text: '', first: null });
+    return joined;
   }
 
   async #login(id: string, password: string): Promise<LineOutcome> {
@@ -482,7 +498,10 @@ export class TypedChat {
     const outcome = this.#printReply(reply, 'reply');
     if (outcome !== 'answered') return outcome;
     this.conversations.accountName = nameInLogin(reply?.text ?? '') ?? name;
-    if (isPerson && this.#client.as === 'device') await this.#printUnread();
+    if (isPerson && this.#client.as === 'device') {
+      await this.openOnlyRoom();
+      await this.#printUnread();
+    }
     return outcome;
   }
 

@@ -4,6 +4,9 @@
  * `<bold>…</>`.
  */
 
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { createClient, type DeviceClient } from '../../../src/client/index.ts';
 import type { Paint } from '../../../src/client/terminal/styled-text.ts';
@@ -145,4 +148,29 @@ it("does not show a deleted account's message with the display name of its succe
   await reader.shows('second holder');
   await reader.type('/search first holder', 'carla~ (former user): first holder');
   await reader.quit();
+});
+
+it('opens the only room after signing up, after a login, and with the login of a state file', async () => {
+  const folder = mkdtempSync(join(tmpdir(), 'conclave-'));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const emptyChat = await serveChat();
+  onTestFinished(() => emptyChat.stop());
+  const nodes = [{ id: 'n1', host: '127.0.0.1', port: emptyChat.port }];
+  const options = { nodes, stateFile: join(folder, 'state.json') };
+
+  const first = fakeTerminal({ nodes });
+  await first.type('uma', 'uma is a new account');
+  await first.type('', 'uma → #general');
+  await first.type('first words\r/list', 'Showing all accounts');
+  await first.quit();
+
+  const second = fakeTerminal(options);
+  await second.type('uma', 'Password for uma');
+  await second.type('', 'uma → #general');
+  await second.quit();
+
+  const third = fakeTerminal(options);
+  await third.shows('uma → #general');
+  await third.shows('first words');
+  await third.quit();
 });

@@ -189,12 +189,31 @@ describe('TypedChat', () => {
     };
     const person = createChat({ rooms }, '', 'person', 'device');
     await person.conversation.enter('/create ann');
-    expect(person.sent).toEqual(['1|ann', 'welcome', 'rooms']);
-    expect(person.shown.at(-1)).toBe('(you are in #general; type /to #general to start)');
+    expect(person.sent.slice(0, 3)).toEqual(['1|ann', 'welcome', 'rooms']);
+    expect(person.shown.at(-1)).toBe('(you are talking to #general)');
 
     const script = createChat({ rooms }, '', 'script');
     await script.conversation.enter('/create ann');
     expect(script.sent).toEqual(['1|ann']);
+  });
+
+  it.each([
+    ['one room', ['#den|role=owner|'], '#den'],
+    ['one room as its operator', ['#den|role=member;rank=operator|'], '#den'],
+    ['one room and an invitation', ['#den|role=member|', '#tea|role=invited|'], '#den'],
+    ['one room and a group conversation', ['#den|role=member|', '#~7|role=member;talk=bo,cy|'], '#den'],
+    ['two rooms', ['#den|role=member|', '#tea|role=member;rank=operator|'], null],
+    ['no room', ['#den|role=none|'], null],
+  ])('opens only the single room after a login, for a user with %s', async (_, lines, opened) => {
+    const { conversation } = createChat({ rooms: { lines } }, '', 'person', 'device');
+    await conversation.enter('/login ann');
+    expect(conversation.currentConversation).toBe(opened);
+  });
+
+  it('opens no room after the login of a script', async () => {
+    const script = createChat({ rooms: { lines: ['#den|role=member|'] } }, '', 'script', 'device');
+    await script.conversation.enter('/login ann');
+    expect([script.sent, script.conversation.currentConversation]).toEqual([['0|ann123'], null]);
   });
 
   it('creates a webhook with a generated code, and prints its path', async () => {
