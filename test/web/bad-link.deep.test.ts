@@ -10,6 +10,7 @@ import { RealCluster } from '../support/real-cluster.ts';
 import { ReservedPorts } from '../support/reserved-ports.ts';
 import { startChromium } from './browsers/installed-browsers.ts';
 
+const PASSWORD = 'a long way from home';
 const NO_SERVER = 'No server can be reached.';
 const TOO_FEW = 'Too few servers are running';
 const BLAMES_CLUSTER = /electing|Too few|not available/;
@@ -87,9 +88,11 @@ describe('the chat page on a bad link (needs Chromium)', () => {
     return { cluster, link, page, banners };
   }
 
-  async function signUp(page: Page): Promise<void> {
+  /** Signs up, or signs in if that form is shown. */
+  async function submitForm(page: Page): Promise<void> {
     await page.getByLabel('Name').fill('ann');
-    await page.getByRole('button', { name: 'Create account' }).click();
+    await page.getByLabel('Password').fill(PASSWORD);
+    await page.keyboard.press('Enter');
   }
 
   async function send(page: Page, text: string): Promise<void> {
@@ -105,10 +108,14 @@ describe('the chat page on a bad link (needs Chromium)', () => {
     page.locator('[data-link="connected"]').waitFor({ state: 'attached' });
 
   it('does not blame the cluster for silence, or for a proxy that answers 502', async () => {
-    const { link, page, banners } = await open(1);
+    const { cluster, link, page, banners } = await open(1);
+    const ann = await cluster.connect('n1');
+    for (const line of [`1|ann|${PASSWORD}`, 'welcome']) await ann.ask(line);
     await untilConnected(page);
+
     link.state = 'silent';
-    await signUp(page);
+    await page.getByRole('button', { name: 'Sign in' }).click();
+    await submitForm(page);
     await untilBanner(page, NO_SERVER);
     link.state = 'open';
     await send(page, 'one');
@@ -130,7 +137,7 @@ describe('the chat page on a bad link (needs Chromium)', () => {
 
   it('reports a lost majority, but only while a node says so', async () => {
     const { cluster, link, page } = await open(3);
-    await signUp(page);
+    await submitForm(page);
     await send(page, 'one');
     await untilStored(page, 'one');
 
@@ -152,7 +159,7 @@ describe('the chat page on a bad link (needs Chromium)', () => {
     link.roundTripMs = 3_000;
     link.cut();
     await untilBanner(page, NO_SERVER);
-    await signUp(page);
+    await submitForm(page);
     await send(page, 'one');
     await untilStored(page, 'one');
 
