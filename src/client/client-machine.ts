@@ -387,7 +387,7 @@ export class ClientMachine {
   /**
    * Drops the connection and moves to the next node.
    * @param socket whether the connection still has to be closed.
-   * @param nodeState `up` if the current node still responds, but cannot run commands. `why` is then its reply.
+   * @param nodeState `up` if the current node has replied that it cannot run commands. `why` is that reply.
    */
   #failOver(why: string, socket: 'close' | 'closed-already', nodeState: 'gone' | 'up' = 'gone'): void {
     const link = this.#link;

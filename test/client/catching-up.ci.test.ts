@@ -43,8 +43,8 @@ async function sendNumbered(to: string, count: number): Promise<readonly string[
 }
 
 /**
- * Creates a room and an account that joins it, then disconnects the account. The account has a second room, so
- * that the terminal opens neither by itself.
+ * Creates a room and an account that joins it, then disconnects the account. The account has a second room,
+ * so that the terminal opens neither by itself.
  */
 async function createRoomWithMember(
   name: string,
