@@ -539,8 +539,7 @@ export class StatusReporter {
         return this.#connected(status.node.id);
       case 'lost':
         this.#lostNode = status.node.id;
-        // Silence does not show whether the node or the link has failed.
-        this.#lossPhrase = status.isUp === true ? 'is unavailable' : 'stopped answering';
+        this.#lossPhrase = status.isUp === true ? 'is cut off from the others' : 'is gone';
         return null;
       case 'waiting':
         return this.#waiting(status.why);
@@ -570,7 +569,7 @@ export class StatusReporter {
 
     if (previousNode === null) return `connected to ${node}`;
     if (lostNode === null) return followsOutage ? `connected to ${node}, nothing was lost` : null;
-    if (lostNode === node) return `connected to ${node} again, nothing was lost`;
+    if (lostNode === node) return `${node} is back, nothing was lost`;
     return `${lostNode} ${this.#lossPhrase}; connected to ${node}, nothing was lost`;
   }
 

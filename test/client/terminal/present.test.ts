@@ -99,14 +99,14 @@ describe('StatusReporter', () => {
     const connecting: ClientStatus = { kind: 'connecting', node: node('n2') };
     expect(reportsFor(connected('n1'), lost('n1'), connecting, connected('n2'))).toEqual([
       'connected to n1',
-      'n1 stopped answering; connected to n2, nothing was lost',
+      'n1 is gone; connected to n2, nothing was lost',
     ]);
   });
 
-  it('reports a node that still responds as unavailable', () => {
+  it('reports a node that still responds as cut off, not as gone', () => {
     const cutOff: ClientStatus = { kind: 'lost', node: node('n1'), why: 'no leader', isUp: true };
     expect(reportsFor(connected('n1'), cutOff, connected('n2')).slice(1)).toEqual([
-      'n1 is unavailable; connected to n2, nothing was lost',
+      'n1 is cut off from the others; connected to n2, nothing was lost',
     ]);
   });
 
@@ -115,7 +115,7 @@ describe('StatusReporter', () => {
       reportsFor(connected('n1'), lost('n1'), waiting, waiting, waiting, connected('n1')).slice(1),
     ).toEqual([
       'no node is available (connection refused); retrying, and your messages will be sent later',
-      'connected to n1 again, nothing was lost',
+      'n1 is back, nothing was lost',
     ]);
   });
 
@@ -131,7 +131,7 @@ describe('StatusReporter', () => {
     reporter.report(connected('n1'));
     expect(reporter.stillLooking()).toBeNull();
     reporter.report(lost('n1'));
-    expect(reporter.stillLooking()).toBe('n1 stopped answering; looking for another node');
+    expect(reporter.stillLooking()).toBe('n1 is gone; looking for another node');
     reporter.report(waiting);
     expect(reporter.stillLooking()).toBeNull();
   });
