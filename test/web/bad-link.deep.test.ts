@@ -3,63 +3,17 @@
  * fails. The page reaches each cluster only through one proxy, which stands for the link.
  */
 
-import { connect, createServer, type Socket } from 'node:net';
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { RealCluster } from '../support/real-cluster.ts';
 import { ReservedPorts } from '../support/reserved-ports.ts';
 import { startChromium } from './browsers/installed-browsers.ts';
+import { LinkProxy } from './link-proxy.ts';
 
 const PASSWORD = 'a long way from home';
 const NO_SERVER = 'No server can be reached.';
 const TOO_FEW = 'Too few servers are running';
 const BLAMES_CLUSTER = /electing|Too few|not available/;
-
-/** A proxy whose `state` and `roundTripMs` a test can change. A silent one drops all data. */
-class Link {
-  state: 'open' | 'silent' | 'bad-gateway' = 'open';
-  roundTripMs = 0;
-  readonly #sockets = new Set<Socket>();
-
-  constructor(port: number, nodePort: number) {
-    const server = createServer((client) => this.#accept(client, nodePort)).listen(port, '127.0.0.1');
-    onTestFinished(() => {
-      server.close();
-      this.cut();
-    });
-  }
-
-  cut(): void {
-    for (const socket of this.#sockets) socket.destroy();
-  }
-
-  #accept(client: Socket, nodePort: number): void {
-    if (this.state === 'bad-gateway') {
-      client.on('error', () => undefined).end('HTTP/1.1 502 Bad Gateway\r\nContent-Length: 0\r\n\r\n');
-      return;
-    }
-
-    // The handshakes of TCP and TLS take one round trip each.
-    const node = connect(nodePort, '127.0.0.1');
-    this.#forward(client, node, 2 * this.roundTripMs);
-    this.#forward(node, client, 0);
-  }
-
-  #forward(from: Socket, to: Socket, handshakesMs: number): void {
-    const after = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
-    let delivered: Promise<unknown> = Promise.resolve();
-    let extraMs = handshakesMs;
-    const delay = (action: () => unknown): void => {
-      delivered = Promise.all([delivered, after(extraMs + this.roundTripMs / 2)]).then(action);
-      extraMs = 0;
-    };
-
-    this.#sockets.add(from);
-    from.on('error', () => undefined);
-    from.on('data', (bytes) => this.state === 'silent' || delay(() => to.write(bytes)));
-    from.on('close', () => delay(() => to.destroy()));
-  }
-}
 
 describe('the chat page on a bad link (needs Chromium)', () => {
   let browser: Browser;
@@ -76,7 +30,8 @@ describe('the chat page on a bad link (needs Chromium)', () => {
     const cluster = await RealCluster.launch({ nodes, publicUrl, timings: { commandTimeoutMs: 5_000 } });
     onTestFinished(() => cluster.remove());
     ports.release();
-    const link = new Link(port, cluster.node('n1').http.port);
+    const link = new LinkProxy(port, cluster.node('n1').http.port);
+    onTestFinished(() => link.close());
 
     const page = await (await browser.newContext()).newPage();
     onTestFinished(() => page.context().close());
@@ -113,24 +68,23 @@ describe('the chat page on a bad link (needs Chromium)', () => {
     for (const line of [`1|ann|${PASSWORD}`, 'welcome']) await ann.ask(line);
     await untilConnected(page);
 
-    link.state = 'silent';
+    link.set('silent');
     await page.getByRole('button', { name: 'Sign in' }).click();
     await submitForm(page);
     await untilBanner(page, NO_SERVER);
-    link.state = 'open';
+    link.set('open');
     await send(page, 'one');
     await untilStored(page, 'one');
 
-    link.state = 'silent';
+    link.set('silent');
     await send(page, 'two');
     await untilBanner(page, `${NO_SERVER} Reconnecting… Your message will be sent later.`);
-    link.state = 'open';
+    link.set('open');
     await untilStored(page, 'two');
 
-    link.state = 'bad-gateway';
-    link.cut();
+    link.set('bad-gateway');
     await untilBanner(page, NO_SERVER);
-    link.state = 'open';
+    link.set('open');
     await untilConnected(page);
     expect([...banners].filter((text) => BLAMES_CLUSTER.test(text))).toEqual([]);
   });
@@ -144,9 +98,9 @@ describe('the chat page on a bad link (needs Chromium)', () => {
     await Promise.all([cluster.kill('n2'), cluster.kill('n3')]);
     await send(page, 'two');
     await untilBanner(page, TOO_FEW);
-    link.state = 'silent';
+    link.set('silent');
     await untilBanner(page, NO_SERVER);
-    link.state = 'open';
+    link.set('open');
     await untilBanner(page, TOO_FEW);
 
     cluster.start('n2');
