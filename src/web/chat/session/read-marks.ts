@@ -128,7 +128,7 @@ export class ReadMarks {
 
   /**
    * Marks a conversation as unread from a message that the user has not seen. Seeing it clears the marking.
-   * The command is withdrawn if the connection is lost, because another device may read the message meanwhile.
+   * A lost connection withdraws the command, because another device may read the message meanwhile.
    */
   keepUnread(conversation: Conversation, id: number): Promise<ClientReply> {
     const { name } = conversation;

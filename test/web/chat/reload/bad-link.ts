@@ -91,7 +91,7 @@ class Episode {
     'the user leaves': () => this.#world.page.screen.go({ kind: 'list' }),
     'the user returns': () => this.#open(),
     'time passes': () => this.#world.browser.pass(this.#dice.pick(400, 1_100, 3_000, 20_000)),
-    // Exempt: reading elsewhere while the page's own `unread` is under way, which no rule of the cluster orders.
+    // Exempt: reading elsewhere while the page's own `unread` is under way, which undoes that.
     'another device reads': () => void (this.#hasLinkReturned || this.#readElsewhere()),
 
     'the link fails': () => {

@@ -23,7 +23,7 @@ const FIRST_REPLY = /^(?:.*\n)*?#\d+\|[a-z].*\n/;
 
 const doNothing = (): void => undefined;
 
-/** `stalled` connections stay open, but the page receives nothing. On `silent` ones, neither does the node. */
+/** A `stalled` connection stays open, but the page receives nothing. A `silent` one does so both ways. */
 export type Network = 'up' | 'stalled' | 'silent' | 'down';
 
 /** The time that text takes in each direction. */
