@@ -36,6 +36,13 @@ export function additionText({ rooms, people }: ChatState, name: string): string
   return addedBy === undefined ? say('youWereAdded') : say('addedBy', { name: shownName(people, addedBy) });
 }
 
+interface RoomRowProps extends RoomLinkProps {
+  readonly isPrivate: boolean;
+  readonly addition: string;
+  /** False once the room is opened. `addition` may stay longer, so that the row keeps its height. */
+  readonly isUnopened: boolean;
+}
+
 /**
  * A room in the list. It takes only one line, so that many rooms fit on the screen. An unopened room has its
  * `addition` as a second one.
@@ -46,14 +53,15 @@ export const RoomLink = memo(
     shown,
     isPrivate,
     addition,
+    isUnopened,
     isOpen,
     hasDraft,
     unsent,
-  }: RoomLinkProps & { readonly isPrivate: boolean; readonly addition: string }): JSX.Element => {
+  }: RoomRowProps): JSX.Element => {
     const { name } = conversation;
     return (
       <a
-        class={`entry room ${unreadClass(conversation) || (addition && 'unread')}`}
+        class={`entry room ${unreadClass(conversation) || (isUnopened ? 'unread' : '')}`}
         href={`./${conversationAddress(name)}`}
         aria-current={isOpen ? 'page' : undefined}
       >

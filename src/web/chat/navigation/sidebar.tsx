@@ -4,7 +4,7 @@
  * A room in which `nobody` writes is archived.
  */
 
-import type { ComponentChildren, JSX } from 'preact';
+import type { JSX } from 'preact';
 import { useEffect, useLayoutEffect, useRef, useState, type Dispatch, type StateUpdater } from 'preact/hooks';
 import { Logo } from '../../shared/logo.tsx';
 import { AddressReminder } from '../account/address-reminder.tsx';
@@ -25,7 +25,6 @@ import { groupInitials, shownName, conversationName } from '../model/names.ts';
 import { isAdministrator } from '../model/roles.ts';
 import { chatName } from '../model/titles.ts';
 import { NewRoomDialog } from '../rooms/room-naming.tsx';
-import { browserStorage } from '../session/device-storage.ts';
 import type { Drafts } from '../session/drafts.ts';
 import { useStore } from '../session/store.ts';
 import type { Tab } from '../session/tab.ts';
@@ -43,6 +42,12 @@ import { SearchDialog } from './search-dialog.tsx';
 import { useSidebarActions } from './sidebar-actions.ts';
 import { PersonLink, RoomLink, additionText, type RoomLinkProps } from './sidebar-links.tsx';
 import { byUrgency, sectionsOf } from './sidebar-order.ts';
+import {
+  ConversationList,
+  useCollapsed,
+  type ConversationListProps,
+  type Section,
+} from './sidebar-section.tsx';
 import { ShortcutList, Switcher, SwitcherButton } from './switcher.tsx';
 import { UnsentButton } from './unsent-signs.tsx';
 
@@ -76,7 +81,7 @@ export function Sidebar(props: SidebarProps): JSX.Element {
   const visited = useVisited(open);
 
   const fillsScreen = useIsNarrowScreen() && props.showsList;
-  const [isPointedAt, setIsPointedAt] = useState(false);
+  const [isPointedAt, setIsPointedAt] = usePointing();
   const restMs = fillsScreen && state.isLoaded ? STEADY_MS : null;
   const listedState = useSteadyValue(state, restMs, isPointedAt);
   const unsent = useStore(tab.session.unsent.shown);
@@ -85,7 +90,7 @@ export function Sidebar(props: SidebarProps): JSX.Element {
 
   const list = useRef<HTMLDivElement>(null);
   useEffect(() => {
-    list.current?.querySelector('[aria-current]')?.scrollIntoView({ block: 'nearest' });
+    if (!isPointedAt) list.current?.querySelector('[aria-current]')?.scrollIntoView({ block: 'nearest' });
   }, [open, state.isLoaded]);
 
   const searchField = useRef<HTMLInputElement>(null);
@@ -264,17 +269,34 @@ function ConversationSections(props: ConversationSectionsProps): JSX.Element {
   const unread = hasUnreadSection ? conversations.filter((one) => isUnread(state, one)).sort(byUrgency) : [];
   const others = conversations.filter((one) => !unread.includes(one));
   const { starred, rooms, people, archived } = sectionsOf(state, others);
-  const isOpen = ({ name }: Conversation): boolean => open !== null && keyOf(open) === keyOf(name);
-  const isAlwaysShown = (it: Conversation): boolean =>
-    isOpen(it) || isUnread(state, it) || listedUnsent.has(placeOf(it.name));
+  const [collapsed, toggle] = useCollapsed();
 
-  // While the rows stay put, new conversations wait below them.
-  const listed = new Set(conversations.map(({ name }) => keyOf(name)));
-  const arrivals = listedConversations(current).filter(({ name }) => !listed.has(keyOf(name)));
+  // A row that stays put follows its room to a new name.
+  const nameOf = ({ name }: Conversation): string => current.renamed.get(keyOf(name)) ?? name;
+  const isOpen = (it: Conversation): boolean => open !== null && keyOf(open) === keyOf(nameOf(it));
+  const needsRow = (it: Conversation, when: ChatState, places: UnsentPlaces): boolean =>
+    isOpen(it) || isUnread(when, it) || places.has(placeOf(it.name));
+
+  // A collapsed section shows only the conversations that need a row.
+  const shownOf = (section: Section, all: readonly Conversation[]): readonly Conversation[] =>
+    collapsed.has(section) ? all.filter((it) => needsRow(it, state, listedUnsent)) : all;
+  const rows = {
+    Rooms: shownOf('Rooms', rooms),
+    People: shownOf('People', people),
+    Archived: shownOf('Archived', archived),
+  };
+
+  // While the rows stay put, a conversation that would get one waits below them.
+  const keysOf = (all: readonly Conversation[]) => new Set(all.map((it) => keyOf(nameOf(it))));
+  const listed = keysOf(conversations);
+  const withRow = keysOf([...unread, ...starred, ...Object.values(rows).flat()]);
+  const arrivals = listedConversations(current).filter(
+    (it) => !withRow.has(keyOf(it.name)) && (!listed.has(keyOf(it.name)) || isUnread(current, it)),
+  );
 
   const renderLink = (arranged: Conversation): JSX.Element => {
-    const { name } = arranged;
-    const conversation = current.conversations.get(keyOf(name)) ?? arranged;
+    const name = nameOf(arranged);
+    const conversation = current.conversations.get(keyOf(name)) ?? { ...arranged, name, unread: 0 };
     const named = current.rooms.has(keyOf(name)) ? current : state;
     const link: RoomLinkProps = {
       conversation,
@@ -297,11 +319,18 @@ function ConversationSections(props: ConversationSectionsProps): JSX.Element {
             {...link}
             isPrivate={named.rooms.get(keyOf(name))?.entry === 'invited'}
             addition={additionText(state, name)}
+            isUnopened={additionText(current, name) !== ''}
           />
         )}
       </li>
     );
   };
+
+  const sectionProps = (section: Section): Omit<ConversationListProps, 'title'> => ({
+    isCollapsed: collapsed.has(section),
+    onToggle: () => toggle(section),
+    rows: rows[section].map(renderLink),
+  });
 
   return (
     <>
@@ -317,37 +346,17 @@ function ConversationSections(props: ConversationSectionsProps): JSX.Element {
           <ul>{starred.map(renderLink)}</ul>
         </>
       )}
-      <ConversationList
-        name="Rooms"
-        title={say('rooms')}
-        conversations={rooms}
-        isAlwaysShown={isAlwaysShown}
-        renderLink={renderLink}
-      >
+      <ConversationList title={say('rooms')} {...sectionProps('Rooms')}>
         <IconButton icon="list" label={say('allRooms')} onClick={() => onDialog('rooms')} />
         <IconButton icon="plus" label={say('newRoom')} onClick={() => onDialog('new-room')} />
       </ConversationList>
-      <ConversationList
-        name="People"
-        title={say('people')}
-        conversations={people}
-        isAlwaysShown={isAlwaysShown}
-        renderLink={renderLink}
-      >
+      <ConversationList title={say('people')} {...sectionProps('People')}>
         <IconButton icon="person" label={say('allPeople')} onClick={() => onDialog('people')} />
         {supports(state, 'groupConversations') && (
           <IconButton icon="plus" label={say('newMessage')} onClick={() => onDialog('new-message')} />
         )}
       </ConversationList>
-      {archived.length > 0 && (
-        <ConversationList
-          name="Archived"
-          title={say('archived')}
-          conversations={archived}
-          isAlwaysShown={isAlwaysShown}
-          renderLink={renderLink}
-        />
-      )}
+      {archived.length > 0 && <ConversationList title={say('archived')} {...sectionProps('Archived')} />}
       {state.isLoaded && conversations.length < SUGGEST_BELOW && (
         <Suggestions state={state} conversations={conversations} />
       )}
@@ -367,63 +376,26 @@ function ConversationSections(props: ConversationSectionsProps): JSX.Element {
   );
 }
 
+/** Whether the user points at the list. A shortcut ends that, because the pointer then merely rests there. */
+function usePointing(): readonly [boolean, (isPointing: boolean) => void] {
+  const [isPointing, setIsPointing] = useState(false);
+  useEffect(() => {
+    const onKeyDown = ({ key, altKey, ctrlKey, metaKey }: KeyboardEvent): void => {
+      const navigates = altKey ? key.startsWith('Arrow') : (ctrlKey || metaKey) && key.toLowerCase() === 'k';
+      if (navigates || key === 'Escape') setIsPointing(false);
+    };
+    addEventListener('keydown', onKeyDown, { capture: true });
+    return () => removeEventListener('keydown', onKeyDown, { capture: true });
+  }, []);
+  return [isPointing, setIsPointing];
+}
+
 /** The keys of the conversations that this tab has shown, the latest first. */
 function useVisited(open: string | null): readonly string[] {
   const visited = useRef<readonly string[]>([]);
   if (open !== null && keyOf(open) !== visited.current[0])
     visited.current = [...new Set([keyOf(open), ...visited.current])];
   return visited.current;
-}
-
-/** Prefix of the storage keys that record whether a section is collapsed. */
-const COLLAPSED_KEY = 'conclave.folded.';
-
-interface ConversationListProps {
-  /** The key under which the browser stores whether the list is collapsed. */
-  readonly name: 'Rooms' | 'People' | 'Archived';
-  readonly title: string;
-  readonly conversations: readonly Conversation[];
-  /** Whether a conversation is shown even while the list is collapsed. */
-  readonly isAlwaysShown: (conversation: Conversation) => boolean;
-  readonly renderLink: (conversation: Conversation) => JSX.Element;
-  /** Buttons beside the title. */
-  readonly children?: ComponentChildren;
-}
-
-/** A collapsible section of the sidebar. */
-function ConversationList({
-  name,
-  title,
-  conversations,
-  isAlwaysShown,
-  renderLink,
-  children,
-}: ConversationListProps): JSX.Element {
-  const [isCollapsed, setIsCollapsed] = useState(() => {
-    const stored = browserStorage('localStorage').getItem(COLLAPSED_KEY + name);
-    return stored === null ? name === 'Archived' : stored === 'yes';
-  });
-  const toggle = (): void => {
-    browserStorage('localStorage').setItem(COLLAPSED_KEY + name, isCollapsed ? 'no' : 'yes');
-    setIsCollapsed(!isCollapsed);
-  };
-
-  const shown = isCollapsed ? conversations.filter(isAlwaysShown) : conversations;
-
-  return (
-    <>
-      <div class="heading">
-        <h2>
-          <button class="fold" type="button" aria-expanded={!isCollapsed} onClick={toggle}>
-            <Icon name="fold" />
-            {title}
-          </button>
-        </h2>
-        {children}
-      </div>
-      <ul>{shown.map(renderLink)}</ul>
-    </>
-  );
 }
 
 /** Escape ends a search. The browser empties the field, and the conversation is back by the next frame. */

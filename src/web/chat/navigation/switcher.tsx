@@ -306,7 +306,7 @@ function nextUnreadEntry(direction: Direction): HTMLElement | null {
 function nextEntry(direction: Direction, filter = ''): HTMLElement | undefined {
   const entries = [
     ...document.querySelectorAll<HTMLElement>(
-      `.list:not([hidden]) .entry${filter}, .list .entry[aria-current]`,
+      `.list:not([hidden]) a.entry${filter}, .list .entry[aria-current]`,
     ),
   ];
 
