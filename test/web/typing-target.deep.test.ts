@@ -267,10 +267,32 @@ describe('the target of typed words (needs Chromium)', () => {
     expect(await history(ownerName)).not.toContain('one');
   });
 
-  it('a draft survives a sign-out by an operator', async () => {
+  it('the next space does not join a room that the user was removed from', async () => {
+    await run(owner, `room|${room}|entry|open`);
+    await run(annElsewhere, `leave|${room}`);
+    await page.getByRole('button', { name: /^Join/ }).waitFor();
+    await type('and another thing\n');
+    await settle();
+    expect(await run(owner, `members|${room}`)).not.toContain(ann.name);
+  });
+
+  it('Enter saves a restored edit once its message is loaded', async () => {
+    await edit();
+    await type(' fixed');
+    await withRepliesHeld(page, async () => {
+      await page.reload();
+      await page.getByText('Editing a message').waitFor();
+      await page.locator('.composer textarea').press('Enter');
+    });
+    await expect.poll(() => history(room)).toContain('mine fixed');
+  });
+
+  it('a draft survives a sign-out by an operator, and later words reach no field', async () => {
     await type('one');
     await conclave('users', 'logout', ann.name);
     await page.locator('.sign-in').waitFor();
+    await type(' two\n');
+    expect(await page.getByLabel('Password').inputValue()).toBe('');
     await ann.signIn();
     await expect.poll(() => page.locator('.composer textarea').inputValue()).toBe('one');
   });
@@ -408,6 +430,27 @@ describe('rows under the pointer (needs Chromium)', () => {
 
     await page.locator('.composer').hover();
     await page.getByRole('heading', { name: 'Favourites' }).waitFor();
+  });
+
+  it('follow a renamed room in place', async () => {
+    await settle();
+    await page.locator('nav a', { hasText: ownerName }).hover();
+    const before = Object.values(await positions());
+
+    await rename();
+    await page.locator(`nav a[aria-current][href$="-new"]`).waitFor();
+    expect(Object.values(await positions())).toEqual(before);
+  });
+
+  it('get new messages of a collapsed section below them, until a shortcut is used', async () => {
+    await page.getByRole('button', { name: 'People', exact: true }).click();
+    await page.locator('nav a[aria-current]').hover();
+    await run(owner, `3|${ann.name}|news`);
+    await page.getByRole('heading', { name: 'New', exact: true }).waitFor();
+
+    await page.keyboard.press('Alt+Shift+ArrowDown');
+    await page.locator(`[data-conversation="${ownerName}"]`).waitFor();
+    await page.getByRole('heading', { name: 'New', exact: true }).waitFor({ state: 'detached' });
   });
 
   it('a click after the link breaks opens the row that the pointer was on', async () => {

@@ -29,7 +29,7 @@ import type { ChatSession } from '../session/chat-session.ts';
 import type { Drafts } from '../session/drafts.ts';
 import type { RecentEmoji } from '../session/recent-emoji.ts';
 import { useStore } from '../session/store.ts';
-import type { Wait } from '../session/waits.ts';
+import { waitForState, type Wait } from '../session/waits.ts';
 import { ConfirmButton } from '../ui/dialog-parts.tsx';
 import {
   Icon,
@@ -39,6 +39,7 @@ import {
   isHardwareKey,
   IconButton,
 } from '../ui/elements.tsx';
+import { postponeKey } from '../ui/type-ahead.ts';
 import { useCompletion } from './completion.tsx';
 import { existingLine, type TargetProps } from './composer-target.ts';
 import { EmojiPicker } from './emoji.tsx';
@@ -167,7 +168,8 @@ export function Composer(props: ComposerProps): JSX.Element {
   const onKeyDown = (event: FieldKeyEvent): void =>
     handleKey(event, {
       handleInList: completion.handleKey,
-      submit,
+      // An edit that was restored with the draft can be saved only once its message is loaded.
+      submit: () => void (postponeKey(event, () => waitForEdited(props)) || submit()),
       editPrevious: text === '' || isUnchangedEdit ? props.onEditPrevious : null,
     });
 
@@ -346,6 +348,9 @@ function usePosting(props: ComposerProps, typing: Typing): Posting {
   return { post, sent };
 }
 
+const waitForEdited = ({ session, editing, editedLine }: ComposerProps): Wait =>
+  editedLine === 'loading' ? waitForState(session, ({ quoted }) => quoted.has(editing?.id ?? 0)) : null;
+
 /** Whether there is something to send. A message with files needs no text, also when it is edited. */
 function hasContent(text: string, { editedLine }: TargetProps, hasAttachedFiles: boolean): boolean {
   const hasText = text.trim() !== '';
@@ -437,7 +442,10 @@ function TargetLines(props: ComposerProps & { readonly text: string }): JSX.Elem
       )}
       {editing !== null && (
         <div class="editing">
-          <span role="status">{say(isEditedGone ? 'editedMessageGone' : 'editingMessage')}</span>
+          <span role="status">
+            {say(isEditedGone ? 'editedMessageGone' : 'editingMessage')}
+            {editedLine === 'loading' && ` ${say('loading')}`}
+          </span>
           {existingLine(editedLine) !== null && (
             <ConfirmButton
               key={editing.id}

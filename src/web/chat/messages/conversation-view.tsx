@@ -111,7 +111,7 @@ export function ConversationView(props: ConversationViewProps): JSX.Element {
   const targetProps = targetPropsOf(target, conversation.name, session, showOutcome);
 
   // A user who is not a member sees a prompt to join. It replaces the messages, unless they can be previewed.
-  const { isNonMember, readOnlyRoom, joinOrCreate } = useMembership(view, setProblem);
+  const { isNonMember, wasMember, readOnlyRoom, joinOrCreate } = useMembership(view, setProblem);
   const preview = usePreview(name, state, session);
   const showsMessages = !isNonMember || preview === 'shown';
 
@@ -142,6 +142,7 @@ export function ConversationView(props: ConversationViewProps): JSX.Element {
       refusals={refusals}
       draft={drafts.typedIn(conversation.name, threadDraftKey(thread.rootId))}
       isBelowMessages={showsMessages}
+      wasMember={wasMember}
       problem={problem}
       onEnter={(command) => void joinOrCreate(command)}
     />
@@ -249,6 +250,7 @@ const isSentBy = (me: string, line: ConversationLine): boolean =>
 interface Membership {
   /** Whether this is a room that the user has not joined, and is not joining. */
   readonly isNonMember: boolean;
+  readonly wasMember: boolean;
   /** The room, if the user may not write in it; otherwise null. */
   readonly readOnlyRoom: Room | null;
   /** Runs a `join` or `create` command. */
@@ -270,10 +272,14 @@ function useMembership({ name, state, session }: View, setProblem: (why: string)
   };
 
   const room = state.rooms.get(keyOf(name));
+  const wasMember = useRef(false);
+  wasMember.current ||= isMemberOf(room);
+
   // Until the join is done, only the room's setting says whether a new member may write.
   const isReadOnly = room !== undefined && (isJoining ? room.writes !== 'all' : !room.mayWrite);
   return {
     isNonMember: isRoom(name) && state.isLoaded && !isMemberOf(room) && !isJoining,
+    wasMember: wasMember.current,
     readOnlyRoom: isReadOnly ? room : null,
     joinOrCreate,
   };

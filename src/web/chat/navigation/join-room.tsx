@@ -133,6 +133,8 @@ interface JoinRoomProps {
   readonly isBelowMessages: boolean;
   /** Why the last attempt to join or create the room failed. */
   readonly problem: string;
+  /** Whether the user was in the room while this view was open. */
+  readonly wasMember: boolean;
   /** Sends the command that joins or creates the room. */
   readonly onEnter: (command: string) => void;
 }
@@ -151,9 +153,15 @@ export function JoinRoom(props: JoinRoomProps): JSX.Element {
 
   const element = useRef<HTMLDivElement>(null);
   useEffect(() => {
-    // A user who was removed while typing would press the button with the next space.
-    if (mayJoin && !isBelowMessages && draft === '') element.current?.querySelector('button')?.focus();
+    if (mayJoin && !isBelowMessages && draft === '' && !props.wasMember)
+      element.current?.querySelector('button')?.focus();
   }, [mayJoin]);
+
+  // A user who was removed while typing would press a button with the next space.
+  useLayoutEffect(() => {
+    const hasLostFocus = document.activeElement?.matches('body, main') === true;
+    if (props.wasMember && draft === '' && hasLostFocus) element.current?.focus();
+  }, []);
 
   const decline = (): void => {
     // `leave` declines an invitation. If that fails, the invitation stays in the list.
@@ -163,7 +171,7 @@ export function JoinRoom(props: JoinRoomProps): JSX.Element {
 
   const topic = room?.topic ?? '';
   return (
-    <div class={isBelowMessages ? 'join-bar' : 'join-prompt'} ref={element}>
+    <div class={isBelowMessages ? 'join-bar' : 'join-prompt'} ref={element} tabIndex={-1}>
       <p>{explanationFor(name, state, isListLoaded)}</p>
       {mayJoin && !isBelowMessages && topic !== '' && <p dir="auto">{topic}</p>}
       <div class="buttons">
