@@ -6,6 +6,7 @@
 
 import type { ConversationLine } from '../../src/client/server-line.ts';
 import { keyOf } from '../../src/web/chat/model/conversation.ts';
+import { onInput } from '../../src/web/chat/session/attention.ts';
 import type { Page } from '../../test/web/chat/reload/page.ts';
 
 /** The room that new accounts join. */
@@ -161,6 +162,9 @@ export class Team {
     const text = `Message ${this.#sent.size + 1} `.padEnd(TEXT_LENGTH, 'x');
     const sent = { atMs: performance.now(), awaitedBy: new Set(recipients) };
     this.#sent.set(text, sent);
+
+    // All pages share one record of input, so the viewers count as present too.
+    onInput();
     this.#pages[sender]!.session.send({ to, text, about: 0 });
     return sent;
   }
@@ -189,5 +193,6 @@ export class Team {
 }
 
 function openRoom({ screen }: Page): void {
+  onInput();
   screen.go({ kind: 'conversation', name: ROOM, thread: 0 });
 }

@@ -94,6 +94,11 @@ export class ClientMachine {
     return this.#session.outbox.isRetrying;
   }
 
+  /** The latest connection's round trip, up to `maxRoundTripMs`. */
+  get roundTripMs(): number {
+    return this.#timeouts.roundTripMs;
+  }
+
   /** Whether the connection is ready for commands. */
   get isConnected(): boolean {
     return this.#link.kind === 'ready';

@@ -162,6 +162,11 @@ export class ClientShell {
     return this.#machine.isRetrying;
   }
 
+  /** The latest connection's round trip, up to `maxRoundTripMs`. */
+  get roundTripMs(): number {
+    return this.#machine.roundTripMs;
+  }
+
   /** A readable reason why no node is serving this client; null if one is, or if that is not known yet. */
   get lastError(): string | null {
     return this.#lastError;

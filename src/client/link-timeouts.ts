@@ -25,6 +25,10 @@ export class LinkTimeouts {
     this.#limits = { connectTimeoutMs, silenceMs, maxRoundTripMs };
   }
 
+  get roundTripMs(): number {
+    return this.#roundTripMs;
+  }
+
   /** How long to wait for a reply. */
   get silenceMs(): number {
     return Math.max(this.#limits.silenceMs, ROUND_TRIPS_PER_STEP * this.#roundTripMs);

@@ -137,6 +137,7 @@ describe('unread and unsent messages on a bad link (needs Chromium)', () => {
     link.set('broken');
     await ben.send('sick today');
     await page.close();
+    await rowOf(room, other).getByTitle('Not sent yet').waitFor();
     await dev.askAll(`3|${room}|are you there?`);
     link.set('open');
 
@@ -145,6 +146,50 @@ describe('unread and unsent messages on a bad link (needs Chromium)', () => {
     );
     await untilUnread(room, 1);
     await rowOf(room, other).locator('.count').waitFor();
+  });
+
+  it('sends the first message of a group conversation once, after a reload with two tabs open', async () => {
+    const other = await page.context().newPage();
+    await other.goto(`${publicUrl}/#${ben.name}`);
+    await rowOf(room, other).waitFor();
+    const cleo = await cluster.connect('n1');
+    await cleo.askAll(`1|cleo${count}`);
+    await page.evaluate((hash) => (location.hash = hash), `#/new/cleo${count},${devName}`);
+    await page.getByRole('textbox', { name: /^Message to cleo/ }).waitFor();
+
+    link.set('broken');
+    await ben.send('lunch?');
+    await ben.openConversation(room);
+    await page.getByRole('button', { name: /^Show the message/ }).click();
+    await page.locator('.message.waiting', { hasText: 'lunch?' }).waitFor();
+    await other.getByRole('button', { name: /^Show the message/ }).waitFor();
+
+    await page.goto('about:blank');
+    link.set('open');
+    await page.goto(publicUrl);
+    await other.locator('nav a', { hasText: 'lunch?' }).waitFor();
+    await other.locator('nav .unsent').first().waitFor({ state: 'detached' });
+    const found = await benElsewhere.askAll('search|lunch');
+    expect(found.filter((line) => line.includes('lunch?'))).toHaveLength(1);
+  });
+
+  it('lets a second tab read what the first has kept unread', async () => {
+    const other = await page.context().newPage();
+    await other.addInitScript(() => (document.hasFocus = () => 'isFocused' in globalThis));
+    await other.goto(`${publicUrl}/#${encodeURIComponent(room)}`);
+    await other.locator('.message', { hasText: 'first' }).waitFor();
+
+    link.set('broken');
+    await ben.send('on the train');
+    await ben.openConversation(devName);
+    await dev.askAll(`3|${room}|wait`);
+    link.set('open');
+    await other.getByRole('button', { name: 'First new message' }).waitFor();
+
+    await other.evaluate(() =>
+      Object.assign(globalThis, { isFocused: true }).dispatchEvent(new Event('focus')),
+    );
+    await untilUnread(room, 0);
   });
 
   it('marks nothing in a tab without input for five minutes, until the next input', async () => {
@@ -194,6 +239,16 @@ describe('unread and unsent messages on a bad link (needs Chromium)', () => {
     const history = await benElsewhere.askAll(`history|${room}`);
     expect(history.filter((line) => line.includes('the report'))).toHaveLength(1);
     await untilUnread(room, 1);
+  });
+
+  it('gives up an upload that stays silent after the page has reconnected, and tries again', async () => {
+    const isRequested = page.waitForRequest('**/files?*');
+    await page.route('**/files?*', () => undefined, { times: 1 });
+    await attach('report.zip');
+    await ben.send('the report');
+    await isRequested;
+    link.cut();
+    await untilStored('the report');
   });
 
   it('leads to a file of a closed thread that failed twice, also on a phone', async () => {

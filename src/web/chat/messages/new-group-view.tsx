@@ -5,7 +5,7 @@
  */
 
 import type { JSX } from 'preact';
-import { useContext, useLayoutEffect, useRef, useState } from 'preact/hooks';
+import { useContext, useLayoutEffect, useState } from 'preact/hooks';
 import type { TargetProps } from '../composer/composer-target.ts';
 import { Composer } from '../composer/composer.tsx';
 import { formatList, say } from '../i18n/say.ts';
@@ -14,9 +14,9 @@ import { conversationAddress, newGroupAddress } from '../model/conversation.ts';
 import { displayName } from '../model/names.ts';
 import { BackLink } from '../navigation/unsent-signs.tsx';
 import type { ChatSession } from '../session/chat-session.ts';
-import type { Drafts, HeldText } from '../session/drafts.ts';
+import type { Drafts } from '../session/drafts.ts';
 import type { RecentEmoji } from '../session/recent-emoji.ts';
-import { useIsMounted } from '../ui/async-effect.ts';
+import { useStore } from '../session/store.ts';
 import { Problem } from '../ui/elements.tsx';
 import { NamesContext } from '../ui/names-context.ts';
 import { WaitingMessages } from './unsent-messages.tsx';
@@ -106,55 +106,41 @@ function useFirstMessages({ others, state, session, drafts }: NewGroupViewProps)
   // The conversation has no name yet, so its draft is stored under a key such as `/new/ann,ben`.
   const draftKey = address.slice(1);
   const [problem, setProblem] = useState('');
-  const [waiting, setWaiting] = useState<readonly string[]>([]);
-  // A waiting message stays in the stored draft, so that a reload cannot lose it.
-  const { current: queue } = useRef<{ readonly text: string; readonly held: HeldText }[]>([]);
+  const { firstMessages } = session;
+  const unsent = useStore(firstMessages.unsent).filter((it) => it.draftKey === draftKey);
 
-  const isMounted = useIsMounted();
   const moveOnTo = (room: string): void => {
     drafts.move(draftKey, room);
-    // Search results replace the view without changing the address.
-    const hasLeftView = location.hash !== address || !isMounted();
-    if (hasLeftView) return;
+    if (location.hash !== address) return;
 
     // The browser's own event comes later, and a key pressed before it would go to the old draft.
     location.replace(conversationAddress(room));
     dispatchEvent(new HashChangeEvent('hashchange'));
   };
+  useLayoutEffect(() => {
+    firstMessages.onCreated = (key, room) => key === draftKey && moveOnTo(room);
+    return () => void (firstMessages.onCreated = null);
+  }, [draftKey]);
 
   // Another member or device may have created the conversation.
   const existing = findGroupConversation(state, others);
   useLayoutEffect(() => {
-    if (existing !== null && queue.length === 0) moveOnTo(existing);
-  }, [existing]);
+    if (existing !== null && unsent.length === 0) moveOnTo(existing);
+  }, [existing, unsent.length]);
 
-  const create = async (): Promise<void> => {
-    const { code, lines, text: refusal } = await session.request(`talk|${others.join(',')}`);
-    const room = code === 'ok' ? /^room=(.+)$/m.exec(lines.join('\n'))?.[1] : undefined;
-    if (room === undefined) {
-      // Each text returns above the later ones.
-      for (const { held } of queue.splice(0).toReversed()) held.restore(draftKey);
-      setWaiting([]);
-      return setProblem(session.explain(refusal));
-    }
-
-    await session.lists.load();
-    for (const { text, held } of queue.splice(0)) {
-      held.release();
-      session.send({ to: room, text, about: 0 });
-    }
-    moveOnTo(room);
-  };
+  // Refused messages return to the composer, each above the later ones.
+  const why = unsent[0]?.why;
+  useLayoutEffect(() => {
+    if (why === undefined) return;
+    setProblem(why);
+    for (const text of firstMessages.take(draftKey).toReversed()) drafts.restore(draftKey, text);
+  }, [why, unsent[0]?.device]);
 
   const send = (text: string): void => {
-    queue.push({ text, held: drafts.hold(draftKey, text) });
-    setWaiting(queue.map((message) => message.text));
     setProblem('');
-
-    const isFirstMessage = queue.length === 1;
-    if (isFirstMessage) void create();
+    firstMessages.send(draftKey, text);
   };
-  return { draftKey, waiting, problem, send };
+  return { draftKey, waiting: unsent.map(({ text }) => text), problem, send };
 }
 
 /** Returns the name of the user's group conversation with exactly these people; null if there is none. */

@@ -34,7 +34,7 @@ import {
 import { notifiedCount, applyChange, unreadIn, withGap, withLine } from './history.ts';
 import { withLinesMoved } from './line-copies.ts';
 import type { Outgoing, Refused } from './outgoing.ts';
-import type { OwnPost } from './own-posts.ts';
+import { withHiddenCounted, type OwnPost } from './own-posts.ts';
 
 /** A room, with its previous address if the page has seen the rename or looked that address up. */
 type KnownRoom = Room & { readonly formerName?: string | undefined };
@@ -203,7 +203,13 @@ export function withNewLine(
     const unread = unreadAfter(conversation, line, { isMine, where });
     const mentions = conversation.mentions + (isMention && unread > conversation.unread ? 1 : 0);
     const unpushed = conversation.unpushed?.filter((id) => id > line.id);
-    return { ...withLine(conversation, line), unread, mentions: Math.min(mentions, unread), unpushed };
+    const changed = {
+      ...withLine(conversation, line),
+      unread,
+      mentions: Math.min(mentions, unread),
+      unpushed,
+    };
+    return isMine ? withHiddenCounted(state, conversation, changed) : changed;
   });
 }
 
@@ -280,7 +286,7 @@ export function withChats(state: ChatState, chats: readonly Chat[], stateAtReque
       // `withChat` keeps the higher read mark. So the local one is dropped if it is uncertain, or if it only
       // stands for a marking as unread (`unreadFrom`).
       const readUpTo = local.hasUncertainMark || local.unreadFrom > 0 ? chat.readUpTo : local.readUpTo;
-      const merged = withChat({ ...local, last, readUpTo }, chat, me);
+      const merged = withHiddenCounted(state, local, withChat({ ...local, last, readUpTo }, chat, me));
       return [key, { ...merged, isPreview: undefined, hasUncertainMark: undefined }];
     }),
   );

@@ -15,7 +15,7 @@ export interface OwnPost {
   /** The command that sends it. */
   readonly line: string;
   readonly to: string;
-  /** The newest line that the page showed at the user's Enter; 0 if it showed none of the conversation. */
+  /** The newest line that the user could have seen at Enter; 0 if the page knew of none. */
   readonly seenUpTo: number;
   /** Its ID; 0 until the cluster has confirmed it. */
   readonly id: number;
@@ -57,11 +57,23 @@ export function hiddenAmong(state: ChatState, post: OwnPost, lines: readonly Con
 /** Searches the loaded lines for the messages that a post has hidden. */
 export function hiddenAmongLoaded(state: ChatState, post: OwnPost): Hidden {
   const conversation = conversationOf(state, post.to);
-  if (conversation === undefined || newestShown(conversation) < post.id)
-    return { first: undefined, isComplete: false };
+  const lines = conversation === undefined ? [] : linesOf(conversation);
 
-  const { first, isComplete } = hiddenAmong(state, post, linesOf(conversation));
+  // Before the first request for history, the lines are the pushed ones, between which a gap leaves holes.
+  const hasHoles = conversation?.older === 'unknown' && conversation.gaps > 0;
+  const hasArrived =
+    (lines.at(-1)?.id ?? 0) >= post.id && (conversation?.unpushed?.[0] ?? Infinity) > post.id;
+  if (conversation === undefined || hasHoles || !hasArrived) return { first: undefined, isComplete: false };
+
+  const { first, isComplete } = hiddenAmong(state, post, lines);
   return { first, isComplete: isComplete || conversation.older === 'nothing' };
+}
+
+/** The line up to which a conversation is read in spite of its unchecked posts; null if it has none. */
+function readBeforePosts(state: ChatState, { name, readUpTo }: Conversation): number | null {
+  // Posts are in the order of sending, but a file is sent long after its Enter.
+  const posts = state.ownPosts.filter(({ to }) => conversationOf(state, to)?.name === name);
+  return posts.length === 0 ? null : Math.max(Math.min(...posts.map(({ seenUpTo }) => seenUpTo)), readUpTo);
 }
 
 /**
@@ -69,13 +81,30 @@ export function hiddenAmongLoaded(state: ChatState, post: OwnPost): Hidden {
  * must not pass over it.
  */
 export function mayHideBefore(state: ChatState, conversation: Conversation, id: number): boolean {
-  // Posts are in the order of sending, but a file is sent long after its Enter.
-  const posts = state.ownPosts.filter(({ to }) => conversationOf(state, to) === conversation);
-  if (posts.length === 0) return false;
-  const readUpTo = Math.max(Math.min(...posts.map(({ seenUpTo }) => seenUpTo)), conversation.readUpTo);
+  const readUpTo = readBeforePosts(state, conversation);
+  if (readUpTo === null) return false;
 
   const { pages, older } = conversation.excerpt ?? conversation;
   const areAllLoaded = older === 'nothing' || (firstId(pages) ?? Infinity) <= readUpTo;
   const [firstUnread] = othersMessagesAfter(conversation, readUpTo, state.account?.name ?? '');
   return !areAllLoaded || (firstUnread?.id ?? Infinity) < id;
+}
+
+/** Whether this message is unread only because the page corrects a post that hides it, or is about to. */
+export const isKeptUnread = (state: ChatState, conversation: Conversation, id: number): boolean =>
+  conversation.unreadFrom > 0
+    ? id >= conversation.unreadFrom
+    : id > (readBeforePosts(state, conversation) ?? id);
+
+/** Keeps a conversation's counts from dropping for a post until it is checked, so that no badge blinks. */
+export function withHiddenCounted(state: ChatState, before: Conversation, now: Conversation): Conversation {
+  const readUpTo = readBeforePosts(state, now);
+  if (readUpTo === null) return now;
+
+  const hidden = Math.min(
+    before.unread,
+    othersMessagesAfter(now, readUpTo, state.account?.name ?? '').length,
+  );
+  if (hidden <= now.unread) return now;
+  return { ...now, unread: hidden, mentions: Math.min(before.mentions, hidden) };
 }

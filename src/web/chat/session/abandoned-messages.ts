@@ -3,18 +3,22 @@
  * identity in the browser's storage.
  */
 
+import { DAY_MS } from '../../../base/units.ts';
 import { ClientShell } from '../../../client/client-shell.ts';
-import { refusedBy, type Refused } from '../model/outgoing.ts';
+import type { SavedState } from '../../../client/saved-state.ts';
+import { refusedBy, outgoingOf, type Outgoing, type Refused } from '../model/outgoing.ts';
 import type { OwnPost } from '../model/own-posts.ts';
 import { connectWeb, webClientOptions } from './connection.ts';
 import { isFree, type Device, type DeviceStorage } from './device-storage.ts';
 import { postsAfter } from './post-checker.ts';
 
-/** Time allowed for sending a closed tab's messages. The next connection sends any that remain. */
-const DELIVERY_TIMEOUT_MS = 60_000;
+/** Time allowed for sending a closed tab's messages. It outlasts any journey without a network. */
+const DELIVERY_TIMEOUT_MS = 7 * DAY_MS;
 
 /** The open tab, which takes over what a closed tab would have done after sending. */
 export interface Heir {
+  /** Reports the messages that a device has yet to send. */
+  readonly onOutgoing: (account: string, device: string, messages: readonly Outgoing[]) => void;
   readonly onRefused: (account: string, message: Refused) => void;
   /** Offers confirmed posts for checking. Returns false if this account is not signed in. */
   readonly onPosts: (account: string, posts: readonly OwnPost[]) => boolean;
@@ -48,9 +52,13 @@ async function deliver(devices: DeviceStorage, { name }: Device, heir: Heir): Pr
   handOverPosts();
   if (outgoing.length === 0) return devices.release(name, Date.now());
 
+  const save = (state: SavedState): void => {
+    devices.save(name, account, state, conversationById);
+    heir.onOutgoing(account?.name ?? '', name, outgoingOf(state, conversationById));
+  };
   const client = new ClientShell(
     { ...webClientOptions(), acknowledge: 'when-shown' },
-    { connect: connectWeb, saved, save: (state) => devices.save(name, account, state, conversationById) },
+    { connect: connectWeb, saved, save },
     (event) => {
       if (event.kind !== 'reply' || account === null) return;
       const refused = refusedBy(event.reply, conversationById);
@@ -64,5 +72,6 @@ async function deliver(devices: DeviceStorage, { name }: Device, heir: Heir): Pr
   // The client sends its saved commands on starting, and closing waits for their replies.
   client.start();
   await client.close(DELIVERY_TIMEOUT_MS);
+  heir.onOutgoing(account?.name ?? '', name, []);
   devices.release(name, Date.now());
 }

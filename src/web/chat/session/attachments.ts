@@ -16,7 +16,7 @@ import { say } from '../i18n/say.ts';
 import { contentOf, isAttached, type ReplyTarget, type Attachment } from '../model/attachment.ts';
 import { keyOf, refusalSentence } from '../model/conversation.ts';
 import type { Feature } from '../model/features.ts';
-import { webNodes } from './connection.ts';
+import { connectionCount, webNodes } from './connection.ts';
 import type { Drafts, HeldText } from './drafts.ts';
 import { loadFileTools } from './load-file-tools.ts';
 import type { Prepared } from './prepare-file.ts';
@@ -486,6 +486,9 @@ async function upload(
   throw failure;
 }
 
+/** After the page has had to reconnect, an upload without progress for this long is on a dead link. */
+const STALL_MS = 10_000;
+
 /** Uploads with `XMLHttpRequest`, because `fetch` does not report progress. */
 function postFile(
   content: Blob,
@@ -517,6 +520,21 @@ function postFile(
       // cluster.
       else fail(say(UPLOAD_REFUSALS.get(code) ?? 'serverRefused'), request.status < 500);
     });
+
+    let stallTimer: ReturnType<typeof setTimeout> | undefined;
+    const stopListening = connectionCount.listen(() => {
+      stallTimer ??= setTimeout(() => {
+        reject(new BrokenUpload());
+        request.abort();
+      }, STALL_MS);
+    });
+    const cancelStall = (): void => {
+      clearTimeout(stallTimer);
+      stallTimer = undefined;
+    };
+    request.upload.addEventListener('progress', cancelStall);
+    request.addEventListener('loadend', cancelStall);
+    request.addEventListener('loadend', stopListening);
 
     signal.addEventListener('abort', () => request.abort(), { once: true });
     request.send(content);

@@ -23,17 +23,18 @@ export const hasUserFocus = (): boolean => document.visibilityState === 'visible
 /** Whether what is on the screen counts as seen. */
 export const isUserWatching = (): boolean => hasUserFocus() && !isIdle();
 
+function onReturn(): void {
+  lastInputMs = Date.now();
+  returns.change((count) => count + 1);
+}
+
+export function onInput(): void {
+  if (isIdle()) onReturn();
+  else lastInputMs = Date.now();
+}
+
 /** Starts to watch the user's input. Loading the page counts as one. */
 export function watchInput(): void {
-  const onReturn = (): void => {
-    lastInputMs = Date.now();
-    returns.change((count) => count + 1);
-  };
-  const onInput = (): void => {
-    if (isIdle()) onReturn();
-    else lastInputMs = Date.now();
-  };
-
   lastInputMs = Date.now();
   for (const type of INPUT_EVENTS) addEventListener(type, onInput, { capture: true, passive: true });
   // This is the window's event. The page also focuses its fields by itself, which is no input.

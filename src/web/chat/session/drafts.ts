@@ -14,6 +14,7 @@ import { Store } from './store.ts';
 const DRAFT_KEY = 'conclave.draft.';
 /** Key suffixes. They cannot collide, because no conversation's name contains a bar. */
 const REFUSED_SUFFIX = '|refused';
+const FIRST_SUFFIX = '|first';
 const REPLY_SUFFIX = '|reply';
 const EDIT_SUFFIX = '|edit';
 
@@ -23,6 +24,17 @@ export interface Edit {
   readonly text: string;
   /** The mentions that the text shows with display names. */
   readonly mentions?: ShownMentions;
+}
+
+/** A message for a group conversation that does not exist yet. It is stored with these field names. */
+export interface FirstMessage {
+  /** The key of the conversation's draft, such as `/new/ann,ben`. */
+  readonly draftKey: string;
+  /** The device that sends it. Other tabs only show it, or it would be sent twice. */
+  readonly device: string;
+  readonly text: string;
+  /** Why the conversation could not be created; absent while the message is waiting. */
+  readonly why?: string;
 }
 
 /** Each text is wrapped in an object, so that equal texts can be told apart. */
@@ -52,6 +64,8 @@ export class Drafts {
   readonly #written = new Map<string, string>();
   /** The held texts, by conversation. */
   readonly #held = new Map<string, HeldTexts>();
+  /** Whether the storage has rejected a value. */
+  #isFull = false;
 
   constructor(storage: BrowserStorage, account: string) {
     this.#storage = storage;
@@ -88,11 +102,6 @@ export class Drafts {
         this.restore(to, text);
       },
     };
-  }
-
-  /** The keys of the drafts that have held texts. */
-  get heldKeys(): readonly string[] {
-    return [...this.#held].flatMap(([key, texts]) => (texts.length > 0 ? key : []));
   }
 
   /** Puts a text back into its field, above what was typed since. */
@@ -168,15 +177,26 @@ export class Drafts {
     return this.#json<readonly Refused[]>(REFUSED_SUFFIX, []);
   }
 
-  /** Returns the refused messages if this storage key, which another tab has changed, is theirs. */
-  refusedAfterChange(key: string): readonly Refused[] | null {
-    if (key !== this.#prefix + REFUSED_SUFFIX) return null;
-    this.#written.delete(REFUSED_SUFFIX);
-    return this.refused();
+  /** Handles another tab's change of a storage key. Returns which of the shared lists it holds, if any. */
+  sharedListAt(key: string): 'refused' | 'first' | null {
+    const suffix = [REFUSED_SUFFIX, FIRST_SUFFIX].find((it) => key === this.#prefix + it);
+    if (suffix === undefined) return null;
+    this.#written.delete(suffix);
+    return suffix === REFUSED_SUFFIX ? 'refused' : 'first';
   }
 
   saveRefused(messages: readonly Refused[]): void {
     this.#write(REFUSED_SUFFIX, messages.length === 0 ? '' : JSON.stringify(messages));
+  }
+
+  firstMessages(): readonly FirstMessage[] {
+    // Another tab may have just sent them, so this tab's copy counts only if the storage could not hold it.
+    if (!this.#isFull) this.#written.delete(FIRST_SUFFIX);
+    return this.#json<readonly FirstMessage[]>(FIRST_SUFFIX, []);
+  }
+
+  saveFirstMessages(messages: readonly FirstMessage[]): void {
+    this.#write(FIRST_SUFFIX, messages.length === 0 ? '' : JSON.stringify(messages));
   }
 
   /** The number of stored drafts and edits. */
@@ -217,6 +237,7 @@ export class Drafts {
       else this.#storage.setItem(this.#prefix + keyOf(name), text);
     } catch {
       // The storage is full, so the text lasts only until the page is closed.
+      this.#isFull = true;
     }
   }
 

@@ -44,11 +44,12 @@ export class PostChecker {
     this.#parts = parts;
   }
 
-  /** The newest line that the page shows of a conversation; 0 unless that is the open one. */
+  /** The newest line of a conversation that a post may count as read, if the user presses Enter now. */
   seenUpTo(name: string): number {
     const { state, marks } = this.#parts;
-    const isShown = keyOf(marks.shown ?? '') === keyOf(name);
-    return isShown ? newestShown(state.value.conversations.get(keyOf(name))) : 0;
+    const conversation = state.value.conversations.get(keyOf(name));
+    // The user who forwards to another conversation has seen its badge.
+    return keyOf(marks.shown ?? '') === keyOf(name) ? newestShown(conversation) : (conversation?.last ?? 0);
   }
 
   /** Call it before a command that sends a message. @param seenUpTo is from the time of the user's Enter. */
@@ -86,7 +87,7 @@ export class PostChecker {
   }
 
   async #checkAll(): Promise<void> {
-    const { state, lists, marks } = this.#parts;
+    const { state, marks } = this.#parts;
     const due = (): readonly OwnPost[] =>
       state.value.ownPosts.filter(({ id }) => id > 0 && !this.#recent.has(id));
 
@@ -95,14 +96,11 @@ export class PostChecker {
       if (isComplete && first === undefined) this.#remove(post);
     }
 
-    // Another device may have read the messages, and the notice of that may still be on its way.
+    // Another device may have read the messages, so the marks must be current. If the connection is lost
+    // meanwhile, the check begins again on the next one.
     const { upToDate } = marks;
-    const posts = due();
-    if (posts.length === 0 || upToDate.aborted) return;
-    await lists.loadChats();
-
-    // If the connection is lost meanwhile, the check begins again on the next one.
-    for (const post of posts) {
+    for (const post of due()) {
+      if (upToDate.aborted || !state.value.isLoaded) return;
       if (supports(state.value, 'markAsUnread')) await this.#markHidden(post, upToDate);
       if (upToDate.aborted || state.value.connection.kind === 'stopped') return;
       this.#remove(post);
@@ -127,10 +125,17 @@ export class PostChecker {
   }
 
   async #findHidden(post: OwnPost): Promise<ConversationLine | undefined> {
-    const { state, history } = this.#parts;
+    const { state, lists } = this.#parts;
     const loaded = hiddenAmongLoaded(state.value, post);
     if (loaded.isComplete) return loaded.first;
 
+    // Where lines are missing, notices of read marks may be missing too.
+    const [first] = await Promise.all([this.#searchHistory(post), lists.loadChats()]);
+    return first;
+  }
+
+  async #searchHistory(post: OwnPost): Promise<ConversationLine | undefined> {
+    const { state, history } = this.#parts;
     let oldest: ConversationLine | undefined;
     let before = post.id;
     for (let requests = 0; requests < MAX_REQUESTS; requests += 1) {
@@ -145,6 +150,12 @@ export class PostChecker {
 
   #remove(post: OwnPost): void {
     this.#change((posts) => posts.filter((it) => it !== post));
+
+    // The counts may have been kept for messages that have turned out to be read.
+    const { state, marks, lists } = this.#parts;
+    const name = state.value.renamed.get(keyOf(post.to)) ?? post.to;
+    const { unread = 0, unreadFrom } = state.value.conversations.get(keyOf(name)) ?? {};
+    if (unread > 0 && unreadFrom === 0 && !marks.recount(name)) void lists.loadChats();
   }
 
   #change(change: (posts: readonly OwnPost[]) => readonly OwnPost[]): void {

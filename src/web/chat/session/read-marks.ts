@@ -9,7 +9,7 @@
  * line. So the page shows such a mark at once, but "holds" its command, which later marks replace.
  *
  * A late mark would undo a marking as unread that another device has made since. A disconnected page does not
- * learn of those, so its held marks wait until the counts have been loaded again. If the tab is closed
+ * learn of those, so its marks wait until the counts have been loaded again. If the tab is closed
  * before that, their lines stay unread.
  */
 
@@ -26,6 +26,9 @@ import type { Store } from './store.ts';
 
 /** Finds the resulting read mark in the reply to `read`. */
 const STORED_MARK = /up to message (\d+)/;
+
+/** Matches `read` without `seen`, and finds its ID. */
+const PLAIN_READ = /^read\|.*\|(\d+)$/;
 
 /** The longest time for which a command is held. Until then, other devices show its lines as unread. */
 export const HOLD_MARK_MS = 30_000;
@@ -51,10 +54,12 @@ export class ReadMarks {
   readonly #queuedCommands = new Map<string, string | null>();
   /**
    * The key of the open conversation, if it was already marked as unread when the user opened it. Only then
-   * does seeing its lines clear that marking, or if the page has made it (`keepUnread`). One that the user
-   * marks while it is open stays unread.
+   * does seeing its lines clear that marking, or if the marking is for a message that was never read. One
+   * that the user marks while it is open stays unread.
    */
   #reopened: string | null = null;
+  /** Whether the user has marked a message as unread in this tab since opening the conversation. */
+  #hasUserMarked = false;
   /** There is at most one, because the user watches one conversation at a time. */
   #held: HeldMark | null = null;
   /** The marks that are no longer held, until the cluster has confirmed them, by conversation. */
@@ -74,7 +79,12 @@ export class ReadMarks {
     this.#request = request;
     this.#loadCounts = loadCounts;
 
-    state.listen(() => this.#onStateChange());
+    let before = state.value;
+    state.listen(() => {
+      this.#onMarking(before);
+      before = state.value;
+      this.#onStateChange();
+    });
   }
 
   /** Aborts when the connection is lost, after which the page may miss the marks of other devices. */
@@ -85,11 +95,13 @@ export class ReadMarks {
   /** Records which conversation the user has opened. */
   setOpen(conversation: Conversation): void {
     this.#reopened = conversation.unreadFrom > 0 ? keyOf(conversation.name) : null;
+    this.#hasUserMarked = false;
   }
 
   /** Call it before the user marks a message as unread. Neither the screen nor a late mark may undo that. */
   beforeUnread(): void {
     this.#reopened = null;
+    this.#hasUserMarked = true;
     this.resume();
   }
 
@@ -108,7 +120,7 @@ export class ReadMarks {
     if (conversation.unreadFrom === 0) {
       if (mayHideBefore(this.#state.value, conversation, from)) return;
       if (canMarkLate(this.#state.value, conversation, last)) return this.#holdMark(conversation, last);
-      if (this.#isCatchingUp) {
+      if (this.upToDate.aborted) {
         this.#lateMarks.set(name, last);
         return this.#showMark(conversation, last, 0);
       }
@@ -132,7 +144,6 @@ export class ReadMarks {
    */
   keepUnread(conversation: Conversation, id: number): Promise<ClientReply> {
     const { name } = conversation;
-    if (keyOf(this.shown ?? '') === keyOf(name)) this.#reopened = keyOf(name);
     // A `read` behind this command would clear the marking.
     if (this.#queuedCommands.has(name)) this.#queuedCommands.set(name, null);
 
@@ -270,6 +281,14 @@ export class ReadMarks {
     this.recount(name);
   }
 
+  /** Notices that this or another page has kept an unseen message of the open conversation unread. */
+  #onMarking(before: ChatState): void {
+    const key = keyOf(this.shown ?? '');
+    const [old, now] = [before.conversations.get(key), this.#conversation(key)];
+    const wasNeverRead = old?.unreadFrom === 0 && (now?.unreadFrom ?? 0) > old.readUpTo;
+    if (wasNeverRead && !this.#hasUserMarked) this.#reopened = key;
+  }
+
   #onStateChange(): void {
     const { account, connection, isLoaded } = this.#state.value;
     if (isLoaded && (connection.kind === 'moving' || connection.kind === 'alone')) this.#upToDate.abort();
@@ -311,7 +330,13 @@ export class ReadMarks {
     let replyText = '';
     while (typeof line === 'string') {
       this.#queuedCommands.set(name, null);
-      replyText = (await this.#request(line)).text;
+
+      // A plain mark that a lost connection holds up becomes a late one.
+      const upTo = PLAIN_READ.exec(line)?.[1];
+      const signal = upTo === undefined ? undefined : this.upToDate;
+      replyText = (await this.#request(line, signal)).text;
+      if (signal?.aborted === true) void this.#sendLate(name, Number(upTo));
+
       line = this.#queuedCommands.get(name);
     }
     this.#queuedCommands.delete(name);
@@ -334,11 +359,6 @@ export class ReadMarks {
   #conversation(name: string): Conversation | undefined {
     const conversation = this.#state.value.conversations.get(keyOf(name));
     return conversation?.isPreview ? undefined : conversation;
-  }
-
-  /** Whether missed lines are arriving on a new connection, ahead of the counts. */
-  get #isCatchingUp(): boolean {
-    return this.#upToDate.signal.aborted && this.#state.value.connection.kind === 'connected';
   }
 
   get #me(): string {

@@ -2,10 +2,9 @@
 
 import { conversationAddress, keyOf, parseRoute } from '../model/conversation.ts';
 import type { ChatSession } from './chat-session.ts';
-import type { Drafts } from './drafts.ts';
 import { Store } from './store.ts';
 
-/** Sending is shown outside its conversation only once it takes longer than this. */
+/** Sending is shown outside its conversation only once it takes longer than this, and two round trips. */
 const LATE_MS = 2_000;
 
 /** `waiting` is sent without the user's help, and `failed` needs a decision. */
@@ -24,21 +23,19 @@ export const placeOf = (name: string): string => conversationAddress(keyOf(name)
 export const namesIn = (places: UnsentPlaces): readonly string[] =>
   [...places.keys()].flatMap((address) => parseRoute(address).conversation ?? []);
 
-type Parts = Pick<ChatSession, 'state' | 'files'>;
+type Parts = Pick<ChatSession, 'state' | 'files' | 'firstMessages' | 'roundTripMs'>;
 
 export class Unsent {
   /** What the page marks as unsent. That leaves out messages which have been waiting only briefly. */
   readonly shown = new Store<UnsentPlaces>(new Map());
   readonly #parts: Parts;
-  readonly #draftsOf: (account: string) => Drafts;
   /** The timer of each place that is waiting, and not shown yet. */
   readonly #timers = new Map<string, ReturnType<typeof setTimeout>>();
 
-  constructor(parts: Parts, draftsOf: (account: string) => Drafts) {
+  constructor(parts: Parts) {
     this.#parts = parts;
-    this.#draftsOf = draftsOf;
-    parts.state.listen(() => this.#update());
-    parts.files.waiting.listen(() => this.#update());
+    for (const store of [parts.state, parts.files.waiting, parts.firstMessages.unsent])
+      store.listen(() => this.#update());
     this.#update();
   }
 
@@ -57,9 +54,8 @@ export class Unsent {
     for (const { to, file } of this.#parts.files.sent)
       add(to, file.state.kind === 'failed' ? 'failed' : 'waiting');
 
-    // The first messages of a group conversation are held in its draft, whose key is its address.
-    for (const key of this.#draftsOf(account.name).heldKeys)
-      if (parseRoute(`#${key}`).newGroup !== undefined) places.set(`#${key}`, 'waiting');
+    for (const { draftKey, why } of this.#parts.firstMessages.unsent.value)
+      places.set(`#${draftKey}`, why === undefined ? 'waiting' : 'failed');
     return places;
   }
 
@@ -76,11 +72,13 @@ export class Unsent {
       clearTimeout(timer);
       this.#timers.delete(place);
     }
+
+    const lateMs = Math.max(LATE_MS, 2 * this.#parts.roundTripMs);
     for (const place of all.keys())
       if (!shown.has(place) && !this.#timers.has(place))
         this.#timers.set(
           place,
-          setTimeout(() => this.#update(place), LATE_MS),
+          setTimeout(() => this.#update(place), lateMs),
         );
 
     const isSame = shown.size === before.size && [...shown].every(([place, it]) => before.get(place) === it);

@@ -69,6 +69,8 @@ class Episode {
     if (!(await world.check())) return;
 
     await (dice.oneIn(4) ? this.#failBehindReply() : this.#events['the link fails']());
+    this.#checkUnsent();
+
     for (let count = 0; count < EVENTS; count += 1) {
       const event = dice.weighted(WEIGHTS);
       world.note(`${event} in ${this.#name}`);
@@ -136,7 +138,8 @@ class Episode {
     const { page } = this.#world;
     const text = `on a bad link ${this.#start} ${this.#written.length}`;
     const others = loadedLines(page).filter(({ from }) => from !== this.#user);
-    const loadedUpTo = page.conversation === null ? 0 : (others.at(-1)?.id ?? 0);
+    const { last = 0 } = page.state.conversations.get(keyOf(this.#name)) ?? {};
+    const loadedUpTo = page.conversation === null ? last : (others.at(-1)?.id ?? 0);
 
     this.#written.push({ text, atMs: Date.now(), loadedUpTo });
     page.session.send({ to: this.#name, text, about: 0 });

@@ -51,3 +51,37 @@ it.each([
     expect(page.state.conversations.get('#hall')).toMatchObject({ unread });
   },
 );
+
+it.each(['before', 'after'])(
+  'a direct message that is read %s the page notices a failure undoes no later marking as unread',
+  async (when) => {
+    const cluster = new Cluster();
+    const browser = new Browser(cluster, new Dice(1));
+    onTestFinished(() => browser.restore());
+    const send = (from: string, to: string) =>
+      cluster.apply(from, { kind: 'send', to, text: 'hi', wallTimeMs: 0 });
+
+    send('ann', 'ann');
+    send('ben', 'ann');
+    const message = cluster.views.last;
+    const page = await Page.load();
+    void page.session.signIn('ann', '');
+    await rest(browser);
+
+    browser.setNetwork(when === 'before' ? 'silent' : 'down');
+    await browser.runTasks();
+    page.screen.go({ kind: 'conversation', name: 'ben', thread: 0 });
+    await browser.runTasks();
+    page.screen.go({ kind: 'list' });
+    browser.setNetwork('down');
+
+    // Another device of Ann posts past an unseen message, and corrects that.
+    send('ben', 'ann');
+    send('ann', 'ben');
+    cluster.apply('ann', { kind: 'unread', message });
+    cluster.endBatch();
+    browser.setNetwork('up');
+    await rest(browser);
+    expect(page.state.conversations.get('ben')).toMatchObject({ unread: 2 });
+  },
+);

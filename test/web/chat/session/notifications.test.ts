@@ -112,6 +112,17 @@ it('a notification links to its message, follows edits, and closes on deletion',
   expect(await browser.texts()).toEqual(['ben in #den: text 2']);
 });
 
+it("the user's late post suppresses no notification of a message that it hides", async () => {
+  const browser = await browserWithNotifications();
+  const ownPosts = [{ line: '3|#den|text 2', to: '#den', seenUpTo: 0, id: 0 }];
+  browser.state.change((state) => ({ ...state, ownPosts }));
+
+  const notified = browser.receive(line(1));
+  browser.state.change((state) => withNewLine(state, line(2, { from: 'Ann' }), 'elsewhere'));
+  await notified;
+  expect(await browser.texts()).toEqual(['ben in #den: text 1']);
+});
+
 it('a purge closes only the notifications of the purged messages', async () => {
   const browser = await browserWithNotifications();
   await browser.receive(line(1), line(2, { from: 'eve' }), line(3));
