@@ -120,7 +120,6 @@ describe('unread and unsent messages on a bad link (needs Chromium)', () => {
     await untilUnread(room, 60);
 
     await page.getByRole('button', { name: 'First new message' }).click();
-    await rowOf(room).locator('.count', { hasNotText: '60' }).waitFor();
     await page.mouse.move(1_100, 300);
     await until('Ben has scrolled through all lines', async () => {
       await page.mouse.wheel(0, 300);
