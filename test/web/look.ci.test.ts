@@ -2,7 +2,9 @@
 
 import type { Browser, BrowserContextOptions, Locator, Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
+import { SETTLING_MS } from '../../src/web/chat/code/preview-rows.ts';
 import { RealCluster } from '../support/real-cluster.ts';
+import { until } from '../support/until.ts';
 import { startChromium } from './browsers/installed-browsers.ts';
 import { picture } from './media-bytes.ts';
 import { Person } from './person.ts';
@@ -111,12 +113,16 @@ describe('files in a message (needs Chromium)', () => {
     return boxes.map(({ height }) => (height - PADDING_PX) / ROW_PX);
   };
 
-  /** Sets the clock that tells the page whether a preview was slow to load. */
-  const setClock = (page: Page, ms: number) => page.evaluate((now) => void (performance.now = () => now), ms);
+  /** Stops the clock that tells the page whether a preview was slow to load. */
+  const stopClock = (page: Page) =>
+    page.evaluate(() => {
+      const now = performance.now();
+      performance.now = () => now;
+    });
 
   it('have previews of their own height, in columns below the pictures', async () => {
     const { ann, page } = await openRoom(DESKTOP);
-    await setClock(page, 0);
+    await stopClock(page);
     await sendFiles(ann);
     await expect.poll(() => rowsOfPreviews(page)).toEqual([1, 3, 4]);
 
@@ -135,11 +141,14 @@ describe('files in a message (needs Chromium)', () => {
       if (isDownload) await released;
       await route.continue();
     });
-    await setClock(page, 0);
     await sendFiles(ann);
 
     const before = await boxOf(saved(page, 'above'));
-    await setClock(page, 60_000);
+    const shownAtMs = await page.evaluate(() => performance.now());
+    await until(
+      'the previews count as slow',
+      async () => (await page.evaluate(() => performance.now())) > shownAtMs + SETTLING_MS,
+    );
     release();
     await expect.poll(() => page.locator('.file-text pre').count()).toBe(3);
     await afterFrames(page);

@@ -443,6 +443,9 @@ describe('rows under the pointer (needs Chromium)', () => {
   });
 
   it('get new messages of a collapsed section below them, until a shortcut is used', async () => {
+    await open(ownerName);
+    await page.locator('nav .count').waitFor({ state: 'detached' });
+    await open(room);
     await page.getByRole('button', { name: 'People', exact: true }).click();
     await page.locator('nav a[aria-current]').hover();
     await run(owner, `3|${ann.name}|news`);

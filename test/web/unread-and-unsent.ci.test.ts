@@ -284,8 +284,10 @@ describe('unread and unsent messages on a bad link (needs Chromium)', () => {
 
     await page.reload();
     await page.getByRole('button', { name: /^Show the message/ }).click();
-    await page.getByRole('button', { name: 'Remove' }).click();
-    await page.getByRole('button', { name: 'Remove' }).click();
+    const refused = page.locator('.refused');
+    await refused.getByRole('button', { name: 'Remove' }).click();
+    await refused.getByRole('button', { name: 'Keep it' }).waitFor();
+    await refused.getByRole('button', { name: 'Remove' }).click();
     for (const tab of [page, other]) await tab.locator('nav .unsent').first().waitFor({ state: 'detached' });
   });
 });

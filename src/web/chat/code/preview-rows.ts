@@ -13,7 +13,7 @@ const MAX_ROWS = 4;
 const BYTES_PER_ROW = 30;
 const BYTES_PER_TABLE_ROW = 12;
 /** For this long after a preview appears, the user has not begun to read, so it may still change in view. */
-const SETTLING_MS = 700;
+export const SETTLING_MS = 700;
 const MAX_REMEMBERED = 500;
 
 /** The rows of the files that have been read, by ID, oldest first. Their previews need no guess again. */

@@ -1,5 +1,5 @@
 import { useMemo, useState } from 'preact/hooks';
-import { keyOf } from '../model/conversation.ts';
+import { isRoom, keyOf } from '../model/conversation.ts';
 import type { ChatSession } from '../session/chat-session.ts';
 import type { Wait } from '../session/waits.ts';
 import { usePeopleSearch } from '../ui/async-effect.ts';
@@ -18,17 +18,16 @@ interface Matches {
  * replies that it needs. So a new message or room cannot reorder them just before the user presses Enter.
  */
 export function useMatches(session: ChatSession, typed: string, find: () => readonly string[]): Matches {
-  // The search's reply counts only if it has brought more people.
   const [searches, setSearches] = useState(0);
-  const searchNow = usePeopleSearch(session, typed, DEBOUNCE_MS, () => {
-    if (session.state.value.people.size !== found.peopleCount) setSearches((count) => count + 1);
-  });
+  const searchNow = usePeopleSearch(session, typed, DEBOUNCE_MS, () => setSearches((count) => count + 1));
 
-  const { isLoaded, people } = session.state.value;
-  const found = useMemo(
-    () => ({ names: find(), peopleCount: people.size }),
-    [typed, searches, isLoaded, session.people.isComplete],
-  );
+  const found = useMemo(() => ({ names: find() }), [typed, session.state.value.isLoaded]);
+  // A reply with profiles counts only if it has brought another person into the list.
+  useMemo(() => {
+    const names = find();
+    if (names.some((name) => !isRoom(name) && !found.names.includes(name))) found.names = names;
+  }, [searches, session.people.isComplete]);
+
   useMoves(session, (from, to) => {
     found.names = found.names.map((name) => (keyOf(name) === from ? to : name));
   });
