@@ -108,7 +108,11 @@ export function useScrollPosition(scroller: Scroller, inputs: ScrollInputs): Scr
     updateIsAtEnd();
     setIsPositioned(true);
   }, [readPosition.isKnown, isSeekingUnread, firstUnread, pages]);
-  useScrollToOwnMessage(scroller, waiting.length, visibleRows);
+  useScrollToOwnMessage(scroller, waiting.length, () => {
+    // Otherwise a repeated scroll to the first unread message could take the view back.
+    markScrolled();
+    visibleRows.onJump();
+  });
 
   const onFound = (row: Element, line: ConversationLine): void => {
     if (isSeekingUnread) {
@@ -267,7 +271,7 @@ function useSeenLines(
  * Scrolls to the user's own new message, unless it was written in the thread panel. A message with files
  * never waits in the list, so the composer's event counts too.
  */
-function useScrollToOwnMessage(scroller: Scroller, waitingCount: number, visibleRows: VisibleRows): void {
+function useScrollToOwnMessage(scroller: Scroller, waitingCount: number, onJump: () => void): void {
   const [sentCount, setSentCount] = useState(0);
   useLayoutEffect(() => {
     const conversation = scroller.current?.closest('.conversation');
@@ -277,7 +281,7 @@ function useScrollToOwnMessage(scroller: Scroller, waitingCount: number, visible
   }, []);
 
   const scrollToEnd = (): void => {
-    visibleRows.onJump();
+    onJump();
     scroller.current?.scrollTo({ top: 0, behavior: 'instant' });
   };
   useLayoutEffect(() => {
