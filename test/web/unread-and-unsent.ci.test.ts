@@ -82,12 +82,14 @@ describe('unread and unsent messages on a bad link (needs Chromium)', () => {
   it.each(['broken', 'silent'] as const)(
     'keeps unread what others wrote while the link was %s',
     async (state) => {
+      const rowBefore = await rowOf(devName).boundingBox();
       link.set(state);
       await ben.send('on the train');
       await ben.openConversation(devName);
       await ben.send('back soon');
       await ben.openConversation(ben.name);
       for (const name of [room, devName]) await rowOf(name).getByTitle('Not sent yet').waitFor();
+      expect(await rowOf(devName).boundingBox()).toEqual(rowBefore);
       expect(await asksBeforeClosing()).toBe(true);
 
       for (const text of ['one', 'two']) await dev.askAll(`3|${ben.name}|${text}`);
@@ -284,7 +286,7 @@ describe('unread and unsent messages on a bad link (needs Chromium)', () => {
 
     await page.reload();
     await page.getByRole('button', { name: /^Show the message/ }).click();
-    const refused = page.locator('.refused');
+    const refused = page.locator('.join-prompt .refused');
     await refused.getByRole('button', { name: 'Remove' }).click();
     await refused.getByRole('button', { name: 'Keep it' }).waitFor();
     await refused.getByRole('button', { name: 'Remove' }).click();
