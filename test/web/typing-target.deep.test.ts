@@ -368,6 +368,7 @@ describe('the target of typed words (needs Chromium)', () => {
 
     it('keeps the selected completion', async () => {
       await type(`#list${count}`);
+      await page.locator('.completion li').nth(1).waitFor();
       await page.keyboard.press('ArrowDown');
       const before = await selected();
       await addRoom(`#list${count}`);
