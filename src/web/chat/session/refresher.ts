@@ -186,7 +186,9 @@ export class Refresher {
     const { readUpTo = 0, last: lastLine = 0, mentions = 0 } = this.#conversation(name) ?? {};
     const reachesUnreadOrLast = range.last > readUpTo || range.last >= lastLine;
     const hasDirectMentions = mentions > 0 && !isRoom(name);
-    if (reachesUnreadOrLast || hasDirectMentions) stale.hasCounts = true;
+    // A last line that is not loaded may be an edit, which is removed with its message.
+    const mayEndWithEdit = lineInHistory(this.#parts.state.value, name, lastLine) === undefined;
+    if (reachesUnreadOrLast || hasDirectMentions || mayEndWithEdit) stale.hasCounts = true;
   }
 
   async #loadCounts(): Promise<void> {
