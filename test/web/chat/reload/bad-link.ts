@@ -17,6 +17,7 @@ import { Stored } from './stored.ts';
 import type { World } from './world.ts';
 
 const EVENTS = 14;
+const MAX_FLOOD = 40;
 const SCREEN_HEIGHT = 3;
 /** The page marks a message as unsent within this time. */
 const MARKED_WITHIN_MS = 2_500;
@@ -31,7 +32,9 @@ export const BAD_LINK_OUTCOMES = [
 ] as const;
 
 export async function writeOnBadLink(world: World, dice: Dice): Promise<void> {
-  if (!(await world.check())) return;
+  // Exempt: a short history, which may drop a text before the checks have seen it.
+  if (!(await world.check()) || world.cluster.views.limits.historyLines < EVENTS * MAX_FLOOD) return;
+
   const own = [...world.page.state.conversations.values()].filter((it) => it.last > 0 && !it.isPreview);
   const name = dice.among(own)?.name;
   if (name !== undefined) await new Episode(world, dice, name).play();
@@ -89,7 +92,7 @@ class Episode {
 
   readonly #events = {
     'the user writes': () => this.#write(),
-    'another user writes': () => this.#othersWrite(this.#dice.pick(1, 1, 2, 5, 25, 40)),
+    'another user writes': () => this.#othersWrite(this.#dice.pick(1, 1, 2, 5, 25, MAX_FLOOD)),
     'the user leaves': () => this.#world.page.screen.go({ kind: 'list' }),
     'the user returns': () => this.#open(),
     'time passes': () => this.#world.browser.pass(this.#dice.pick(400, 1_100, 3_000, 20_000)),
@@ -177,7 +180,7 @@ class Episode {
       const { text, atMs } = written;
       const copies = lines.filter((line) => line.text === text).length;
       expect(copies, `the stored copies of "${text}"`).toBeLessThanOrEqual(1);
-      // A short history may have dropped it since.
+      // Another limit may have dropped it since.
       written.wasStored ||= copies === 1;
       if (written.wasStored) continue;
 
