@@ -8,13 +8,19 @@
  */
 
 import type { ChildProcess } from 'node:child_process';
-import { subscribe, unsubscribe } from 'node:diagnostics_channel';
+import { channel, subscribe, unsubscribe } from 'node:diagnostics_channel';
 import type { Readable } from 'node:stream';
 import { inspect } from 'node:util';
 import { afterAll, afterEach } from 'vitest';
 
 const LOG_LINE = /request exception \d+ in /;
 const MAX_LINE_LENGTH = 8_192;
+
+// Once a channel without subscribers is collected, Node 20 also forgets a newer one of the same name. Holding
+// them globally prevents that, even after `vi.resetModules`.
+Object.assign(globalThis, {
+  heldChannels: [channel('conclave:request-exception'), channel('child_process')],
+});
 
 const unclaimed: unknown[] = [];
 
