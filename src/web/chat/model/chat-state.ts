@@ -20,6 +20,7 @@ import type { ConversationLine } from '../../../client/server-line.ts';
 import { newActivity, withMentionCounts, type Activity } from './activity.ts';
 import {
   MAX_COUNTED,
+  currentName,
   isCountable,
   isForMe,
   isRoom,
@@ -218,7 +219,7 @@ export function withNewLine(
  * may still be on their way, so `last` and the counts are left to the pushed line.
  */
 export function withConfirmedLine(state: ChatState, line: ConversationLine): ChatState {
-  const name = state.renamed.get(keyOf(line.conversation)) ?? line.conversation;
+  const name = currentName(state, line.conversation);
   // The user may have left the room since.
   if (isRoom(name) && !state.conversations.has(keyOf(name))) return state;
 
@@ -363,8 +364,8 @@ export function unreadTotals(state: ChatState): UnreadTotals {
 }
 
 /** Whether a text goes to this conversation, which may have been renamed since it was written. */
-const isTo = ({ to }: Outgoing, name: string, { renamed }: Pick<ChatState, 'renamed'>): boolean =>
-  keyOf(renamed.get(keyOf(to)) ?? to) === keyOf(name);
+const isTo = ({ to }: Outgoing, name: string, state: Pick<ChatState, 'renamed'>): boolean =>
+  keyOf(currentName(state, to)) === keyOf(name);
 
 /** Returns the new texts of pending edits, by message ID. */
 export const pendingEdits = ({ outgoing }: Pick<ChatState, 'outgoing'>): ReadonlyMap<number, string> =>

@@ -118,6 +118,10 @@ export const isDirectOrGroup = (state: Pick<ChatState, 'rooms'>, name: string): 
 /** The map key for a name. Names are case-insensitive. */
 export const keyOf = (name: string): string => name.toLowerCase();
 
+/** Returns the name that a conversation has now. It may have been renamed while the page was open. */
+export const currentName = ({ renamed }: Pick<ChatState, 'renamed'>, name: string): string =>
+  renamed.get(keyOf(name)) ?? name;
+
 /**
  * Whether a line is a message, as opposed to an event such as a join or a deletion. A `notice` is a message
  * from a webhook or bot.

@@ -6,7 +6,7 @@
 
 import type { ConversationLine } from '../../../client/server-line.ts';
 import type { ChatState } from './chat-state.ts';
-import { isCountable, keyOf, linesOf, marksAllRead, type Conversation } from './conversation.ts';
+import { currentName, isCountable, keyOf, linesOf, marksAllRead, type Conversation } from './conversation.ts';
 import { firstId } from './history.ts';
 import { othersMessagesAfter } from './reading.ts';
 
@@ -30,7 +30,7 @@ export interface Hidden {
 }
 
 const conversationOf = (state: ChatState, name: string): Conversation | undefined =>
-  state.conversations.get(keyOf(state.renamed.get(keyOf(name)) ?? name));
+  state.conversations.get(keyOf(currentName(state, name)));
 
 /** Returns the newest loaded line of a conversation that has none missing before it; 0 if there is none. */
 export function newestShown(conversation: Conversation | undefined): number {

@@ -14,6 +14,7 @@ import { AdministrationDialog } from '../administration/administration-dialog.ts
 import { say } from '../i18n/say.ts';
 import type { ChatState } from '../model/chat-state.ts';
 import {
+  currentName,
   isDirectOrGroup,
   keyOf,
   listedConversations,
@@ -272,7 +273,7 @@ function ConversationSections(props: ConversationSectionsProps): JSX.Element {
   const [collapsed, toggle] = useCollapsed();
 
   // A row that stays put follows its room to a new name.
-  const nameOf = ({ name }: Conversation): string => current.renamed.get(keyOf(name)) ?? name;
+  const nameOf = ({ name }: Conversation): string => currentName(current, name);
   const isOpen = (it: Conversation): boolean => open !== null && keyOf(open) === keyOf(nameOf(it));
   const needsRow = (it: Conversation, when: ChatState, places: UnsentPlaces): boolean =>
     isOpen(it) || isUnread(when, it) || places.has(placeOf(it.name));

@@ -4,7 +4,7 @@ import type { JSX } from 'preact';
 import { AttachmentList } from '../files/attached.tsx';
 import { say } from '../i18n/say.ts';
 import { unconfirmedIn } from '../model/chat-state.ts';
-import { keyOf, type Conversation } from '../model/conversation.ts';
+import { currentName, keyOf, type Conversation } from '../model/conversation.ts';
 import { threadDraftKey } from '../model/threads.ts';
 import type { ChatProps } from '../session/chat-session.ts';
 import { useStore } from '../session/store.ts';
@@ -75,8 +75,7 @@ export function UnsentOutOfSight(props: UnsentOutOfSightProps): JSX.Element | nu
   if (!useStore(unsent.shown).has(placeOf(conversation.name))) return null;
 
   const onScreen = hasComposer ? [keyOf(conversation.name), threadDraftKey(threadId)] : [];
-  const isHere = (to: string): boolean =>
-    keyOf(state.renamed.get(keyOf(to)) ?? to) === keyOf(conversation.name);
+  const isHere = (to: string): boolean => keyOf(currentName(state, to)) === keyOf(conversation.name);
   const hidden = files.sent.filter(({ to, composer }) => isHere(to) && !onScreen.includes(composer));
   const composers = [...new Set(hidden.map(({ composer }) => composer))];
 

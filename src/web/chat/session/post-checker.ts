@@ -11,7 +11,7 @@
 import type { ClientReply } from '../../../client/client-types.ts';
 import { readSent } from '../../../client/requests.ts';
 import type { ConversationLine } from '../../../client/server-line.ts';
-import { keyOf } from '../model/conversation.ts';
+import { currentName, keyOf } from '../model/conversation.ts';
 import { supports } from '../model/features.ts';
 import { readSendLine } from '../model/outgoing.ts';
 import { hiddenAmong, hiddenAmongLoaded, newestShown, type OwnPost } from '../model/own-posts.ts';
@@ -153,7 +153,7 @@ export class PostChecker {
 
     // The counts may have been kept for messages that have turned out to be read.
     const { state, marks, lists } = this.#parts;
-    const name = state.value.renamed.get(keyOf(post.to)) ?? post.to;
+    const name = currentName(state.value, post.to);
     const { unread = 0, unreadFrom } = state.value.conversations.get(keyOf(name)) ?? {};
     if (unread > 0 && unreadFrom === 0 && !marks.recount(name)) void lists.loadChats();
   }

@@ -1,6 +1,6 @@
 /* Tracks where the user has sent something that the cluster has not stored: texts, edits and files. */
 
-import { conversationAddress, keyOf, parseRoute } from '../model/conversation.ts';
+import { conversationAddress, currentName, keyOf, parseRoute } from '../model/conversation.ts';
 import type { ChatSession } from './chat-session.ts';
 import { Store } from './store.ts';
 
@@ -41,12 +41,12 @@ export class Unsent {
 
   /** Every place with an unsent message, however recent. */
   get all(): UnsentPlaces {
-    const { account, outgoing, refused, renamed } = this.#parts.state.value;
+    const { account, outgoing, refused } = this.#parts.state.value;
     const places = new Map<string, UnsentState>();
     if (account === null) return places;
 
     const add = (name: string, state: UnsentState): void => {
-      const place = placeOf(renamed.get(keyOf(name)) ?? name);
+      const place = placeOf(currentName(this.#parts.state.value, name));
       if (places.get(place) !== 'failed') places.set(place, state);
     };
     for (const { to } of refused) add(to, 'failed');
