@@ -188,6 +188,17 @@ export const VERSIONS = [
       'bansEndPostEdits', // Banning a user ends the edits of their webhooks' earlier posts.
     ],
   },
+  {
+    version: 10,
+    snapshotFormat: 12,
+    isReleased: false,
+    features: [
+      'fileLogins', // Downloads can require a login. Older nodes would ignore that setting.
+      'signOuts', // A user ends their own logins without changing the password.
+      'abandonedOpenRooms', // Deleting the last member's account keeps an open room that has any text.
+      'backupAuditClass', // In the audit log, backups displace only each other.
+    ],
+  },
 ] as const satisfies readonly Row[];
 
 export type Feature = (typeof VERSIONS)[number]['features'][number];
