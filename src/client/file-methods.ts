@@ -4,12 +4,14 @@
  * node if this one dies.
  */
 
+import { createHmac } from 'node:crypto';
 import { constants, createReadStream } from 'node:fs';
 import { access, stat } from 'node:fs/promises';
 import { basename } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { describeValue } from '../base/arguments.ts';
 import { fileUrlPath } from '../chat/text/file-address.ts';
+import { fileSignatureQuery, readFileKey, type Hmac } from '../chat/text/file-signature.ts';
 import type { ClientReply } from './client-types.ts';
 import { describeConnectionError, kindOfError } from './connection-errors.ts';
 import {
@@ -138,12 +140,21 @@ export function fileMethods({ runCommand, assertCommand, escapeField }: CommandS
       return withRetries(options, async () => {
         // An upload URL for zero bytes is requested only to learn the HTTP address of the connected node.
         const url = new URL(path, await requestUploadUrl(0, options));
-        const response = await httpRequest(url, options, {});
+        const response = await httpRequest(url, options, {}).catch(async (error: unknown) => {
+          if (!(error instanceof UnauthorizedError)) throw error;
+
+          // The cluster's files need a login.
+          const key = readFileKey((await runCommand('file-key', options)).lines);
+          if (key !== null) url.search = fileSignatureQuery(key, file.id, hmacOf);
+          return httpRequest(url, options, {});
+        });
         return new Uint8Array(await response.arrayBuffer());
       });
     },
   };
 }
+
+const hmacOf: Hmac = (key, text) => createHmac('sha256', key).update(text).digest('hex');
 
 /** `fetch` rejects with a `TypeError` whose cause is the error of the connection. */
 const connectionErrorOf = (error: unknown): NodeJS.ErrnoException | null =>
@@ -177,6 +188,9 @@ async function sourceOf(file: string | FileContent): Promise<UploadSource> {
 /** A failed TLS connection to a node. Callers get it as a `ClientError`. */
 class TlsError extends Error {}
 
+/** A response with the status 401. */
+class UnauthorizedError extends Error {}
+
 /**
  * Sends an HTTP request to a node. Rejects with a `ClientError` if no other node would accept it either, and
  * with another error if a retry may help.
@@ -196,7 +210,7 @@ async function httpRequest(url: URL, { signal }: CommandOptions, init: object): 
   const { message = `The node answered with status ${response.status}.` } = body;
   const code = ERROR_CODE_BY_STATUS[response.status];
   if (code !== undefined) throw new ClientError(code, message);
-  throw new Error(message);
+  throw response.status === 401 ? new UnauthorizedError(message) : new Error(message);
 }
 
 /**

@@ -17,6 +17,7 @@ import { longestFrame, nearestKey } from './check-cluster.ts';
 import type { ClusterConfig } from './cluster-config.ts';
 import { ClusterFileSchema, NODE_ID_PATTERN, NodeSchema } from './cluster-schema.ts';
 import { settingsWithScope, valueIn, withValues, type DeclaredSetting } from './declared-settings.ts';
+import { FILE_ACCESS, FileAccessSchema } from './file-access.ts';
 import { LimitsSchema, wholeNumber } from './limits-schema.ts';
 
 /** Values by their key in the file, such as `strangers.httpProxies`. A missing setting has its default. */
@@ -50,6 +51,8 @@ export const SHARED_SCHEMAS: ReadonlyMap<string, z.ZodType> = new Map<string, z.
   // Only the replicated chat logic reads this setting, so it has no key in the file.
   ['invitationsPerUser', InvitationsPerUserSchema],
   [TEAM_NAME, TeamNameSchema],
+  // It has no key in the file either, so that no restore turns it off.
+  [FILE_ACCESS, FileAccessSchema],
   ...SHARED_IN_FILE.filter(({ group }) => group !== null).map(nameAndSchema),
 ]);
 

@@ -25,7 +25,7 @@ import type { NodeSnapshot } from '../raft/driver/node-status.ts';
 import type { NodeStatus } from '../status/node-status.ts';
 import { HttpPeers, PeerFilesServer } from '../transport/http/peer-files.ts';
 import { signUploadTicket } from '../transport/http/file-routes.ts';
-import type { FileService, UploadTicketAnswer } from '../transport/pipe/files.ts';
+import { NOT_READY_FOR_FILES, type FileService, type UploadTicketAnswer } from '../transport/pipe/files.ts';
 import type { SurveySource } from './removal-guard.ts';
 import { startThread } from './start-thread.ts';
 
@@ -217,10 +217,7 @@ export class NodeFiles implements FileService, SurveySource {
     // A ticket is signed with `key`, and records the cluster time of its issue (`ticketClusterMs`). In a
     // state that was just restored, that time is 0 until the next command.
     if (key === null || this.#context?.views.files()?.ticketClusterMs === 0)
-      return done({
-        why: 'this node is not ready for files yet: try again in a moment',
-        code: 'unavailable',
-      });
+      return done({ why: NOT_READY_FOR_FILES, code: 'unavailable' });
 
     const answer = this.store.uploadRefusal(account, bytes).then((refusal): UploadTicketAnswer => {
       const id = this.store.newFileId(account);

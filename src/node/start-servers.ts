@@ -34,6 +34,7 @@ import { statusSource } from './monitoring/node-status-source.ts';
 import { ownUnit } from './monitoring/process-and-disk.ts';
 import { adminSource, type NodeParts } from './route-sources.ts';
 import { limitsCommandHint } from './settings/settings.ts';
+import { fileAccessOf, settingsReplica } from './settings/shared-settings.ts';
 import type { AssembledNode } from './start-node.ts';
 
 /** The route on the peer port through which nodes exchange IRC events. */
@@ -263,7 +264,11 @@ async function openHttpServer(
         publicUrl: () => nodesOfSite().find(({ id, isPublic }) => id === self && isPublic)?.url,
       },
     },
-    files: { ...uploads, untilCurrent: () => replication.isCurrentWithin(CATCH_UP_TIMEOUT_MS) },
+    files: {
+      ...uploads,
+      untilCurrent: () => replication.isCurrentWithin(CATCH_UP_TIMEOUT_MS),
+      fileAccess: () => fileAccessOf(parts.settings, settingsReplica(replication)),
+    },
     logins: replication.ssoAndMail.logins,
     mail: replication.ssoAndMail,
 

@@ -92,6 +92,7 @@ export class AllQueries {
           this.#maybe(2, () => `${name().slice(0, 1)}.*`),
         ),
       quota: () => 'quota',
+      'file-key': () => 'file-key',
       apps: () => 'apps',
       administration: () =>
         line(

@@ -35,9 +35,10 @@ describe.runIf(hasNginx)("the manual's nginx example", () => {
   let httpPort = 0;
   let httpsPort = 0;
   let cluster: RealCluster;
+  let folder = '';
 
   beforeAll(async () => {
-    const folder = mkdtempSync(join(tmpdir(), 'conclave-nginx-'));
+    folder = mkdtempSync(join(tmpdir(), 'conclave-nginx-'));
     cleanups.push(() => rmSync(folder, { recursive: true, force: true }));
     cluster = await RealCluster.launch({ nodes: 1, publicUrl: PUBLIC_URL });
     cleanups.push(() => cluster.remove());
@@ -141,5 +142,18 @@ describe.runIf(hasNginx)("the manual's nginx example", () => {
       Buffer.from(await encoded.arrayBuffer()),
     );
     expect(reply).toEqual({ status: 200, body: 'ok' });
+  });
+
+  it('logs no signature of a download, even when the node is down', async () => {
+    const path = `/files/${'0'.repeat(32)}/a.txt?signature=secret`;
+    expect((await send(path)).body).toContain('no such file');
+    await cluster.kill('n1');
+    for (const one of [path, '/nodes?last']) expect((await send(one)).status).toBe(502);
+
+    for (const log of ['access.log', 'error.log']) {
+      const read = (): string => readFileSync(join(folder, log), 'utf8');
+      await until(`${log} has the last request`, () => read().includes('/nodes?last'));
+      expect(read()).not.toContain('secret');
+    }
   });
 });

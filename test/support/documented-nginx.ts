@@ -22,6 +22,7 @@ export function documentedNginxConfig(folder: string, { http, https, node }: Ngi
   let example = /```nginx\n(.*?)```/s.exec(manual)?.[1] ?? '';
   const replacements: readonly (readonly [RegExp, string])[] = [
     [/(?: +server 192\.\S+;\n)+/, `server ${node};\n`],
+    [/\/var\/log\/nginx/, folder],
     [/listen 80\b/, `listen ${http}`],
     [/listen 443\b/, `listen ${https}`],
     [/\S+\/fullchain\.pem/, certificateFile('first.pem')],
@@ -32,9 +33,9 @@ export function documentedNginxConfig(folder: string, { http, https, node }: Ngi
     example = example.replace(pattern, () => text);
   }
   return [
-    `pid ${folder}/pid; error_log stderr; daemon off; events {}`,
+    `pid ${folder}/pid; error_log stderr; error_log ${folder}/error.log; daemon off; events {}`,
     'http {',
-    'access_log off;',
+    `access_log ${folder}/access.log;`,
     ...['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi'].map(
       (kind) => `${kind}_temp_path ${folder}/${kind};`,
     ),

@@ -80,6 +80,7 @@ import { search } from './history/search.ts';
 import { send } from './messages/send.ts';
 import { show } from './history/show.ts';
 import { signPush } from './notifications/sign-push.ts';
+import { fileKey } from './files/file-key.ts';
 import { signUploads } from './files/sign-uploads.ts';
 import { openGroup } from './rooms/talk.ts';
 import { thread } from './history/thread.ts';
@@ -165,6 +166,7 @@ export const PROTOCOL_REQUESTS = [
   upload,
   quota,
   attachment,
+  fileKey,
   react,
   unreact,
   reactions,

@@ -1,8 +1,9 @@
-import { accountIndex, type AccountIndex } from '../ids.ts';
+import { accountIndex, type AccountIndex, type ClientKey } from '../ids.ts';
 import { refusalOfUpload } from '../rules/space.ts';
 import { fileWithId } from '../state/activity-marks-and-pictures.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { isAbandoned } from '../state/conversation.ts';
+import { isSsoExpired } from '../state/login-and-mail.ts';
 import {
   UPLOAD_KEY,
   fileLimits,
@@ -17,8 +18,8 @@ import { VERSION_WITH } from '../version-table.ts';
 import { creatorOf } from './hook-view.ts';
 
 /**
- * Read-only access to the metadata of files. Their bytes are on the node's disk. Anyone who knows a file's ID
- * may open it, so these views are not bound to an account.
+ * Read-only access to the metadata of files. Their bytes are on the node's disk. A file's ID opens it for
+ * every user, so these views are not bound to an account.
  */
 export class FileViews {
   readonly #state: ChatState;
@@ -94,6 +95,24 @@ export class FileViews {
   /** Returns a file by ID, or null if no message or profile picture currently uses it. */
   find(id: string): StoredFile | null {
     return fileWithId(this.#state, id);
+  }
+
+  isProfilePicture(id: string): boolean {
+    return this.#state.picturesByFile.count(id) > 0;
+  }
+
+  /** The clients that are logged in to the account. */
+  loggedInClients(account: number): readonly ClientKey[] {
+    const { accounts, people } = this.#state;
+    const found = accounts.get(accountIndex(account));
+    if (found === undefined) return [];
+
+    // The leader ends expired logins only once an hour.
+    const person = people.personOf(found.index);
+    if (person.ban !== null || isSsoExpired(this.#state, person)) return [];
+
+    const { session, devices } = found;
+    return session?.kind === 'client' ? [session.client, ...devices] : devices;
   }
 
   /** Whether the file's message is in a room that has lost its last member, and is kept for operators. */

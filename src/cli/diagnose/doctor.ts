@@ -16,7 +16,7 @@ import { queryCluster, type ClusterAnswers, type ClusterOptions } from '../api/q
 import { MAX_BACKUP_AGE_MS, isInFuture } from '../../status/nightly-backup.ts';
 import { mountPointAdvice } from '../node/folder-draft.ts';
 import { otherChatProblems } from '../node/other-chats.ts';
-import { checkExposure, fetchRegistration } from './exposure.ts';
+import { checkExposure, checkFileAccess, fetchRegistration } from './exposure.ts';
 import { checkNightlyBackups } from './nightly-backups.ts';
 import { nodeJsAdvice } from './node-js-support.ts';
 import {
@@ -266,8 +266,10 @@ export function examine(examination: Examination): Findings {
     checkBackups(up, examination.nowMs),
     checkNightlyBackups(up, examination.nowMs),
   ];
+  const fileAccess = checkFileAccess(examination, up);
   const information = [
     ...checkExposure(examination),
+    ...fileAccess.known,
     ...sections.flatMap((section) => section.known ?? []),
     ...redundantSettings(settings),
     ...historySize(up),
@@ -283,6 +285,7 @@ export function examine(examination: Examination): Findings {
   // A chat that deletes its oldest data stays near its limits by design, so there it is only a warning.
   const near = nearLimits(up, examination.senders ?? []);
   const refusesWhenFull = mostUpToDate(up)?.whenFull === 'refuse';
+  const warnings = [...(refusesWhenFull ? [] : near), ...fileAccess.warnings];
 
   return {
     toDo: [
@@ -320,7 +323,7 @@ export function examine(examination: Examination): Findings {
         certificateDoubt === null ? [] : [certificateDoubt],
       ).map((doubt) => `whether all clients accept the certificate. ${doubt}`),
     ],
-    ...(refusesWhenFull || near.length === 0 ? {} : { warnings: near }),
+    ...(warnings.length === 0 ? {} : { warnings }),
     ...(information.length === 0 ? {} : { known: information }),
   };
 }

@@ -4,12 +4,14 @@
  */
 
 import { joinWithAnd } from '../../base/join-with-and.ts';
+import { VERSION_WITH } from '../../chat/version-table.ts';
 import { formatAddress } from '../../config/address.ts';
 import type { ClusterConfig } from '../../config/cluster-config.ts';
+import { REQUIRE_FILE_LOGIN, fileLoginWarnings, filesNeedLogin } from '../../config/file-access.ts';
 import { isLoopbackHost } from '../../config/ip-address.ts';
 import { ADVERTISED } from '../../config/load-config.ts';
 import { publicUrlIn } from '../../config/shared-settings.ts';
-import type { MemberStatus } from '../../status/node-status.ts';
+import type { MemberStatus, NodeStatus } from '../../status/node-status.ts';
 import { readAsOperator } from '../admin/people.ts';
 import type { ClusterOptions } from '../api/query-cluster.ts';
 import { sharedSettings, type SettingsReport } from './compare-settings.ts';
@@ -36,6 +38,22 @@ export const checkExposure = (exposure: Exposure): readonly string[] => [
   ...openSignUp(exposure),
   ...unencryptedFiles(exposure),
 ];
+
+/** Suggests that files require a login, or warns if that login keeps nobody out. */
+export function checkFileAccess(
+  { settings, registration }: Exposure,
+  up: readonly Pick<NodeStatus, 'versions'>[],
+): Readonly<Record<'known' | 'warnings', readonly string[]>> {
+  const shared = settings.map(sharedSettings).find(Boolean);
+  const isSupported = up.some(({ versions }) => versions.behaviour >= VERSION_WITH.fileLogins);
+  if (shared === undefined || !isSupported) return { known: [], warnings: [] };
+
+  const suggestion = `Anybody who has a file's URL can open it, including former users. To require a login: ${REQUIRE_FILE_LOGIN}`;
+  return {
+    known: filesNeedLogin(shared) ? [] : [suggestion],
+    warnings: fileLoginWarnings(shared, registration),
+  };
+}
 
 /** Any address but loopback counts as public, because a router may forward to a private one. */
 function openSignUp({ members, config, settings, registration }: Exposure): readonly string[] {

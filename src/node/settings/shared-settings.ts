@@ -11,6 +11,7 @@ import type { Logger } from 'pino';
 import { z } from 'zod';
 import type { OperatorCommand } from '../../chat/operator/index.ts';
 import { MOVED_FROM } from '../../chat/state/settings-and-hooks.ts';
+import { FILE_ACCESS, filesNeedLogin } from '../../config/file-access.ts';
 import { comparedSettings } from '../../config/load-config.ts';
 import {
   publicUrlIn,
@@ -98,6 +99,19 @@ export function settingsSource(
       }),
     }),
   };
+}
+
+/** What a download needs now. It reads the replica, which can be ahead of the effective settings. */
+export function fileAccessOf(
+  file: Pick<SettingsFile, 'inForce'>,
+  { stored, hasCaughtUp }: SettingsReplica,
+): 'link' | 'login' | 'unknown' {
+  const isRequired = filesNeedLogin({ [FILE_ACCESS]: parseOrNull(stored?.get(FILE_ACCESS) ?? '""') });
+  if (hasCaughtUp()) return isRequired ? 'login' : 'link';
+
+  // The replica has gone back to its snapshot. A new node has no saved settings, and so knows nothing yet.
+  const saved = file.inForce.shared;
+  return isRequired || saved === undefined || filesNeedLogin(saved) ? 'unknown' : 'link';
 }
 
 /** Parses the stored settings; null while they still come from the files. */

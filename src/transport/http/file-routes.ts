@@ -1,8 +1,8 @@
 /*
  * Uploads and downloads of the files that are attached to messages. An upload is authorized by an upload
- * ticket, a signed and expiring token that a client gets over its chat connection. A download needs only the
- * file's unguessable URL. After the routes, this file has the parsing of multipart forms and the format of
- * tickets.
+ * ticket, a signed and expiring token that a client gets over its chat connection. A download needs the
+ * file's unguessable URL, and perhaps a login (`download-access.ts`). After the routes, this file has the
+ * parsing of multipart forms and the format of tickets.
  */
 
 import type { IncomingHttpHeaders, IncomingMessage } from 'node:http';
@@ -30,6 +30,12 @@ import { withoutBrackets } from '../../chat/text/read-replies.ts';
 import { SENDABLE_FOR_MS } from '../../uploads/file-keeper.ts';
 import { verifiedWhileRead } from '../../uploads/copy-verifier.ts';
 import type { FileStore } from '../../uploads/file-store.ts';
+import {
+  downloadAccess,
+  isNavigation,
+  type DownloadAccess,
+  type DownloadAccessSource,
+} from './download-access.ts';
 import { TooManyPartsError, createFormParser, declaredBoundary, parseForm } from './form-parser.ts';
 import { TRANSFER_ENDED, TRANSFER_STARTED, markBodyAsHandled, pauseBodyTimeout } from './http-limits.ts';
 import { refuseOnException } from './route-exceptions.ts';
@@ -37,7 +43,7 @@ import { uploadName } from './upload-names.ts';
 import { admits } from './admin/admin-guard.ts';
 
 /** What the file routes need from the node. */
-export interface FileRouteSource {
+export interface FileRouteSource extends DownloadAccessSource {
   readonly store: FileStore;
   /**
    * Read-only access to the files' metadata; null until the cluster is upgraded to version 4 of the chat
@@ -55,7 +61,6 @@ export interface FileRouteSource {
   readonly untilCurrent?: () => Promise<unknown>;
   /** Whether the request comes from one of this cluster's pages, or not from a web page at all. */
   readonly isFromUs: (request: FastifyRequest) => boolean;
-  readonly isFromOperator: (request: FastifyRequest) => boolean;
 }
 
 export type UploadSource = Pick<FileRouteSource, 'store' | 'views' | 'mayUpload' | 'untilCurrent'>;
@@ -167,11 +172,21 @@ async function serveDownload(
   source: FileRouteSource,
   untilCurrent: () => Promise<unknown>,
 ): Promise<FastifyReply> {
-  // The name must match, so that a link cannot rename the file.
   const { id, name } = request.params;
-  const file = await findFile(request, source, untilCurrent);
-  if (file === null || file.name !== name)
-    return refuse(reply, 404, 'not-found', 'There is no such file, or not any more.');
+  const { wait, download } = request.query as Readonly<Record<string, unknown>>;
+  if (!isFileId(id)) return refuseUnknownFile(reply);
+
+  // This node may not have applied the file's message yet, or the caller's login.
+  const isServable = downloadAccess(request, id, source) === 'allowed' && findFile(request, source) !== null;
+  if (!isServable) await untilCurrent();
+
+  // The login comes first, so that a stranger does not learn whether the file exists.
+  const access = downloadAccess(request, id, source);
+  if (access !== 'allowed') return refuseAccess(request, reply, access);
+
+  // The name must match, so that a link cannot rename the file.
+  const file = findFile(request, source);
+  if (file === null || file.name !== name) return refuseUnknownFile(reply);
 
   const etag = `"${file.checksum}"`;
   const isInline = INLINE_TYPES.has(file.type);
@@ -191,7 +206,6 @@ async function serveDownload(
   // If this node lacks the bytes, the store fetches them from the others. A backup asks each node in turn,
   // and so sends `wait=0`.
   request.raw.socket.setTimeout(IDLE_TIMEOUT_MS);
-  const { wait } = request.query as Readonly<Record<string, unknown>>;
   const path = await source.store.find(id, wait === '0' ? 0 : FETCH_TIMEOUT_MS);
   if (path === null && (await source.store.isUnreadable(id)))
     return refuse(reply, 503, 'unreadable', 'This node cannot read its copy of the file: try another node.');
@@ -203,10 +217,14 @@ async function serveDownload(
       'No node that can be reached has this file just now: try again later.',
     );
 
+  // The login may have ended during that wait.
+  const accessNow = downloadAccess(request, id, source);
+  if (accessNow !== 'allowed') return refuseAccess(request, reply, accessNow);
+
   reply.headers({
     'content-type': isInline ? file.type : 'application/octet-stream',
     // The browser takes the file name from the URL.
-    'content-disposition': isInline ? 'inline' : 'attachment',
+    'content-disposition': isInline && download === undefined ? 'inline' : 'attachment',
   });
 
   // A backup compares the bytes with the checksum. This node does so too, or it would keep serving a copy
@@ -219,27 +237,41 @@ async function serveDownload(
   return sendBytes(request, reply, source.store, id, etag, checkWhole);
 }
 
-/**
- * Looks up a file. On a miss it catches up and retries, because this node may not have applied the file's
- * message yet.
- */
-async function findFile(
+function findFile(
   request: FastifyRequest<FileInPath>,
   { views, isFromOperator }: FileRouteSource,
-  untilCurrent: () => Promise<unknown>,
-): Promise<StoredFile | null> {
+): StoredFile | null {
   const { id } = request.params;
-  const lookUp = (): StoredFile | null => {
-    // To clients, an abandoned room is gone with its files. A backup still needs them.
-    if (views()?.isInAbandonedRoom(id) === true && !isFromOperator(request)) return null;
-    return views()?.find(id) ?? null;
-  };
+  // To clients, an abandoned room is gone with its files. A backup still needs them.
+  if (views()?.isInAbandonedRoom(id) === true && !isFromOperator(request)) return null;
+  return views()?.find(id) ?? null;
+}
 
-  const file = lookUp();
-  if (file !== null || !isFileId(id)) return file;
+const refuseUnknownFile = (reply: FastifyReply): FastifyReply =>
+  refuse(reply, 404, 'not-found', 'There is no such file, or not any more.');
 
-  await untilCurrent();
-  return lookUp();
+/** Sends a browser to the page, which signs in and fetches the file. Any other request is refused. */
+function refuseAccess(
+  request: FastifyRequest<FileInPath>,
+  reply: FastifyReply,
+  access: Exclude<DownloadAccess, 'allowed'>,
+): FastifyReply {
+  reply.removeHeader('etag').header('cache-control', 'no-store');
+  if (isNavigation(request)) return reply.redirect(`/#${fileUrlPath(request.params)}`, 303);
+
+  if (access === 'needs-login')
+    return refuse(
+      reply,
+      401,
+      'no-login',
+      'Files need a login here. Open this URL in a browser, and sign in.',
+    );
+  return refuse(
+    reply.header('retry-after', '5'),
+    503,
+    'unavailable',
+    'This node has not caught up since its start: try another node.',
+  );
 }
 
 /**

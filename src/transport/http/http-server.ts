@@ -374,7 +374,8 @@ function addRequestChecks(
 
     // A page served by one node may read the responses of the others.
     const { origin } = request.headers;
-    if (origin !== undefined && request.method === 'GET' && gate.hasAllowedOrigin(request.raw))
+    const isRead = request.method === 'GET' || request.method === 'HEAD';
+    if (origin !== undefined && isRead && gate.hasAllowedOrigin(request.raw))
       reply.headers({ 'access-control-allow-origin': origin, vary: 'origin' });
 
     // Report a proxy in front of a cluster without a secret. HTTP/1.0 is one sign of a proxy, but health

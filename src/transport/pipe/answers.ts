@@ -33,11 +33,12 @@ import { refused } from '../../chat/state/result.ts';
 import { LIST_ALL_PREFIX, LIST_MATCHED_PREFIX } from '../../chat/text/read-replies.ts';
 import type { FrozenNames } from '../../chat/views/chat-views.ts';
 import type { Answer, AnswerOrGenerator, QueryContext } from '../../chat/views/query.ts';
+import { issueFileKey } from '../file-keys.ts';
 import { maxUploadBytes } from '../file-size-limits.ts';
 import type { PendingReads, Pausing } from '../../base/cold-store.ts';
 import { publicKeyOf } from '../push/vapid.ts';
 import type { Connection, PendingRequest } from './connection.ts';
-import { withFileUrl, type UploadTicketAnswer } from './files.ts';
+import { NOT_READY_FOR_FILES, withFileUrl, type UploadTicketAnswer } from './files.ts';
 import { isDropped } from './linearizable-reads.ts';
 import type { PipeContext } from './pipe-context.ts';
 import type { PipeService } from './pipe-service.ts';
@@ -347,7 +348,9 @@ export class Answers {
       watchActivity: () => (connection.watchesActivity = true),
     };
 
-    // Of the `by-node` queries, only the one for the Web Push key gets here. `upload` is handled before.
+    if (query.kind === 'file-key') return yield* this.#fileKey(connection, tag, caller.account);
+
+    // The only `by-node` query that is left is the one for the Web Push key. `upload` is handled before.
     const handler = HANDLERS.get(query.kind);
     const answering = typeof handler === 'function' ? handler(context, query) : this.#pushKey();
     // A handler returns either the finished answer, or a generator that pauses until it has the answer. Each
@@ -366,6 +369,23 @@ export class Answers {
       if (step.value?.isDone === false) this.#awaitedReads = step.value;
       yield '';
     }
+  }
+
+  /** Answers the query for the key with which the connection's client signs downloads. */
+  *#fileKey(
+    { number }: Connection,
+    tag: PendingRequest['tag'],
+    account: AccountIndex,
+  ): Generator<string, string | Reply> {
+    const { views, node } = this.#context;
+    const client = views.clientAt(node, number);
+    if (client === undefined) return invalidReply('file-key is only for clients, so send hello first');
+
+    const nodesKey = views.files()?.uploadKey ?? null;
+    if (nodesKey === null) return nothingDone(NOT_READY_FOR_FILES);
+
+    const { handle, secret } = issueFileKey(nodesKey, account, client);
+    return yield* textOf(tag, [`${handle}|${secret}`, 'end']);
   }
 
   /** Answers the query for the cluster's public Web Push key. */

@@ -32,6 +32,8 @@ export type UploadTicketAnswer =
   | { readonly why: string; readonly code: 'unavailable' | 'full' }
   | { readonly exception: unknown };
 
+export const NOT_READY_FOR_FILES = 'this node is not ready for files yet: try again in a moment';
+
 /** What the pipe service needs of the node's files. */
 export interface FileService {
   /** Where browsers reach this node, such as `http://192.0.2.11:8001`; null if unknown. */

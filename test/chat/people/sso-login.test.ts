@@ -312,6 +312,16 @@ describe('SSO login expiry', () => {
     expect(expireLogins(), 'a second run finds nothing').toMatchObject({ count: 0 });
   });
 
+  it('ends downloads at once, before the leader has ended the logins', () => {
+    const phone = connectDevice('phone', ssoLogin('c-ann', { name: 'ann' }));
+    const mayDownload = () => chat.machine.files()!.loggedInClients(personOf('ann').account);
+    expect(mayDownload()).toEqual([clientKey('phone')]);
+
+    chat.advanceTime(30 * DAY_MS);
+    chat.do({ node: n1, number: 0 }, { kind: 'trim' });
+    expect([loggedInAs(phone), mayDownload()]).toEqual(['ann', []]);
+  });
+
   it('is lifted by a new SSO login, also for app passwords', () => {
     setUpAnn();
     chat.advanceTime(31 * DAY_MS);

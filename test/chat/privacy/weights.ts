@@ -60,6 +60,7 @@ export const QUERY_WEIGHTS: Weights<QueryKind> = {
   hooks: 1,
   upload: 1,
   quota: 1,
+  'file-key': 1,
   attachment: 2,
   blocked: 1,
   who: 1,

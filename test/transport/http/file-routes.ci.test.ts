@@ -4,6 +4,7 @@
  * message refers to it.
  */
 
+import { createHmac } from 'node:crypto';
 import { once } from 'node:events';
 import { mkdtempSync, readFileSync, readdirSync, rmSync } from 'node:fs';
 import { request as httpRequest, type IncomingMessage } from 'node:http';
@@ -11,13 +12,16 @@ import { connect } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { accountIndex, clientKey, type ClientKey } from '../../../src/chat/ids.ts';
+import { fileSignatureQuery } from '../../../src/chat/text/file-signature.ts';
 import type { FileViews } from '../../../src/chat/views/file-views.ts';
 import { FileFolder } from '../../../src/uploads/file-folder.ts';
 import type { FilePeers, ReferencedFile } from '../../../src/uploads/upload.ts';
 import { inspectBytes } from '../../../src/uploads/file-look.ts';
 import { FileStore } from '../../../src/uploads/file-store.ts';
 import { nodeId } from '../../../src/base/ordered-log.ts';
+import { issueFileKey } from '../../../src/transport/file-keys.ts';
 import { signUploadTicket } from '../../../src/transport/http/file-routes.ts';
 import { startHttpServer, type HttpServer } from '../../../src/transport/http/http-server.ts';
 import { until } from '../../support/until.ts';
@@ -46,6 +50,8 @@ describe('file routes', () => {
   const sent = new Map<string, ReferencedFile>();
   /** Files whose messages other nodes have applied, and this node has not applied yet. */
   const notYetApplied: ReferencedFile[] = [];
+  /** The clients that are logged in; null if files need no login. */
+  let logins: readonly ClientKey[] | null;
 
   const startServer = async (leaveFree = 0): Promise<void> => {
     store = new FileStore({
@@ -70,6 +76,8 @@ describe('file routes', () => {
       uploadKey: KEY,
       refusalOfUpload: () => null,
       isInAbandonedRoom: () => false,
+      isProfilePicture: () => false,
+      loggedInClients: () => logins,
       find: (id: string) => sent.get(id) ?? null,
     } as unknown as FileViews;
     server = await startHttpServer({
@@ -80,6 +88,7 @@ describe('file routes', () => {
       files: {
         store,
         views: () => views,
+        fileAccess: () => (logins === null ? 'link' : 'login'),
         mayUpload: (account) => account !== BANNED,
         untilCurrent: async () => {
           for (const file of notYetApplied.splice(0)) sent.set(file.id, file);
@@ -120,6 +129,7 @@ describe('file routes', () => {
   beforeEach(() => {
     folder = mkdtempSync(join(tmpdir(), 'conclave-files-'));
     sent.clear();
+    logins = null;
   });
   afterEach(async () => {
     await server.close();
@@ -207,6 +217,22 @@ describe('file routes', () => {
     expect(answers.map(({ status }) => status)).toEqual([200, 200, 200]);
     // A file that no node has a message for is still not found.
     expect((await fetch(url.replace(ID, 'b'.repeat(32)))).status).toBe(404);
+  });
+
+  it('refuses a download whose login ends while the node fetches the bytes', async () => {
+    await startServer();
+    const key = issueFileKey(KEY, accountIndex(1), clientKey('phone'));
+    const hmac = (secret: string, id: string) => createHmac('sha256', secret).update(id).digest('hex');
+    const url = `${await uploadAndAttach('a.gif', GIF, ID)}?${fileSignatureQuery(key, ID, hmac)}`;
+    logins = [clientKey('laptop'), clientKey('phone')];
+    expect((await fetch(url)).status).toBe(200);
+
+    vi.spyOn(store, 'find').mockImplementation(async () => {
+      logins = [clientKey('laptop')];
+      return join(store.path, ID);
+    });
+    const { status, headers } = await fetch(url);
+    expect([status, headers.get('etag'), headers.get('cache-control')]).toEqual([401, null, 'no-store']);
   });
 
   it('refuses an upload with an invalid ticket, a banned account, too many bytes or a used ID', async () => {

@@ -3,6 +3,7 @@ import { z } from 'zod';
 import { MAX_SHARED } from '../../../chat/state/settings-and-hooks.ts';
 import { TEAM_NAME } from '../../../chat/state/team-name.ts';
 import { visibleText } from '../../../chat/text/visible-text.ts';
+import { FILE_ACCESS, fileLoginWarnings, filesNeedLogin } from '../../../config/file-access.ts';
 import {
   nodeInSettingName,
   settingError,
@@ -26,10 +27,11 @@ const UPGRADE_NEEDED: AdminReply = {
   message: `The nodes still take these settings from their files. Once all nodes support version ${VERSION_WITH.sharedSettings} of the chat rules, run npx --no conclave upgrade.`,
 };
 
-const TEAM_NAME_NEEDS_UPGRADE: AdminReply = {
-  code: 'refused',
-  message: `${TEAM_NAME} needs version ${VERSION_WITH.teamName} of the chat rules. Once all nodes support it, run npx --no conclave upgrade.`,
-};
+/** The settings that nodes with older rules would ignore, and the version that each needs. */
+const NEWER_SETTINGS: ReadonlyMap<string, number> = new Map([
+  [TEAM_NAME, VERSION_WITH.teamName],
+  [FILE_ACCESS, VERSION_WITH.fileLogins],
+]);
 
 const NOT_STORED_YET: AdminReply = {
   code: 'refused',
@@ -79,9 +81,8 @@ function addChangeRoute(app: FastifyInstance, source: AdminSource): void {
     const error = errorIn(changes, nodes);
     if (error !== null) return send(reply, { code: 'bad-request', message: visibleText(error) });
 
-    const namesTeam = changes.some(([name]) => name === TEAM_NAME);
-    if (namesTeam && (source.people.views()?.rules ?? 0) < VERSION_WITH.teamName)
-      return send(reply, TEAM_NAME_NEEDS_UPGRADE);
+    const tooNew = refusalOfNewer(changes, source.people.views()?.rules ?? 0);
+    if (tooNew !== null) return send(reply, tooNew);
 
     source.logRequest(request.operator, `${request.method} ${request.url}`);
     const values = changes.map(([name, value]) => ({
@@ -91,7 +92,10 @@ function addChangeRoute(app: FastifyInstance, source: AdminSource): void {
     const requests = new PeopleRequests(source.people, source);
     const result = await requests.submit(request.operator, { kind: 'settings', values }, request);
     // A result with a `code` is an error reply.
-    return send(reply, 'code' in result ? result : { code: 'done', message: confirmation(changes, stored) });
+    if ('code' in result) return send(reply, result);
+
+    const notes = fileAccessNotes(changes, stored, source.people.views()?.registration);
+    return send(reply, { code: 'done', message: confirmation(changes, stored, notes) });
   });
 }
 
@@ -116,8 +120,33 @@ function errorIn(changes: Changes, nodes: readonly string[]): string | null {
   return null;
 }
 
+function refusalOfNewer(changes: Changes, rules: number): AdminReply | null {
+  for (const [name] of changes) {
+    const version = NEWER_SETTINGS.get(name) ?? 0;
+    if (rules < version)
+      return {
+        code: 'refused',
+        message: `${name} needs version ${version} of the chat rules. Once all nodes support it, run npx --no conclave upgrade.`,
+      };
+  }
+  return null;
+}
+
+/** What the changes mean for the login that files need. */
+function fileAccessNotes(changes: Changes, before: SharedValues, registration: string | undefined): string[] {
+  const changed = Object.fromEntries(changes);
+  if (!(FILE_ACCESS in changed || 'openAccounts' in changed)) return [];
+
+  const brokenPrograms =
+    "Older versions of the client library, and webhooks' scripts, can no longer download files. Open pages of older versions need a reload.";
+  return [
+    ...(filesNeedLogin(changed) ? [brokenPrograms] : []),
+    ...fileLoginWarnings({ ...before, ...changed }, registration).map((it) => `WARNING: ${it}`),
+  ];
+}
+
 /** Returns the confirmation for the operator, with the command that undoes the changes. */
-function confirmation(changes: Changes, before: SharedValues): string {
+function confirmation(changes: Changes, before: SharedValues, notes: readonly string[]): string {
   const defaults = withDefaults({});
   const results = changes.map(([name, value]) =>
     value === null
@@ -136,5 +165,5 @@ function confirmation(changes: Changes, before: SharedValues): string {
   );
 
   const undo = settingsArguments(changes.map(([name]) => [name, valueText(before[name])]));
-  return [...results, ...reminders, `To undo: npx --no conclave ${undo}`].join('\n');
+  return [...results, ...reminders, ...notes, `To undo: npx --no conclave ${undo}`].join('\n');
 }

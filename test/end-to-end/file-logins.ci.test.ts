@@ -1,0 +1,257 @@
+/* The setting `fileAccess=login` on real nodes. The tests share one cluster, and run in order. */
+
+import { createHmac, randomBytes } from 'node:crypto';
+import { rmSync } from 'node:fs';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { fileUrlPath } from '../../src/chat/text/file-address.ts';
+import { NEWEST, VERSION_WITH } from '../../src/chat/version-table.ts';
+import { createClient, type DeviceClient } from '../../src/client/index.ts';
+import { formatAddress } from '../../src/config/address.ts';
+import { picture } from '../web/media-bytes.ts';
+import { Command } from '../support/command.ts';
+import { RealCluster } from '../support/real-cluster.ts';
+import { until, within } from '../support/until.ts';
+
+const PASSWORD = 'correct horse battery';
+const IS_RELEASED = NEWEST >= VERSION_WITH.fileLogins;
+const CONTENT = 'the salaries of 2027';
+
+let cluster: RealCluster;
+let ann: DeviceClient;
+let file: Parameters<DeviceClient['readFile']>[0];
+const clients: DeviceClient[] = [];
+
+async function conclave(...args: string[]): Promise<string> {
+  const command = new Command(
+    [...args, '--config', cluster.config.file],
+    cluster.folder,
+    cluster.nextProgram,
+  );
+  await within(`conclave ${args[0]} ends`, command.ended);
+  return command.stdout + command.stderr;
+}
+
+function newClient(): DeviceClient {
+  const client = createClient({ nodes: cluster.clientNodes('n1'), as: 'device' });
+  clients.push(client);
+  return client;
+}
+
+async function newUser(name: string): Promise<DeviceClient> {
+  const client = newClient();
+  await client.createAccount(name, PASSWORD);
+  return client;
+}
+
+async function send(name: string): Promise<typeof file> {
+  await ann.sendFile('#hall', { name, bytes: Buffer.from(CONTENT) });
+  return (await ann.history('#hall')).findLast((line) => line.file?.name === name)!.file!;
+}
+
+/** Signs the file's path by the steps of the protocol's reference. */
+function signWith(keyLine = ''): string {
+  const [handle, secret = ''] = keyLine.split('|');
+  const signature = createHmac('sha256', secret).update(file.id).digest('hex');
+  return `${fileUrlPath(file)}?login=${handle}&signature=${signature}`;
+}
+const signedBy = async (client: DeviceClient) => signWith((await client.command('file-key')).lines[0]);
+
+const get = (node: string, path: string, init: RequestInit = {}): Promise<Response> =>
+  fetch(`http://${formatAddress(cluster.node(node).http)}${path}`, { redirect: 'manual', ...init });
+
+/** The distinct statuses of a whole, a partial, a conditional and a HEAD request, on these nodes. */
+async function statusesOf(path: string, nodes = cluster.ids): Promise<readonly number[]> {
+  const requests: RequestInit[] = [
+    {},
+    { headers: { range: 'bytes=2-5' } },
+    { headers: { 'if-none-match': '*', 'cache-control': 'max-age=0' } },
+    { method: 'HEAD' },
+  ];
+  const responses = await Promise.all(nodes.flatMap((node) => requests.map((it) => get(node, path, it))));
+  await Promise.all(responses.map((it) => it.arrayBuffer()));
+  return [...new Set(responses.map(({ status }) => status))];
+}
+const OPEN = [200, 206, 304];
+const CLOSED = [401];
+
+beforeAll(async () => {
+  cluster = await RealCluster.launch({ nextRules: true });
+  ann = await newUser('ann');
+  await ann.createRoom('#hall');
+  file = await send('picture');
+}, 180_000);
+afterAll(async () => {
+  await Promise.all(clients.map((client) => client.close(0)));
+  await cluster?.remove();
+});
+
+describe('by default', () => {
+  it('a bare URL opens its file, and doctor suggests the setting', async () => {
+    expect(await statusesOf(fileUrlPath(file))).toEqual(OPEN);
+    expect(await conclave('doctor')).toContain('settings fileAccess=login');
+  });
+
+  it.skipIf(IS_RELEASED)('older rules refuse the setting', async () => {
+    const older = await RealCluster.launch({ nodes: 1 });
+    onTestFinished(() => older.remove());
+    const run = (...args: string[]) => Command.run([...args, '--config', older.config.file], older.folder);
+
+    expect((await run('settings', 'fileAccess=login')).stderr).toContain('fileAccess needs version 10');
+    expect((await run('settings')).stdout).toContain('fileAccess=link');
+    expect((await run('doctor')).stdout).not.toContain('fileAccess');
+  });
+});
+
+describe('with fileAccess=login', () => {
+  it('settings names what stops working, and warns with doctor of logins that anybody can get', async () => {
+    const turnedOn = await conclave('settings', 'fileAccess=login');
+    expect(turnedOn).toContain("and webhooks' scripts, can no longer download");
+    for (const output of [turnedOn, await conclave('doctor')])
+      expect(output).toMatch(/sign-up is open[^]*accounts need no password/);
+
+    expect(await conclave('settings', 'openAccounts=nowhere')).not.toContain('no password');
+    await cluster.hashesAtOneIndex();
+  });
+
+  it('a bare URL gets the same refusal whether or not its file exists', async () => {
+    expect(await statusesOf(fileUrlPath(file))).toEqual(CLOSED);
+    expect(await statusesOf(`/files/${'0'.repeat(32)}/picture`)).toEqual(CLOSED);
+
+    const { headers } = await get('n1', fileUrlPath(file));
+    expect([headers.get('cache-control'), headers.get('etag')]).toEqual(['no-store', null]);
+  });
+
+  it('a browser that opens a bare URL is sent to the page, unless it would save that as the file', async () => {
+    const headers = { accept: 'text/html,*/*' };
+    const opened = await get('n2', `${fileUrlPath(file)}?bytes=20`, { headers });
+    expect([opened.status, opened.headers.get('location')]).toEqual([303, `/#${fileUrlPath(file)}`]);
+
+    expect((await get('n2', `${fileUrlPath(file)}?download`, { headers })).status).toBe(401);
+  });
+
+  it('a signed URL works on every node, adds no entry to the log, and is not for shared caches', async () => {
+    const path = await signedBy(ann);
+    const before = await cluster.hashesAtOneIndex();
+    expect(await statusesOf(path)).toEqual(OPEN);
+    expect(await cluster.hashesAtOneIndex()).toEqual(before);
+
+    expect((await get('n3', path)).headers.get('cache-control')).toBe('private, no-cache');
+    expect(Buffer.from(await ann.readFile(file)).toString()).toBe(CONTENT);
+  });
+
+  it('a signature opens no other file, and fits no other handle', async () => {
+    const path = await signedBy(ann);
+    const [, bensHandle] = /login=([^&]+)/.exec(await signedBy(await newUser('ben')))!;
+    const forged = [
+      path.replace(fileUrlPath(file), fileUrlPath(await send('other.txt'))),
+      path.replace(/login=[^&]+/, `login=${bensHandle}`),
+      path.slice(0, -1),
+      `${path.slice(0, -1)}%C3%A9`,
+      `${path}&signature=again`,
+    ];
+    for (const one of forged) expect(await statusesOf(one, ['n1']), one).toEqual(CLOSED);
+  });
+
+  it('a program gets a key that hides its client ID, and a plain connection gets none', async () => {
+    const clientId = randomBytes(16).toString('hex');
+    const program = await cluster.connect('n2');
+    await program.ask(`1|bot|${PASSWORD}`);
+    expect(await program.ask('file-key')).toContain('send hello first');
+
+    await program.ask(`hello|${clientId}|1`);
+    await program.ask(`#1|0|bot123|${PASSWORD}`);
+    program.send('#2|file-key');
+    const key = await until(
+      'the key arrives',
+      async () => /\d+\.\w+\|\w+$/.exec(await program.nextLine())?.[0],
+    );
+    expect(key).not.toContain(clientId);
+    expect(await statusesOf(signWith(key))).toEqual(OPEN);
+  });
+
+  it('a profile picture needs no login', async () => {
+    await ann.setPicture({ name: 'me.png', bytes: picture() });
+    const id = (await ann.profile('ann'))?.picture;
+    expect(await statusesOf(`/files/${id}/picture`)).toEqual(OPEN);
+  });
+
+  const ENDINGS: Record<string, (name: string, client: DeviceClient) => Promise<unknown>> = {
+    logout: (name) => conclave('users', 'logout', name),
+    'lifted-ban': async (name) => [
+      await conclave('users', 'ban', name),
+      await conclave('users', 'unban', name),
+    ],
+    deletion: async (name) => [await conclave('users', 'delete', name), await newUser(name)],
+    'another-login': (_name, client) => client.login('ben', PASSWORD),
+    'password-change': async (name) => {
+      const laptop = newClient();
+      await laptop.login(name, PASSWORD);
+      await laptop.command(`password|${PASSWORD}|another long password`);
+    },
+  };
+  it.each(Object.keys(ENDINGS))('%s ends a signed URL on every node', async (name) => {
+    const client = await newUser(name);
+    const path = await signedBy(client);
+    expect(await statusesOf(path)).toEqual(OPEN);
+
+    await ENDINGS[name]!(name, client);
+    await cluster.hashesAtOneIndex();
+    expect(await statusesOf(path)).toEqual(CLOSED);
+  });
+
+  it("a leaver's URL stays closed after a failover, and on a node that was down during the ban", async () => {
+    const [leaversPath, annsPath] = [await signedBy(await newUser('lee')), await signedBy(ann)];
+    await conclave('snapshot');
+    await cluster.hashesAtOneIndex();
+    const dead = await cluster.leader();
+    await cluster.kill(dead);
+    await cluster.leader();
+    await conclave('users', 'ban', 'lee');
+    await until('both nodes have applied the ban', async () =>
+      (await statusesOf(leaversPath, cluster.others(dead))).every((it) => it === 401),
+    );
+    expect(await statusesOf(annsPath, cluster.others(dead))).toEqual(OPEN);
+
+    // Alone, the restarted node has only its old state, in which lee is logged in.
+    await cluster.killAll();
+    cluster.start(dead);
+    await until('the node responds', () => cluster.status(dead));
+    for (const path of [leaversPath, fileUrlPath(file)])
+      expect(await statusesOf(path, [dead])).toEqual([503]);
+
+    for (const id of cluster.others(dead)) cluster.start(id);
+    await cluster.untilReady();
+    expect(await statusesOf(leaversPath)).toEqual(CLOSED);
+    expect(await statusesOf(annsPath)).toEqual(OPEN);
+  });
+
+  it('no log has a signature', () => {
+    expect(cluster.ids.flatMap((id) => cluster.linesOf(id)).join()).not.toContain('signature=');
+  });
+
+  // `backup` and `restore` read only released versions.
+  it.runIf(IS_RELEASED)(
+    'a backup gets the files, and its restore keeps the setting but no login',
+    async () => {
+      const annsPath = await signedBy(ann);
+      await ann.close();
+      expect(await conclave('backup', 'monday')).toMatch(/3 files/);
+
+      await cluster.killAll();
+      for (const id of cluster.ids) rmSync(cluster.dataDir(id), { recursive: true });
+      await conclave('restore', 'monday');
+      cluster.startAll();
+      await cluster.untilReady();
+      for (const path of [fileUrlPath(file), annsPath]) expect(await statusesOf(path)).toEqual(CLOSED);
+
+      ann = newClient();
+      await ann.login('ann', PASSWORD);
+      expect(Buffer.from(await ann.readFile(file)).toString()).toBe(CONTENT);
+    },
+  );
+
+  it('resetting the setting opens bare URLs again', async () => {
+    await conclave('settings', 'fileAccess=');
+    expect(await statusesOf(fileUrlPath(file))).toEqual(OPEN);
+  });
+});
