@@ -42,6 +42,8 @@ const FLAGS = [
   '--disable-component-update',
   '--disable-sync',
   '--no-sandbox',
+  // Gives nodes hosts of their own. Unlike loopback, these are not secure contexts over plain HTTP.
+  '--host-resolver-rules=MAP *.test 127.0.0.1',
 ];
 
 /** The path of the installed browser, or null if there is none. */

@@ -15,7 +15,7 @@ import { extensionOf, readBeginning, type Beginning } from './text-file.ts';
 
 interface TextPreviewProps {
   readonly file: FileAddress;
-  /** The file's URL on every node. */
+  /** The file's URL on every node. Empty while the page waits for its key. */
   readonly addresses: readonly string[];
   /** Called if the file turns out not to be text. */
   readonly onBinary: () => void;
@@ -66,9 +66,9 @@ function useBeginning({ file, addresses, onBinary }: TextPreviewProps, isWanted:
   const [beginning, setBeginning] = useState<Beginning | null>(null);
   const connections = useStore(connectionCount);
 
-  useAsyncEffect([isWanted, connections], async (isCurrent) => {
+  useAsyncEffect([isWanted, connections, addresses[0]], async (isCurrent) => {
     const isRead = beginning !== null && beginning.kind !== 'unreachable';
-    if (!isWanted || isRead) return;
+    if (!isWanted || isRead || addresses.length === 0) return;
 
     const found = await readBeginning(addresses, extensionOf(file.name));
     if (!isCurrent()) return;

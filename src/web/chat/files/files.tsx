@@ -6,15 +6,17 @@
 
 import { createContext, type ComponentChildren, type JSX } from 'preact';
 import { useContext, useEffect, useRef, useState } from 'preact/hooks';
-import { parseAllFiles, fileUrlPath } from '../../../chat/text/file-address.ts';
+import { parseAllFiles } from '../../../chat/text/file-address.ts';
 import type { SentFile } from '../../../client/messages.ts';
 import type { ConversationLine } from '../../../client/server-line.ts';
 import { isTextFile } from '../code/text-file.ts';
 import { TextPreview } from '../code/text-preview.tsx';
-import { connectionCount, webNodes } from '../session/connection.ts';
+import { connectionCount } from '../session/connection.ts';
+import { Store } from '../session/store.ts';
 import { locale, say } from '../i18n/say.ts';
 import { plainTextWithNames } from '../model/mentions.ts';
 import { NamesContext } from '../ui/names-context.ts';
+import { downloadLink, probeFile, useFileUrls } from './file-urls.ts';
 
 /** The maximum size of a picture in a conversation, in pixels. */
 const MAX_HEIGHT = 320;
@@ -28,7 +30,8 @@ export const isPicture = (file: SentFile): boolean =>
 
 /** A file in a message: a picture, or a card. */
 export function FileView({ file }: { readonly file: SentFile }): JSX.Element {
-  const { address, key, status, onError } = useSource(file);
+  const addresses = useFileUrls(file);
+  const { address, key, status, onError } = useSource(addresses);
   const openInGallery = useContext(GalleryContext);
   const { shown } = useContext(NamesContext);
   /** The playback position, to resume a video after its node fails. */
@@ -37,8 +40,8 @@ export function FileView({ file }: { readonly file: SentFile }): JSX.Element {
   /** Whether a video has no picture, or none that this browser can decode. */
   const [isSoundOnly, setIsSoundOnly] = useState(false);
 
-  if (file.isGone) return <FileCard file={file} address="" />;
-  if (status !== 'shown') return <FileCard file={file} address={address} note={say(WHY_NOT_SHOWN[status])} />;
+  if (file.isGone) return <FileCard file={file} />;
+  if (status !== 'shown') return <FileCard file={file} note={say(WHY_NOT_SHOWN[status])} />;
 
   if (isPicture(file)) {
     const { width, height } = displaySize(file);
@@ -67,20 +70,15 @@ export function FileView({ file }: { readonly file: SentFile }): JSX.Element {
 
   if (isTextFile(file) && !isBinary)
     return (
-      <FileCard file={file} address={address}>
-        <TextPreview
-          key={file.id}
-          file={file}
-          addresses={addressesOf(file)}
-          onBinary={() => setIsBinary(true)}
-        />
+      <FileCard file={file}>
+        <TextPreview key={file.id} file={file} addresses={addresses} onBinary={() => setIsBinary(true)} />
       </FileCard>
     );
 
-  if (!MEDIA.test(file.type)) return <FileCard file={file} address={address} />;
+  if (!MEDIA.test(file.type)) return <FileCard file={file} />;
   const Player = file.type.startsWith('video/') && !isSoundOnly ? 'video' : 'audio';
   return (
-    <FileCard file={file} address={address} note={isSoundOnly ? say('soundOnly') : ''}>
+    <FileCard file={file} note={isSoundOnly ? say('soundOnly') : ''}>
       <Player
         key={key}
         src={address}
@@ -118,7 +116,6 @@ const WHY_NOT_SHOWN = { unreachable: 'notReachable', unknown: 'cannotBeShown' } 
 
 interface FileCardProps {
   readonly file: SentFile;
-  readonly address: string;
   /** Why the file is not shown inline. */
   readonly note?: string;
   /** The preview or player. */
@@ -130,7 +127,7 @@ export const Extension = ({ name }: { readonly name: string }): JSX.Element => (
   <span class="extension">{/\.(\w{1,5})$/.exec(name)?.[1] ?? say('file')}</span>
 );
 
-function FileCard({ file, address, note = '', children }: FileCardProps): JSX.Element {
+function FileCard({ file, note = '', children }: FileCardProps): JSX.Element {
   const { name, bytes, isGone } = file;
   const content = (
     <>
@@ -150,7 +147,7 @@ function FileCard({ file, address, note = '', children }: FileCardProps): JSX.El
       {isGone ? (
         <p class="file gone">{content}</p>
       ) : (
-        <a class="file" href={address} target="_blank" rel="noopener" download={name}>
+        <a class="file" {...downloadLink(file)}>
           {content}
         </a>
       )}
@@ -201,11 +198,11 @@ function displaySize({ width, height }: SentFile): { readonly width: number; rea
 /** Opens a picture of the conversation in full size. */
 export const GalleryContext = createContext<(file: SentFile) => void>(() => undefined);
 
-const TIMEOUT_MS = 5_000;
 const RETRY_AFTER_MS = 15_000;
 
 interface Source {
-  readonly address: string;
+  /** Undefined while the page waits for its key. */
+  readonly address: string | undefined;
   /** Changes with every attempt, so that the element loads again even if there is only one node. */
   readonly key: string;
   /**
@@ -219,8 +216,7 @@ interface Source {
  * Chooses the URL of a picture, video or sound. Tries the next node after a failure, and retries when a node
  * can be reached again.
  */
-export function useSource(file: Pick<SentFile, 'id' | 'name'>): Source {
-  const addresses = addressesOf(file);
+export function useSource(addresses: readonly string[]): Source {
   // Each failure moves on to the next address. With three nodes, failures 3 and 6 end a round.
   const [failures, setFailures] = useState(0);
   const [status, setStatus] = useState<Source['status']>('shown');
@@ -228,7 +224,7 @@ export function useSource(file: Pick<SentFile, 'id' | 'name'>): Source {
   useEffect(() => {
     setFailures(0);
     setStatus('shown');
-  }, [file.id]);
+  }, [addresses[0]]);
 
   // An unreachable file is tried again after a while, or as soon as the page connects to a node.
   useEffect(() => {
@@ -247,7 +243,7 @@ export function useSource(file: Pick<SentFile, 'id' | 'name'>): Source {
     const isRoundOver = next % addresses.length === 0;
     if (!isRoundOver) return setFailures(next);
 
-    const isServed = await isServedByAny(addresses);
+    const isServed = (await probeFile(addresses)) instanceof Headers;
     setFailures(next);
     // The file has failed on every node. If one does serve it, the browser cannot decode its format. That is
     // concluded only after two full rounds, because the node may have only just come back.
@@ -256,36 +252,22 @@ export function useSource(file: Pick<SentFile, 'id' | 'name'>): Source {
   };
 
   return {
-    address: addresses[failures % addresses.length] ?? '',
-    key: `${file.id} ${failures}`,
+    address: addresses[failures % addresses.length],
+    key: `${addresses[0]} ${failures}`,
     status,
     onError: () => void onError(),
   };
 }
 
-/** Whether any node serves the file. If so, the failure means that the browser cannot decode it. */
-async function isServedByAny(addresses: readonly string[]): Promise<boolean> {
-  for (const address of addresses) {
-    try {
-      const { ok } = await fetch(address, { method: 'HEAD', signal: AbortSignal.timeout(TIMEOUT_MS) });
-      if (ok) return true;
-    } catch {
-      // Tries the next node.
-    }
-  }
-  return false;
-}
-
-/** Returns a file's URL on every node, starting with the node that served this page. */
-const addressesOf = (file: Pick<SentFile, 'id' | 'name'>): readonly string[] =>
-  webNodes().map(({ url }) => url + fileUrlPath(file));
+/** Profile pictures need no login. Their URLs are the same in all tabs, so the browser keeps one copy. */
+const NO_KEY = new Store(null);
 
 /**
  * A person's picture. It covers the initial, which stays visible while the picture loads or if no node serves
  * it.
  */
 export function Portrait({ id }: { readonly id: string }): JSX.Element | null {
-  const { address, key, status, onError } = useSource({ id, name: 'picture' });
+  const { address, key, status, onError } = useSource(useFileUrls({ id, name: 'picture' }, NO_KEY));
   if (status !== 'shown') return null;
   return (
     <img

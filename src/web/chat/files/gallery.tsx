@@ -9,6 +9,7 @@ import { say } from '../i18n/say.ts';
 import { plainTextWithNames } from '../model/mentions.ts';
 import { useModal } from '../ui/modal.ts';
 import { NamesContext } from '../ui/names-context.ts';
+import { downloadLink, useFileUrls } from './file-urls.ts';
 import { GalleryContext, isPicture, sizeText, useSource } from './files.tsx';
 
 interface GalleryProps {
@@ -54,7 +55,7 @@ function Lightbox({ shown: picture, pictures, onShow, onClose }: LightboxProps):
   const index = pictures.findIndex(({ id }) => id === picture.id);
   const previous = pictures[index - 1];
   const next = pictures[index + 1];
-  const { address, key, status, onError } = useSource(picture);
+  const { address, key, status, onError } = useSource(useFileUrls(picture));
   const show = (to: SentFile | undefined): void => {
     if (to !== undefined) onShow(to);
   };
@@ -74,9 +75,7 @@ function Lightbox({ shown: picture, pictures, onShow, onClose }: LightboxProps):
           {picture.name}
         </span>
         <small>{sizeText(picture.bytes)}</small>
-        <a href={address} target="_blank" rel="noopener" download={picture.name}>
-          {say('saveFile')}
-        </a>
+        <a {...downloadLink(picture)}>{say('saveFile')}</a>
         <button type="button" onClick={() => dialog.current?.close()}>
           {say('close')}
         </button>

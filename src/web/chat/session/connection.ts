@@ -93,6 +93,9 @@ const NOT_REACHED = 'the connection ended';
 /** Counts the connections that have been opened. */
 export const connectionCount = new Store(0);
 
+/** The URL of the node to which the latest connection was opened; null before the first. */
+export const connectedUrl = new Store<string | null>(null);
+
 /** Matches the last line of a numbered reply, such as `#7|ok|end`. */
 const REPLY_END = /(?:^|\n)#\d+\|[a-z][^\n]*\n/;
 
@@ -114,6 +117,7 @@ class WebSocketConnection implements Connection {
 
     this.#socket.addEventListener('open', () => {
       this.#listener?.opened();
+      connectedUrl.change(() => node);
       connectionCount.change((times) => times + 1);
     });
     this.#socket.addEventListener('message', ({ data }: MessageEvent<string>) => this.#passOn(data));

@@ -1,0 +1,75 @@
+/* The URLs from which the page loads a file, and the links that download one. */
+
+import { hmac } from '@noble/hashes/hmac.js';
+import { sha256 } from '@noble/hashes/sha2.js';
+import { bytesToHex, utf8ToBytes } from '@noble/hashes/utils.js';
+import type { JSX } from 'preact';
+import { useMemo } from 'preact/hooks';
+import { fileUrlPath, type FileAddress } from '../../../chat/text/file-address.ts';
+import { fileSignatureQuery, type FileKey, type Hmac } from '../../../chat/text/file-signature.ts';
+import { connectedUrl, webNodes } from '../session/connection.ts';
+import { fileKey } from '../session/file-key.ts';
+import { useStore, type Store } from '../session/store.ts';
+
+export type NamedFile = Pick<FileAddress, 'id' | 'name'>;
+
+/** `crypto.subtle` is not available over plain HTTP. */
+const hmacOf: Hmac = (key, text) => bytesToHex(hmac(sha256, utf8ToBytes(key), utf8ToBytes(text)));
+
+const pathOf = (file: NamedFile, key: FileKey | null): string =>
+  fileUrlPath(file) + (key === null ? '' : `?${fileSignatureQuery(key, file.id, hmacOf)}`);
+
+/**
+ * Returns a file's URL on every node, or none while the key is pending. The first is on the node that was
+ * connected when the file appeared. That order stays, because a new URL would interrupt a video.
+ */
+export function useFileUrls(file: NamedFile, keys: Store<FileKey | 'pending' | null> = fileKey): string[] {
+  const key = useStore(keys);
+  const first = useMemo(() => connectedUrl.value, [file.id]);
+  const path = useMemo(() => (key === 'pending' ? null : pathOf(file, key)), [file.id, file.name, key]);
+  if (path === null) return [];
+
+  const sites = webNodes().map(({ url }) => url);
+  return sites.sort((a, b) => Number(b === first) - Number(a === first)).map((site) => site + path);
+}
+
+/** Downloads a file from the connected node, because the one that served the page may be gone. */
+export function download(file: NamedFile): void {
+  const key = fileKey.value;
+  // Without the key, a new tab fetches the file.
+  if (key === 'pending') return void open(`/#${fileUrlPath(file)}`, '_blank', 'noopener');
+
+  // Browsers ignore the attribute `download` for another origin. Without the parameter, they would show a
+  // picture in a tab, with its signature in the address bar.
+  const href = (connectedUrl.value ?? '') + pathOf(file, key) + (key === null ? '' : '&download');
+  Object.assign(document.createElement('a'), { ...linkAttributes(file), href }).click();
+}
+
+const linkAttributes = ({ name }: NamedFile) => ({ target: '_blank', rel: 'noopener', download: name });
+
+/** The attributes of a link that downloads a file. Copying it gives the URL without a signature. */
+export const downloadLink = (file: NamedFile): JSX.IntrinsicElements['a'] => ({
+  ...linkAttributes(file),
+  href: location.origin + fileUrlPath(file),
+  onClick(event) {
+    event.preventDefault();
+    download(file);
+  },
+});
+
+const TIMEOUT_MS = 5_000;
+
+/** Returns the headers from the first node that serves the file. Otherwise, why none does. */
+export async function probeFile(urls: readonly string[]): Promise<Headers | 'gone' | 'unreachable'> {
+  let failure: 'gone' | 'unreachable' = 'unreachable';
+  for (const url of urls) {
+    try {
+      const response = await fetch(url, { method: 'HEAD', signal: AbortSignal.timeout(TIMEOUT_MS) });
+      if (response.ok) return response.headers;
+      if (response.status === 404) failure = 'gone';
+    } catch {
+      // Tries the next node.
+    }
+  }
+  return failure;
+}

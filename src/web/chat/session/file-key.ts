@@ -1,0 +1,38 @@
+/*
+ * The key with which this tab signs downloads. The page signs them whenever the cluster supports that, so it
+ * needs no notice when an operator makes files require a login. The key is never saved in the browser.
+ */
+
+import { readFileKey, type FileKey } from '../../../chat/text/file-signature.ts';
+import { supports } from '../model/features.ts';
+import type { ChatSession } from './chat-session.ts';
+import { Store } from './store.ts';
+
+/** Null if downloads are not signed. While it is `pending`, they wait. */
+export const fileKey = new Store<FileKey | 'pending' | null>(null);
+
+/** Requests the key for each login, and after each connection, when the client may be a new one. */
+export function watchFileKey({ state, request }: Pick<ChatSession, 'state' | 'request'>): void {
+  let owner: string | null = null;
+  let wasConnected = false;
+
+  const load = async (account: string): Promise<void> => {
+    const key = readFileKey((await request('file-key')).lines);
+    // The same key must not replace the known one, or videos would load again.
+    const isKnown = key?.handle === (fileKey.value as Partial<FileKey> | null)?.handle && key !== null;
+    if (account === owner && !isKnown) fileKey.change(() => key);
+  };
+
+  state.listen(() => {
+    const account = supports(state.value, 'fileLogins') ? (state.value.account?.id ?? null) : null;
+    const isConnected = 'node' in state.value.connection;
+    const isNewOwner = account !== owner;
+    const isNewConnection = isConnected && !wasConnected;
+    owner = account;
+    wasConnected = isConnected;
+
+    if (isNewOwner) fileKey.change(() => (account === null ? null : 'pending'));
+    // A listener may run while the client handles a line, so the request waits for that to end.
+    if (account !== null && (isNewOwner || isNewConnection)) queueMicrotask(() => void load(account));
+  });
+}
