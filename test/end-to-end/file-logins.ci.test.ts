@@ -4,16 +4,15 @@ import { createHmac, randomBytes } from 'node:crypto';
 import { rmSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { fileUrlPath } from '../../src/chat/text/file-address.ts';
-import { NEWEST, VERSION_WITH } from '../../src/chat/version-table.ts';
 import { createClient, type DeviceClient } from '../../src/client/index.ts';
 import { formatAddress } from '../../src/config/address.ts';
 import { picture } from '../web/media-bytes.ts';
+import { launchWithRules } from '../support/cluster-before-upgrade.ts';
 import { Command } from '../support/command.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 import { until, within } from '../support/until.ts';
 
 const PASSWORD = 'correct horse battery';
-const IS_RELEASED = NEWEST >= VERSION_WITH.fileLogins;
 const CONTENT = 'the salaries of 2027';
 
 let cluster: RealCluster;
@@ -91,8 +90,8 @@ describe('by default', () => {
     expect(await conclave('doctor')).toContain('settings fileAccess=login');
   });
 
-  it.skipIf(IS_RELEASED)('older rules refuse the setting', async () => {
-    const older = await RealCluster.launch({ nodes: 1 });
+  it('older rules refuse the setting', async () => {
+    const older = await launchWithRules(8);
     onTestFinished(() => older.remove());
     const run = (...args: string[]) => Command.run([...args, '--config', older.config.file], older.folder);
 
@@ -229,26 +228,22 @@ describe('with fileAccess=login', () => {
     expect(cluster.ids.flatMap((id) => cluster.linesOf(id)).join()).not.toContain('signature=');
   });
 
-  // `backup` and `restore` read only released versions.
-  it.runIf(IS_RELEASED)(
-    'a backup gets the files, and its restore keeps the setting but no login',
-    async () => {
-      const annsPath = await signedBy(ann);
-      await ann.close();
-      expect(await conclave('backup', 'monday')).toMatch(/3 files/);
+  it('a backup gets the files, and its restore keeps the setting but no login', async () => {
+    const annsPath = await signedBy(ann);
+    await ann.close();
+    expect(await conclave('backup', 'monday')).toMatch(/3 files/);
 
-      await cluster.killAll();
-      for (const id of cluster.ids) rmSync(cluster.dataDir(id), { recursive: true });
-      await conclave('restore', 'monday');
-      cluster.startAll();
-      await cluster.untilReady();
-      for (const path of [fileUrlPath(file), annsPath]) expect(await statusesOf(path)).toEqual(CLOSED);
+    await cluster.killAll();
+    for (const id of cluster.ids) rmSync(cluster.dataDir(id), { recursive: true });
+    await conclave('restore', 'monday');
+    cluster.startAll();
+    await cluster.untilReady();
+    for (const path of [fileUrlPath(file), annsPath]) expect(await statusesOf(path)).toEqual(CLOSED);
 
-      ann = newClient();
-      await ann.login('ann', PASSWORD);
-      expect(Buffer.from(await ann.readFile(file)).toString()).toBe(CONTENT);
-    },
-  );
+    ann = newClient();
+    await ann.login('ann', PASSWORD);
+    expect(Buffer.from(await ann.readFile(file)).toString()).toBe(CONTENT);
+  });
 
   it('resetting the setting opens bare URLs again', async () => {
     await conclave('settings', 'fileAccess=');

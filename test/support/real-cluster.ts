@@ -10,7 +10,7 @@ import { nodeDataDir, type ClusterConfig, type NodeConfig } from '../../src/conf
 import { loadConfig } from '../../src/config/load-config.ts';
 import { SECRET_FILE_NAME, writeSecretFile } from '../../src/secrets/secret-file.ts';
 import type { NodeStatus } from '../../src/status/node-status.ts';
-import { buildProgram } from './build-program.ts';
+import { buildProgram, withNextRules } from './build-program.ts';
 import { LineClient } from './line-client.ts';
 import { NEXT } from './next-rules.ts';
 import { ReservedPorts } from './reserved-ports.ts';
@@ -36,13 +36,6 @@ const GENEROUS_TIMINGS = { commandTimeoutMs: 60_000, electionTimeoutMs: 1_000 };
  * reject the compiled code of its own modules.
  */
 const SHORT_LIFE_FLAGS = ['--v8-pool-size=1', '--no-parallel-scavenge'];
-
-/** An entry point that runs the current code with the unreleased version of the rules. */
-const PROGRAM_WITH_NEXT_RULES = `
-  import { main } from './src/cli/main.ts';
-  import { RELEASE_WITH_NEXT_RULES } from './test/support/next-release.ts';
-  await main(process.argv, RELEASE_WITH_NEXT_RULES);
-`;
 
 export interface RealClusterOptions {
   /** The number of nodes. The default is three. */
@@ -144,7 +137,7 @@ export class RealCluster {
     writeFileSync(file, JSON.stringify({ nodes, timings, limits, strangers, storage: log, tls, secretFile }));
 
     const nextProgram = options.nextRules
-      ? await buildProgram(join(folder, 'program'), PROGRAM_WITH_NEXT_RULES)
+      ? await buildProgram(join(folder, 'program'), undefined, [withNextRules])
       : undefined;
     const flags = options.tuned ? NODE_FLAGS : SHORT_LIFE_FLAGS;
     return new RealCluster(folder, loadConfig(file), reserved, flags, nextProgram);

@@ -19,9 +19,13 @@ const PROGRAM = "import { main } from './src/cli/main.ts'; await main(process.ar
 
 /**
  * Bundles a checkout into one file, followed by the licenses of all bundled packages. `program` is the source
- * of the entry point.
+ * of the entry point, and `plugins` may change other sources.
  */
-export async function bundleProgram(checkout: string, program = PROGRAM): Promise<string> {
+export async function bundleProgram(
+  checkout: string,
+  program = PROGRAM,
+  plugins: readonly Plugin[] = [],
+): Promise<string> {
   const { outputFiles, metafile } = await build({
     absWorkingDir: checkout,
     stdin: {
@@ -40,7 +44,7 @@ export async function bundleProgram(checkout: string, program = PROGRAM): Promis
     tsconfigRaw: {},
     banner: { js: REQUIRE },
     legalComments: 'none',
-    plugins: [withoutLanguages],
+    plugins: [withoutLanguages, ...plugins],
     logLevel: 'warning',
   });
   const packages = new Set(
