@@ -99,7 +99,7 @@ export function runLeaderCase(one: LeaderCase): void {
   const confirmers = new Set([n1]);
   const reads = effectsOf(node.step({ kind: 'read', id: readId(1) }), 'read-ready');
   let leads = true;
-  let mayCommit = core.commitIndex;
+  let mayCommit: number = core.commitIndex;
   let mayRead = isMajority((id) => confirmers.has(id));
 
   for (const step of one.steps) {

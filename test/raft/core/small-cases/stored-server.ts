@@ -74,8 +74,8 @@ export function* product<const Lists extends readonly (readonly unknown[])[]>(
   ...lists: Lists
 ): Generator<{ [At in keyof Lists]: Lists[At][number] }> {
   const [first, ...rest] = lists;
-  if (first === undefined) return yield [] as never;
-  for (const others of product(...rest)) for (const item of first) yield [item, ...others] as never;
+  if (first === undefined) yield [] as never;
+  else for (const others of product(...rest)) for (const item of first) yield [item, ...others] as never;
 }
 
 /** Like an assertion of vitest, which would take longer than the case itself. */
