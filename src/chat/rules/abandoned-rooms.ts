@@ -4,15 +4,35 @@ import { conversationIndex, type AccountIndex } from '../ids.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { isAbandoned, type Room } from '../state/conversation.ts';
 import { isText } from '../state/messages/message-codec.ts';
+import { VERSION_WITH } from '../version-table.ts';
 
 /** How many lines of a room a command may read to find their authors. The lines may be on disk. */
 export const MAX_CHECKED_LINES = 100;
 
-/** False only if all of the room's messages are by this account. Always true above `MAX_CHECKED_LINES`. */
+/** A member who leaves a room. `isDeleted` is set if the deletion of their account is the reason. */
+export interface Leaver {
+  readonly index: AccountIndex;
+  readonly name: string;
+  readonly isDeleted?: true;
+}
+
+/** Whether a chat that refuses at its limits keeps the room that this last user leaves. */
+export function isWorthKeeping(state: ChatState, room: Readonly<Room>, leaver: Leaver): boolean {
+  // Others can read an open room without joining it, and deleting an account is no decision about that room.
+  const keepsOwnTexts =
+    leaver.isDeleted === true && room.entry === 'open' && state.rules >= VERSION_WITH.abandonedOpenRooms;
+
+  return mayHaveMessagesOfOthers(state, room, keepsOwnTexts ? null : leaver.index);
+}
+
+/**
+ * False only if all of the room's messages are by this account, or for null, if it has none. Always true
+ * above `MAX_CHECKED_LINES`.
+ */
 export function mayHaveMessagesOfOthers(
   { conversations, messages }: ChatState,
   { index }: Readonly<Room>,
-  account: AccountIndex,
+  account: AccountIndex | null,
 ): boolean {
   if (conversations.lines.size(index) > MAX_CHECKED_LINES) return true;
 

@@ -35,6 +35,7 @@ export function leaveSomeRooms(state: ChatState, deleted: DeletedAccount): reado
   const roomsPerStep = Math.max(1, Math.ceil(conversations.limits.roomsOfAccount / STEPS_FOR_ALL_ROOMS));
   const maxRooms = Math.min(MAX_ROOMS_PER_STEP, roomsPerStep);
   const isInSteps = state.rules >= VERSION_WITH.departures;
+  const leaver = { index: deleted.index, name: deleted.name, isDeleted: true } as const;
 
   let roomCount = 0;
   let membershipCount = 0;
@@ -56,7 +57,7 @@ export function leaveSomeRooms(state: ChatState, deleted: DeletedAccount): reado
     if (lines <= MAX_CHECKED_LINES) lineCount += lines;
 
     // A member leaves the room. An invitation or a ban is just dropped.
-    if (memberOf(room, deleted.index) !== null) changes.push(...leaveChanges(state, room, deleted));
+    if (memberOf(room, deleted.index) !== null) changes.push(...leaveChanges(state, room, leaver));
     else changes.push({ kind: 'setMembership', room: index, account: deleted.index, membership: null });
   }
 

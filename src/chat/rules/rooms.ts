@@ -36,7 +36,7 @@ import { isRoomVisible } from '../state/conversation-tables.ts';
 import { hooksOfRoom, type Hook } from '../state/settings-and-hooks.ts';
 import { VERSION_WITH } from '../version-table.ts';
 import { GROUPS_PER_ROOM } from './limits.ts';
-import { mayHaveMessagesOfOthers } from './abandoned-rooms.ts';
+import { isWorthKeeping, type Leaver } from './abandoned-rooms.ts';
 import { refusesWhenFull } from '../state/when-full.ts';
 
 type ReadonlyAccount = Readonly<Account>;
@@ -101,7 +101,7 @@ export const addMember = (
 export function leaveChanges(
   state: ChatState,
   room: Readonly<Room>,
-  member: Pick<Account, 'index' | 'name'>,
+  member: Leaver,
   membership: SetMembership['membership'] = null,
   removedBy: string | null = null,
 ): readonly Change[] {
@@ -117,9 +117,9 @@ export function leaveChanges(
   const bots = hooksOfRoom(state, room.index).filter(({ account }) => account !== member.index);
   if (bots.length !== remainingMembers) return changes;
 
-  // The last user is leaving. If that abandons the room, it is kept only for the messages of others.
+  // The last user is leaving. If that abandons the room, it ends unless it is worth keeping.
   changes.push(...bots.map(removalOf));
-  if (refusesWhenFull(state) && !mayHaveMessagesOfOthers(state, room, member.index))
+  if (refusesWhenFull(state) && !isWorthKeeping(state, room, member))
     changes.push({ kind: 'endAbandonedRoom', room: room.index });
   return changes;
 }

@@ -1,5 +1,6 @@
 import { expect } from 'vitest';
 import { VERSION_WITH } from '../../../src/chat/version-table.ts';
+import { NEXT_RULES } from '../../support/next-rules.ts';
 import { copyOf } from '../snapshot/snapshot-helpers.ts';
 import { checkConversations } from './conversation-invariants.ts';
 import { TypingUsers } from './typing-users.ts';
@@ -9,7 +10,7 @@ export const CODE = 'a-code-of-16-letters';
 
 /** Ann, bob and eve, in a chat that refuses at its limits. Ann owns #hall, which is conversation 1. */
 export class RefusingUsers extends TypingUsers {
-  static override readonly version = VERSION_WITH.whenFull;
+  static override readonly version: number = VERSION_WITH.whenFull;
 
   constructor() {
     super('ann', 'bob', 'eve');
@@ -35,7 +36,7 @@ export class RefusingUsers extends TypingUsers {
     expect(machine.recomputeHash()).toBe(machine.stateHash());
     checkConversations(machine);
 
-    const copy = copyOf(machine).exportViews();
+    const copy = copyOf(machine, NEXT_RULES).exportViews();
     return copy.rooms().flatMap(({ index }) => Array.from(copy.textsIn(index), ({ text }) => text));
   }
 }

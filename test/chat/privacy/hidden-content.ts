@@ -93,6 +93,7 @@ export class HiddenContent {
     if (rules >= 7) this.#model.enableVersion7();
     if (rules >= 8) this.#model.enableVersion8();
     if (rules >= 9) this.#model.enableVersion9();
+    if (rules >= 10) this.#model.state.conversations?.enableVersion10();
   }
 
   /** Others' content that the observer could read only before this call counts as hidden. */

@@ -8,6 +8,7 @@ import { isText, type LineHead } from '../../../src/chat/state/messages/message-
 import type { ChatResult } from '../../../src/chat/state/result.ts';
 import { accountOfShare } from '../../../src/chat/state/shares.ts';
 import { refusesWhenFull } from '../../../src/chat/state/when-full.ts';
+import { VERSION_WITH } from '../../../src/chat/version-table.ts';
 import { kindOf } from '../all-commands.ts';
 
 /** What was known of a message before the current command. */
@@ -19,6 +20,7 @@ interface Known {
   readonly firstPart: MessageId | undefined;
   readonly isWaiting: boolean;
   readonly isInImport: boolean;
+  readonly isInOpenRoom: boolean;
   /** The two accounts of a direct conversation; null in a room. */
   readonly sides: readonly LineHead['sender'][] | null;
 }
@@ -75,6 +77,7 @@ export class LossChecker {
       firstPart: metadata?.firstPart,
       isWaiting: messages.isWaiting(id),
       isInImport: conversation.origin !== '',
+      isInOpenRoom: conversation.kind === 'room' && conversation.entry === 'open',
       sides: conversation.kind === 'pair' ? [conversation.first.account, conversation.second.account] : null,
     };
   }
@@ -83,8 +86,14 @@ export class LossChecker {
     const { atMs, conversations } = this.#state;
     if (body !== null && deletes(body, lost)) return 'deleted';
     if (atMs - lost.addedMs > conversations.limits.historyDays * DAY_MS) return 'expired';
-    if (this.#hasEndedRightly(lost)) return 'ended';
+    if (!this.#outlastsDeletion(lost, body) && this.#hasEndedRightly(lost)) return 'ended';
     throw new Error(`${JSON.stringify(lost)} was lost by ${JSON.stringify(body)}.`);
+  }
+
+  /** Whether the command deletes an account, which must leave this message in an abandoned room. */
+  #outlastsDeletion({ isInOpenRoom }: Known, body: CommandBody | null): boolean {
+    const deletesAccount = body !== null && ['delete', 'operate delete', 'depart'].includes(kindOf(body));
+    return deletesAccount && isInOpenRoom && this.#state.rules >= VERSION_WITH.abandonedOpenRooms;
   }
 
   /** A direct conversation ends with both accounts, and a room with its last member if it has one author. */

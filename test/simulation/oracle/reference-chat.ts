@@ -223,6 +223,7 @@ export class ReferenceChat {
     const { conversations, quotas } = this.state;
     if (conversations === null) return 1;
     if (quotas === null) return 2;
+    if (conversations.hasVersion10) return 10;
     if (conversations.hasVersion9) return 9;
     if (conversations.hasVersion8) return 8;
     if (conversations.hasVersion7) return 7;

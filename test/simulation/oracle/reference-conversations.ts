@@ -146,6 +146,8 @@ export class ReferenceConversations {
   hasVersion8 = false;
   /** Whether version 9 of the rules is in force. */
   hasVersion9 = false;
+  /** Whether deleting an account keeps the open rooms in which only it wrote. */
+  hasVersion10 = false;
   /** Whether `whenFull` is `refuse`. */
   refuses = false;
   /** Set for a command that deletes something in a nearly full chat, and adds no line about that. */
@@ -354,14 +356,19 @@ export class ReferenceConversations {
     conversation.status = this.linesOf(conversation).length === 0 ? 'gone' : 'ended';
   }
 
+  enableVersion10(): void {
+    this.hasVersion10 = true;
+  }
+
   /** Closes a room without members. `lastUser` has just left it, when it had `lineCount` lines. */
-  close(room: RefRoom, lastUser: number, lineCount: number): void {
+  close(room: RefRoom, lastUser: number, lineCount: number, isDeleted: boolean): void {
     this.end(room);
-    if (this.refuses && this.isWorthKeeping(room, lastUser, lineCount)) room.status = 'abandoned';
+    const ignored = this.hasVersion10 && isDeleted && room.entry === 'open' ? null : lastUser;
+    if (this.refuses && this.isWorthKeeping(room, ignored, lineCount)) room.status = 'abandoned';
   }
 
   /** Whether the room has messages of others than this user, or is too long to tell. */
-  isWorthKeeping(room: RefRoom, user: number, lineCount = this.linesOf(room).length): boolean {
+  isWorthKeeping(room: RefRoom, user: number | null, lineCount = this.linesOf(room).length): boolean {
     const hasOthers = this.linesOf(room).some(
       ({ kind, sender }) => sender !== user && ['text', 'edited', 'notice'].includes(kind),
     );

@@ -166,6 +166,7 @@ export class ReferenceLog {
       if (behaviour > 6) this.chat?.enableVersion7();
       if (behaviour > 7) this.chat?.enableVersion8();
       if (behaviour > 8) this.chat?.enableVersion9();
+      if (behaviour > 9) this.chat?.state.conversations?.enableVersion10();
     }
     this.#machine.behaviourChanged(behaviour);
     const { index } = entry;

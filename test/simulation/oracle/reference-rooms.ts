@@ -72,7 +72,8 @@ export function leaveAllRooms(conversations: ReferenceConversations, who: RefAcc
       ? Infinity
       : Math.min(100, Math.ceil(conversations.limits.roomsOfAccount / 5));
   for (const room of rooms.slice(0, maxCount)) {
-    if (room.memberships.get(who.index)?.kind === 'member') leaveRoom(conversations, room, who, null, null);
+    if (room.memberships.get(who.index)?.kind === 'member')
+      leaveRoom(conversations, room, who, null, null, 'deleted');
     else room.memberships.delete(who.index);
     room.voided.delete(who.index);
   }
@@ -369,6 +370,7 @@ export function leaveRoom(
   who: RefAccount,
   membership: RefMembership | null,
   removedBy: RefAccount | null,
+  cause?: 'deleted',
 ): RefLine {
   const lineCount = conversations.linesOf(room).length;
   const line = addRoomLine(conversations, room, who, 'left', removedBy?.name ?? '', removedBy?.index);
@@ -385,7 +387,7 @@ export function leaveRoom(
   const heir = active.find(({ rank }) => rank === 'operator') ?? active[0] ?? users[0] ?? byAge[0];
   if (heir === undefined) {
     for (const hook of bots) if (hook.bot !== who) conversations.hooks.leave(hook, room);
-    conversations.close(room, who.index, lineCount);
+    conversations.close(room, who.index, lineCount, cause === 'deleted');
   } else if (room.owner === who.index) room.owner = heir.account;
   return line;
 }

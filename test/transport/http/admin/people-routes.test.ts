@@ -118,6 +118,19 @@ describe('the reply to a deletion', () => {
     ]);
   });
 
+  it('says how to restore an open room that is kept, and that a private one is deleted', async () => {
+    const { chat, request, createRoom, eve } = startNode(10);
+    chat.do({ node: n1, number: 0 }, { kind: 'when-full', mode: 'refuse' });
+    createRoom(eve, '#handbook');
+    chat.do(eve, { kind: 'found', room: '#diary', entry: 'invited', shows: 'all' });
+    for (const room of ['#handbook', '#diary']) chat.do(eve, send(room, 'note'));
+
+    expect((await request('DELETE', '/people/eve')).message.split('\n').slice(2)).toEqual([
+      '  #diary is deleted, because it had no other members',
+      '  #handbook has no members left, and is kept. To restore it: npx --no conclave rooms restore 1 NAME',
+    ]);
+  });
+
   it('warns if a room has passed to a deactivated member', async () => {
     const { request, createRoom, ann, eve } = startNode(7);
     createRoom(eve, '#sales', ann);
