@@ -16,8 +16,14 @@ import { AccountBuilder, ClientBuilder, ConnectionBuilder } from './restored-acc
 import { ConversationBuilder, MessageBuilder } from './restored-conversations.ts';
 import { Level, memberOf } from '../state/conversation.ts';
 import { Hook, HookRoom } from '../state/settings-and-hooks.ts';
-import { AuditEntry, Departure, Invitation, MAX_AUDIT_ENTRIES, PeopleScalars } from '../state/people.ts';
-import { VERSION_WITH } from '../version-table.ts';
+import {
+  AuditEntry,
+  Departure,
+  Invitation,
+  MAX_AUDIT_ENTRIES,
+  PeopleScalars,
+  auditClassCount,
+} from '../state/people.ts';
 
 /**
  * Builds a new state from the pieces of a snapshot, next to the live one. All the work is done in small
@@ -324,10 +330,8 @@ const RECORD_CHECKS: Readonly<Record<number, (state: ChatState, record: never) =
   // A departure is an account that is deleted, but has not left all its rooms yet.
   [Departure.item]: ({ accounts }, { account }: Departure) => accounts.get(account) === undefined,
   [Invitation.item]: ({ people }, { number }: Invitation) => number <= people.invitationsEver,
-  // From version 8 on, the audit log keeps as many sign-ups as actions, and so can be twice as long.
   [AuditEntry.item]: ({ people, rules }, { number }: AuditEntry) =>
-    number <= people.auditEntryCount &&
-    people.auditLog.size <= MAX_AUDIT_ENTRIES * (rules < VERSION_WITH.teamInvitations ? 1 : 2),
+    number <= people.auditEntryCount && people.auditLog.size <= MAX_AUDIT_ENTRIES * auditClassCount(rules),
   // A deleted account keeps its notification level in a room until it has left that room.
   [Level.item]: ({ accounts, people, conversations }, { account, conversation }: Level) =>
     (accounts.get(account) !== undefined || people.departures.has(account)) &&

@@ -25,6 +25,7 @@ import { FIRST_ADDED_CODE, added, group, addedWithDefault } from '../schema/grou
 import { basic } from '../schema/layout.ts';
 import { initially, record } from '../schema/record.ts';
 import { NO_MESSAGE, type AccountIndex, type ConversationIndex } from '../ids.ts';
+import { VERSION_WITH } from '../version-table.ts';
 import { idOfName, nameOfId } from '../text/account-ids.ts';
 import { isMailAddress } from '../text/mail-addresses.ts';
 import type { StoredTables } from './containers/stored-tables.ts';
@@ -300,7 +301,22 @@ function personInNote({ what, subject, note }: AuditEntry): string | null {
   return what === 'invite' && isMailAddress(note) ? mailKey(note) : null;
 }
 
-/** How many audit entries are kept of actions, and again how many of sign-ups. */
+/** An audit entry displaces only those of its own class, so that routine cannot push an action out. */
+function auditClassOf({ isSignUp, what, by }: AuditEntry, rules: number): 'action' | 'sign-up' | 'backup' {
+  if (isSignUp === true) return 'sign-up';
+
+  // A backup is stored as an invitation (`views/audit-entries.ts`), also one from before the upgrade.
+  const isBackup = what === 'invite' && by.endsWith(', backup');
+  return isBackup && rules >= VERSION_WITH.backupAuditClass ? 'backup' : 'action';
+}
+
+/** How many classes of audit entries a version of the rules has. */
+export function auditClassCount(rules: number): number {
+  if (rules >= VERSION_WITH.backupAuditClass) return 3;
+  return rules >= VERSION_WITH.teamInvitations ? 2 : 1;
+}
+
+/** How many audit entries are kept of each class. */
 export const MAX_AUDIT_ENTRIES = 1_000;
 /** How many invitations are kept. */
 export const MAX_INVITATIONS = 1_000;
@@ -375,18 +391,16 @@ export class PeopleTables implements PeopleScalars {
     return found.sort((a, b) => a.account - b.account);
   }
 
-  /**
-   * Appends an entry to the audit log, and drops the oldest one beyond the limit. Sign-ups and actions have a
-   * limit each, so that a flood of sign-ups cannot push an action out of the log.
-   */
-  appendAudit(entry: AuditEntry): void {
-    if (this.auditLog.size >= MAX_AUDIT_ENTRIES) this.#makeSpaceFor(entry);
+  /** Appends an entry to the audit log, and drops the oldest one of its class beyond the limit. */
+  appendAudit(entry: AuditEntry, rules: number): void {
+    if (this.auditLog.size >= MAX_AUDIT_ENTRIES) this.#makeSpaceFor(entry, rules);
     this.auditLog.set(entry);
     this.auditEntryCount = entry.number;
   }
 
-  #makeSpaceFor(entry: AuditEntry): void {
-    const isAlike = (it: AuditEntry): boolean => (it.isSignUp === true) === (entry.isSignUp === true);
+  #makeSpaceFor(entry: AuditEntry, rules: number): void {
+    const ownClass = auditClassOf(entry, rules);
+    const isAlike = (it: AuditEntry): boolean => auditClassOf(it, rules) === ownClass;
     const alike = [...this.auditLog.values()].filter(isAlike).map(({ number }) => number);
     if (alike.length >= MAX_AUDIT_ENTRIES) this.auditLog.delete(Math.min(...alike));
   }

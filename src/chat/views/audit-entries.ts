@@ -2,7 +2,7 @@
  * Decodes the audit entries for backups and limit changes. The state machine defines no such entries, and its
  * released behavior cannot change. So each is stored as an invitation with no uses, and the operator's name
  * gets the suffix `, backup` or `, limits`, which no real name can contain. Earlier releases show the entry
- * as an invitation.
+ * as an invitation. The rules recognize `, backup` too (`auditClassOf`), so it must never change.
  *
  *     stored:  by "ann, limits"   what "invite"   note "no invitation: CHANGES"
  *     shown:   by "ann"           what "limits"   note "CHANGES"

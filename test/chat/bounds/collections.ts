@@ -12,6 +12,7 @@ import { isPinned } from '../../../src/chat/state/message-metadata.ts';
 import { appKey, findAccount } from '../../../src/chat/state/people.ts';
 import { SHARED, servesRoom } from '../../../src/chat/state/settings-and-hooks.ts';
 import { FileViews } from '../../../src/chat/views/file-views.ts';
+import { backupAuditEntry } from '../../../src/transport/http/admin/audit-notes.ts';
 import { send } from '../harness.ts';
 import type { Dice } from '../privacy/dice.ts';
 import { ANN, BOB, DAY_MS, HALL, type LargeChat } from './large-chat.ts';
@@ -57,8 +58,8 @@ function invitation(chat: LargeChat, dice: Dice, key: string, create: () => unkn
   };
 }
 
-/** Entries of the audit log of one kind. Those of the other kind come in between, and must displace none. */
-const auditEntries = (kind: 'action' | 'sign-up'): Collection => ({
+/** Entries of the audit log of one class. Those of the other classes come in between, and must displace none. */
+const auditEntries = (kind: 'action' | 'sign-up' | 'backup'): Collection => ({
   max: 1_000,
   whenFull: 'drops the first added',
   open(chat, dice) {
@@ -66,7 +67,10 @@ const auditEntries = (kind: 'action' | 'sign-up'): Collection => ({
     const act = () => chat.operate({ kind: 'export', name: 'ann' });
     const signUp = (name: string) =>
       chat.visitor({ kind: 'register', invitation: 'code', name, passwordHash: null });
-    const [addEntry, addOtherEntry] = kind === 'action' ? [act, signUp] : [signUp, act];
+    const backUp = () => chat.node({ kind: 'operate', ...backupAuditEntry('root') });
+    const adders = { action: act, 'sign-up': signUp, backup: backUp };
+    const addEntry = adders[kind];
+    const others = Object.values(adders).filter((it) => it !== addEntry);
     chat.operate({ kind: 'invite', key: 'code', uses: 10_000, forMs: DAY_MS, note: '' });
 
     return (name) => {
@@ -75,7 +79,7 @@ const auditEntries = (kind: 'action' | 'sign-up'): Collection => ({
         add() {
           addEntry(name);
           number = people.auditEntryCount;
-          if (dice.oneIn(10)) addOtherEntry(name);
+          if (dice.oneIn(10)) for (const addOtherEntry of others) addOtherEntry(name);
         },
         isStored: () => people.auditLog.has(number),
       };
@@ -337,6 +341,7 @@ export const COLLECTIONS: Readonly<Record<string, Collection>> = {
 
   'actions in the audit log': auditEntries('action'),
   'sign-ups in the audit log': auditEntries('sign-up'),
+  'backups in the audit log': auditEntries('backup'),
 
   'forwarded files that a node has read': {
     max: 2_000,

@@ -99,6 +99,6 @@ export function dropInvitation({ people }: ChatState, { number }: { number: numb
   people.invitations.delete(number);
 }
 
-export function appendAudit({ people }: ChatState, { entry }: { entry: AuditEntry }): void {
-  people.appendAudit(entry);
+export function appendAudit({ people, rules }: ChatState, { entry }: { entry: AuditEntry }): void {
+  people.appendAudit(entry, rules);
 }
