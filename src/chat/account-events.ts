@@ -1,14 +1,18 @@
 /*
- * Finds the logins and changes of accounts in a decided command, for the node's security log. They follow
- * from the command's changes, so a new command needs no code here, and a refusal or a retry has no events.
+ * Finds the events of a decided command for the node's security log: logins, changes of accounts, and the
+ * webhooks and invitations that users create. They follow from the command's changes, so a refusal or a retry
+ * has no events.
  */
 
 import type { CommandBody } from './commands/index.ts';
 import type { Decision } from './rules/command.ts';
 import type { Change } from './state/changes/change.ts';
 import type { ChatState } from './state/chat-state.ts';
-import { NO_PASSWORD } from './state/settings-and-hooks.ts';
+import type { Invitation } from './state/people.ts';
+import { NO_PASSWORD, type Hook } from './state/settings-and-hooks.ts';
 import type { AccountEvent } from './views/chat-views.ts';
+
+type BareEvent = Omit<AccountEvent, 'via' | 'operator'>;
 
 /** What authorizes each command. Any other one relies on the user's existing login, its `session`. */
 const VIA: Partial<Record<CommandBody['kind'], string>> = {
@@ -37,7 +41,7 @@ export function accountEventsOf(
 ): readonly AccountEvent[] {
   const events: AccountEvent[] = [];
   for (const change of changes) {
-    const event = eventOfChange(state, change);
+    const event = body.kind === 'hook' ? webhookEventOf(state, change, body) : eventOfChange(state, change);
     if (event !== null) events.push({ ...event, ...authorityOf(body) });
   }
 
@@ -48,7 +52,34 @@ export function accountEventsOf(
   return events;
 }
 
-function eventOfChange(state: ChatState, change: Change): Pick<AccountEvent, 'kind' | 'name'> | null {
+/** The event of a change by which a code opens a room: a new webhook, a new code, or a further room. */
+function webhookEventOf(
+  { hooks }: ChatState,
+  change: Change,
+  { name: webhook, room }: { readonly name: string; readonly room: string },
+): BareEvent | null {
+  let hook: Hook | undefined;
+  if (change.kind === 'setHookRoom') hook = hooks.get(change.hookRoom.account);
+  if (change.kind === 'setHook' && change.hook.key !== hooks.get(change.hook.account)?.key)
+    hook = change.hook;
+  if (hook === undefined) return null;
+
+  return { kind: 'webhook-created', name: hook.by, details: { webhook, room } };
+}
+
+/** The event of a user's new invitation. Null for an operator's, and for one that exists already. */
+function invitationEventOf(
+  { people, accounts }: ChatState,
+  { number, inviter }: Invitation,
+): BareEvent | null {
+  const account = inviter === 0 ? undefined : accounts.get(inviter);
+  if (account === undefined || number <= people.invitationsEver) return null;
+
+  return { kind: 'invitation-created', name: account.name, details: { invitation: number } };
+}
+
+function eventOfChange(state: ChatState, change: Change): BareEvent | null {
+  if (change.kind === 'setInvitation') return invitationEventOf(state, change.invitation);
   if (change.kind !== 'deleteAccount' && change.kind !== 'setPassword' && change.kind !== 'setPerson')
     return null;
 

@@ -186,13 +186,22 @@ function clientStatusOf(status: ConnectionStatus): ConnectionView['client'] {
 /** What happened to an account. It has no credential and no email address. */
 export interface AccountEvent {
   readonly kind:
-    'login' | 'password-changed' | 'password-removed' | 'email-changed' | 'email-removed' | 'account-deleted';
+    | 'login'
+    | 'password-changed'
+    | 'password-removed'
+    | 'email-changed'
+    | 'email-removed'
+    | 'account-deleted'
+    | 'webhook-created'
+    | 'invitation-created';
   /** The account's name. */
   readonly name: string;
   /** What authorized it, such as `password` or `email-link`. */
   readonly via: string;
   /** The operator's name, if `via` is `operator`. */
   readonly operator?: string;
+  /** What the user has created: a webhook's name with its room, or an invitation's number. */
+  readonly details?: { readonly webhook: string; readonly room: string } | { readonly invitation: number };
 }
 
 /** Watches the commands of one run of a node. Those of earlier runs, which a start replays, are left out. */

@@ -13,6 +13,8 @@ const SENTENCES: Readonly<Record<AccountEvent['kind'], (name: string) => string>
   'email-changed': (name) => `the email address of ${name} was changed`,
   'email-removed': (name) => `the email address of ${name} was removed`,
   'account-deleted': (name) => `the account ${name} was deleted`,
+  'webhook-created': (name) => `${name} created a webhook's URL for a room`,
+  'invitation-created': (name) => `${name} created an invitation`,
 };
 
 /**
@@ -40,10 +42,13 @@ export const reportTo =
         return;
       }
       default: {
-        const { kind: event, address, name, via, operator, isIrc } = report;
+        const { kind: event, address, name, via, operator, isIrc, details } = report;
         // `account` is the ID, as for a failed login, so that one search finds both.
         const fields = { event, address: address ?? undefined, account: idOfName(name), via, operator };
-        logger.info({ ...fields, ...(isIrc && { irc: true }), ...extraFields }, SENTENCES[event](name));
+        logger.info(
+          { ...fields, ...details, ...(isIrc && { irc: true }), ...extraFields },
+          SENTENCES[event](name),
+        );
       }
     }
   };

@@ -70,7 +70,7 @@ const noEvents = () => ({
 let events = noEvents();
 
 const LOG_LEVEL_OF_ERRORS = pino.levels.values['error']!;
-const ACCOUNT_EVENT = /"event":"(login|(password|email)-(changed|removed)|account-deleted)"/;
+const ACCOUNT_EVENT = /"event":"(login|(password|email)-(changed|removed)|account-deleted|\w+-created)"/;
 
 function onLogLine(line: string): void {
   if (ACCOUNT_EVENT.test(line)) events.accountEventLines += 1;

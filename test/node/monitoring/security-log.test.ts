@@ -92,6 +92,30 @@ describe('security log', () => {
     ]);
   });
 
+  it("records a user's new webhook, its new code and its further room, without the code", () => {
+    const [code, newCode] = ['a'.repeat(16), 'b'.repeat(16)];
+    chat.type('ann', 'create|#hall', 'create|#den', `hook|#hall|ci|${code}`);
+    // Neither a repeated command nor a refused one changes anything.
+    chat.type('ann', `hook|#hall|ci|${code}`, `hook|#none|ci|${code}`);
+    chat.type('ann', `hook|#hall|ci|${newCode}`, `hook|#den|ci|${newCode}`, `hook|#den|ci|${newCode}|strict`);
+
+    const event = { event: 'webhook-created', account: 'ann123', via: 'session', webhook: 'ci' };
+    expect(JSON.stringify(lines)).not.toMatch(new RegExp(`${code}|${newCode}`));
+    expect(lines).toMatchObject(['#hall', '#hall', '#den'].map((room) => ({ ...event, room })));
+  });
+
+  it("records a user's invitation once, and neither its use nor an operator's", () => {
+    const code = 'c'.repeat(16);
+    chat.operate({ kind: 'invite', key: 'f'.repeat(32), uses: 1, forMs: 60_000, note: '' });
+    chat.operate({ kind: 'settings', values: [{ name: 'invitationsPerUser', value: '5' }] });
+    chat.type('ann', `invitation|${code}`, `invitation|${code}`);
+    chat.open('ben', `register|${code}|ben|secret`);
+
+    expect(JSON.stringify(lines)).not.toContain(code);
+    expect(lines[0]).toMatchObject({ invitation: 2, msg: 'ann created an invitation' });
+    expect(takeEvents()).toEqual(['invitation-created ann123 session', 'login ben123 sign-up']);
+  });
+
   it('records nothing for a retry at another node', () => {
     for (const node of [chat.harness.n1, chat.harness.n2]) {
       const replies = node.connect().send(`hello|${'c'.repeat(22)}|1`, '#1|0|ann123|secret');
