@@ -60,6 +60,17 @@ it('users delete --with-messages deletes both, and users purge catches up after 
   expect(await conclave('users purge mal')).toContain('Deleted 2 messages');
 });
 
+it('users show prints the reason of a ban, or yes for a ban without one', async () => {
+  await asNewUser('zed');
+  expect(await conclave('users show zed')).toContain('\nbanned=-\n');
+
+  await conclave('users ban zed');
+  expect(await conclave('users show zed')).toContain('\nbanned=yes\n');
+
+  await conclave('users ban zed spam');
+  expect(await conclave('users show zed')).toContain('\nbanned=spam\n');
+});
+
 it('an operator lists, restores and deletes an abandoned room', async () => {
   await asNewUser('bob', 'create|#sales');
   await asNewUser('cleo', 'join|#sales', '3|#sales|figures', 'leave|#sales');

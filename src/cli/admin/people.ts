@@ -66,8 +66,10 @@ export async function listPeople(name: string, options: ListOptions): Promise<nu
 /** `conclave users show`: prints the details of one account. */
 export async function showPerson(name: string, options: ClusterOptions): Promise<number> {
   const person: ApiUser = await readAsOperator(options, accountPath(name));
+  // `banned` is the ban's reason. An empty one would read as no ban.
+  const banned = person.banned?.trim() === '' ? 'yes' : person.banned;
   print(
-    Object.entries(person).map(
+    Object.entries({ ...person, banned }).map(
       ([key, value]) => `${key}=${value === null ? '-' : visibleText(String(value))}`,
     ),
   );
