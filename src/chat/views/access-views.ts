@@ -1,14 +1,19 @@
 /* Read-only access to what lets people into the chat and into an account, for the replies to operators. */
 
 import type { Pausing } from '../../base/cold-store.ts';
+import { DAY_MS } from '../../base/units.ts';
 import { accountIndex } from '../ids.ts';
 import { Turn } from '../state/budgets.ts';
 import type { ChatState } from '../state/chat-state.ts';
+import { clampTime } from '../state/clamp-time.ts';
 import { invitationsSentTo, isBannedInvitee } from '../state/invited-addresses.ts';
-import { configOf, type Provider } from '../state/login-and-mail.ts';
+import { configOf, isOn, type Provider } from '../state/login-and-mail.ts';
 import type { Invitation, Person } from '../state/people.ts';
 import { pushServices } from '../state/settings-and-hooks.ts';
 import { formerIssuerOf, isFoundByAddress, isLinked, linkCount, pastIssuers } from '../state/sso-links.ts';
+import type { ExpiredAccount, ExpiredAccounts } from '../text/expired-accounts.ts';
+
+const MAX_NAMED = 100;
 
 /** Use the results before the next command is applied. `state/sso-links.ts` explains links. */
 export class AccessViews {
@@ -56,15 +61,72 @@ export class AccessViews {
     return invitationsSentTo(this.#state, person);
   }
 
-  /** The users of single sign-on whom no address identifies. Yields about every millisecond. */
-  *unmatchedUsers(): Pausing<readonly Person[]> {
+  /** The users of single sign-on whom no address identifies. */
+  unmatchedUsers(): Pausing<readonly Person[]> {
+    return this.#ssoUsers((it) => !this.isFoundByAddress(it));
+  }
+
+  /** Whether the account is one of `expiredAccounts`. */
+  hasExpired({ ssoIdentity, ssoLoginMs, ban }: Person): boolean {
+    return ssoIdentity !== '' && ban === null && ssoLoginMs <= this.#state.atMs - this.#validMs;
+  }
+
+  /**
+   * The unbanned accounts whose single sign-on has expired, also while it is off and so closes none.
+   * @param wallTimeMs the node's clock. Without it, "now" is the last command, which is old in an idle chat.
+   */
+  expiredAccounts(wallTimeMs = -Infinity): Pausing<ExpiredAccounts> {
+    const { atMs, conversations } = this.#state;
+    const isWallTimeKnown = conversations.clocks.size > 0;
+    const nowMs = isWallTimeKnown ? Math.max(atMs, wallTimeMs - conversations.offsetMs) : atMs;
+    return this.#lastSignedOn(-Infinity, nowMs - this.#validMs);
+  }
+
+  /** The unbanned accounts that are open, but would have expired if a sign-on lasted only this long. */
+  reopenedSince(previousDays: number): Pausing<ExpiredAccounts> {
+    const { atMs } = this.#state;
+    return this.#lastSignedOn(atMs - this.#validMs, atMs - previousDays * DAY_MS);
+  }
+
+  /** The unbanned accounts that are open at the cluster time `savedMs`, but expired `elapsedMs` later. */
+  reopenedByRestore(savedMs: number, elapsedMs: number): Pausing<ExpiredAccounts> {
+    const closedUpToMs = isOn(this.#state, 'login') ? savedMs - this.#validMs : -Infinity;
+    return this.#lastSignedOn(closedUpToMs, savedMs + elapsedMs - this.#validMs);
+  }
+
+  /** How long a single sign-on is valid, by the stored settings. */
+  get #validMs(): number {
+    return Number(this.storedProvider?.days ?? Infinity) * DAY_MS;
+  }
+
+  /** The unbanned accounts whose last single sign-on is in this period of cluster time. */
+  *#lastSignedOn(afterMs: number, upToMs: number): Pausing<ExpiredAccounts> {
+    const found = yield* this.#ssoUsers(
+      ({ ban, ssoLoginMs }) => ban === null && ssoLoginMs > afterMs && ssoLoginMs <= upToMs,
+    );
+
+    const { accounts, conversations } = this.#state;
+    const ordered = [
+      ...found.filter((it) => it.isAdministrator),
+      ...found.filter((it) => !it.isAdministrator),
+    ];
+    const first = ordered.slice(0, MAX_NAMED).flatMap((it): ExpiredAccount[] => {
+      // The account may have been deleted during the scan.
+      const name = accounts.get(it.account)?.name;
+      const lastSignOnMs = clampTime(this.#state, Math.max(0, it.ssoLoginMs + conversations.offsetMs));
+      return name === undefined ? [] : [{ name, isAdministrator: it.isAdministrator, lastSignOnMs }];
+    });
+    return { count: found.length, first };
+  }
+
+  /** The users with a single sign-on identity who pass the test. Yields about every millisecond. */
+  *#ssoUsers(test: (person: Person) => boolean): Pausing<readonly Person[]> {
     const found: Person[] = [];
     const turn = new Turn();
     for (let index = 1; index < this.#state.nextAccount; index += 1) {
       while (turn.isOver()) yield;
       const person = this.#state.people.persons.get(accountIndex(index));
-      if (person !== undefined && person.ssoIdentity !== '' && !this.isFoundByAddress(person))
-        found.push(person);
+      if (person !== undefined && person.ssoIdentity !== '' && test(person)) found.push(person);
     }
     return found;
   }

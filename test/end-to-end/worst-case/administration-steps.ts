@@ -111,6 +111,7 @@ export const ADMINISTRATION_STEPS: Readonly<Record<string, Step>> = {
     http('POST', '/rooms/big/owner', { name: person(1 + number) }),
   ),
   'GET /login/unlinked': request(({ http }) => http('GET', '/login/unlinked')),
+  'GET /login/expired': request(({ http }) => http('GET', '/login/expired')),
   'POST /login/required': request(({ http }) => http('POST', '/login/required', { required: 'on' })),
   'POST /login/unlink': request((it) => it.http('POST', '/login/unlink', { name: victim(0, it) })),
   'unlinking all accounts': request(({ http }) => http('POST', '/login/unlink', { all: true })),

@@ -7,6 +7,7 @@ import { runView } from '../../../base/run-view.ts';
 import type { OperatorCommand } from '../../../chat/operator/index.ts';
 import type { Provider } from '../../../chat/state/login-and-mail.ts';
 import { isSameIssuer } from '../../../chat/state/sso-links.ts';
+import { banAdvice } from '../../../chat/text/expired-accounts.ts';
 import { VERSION_WITH } from '../../../chat/version-table.ts';
 import type { PeopleViews, PersonSummary } from '../../../chat/views/people-views.ts';
 
@@ -26,6 +27,8 @@ export function watchConsequences(command: OperatorCommand, before: PeopleViews)
     }
     case 'unlink-sso':
       return (after) => (command.all ? describeMatching(after) : describeUnlinked(command.name, after));
+    case 'address':
+      return (after) => describeNewAddress(command.name, after);
     case 'reset':
       return (after) => describeOtherWaysIn(command.name, after);
     case 'ban': {
@@ -43,7 +46,11 @@ export function watchConsequences(command: OperatorCommand, before: PeopleViews)
 
 async function describeSetup(previous: Provider | null, views: PeopleViews): Promise<Lines> {
   const { provider } = views;
-  if (provider === null) return [];
+  if (provider === null)
+    return banAdvice(
+      'These accounts had expired, and are open now.',
+      await runView(views.access.expiredAccounts()),
+    );
 
   const admitted =
     provider.only === ''
@@ -54,8 +61,45 @@ async function describeSetup(previous: Provider | null, views: PeopleViews): Pro
   return [
     admitted,
     ...describeReplaced(previous, provider),
+    ...(await describeReopened(previous, provider, views)),
     ...(await describeNewIssuer(previous, provider, views)),
   ];
+}
+
+/** Names the expired accounts that a setup reopens, or lets somebody reopen by signing in. */
+async function describeReopened(previous: Provider, provider: Provider, views: PeopleViews): Promise<Lines> {
+  const reopened = await runView(views.access.reopenedSince(Number(previous.days)));
+  const byDays = banAdvice('These accounts had expired, and the larger --days has reopened them.', reopened);
+
+  // The provider may have admitted its users to only one client, so another client can admit more.
+  const mayAdmitOthers =
+    views.access.formerIssuer !== null ||
+    !isSameIssuer(previous.issuer, provider.issuer) ||
+    previous.client !== provider.client ||
+    (previous.only !== '' && previous.only !== provider.only) ||
+    (previous.mail === 'verified' && provider.mail === 'trusted');
+  return mayAdmitOthers ? [...byDays, ...(await describeExpired(views))] : byDays;
+}
+
+const describeExpired = async (views: PeopleViews): Promise<Lines> =>
+  banAdvice(
+    'These accounts have expired, but this change can reopen them, even for another person with their address.',
+    await runView(views.access.expiredAccounts()),
+  );
+
+/** Like `describeExpired`, for a command that changes one account. */
+function describeIfExpired(person: PersonSummary, views: PeopleViews): Lines {
+  if (!views.access.hasExpired(person)) return [];
+  return [
+    `The account has expired, but this change can reopen it. If its user has left: npx --no conclave users ban ${person.name}`,
+  ];
+}
+
+/** An address opens an account only while that is not linked. */
+function describeNewAddress(nameOrId: string, views: PeopleViews): Lines {
+  const person = views.byName(nameOrId);
+  if (person === null || person.mail === '' || views.access.isLinked(person)) return [];
+  return describeIfExpired(person, views);
 }
 
 const SHOWN_SETTINGS = ['issuer', 'client', 'name', 'only', 'mail', 'days'] as const;
@@ -102,6 +146,7 @@ async function describeNewIssuer(
 
 const describeMatching = async (views: PeopleViews): Promise<Lines> => [
   'Each account is linked again at the next single sign-on with its email address.',
+  ...(await describeExpired(views)),
   ...(await describeUnmatched(views)),
 ];
 
@@ -138,6 +183,7 @@ function describeUnlinked(nameOrId: string, views: PeopleViews): Lines {
     views.access.isFoundByAddress(person)
       ? `The next single sign-on with the address ${mail} links the account again.`
       : `To link it at the user's next single sign-on: npx --no conclave users set-email ${name} ADDRESS`,
+    ...describeIfExpired(person, views),
     `To let it use a password instead: npx --no conclave users reset-password ${name}`,
     revokeAllAdvice(name),
   ];

@@ -100,10 +100,13 @@ function addListRoutes(app: FastifyInstance, requests: PeopleRequests): void {
   );
 }
 
-/** Adds the reads of the accounts that are not linked to single sign-on, and of one account. */
+/** Adds the reads of the accounts whose single sign-on is missing or has expired, and of one account. */
 function addAccountReads(app: FastifyInstance, requests: PeopleRequests): void {
   app.get('/login/unlinked', admits('operators'), (_request, reply) =>
     requests.handleRead(reply, (views) => runView(views.unlinkedAccounts())),
+  );
+  app.get('/login/expired', admits('operators'), (_request, reply) =>
+    requests.handleRead(reply, (views) => runView(views.access.expiredAccounts(Date.now()))),
   );
 
   app.get<NameInPath>('/people/:name', admits('operators'), (request, reply) =>

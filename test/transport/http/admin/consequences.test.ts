@@ -1,6 +1,7 @@
 /* What operators are told about replaced settings and ways into an account, and the renewal of the secret. */
 
 import { describe, expect, it } from 'vitest';
+import { DAY_MS } from '../../../../src/base/units.ts';
 import { operatedChat } from './operated-chat.ts';
 
 const SETTINGS = {
@@ -57,6 +58,87 @@ describe('the reply to sso setup', () => {
     for (const body of [{}, { name: 'ann', all: true }])
       expect(await post('/login/unlink', body)).toContain('either the name of an account, or --all');
     expect(await post('/login/unlink', { all: true })).toMatch(/^Unlinked 2 accounts[^]*set-email eve/);
+  });
+});
+
+describe('expired accounts', () => {
+  /** Ann last signed in 40 days ago, the administrator lee 10, and kim now. The banned eve has expired too. */
+  function withExpired(rules = 9) {
+    const node = startNode(rules);
+    const signIn = (name: string, daysLater: number): void => {
+      node.chat.advanceTime(daysLater * DAY_MS);
+      node.chat.do(node.chat.connect(), { kind: 'vouch', company: name, name, mail: '', displayName: '' });
+    };
+    signIn('lee', 30);
+    signIn('kim', 10);
+    node.chat.createUser('guest');
+    node.operate({ kind: 'grant-admin', name: 'lee' });
+    node.operate({ kind: 'ban', name: 'eve', note: '' });
+    return node;
+  }
+  const toBan = (message: string) => Array.from(message.matchAll(/users ban ([a-z]+)/g), ([, name]) => name);
+
+  it.each<[string, object, readonly string[]]>([
+    ['sso off', { issuer: 'off' }, ['lee', 'ann']],
+    ['a new issuer', { ...SETTINGS, issuer: 'https://new.example' }, ['lee', 'ann']],
+    ['a new client', { ...SETTINGS, client: 'other' }, ['lee', 'ann']],
+    ['another --only', { ...SETTINGS, only: '' }, ['lee', 'ann']],
+    ['a larger --days', { ...SETTINGS, days: 30 }, ['lee']],
+    ['a smaller --days', { ...SETTINGS, days: 1 }, []],
+    ['a new name', { ...SETTINGS, name: 'Other' }, []],
+    ['sso on', { issuer: 'on' }, []],
+  ])('are named as far as %s reopens them', async (_, body, names) => {
+    for (const rules of [8, 9]) expect(toBan(await withExpired(rules).post('/login', body))).toEqual(names);
+  });
+
+  it('are named when all addresses become trusted, and again during a move', async () => {
+    const { post } = withExpired();
+    expect(toBan(await post('/login', { ...SETTINGS, mail: 'verified' }))).toEqual([]);
+    expect(toBan(await post('/login', SETTINGS))).toEqual(['lee', 'ann']);
+
+    await post('/login', { ...SETTINGS, issuer: 'https://new.example' });
+    expect(toBan(await post('/login', { issuer: 'on' }))).toEqual(['lee', 'ann']);
+    expect(toBan(await post('/login/unlink', { all: true }))).toEqual(['lee', 'ann']);
+  });
+
+  it('are named when one is unlinked, and when it then gets an address', async () => {
+    const { post } = withExpired();
+    const setAddress = (name: string) => post(`/people/${name}/address`, { mail: `${name}@new.example` });
+    expect(toBan(await setAddress('lee'))).toEqual([]);
+
+    for (const [name, names] of Object.entries({ lee: ['lee'], kim: [], eve: [] })) {
+      expect(toBan(await post('/login/unlink', { name }))).toEqual(names);
+      expect(toBan(await setAddress(name))).toEqual(names);
+    }
+  });
+
+  it('are listed by GET /login/expired, also while single sign-on is off', async () => {
+    const { post, request } = withExpired();
+    const listed = { count: 2, first: [{ name: 'lee', isAdministrator: true }, { name: 'ann' }] };
+    expect(await request('GET', '/login/expired')).toMatchObject(listed);
+
+    expect(await post('/login', { issuer: 'off' })).toContain(
+      'lee  # administrator, last single sign-on 1970-01-31',
+    );
+    expect(await request('GET', '/login/expired')).toMatchObject(listed);
+    expect(await operatedChat().request('GET', '/login/expired')).toEqual({ count: 0, first: [] });
+  });
+
+  it('include those that have expired while the chat was idle', async () => {
+    const { submit, request } = startNode(9);
+    submit({ kind: 'clock', wallTimeMs: Date.now() - 6 * DAY_MS });
+    expect((await request('GET', '/login/expired')).count).toBe(2);
+  });
+
+  it('are counted beyond the first 100', async () => {
+    const { chat, post } = startNode(9);
+    for (const name of Array.from({ length: 100 }, (_, n) => `u${n}x`))
+      chat.do(chat.connect(), { kind: 'vouch', company: name, name, mail: '', displayName: '' });
+    chat.advanceTime(5 * DAY_MS);
+
+    expect(await post('/login', { issuer: 'off' })).toMatch(
+      /ban u97x .*\n {2}and 2 more: .*users list --json$/,
+    );
   });
 });
 
