@@ -17,6 +17,7 @@ import { MAX_BACKUP_AGE_MS, isInFuture } from '../../status/nightly-backup.ts';
 import { mountPointAdvice } from '../node/folder-draft.ts';
 import { otherChatProblems } from '../node/other-chats.ts';
 import { checkExposure, checkFileAccess, fetchRegistration } from './exposure.ts';
+import { expiredAccountsNote } from './expired-accounts.ts';
 import { checkNightlyBackups } from './nightly-backups.ts';
 import { nodeJsAdvice } from './node-js-support.ts';
 import {
@@ -108,6 +109,7 @@ export async function diagnose(options: DoctorOptions, scope: 'all' | 'nodes-onl
       ...(examined.known ?? []),
       ...notes,
       ...(scope === 'all' ? unlinkedNote(await fetchUnlinked(cluster, quietOptions)) : []),
+      ...(scope === 'all' ? await expiredAccountsNote(quietOptions) : []),
       ...(externalProblems.length === 0 ? testEmailNote(options.mailTo) : []),
     ],
   };

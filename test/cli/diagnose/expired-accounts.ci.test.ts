@@ -1,0 +1,30 @@
+/* Tests what `conclave doctor` prints about expired accounts. The node is real, but its list is replaced. */
+
+import { afterAll, beforeAll, expect, it, vi } from 'vitest';
+import * as people from '../../../src/cli/admin/people.ts';
+import { diagnose, type Findings } from '../../../src/cli/diagnose/doctor.ts';
+import { RealCluster } from '../../support/real-cluster.ts';
+
+let cluster: RealCluster;
+beforeAll(async () => void (cluster = await RealCluster.launch({ nodes: 1 })));
+afterAll(() => cluster?.remove());
+
+const findings = async (scope: 'all' | 'nodes-only'): Promise<Findings> =>
+  (await diagnose({ config: cluster.config.file }, scope)).findings;
+
+it('doctor names expired accounts as information, but not in a support bundle', async () => {
+  expect(JSON.stringify(await findings('all'))).not.toContain('users ban');
+
+  const { readAsOperator } = people;
+  const expired = { count: 1, first: [{ name: 'lee', isAdministrator: false, lastSignOnMs: 0 }] };
+  const spy = vi
+    .spyOn(people, 'readAsOperator')
+    .mockImplementation(async (options, path) =>
+      path === '/login/expired' ? expired : readAsOperator(options, path),
+    );
+  const [all, ofNodes] = [await findings('all'), await findings('nodes-only')];
+  spy.mockRestore();
+
+  expect(all.known).toContainEqual(expect.stringContaining('\n  npx --no conclave users ban lee '));
+  expect(JSON.stringify(ofNodes)).not.toContain('users ban');
+});
