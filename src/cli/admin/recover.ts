@@ -27,6 +27,7 @@ import { readerCredentials } from '../api/credentials.ts';
 import { oldFoldersOf, refuseHalfPublished, refuseMountPoint } from '../node/folder-draft.ts';
 import { isThisMachine, configToStart, type StartOptions } from '../node/preflight.ts';
 import { describeRestoredFiles } from './describe-files.ts';
+import { describeReopened } from './reopened-accounts.ts';
 import { adoptTree } from '../../disk/durable-files.ts';
 import { filesFolder } from '../../node/node-files.ts';
 import { parseAddress, type Address } from '../../config/address.ts';
@@ -159,6 +160,7 @@ async function loadAndReport(
     `Its log ends in term ${end.term}, at entry ${end.index}. The newest data has the highest term, and then the highest entry, whatever its time.`,
     ...(before === undefined ? [] : describeDropped(before, end, chat.dropped)),
     ...warnings,
+    ...describeReopened(chat),
   );
   return chat;
 }

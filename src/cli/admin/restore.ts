@@ -29,6 +29,7 @@ import { belongsToCluster, refuseMountPoint, reserveDraft } from '../node/folder
 import { configToStart, type StartOptions } from '../node/preflight.ts';
 import { nightlyReminder } from '../setup/nightly-timer.ts';
 import { describeRestoredFiles } from './describe-files.ts';
+import { describeReopened } from './reopened-accounts.ts';
 import { readRestoreSource } from './restore-source.ts';
 import { joinWithAnd } from '../../base/join-with-and.ts';
 import {
@@ -90,6 +91,7 @@ export async function restoreCommand(source: string, options: RestoreOptions): P
     ...(suspension === null ? [] : [`It ${suspension}.`]),
     ...settings,
     ...ACCESS_RIGHTS_REMINDER,
+    ...describeReopened(chat),
     ...nightlyReminder(config.dataDir),
     nextSteps(config, bootstrapNode),
   );
