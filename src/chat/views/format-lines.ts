@@ -278,6 +278,7 @@ function profileForProgram(profile: PublicProfile, own: PrivateProfile): string 
   if (mail !== '') fields.push(`mail=${mail}`);
   if (loginsExpireMs !== 0)
     fields.push(`company=${isoTime(ssoLoginMs)}`, `lapses=${isoTime(loginsExpireMs)}`);
+  if (own.awaitsLink === true) fields.push('linked=no');
   if (password !== 'own') fields.push('password=none');
 
   return `${name}|${fields.join(';')}|${[displayName, status, away].map(singleLineText).join('|')}`;

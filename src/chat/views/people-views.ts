@@ -44,6 +44,7 @@ import {
   type Hook,
   type Subscription,
 } from '../state/settings-and-hooks.ts';
+import { awaitsLink } from '../state/sso-links.ts';
 import { teamNameOf } from '../state/team-name.ts';
 import { AccessViews } from './access-views.ts';
 import type { HookSummary } from './conversation-types.ts';
@@ -501,6 +502,8 @@ export interface PrivateProfile {
   readonly ssoLoginMs: number;
   /** When all logins end, unless the user signs in through the provider again. */
   readonly loginsExpireMs: number;
+  /** Set if an operator has unlinked the account, so that its next single sign-on can link any identity. */
+  readonly awaitsLink?: true;
   /** `none` means that the account logs in only by single sign-on. */
   readonly password: 'own' | 'none';
 }
@@ -515,6 +518,7 @@ export function privateProfile(state: ChatState, account: AccountIndex): Private
     mail: person.mail,
     ssoLoginMs: untilMs === null ? 0 : toWallTime(state, person.ssoLoginMs),
     loginsExpireMs: untilMs === null ? 0 : toWallTime(state, untilMs),
+    ...(awaitsLink(state, person) && { awaitsLink: true }),
     password: state.accounts.get(account)?.passwordHash === NO_PASSWORD ? 'none' : 'own',
   };
 }

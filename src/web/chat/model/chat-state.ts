@@ -136,6 +136,8 @@ export interface OwnAccount {
   readonly lastSsoLogin: string;
   /** When all logins expire without another single sign-on, as an ISO-8601 time; empty for never. */
   readonly ssoExpiry: string;
+  /** False if the next single sign-on links an identity to the account. */
+  readonly isSsoLinked: boolean;
   /** `own` if the account has a password, and `none` if it only uses single sign-on. */
   readonly password: 'own' | 'none';
 }
@@ -156,7 +158,7 @@ export const emptyState: ChatState = {
   teamName: '',
   quietUntil: '',
   quietHours: '',
-  ownAccount: { mail: '', lastSsoLogin: '', ssoExpiry: '', password: 'own' },
+  ownAccount: { mail: '', lastSsoLogin: '', ssoExpiry: '', isSsoLinked: false, password: 'own' },
   found: null,
   activity: null,
   isLoaded: false,

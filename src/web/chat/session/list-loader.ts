@@ -250,6 +250,7 @@ export class ListLoader {
       mail: field('mail'),
       lastSsoLogin: field('company'),
       ssoExpiry: field('lapses'),
+      isSsoLinked: field('lapses') !== '' && field('linked') !== 'no',
       password,
     } as const;
     this.#set({ quietUntil: field('quiet'), quietHours: field('hours'), ownAccount });
