@@ -239,6 +239,52 @@ describe('single sign-on and password reset in the browser', () => {
     expect(await client.ask('0|bob123|a new one')).toBe('user : bob is now logged in');
   });
 
+  it('asks for the password before each new link, and not before a renewal', async () => {
+    const usualUser = provider.currentUser;
+    provider.currentUser = { sub: 'cleo', email: 'cleo@example.com', email_verified: true, name: 'Cleo' };
+    const setup = await cluster.connect('n2');
+    await until('cleo exists', async () =>
+      /Success|different username/.test(await setup.ask('1|cleo|her secret')),
+    );
+
+    const tab = await newPage();
+    await button('Sign in', tab).first().click();
+    await tab.getByLabel('Name').fill('cleo');
+    await tab.getByLabel('Password').fill('her secret');
+    await button('Sign in', tab).last().click();
+
+    const field = tab.getByLabel('Current password').filter({ visible: true });
+    const signedIn = tab.getByRole('button', { name: /^You have signed in with Example Ltd/ });
+    const link = async (): Promise<void> => {
+      await field.fill('a guess');
+      await button('Sign in with Example Ltd', tab).click();
+      await tab
+        .getByRole('alert')
+        .filter({ hasText: /password/i })
+        .waitFor();
+      await field.fill('her secret');
+      await field.press('Enter');
+      await signedIn.click();
+    };
+
+    await openAccount(tab);
+    await tab.getByText('Sign in with Example Ltd').first().click();
+    await link();
+
+    await openAccount(tab);
+    await tab.getByText('Sign in with Example Ltd').first().click();
+    await button('Sign in with Example Ltd', tab).click();
+    await signedIn.click();
+
+    // An unlinked account still expires, so its reminder can link another identity too.
+    await runConclave('sso', 'unlink', 'cleo');
+    await tab.clock.setFixedTime(Date.now() + 25 * DAY_MS);
+    await tab.reload();
+    await tab.getByRole('button', { name: /^Sign in with Example Ltd again before / }).click();
+    await link();
+    provider.currentUser = usualUser;
+  });
+
   it('warns that a password cannot be used under required single sign-on', async () => {
     // The provider's only user becomes free to be linked to bob, who is signed in on the shared page.
     await runConclave('users', 'delete', 'ann');
@@ -251,6 +297,7 @@ describe('single sign-on and password reset in the browser', () => {
     await openAccount();
     await page.getByText('Sign in with Example Ltd').first().click();
     await page.getByText('you can no longer sign in with your password').waitFor();
+    await page.getByLabel('Current password').filter({ visible: true }).fill('a new one');
     await button('Sign in with Example Ltd').click();
     await page.getByText('You have signed in with Example Ltd').first().waitFor();
 

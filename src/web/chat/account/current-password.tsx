@@ -15,11 +15,16 @@ import { Field } from '../ui/elements.tsx';
 export const mustUseSso = ({ ownAccount }: ChatState): boolean =>
   ssoProviderName() !== null && ownAccount.ssoExpiry !== '' && pageSetting('sso') === 'required';
 
+export const hasUsablePassword = (state: ChatState): boolean =>
+  state.ownAccount.password === 'own' && !mustUseSso(state);
+
 interface CurrentPassword {
   /** The form's field; false if the account has no usable password. */
   readonly field: JSX.Element | false;
   readonly isBusy: boolean;
-  /** Sends the command if the password is right, or if none is needed. */
+  /** Runs the action if the password is right, or if none is needed. */
+  readonly run: (action: () => Promise<Outcome>) => Promise<Outcome>;
+  /** Like `run`, for a command. */
   readonly send: (line: string) => Promise<Outcome>;
 }
 
@@ -27,7 +32,7 @@ export function useCurrentPassword({ state, session }: ChatProps): CurrentPasswo
   const [password, setPassword] = useState('');
   const [isBusy, setIsBusy] = useState(false);
   const [isOpenAccount, setIsOpenAccount] = useState(false);
-  const isNeeded = state.ownAccount.password === 'own' && !mustUseSso(state);
+  const isNeeded = hasUsablePassword(state);
 
   // An account without a password counts as `own` too. Only such an account passes an empty `verify`.
   useEffect(() => {
@@ -47,10 +52,10 @@ export function useCurrentPassword({ state, session }: ChatProps): CurrentPasswo
     return { kind: 'refused', why: wrongPassword ?? session.explain(text) };
   };
 
-  const send = async (line: string): Promise<Outcome> => {
+  const run = async (action: () => Promise<Outcome>): Promise<Outcome> => {
     setIsBusy(true);
     const refusal = isNeeded ? await refuseWrongPassword() : null;
-    const outcome = refusal ?? (await session.command(line));
+    const outcome = refusal ?? (await action());
 
     setPassword('');
     setIsBusy(false);
@@ -66,5 +71,5 @@ export function useCurrentPassword({ state, session }: ChatProps): CurrentPasswo
       onInput={setPassword}
     />
   );
-  return { field, isBusy, send };
+  return { field, isBusy, run, send: (line) => run(() => session.command(line)) };
 }

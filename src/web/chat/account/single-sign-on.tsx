@@ -14,7 +14,8 @@ import type { ChatProps } from '../session/chat-session.ts';
 import { hasSsoTicket, pageSetting, ssoProviderName } from '../session/page-parameters.ts';
 import { redirectToProvider, completeSsoLogin } from '../session/sso-login.ts';
 import type { StatusMessage } from '../ui/dialog-parts.tsx';
-import { Icon } from '../ui/elements.tsx';
+import { Icon, Problem } from '../ui/elements.tsx';
+import { hasUsablePassword, useCurrentPassword } from './current-password.tsx';
 
 interface SsoButtonProps {
   /** The display name of the single sign-on provider. */
@@ -46,16 +47,45 @@ export function SsoButton({ provider, variant = 'primary', label }: SsoButtonPro
   );
 }
 
-interface SsoSettingsProps {
+interface ProviderProps extends ChatProps {
   /** The display name of the single sign-on provider. */
   readonly provider: string;
-  /** When the single sign-on expires, as an ISO-8601 time. Empty if the user has not used it yet. */
-  readonly expiry: string;
+}
+
+/** Starts a single sign-on that links the account, which gives that identity a lasting way into it. */
+function LinkForm({ state, session, provider }: ProviderProps): JSX.Element {
+  const password = useCurrentPassword({ state, session });
+  const [problem, setProblem] = useState('');
+  if (!isSecureContext) return <p class="soft">{say('ssoInsecure', { name: provider })}</p>;
+
+  const link = async (event: Event): Promise<void> => {
+    event.preventDefault();
+    if (password.isBusy) return;
+
+    setProblem('');
+    const outcome = await password.run(() => redirectToProvider().then(() => ({ kind: 'done' })));
+    if (outcome.kind === 'refused') setProblem(outcome.why);
+  };
+
+  return (
+    <form class="passwords" onSubmit={(event) => void link(event)}>
+      {password.field}
+      <Problem text={problem} />
+      <Button type="submit">
+        {password.isBusy ? say('oneMoment') : say('signInWith', { name: provider })}
+      </Button>
+    </form>
+  );
 }
 
 /** The user's single sign-on settings. */
-export function SsoSettings({ provider, expiry }: SsoSettingsProps): JSX.Element {
+export function SsoSettings({ state, session, provider }: ProviderProps): JSX.Element {
+  const { ssoExpiry: expiry, isSsoLinked } = state.ownAccount;
   const day = new Date(expiry || 0).toLocaleDateString(locale, { day: 'numeric', month: 'long' });
+
+  // Devices get no notice when an operator unlinks the account.
+  useEffect(() => void session.lists.loadOwnAccount(), [session]);
+
   return (
     <details>
       <summary>{say('signInWith', { name: provider })}</summary>
@@ -66,8 +96,9 @@ export function SsoSettings({ provider, expiry }: SsoSettingsProps): JSX.Element
         {expiry === '' && pageSetting('sso') === 'required' && (
           <p class="notice">{say('linkEndsPassword')}</p>
         )}
-        <SsoButton provider={provider} variant="plain" />
+        {isSsoLinked && <SsoButton provider={provider} variant="plain" />}
       </div>
+      {!isSsoLinked && <LinkForm state={state} session={session} provider={provider} />}
     </details>
   );
 }
@@ -81,6 +112,24 @@ const REMINDER_LEAD_MS = 7 * DAY_MS;
 function isRenewalDue({ lastSsoLogin, ssoExpiry }: OwnAccount): boolean {
   const untilMs = Date.parse(ssoExpiry);
   return Date.now() > untilMs - Math.min(REMINDER_LEAD_MS, (untilMs - Date.parse(lastSsoLogin)) / 4);
+}
+
+/** The button that renews the single sign-on. For an unlinked account, that would make a new link. */
+function Renewal({ state, session, provider }: ProviderProps): JSX.Element {
+  const [isAsking, setIsAsking] = useState(false);
+  const label = say('signInAgain', { name: provider, day: deadlineText(state.ownAccount.ssoExpiry) });
+
+  if (state.ownAccount.isSsoLinked || !hasUsablePassword(state))
+    return <SsoButton provider={provider} label={label} />;
+
+  return (
+    <>
+      <Button variant="primary" onClick={() => setIsAsking(!isAsking)}>
+        {label}
+      </Button>
+      {isAsking && <LinkForm state={state} session={session} provider={provider} />}
+    </>
+  );
 }
 
 /** Reminds a signed-in user to renew the single sign-on before it expires, and shows the outcome. */
@@ -112,12 +161,7 @@ export function SsoReminder({ state, session }: ChatProps): JSX.Element | null {
           </button>
         )}
       </div>
-      {isRenewalDue(state.ownAccount) && (
-        <SsoButton
-          provider={provider}
-          label={say('signInAgain', { name: provider, day: deadlineText(state.ownAccount.ssoExpiry) })}
-        />
-      )}
+      {isRenewalDue(state.ownAccount) && <Renewal state={state} session={session} provider={provider} />}
     </>
   );
 }
