@@ -129,7 +129,10 @@ describe('headers and empty states (needs Chromium)', () => {
 
     await button(finn, 'About this room').click();
     await button(finn, 'Leave #shed').click();
-    await page.getByRole('dialog').getByText('You are the last member of #shed.').waitFor();
+    await page
+      .getByRole('dialog')
+      .getByText(/You are the last member of #shed.*may be able to restore it/)
+      .waitFor();
   });
 
   it('has no tab for blocked people while nobody is blocked', async () => {

@@ -426,7 +426,7 @@ const CHANSERV_COMMANDS: readonly ServiceCommand[] = [
   },
   { words: ['SET'], usage: '#room FOUNDER nick', does: 'transfers the room to another member', run: setRoom },
   unsupported(['REGISTER'], 'Rooms need no registration. To create and own one, /join a new name'),
-  unsupported(['DROP'], 'A room is deleted when its last member leaves'),
+  unsupported(['DROP'], 'A room ends when its last member leaves'),
 ];
 
 export const SERVICE_COMMANDS: Readonly<Record<Service, readonly ServiceCommand[]>> = {
