@@ -58,7 +58,7 @@ function invitation(chat: LargeChat, dice: Dice, key: string, create: () => unkn
   };
 }
 
-/** Entries of the audit log of one class. Those of the other classes come in between, and must displace none. */
+/** Audit entries of one class. Those of the other classes come in between, and must displace none. */
 const auditEntries = (kind: 'action' | 'sign-up' | 'backup'): Collection => ({
   max: 1_000,
   whenFull: 'drops the first added',

@@ -62,7 +62,7 @@ describe('the reply to sso setup', () => {
 });
 
 describe('expired accounts', () => {
-  /** Ann last signed in 40 days ago, the administrator lee 10, and kim now. The banned eve has expired too. */
+  /** Ann and the banned eve last signed in 40 days ago, the administrator lee 10, and kim now. */
   function withExpired(rules = 9) {
     const node = startNode(rules);
     const signIn = (name: string, daysLater: number): void => {
