@@ -13,7 +13,7 @@ import type { CommittedCommand, IncarnationChange, StateMachine, StateRestore } 
 import { decodeCommand, decodeGenesis } from './command-codec.ts';
 import { applyAndCharge } from './rules/charges.ts';
 import { sourceOf, type ClientRequest } from './rules/command.ts';
-import { needsAccounting, payerOf } from './space-check.ts';
+import { needsAccounting, payerOf, senderOf } from './space-check.ts';
 import { replayResult, RULES, UnknownRulesError, type Rules } from './versions.ts';
 import { sharedSettingChange } from './operator/settings.ts';
 import {
@@ -54,6 +54,7 @@ import {
 import { USAGE_BY_LIMIT, type ChatLimitName } from './commands/administration/limits.ts';
 import type { WhenFull } from './state/when-full.ts';
 import { usageReport, type Usage } from './views/limit-usage.ts';
+import { SpaceRefusals, refusingLimit } from './views/space-refusals.ts';
 import { isPing, type Greeting } from './views/pings.ts';
 import { currentClient, markReadersDirty } from './state/presence.ts';
 import { accountWithId } from './state/people.ts';
@@ -71,6 +72,7 @@ interface ChatMachineOptions {
  * which cannot fail.
  */
 export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
+  readonly spaceRefusals = new SpaceRefusals();
   readonly #rules: readonly Rules[];
   readonly #cold: ColdStore | null;
   #state: ChatState;
@@ -107,7 +109,7 @@ export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
 
   /** How much of each limit is in use. The work grows with the number of conversations and senders. */
   usage(): Pausing<Usage> {
-    return usageReport(this.#state);
+    return usageReport(this.#state, this.spaceRefusals.unresolved(this.#state));
   }
 
   /** The lowest value that an operator can give this limit now. */
@@ -265,6 +267,10 @@ export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
     if (watcher?.incarnation === incarnation)
       for (const event of accountEventsOf(state, decoded.body, decision))
         watcher.onEvent(event, decoded.connection);
+
+    // An import (`bring`) reports its refusal to the operator who runs it.
+    if (refusingLimit(result) !== null && decoded.body.kind !== 'bring')
+      this.spaceRefusals.note(state, result, senderOf(state, sourceOf(state, at, null), decoded.body));
 
     if (needsAccounting(state, decoded.body)) {
       const payer = payerOf(state, sourceOf(state, at, null), decoded.body);
@@ -491,7 +497,7 @@ export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
   conversations(): ConversationViews | null {
     if (this.#state.conversations.firstLine === NO_MESSAGE) return null;
     if (this.#conversations?.isViewOf(this.#state) !== true)
-      this.#conversations = new ConversationViews(this.#state);
+      this.#conversations = new ConversationViews(this.#state, this.spaceRefusals);
     return this.#conversations;
   }
 
@@ -515,7 +521,9 @@ export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
 
   /** Views of stored files. Null before version 4 of the rules, which sets `metadataFrom`. */
   files(): FileViews | null {
-    return this.#state.conversations.metadataFrom === NO_MESSAGE ? null : new FileViews(this.#state);
+    return this.#state.conversations.metadataFrom === NO_MESSAGE
+      ? null
+      : new FileViews(this.#state, this.spaceRefusals);
   }
 
   counts(): ReturnType<ChatViews['counts']> {

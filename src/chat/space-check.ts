@@ -5,6 +5,7 @@
 
 import { MIB } from '../base/units.ts';
 import type { CommandBody } from './commands/index.ts';
+import type { AccountIndex } from './ids.ts';
 import { payerOfSender } from './rules/charges.ts';
 import { changeNothing, type CommandSource, type Decision } from './rules/command.ts';
 import { bytesOfLine } from './rules/demand.ts';
@@ -69,11 +70,19 @@ function isExempt(source: CommandSource, body: CommandBody): boolean {
   return EXEMPT.has(body.kind);
 }
 
+/** The user or webhook's bot that sent a command; null for anybody else. */
+export function senderOf(state: ChatState, source: CommandSource, body: CommandBody): AccountIndex | null {
+  if (body.kind !== 'post' && body.kind !== 'edit-post') return source.login;
+
+  const [hook] = state.hooksByKey.of(body.key);
+  return hook?.account ?? null;
+}
+
 /** Who pays for a command. Null for an operator command, and for a node's upkeep. */
 export function payerOf(state: ChatState, source: CommandSource, body: CommandBody): Payer | null {
   if (body.kind === 'post' || body.kind === 'edit-post') {
-    const [hook] = state.hooksByKey.of(body.key);
-    return hook === undefined ? null : payerOfSender(state, hook.account);
+    const bot = senderOf(state, source, body);
+    return bot === null ? null : payerOfSender(state, bot);
   }
 
   return isFromNode(source) ? null : (source.login ?? VISITORS);

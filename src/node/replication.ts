@@ -32,6 +32,7 @@ import type { FileService } from '../transport/pipe/files.ts';
 import { PipeService } from '../transport/pipe/pipe-service.ts';
 import { ScryptPool } from '../transport/pipe/passwords/scrypt-pool.ts';
 import { RaftLogLines, type Alarms } from './monitoring/operator-log.ts';
+import { logRefusals } from './monitoring/refusal-log.ts';
 import { reportTo } from './monitoring/security-log.ts';
 import { ClockLog, CommonClock, sharedClock } from './clocks.ts';
 import { ClusterEvents } from './monitoring/event-stream.ts';
@@ -568,6 +569,13 @@ export class Replication {
 
     if (event.kind === 'applied' || event.kind === 'snapshot-installed')
       this.#stateChangedAtMs = performance.now();
+
+    // The refusals in earlier entries are from before this node's start.
+    if (event.kind === 'incarnation-began')
+      this.machine.spaceRefusals.watcher ??= {
+        wallTimeMs: () => this.clock.nowMs(),
+        onRefusal: logRefusals(this.#parts.logger, () => performance.now()),
+      };
 
     switch (event.kind) {
       case 'membership-changed':

@@ -63,7 +63,7 @@ export function adminSource(parts: NodeParts, folder: RaftFolder, backupNotes: B
     chatLimits: () => replication.chatLimits,
     limitChat: (changes, done) => service.nodeCommands.submit({ kind: 'limit-chat', ...changes }, done),
     lowestLimit: (name) => replication.machine.lowestLimit(name),
-    fullestSenders: () => replication.history.usage.read().senders,
+    usage: () => replication.history.usage.read(),
     whenFull: () => replication.machine.whenFull,
     setWhenFull: (mode, done) => service.nodeCommands.submit({ kind: 'when-full', mode }, done),
     deletionsByLimit: (name, limit, mode) => replication.machine.deletionsByLimit(name, limit, mode),

@@ -4,7 +4,7 @@ import { accountIndex } from '../ids.ts';
 import { isWebhookShare, type Share, type WebhookShare } from './shares.ts';
 
 /** A share with more than this part of history is a "flooder". Its lines go first when space runs out. */
-const FLOOD_PART = 1 / 4;
+export const FLOOD_PART = 1 / 4;
 const MAX_CANDIDATES = 64;
 const INITIAL_CAPACITY = 1_024;
 

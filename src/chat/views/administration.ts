@@ -17,12 +17,13 @@ import type { AuditEntry, Invitation } from '../state/people.ts';
 import type { Refusal } from '../state/result.ts';
 import { inEachRoom, type Hook } from '../state/settings-and-hooks.ts';
 import { emailStatusOf } from '../rules/team-invitations.ts';
-import { NEAR_LIMIT_PERCENT } from '../text/near-limit.ts';
+import { isNear } from '../text/near-limit.ts';
 import { shownAuditEntry } from './audit-entries.ts';
 import { displayField, fieldIf, hookLine, isoTime, singleLineText } from './format-lines.ts';
 import { mapInSteps, sortInSteps } from './in-steps.ts';
-import { usageReport } from './limit-usage.ts';
+import { usageReport, type SenderUsage } from './limit-usage.ts';
 import { hookSummary } from './room-views.ts';
+import { SpaceRefusals } from './space-refusals.ts';
 
 export const ADMINISTRATION_LISTS = [
   'people',
@@ -45,6 +46,7 @@ export function* administrationList(
   state: ChatState,
   account: AccountIndex,
   { list, room }: AdministrationQuery,
+  refusals = new SpaceRefusals(),
 ): Pausing<readonly string[] | Refusal> {
   const { people, accounts, conversations } = state;
   if (list !== 'administrators' && !people.personOf(account).isAdministrator) return 'not-an-administrator';
@@ -66,7 +68,7 @@ export function* administrationList(
     case 'audit':
       return yield* sorted(people.auditLog.values(), auditLine, newestFirst);
     case 'limits':
-      return yield* nearLimitLines(state);
+      return yield* nearLimitLines(state, refusals);
     default:
       return list satisfies never;
   }
@@ -169,19 +171,25 @@ function webhookLine(state: ChatState, hook: Hook): string | null {
   return `${room.name}|${hookLine(hookSummary(state, hook), 'program')}${fieldIf('disabled', disabled)}`;
 }
 
-/** `filesMB|limit=10240;percent=85;whenFull=refuse` for each limit, or sender, that is nearly full. */
-function* nearLimitLines(state: ChatState): Pausing<readonly string[]> {
-  const { limits, senders } = yield* usageReport(state);
-  const isNear = ({ percent }: { readonly percent: number }): boolean => percent >= NEAR_LIMIT_PERCENT;
+/**
+ * `filesMB|limit=10240;percent=85;whenFull=refuse;refused=yes;bots=alerts-bot` for each limit, or sender,
+ * that is nearly full or refuses.
+ */
+function* nearLimitLines(state: ChatState, refusals: SpaceRefusals): Pausing<readonly string[]> {
+  const { limits, senders, floodingBots } = yield* usageReport(state, refusals.unresolved(state));
 
-  return limits.filter(isNear).flatMap(({ name, limit, percent }) => {
+  return limits.filter(isNear).flatMap((usage) => {
+    const { name, limit } = usage;
     const whenFull = name === 'accounts' || name === 'rooms' ? 'refuse' : state.conversations.whenFull;
-    const lineWith = (used: number): string => `${name}|limit=${limit};percent=${used};whenFull=${whenFull}`;
-    if (name !== 'filesOfSenderMB') return lineWith(percent);
+    const lineOf = (it: Pick<SenderUsage, 'percent' | 'refusedAt' | 'bots'>, senderField = ''): string =>
+      `${name}|limit=${limit};percent=${it.percent};whenFull=${whenFull}${senderField}` +
+      fieldIf('refused', it.refusedAt && 'yes') +
+      fieldIf('bots', it.bots?.join(',') || undefined);
+    if (name !== 'filesOfSenderMB') return lineOf({ ...usage, bots: floodingBots[name] ?? [] });
 
     return senders
       .filter(isNear)
-      .map((it) => `${lineWith(it.percent)};${it.isWebhooks ? 'webhooksOf' : 'account'}=${it.account}`)
+      .map((it) => lineOf(it, `;${it.isWebhooks ? 'webhooksOf' : 'account'}=${it.account}`))
       .sort();
   });
 }

@@ -26,6 +26,7 @@ import {
   type ActivityMatch,
 } from './activity.ts';
 import { administrationList, type AdministrationQuery } from './administration.ts';
+import { SpaceRefusals } from './space-refusals.ts';
 import { contributionsOf, type Contributions } from './contributions.ts';
 import { isBehind, nextLines, pushedLine, type LinesQuery, type NextLines } from './next-lines.ts';
 import {
@@ -101,9 +102,11 @@ export class ConversationViews {
   readonly #unread = new UnreadTexts();
   readonly #activity = new ActivityIndexer();
   #isActivityDemanded = false;
+  readonly #refusals: SpaceRefusals;
 
-  constructor(state: ChatState) {
+  constructor(state: ChatState, refusals = new SpaceRefusals()) {
     this.#state = state;
+    this.#refusals = refusals;
   }
 
   /** Whether this view belongs to `state`. */
@@ -388,7 +391,7 @@ export class ConversationViews {
 
   /** The lines of one of the lists for administrators. */
   administration(account: AccountIndex, query: AdministrationQuery): Pausing<readonly string[] | Refusal> {
-    return administrationList(this.#state, account, query);
+    return administrationList(this.#state, account, query, this.#refusals);
   }
 
   /** Searches for people by a part of their name. */

@@ -16,6 +16,7 @@ import { shareOfNewLine } from '../state/settings-and-hooks.ts';
 import { isWebhookShare, type Share } from '../state/shares.ts';
 import { VERSION_WITH } from '../version-table.ts';
 import { creatorOf } from './hook-view.ts';
+import { SpaceRefusals } from './space-refusals.ts';
 
 /**
  * Read-only access to the metadata of files. Their bytes are on the node's disk. A file's ID opens it for
@@ -23,9 +24,11 @@ import { creatorOf } from './hook-view.ts';
  */
 export class FileViews {
   readonly #state: ChatState;
+  readonly #refusals: SpaceRefusals;
 
-  constructor(state: ChatState) {
+  constructor(state: ChatState, refusals = new SpaceRefusals()) {
     this.#state = state;
+    this.#refusals = refusals;
   }
 
   get limits(): FileLimits {
@@ -77,6 +80,13 @@ export class FileViews {
   /** Why the user or bot has no space for a message with files of this size; null if it has. */
   refusalOfUpload(account: number, bytes: number): Refused | null {
     return refusalOfUpload(this.#state, accountIndex(account), bytes);
+  }
+
+  /** Like `refusalOfUpload`, for a refusal that the sender will get. The node reports it to operators. */
+  refuseUpload(account: number, bytes: number): Refused | null {
+    const refusal = this.refusalOfUpload(account, bytes);
+    if (refusal !== null) this.#refusals.note(this.#state, refusal, accountIndex(account));
+    return refusal;
   }
 
   /** The file of a message, if this account has sent it within the last day. */

@@ -27,8 +27,7 @@ import {
   type SettingsReport,
 } from './compare-settings.ts';
 import { historyFull, historyRetention, historySize, mostUpToDate, whenFullAdvice } from './history.ts';
-import { nearLimits } from './near-limits.ts';
-import type { SenderUsage } from '../../chat/views/limit-usage.ts';
+import { fetchSpaceUsers, lastRefusal, nearLimits, type SpaceUsers } from './near-limits.ts';
 import { readAsOperator } from '../admin/people.ts';
 import { requestHttp, type NodeAnswer } from '../api/query-node.ts';
 import type { DiskStatus, MemberStatus, NodeStatus } from '../../status/node-status.ts';
@@ -79,13 +78,8 @@ export async function diagnose(options: DoctorOptions, scope: 'all' | 'nodes-onl
   const settings = [...localSettings, ...(await settingsOfNodes(cluster, config))];
 
   const webhooks = scope === 'all' ? await fetchWebhooks(quietOptions) : [];
-  const {
-    wrong: externalProblems,
-    notes,
-    senders,
-  } = scope === 'all'
-    ? await checkExternalServices(cluster, options.mailTo ?? '')
-    : { wrong: [], notes: [], senders: [] };
+  const { wrong: externalProblems, notes } =
+    scope === 'all' ? await checkExternalServices(cluster, options.mailTo ?? '') : { wrong: [], notes: [] };
 
   const examined = examine({
     ...cluster,
@@ -94,7 +88,7 @@ export async function diagnose(options: DoctorOptions, scope: 'all' | 'nodes-onl
     registration: scope === 'all' ? await fetchRegistration(quietOptions) : undefined,
     webhooks,
     externalProblems,
-    senders,
+    spaceUsers: scope === 'all' ? await fetchSpaceUsers(cluster) : {},
     nowMs: Date.now(),
   });
 
@@ -137,9 +131,9 @@ async function checkExternalServices(
     try {
       const path = `/checks?mailTo=${encodeURIComponent(mailTo)}`;
       const reply = await requestHttp(http, path, { timeoutMs: EXTERNAL_TIMEOUT_MS, credentials });
-      const { wrong = [], notes = [], senders = [] } = reply.json() as Partial<Checks>;
+      const { wrong = [], notes = [] } = reply.json() as Partial<Checks>;
       const withNodeName = (what: string): string => `${node}: ${what}`;
-      return [{ wrong: wrong.map(withNodeName), notes: notes.map(withNodeName), senders }];
+      return [{ wrong: wrong.map(withNodeName), notes: notes.map(withNodeName) }];
     } catch {
       return [];
     }
@@ -149,14 +143,11 @@ async function checkExternalServices(
   return {
     wrong: all.flatMap((it) => it.wrong),
     notes: all.flatMap((it) => it.notes),
-    senders: all[0]?.senders ?? [],
   };
 }
 
 /** A node's response to `/checks`. `wrong` lists the problems, and `notes` plain information. */
-interface Checks extends Readonly<Record<'wrong' | 'notes', readonly string[]>> {
-  readonly senders: readonly SenderUsage[];
-}
+type Checks = Readonly<Record<'wrong' | 'notes', readonly string[]>>;
 
 /** Loads the local configuration; null if the cluster is found through an address or an operator key. */
 function localConfig(
@@ -220,8 +211,7 @@ export interface Examination {
   readonly registration?: string | undefined;
   /** Problems with the external services that nodes call, one sentence each. */
   readonly externalProblems?: readonly string[];
-  /** The senders whose files are nearest to their limit. */
-  readonly senders?: readonly SenderUsage[];
+  readonly spaceUsers?: SpaceUsers;
   readonly nowMs: number;
 }
 
@@ -285,9 +275,9 @@ export function examine(examination: Examination): Findings {
   ];
 
   // A chat that deletes its oldest data stays near its limits by design, so there it is only a warning.
-  const near = nearLimits(up, examination.senders ?? []);
-  const refusesWhenFull = mostUpToDate(up)?.whenFull === 'refuse';
-  const warnings = [...(refusesWhenFull ? [] : near), ...fileAccess.warnings];
+  const near = nearLimits(up, examination.spaceUsers ?? {});
+  const refuses = mostUpToDate(up)?.whenFull === 'refuse' || lastRefusal(up) !== undefined;
+  const warnings = [...(refuses ? [] : near), ...fileAccess.warnings];
 
   return {
     toDo: [
@@ -314,7 +304,7 @@ export function examine(examination: Examination): Findings {
       ),
       ...sections.flatMap(({ toDo }) => toDo),
       ...historyFull(up),
-      ...(refusesWhenFull ? near : []),
+      ...(refuses ? near : []),
       ...abandonedWebhooks(examination.webhooks ?? []),
       ...(examination.externalProblems ?? []),
     ],

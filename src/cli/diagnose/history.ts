@@ -9,6 +9,7 @@
 
 import { MIB } from '../../base/units.ts';
 import { HISTORY_SHARE } from '../../chat/state/retention.ts';
+import { isNear } from '../../chat/text/near-limit.ts';
 import { KEEP_HISTORY } from '../../config/limits-schema.ts';
 import type { HistoryStatus, NodeStatus } from '../../status/node-status.ts';
 import type { NodeAnswer } from '../api/query-node.ts';
@@ -116,6 +117,9 @@ export function historyFull(up: readonly NodeStatus[], withinDays = WARN_DAYS): 
   const { linesLeft, limitedBy, addedPerDay, deletedPerDay } = status.history;
   const refuses = status.whenFull === 'refuse';
   const fix = adviceForSpace(status);
+
+  // From here on, `near-limits.ts` gives the advice.
+  if (refuses && status.limitUsage?.some((it) => it.name === limitedBy && isNear(it))) return [];
 
   if (linesLeft === 0 && refuses)
     return [`The chat has reached ${limitedBy} or is close to it, so new messages can be refused. ${fix}`];

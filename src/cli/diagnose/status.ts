@@ -11,6 +11,7 @@ import { membersOf, type NodeAnswer } from '../api/query-node.ts';
 import { EXIT, alignTable, coloursFor, printError, printLines, type Colours } from '../output.ts';
 import { judgeCluster, rejectedKeyLine, votersAmong, type Verdict } from './cluster-health.ts';
 import { historyReport } from './history.ts';
+import { fetchSpaceUsers, nearLimits } from './near-limits.ts';
 
 export interface StatusOptions extends ClusterOptions {
   readonly json?: boolean;
@@ -22,8 +23,15 @@ export interface StatusOptions extends ClusterOptions {
  */
 export async function statusCommand(options: StatusOptions): Promise<number> {
   const faults: string[] = [];
-  const { answers } = await queryCluster({ ...options, onFault: ({ message }) => faults.push(message) });
-  const verdict = judgeCluster(answers);
+  const cluster = await queryCluster({ ...options, onFault: ({ message }) => faults.push(message) });
+  const { answers } = cluster;
+
+  // A full chat is only a warning, because the exit code tells whether the cluster works.
+  const health = judgeCluster(answers);
+  const up = answers.flatMap((answer) => (answer.kind === 'up' ? [answer.status] : []));
+  const limitWarnings = nearLimits(up, await fetchSpaceUsers(cluster));
+  const verdict = { ...health, warnings: [...health.warnings, ...limitWarnings] };
+
   const text =
     options.json === true
       ? JSON.stringify({ verdict, nodes: answers }, null, 2)

@@ -11,7 +11,7 @@ const INTERVAL_MS = 10_000;
 
 export class UsageMeter {
   readonly #measure: () => Pausing<Usage>;
-  #latest: Usage = { limits: [], senders: [] };
+  #latest: Usage = { limits: [], senders: [], floodingBots: {} };
   /** Whether the last measurement that began has ended without a pause. */
   #fitsOneTurn = true;
   /** Null unless a measurement is paused. */

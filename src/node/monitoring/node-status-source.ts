@@ -6,8 +6,6 @@
 
 import { smallHeapWarning } from '../settings/heap.ts';
 import { allMeters } from '../../base/caches.ts';
-import { wholeMB } from '../../base/units.ts';
-import { limitChat } from '../../chat/commands/administration/limits.ts';
 import { suspendedWarning } from '../../chat/state/settings-and-hooks.ts';
 import type { ChatViews } from '../../chat/views/chat-views.ts';
 import type { NodeSnapshot } from '../../raft/driver/node-status.ts';
@@ -76,8 +74,6 @@ type HealthStatus = Required<
     | 'limitUsage'
   >
 >;
-
-const NEARLY_FULL_PERCENT = 90;
 
 const NO_FOLDER = { ready: false, why: 'its data folder is gone: see the alarms in /status' };
 
@@ -169,7 +165,6 @@ function warningsOf(parts: StatusParts, raft: NodeSnapshot, heap: NodeStatus['he
     ...raft.twins,
     ...asList(otherClusterMessage(parts.linkProblems?.() ?? [])),
     ...fullDiskWarning(raft),
-    ...memoryWarning(parts.views, raft),
     ...asList(smallHeapWarning(raft.node, heap, parts.views.memoryUse().limitBytes)),
     ...suspensionWarning(parts.views),
     ...pauseWarning(parts),
@@ -223,22 +218,6 @@ function fullDiskWarning({ node, shortOfRoom, members }: NodeSnapshot): readonly
 
   const names = joinWithAnd(otherFullNodes);
   return [otherFullNodes.length === 1 ? `the disk of ${names} is full` : `the disks of ${names} are full`];
-}
-
-/** Warns before the chat reaches its memory limit and starts to reject messages. */
-function memoryWarning(views: ChatViews, { versions }: NodeSnapshot): readonly string[] {
-  const { usedBytes, limitBytes } = views.memoryUse();
-  // Before bootstrap there is no limit yet.
-  const percent = limitBytes === 0 ? 0 : Math.floor((100 * usedBytes) / limitBytes);
-  if (percent < NEARLY_FULL_PERCENT) return [];
-
-  // `behaviour` is the version of the chat's rules. Before `limitChat.sinceVersion`, no command changes the
-  // limit. Otherwise the advice suggests a limit that is half as large again.
-  const advice =
-    versions.behaviour < limitChat.sinceVersion
-      ? 'The limit was fixed when the cluster was created. Neither more memory nor limits.stateHeapPercent changes it'
-      : `To raise the limit of ${wholeMB(limitBytes)} MB: npx --no conclave limits memoryMB=${wholeMB(1.5 * limitBytes)}`;
-  return [`the chat uses ${percent}% of its memory limit; at 100%, new messages are rejected. ${advice}`];
 }
 
 /**

@@ -142,15 +142,15 @@ describe('the advice on whenFull', () => {
 
 describe("doctor's warning about a limit", () => {
   it.each([
-    [null, 'the oldest files are deleted'],
-    ['refuse', 'new files are refused'],
-  ] as const)('begins at 80 percent, and with whenFull=%s says that %s', (whenFull, effect) => {
+    [null, 'When it runs out, the oldest files are deleted'],
+    ['refuse', 'Files that do not fit are refused, with their messages'],
+  ] as const)('begins at 80 percent, and with whenFull=%s says: %s', (whenFull, effect) => {
     const limitUsage = [
       { name: 'filesMB', limit: 10, percent: 80 },
       { name: 'rooms', limit: 100, percent: 79 },
     ] as const;
-    expect(nearLimits(statusesWith({}, { whenFull, limitUsage }), [])).toEqual([
-      `The chat uses 80% of the space that filesMB=10 allows. When it runs out, ${effect}. Raise the limit: npx --no conclave limits filesMB=20`,
+    expect(nearLimits(statusesWith({}, { whenFull, limitUsage }), {})).toEqual([
+      `The chat uses 80% of the space that filesMB=10 allows. ${effect}. Raise the limit: npx --no conclave limits filesMB=20`,
     ]);
   });
 
@@ -168,6 +168,29 @@ describe("doctor's warning about a limit", () => {
     expect(report(findings, answers, (_, text) => text).match(/The chat uses 99%/g)).toHaveLength(1);
   });
 
+  it('reports a refusal that one node has seen as a problem, even in a chat that deletes', () => {
+    const usage = { name: 'memoryMB', limit: 10, percent: 70 } as const;
+    const refused = { ...usage, refusedAt: '2027-01-02T03:04:05.000Z' };
+    const answers = [usage, refused].map((it, i) =>
+      up(`n${i + 1}`, { whenFull: 'delete-oldest', limitUsage: [it], history: HISTORY }),
+    );
+
+    const { toDo } = examine({ answers, members: [], config: null, settings: [], nowMs: 0 });
+
+    expect(toDo).toContainEqual(
+      expect.stringContaining('refused. That last happened at 2027-01-02 03:04 UTC'),
+    );
+  });
+
+  it('lists the bots if several webhooks may have filled the limit', () => {
+    const limitUsage = [{ name: 'storedMessages', limit: 100, percent: 90 }] as const;
+    const floodingBots = { storedMessages: ['a-bot', 'b-bot'], filesMB: ['c-bot'] };
+
+    expect(nearLimits(statusesWith({}, { limitUsage, whenFull: 'refuse' }), { floodingBots })).toEqual([
+      expect.stringMatching(/each of a-bot and b-bot: npx --no conclave users purge BOT --dry-run$/),
+    ]);
+  });
+
   it('names the senders who are near it, and suggests a limit above their use', () => {
     const limitUsage = [{ name: 'filesOfSenderMB', limit: 10, percent: 300 }] as const;
     const senders = [
@@ -175,7 +198,7 @@ describe("doctor's warning about a limit", () => {
       { account: 'ben', isWebhooks: true, percent: 80 },
       { account: 'eve', isWebhooks: false, percent: 79 },
     ];
-    expect(nearLimits(statusesWith({}, { limitUsage }), senders)[0]).toMatch(
+    expect(nearLimits(statusesWith({}, { limitUsage }), { senders })[0]).toMatch(
       /^The files of ann and the webhooks of ben use up to 300%.*filesOfSenderMB=60$/,
     );
   });

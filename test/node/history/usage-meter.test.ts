@@ -8,7 +8,7 @@ function meterOf(pauses: number) {
   const meter = new UsageMeter(function* () {
     chat.measurements += 1;
     for (let count = 0; count < chat.pauses; count += 1) yield;
-    return { limits: [{ name: 'rooms', limit: 100, percent: chat.percent }], senders: [] };
+    return { limits: [{ name: 'rooms', limit: 100, percent: chat.percent }], senders: [], floodingBots: {} };
   });
   return { chat, meter, percent: () => meter.read().limits[0]?.percent };
 }

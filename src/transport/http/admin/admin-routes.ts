@@ -67,16 +67,18 @@ export function addAdminRoutes(app: FastifyInstance, source: AdminSource): void 
     requests.handle(request, reply, EmptyBody, () => ({ kind: 'raise-version' })),
   );
 
-  app.get<{ Querystring: { readonly mailTo?: unknown } }>(
+  app.get<{ Querystring: { readonly mailTo?: unknown; readonly only?: unknown } }>(
     '/checks',
     admits('operators'),
-    async ({ query: { mailTo = '' } }, reply) => ({
+    async ({ query: { mailTo = '', only } }, reply) => {
+      const { senders, floodingBots } = source.usage();
+      if (only === 'space') return { senders, floodingBots };
+
       // `wrong` lists the problems found. A sign-on provider or mail server may take longer to test than the
       // connection's idle timeout.
-      wrong: await withKeepAlive(reply, () => source.checkExternalServices(String(mailTo))),
-      notes: source.signInProblems?.() ?? [],
-      senders: source.fullestSenders(),
-    }),
+      const wrong = await withKeepAlive(reply, () => source.checkExternalServices(String(mailTo)));
+      return { wrong, notes: source.signInProblems?.() ?? [], senders, floodingBots };
+    },
   );
 
   addLimitsRoutes(app, source);

@@ -15,7 +15,7 @@ import type { AdminDone, AdminRequest } from '../../../raft/driver/membership-po
 import type { SnapshotFile } from '../../../raft/storage/stores.ts';
 import type { ConversationViews } from '../../../chat/views/conversation-views.ts';
 import type { OperatorCommand } from '../../../chat/operator/index.ts';
-import type { SenderUsage } from '../../../chat/views/limit-usage.ts';
+import type { Usage } from '../../../chat/views/limit-usage.ts';
 import type { PeopleViews } from '../../../chat/views/people-views.ts';
 import type { ImportSource } from './import-routes.ts';
 import type { InvitationServices } from '../../mail/team-invitations.ts';
@@ -50,7 +50,7 @@ export interface AdminSource {
   /** The lowest value that a chat limit can get, which is what is in use. */
   lowestLimit(name: ChatLimitName): number;
   /** The senders whose files are nearest to `filesOfSenderMB`. */
-  fullestSenders(): readonly SenderUsage[];
+  usage(): Usage;
   /** What a full chat does; null before the version of the rules that lets an operator choose. */
   whenFull(): WhenFull | null;
   /** Chooses that for the whole cluster. Calls back once. */
