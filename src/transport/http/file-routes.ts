@@ -494,12 +494,11 @@ function closeSignalOf(socket: Socket): AbortSignal {
 
 /** @throws {UploadRefusal} if the chat would refuse a message with a file of this size. */
 async function requireSpace(source: UploadSource, account: number, bytes: number): Promise<void> {
-  const findRefusal = () => source.views()?.refusalOfUpload(account, bytes) ?? null;
-  if (findRefusal() === null) return;
+  if (!source.views()?.refusalOfUpload(account, bytes)) return;
 
   // This node may not know yet of a raised limit, or of deleted files.
   await source.untilCurrent?.();
-  const refusal = findRefusal();
+  const refusal = source.views()?.refuseUpload(account, bytes) ?? null;
   if (refusal === null) return;
   const reason = withoutBrackets(conversationReply(refusal).text);
   throw new UploadRefusal(STATUS_BY_FAULT.full, 'limit-reached', `Nothing was uploaded: ${reason}.`);

@@ -406,7 +406,7 @@ export class Answers {
       const limitMib = Math.floor(limit / MIB);
       return pending.answer(conversationReply(refused('file-too-large', '', limitMib)));
     }
-    const noSpace = views.files()?.refusalOfUpload(account, bytes) ?? null;
+    const noSpace = views.files()?.refuseUpload(account, bytes) ?? null;
     if (noSpace !== null) return pending.answer(conversationReply(noSpace));
     if (files === undefined) return pending.answer(nothingDone('this node keeps no files'));
 

@@ -97,12 +97,11 @@ export class HookUploads {
 
   /** Throws if the chat would refuse a post with files of this size. */
   async #requireSpace({ bot, request }: Sender, bytes: number): Promise<void> {
-    const findRefusal = () => this.#source.files?.views()?.refusalOfUpload(bot.index, bytes) ?? null;
-    if (findRefusal() === null) return;
+    if (!this.#source.files?.views()?.refusalOfUpload(bot.index, bytes)) return;
 
     // This node may not know yet of a raised limit, or of deleted files.
     if (!(await this.#senders.catchUp(request))) throw unreachable();
-    const refusal = findRefusal();
+    const refusal = this.#source.files?.views()?.refuseUpload(bot.index, bytes) ?? null;
     if (refusal !== null) throw refusalError(refusal);
   }
 
