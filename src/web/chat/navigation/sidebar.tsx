@@ -11,6 +11,7 @@ import { AddressReminder } from '../account/address-reminder.tsx';
 import { NotificationOffer } from '../account/notification-offer.tsx';
 import { SsoReminder } from '../account/single-sign-on.tsx';
 import { AdministrationDialog } from '../administration/administration-dialog.tsx';
+import { useSpaceWarning } from '../administration/near-limits.tsx';
 import { say } from '../i18n/say.ts';
 import type { ChatState } from '../model/chat-state.ts';
 import {
@@ -106,6 +107,9 @@ export function Sidebar(props: SidebarProps): JSX.Element {
     if (dialog === 'administration' && !mayAdminister) setDialog(null);
   }, [dialog, mayAdminister]);
 
+  const checksSpace = mayAdminister && state.connection.kind === 'connected' && dialog !== 'administration';
+  const spaceWarning = useSteadyValue(useSpaceWarning(tab.session, checksSpace), restMs, isPointedAt);
+
   const startSearch = (text: string): void => {
     onSearch(text);
     // On a narrow screen, the field is shown only with the results.
@@ -164,6 +168,11 @@ export function Sidebar(props: SidebarProps): JSX.Element {
             onPointerMove={({ pointerType }) => setIsPointedAt(state.isLoaded && pointerType !== 'touch')}
             onPointerLeave={() => setIsPointedAt(false)}
           >
+            {spaceWarning !== null && isAdministrator(listedState) && (
+              <button class="notice" type="button" onClick={() => setDialog('administration')}>
+                {say(spaceWarning)}
+              </button>
+            )}
             {hasPushStopped && (
               <button class="notice" type="button" onClick={onAccount}>
                 {say('pushStopped')}
