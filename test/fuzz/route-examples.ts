@@ -187,6 +187,11 @@ export const DETAILS: Readonly<Record<string, readonly Details[]>> = {
   'POST /people/:name/export': [
     { params: { name: '{user}' }, json: { after: 0 }, before: ['3|#{room}|hello'] },
   ],
+  'POST /people/:name/dry-run': [
+    { params: { name: '{user}' }, json: { command: 'purge', since: '2020-01-01' } },
+    { params: { name: '{user}' }, json: { command: 'delete', withMessages: true } },
+    { params: { name: '{user}' }, json: { command: 'delete-messages', in: '{room}' } },
+  ],
   'POST /people/:name/unban': [{ before: [['/people/{member}/ban']] }],
   'POST /people/:name/unsay': [
     { params: { name: '{user}' }, before: ['3|#{room}|hello', ['/people/{user}/ban']] },

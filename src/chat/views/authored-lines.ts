@@ -19,6 +19,8 @@ import type { MailboxEntry } from '../state/changes/mailbox.ts';
 import { isPinned } from '../state/message-metadata.ts';
 import { isText, type LineHead } from '../state/messages/message-codec.ts';
 import { findAccount, nameKey } from '../state/people.ts';
+import { refused, type Refused } from '../state/result.ts';
+import { isoTime } from '../text/search-terms.ts';
 import { formerNameIn } from '../text/former-author.ts';
 import { isAuthoredBy } from './visibility.ts';
 import { runsOf } from '../state/time-runs.ts';
@@ -50,7 +52,7 @@ export interface AuthoredLines extends Readonly<Counts> {
   readonly kilobytes?: ReadonlyMap<MessageId, number>;
 }
 
-/** Selects the lines of one account, or everybody's lines from before a time. */
+/** Selects the lines of one account, or everybody's lines in a conversation or from before a time. */
 export type WrittenQuery =
   | {
       /** The name or ID of an account. */
@@ -61,7 +63,8 @@ export type WrittenQuery =
       readonly sinceMs: number;
     }
   /** For a full purge: the lines that this account has stored, or has reacted to. */
-  | { readonly storedBy: AccountIndex; readonly sinceMs: number }
+  | { readonly storedBy: AccountIndex; readonly sinceMs: number; readonly withoutReactions?: true }
+  | { readonly conversation: ConversationIndex }
   | { readonly beforeMs: number };
 
 /** Whether a line is wanted. `stop` means that neither it nor a later line of its conversation is. */
@@ -81,6 +84,8 @@ export function totalOf(found: readonly AuthoredLines[]): Counts {
 export function* writtenBy(state: ChatState, query: WrittenQuery): Pausing<readonly AuthoredLines[]> {
   const timeOf = (id: MessageId): number => state.messages.get(id)?.wallTimeMs ?? Infinity;
 
+  if ('conversation' in query) return yield* findLines(state, query.conversation, () => true);
+
   if ('beforeMs' in query) {
     const isOld = (id: MessageId): boolean => timeOf(id) < query.beforeMs;
     const lines = yield* findLines(state, null, (id, { conversation }) => {
@@ -94,9 +99,9 @@ export function* writtenBy(state: ChatState, query: WrittenQuery): Pausing<reado
 
   const isRecent = (id: MessageId): boolean => query.sinceMs === 0 || timeOf(id) >= query.sinceMs;
   if ('storedBy' in query) {
-    const { storedBy } = query;
+    const { storedBy, withoutReactions = false } = query;
     const hasReacted = (id: MessageId): boolean =>
-      hasReactionBy(state.messageMetadata.get(id)?.reactions ?? [], storedBy);
+      !withoutReactions && hasReactionBy(state.messageMetadata.get(id)?.reactions ?? [], storedBy);
     return yield* findLines(
       state,
       null,
@@ -154,6 +159,20 @@ export function* authorsNamed(state: ChatState, typedName: string): Pausing<read
       authors.push({ account, name, isDeleted, lineCount, lastMs: line?.wallTimeMs ?? 0 });
   }
   return authors.sort((a, b) => b.account - a.account);
+}
+
+const MAX_LISTED_AUTHORS = 10;
+
+/** The refusal of a purge by a name that several accounts have had. It lists them. */
+export function refuseSeveralAuthors(authors: readonly Author[]): Refused {
+  const choices = authors.slice(0, MAX_LISTED_AUTHORS).map(describeAuthor).join(', ');
+  return refused('several-accounts', choices, authors.length);
+}
+
+function describeAuthor({ account, name, isDeleted, lineCount, lastMs }: Author): string {
+  const lines = lineCount === 1 ? '1 line' : `${lineCount} lines`;
+  const until = lineCount === 0 ? '' : ` until ${isoTime(lastMs)}`;
+  return `${name}~${account} (${isDeleted ? 'deleted' : 'current'}, ${lines}${until})`;
 }
 
 /** Scans one room, or all conversations if `roomIndex` is null. */

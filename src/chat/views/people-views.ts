@@ -60,6 +60,7 @@ import {
   authorsNamed,
 } from './authored-lines.ts';
 import { findAbandonedRoom } from '../rules/abandoned-rooms.ts';
+import { previewDeletion, type DeletionPreview, type PreviewQuery } from './deletion-preview.ts';
 import { isImposedBy } from '../rules/full-purges.ts';
 
 /** A webhook, for an operator. */
@@ -277,6 +278,12 @@ export class PeopleViews {
       if (room?.kind === 'room' && isImposedBy(this.#state, room, account)) found.push(room.index);
     }
     return found;
+  }
+
+  /** What an operator's deletion of an account, or of its messages, would remove. */
+  *previewDeletion(query: PreviewQuery): Pausing<DeletionPreview> {
+    const imposedRooms = query.command === 'purge' ? yield* this.roomsImposedBy(query.account) : [];
+    return yield* previewDeletion(this.#state, query, imposedRooms);
   }
 
   /** The first account with this mail address. */

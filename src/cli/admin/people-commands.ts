@@ -31,6 +31,7 @@ const NOUNS: Readonly<Record<string, string>> = {
 /** `people` has the operator commands up to this version of the rules, and gets no new ones. */
 const LAST_VERSION_OF_PEOPLE = 6;
 const EACH_HELP = 'give each of up to 100 addresses its own code, and skip those that need no invitation';
+const DRY_RUN_HELP = 'only count the messages, and list the rooms in which the account is the last member';
 const JSON_OPTION = ['--json', 'print one JSON object per line'] as const;
 
 /** Whether this word of a command line may select a command that is generated from a declaration. */
@@ -75,6 +76,8 @@ export function addPeople(
   const verbOf = (noun: string, verb: string): Command | undefined =>
     groups.get(noun)?.commands.find((command) => command.name() === verb);
   verbOf('users', 'delete')?.option('--with-messages', 'first delete all messages and files of the account');
+  for (const verb of ['purge', 'delete', 'delete-messages'])
+    verbOf('users', verb)?.option('--dry-run', DRY_RUN_HELP);
   if (operatorCommands.some(({ kind }) => kind === 'restore-room'))
     verbOf('rooms', 'list')?.option('--abandoned', 'list the rooms that are kept without members instead');
 

@@ -321,6 +321,7 @@ export async function runOperatorCommand(
   if (declaration.kind === 'registration' && values['registration'] === undefined)
     return showRegistration(options);
 
+  if (values['dryRun'] !== undefined) return dryRun(declaration, values, options);
   if (values['withMessages'] !== undefined) return deleteWithMessages(String(values['name']), options);
 
   // `invitations create --each` has a route of its own, with the same parameters.
@@ -388,6 +389,18 @@ async function clearMailbox(
   const direction = mail === 'sent' ? 'from' : 'for';
   process.stdout.write(`Deleted ${removed} unread messages ${direction} ${String(name)}.\n`);
   return EXIT.ok;
+}
+
+/** `--dry-run` for `users purge`, `users delete` and `users delete-messages`. */
+async function dryRun(
+  { usage }: DeclaredOperatorCommand,
+  { name, in: room, since, withMessages }: CommandArguments,
+  options: ClusterOptions,
+): Promise<number> {
+  const [, command] = usage.split(' ');
+  const path = `${accountPath(String(name))}/dry-run`;
+  const body = { command, in: room, since, withMessages };
+  return printReply(await sendOperatorCommand(options, { method: 'POST', path, body }));
 }
 
 /**

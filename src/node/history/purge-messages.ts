@@ -22,9 +22,7 @@ import type { Pausing } from '../../base/cold-store.ts';
 import { runView } from '../../base/run-view.ts';
 import type { CommandBody } from '../../chat/commands/index.ts';
 import type { OperatorCommand } from '../../chat/operator/index.ts';
-import { refused } from '../../chat/state/result.ts';
-import { isoTime } from '../../chat/text/search-terms.ts';
-import { totalOf, type Author, type AuthoredLines } from '../../chat/views/authored-lines.ts';
+import { refuseSeveralAuthors, totalOf, type AuthoredLines } from '../../chat/views/authored-lines.ts';
 import type { PeopleViews } from '../../chat/views/people-views.ts';
 import { NO_MESSAGE, messageId, type AccountIndex, type MessageId } from '../../chat/ids.ts';
 import type { NodeCommands, ExternalCommand, TaskDone } from '../../transport/pipe/submissions.ts';
@@ -57,7 +55,6 @@ const MAX_ROUNDS = 3;
 const PAUSE_MS = 500;
 /** How often one command is submitted before the purge is reported as in doubt. */
 const MAX_TRIES = 20;
-const MAX_LISTED_AUTHORS = 10;
 
 type Parts = Pick<Replication, 'isCurrentWithin'> & {
   readonly service: { readonly nodeCommands: Pick<NodeCommands, 'operate' | 'submit'> };
@@ -119,10 +116,7 @@ async function purgeFully(
 ): Promise<Outcome> {
   // A name can pass to another user, whose messages must stay.
   const authors = await find(parts, (views) => views.authorsNamed(purge.name));
-  if (authors.length > 1) {
-    const choices = authors.slice(0, MAX_LISTED_AUTHORS).map(describeAuthor).join(', ');
-    return ['done', refused('several-accounts', choices, authors.length)];
-  }
+  if (authors.length > 1) return ['done', refuseSeveralAuthors(authors)];
 
   // The rules find an existing account only by its plain name.
   const [author] = authors;
@@ -141,12 +135,6 @@ async function purgeFully(
     count += removed;
   }
   return ['done', { ...result, count }];
-}
-
-function describeAuthor({ account, name, isDeleted, lineCount, lastMs }: Author): string {
-  const lines = lineCount === 1 ? '1 line' : `${lineCount} lines`;
-  const until = lineCount === 0 ? '' : ` until ${isoTime(lastMs)}`;
-  return `${name}~${account} (${isDeleted ? 'deleted' : 'current'}, ${lines}${until})`;
 }
 
 /**

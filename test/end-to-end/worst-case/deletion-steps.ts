@@ -10,9 +10,10 @@ import { LONERS, person } from './worst-chat.ts';
 /** A day after all prepared messages, and before those that the steps send. */
 const DAY = '2020-01-01';
 
-/** This needs the whole history, so it runs before any limit is lowered. */
+/** These need the whole history, so they run before any limit is lowered. */
 export const COUNT_BY_DATE_STEPS: Readonly<Record<string, Step>> = {
   'POST /messages/count': request(({ http }) => http('POST', '/messages/count', { before: DAY })),
+  'POST /people/:name/dry-run': accountCommand('dry-run', 3, { command: 'purge' })[1],
 };
 
 /**

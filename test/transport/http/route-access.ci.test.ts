@@ -197,7 +197,11 @@ describe('the request bodies in docs/reference/http-api.md', () => {
 
   beforeAll(async () => {
     // Routes look at the body only once the chat has views and shared settings.
-    const views = { rules: NEWEST, writtenBy: () => ({ next: () => ({ done: true, value: [] }) }) } as never;
+    const views = {
+      rules: NEWEST,
+      byName: () => null,
+      writtenBy: () => ({ next: () => ({ done: true, value: [] }) }),
+    } as never;
     server = await startHttpServer({
       ...options,
       admin: adminSourceWith({

@@ -43,6 +43,11 @@ export const OUTCOME_UNKNOWN: AdminReply = {
   message: `Timed out: no majority confirmed this within ${ADMIN_TIMEOUT_MS / 1_000} s. It may still take effect, so check before you retry.`,
 };
 
+export const NODE_BEHIND: AdminReply = {
+  code: 'no-leader',
+  message: 'This node cannot reach a majority, so its data may be out of date. Try again in a moment.',
+};
+
 export const NO_MAJORITY: AdminReply = {
   code: 'refused',
   message:

@@ -25,6 +25,7 @@ import { OUTCOME_UNKNOWN, send, type AdminReply } from './admin-replies.ts';
 import { ADMIN_TIMEOUT_MS, withKeepAlive } from '../timeouts.ts';
 import { admits } from './admin-guard.ts';
 import { addBackupRoute } from './backup-routes.ts';
+import { addDryRunRoute } from './dry-run-route.ts';
 import { addImportRoutes } from './import-routes.ts';
 import { addLimitsRoutes } from './limits-routes.ts';
 import { addMessageRoutes } from './message-routes.ts';
@@ -87,6 +88,7 @@ export function addAdminRoutes(app: FastifyInstance, source: AdminSource): void 
   addReplayRoutes(app, source);
   addPeopleRoutes(app, source.people, source);
   addMessageRoutes(app, source);
+  addDryRunRoute(app, source);
   addImportRoutes(app, source.imports, source);
 
   app.post('/snapshot', admits('own-machine'), (request, reply) =>

@@ -21,7 +21,7 @@ import { outcomeWithin } from '../../callback-timeouts.ts';
 import type { TaskDone } from '../../pipe/submissions.ts';
 import type { AdminSource } from './admin-source.ts';
 import { badRequest } from './admin-bodies.ts';
-import { NO_MAJORITY, OUTCOME_UNKNOWN, send } from './admin-replies.ts';
+import { NODE_BEHIND, NO_MAJORITY, OUTCOME_UNKNOWN, send } from './admin-replies.ts';
 import { ADMIN_TIMEOUT_MS, CATCH_UP_TIMEOUT_MS } from '../timeouts.ts';
 import { bodyOf, streamJsonList } from './json-stream.ts';
 import { admits } from './admin-guard.ts';
@@ -206,10 +206,6 @@ const UploadTicketBody = z.strictObject({ id: fileId, account: wholeNumber.min(1
 const NO_SIGNING_KEY = {
   code: 'no-leader',
   message: 'This node does not accept files yet. Try again in a moment.',
-} as const;
-const NODE_BEHIND = {
-  code: 'no-leader',
-  message: 'This node cannot reach a majority, so its data may be out of date. Try again in a moment.',
 } as const;
 const NO_SPACE_FOR_FILES: ImportAnswer = {
   code: 'refused',

@@ -40,7 +40,7 @@ export const done = (message: string, more: Omit<PeopleDone, 'code' | 'message'>
 /** The result of a successful operator command. `ordered` is its stored kind. */
 export type CommandResult = Extract<ChatResult, { readonly kind: 'ordered' }>;
 
-const RULES_TOO_OLD: AdminReply = {
+export const RULES_TOO_OLD: AdminReply = {
   code: 'refused',
   message:
     'The cluster cannot do this yet. If it has just started, try again in a moment. After an update, run npx --no conclave upgrade once all nodes run this version.',
