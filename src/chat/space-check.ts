@@ -26,6 +26,7 @@ const EXEMPT: ReadonlySet<CommandBody['kind']> = new Set([
   'enter',
   'vouch',
   'logout',
+  'sign-out',
   'choose-password',
   'change-password',
   'renew-password',

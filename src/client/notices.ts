@@ -159,6 +159,8 @@ export function logoutReasonText(reason: string): string {
       return 'an operator ended the session';
     case 'lapsed':
       return 'single sign-on has expired; sign in again on the web page';
+    case 'signed-out':
+      return 'the account signed this device out';
     default:
       return `the cluster ended the session (${visibleText(reason)})`;
   }

@@ -70,11 +70,11 @@ export function changesLogin(line: string): boolean {
 }
 
 /**
- * Whether a command may contain a password or a login code. Such lines are left out where others could read
- * them.
+ * Whether a command may contain a password, a login code or a client ID. Such lines are left out where others
+ * could read them.
  */
 export const holdsPassword = (line: string): boolean =>
-  changesLogin(line) || /^\s*(?:pass(?:word)?|app|verify)\s*(?:\||$)/.test(line);
+  changesLogin(line) || /^\s*(?:pass(?:word)?|app|verify|sign-out)\s*(?:\||$)/.test(line);
 
 /**
  * Whether the client must confirm its received replies with a `hello` before this command. Messages returned

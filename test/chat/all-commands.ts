@@ -313,6 +313,7 @@ export class AllCommands {
         passwordHash: 'new',
       }),
       'make-pass': () => ({ key: this.#key() }),
+      'sign-out': () => ({ whom: pick('others', 'clients'), clients: [pick(...SECRETS), pick(...SECRETS)] }),
       logout: none,
       hello: () => this.#hello(false),
       'hello-device': () => this.#hello(true),

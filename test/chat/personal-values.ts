@@ -133,6 +133,8 @@ function endedBy(body: CommandBody, caller: number | undefined, state: ChatState
       return ofAccount(caller, 'login code');
     case 'change-password':
       return ofAccount(caller, 'password', ...OF_LOGINS);
+    case 'sign-out':
+      return ofAccount(caller, ...(body.whom === 'others' ? OF_LOGINS : []));
     case 'renew-password':
       return ofAccount(body.account, 'password', ...OF_LOGINS);
     case 'app':

@@ -47,6 +47,7 @@ const THEMES: readonly Theme[] = [
     app: 4,
     'make-pass': 3,
     'change-password': 2,
+    'sign-out': 2,
     'operate log-out': 1,
     'operate ban': 1,
     'operate unban': 3,

@@ -79,6 +79,7 @@ import { rooms } from './rooms/rooms.ts';
 import { search } from './history/search.ts';
 import { send } from './messages/send.ts';
 import { show } from './history/show.ts';
+import { signOut } from './logins/sign-out.ts';
 import { signPush } from './notifications/sign-push.ts';
 import { fileKey } from './files/file-key.ts';
 import { signUploads } from './files/sign-uploads.ts';
@@ -115,6 +116,7 @@ export const PROTOCOL_REQUESTS = [
   collect,
   deleteAccount,
   changePassword,
+  signOut,
   createLoginCode,
   enter,
   app,

@@ -336,6 +336,7 @@ const LOGOUT_TEXTS: Readonly<Record<LogoutReason, string>> = {
   password: 'your password has been changed',
   operator: 'an operator has ended your login',
   lapsed: 'sign in with your company again, the last time is too long ago',
+  'signed-out': 'your account has signed this device out',
 };
 
 /**

@@ -252,13 +252,14 @@ export function checkProof(
 }
 
 /**
- * The changes that end an account's logins, except the one that sent the command. They also revoke its login
- * code, app passwords and push subscriptions.
+ * The changes that end an account's logins, except the one that sent the command and those of the `spared`
+ * clients. They also revoke its login code, app passwords and push subscriptions.
  */
 export function endLogins(
   { index, session, devices }: Readonly<Account>,
   reason: LoggedOutBecause,
   except: CommandSource | null,
+  spared: readonly ClientKey[] = [],
 ): readonly Change[] {
   const changes: Change[] = [
     { kind: 'dropLoginCode', account: index },
@@ -267,10 +268,13 @@ export function endLogins(
   ];
 
   const isSendersSession = session !== null && except !== null && belongsTo(session, except);
-  if (session !== null && !isSendersSession)
+  const isSparedSession = session?.kind === 'client' && spared.includes(session.client);
+  if (session !== null && !isSendersSession && !isSparedSession)
     changes.push({ kind: 'endSession', account: index, because: reason });
+
   for (const client of devices)
-    if (client !== except?.client?.key) changes.push({ kind: 'endDeviceLogin', client, because: reason });
+    if (client !== except?.client?.key && !spared.includes(client))
+      changes.push({ kind: 'endDeviceLogin', client, because: reason });
   return changes;
 }
 

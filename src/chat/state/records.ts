@@ -86,8 +86,8 @@ import type { BytesInPlace } from '../bytes/byte-writer.ts';
 /** Tells a `RecordTable` whether a snapshot may still read the record, so that a change needs a copy. */
 export const version = derived(() => 0);
 
-/** Why a login was ended. `lapsed` means that the single sign-on expired. */
-const loggedOutBecause = wordOrNone('elsewhere', 'deleted', 'password', 'operator', 'lapsed');
+/** Why a login was ended. `lapsed` means that the single sign-on expired, and `signed-out` is `sign-out`. */
+const loggedOutBecause = wordOrNone('elsewhere', 'deleted', 'password', 'operator', 'lapsed', 'signed-out');
 export type LoggedOutBecause = ValueOf<typeof loggedOutBecause>;
 
 const connectionRef = group('connectionRef', { node, number: connectionNumber });

@@ -368,4 +368,5 @@ const LOGOUT_MESSAGES: Readonly<Record<string, string>> = {
   password: 'you were logged out: the password was changed, or this app password was revoked',
   operator: 'you were logged out by an operator',
   lapsed: 'you were logged out: single sign-on has expired; sign in again on the web page',
+  'signed-out': 'you were logged out from another device, which also revoked your app passwords',
 };

@@ -247,6 +247,11 @@ export class RequestRunner {
       case 'make-pass':
         this.submit(connection, pending, { kind: 'make-pass', key: loginCodeKeyOf(request.code) });
         return;
+      case 'sign-out': {
+        const clients = request.clientIds.map((id) => clientKeyOf(id));
+        this.submit(connection, pending, { kind: 'sign-out', whom: request.whom, clients });
+        return;
+      }
       // Creates an app password, a separate password for one program.
       case 'app':
         this.submit(connection, pending, { kind: 'app', name: request.name, key: appKeyOf(request.code) });

@@ -19,7 +19,7 @@ import { VERSION_WITH } from '../../version-table.ts';
 /** The usage error for a malformed `hello`. */
 export const HELLO_USAGE =
   'hello takes a client ID of 22 to 64 of A-Z a-z 0-9 _ - and a number, as in hello|clientId|1';
-const CLIENT_ID = /^[A-Za-z0-9_-]{22,64}$/;
+export const CLIENT_ID = /^[A-Za-z0-9_-]{22,64}$/;
 
 interface Hello {
   readonly clientId: string;

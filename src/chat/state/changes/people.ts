@@ -39,6 +39,11 @@ export function setPassword(
   });
 }
 
+/** Voids the account's links that reset its password or confirm an address, as a new password does. */
+export function voidEmailedLinks(state: ChatState, { account }: { account: AccountIndex }): void {
+  state.alterAccount(account, (it) => void (it.credentialVersion += 1));
+}
+
 /** The private settings that an account's devices show. */
 const PRIVATE_FIELDS = ['quietUntilMs', 'quietHours', 'mail'] as const;
 
