@@ -30,6 +30,7 @@ import {
   invitedLine,
   joiningLine,
   loginLine,
+  signOutLine,
   importedRoomLine,
   version5Line,
   retentionLine,
@@ -90,6 +91,11 @@ export class HelloClient {
 
   get unanswered(): number {
     return this.#machine?.unanswered ?? 0;
+  }
+
+  /** Its client ID, if it uses the shared accounts, from which anybody may sign it out. */
+  get sharedId(): string | null {
+    return this.kind === 'wild' ? (this.#saved?.clientId ?? null) : null;
   }
 
   get account(): string {
@@ -246,6 +252,7 @@ export class HelloClient {
       return deviceLine(stream, plan.certainClients, texts, this.#own);
     }
 
+    if (this.#world.hasSignOuts && stream.chance(0.1)) return signOutLine(stream, this.#world.clients);
     if (hasVersion5 && stream.chance(0.2)) return loginLine(stream);
     if (hasVersion3 && stream.chance(0.3)) return version3Line(stream);
     return wildLine(stream, plan.certainClients, texts);

@@ -6,7 +6,7 @@ import type { Stream } from '../world/dice.ts';
 import { MS } from '../world/settings.ts';
 import type { ClientSocket } from '../world/sockets.ts';
 import type { World } from '../world/world.ts';
-import { loginLine, version3Line, wildLine } from './workload.ts';
+import { loginLine, signOutLine, version3Line, wildLine } from './workload.ts';
 
 type Command = Extract<Executed, { kind: 'command' }>;
 
@@ -105,6 +105,15 @@ export class TerminalUser {
     });
   }
 
+  #randomLine(): string {
+    const world = this.#world;
+    const stream = this.#stream;
+    if (world.hasSignOuts && stream.chance(0.1)) return signOutLine(stream, world.clients);
+    if (world.hasVersion5 && stream.chance(0.2)) return loginLine(stream);
+    if (world.hasVersion3 && stream.chance(0.3)) return version3Line(stream);
+    return wildLine(stream, world.plan.certainClients, world.texts);
+  }
+
   #sendOrDisconnect(): void {
     this.#commandsLeft -= 1;
     if (this.#commandsLeft < 0 || !this.#world.isFaultPhase) {
@@ -113,12 +122,7 @@ export class TerminalUser {
       return;
     }
 
-    const line =
-      this.#world.hasVersion5 && this.#stream.chance(0.2)
-        ? loginLine(this.#stream)
-        : this.#world.hasVersion3 && this.#stream.chance(0.3)
-          ? version3Line(this.#stream)
-          : wildLine(this.#stream, this.#world.plan.certainClients, this.#world.texts);
+    const line = this.#randomLine();
     const open = { invocation: this.#world.clientOracle.onRequest(this.who, line), line, lines: [] };
     this.#pending = open;
     this.#world.record({ kind: 'asks', who: this.who, line });
@@ -226,6 +230,7 @@ function matchesLine(line: string, body: CommandBody | undefined): boolean {
     case 'app':
     case 'unapp':
     case 'vouch':
+    case 'sign-out':
     case 'mail':
       return operation === body.kind;
     case 'register':

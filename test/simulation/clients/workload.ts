@@ -89,6 +89,16 @@ export function loginLine(stream: Stream): string {
   return 'mail|';
 }
 
+/** A request of version 10, which spares or signs out some of the clients of shared accounts. */
+export function signOutLine(
+  stream: Stream,
+  clients: readonly { readonly sharedId: string | null }[],
+): string {
+  const ids = clients.flatMap(({ sharedId }) => (sharedId !== null && stream.chance(0.5) ? sharedId : []));
+  const whom = ids.length > 0 && stream.chance(0.4) ? 'clients' : 'others';
+  return ['sign-out', whom, ...ids].join('|');
+}
+
 const LINK = 'link-of-';
 /** The password reset link that was emailed to an account. */
 const linkFor = (account: string): string => `${LINK}${account}`;

@@ -156,6 +156,7 @@ function withTheme(drawn: Plan, theme: Theme, dice: Dice): Plan {
     ...(theme.devices === undefined ? {} : { devices: stream.pick(theme.devices), everyday: true as const }),
     ...(theme.devices !== undefined && theme.guided === undefined && { outside: true }),
     ...(theme.devices !== undefined && !theme.refuses && drawLateUpgrade(dice.of('version 6'), plan.forMs)),
+    ...(theme.devices !== undefined && { signOuts: true }),
     ...(theme.retention && { retention: true }),
     ...(theme.refuses && { refuses: true }),
     ...(theme.departures && { departures: true, wildClients: 2 }),

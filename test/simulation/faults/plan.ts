@@ -356,6 +356,8 @@ export interface Plan {
   readonly refuses?: true;
   /** Whether devices also reply, react, pin, and change rooms and profiles. */
   readonly everyday?: true;
+  /** Whether the users of shared accounts sign out clients, under version 10. */
+  readonly signOuts?: true;
   /** Whether an operator imports another chat and undoes that, and users get emails about missed messages. */
   readonly outside?: true;
   /** Whether shared accounts join rooms. Once deleted, they leave one room per command. */

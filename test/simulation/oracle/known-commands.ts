@@ -1,4 +1,5 @@
 import type { CommandBody } from '../../../src/chat/commands/index.ts';
+import type { ReferenceState } from './reference-state.ts';
 
 /**
  * The commands that the model executes, with the version of the rules that introduced each. These are all
@@ -30,6 +31,7 @@ const SINCE_VERSION = {
   ...introducedIn(7, ['administer', 'delete-before']),
   ...introducedIn(8, ['add', 'edit-post']),
   ...introducedIn(9, ['purge-step']),
+  ...introducedIn(10, ['sign-out']),
 };
 type Known = Extract<CommandBody, { readonly kind: keyof typeof SINCE_VERSION }>;
 
@@ -59,6 +61,18 @@ export const isKnown = (body: CommandBody): body is Known => Object.hasOwn(SINCE
 
 export const isNodeCommand = (body: CommandBody): body is NodeCommandBody =>
   (NODE_COMMANDS as readonly string[]).includes(body.kind);
+
+/** The version of the rules in force. */
+export function versionOf({ conversations, quotas }: ReferenceState): number {
+  if (conversations === null) return 1;
+  if (quotas === null) return 2;
+  if (conversations.hasVersion10) return 10;
+  if (conversations.hasVersion9) return 9;
+  if (conversations.hasVersion8) return 8;
+  if (conversations.hasVersion7) return 7;
+  if (conversations.departing !== null) return 6;
+  return conversations.hasVersion5 ? 5 : conversations.hasVersion4 ? 4 : 3;
+}
 
 /** Whether this version of the rules supports the command and all its values. */
 export const isSupportedBy = (version: number, body: Known): boolean =>

@@ -1,7 +1,7 @@
 import type { CommandBody } from '../../../src/chat/commands/index.ts';
 import type { ChatResult, Refusal } from '../../../src/chat/state/result.ts';
 import type { LoginProof } from '../../../src/chat/rules/logins.ts';
-import type { RefAccount, RefConnection, ReferenceState } from './reference-state.ts';
+import type { RefAccount, RefClient, RefConnection, ReferenceState } from './reference-state.ts';
 import { changeRights } from './reference-administrators.ts';
 import { devicesOf, emptyFor } from './reference-mailboxes.ts';
 import { isOnline } from './reference-reading.ts';
@@ -232,18 +232,24 @@ export function setPassword(account: RefAccount, passwordHash: string): void {
   account.credentialVersion += 1;
 }
 
-/** Ends all logins of the account except that of the connection `except`, and revokes its app passwords. */
-export function logOut(state: ReferenceState, account: RefAccount, except: RefConnection | null): void {
+/** Revokes the app passwords, and ends all logins but those of `except` and the `spared` clients. */
+export function logOut(
+  state: ReferenceState,
+  account: RefAccount,
+  except: RefConnection | null,
+  spared: readonly RefClient[] = [],
+): void {
   const mine = except === null ? undefined : clientOf(state, except);
   const { session } = account;
   const isMine =
     session !== null &&
     (session.kind === 'client'
-      ? session.key === mine?.key
+      ? [mine, ...spared].some((it) => it?.key === session.key)
       : session.at === except?.key && mine === undefined);
   if (!isMine) endSession(state, account.index);
   account.apps.clear();
-  for (const device of devicesOf(state, account.index)) if (device !== mine) device.account = null;
+  for (const device of devicesOf(state, account.index))
+    if (device !== mine && !spared.includes(device)) device.account = null;
 }
 
 /** Whether the proof is a check against the account's current password, and with which outcome. */

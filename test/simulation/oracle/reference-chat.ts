@@ -6,7 +6,7 @@ import type { ChatResult, Mail } from '../../../src/chat/state/result.ts';
 import type { MessageId } from '../../../src/chat/ids.ts';
 import { mailOf } from '../../chat/mail-of.ts';
 import { isSpaceRefusal } from './full-chat-checks.ts';
-import { isKnown, isNodeCommand, isSupportedBy, type NodeCommandBody } from './known-commands.ts';
+import { isKnown, isNodeCommand, isSupportedBy, type NodeCommandBody, versionOf } from './known-commands.ts';
 import { importLines, importPeople, revokeImported, undoImport } from './reference-import.ts';
 import { arrive, deliver, devicesOf, forget, pushMailbox, receive } from './reference-mailboxes.ts';
 import {
@@ -20,7 +20,7 @@ import {
 } from './reference-accounts.ts';
 import { administratorRefusal, passwordRefusal } from './reference-administrators.ts';
 import { ReferenceCleanup } from './reference-cleanup.ts';
-import { changeApps, logInWithoutPassword, expireSsoLogins } from './reference-logins.ts';
+import { changeApps, logInWithoutPassword, expireSsoLogins, signOut } from './reference-logins.ts';
 import { executeMessageCommand } from './reference-message-commands.ts';
 import { noteReaders } from './reference-reading.ts';
 import { hidePrivateRoom, executeRanks } from './reference-ranks.ts';
@@ -131,6 +131,12 @@ export class ReferenceChat {
     this.state.cleanup = new ReferenceCleanup(this.state, conversations);
   }
 
+  /** Version 10: signing out. */
+  enableVersion10(): void {
+    const { conversations } = this.state;
+    if (conversations !== null) conversations.hasVersion10 = true;
+  }
+
   /** `atMs` is the cluster time. `machineResult` comes from a real machine that applied the same log. */
   apply(node: string, command: ChatCommand, atMs: number, machineResult: ChatResult): ChatResult {
     const { conversations } = this.state;
@@ -142,7 +148,7 @@ export class ReferenceChat {
 
     // Connection 0 stands for the node itself. Its commands that the model lacks get the machine's result.
     if (isKnown(body)) {
-      if (!isSupportedBy(this.#version, body)) return { kind: 'unreadable' };
+      if (!isSupportedBy(versionOf(this.state), body)) return { kind: 'unreadable' };
     } else if (connection === 0 || machineResult.kind === 'unreadable') return machineResult;
     if (conversations === null) return this.#applyToConnection(node, command);
     if (body.kind === 'clock' || body.kind === 'trim' || body.kind === 'configure')
@@ -216,19 +222,6 @@ export class ReferenceChat {
         mailboxMessages: mailboxMessages ?? limits.mailboxMessages,
       };
     return this.#machineResult;
-  }
-
-  /** The version of the rules in force. */
-  get #version(): number {
-    const { conversations, quotas } = this.state;
-    if (conversations === null) return 1;
-    if (quotas === null) return 2;
-    if (conversations.hasVersion10) return 10;
-    if (conversations.hasVersion9) return 9;
-    if (conversations.hasVersion8) return 8;
-    if (conversations.hasVersion7) return 7;
-    if (conversations.departing !== null) return 6;
-    return conversations.hasVersion5 ? 5 : conversations.hasVersion4 ? 4 : 3;
   }
 
   #applyToConnection(node: string, { connection: number, request, body }: ChatCommand): ChatResult {
@@ -398,6 +391,8 @@ export class ReferenceChat {
       case 'vouch':
       case 'renew-password':
         return logInWithoutPassword(state, connectionAt(state, node, number), body, this.#machineResult);
+      case 'sign-out':
+        return signOut(state, here, body);
       case 'send':
         return state.conversations === null
           ? this.#send(here, body.to, plainText(body.text), body.wallTimeMs)

@@ -146,7 +146,7 @@ export class ReferenceConversations {
   hasVersion8 = false;
   /** Whether version 9 of the rules is in force. */
   hasVersion9 = false;
-  /** Whether deleting an account keeps the open rooms in which only it wrote. */
+  /** Whether version 10 of the rules is in force. */
   hasVersion10 = false;
   /** Whether `whenFull` is `refuse`. */
   refuses = false;

@@ -1,9 +1,10 @@
 import type { CommandBody } from '../../../src/chat/commands/index.ts';
+import { NO_MESSAGE } from '../../../src/chat/ids.ts';
 import type { ChatResult } from '../../../src/chat/state/result.ts';
 import { NO_PASSWORD } from '../../../src/chat/state/settings-and-hooks.ts';
 import { devicesOf } from './reference-mailboxes.ts';
 import { logOut, setPassword } from './reference-accounts.ts';
-import { endSession, logIn } from './reference-sessions.ts';
+import { clientOf, endSession, logIn, loginOf } from './reference-sessions.ts';
 import type { RefAccount, RefConnection, ReferenceState } from './reference-state.ts';
 
 type Of<Kind> = Extract<CommandBody, { readonly kind: Kind }>;
@@ -69,6 +70,34 @@ export function changeApps(
   if (holder?.app === name) endSession(state, account.index);
   for (const device of devicesOf(state, account.index)) if (device.app === name) device.account = null;
   return machineResult;
+}
+
+/** `sign-out|others` and `sign-out|clients`. The model decides both itself. */
+export function signOut(
+  state: ReferenceState,
+  here: RefConnection | undefined,
+  { whom, clients }: Of<'sign-out'>,
+): ChatResult {
+  const named = clients.flatMap((key) => state.clients.get(key) ?? []);
+  const success = { kind: 'done', name: '', id: NO_MESSAGE, wallTimeMs: 0 } as const;
+
+  if (whom === 'clients') {
+    for (const client of named) {
+      if (client.account !== null && client.received === null) endSession(state, client.account);
+      client.account = null;
+    }
+    return { ...success, action: 'clients-signed-out', subject: '' };
+  }
+
+  const account = state.accounts.get(loginOf(state, here) ?? -1);
+  if (here === undefined || account === undefined) return { kind: 'not-logged-in' };
+  const { app } = clientOf(state, here) ?? here;
+  if (app !== '') return { kind: 'refused', why: 'only-logs-in', subject: app, limit: 0 };
+
+  account.credentialVersion += 1;
+  const spared = named.filter((it) => it.app === '');
+  logOut(state, account, here, spared);
+  return { ...success, action: 'others-signed-out', subject: account.name };
 }
 
 /**

@@ -181,6 +181,11 @@ export class World {
     return this.plan.everyday === true && this.checker.reference.behaviour > 7;
   }
 
+  /** Whether the run uses `sign-out`, which came with version 10. */
+  get hasSignOuts(): boolean {
+    return this.plan.signOuts === true && this.checker.reference.behaviour > 9;
+  }
+
   /** In runs with retention and version 9, all wall clocks are an hour ahead for a third of the time. */
   get clockErrorMs(): number {
     if (this.plan.retention !== true || this.checker.reference.behaviour < 9) return 0;
