@@ -13,6 +13,7 @@ import { Browser as Phone, PushService } from '../support/push-service.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 import { until } from '../support/until.ts';
 import { startChromium } from './browsers/installed-browsers.ts';
+import { fakePushManager } from './fake-push-manager.ts';
 import { Person } from './person.ts';
 
 const CA_FILE = fileURLToPath(new URL('../support/certificates/authority.pem', import.meta.url));
@@ -89,37 +90,7 @@ describe('webhooks and push notifications (needs Chromium)', () => {
     const phone = new Phone();
     const context = await browser.newContext({ permissions: ['notifications'] });
 
-    // Fake the PushManager, because tests cannot reach a real push service. It keeps its state in
-    // localStorage: 'subscribed' has the server's key, and subscribing fails while 'push service' is 'gone'.
-    await context.addInitScript(
-      ({ endpoint, keys }) => {
-        const manager = PushManager.prototype as unknown as Record<
-          string,
-          (options?: object) => Promise<unknown>
-        >;
-        const subscription = (key: string): object => {
-          const base64 = key.replaceAll('-', '+').replaceAll('_', '/');
-          const bytes = Uint8Array.from(atob(base64), (character) => character.charCodeAt(0));
-          return {
-            endpoint,
-            options: { applicationServerKey: bytes.buffer },
-            toJSON: () => ({ endpoint, keys }),
-            unsubscribe: async () => localStorage.removeItem('subscribed'),
-          };
-        };
-        manager['subscribe'] = async (options) => {
-          const { applicationServerKey } = options as { readonly applicationServerKey: string };
-          if (localStorage.getItem('push service') === 'gone') throw new Error('no push service');
-          localStorage.setItem('subscribed', applicationServerKey);
-          return subscription(applicationServerKey);
-        };
-        manager['getSubscription'] = async () => {
-          const key = localStorage.getItem('subscribed');
-          return key === null ? null : subscription(key);
-        };
-      },
-      { endpoint: service.addressOf('phone'), keys: { p256dh: phone.key, auth: phone.auth } },
-    );
+    await fakePushManager(context, service.addressOf('phone'), phone);
 
     const bob = await Person.open(cluster, lastNode(), 'bob', context);
     await bob.createAccount();

@@ -13,7 +13,7 @@ import { isQuiet, unreadTotals, type ChatState } from '../model/chat-state.ts';
 import { supports } from '../model/features.ts';
 import { shownName } from '../model/names.ts';
 import { markAllRead } from '../navigation/read-keys.ts';
-import type { ChatSession, ChatProps } from '../session/chat-session.ts';
+import type { ChatSession, ChatProps, Outcome } from '../session/chat-session.ts';
 import type { Drafts } from '../session/drafts.ts';
 import type { Notifier, PushNotifications, PushState } from '../session/notifications.ts';
 import { pageSetting } from '../session/page-parameters.ts';
@@ -34,12 +34,13 @@ interface SettingsDialogProps {
   readonly push: PushNotifications;
   readonly drafts: Drafts;
   readonly onSignOut: () => void;
+  readonly onSignOutOthers: () => Promise<Outcome>;
   readonly onClose: () => void;
 }
 
 /** The settings of the account and of this browser, in sections. */
 export function SettingsDialog(props: SettingsDialogProps): JSX.Element {
-  const { state, session, notifier, push, drafts, onSignOut, onClose } = props;
+  const { state, session, notifier, push, onClose } = props;
   const profile: Section = {
     title: say('profileSection'),
     content: (
@@ -85,9 +86,7 @@ export function SettingsDialog(props: SettingsDialogProps): JSX.Element {
     ...(hasBlocked.current ? [blocked] : []),
     {
       title: say('account'),
-      content: (
-        <AccountSettings state={state} session={session} drafts={drafts.count} onSignOut={onSignOut} />
-      ),
+      content: <AccountSettings {...props} />,
     },
   ];
 
@@ -138,24 +137,18 @@ function ThemeChoice(): JSX.Element {
   );
 }
 
-interface AccountSettingsProps {
-  readonly state: ChatState;
-  readonly session: ChatSession;
-  /** The number of unsent drafts. */
-  readonly drafts: number;
-  readonly onSignOut: () => void;
-}
-
 /** The section for the account: login settings, the connected server, and signing out. */
-function AccountSettings({ state, session, drafts, onSignOut }: AccountSettingsProps): JSX.Element {
+function AccountSettings(props: SettingsDialogProps): JSX.Element {
+  const { state, session, push, drafts, onSignOut, onSignOutOthers } = props;
+
   // The number of texts that signing out would discard: unconfirmed and refused messages, drafts, and the
   // unsent messages of other tabs.
-  const unsentCount = state.outgoing.length + state.refused.length + drafts + session.unsentElsewhere;
+  const unsentCount = state.outgoing.length + state.refused.length + drafts.count + session.unsentElsewhere;
 
   const { connection } = state;
   return (
     <>
-      <LoginSettings state={state} session={session} />
+      <LoginSettings state={state} session={session} push={push} onSignOutOthers={onSignOutOthers} />
       <DeleteAccount state={state} session={session} onDeleted={onSignOut} />
       <h3>{say('servers')}</h3>
       <p class="soft">

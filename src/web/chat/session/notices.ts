@@ -12,6 +12,7 @@ const LOGOUT_REASONS = {
   deleted: 'accountDeleted',
   password: 'passwordChanged',
   operator: 'operatorSignedOut',
+  'signed-out': 'signedOutElsewhere',
 } as const;
 
 /** The sentence that explains a `!logged-out` notice. */

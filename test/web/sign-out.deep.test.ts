@@ -1,0 +1,221 @@
+/* Tests "Sign out" and "Sign out other devices". A browser context is one browser, and its pages are tabs. */
+
+import type { Browser, BrowserContext, Route } from 'playwright-core';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { Command } from '../support/command.ts';
+import { Browser as Phone } from '../support/push-service.ts';
+import { RealCluster } from '../support/real-cluster.ts';
+import { until } from '../support/until.ts';
+import { startChromium } from './browsers/installed-browsers.ts';
+import { fakePushManager } from './fake-push-manager.ts';
+import { Person } from './person.ts';
+
+const WARNING = /no server confirmed that your login has ended/;
+
+let browser: Browser;
+beforeAll(async () => void (browser = await startChromium()));
+afterAll(() => browser?.close());
+
+const button = ({ page }: Person, name: string) => page.getByRole('button', { name, exact: true });
+const untilSignInScreen = ({ page }: Person) => page.getByLabel('Password').waitFor();
+
+async function signOut(person: Person): Promise<void> {
+  await person.openSettings('Account');
+  await button(person, 'Sign out').click();
+}
+
+async function signOutOthers(person: Person): Promise<void> {
+  await person.openSettings('Account');
+  await person.page.locator('summary', { hasText: 'Sign out other devices' }).click();
+  await button(person, 'Sign out other devices').click();
+  await person.page.locator('.confirmation').getByRole('button', { name: 'Sign out other devices' }).click();
+}
+
+/** Blocks a tab in a synchronous request. Its events wait until the returned function is called. */
+async function freeze({ page }: Person): Promise<() => Promise<void>> {
+  const held: Route[] = [];
+  await page.route('**/freeze', (route) => void held.push(route));
+  await page.evaluate(() => {
+    const request = new XMLHttpRequest();
+    request.open('GET', '/freeze', false);
+    setTimeout(() => request.send());
+  });
+  const route = await until('the tab is blocked', () => held[0]);
+  return () => route.fulfill({ body: '' });
+}
+
+/** The client IDs that the browser has saved. */
+const clientIdsOf = ({ page }: Person): Promise<string[]> =>
+  page.evaluate(() =>
+    Object.entries(localStorage)
+      .filter(([key]) => key.startsWith('conclave.device.'))
+      .map(([, value]) => JSON.parse(JSON.parse(value).state).clientId),
+  );
+
+describe('signing out under version 10 (needs Chromium)', () => {
+  let cluster: RealCluster;
+  beforeAll(async () => {
+    cluster = await RealCluster.launch({ nextRules: true, limits: { clientsPerAccount: 20 } });
+  });
+  afterAll(() => cluster?.remove());
+
+  async function openTab(name: string, context: BrowserContext): Promise<Person> {
+    const tab = await Person.open(cluster, 'n1', name, context);
+    await tab.page.locator('nav').waitFor();
+    return tab;
+  }
+
+  async function createUser(name: string, where: Browser | BrowserContext = browser): Promise<Person> {
+    const person = await Person.open(cluster, 'n1', name, where);
+    await person.createAccount();
+    return person;
+  }
+
+  /** Whether the cluster still has a login for this client ID. It takes the client from its tab. */
+  async function isLoggedIn(clientId: string): Promise<boolean> {
+    const client = await cluster.connect('n2');
+    client.write(`hello|${clientId}|1|device\n#999|blocked\n`);
+    let line = '';
+    while (!line.startsWith('#999|')) line = await client.nextLine();
+    client.destroy();
+    return !line.includes('login your account first');
+  }
+
+  it("signs out other devices but not this browser's tabs, and renews the push subscription", async () => {
+    await Command.run(['push', 'on'], cluster.folder);
+    await Command.run(['push', 'services', 'localhost:1'], cluster.folder);
+    const [ann, phone] = [await openWithPush('ann'), await openWithPush('ann')];
+    await ann.person.createAccount();
+    await phone.person.signIn();
+    for (const { turnOn } of [ann, phone]) await turnOn();
+    const tab = await openTab('ann', ann.person.page.context());
+
+    await ann.expectRenewal(() => signOutOthers(ann.person));
+    await ann.person.page.getByText('Your other devices are signed out.').waitFor();
+    await phone.person.page.getByText('You were signed out from another device or tab.').waitFor();
+    await tab.openConversation('#general');
+    await tab.send('still here');
+    await until('the tab has sent', async () =>
+      (await tab.messages()).some((it) => /^still here( \(sent\))?$/.test(it)),
+    );
+
+    // A device that signs in again needs its subscription back, and so does one that changes the password.
+    await phone.expectRenewal(() => phone.person.signIn());
+    await phone.person.openSettings('Account');
+    await phone.person.page.locator('summary', { hasText: 'Sign out other devices' }).waitFor();
+    await phone.person.page.locator('summary', { hasText: 'Change your password' }).click();
+    await phone.person.page.getByLabel('New password').fill('plum|harbour-7');
+    await phone.expectRenewal(() => phone.person.page.keyboard.press('Enter'));
+    expect([ann.person, phone.person, tab].flatMap(({ errors }) => errors)).toEqual([]);
+  });
+
+  /** Opens a browser that can subscribe to push, and counts the subscriptions that the cluster confirms. */
+  async function openWithPush(name: string) {
+    const context = await browser.newContext({ permissions: ['notifications'] });
+    const keys = new Phone();
+    await fakePushManager(context, `https://localhost:1/${keys.auth}`, keys);
+
+    let confirmed = 0;
+    const person = await Person.open(cluster, 'n1', name, context);
+    person.page.on('websocket', (socket) =>
+      socket.on('framereceived', ({ payload }) => (confirmed += Number(payload.includes('browser is told')))),
+    );
+    await person.page.reload();
+
+    const expectRenewal = async (action: () => Promise<void>): Promise<void> => {
+      const before = confirmed;
+      await action();
+      await until('the subscription is renewed', () => confirmed > before);
+    };
+    const turnOn = async (): Promise<void> => {
+      await person.openSettings('Notifications');
+      await button(person, 'Notify me while the page is closed').click();
+      await button(person, 'Stop notifying me').waitFor();
+      await person.page.keyboard.press('Escape');
+    };
+    return { person, expectRenewal, turnOn };
+  }
+
+  it('ends the logins of open, closed and frozen tabs, and of no other browser', async () => {
+    const bob = await createUser('bob', await browser.newContext({ serviceWorkers: 'block' }));
+    const context = bob.page.context();
+    const [open, closed, frozen] = [
+      await openTab('bob', context),
+      await openTab('bob', context),
+      await openTab('bob', context),
+    ];
+    const phone = await Person.open(cluster, 'n1', 'bob', browser);
+    await phone.signIn();
+    await closed.page.close();
+    const thaw = await freeze(frozen);
+
+    const ids = await clientIdsOf(bob);
+    await signOut(bob);
+    for (const tab of [bob, open]) await untilSignInScreen(tab);
+    expect(await bob.page.getByText(WARNING).count()).toBe(0);
+
+    await thaw();
+    await untilSignInScreen(frozen);
+    const states = await Promise.all([...ids, ...(await clientIdsOf(phone))].map(isLoggedIn));
+    expect(states).toEqual([false, false, false, false, true]);
+    expect([bob, open, frozen].flatMap(({ errors }) => errors)).toEqual([]);
+  });
+
+  it('ends the logins of tabs that share no storage', async () => {
+    const context = await browser.newContext();
+    await context.addInitScript(() => {
+      Object.defineProperty(globalThis, 'localStorage', { value: null });
+    });
+    const ids = new Set<string>();
+    context.on('page', (page) =>
+      page.on('websocket', (socket) =>
+        socket.on('framesent', ({ payload }) => {
+          const [, id] = /hello\|([\w-]+)/.exec(String(payload)) ?? [];
+          if (id !== undefined) ids.add(id);
+        }),
+      ),
+    );
+    const first = await createUser('cleo', context);
+    const second = await Person.open(cluster, 'n1', 'cleo', context);
+    await second.signIn();
+
+    const signedIn = [...ids];
+    await signOut(first);
+    for (const tab of [first, second]) await untilSignInScreen(tab);
+    expect(await Promise.all(signedIn.map(isLoggedIn))).toEqual([false, false]);
+  });
+
+  it('ends the login through another node if the node that served the page is dead', async () => {
+    const dora = await createUser('dora');
+    const [id = ''] = await clientIdsOf(dora);
+    await dora.openSettings('Account');
+    await cluster.kill('n1');
+
+    const left = dora.page.waitForRequest((request) => request.isNavigationRequest());
+    await button(dora, 'Sign out').click();
+    await left;
+    expect(await isLoggedIn(id)).toBe(false);
+    cluster.start('n1');
+    await cluster.untilReady();
+  });
+
+  it('finishes without a node, and warns until the next sign-in that the login may remain', async () => {
+    const eva = await createUser('eva');
+    const [id = ''] = await clientIdsOf(eva);
+    await cluster.kill('n2');
+    await cluster.kill('n3');
+
+    await signOut(eva);
+    await eva.page.getByText('Signing out…').waitFor();
+    await eva.page.getByText(WARNING).waitFor();
+    expect(await clientIdsOf(eva)).not.toContain(id);
+
+    for (const node of ['n2', 'n3']) cluster.start(node);
+    await cluster.untilReady();
+    await eva.signIn();
+    await signOutOthers(eva);
+    await eva.page.getByText('Your other devices are signed out.').waitFor();
+    expect(await isLoggedIn(id)).toBe(false);
+    expect(await eva.page.evaluate(() => Object.keys(sessionStorage).join())).not.toContain('unconfirmed');
+  });
+});
