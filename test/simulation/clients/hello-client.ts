@@ -98,6 +98,11 @@ export class HelloClient {
     return this.kind === 'wild' ? (this.#saved?.clientId ?? null) : null;
   }
 
+  get #isLoggedIn(): boolean {
+    const client = this.#world.model.clients.get(clientKeyOf(this.#saved?.clientId ?? ''));
+    return client !== undefined && client.account !== null;
+  }
+
   get account(): string {
     return this.kind === 'device' ? deviceAccount(this.#number) : certainAccount(this.#number);
   }
@@ -252,7 +257,10 @@ export class HelloClient {
       return deviceLine(stream, plan.certainClients, texts, this.#own);
     }
 
-    if (this.#world.hasSignOuts && stream.chance(0.1)) return signOutLine(stream, this.#world.clients);
+    // These clients are seldom logged in, and only then can signing out have an effect.
+    if (this.#world.hasSignOuts && this.#isLoggedIn && stream.chance(0.4))
+      return signOutLine(stream, this.#world.clients);
+
     if (hasVersion5 && stream.chance(0.2)) return loginLine(stream);
     if (hasVersion3 && stream.chance(0.3)) return version3Line(stream);
     return wildLine(stream, plan.certainClients, texts);

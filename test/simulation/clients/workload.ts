@@ -95,7 +95,7 @@ export function signOutLine(
   clients: readonly { readonly sharedId: string | null }[],
 ): string {
   const ids = clients.flatMap(({ sharedId }) => (sharedId !== null && stream.chance(0.5) ? sharedId : []));
-  const whom = ids.length > 0 && stream.chance(0.4) ? 'clients' : 'others';
+  const whom = ids.length > 0 && stream.chance(0.6) ? 'clients' : 'others';
   return ['sign-out', whom, ...ids].join('|');
 }
 
