@@ -131,12 +131,6 @@ export class ReferenceChat {
     this.state.cleanup = new ReferenceCleanup(this.state, conversations);
   }
 
-  /** Version 10: signing out. */
-  enableVersion10(): void {
-    const { conversations } = this.state;
-    if (conversations !== null) conversations.hasVersion10 = true;
-  }
-
   /** `atMs` is the cluster time. `machineResult` comes from a real machine that applied the same log. */
   apply(node: string, command: ChatCommand, atMs: number, machineResult: ChatResult): ChatResult {
     const { conversations } = this.state;
