@@ -19,7 +19,7 @@ import {
   purgeMessages,
 } from './reference-accounts.ts';
 import { administratorRefusal, passwordRefusal } from './reference-administrators.ts';
-import { ReferenceCleanup } from './reference-cleanup.ts';
+import { MAX_KEPT_RESULTS, ReferenceCleanup } from './reference-cleanup.ts';
 import { changeApps, logInWithoutPassword, expireSsoLogins, signOut } from './reference-logins.ts';
 import { executeMessageCommand } from './reference-message-commands.ts';
 import { noteReaders } from './reference-reading.ts';
@@ -263,7 +263,12 @@ export class ReferenceChat {
     const limit = state.limits.outstandingPerClient;
     if (request.number >= client.floor + limit) return { kind: 'too-many-outstanding', limit };
     const result = this.#execute(node, number, body, request.number);
-    if (result.kind !== 'check-again')
+
+    // A chat that refuses at its limits keeps only so many failures of a client without an account.
+    const isBusyVisitor = client.boundTo === null && client.results.size >= MAX_KEPT_RESULTS;
+    const isFailure = result.kind === 'not-logged-in' || result.kind === 'refused';
+    const isDropped = state.conversations?.refuses === true && isBusyVisitor && isFailure;
+    if (result.kind !== 'check-again' && !isDropped)
       client.results.set(request.number, { fingerprint: request.fingerprint, result });
     return result;
   }

@@ -14,7 +14,7 @@ type Of<Kind> = Extract<CommandBody | OperatorCommand, { readonly kind: Kind }>;
 
 /** A purge expires at most this many clients, and only those with more than `MAX_KEPT_RESULTS`. */
 const MAX_PURGED_CLIENTS = 8;
-const MAX_KEPT_RESULTS = 32;
+export const MAX_KEPT_RESULTS = 32;
 /** The refusals of `restore-room` that the real machine decides. */
 const LIMITS_OF_ROOMS = ['too-many-rooms', 'too-many-rooms-of-yours'];
 
