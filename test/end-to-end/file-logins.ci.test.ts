@@ -182,6 +182,11 @@ describe('with fileAccess=login', () => {
     ],
     deletion: async (name) => [await conclave('users', 'delete', name), await newUser(name)],
     'another-login': (_name, client) => client.login('ben', PASSWORD),
+    'sign-out': async (name) => {
+      const laptop = newClient();
+      await laptop.login(name, PASSWORD);
+      await laptop.command('sign-out|others');
+    },
     'password-change': async (name) => {
       const laptop = newClient();
       await laptop.login(name, PASSWORD);

@@ -150,4 +150,15 @@ describe('files that need a login, on the chat page (needs Chromium)', () => {
     expect((await downloaded(ann.page, save))[0]).toBe('plan.png');
     expect(ann.errors).toEqual([]);
   });
+
+  it("closes the addresses in the browser's history when the user signs out", async () => {
+    const signed = new URL((await ann.page.locator('.gallery img').getAttribute('src'))!);
+    signed.hostname = '127.0.0.1';
+    expect((await fetch(signed)).status).toBe(200);
+
+    await ann.page.keyboard.press('Escape');
+    await ann.openSettings('Account');
+    await ann.page.getByRole('button', { name: 'Sign out', exact: true }).click();
+    await until('the address is refused', async () => (await fetch(signed)).status === 401);
+  });
 });
