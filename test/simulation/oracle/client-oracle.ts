@@ -74,8 +74,8 @@ export class ClientOracle {
     if (line === 'bye' || code === 'invalid') return;
     // A node needs the account to look up an upload, so it refuses by itself if the client is logged out.
     if (line.startsWith('picture|') && code === 'denied') return;
-    if (line.startsWith('files|') && executed === undefined && lines.join().includes('login your account'))
-      return;
+    const sendsFiles = /^(?:files?|answer)\|/.test(line);
+    if (sendsFiles && executed === undefined && lines.join().includes('login your account')) return;
     // A node refuses by itself to send a file that is in use.
     if (line.startsWith('files|') && executed === undefined && lines.join().includes('was sent already'))
       return;
