@@ -144,6 +144,10 @@ describe.runIf(hasNginx)("the manual's nginx example", () => {
     expect(reply).toEqual({ status: 200, body: 'ok' });
   });
 
+  it('passes an upload on to the node', async () => {
+    expect((await send('/files?ticket=none', {}, Buffer.from('x'))).body).toContain('no-ticket');
+  });
+
   it('logs no signature of a download, even when the node is down', async () => {
     const path = `/files/${'0'.repeat(32)}/a.txt?signature=secret`;
     expect((await send(path)).body).toContain('no such file');
