@@ -55,9 +55,11 @@ export class LimitChecker {
   checkGrowth(command: string): void {
     while (this.#addedMs.length <= this.#state.lastMessage) this.#addedMs.push(this.#state.atMs);
 
-    // When expiry restarts, the lines that it had passed count as part of the oldest recorded hour.
+    // When expiry restarts, the lines of forgotten hours count as part of the oldest recorded one.
     const { trimmedTo, hours } = this.#state.conversations;
-    if (trimmedTo < this.#trimmedTo) this.#addedMs.fill(hours[0]!.hour * HOUR_MS, 0, this.#trimmedTo + 1);
+    if (trimmedTo < this.#trimmedTo)
+      for (let id = 0; id <= this.#trimmedTo; id += 1)
+        this.#addedMs[id] = Math.max(this.#addedMs[id]!, hours[0]!.hour * HOUR_MS);
     this.#trimmedTo = trimmedTo;
 
     for (const usage of this.#limitsOnGrowth()) {
