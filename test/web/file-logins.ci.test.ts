@@ -130,7 +130,19 @@ describe('files that need a login, on the chat page (needs Chromium)', () => {
   });
 
   it('shows, seeks and downloads them after the page has moved to a node on another host', async () => {
+    const sound = ann.page.locator('audio');
+    await sound.evaluate((element: HTMLMediaElement) => {
+      Object.assign(element, { currentTime: 5, playbackRate: 0.1, loop: true });
+      return element.play();
+    });
+
     await cluster.kill('n1');
+    await until('the sound plays on from another node', () =>
+      sound.evaluate(
+        ({ currentSrc, paused, currentTime }: HTMLMediaElement) =>
+          !currentSrc.includes('n1.test') && !paused && currentTime >= 5,
+      ),
+    );
     await ann.send('moved');
     await until('the message is stored', async () =>
       (await ann.messages()).some((it) => /^moved(?! \(send)/.test(it)),

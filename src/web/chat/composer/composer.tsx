@@ -14,7 +14,6 @@
 
 import type { ComponentChildren, JSX, RefObject } from 'preact';
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
-import { withoutFileSignatures } from '../../../chat/text/file-signature.ts';
 import { escapeText } from '../../../chat/text/visible-text.ts';
 import { contentOf } from '../../../chat/text/whole-message.ts';
 import { defaultLimits } from '../../../client/client-types.ts';
@@ -207,7 +206,7 @@ export function Composer(props: ComposerProps): JSX.Element {
             placeholder={label}
             value={text}
             onInput={(event) => {
-              changeText(withoutFileSignatures(event.currentTarget.value));
+              changeText(event.currentTarget.value);
               trackCaret(event.currentTarget);
               if (!isInFence) typedEmoji.onInput(event, text);
             }}

@@ -6,7 +6,12 @@ import { bytesToHex, utf8ToBytes } from '@noble/hashes/utils.js';
 import type { JSX } from 'preact';
 import { useMemo } from 'preact/hooks';
 import { fileUrlPath, type FileAddress } from '../../../chat/text/file-address.ts';
-import { fileSignatureQuery, type FileKey, type Hmac } from '../../../chat/text/file-signature.ts';
+import {
+  fileSignatureQuery,
+  withoutFileSignatures,
+  type FileKey,
+  type Hmac,
+} from '../../../chat/text/file-signature.ts';
 import { connectedUrl, webNodes } from '../session/connection.ts';
 import { fileKey } from '../session/file-key.ts';
 import { useStore, type Store } from '../session/store.ts';
@@ -19,13 +24,10 @@ const hmacOf: Hmac = (key, text) => bytesToHex(hmac(sha256, utf8ToBytes(key), ut
 const pathOf = (file: NamedFile, key: FileKey | null): string =>
   fileUrlPath(file) + (key === null ? '' : `?${fileSignatureQuery(key, file.id, hmacOf)}`);
 
-/**
- * Returns a file's URL on every node, or none while the key is pending. The first is on the node that was
- * connected when the file appeared. That order stays, because a new URL would interrupt a video.
- */
+/** Returns a file's URL on every node, first on the connected one. Returns none while the key is pending. */
 export function useFileUrls(file: NamedFile, keys: Store<FileKey | 'pending' | null> = fileKey): string[] {
   const key = useStore(keys);
-  const first = useMemo(() => connectedUrl.value, [file.id]);
+  const first = useStore(connectedUrl);
   const path = useMemo(() => (key === 'pending' ? null : pathOf(file, key)), [file.id, file.name, key]);
   if (path === null) return [];
 
@@ -56,6 +58,20 @@ export const downloadLink = (file: NamedFile): JSX.IntrinsicElements['a'] => ({
     download(file);
   },
 });
+
+/** Removes signatures from all that is typed or pasted, before the field's own listener reads it. */
+export function stripTypedSignatures(): void {
+  const strip = ({ target: field }: Event): void => {
+    if (!(field instanceof HTMLTextAreaElement || field instanceof HTMLInputElement)) return;
+    const bare = withoutFileSignatures(field.value);
+    if (bare === field.value) return;
+
+    const caret = withoutFileSignatures(field.value.slice(0, field.selectionEnd ?? undefined)).length;
+    field.value = bare;
+    if (field.selectionEnd !== null) field.setSelectionRange(caret, caret);
+  };
+  addEventListener('input', strip, { capture: true });
+}
 
 const TIMEOUT_MS = 5_000;
 

@@ -34,8 +34,8 @@ export function FileView({ file }: { readonly file: SentFile }): JSX.Element {
   const { address, key, status, onError } = useSource(addresses);
   const openInGallery = useContext(GalleryContext);
   const { shown } = useContext(NamesContext);
-  /** The playback position, to resume a video after its node fails. */
-  const playbackTime = useRef(0);
+  /** Where a video resumes after it has moved to another node. */
+  const playback = useRef({ time: 0, isPlaying: false });
   const [isBinary, setIsBinary] = useState(false);
   /** Whether a video has no picture, or none that this browser can decode. */
   const [isSoundOnly, setIsSoundOnly] = useState(false);
@@ -76,6 +76,12 @@ export function FileView({ file }: { readonly file: SentFile }): JSX.Element {
     );
 
   if (!MEDIA.test(file.type)) return <FileCard file={file} />;
+
+  // A player that is reset or removed reports a position and a pause that the user did not choose.
+  const remember = ({ currentTarget: player }: { readonly currentTarget: HTMLMediaElement }): void => {
+    if (player.isConnected && player.readyState > 0)
+      playback.current = { time: player.currentTime, isPlaying: !player.paused };
+  };
   const Player = file.type.startsWith('video/') && !isSoundOnly ? 'video' : 'audio';
   return (
     <FileCard file={file} note={isSoundOnly ? say('soundOnly') : ''}>
@@ -85,12 +91,14 @@ export function FileView({ file }: { readonly file: SentFile }): JSX.Element {
         controls
         preload="metadata"
         crossOrigin="anonymous"
-        onTimeUpdate={({ currentTarget }) => {
-          playbackTime.current = currentTarget.currentTime;
-        }}
+        onTimeUpdate={remember}
+        onSeeking={remember}
+        onPlay={remember}
         onLoadedMetadata={({ currentTarget }) => {
           if (currentTarget instanceof HTMLVideoElement) setIsSoundOnly(currentTarget.videoWidth === 0);
-          if (playbackTime.current > 0) currentTarget.currentTime = playbackTime.current;
+          const { time, isPlaying } = playback.current;
+          if (time > 0) currentTarget.currentTime = time;
+          if (isPlaying) currentTarget.play().catch(() => undefined);
         }}
         onError={onError}
       />
@@ -253,7 +261,8 @@ export function useSource(addresses: readonly string[]): Source {
 
   return {
     address: addresses[failures % addresses.length],
-    key: `${addresses[0]} ${failures}`,
+    // A move of the page keeps the element, so that a picture stays visible while it loads again.
+    key: `${/\/files\/\w+/.exec(addresses[0] ?? '')?.[0]} ${failures}`,
     status,
     onError: () => void onError(),
   };
