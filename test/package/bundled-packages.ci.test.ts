@@ -10,6 +10,7 @@ import { componentsOf } from './sbom-schema.ts';
 
 const ROOT = join(import.meta.dirname, '../..');
 const PAGE_PACKAGES = [
+  '@noble/hashes',
   '@zxcvbn-ts/language-common',
   'emojibase-data',
   'gemoji',

@@ -91,7 +91,8 @@ const REQUIRED = [
   ...['send', 'reply', 'comment', 'edit', 'notice', 'topic', 'file', 'files', 'answer', 'post'].map(
     (kind) => `hidden ${kind}`,
   ),
-  ...QUERIES.filter(({ kind }) => kind !== 'preview' && kind !== 'administration').map(
+  // `file-key` reads no content, and refuses the plain connections that send these queries.
+  ...QUERIES.filter(({ kind }) => !['preview', 'administration', 'file-key'].includes(kind)).map(
     ({ kind }) => `results of ${kind}`,
   ),
   ...['search', 'find', 'activity', 'threads', 'thread', 'history'].map((kind) => `cursor of ${kind}`),

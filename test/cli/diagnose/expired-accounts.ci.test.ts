@@ -1,9 +1,11 @@
 /* Tests what `conclave doctor` prints about expired accounts. The node is real, but its list is replaced. */
 
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
-import * as people from '../../../src/cli/admin/people.ts';
+import { readAsOperator } from '../../../src/cli/admin/people.ts';
 import { diagnose, type Findings } from '../../../src/cli/diagnose/doctor.ts';
 import { RealCluster } from '../../support/real-cluster.ts';
+
+vi.mock('../../../src/cli/admin/people.ts', { spy: true });
 
 let cluster: RealCluster;
 beforeAll(async () => void (cluster = await RealCluster.launch({ nodes: 1 })));
@@ -15,15 +17,14 @@ const findings = async (scope: 'all' | 'nodes-only'): Promise<Findings> =>
 it('doctor names expired accounts as information, but not in a support bundle', async () => {
   expect(JSON.stringify(await findings('all'))).not.toContain('users ban');
 
-  const { readAsOperator } = people;
+  const actual = await vi.importActual<{ readAsOperator: typeof readAsOperator }>(
+    '../../../src/cli/admin/people.ts',
+  );
   const expired = { count: 1, first: [{ name: 'lee', isAdministrator: false, lastSignOnMs: 0 }] };
-  const spy = vi
-    .spyOn(people, 'readAsOperator')
-    .mockImplementation(async (options, path) =>
-      path === '/login/expired' ? expired : readAsOperator(options, path),
-    );
+  vi.mocked(readAsOperator).mockImplementation(async (options, path) =>
+    path === '/login/expired' ? expired : actual.readAsOperator(options, path),
+  );
   const [all, ofNodes] = [await findings('all'), await findings('nodes-only')];
-  spy.mockRestore();
 
   expect(all.known).toContainEqual(expect.stringContaining('\n  npx --no conclave users ban lee '));
   expect(JSON.stringify(ofNodes)).not.toContain('users ban');

@@ -33,6 +33,7 @@ function refusingChat() {
 
   model.enableVersion2(DEFAULT_CONVERSATION_LIMITS);
   for (const version of [3, 4, 5, 6, 7, 8, 9] as const) model[`enableVersion${version}`]();
+  model.state.conversations!.enableVersion10();
   apply(NODE, { kind: 'when-full', mode: 'refuse' });
   return { chat, checker, model, conversations: model.state.conversations!, apply };
 }
