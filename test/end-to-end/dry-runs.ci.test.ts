@@ -120,6 +120,13 @@ describe.each([
     expect(await conclave(...advice.split(' '))).toMatch(/^Would delete 1 message .*\n.*not the last member/);
   });
 
+  it('and the real commands tell what becomes of the webhook of a bot', async () => {
+    const bot = `${await userWithRooms()}-ci-bot`;
+
+    expect(await conclave('users', 'delete', bot, '--dry-run')).toContain('webhook would stop working');
+    expect(await conclave('users', 'purge', bot)).toContain('That webhook still works');
+  });
+
   it('finds a deleted account for a purge, and refuses what the real command refuses', async () => {
     const name = await userWithRooms();
     await conclave('users', 'delete', name);

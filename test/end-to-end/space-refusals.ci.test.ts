@@ -89,11 +89,19 @@ describe("a webhook's files that are refused far below the limit", () => {
     expect(await (await fetch(`${site('n1')}/status`)).text()).not.toMatch(/\bann\b|alerts-bot/);
   });
 
+  it('still name the bot once its webhook is deleted', async () => {
+    await ask('unhook|#ops|alerts');
+    await until('n1 has deleted the webhook', async () => !(await ask('hooks|#ops')).includes('alerts'));
+
+    expect((await conclave('status')).stdout).toContain('users purge alerts-bot --dry-run');
+  });
+
   it('are no longer reported after the purge of the bot', async () => {
     await conclave('users', 'purge', 'alerts-bot');
 
     await untilNoneRefuses();
     expect((await conclave('status')).stdout).not.toContain('filesOfSenderMB');
+    await ask(`hook|#ops|alerts|${CODE}`);
   });
 });
 

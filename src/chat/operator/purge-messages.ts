@@ -51,7 +51,7 @@ export const purgeMessages = defineOperatorCommand('unsay', {
       : `Deleted ${count === 1 ? '1 message' : `${count} messages`} from ${subject}.`) +
     (rules < VERSION_WITH.fullPurges
       ? ''
-      : `\nTo delete all that the account stored, including reactions and webhooks: npx --no conclave users purge ${subject}`),
+      : `\nTo delete all that the account stored, including reactions and webhooks: npx --no conclave users purge ${subject} --dry-run`),
 });
 
 /**
@@ -83,7 +83,8 @@ export const purgeAll = defineOperatorCommand('purge', {
   timeoutMs: 600_000,
   toFields: ({ name, since }) => ({ name, sinceMs: since, accounts: 0 }),
   formatReply: ({ subject, count }, { since }) =>
-    `Deleted ${messageCount(count)} from ${subject} and their webhooks. Their ` +
-    (since === 0 ? 'reactions, events, webhooks and unused rooms' : 'reactions and events in that period') +
-    ' are deleted too.',
+    `Deleted ${messageCount(count)} from ${subject} and from any webhooks that they created. ` +
+    (since === 0
+      ? 'Their reactions, events and unused rooms are deleted too, and so are those webhooks.'
+      : 'Their reactions and events in that period are deleted too.'),
 });

@@ -70,13 +70,18 @@ export function* usageReport(state: ChatState, refusals: readonly SpaceRefusal[]
   }));
 
   const shares = new Set([...fullest, ...refusals.flatMap(({ share }) => share ?? [])]);
-  const senders = [...shares].map((share) => ({
-    account: accountNameOf(state, share),
-    isWebhooks: isWebhookShare(share),
-    percent: measureLimit(state, 'filesOfSenderMB', share).percent,
-    ...timeOf(refusals.find((it) => it.share === share)),
-    ...(bots.has(share) && { bots: bots.get(share) ?? [] }),
-  }));
+  const senders = [...shares].map((share) => {
+    const refusal = refusals.find((it) => it.share === share);
+    // The refused bot is the likeliest to have filled the share, even if its webhook is deleted by now.
+    const suspects = [...new Set([refusal?.bot ?? [], bots.get(share) ?? []].flat())];
+    return {
+      account: accountNameOf(state, share),
+      isWebhooks: isWebhookShare(share),
+      percent: measureLimit(state, 'filesOfSenderMB', share).percent,
+      ...timeOf(refusal),
+      ...(suspects.length > 0 && { bots: suspects }),
+    };
+  });
 
   return { limits: [...limits, ...lineLimits], senders, floodingBots: yield* floodingBots(state, bots) };
 }

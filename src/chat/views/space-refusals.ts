@@ -19,6 +19,8 @@ export interface SpaceRefusal extends LimitUsage {
   /** For `filesOfSenderMB`, whose files are meant. Null for the other limits. */
   readonly share: Share | null;
   readonly refusedAt: string;
+  /** The name of the refused sender, if it is a webhook's bot. Its posts outlast the webhook. */
+  readonly bot: string | null;
 }
 
 export interface RefusalWatcher {
@@ -68,7 +70,9 @@ export class SpaceRefusals {
 
     const share = name === 'filesOfSenderMB' && sender !== null ? shareOfNewLine(state, sender) : null;
     const refusedAt = new Date(this.watcher.wallTimeMs()).toISOString();
-    const refusal = { ...measureLimit(state, name, share), name, share, refusedAt };
+    const senderName = (sender === null ? null : state.accounts.get(sender)?.name) ?? null;
+    const bot = sender !== null && state.hooks.has(sender) ? senderName : null;
+    const refusal = { ...measureLimit(state, name, share), name, share, refusedAt, bot };
 
     // A limit of 0 turns a feature off on purpose.
     if (refusal.limit === 0) return;
@@ -76,7 +80,7 @@ export class SpaceRefusals {
     const others = this.#latest.filter((it) => it.name !== name || it.share !== share);
     this.#latest = [...others, refusal].slice(-MAX_REMEMBERED);
 
-    this.watcher.onRefusal(refusal, (sender === null ? null : state.accounts.get(sender)?.name) ?? null);
+    this.watcher.onRefusal(refusal, senderName);
   }
 
   /** The refusals of the last day, unless their limit was raised or space was freed since. */

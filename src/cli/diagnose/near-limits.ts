@@ -97,10 +97,10 @@ function purgeAdvice(bots: readonly string[]): string {
   const [first, ...others] = new Set(bots);
   if (first === undefined) return '';
   if (others.length === 0)
-    return `. Or delete the webhook's posts, which this counts: npx --no conclave users purge ${first} --dry-run`;
+    return `. Or delete the posts of the webhook: npx --no conclave users purge ${first} --dry-run`;
 
   const names = joinWithAnd([first, ...others]);
-  return `. Or delete one webhook's posts, which this counts for each of ${names}: npx --no conclave users purge BOT --dry-run`;
+  return `. Or delete the posts of one webhook. Compare the bots ${names}: npx --no conclave users purge BOT --dry-run`;
 }
 
 function subjectOf(limit: LimitUsage['name'], senders: readonly SenderUsage[]): string {

@@ -76,7 +76,7 @@ function printPreview(
     ...section('removes', [removed]),
     ...section('keeps', [
       ...describeKept(toKeep),
-      `All accounts. To delete one: ${commands.cluster('users delete NAME')}`,
+      `All accounts. To delete one: ${commands.cluster('users delete NAME --dry-run')}`,
     ]),
     '',
     `Nothing was changed.${howToRemove}`,

@@ -187,7 +187,7 @@ describe("doctor's warning about a limit", () => {
     const floodingBots = { storedMessages: ['a-bot', 'b-bot'], filesMB: ['c-bot'] };
 
     expect(nearLimits(statusesWith({}, { limitUsage, whenFull: 'refuse' }), { floodingBots })).toEqual([
-      expect.stringMatching(/each of a-bot and b-bot: npx --no conclave users purge BOT --dry-run$/),
+      expect.stringMatching(/the bots a-bot and b-bot: npx --no conclave users purge BOT --dry-run$/),
     ]);
   });
 

@@ -107,6 +107,9 @@ function describeMessages(
     const { kept = 0 } = views.at(account) ?? {};
     return [
       `Would delete the account ${name}${kept === 0 ? '' : `, and its mailbox with ${messageCount(kept)}`}.`,
+      ...(views.access.isWebhookBot(account)
+        ? ["It is a webhook's bot, so that webhook would stop working."]
+        : []),
       deletesMessages
         ? `Would delete ${messages}, ${withFiles}.`
         : `Found ${messages}, ${withFiles}. Recipients would keep them, unless their room is deleted.`,
@@ -114,12 +117,11 @@ function describeMessages(
   }
 
   const bots = views.botsOf(account).flatMap((bot) => views.at(bot)?.name ?? []);
-  const [firstBot] = bots;
-  if (firstBot === undefined) return [`Would delete ${messages}, ${withFiles}.`];
+  if (bots.length === 0) return [`Would delete ${messages}, ${withFiles}.`];
   return [
     `Would delete ${messages} and their webhooks, ${withFiles}.`,
-    ...(sinceMs === 0 ? [`Would delete the webhooks that post as ${joinWithAnd(bots)}.`] : []),
-    `To delete only one webhook's posts, purge its bot instead: npx --no conclave users purge ${firstBot} --dry-run`,
+    `${sinceMs === 0 ? 'Would delete' : 'Would keep'} the webhooks that post as ${joinWithAnd(bots)}.`,
+    `To delete only one webhook's posts, purge its bot instead: npx --no conclave users purge ${bots.length === 1 ? bots.join() : 'BOT'} --dry-run`,
   ];
 }
 
