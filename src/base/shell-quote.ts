@@ -2,3 +2,6 @@
 export function shellQuote(word: string): string {
   return /^[A-Za-z0-9_@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", `'\\''`)}'`;
 }
+
+/** A name as the last argument of a command. One that begins with `-` would be read as an option. */
+export const asArgument = (name: string): string => (name.startsWith('-') ? `-- ${name}` : name);

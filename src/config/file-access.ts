@@ -17,16 +17,30 @@ type Shared = Readonly<Record<string, unknown>>;
 
 export const filesNeedLogin = (shared: Shared): boolean => shared[FILE_ACCESS] === 'login';
 
+/** Like `filesNeedLogin`, for the settings as the log stores them, which is as JSON texts. */
+export const storedFilesNeedLogin = (stored: ReadonlyMap<string, string> | null): boolean =>
+  stored?.get(FILE_ACCESS) === JSON.stringify('login');
+
+/** Who can get a login. A field is missing if that is unknown. */
+export interface WaysIn {
+  readonly registration?: string | undefined;
+  /** The names of some unbanned accounts that have no password. */
+  readonly withoutPassword?: readonly string[] | undefined;
+}
+
+export const OPEN_SIGN_UP_WARNING =
+  'Files need a login, but sign-up is open, so anybody can get one. To require an invitation: npx --no conclave users registration invited';
+
 /** Warns of each way in which anybody can get the login that files need. */
-export function fileLoginWarnings(shared: Shared, registration: string | undefined): readonly string[] {
+export function fileLoginWarnings(shared: Shared, { registration, withoutPassword = [] }: WaysIn): string[] {
   if (!filesNeedLogin(shared)) return [];
 
-  const openSignUp =
-    'Files need a login, but sign-up is open, so anybody can get one. To require an invitation: npx --no conclave users registration invited';
   const openAccounts =
-    'Files need a login, but accounts need no password, and anybody can log in to one that has none. To require passwords for new accounts: npx --no conclave settings openAccounts=nowhere';
+    'Files need a login, but new accounts need no password. To require one: npx --no conclave settings openAccounts=nowhere';
+  const existingAccounts = `Files need a login, but anybody can log in to an account that has no password, such as ${withoutPassword.join(', ')}. To give it one: npx --no conclave users reset-password NAME`;
   return [
-    ...(registration === 'open' ? [openSignUp] : []),
+    ...(registration === 'open' ? [OPEN_SIGN_UP_WARNING] : []),
     ...(shared['openAccounts'] === 'nowhere' ? [] : [openAccounts]),
+    ...(withoutPassword.length === 0 ? [] : [existingAccounts]),
   ];
 }

@@ -97,6 +97,7 @@ describe('by default', () => {
 
     expect((await run('settings', 'fileAccess=login')).stderr).toContain('fileAccess needs version 10');
     expect((await run('settings')).stdout).toContain('fileAccess=link');
+    expect(await run('settings', 'fileAccess=link')).toMatchObject({ code: 0 });
     expect((await run('doctor')).stdout).not.toContain('fileAccess');
   });
 });
@@ -108,7 +109,15 @@ describe('with fileAccess=login', () => {
     for (const output of [turnedOn, await conclave('doctor')])
       expect(output).toMatch(/sign-up is open[^]*accounts need no password/);
 
-    expect(await conclave('settings', 'openAccounts=nowhere')).not.toContain('no password');
+    await (await cluster.connect('n1')).ask('1|guest');
+    const required = await conclave('settings', 'openAccounts=nowhere');
+    expect(required).not.toContain('need no password');
+    for (const output of [required, await conclave('doctor')]) expect(output).toContain('such as guest.');
+
+    await conclave('users', 'ban', 'guest');
+    expect(await conclave('users', 'registration', 'invited')).not.toContain('WARNING');
+    expect(await conclave('doctor')).not.toContain('Files need a login');
+    expect(await conclave('users', 'registration', 'open')).toContain('WARNING: Files need a login');
     await cluster.hashesAtOneIndex();
   });
 

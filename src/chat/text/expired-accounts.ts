@@ -3,6 +3,8 @@
  * of the settings, or a restore, can reopen it for a user who has left.
  */
 
+import { asArgument } from '../../base/shell-quote.ts';
+
 /** An account that is not banned, and whose last single sign-on is too long ago. */
 export interface ExpiredAccount {
   readonly name: string;
@@ -25,7 +27,7 @@ export function banAdvice(heading: string, { count, first }: ExpiredAccounts): r
   for (const { name, isAdministrator, lastSignOnMs } of first) {
     const role = isAdministrator ? 'administrator, ' : '';
     const day = new Date(lastSignOnMs).toISOString().slice(0, 10);
-    lines.push(`  npx --no conclave users ban ${name}  # ${role}last single sign-on ${day}`);
+    lines.push(`  npx --no conclave users ban ${asArgument(name)}  # ${role}last single sign-on ${day}`);
   }
 
   if (count > first.length)

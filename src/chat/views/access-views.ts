@@ -2,7 +2,7 @@
 
 import type { Pausing } from '../../base/cold-store.ts';
 import { DAY_MS } from '../../base/units.ts';
-import { accountIndex } from '../ids.ts';
+import { accountIndex, type AccountIndex } from '../ids.ts';
 import { Turn } from '../state/budgets.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { clampTime } from '../state/clamp-time.ts';
@@ -14,6 +14,7 @@ import { formerIssuerOf, isFoundByAddress, isLinked, linkCount, pastIssuers } fr
 import type { ExpiredAccount, ExpiredAccounts } from '../text/expired-accounts.ts';
 
 const MAX_NAMED = 100;
+const MAX_WITHOUT_PASSWORD = 10;
 
 /** Use the results before the next command is applied. `state/sso-links.ts` explains links. */
 export class AccessViews {
@@ -59,6 +60,24 @@ export class AccessViews {
 
   invitationsSentTo(person: Person): readonly Invitation[] {
     return invitationsSentTo(this.#state, person);
+  }
+
+  isWebhookBot(account: AccountIndex): boolean {
+    return this.#state.hooks.has(account);
+  }
+
+  /** The names of the first unbanned accounts that anybody can log in to. */
+  *withoutPassword(): Pausing<readonly string[]> {
+    const { accounts, people } = this.#state;
+    const names: string[] = [];
+    const turn = new Turn();
+    for (let index = 1; index < this.#state.nextAccount && names.length < MAX_WITHOUT_PASSWORD; index += 1) {
+      while (turn.isOver()) yield;
+      const account = accounts.get(accountIndex(index));
+      if (account?.passwordHash !== null || this.isWebhookBot(account.index)) continue;
+      if (people.personOf(account.index).ban === null) names.push(account.name);
+    }
+    return names;
   }
 
   /** The users of single sign-on whom no address identifies. */

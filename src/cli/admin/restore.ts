@@ -201,5 +201,5 @@ export function describeReplaced(
  */
 const ACCESS_RIGHTS_REMINDER = [
   'Access rights are as of the backup. Before users connect, repeat any later changes:',
-  '  bans, deleted accounts, password changes, sign-outs, removals from rooms, revoked invitations and webhooks, closed registration.',
+  '  bans, deleted accounts, password changes, sign-outs, removals from rooms, revoked invitations and webhooks, closed registration, fileAccess.',
 ];

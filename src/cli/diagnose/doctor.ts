@@ -10,13 +10,14 @@ import type { UnlinkedAccounts, WebhookSummary } from '../../chat/views/people-v
 import type { ClusterConfig } from '../../config/cluster-config.ts';
 import type { ConfigError } from '../../config/config-error.ts';
 import { loadLeniently } from '../../config/last-valid.ts';
+import type { WaysIn } from '../../config/file-access.ts';
 import { comparedSettings, configFilePath } from '../../config/load-config.ts';
 import { EXIT, coloursFor, commandToStart, printLines, formatSize, type Colours } from '../output.ts';
 import { queryCluster, type ClusterAnswers, type ClusterOptions } from '../api/query-cluster.ts';
 import { MAX_BACKUP_AGE_MS, isInFuture } from '../../status/nightly-backup.ts';
 import { mountPointAdvice } from '../node/folder-draft.ts';
 import { otherChatProblems } from '../node/other-chats.ts';
-import { checkExposure, checkFileAccess, fetchRegistration } from './exposure.ts';
+import { checkExposure, checkFileAccess, fetchWaysIn } from './exposure.ts';
 import { expiredAccountsNote } from './expired-accounts.ts';
 import { checkNightlyBackups } from './nightly-backups.ts';
 import { nodeJsAdvice } from './node-js-support.ts';
@@ -85,7 +86,7 @@ export async function diagnose(options: DoctorOptions, scope: 'all' | 'nodes-onl
     ...cluster,
     config: validConfig,
     settings,
-    registration: scope === 'all' ? await fetchRegistration(quietOptions) : undefined,
+    ...(scope === 'all' && (await fetchWaysIn(quietOptions))),
     webhooks,
     externalProblems,
     spaceUsers: scope === 'all' ? await fetchSpaceUsers(cluster) : {},
@@ -198,7 +199,7 @@ export function unlinkedNote(unlinked: UnlinkedAccounts | null): readonly string
 }
 
 /** The data that `conclave doctor` collects for its checks. */
-export interface Examination {
+export interface Examination extends WaysIn {
   readonly answers: readonly NodeAnswer[];
   readonly members: readonly MemberStatus[];
   /** The local configuration; null if the command uses none. */
@@ -207,8 +208,6 @@ export interface Examination {
   readonly settings: readonly SettingsReport[];
   /** All webhooks; missing if the command is not allowed to list them. */
   readonly webhooks?: readonly WebhookSummary[];
-  /** Who may sign up; missing if that is unknown. */
-  readonly registration?: string | undefined;
   /** Problems with the external services that nodes call, one sentence each. */
   readonly externalProblems?: readonly string[];
   readonly spaceUsers?: SpaceUsers;

@@ -7,7 +7,12 @@ import { joinWithAnd } from '../../base/join-with-and.ts';
 import { VERSION_WITH } from '../../chat/version-table.ts';
 import { formatAddress } from '../../config/address.ts';
 import type { ClusterConfig } from '../../config/cluster-config.ts';
-import { REQUIRE_FILE_LOGIN, fileLoginWarnings, filesNeedLogin } from '../../config/file-access.ts';
+import {
+  REQUIRE_FILE_LOGIN,
+  fileLoginWarnings,
+  filesNeedLogin,
+  type WaysIn,
+} from '../../config/file-access.ts';
 import { isLoopbackHost } from '../../config/ip-address.ts';
 import { ADVERTISED } from '../../config/load-config.ts';
 import { publicUrlIn } from '../../config/shared-settings.ts';
@@ -16,22 +21,17 @@ import { readAsOperator } from '../admin/people.ts';
 import type { ClusterOptions } from '../api/query-cluster.ts';
 import { sharedSettings, type SettingsReport } from './compare-settings.ts';
 
-interface Exposure {
+interface Exposure extends WaysIn {
   readonly members: readonly Pick<MemberStatus, 'id' | 'client' | 'http'>[];
   readonly config: Pick<ClusterConfig, 'nodes'> | null;
   readonly settings: readonly SettingsReport[];
-  /** Who may sign up; missing if that is unknown. */
-  readonly registration?: string | undefined;
 }
 
 type AdvertisedKey = (typeof ADVERTISED)[number];
 
-/** Fetches the cluster's mode of sign-up; undefined if the request fails. */
-export const fetchRegistration = (options: ClusterOptions): Promise<string | undefined> =>
-  readAsOperator<{ readonly registration: string }>(options, '/registration').then(
-    ({ registration }) => registration,
-    () => undefined,
-  );
+/** Fetches who can get a login. The result is empty if the request fails. */
+export const fetchWaysIn = (options: ClusterOptions): Promise<WaysIn> =>
+  readAsOperator<WaysIn>(options, '/registration').catch(() => ({}));
 
 /** Returns one sentence for each finding. Pure. */
 export const checkExposure = (exposure: Exposure): readonly string[] => [
@@ -41,17 +41,17 @@ export const checkExposure = (exposure: Exposure): readonly string[] => [
 
 /** Suggests that files require a login, or warns if that login keeps nobody out. */
 export function checkFileAccess(
-  { settings, registration }: Exposure,
+  exposure: Exposure,
   up: readonly Pick<NodeStatus, 'versions'>[],
 ): Readonly<Record<'known' | 'warnings', readonly string[]>> {
-  const shared = settings.map(sharedSettings).find(Boolean);
+  const shared = exposure.settings.map(sharedSettings).find(Boolean);
   const isSupported = up.some(({ versions }) => versions.behaviour >= VERSION_WITH.fileLogins);
   if (shared === undefined || !isSupported) return { known: [], warnings: [] };
 
   const suggestion = `Anybody who has a file's URL can open it, including former users. To require a login: ${REQUIRE_FILE_LOGIN}`;
   return {
     known: filesNeedLogin(shared) ? [] : [suggestion],
-    warnings: fileLoginWarnings(shared, registration),
+    warnings: fileLoginWarnings(shared, exposure),
   };
 }
 

@@ -24,7 +24,7 @@ import { SECRET_FILE_NAME, writeSecretFile } from '../../secrets/secret-file.ts'
 import { newSecret } from '../../secrets/cluster-keys.ts';
 import { queryCluster } from '../api/query-cluster.ts';
 import { invitationKeyOf } from '../../transport/pipe/secret-hashes.ts';
-import { fetchRegistration } from '../diagnose/exposure.ts';
+import { fetchWaysIn } from '../diagnose/exposure.ts';
 import { firstSite, loopbackAdvice, signUpStep } from './first-visit.ts';
 import { NIGHTLY_COMMANDS, NIGHTLY_NOTE, startNightlyBackupsOn } from './nightly-timer.ts';
 import { requireUnit, ssh } from './system.ts';
@@ -242,7 +242,7 @@ async function startAll({
     const isComplete = healthy && followers === nodes.length;
     if (
       isComplete &&
-      (invitationCode === null || (await fetchRegistration({ config: configFile })) === 'invited')
+      (invitationCode === null || (await fetchWaysIn({ config: configFile })).registration === 'invited')
     ) {
       startNightlyBackupsOn(nodes.map(({ peer }) => peer.host));
       printLines(

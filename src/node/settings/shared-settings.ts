@@ -11,7 +11,7 @@ import type { Logger } from 'pino';
 import { z } from 'zod';
 import type { OperatorCommand } from '../../chat/operator/index.ts';
 import { MOVED_FROM } from '../../chat/state/settings-and-hooks.ts';
-import { FILE_ACCESS, filesNeedLogin } from '../../config/file-access.ts';
+import { filesNeedLogin, storedFilesNeedLogin } from '../../config/file-access.ts';
 import { comparedSettings } from '../../config/load-config.ts';
 import {
   publicUrlIn,
@@ -106,7 +106,7 @@ export function fileAccessOf(
   file: Pick<SettingsFile, 'inForce'>,
   { stored, hasCaughtUp }: SettingsReplica,
 ): 'link' | 'login' | 'unknown' {
-  const isRequired = filesNeedLogin({ [FILE_ACCESS]: parseOrNull(stored?.get(FILE_ACCESS) ?? '""') });
+  const isRequired = storedFilesNeedLogin(stored);
   if (hasCaughtUp()) return isRequired ? 'login' : 'link';
 
   // The replica has gone back to its snapshot. A new node has no saved settings, and so knows nothing yet.

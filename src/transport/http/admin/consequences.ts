@@ -3,6 +3,7 @@
  * settings that it replaced, who can sign in, and what still opens an account.
  */
 
+import { asArgument } from '../../../base/shell-quote.ts';
 import { runView } from '../../../base/run-view.ts';
 import type { OperatorCommand } from '../../../chat/operator/index.ts';
 import type { Provider } from '../../../chat/state/login-and-mail.ts';
@@ -10,6 +11,7 @@ import { isSameIssuer } from '../../../chat/state/sso-links.ts';
 import { banAdvice } from '../../../chat/text/expired-accounts.ts';
 import { VERSION_WITH } from '../../../chat/version-table.ts';
 import type { PeopleViews, PersonSummary } from '../../../chat/views/people-views.ts';
+import { OPEN_SIGN_UP_WARNING, storedFilesNeedLogin } from '../../../config/file-access.ts';
 
 type Lines = readonly string[];
 
@@ -35,6 +37,13 @@ export function watchConsequences(command: OperatorCommand, before: PeopleViews)
       const lines = describeInvitations(command.name, before);
       return () => lines;
     }
+    case 'registration':
+      return ({ registration, sharedSettings }) =>
+        registration === 'open' && storedFilesNeedLogin(sharedSettings)
+          ? [`WARNING: ${OPEN_SIGN_UP_WARNING}`]
+          : [];
+    case 'purge':
+      return (after) => describePurgedBot(command.name, after);
     case 'push-services': {
       const { pushServices } = before.access;
       return (after) => describeDroppedServices(pushServices, after.access.pushServices);
@@ -91,7 +100,7 @@ const describeExpired = async (views: PeopleViews): Promise<Lines> =>
 function describeIfExpired(person: PersonSummary, views: PeopleViews): Lines {
   if (!views.access.hasExpired(person)) return [];
   return [
-    `The account has expired, but this change can reopen it. If its user has left: npx --no conclave users ban ${person.name}`,
+    `The account has expired, but this change can reopen it. If its user has left: npx --no conclave users ban ${asArgument(person.name)}`,
   ];
 }
 
@@ -223,6 +232,12 @@ function describeInvitations(nameOrId: string, views: PeopleViews): Lines {
     if (number !== person.usedInvitation) return [];
     return `This user can sign up again with invitation ${number}. To end it: npx --no conclave invitations delete ${number}`;
   });
+}
+
+function describePurgedBot(nameOrId: string, views: PeopleViews): Lines {
+  const person = views.byName(nameOrId);
+  if (person === null || !views.access.isWebhookBot(person.account)) return [];
+  return [`${person.name} is a webhook's bot. That webhook still works, and can post again.`];
 }
 
 function describeDroppedServices(before: Lines, after: Lines): Lines {

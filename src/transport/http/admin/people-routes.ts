@@ -9,6 +9,8 @@ import { z } from 'zod';
 import { runView } from '../../../base/run-view.ts';
 import { emailStatusOf } from '../../../chat/rules/team-invitations.ts';
 import { shownAuditEntry } from '../../../chat/views/audit-entries.ts';
+import type { PeopleViews } from '../../../chat/views/people-views.ts';
+import type { WaysIn } from '../../../config/file-access.ts';
 import { badRequest } from './admin-bodies.ts';
 import { admits } from './admin-guard.ts';
 import { send } from './admin-replies.ts';
@@ -45,11 +47,15 @@ export function addPeopleRoutes(
   addExportRoute(app, requests, source);
 }
 
+/** Who can get a login. */
+export const waysIn = async ({ registration, access }: PeopleViews): Promise<WaysIn> => ({
+  registration,
+  withoutPassword: await runView(access.withoutPassword()),
+});
+
 /** Adds the reads that fit one response. `/journal` is the audit log. */
 function addShortReads(app: FastifyInstance, requests: PeopleRequests): void {
-  app.get('/registration', admits('operators'), (_request, reply) =>
-    requests.handleRead(reply, ({ registration }) => ({ registration })),
-  );
+  app.get('/registration', admits('operators'), (_request, reply) => requests.handleRead(reply, waysIn));
   app.get('/invitations', admits('operators'), (_request, reply) =>
     requests.handleRead(reply, ({ invitations }) => ({
       invitations: invitations.map((it) => ({

@@ -2,6 +2,7 @@ import type { FastifyInstance } from 'fastify';
 import { z } from 'zod';
 import { MAX_SHARED } from '../../../chat/state/settings-and-hooks.ts';
 import { TEAM_NAME } from '../../../chat/state/team-name.ts';
+import type { PeopleViews } from '../../../chat/views/people-views.ts';
 import { visibleText } from '../../../chat/text/visible-text.ts';
 import { FILE_ACCESS, fileLoginWarnings, filesNeedLogin } from '../../../config/file-access.ts';
 import {
@@ -16,6 +17,7 @@ import { VERSION_WITH } from '../../../chat/version-table.ts';
 import type { AdminSource } from './admin-source.ts';
 import { send, type AdminReply } from './admin-replies.ts';
 import { admits } from './admin-guard.ts';
+import { waysIn } from './people-routes.ts';
 import { PeopleRequests } from './people-requests.ts';
 import { waitWhile } from './starting-node.ts';
 import { refuseOnException } from '../route-exceptions.ts';
@@ -26,12 +28,6 @@ const UPGRADE_NEEDED: AdminReply = {
   code: 'refused',
   message: `The nodes still take these settings from their files. Once all nodes support version ${VERSION_WITH.sharedSettings} of the chat rules, run npx --no conclave upgrade.`,
 };
-
-/** The settings that nodes with older rules would ignore, and the version that each needs. */
-const NEWER_SETTINGS: ReadonlyMap<string, number> = new Map([
-  [TEAM_NAME, VERSION_WITH.teamName],
-  [FILE_ACCESS, VERSION_WITH.fileLogins],
-]);
 
 const NOT_STORED_YET: AdminReply = {
   code: 'refused',
@@ -94,7 +90,7 @@ function addChangeRoute(app: FastifyInstance, source: AdminSource): void {
     // A result with a `code` is an error reply.
     if ('code' in result) return send(reply, result);
 
-    const notes = fileAccessNotes(changes, stored, source.people.views()?.registration);
+    const notes = await fileAccessNotes(changes, stored, source.people.views());
     return send(reply, { code: 'done', message: confirmation(changes, stored, notes) });
   });
 }
@@ -120,9 +116,15 @@ function errorIn(changes: Changes, nodes: readonly string[]): string | null {
   return null;
 }
 
+/** The version of the rules whose nodes all obey this value. A script may always write back a default. */
+function versionNeededFor(name: string, value: unknown): number {
+  if (name === TEAM_NAME) return VERSION_WITH.teamName;
+  return filesNeedLogin({ [name]: value }) ? VERSION_WITH.fileLogins : 0;
+}
+
 function refusalOfNewer(changes: Changes, rules: number): AdminReply | null {
-  for (const [name] of changes) {
-    const version = NEWER_SETTINGS.get(name) ?? 0;
+  for (const [name, value] of changes) {
+    const version = versionNeededFor(name, value);
     if (rules < version)
       return {
         code: 'refused',
@@ -133,15 +135,19 @@ function refusalOfNewer(changes: Changes, rules: number): AdminReply | null {
 }
 
 /** What the changes mean for the login that files need. */
-function fileAccessNotes(changes: Changes, before: SharedValues, registration: string | undefined): string[] {
+async function fileAccessNotes(
+  changes: Changes,
+  before: SharedValues,
+  views: PeopleViews | null,
+): Promise<string[]> {
   const changed = Object.fromEntries(changes);
-  if (!(FILE_ACCESS in changed || 'openAccounts' in changed)) return [];
+  if (views === null || !(FILE_ACCESS in changed || 'openAccounts' in changed)) return [];
 
   const brokenPrograms =
     "Older versions of the client library, and webhooks' scripts, can no longer download files. Open pages of older versions need a reload.";
   return [
     ...(filesNeedLogin(changed) ? [brokenPrograms] : []),
-    ...fileLoginWarnings({ ...before, ...changed }, registration).map((it) => `WARNING: ${it}`),
+    ...fileLoginWarnings({ ...before, ...changed }, await waysIn(views)).map((it) => `WARNING: ${it}`),
   ];
 }
 
