@@ -106,7 +106,7 @@ describe('a cluster in which one node supports newer rules', () => {
     await untilRules(RULES.length);
 
     expect(await conclave('people', 'unsay', 'spammer')).toMatch(
-      /^Deleted 50 messages from spammer\.\nTo delete all .* users purge spammer\n$/,
+      /^Deleted 50 messages from spammer\.\nTo delete all .* users purge spammer --dry-run\n$/,
     );
     expect(await ann.nextLine()).toMatch(/^\[an operator removed what spammer wrote from \d+ to \d+\]$/);
     const history = await ann.askAll('history|#hall');

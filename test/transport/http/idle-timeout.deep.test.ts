@@ -127,8 +127,8 @@ describe('HTTP idle timeout', () => {
       const name = `${method} ${url}`;
       // Uploads have their own timeouts, and both kinds of purge report progress while they run.
       if (method === 'GET' || method === 'HEAD' || url === '/files' || /\/(unsay|purge)$/.test(url)) continue;
-      // Counting and deleting messages by date report progress too.
-      if (url.startsWith('/messages/')) continue;
+      // Dry runs, and counting and deleting messages by date, report progress too.
+      if (url.endsWith('/dry-run') || url.startsWith('/messages/')) continue;
       // Imports are refused at once, because this cluster's version does not support them.
       if (url.startsWith('/import')) continue;
       // Restart permits, links to the replay and the confirmation of a backup involve no other node.
@@ -218,7 +218,12 @@ describe('HTTP idle timeout', () => {
       ]);
       expect([backup.status, readFileSync(saved, 'utf8')]).toEqual([200, 'the whole chat']);
       expect(purge.json()).toMatchObject({ count: 3 });
-      expect(checks.json()).toEqual({ wrong: ['no mail goes out'], notes: [], senders: [] });
+      expect(checks.json()).toEqual({
+        wrong: ['no mail goes out'],
+        notes: [],
+        senders: [],
+        floodingBots: {},
+      });
       expect([picture.status, await picture.text()]).toEqual([200, 'the whole chat']);
     } finally {
       await server.close();
