@@ -43,7 +43,7 @@ export function download(file: NamedFile): void {
 
   // Browsers ignore the attribute `download` for another origin. Without the parameter, they would show a
   // picture in a tab, with its signature in the address bar.
-  const href = (connectedUrl.value ?? '') + pathOf(file, key) + (key === null ? '' : '&download');
+  const href = `${connectedUrl.value ?? ''}${pathOf(file, key)}${key === null ? '?' : '&'}download`;
   Object.assign(document.createElement('a'), { ...linkAttributes(file), href }).click();
 }
 
