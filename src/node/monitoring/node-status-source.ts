@@ -75,6 +75,8 @@ type HealthStatus = Required<
   >
 >;
 
+const NEARLY_FULL_PERCENT = 90;
+
 const NO_FOLDER = { ready: false, why: 'its data folder is gone: see the alarms in /status' };
 
 const startedAt = new Date(performance.timeOrigin).toISOString();
@@ -165,6 +167,7 @@ function warningsOf(parts: StatusParts, raft: NodeSnapshot, heap: NodeStatus['he
     ...raft.twins,
     ...asList(otherClusterMessage(parts.linkProblems?.() ?? [])),
     ...fullDiskWarning(raft),
+    ...memoryWarning(parts.views),
     ...asList(smallHeapWarning(raft.node, heap, parts.views.memoryUse().limitBytes)),
     ...suspensionWarning(parts.views),
     ...pauseWarning(parts),
@@ -218,6 +221,14 @@ function fullDiskWarning({ node, shortOfRoom, members }: NodeSnapshot): readonly
 
   const names = joinWithAnd(otherFullNodes);
   return [otherFullNodes.length === 1 ? `the disk of ${names} is full` : `the disks of ${names} are full`];
+}
+
+/** Warns before the chat reaches its memory limit and starts to reject messages. `status` adds the fix. */
+function memoryWarning(views: ChatViews): readonly string[] {
+  const { usedBytes, limitBytes } = views.memoryUse();
+  // Before bootstrap there is no limit yet.
+  const percent = limitBytes === 0 ? 0 : Math.floor((100 * usedBytes) / limitBytes);
+  return percent < NEARLY_FULL_PERCENT ? [] : [`the chat uses ${percent}% of its memory limit`];
 }
 
 /**

@@ -131,9 +131,13 @@ describe('statusSource warnings', () => {
     expect(warningsFor({}, { watch: { longestPauseMs: 600 } })[0]).toContain('froze for 600 ms');
   });
 
-  it('leave the use of memory to limitUsage, from which status and doctor give one advice', () => {
-    const views = viewsWith({ memoryUse: () => ({ usedBytes: 99, limitBytes: 100 }) });
-    expect(warningsFor({}, { views })).toEqual([]);
+  it('report memory use from 90% of the limit, if there is a limit', () => {
+    const memoryUse = (usedBytes: number, limitBytes: number): Partial<StatusParts> => ({
+      views: viewsWith({ memoryUse: () => ({ usedBytes, limitBytes }) }),
+    });
+    expect(warningsFor({}, memoryUse(89, 100))).toEqual([]);
+    expect(warningsFor({}, memoryUse(0, 0))).toEqual([]);
+    expect(warningsFor({}, memoryUse(90, 100))[0]).toContain('the chat uses 90% of its memory limit');
   });
 
   it('list the outbound features that are suspended after a restore', () => {
