@@ -51,9 +51,10 @@ const PROXIES: readonly Proxy[] = [
   {
     name: 'caddy',
     config: (port, node) =>
-      `{\nadmin off\n}\n${read('examples/Caddyfile')
+      read('examples/Caddyfile')
+        .replace(/^\{$/m, '{\nadmin off')
         .replace(/^chat\.example\.com \{/m, `http://127.0.0.1:${port} {\nbind 127.0.0.1`)
-        .replaceAll(/192\.0\.2\.11:8001 .*:8001/g, `127.0.0.1:${node}`)}`,
+        .replaceAll(/192\.0\.2\.11:8001 .*:8001/g, `127.0.0.1:${node}`),
     args: (file) => ['run', '--adapter', 'caddyfile', '--config', file],
     version: 'version',
   },
