@@ -61,6 +61,8 @@ export class HelloClient {
   readonly #importStream: Stream;
   readonly #version6: Stream;
   #machine: ClientMachine | null = null;
+  /** The ID in the last `hello`, to which replies belong. An expired client has a new ID by then. */
+  #greetedAs: string | null = null;
   #saved: SavedState | null = null;
   #socket: { readonly attempt: number; readonly socket: ClientSocket } | null = null;
   /** The unanswered `hello` of the current connection, and what has arrived there since it was sent. */
@@ -375,6 +377,7 @@ export class HelloClient {
     const [, clientId, floor] = /^hello\|([^|]+)\|(\d+)/.exec(text) ?? [];
     if (clientId === undefined) return;
 
+    this.#greetedAs = clientId;
     const hello = { who: this.who, node: this.#node, key: clientKeyOf(clientId), floor: Number(floor) };
     this.#hello = { sent: this.#world.helloOracle.onSent(hello), received: '' };
   }
@@ -449,7 +452,7 @@ export class HelloClient {
     // After a restart a reply has no request ID. If its line was sent more than once, it cannot be matched.
     const isUnique = ticket !== null || line.startsWith('3|');
     const invocation = isUnique && known !== undefined ? known : { who: this.who, line, floor: 0 };
-    const key = clientKeyOf(machine.savedState().clientId);
+    const key = clientKeyOf(this.#greetedAs ?? machine.savedState().clientId);
     const executed =
       number === null ? undefined : this.#world.checker.reference.byNumber.get(`${key}#${number}`);
 
