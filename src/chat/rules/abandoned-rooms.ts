@@ -16,31 +16,43 @@ export interface Leaver {
   readonly isDeleted?: true;
 }
 
-/** Whether a chat that refuses at its limits keeps the room that this last user leaves. */
-export function isWorthKeeping(state: ChatState, room: Readonly<Room>, leaver: Leaver): boolean {
+const NO_LINES: ReadonlySet<number> = new Set();
+
+/**
+ * Whether a chat that refuses at its limits keeps the room that this last user leaves.
+ * @param removed see `mayHaveMessagesOfOthers`.
+ */
+export function isWorthKeeping(
+  state: ChatState,
+  room: Readonly<Room>,
+  leaver: Leaver,
+  removed = NO_LINES,
+): boolean {
   // Others can read an open room without joining it, and deleting an account is no decision about that room.
   const keepsOwnTexts =
     leaver.isDeleted === true && room.entry === 'open' && state.rules >= VERSION_WITH.abandonedOpenRooms;
 
-  return mayHaveMessagesOfOthers(state, room, keepsOwnTexts ? null : leaver.index);
+  return mayHaveMessagesOfOthers(state, room, keepsOwnTexts ? null : leaver.index, removed);
 }
 
 /**
  * False only if all of the room's messages are by this account, or for null, if it has none. Always true
  * above `MAX_CHECKED_LINES`.
+ * @param removed the IDs of lines of the room that a dry run treats as deleted.
  */
 export function mayHaveMessagesOfOthers(
   { conversations, messages }: ChatState,
   { index }: Readonly<Room>,
   account: AccountIndex | null,
+  removed = NO_LINES,
 ): boolean {
-  if (conversations.lines.size(index) > MAX_CHECKED_LINES) return true;
+  if (conversations.lines.size(index) - removed.size > MAX_CHECKED_LINES) return true;
 
   return conversations.lines
     .of(index)
-    .after(0, MAX_CHECKED_LINES)
+    .after(0, MAX_CHECKED_LINES + removed.size)
     .some((id) => {
-      const head = messages.lineHead(id);
+      const head = removed.has(id) ? undefined : messages.lineHead(id);
       return head !== undefined && isText(head.kind) && head.sender !== account;
     });
 }

@@ -4,13 +4,11 @@
  */
 
 import type { Pausing } from '../../base/cold-store.ts';
-import { NO_MESSAGE, type AccountIndex, type ConversationIndex } from '../ids.ts';
-import { MAX_CHECKED_LINES, mayHaveMessagesOfOthers } from '../rules/abandoned-rooms.ts';
-import { leaveSomeRooms } from '../rules/departures.ts';
+import type { AccountIndex, ConversationIndex } from '../ids.ts';
+import { isWorthKeeping, mayHaveMessagesOfOthers } from '../rules/abandoned-rooms.ts';
 import { isImposedBy } from '../rules/full-purges.ts';
 import { Turn } from '../state/budgets.ts';
 import type { ChatState } from '../state/chat-state.ts';
-import { IdList } from '../state/containers/message-lists.ts';
 import { memberOf, type Room } from '../state/conversation.ts';
 import { hooksOfRoom } from '../state/settings-and-hooks.ts';
 import { refusesWhenFull } from '../state/when-full.ts';
@@ -81,6 +79,8 @@ function outcomeOf(
   room: Readonly<Room>,
   removed: AuthoredLines | undefined,
 ): RoomPreview['outcome'] | null {
+  const gone = new Set([...(removed?.waiting ?? []), ...(removed?.received ?? [])]);
+
   // A purge deletes the account's own webhooks before it looks at the rooms.
   const hooks = hooksOfRoom(state, room.index);
   const isPurged =
@@ -88,7 +88,7 @@ function outcomeOf(
     sinceMs === 0 &&
     isImposedBy(state, room, account) &&
     hooks.every(({ maker }) => maker === account) &&
-    !mayHaveMessagesOfOthers(narrowedTo(state, room.index, removed), room, account);
+    !mayHaveMessagesOfOthers(state, room, account, gone);
   if (isPurged) return 'deleted';
 
   const otherBots = hooks.filter((hook) => hook.account !== account);
@@ -96,40 +96,6 @@ function outcomeOf(
   if (!isLastUser) return null;
   if (command !== 'delete') return 'stays';
 
-  const changes = leaveSomeRooms(narrowedTo(state, room.index, removed), { index: account, name: '' });
-  const isKept = refusesWhenFull(state) && !changes.some(({ kind }) => kind === 'endAbandonedRoom');
-  return isKept ? 'abandoned' : 'deleted';
+  const leaver = { index: account, name: '', isDeleted: true } as const;
+  return refusesWhenFull(state) && isWorthKeeping(state, room, leaver, gone) ? 'abandoned' : 'deleted';
 }
-
-/**
- * The state as the rules would see it when they reach this room: it is the account's next one, and the
- * removed lines are gone. Nothing is copied or changed.
- */
-function narrowedTo(
-  state: ChatState,
-  room: ConversationIndex,
-  removed: AuthoredLines | undefined,
-): ChatState {
-  const { conversations } = state;
-  const gone = new Set([...(removed?.waiting ?? []), ...(removed?.received ?? [])]);
-  const size = conversations.lines.size(room) - gone.size;
-
-  // The rules read no line of a longer room.
-  const left = new IdList();
-  const ids = size > MAX_CHECKED_LINES ? [] : conversations.lines.of(room).after(NO_MESSAGE, Infinity);
-  for (const id of ids) if (!gone.has(id)) left.add(id);
-
-  const lines = overriding(conversations.lines, { size: () => size, of: () => left });
-  return overriding(state, {
-    conversations: overriding(conversations, { lines, ascendingOf: () => [room] }),
-  });
-}
-
-/** A view of an object with some members replaced. Its other methods still work on the original. */
-const overriding = <Target extends object>(target: Target, members: Partial<Target>): Target =>
-  new Proxy(target, {
-    get(_, key) {
-      const member: unknown = Reflect.get(key in members ? members : target, key);
-      return typeof member === 'function' ? member.bind(target) : member;
-    },
-  });

@@ -30,7 +30,7 @@ const CommandBody = z.looseObject({
 });
 const OPTIONS = {
   purge: bodySchema(purgeAll.parameters ?? {}),
-  delete: z.strictObject({ withMessages: z.boolean({ error: 'must be true or false' }).default(false) }),
+  delete: z.strictObject({ withMessages: z.boolean({ error: 'must be true or false' }).optional() }),
   'delete-messages': bodySchema(purgeMessages.parameters ?? {}),
 };
 
@@ -69,7 +69,7 @@ async function dryRun(
   views: PeopleViews,
   command: PreviewQuery['command'],
   typedName: string,
-  { in: typedRoom = '', since: sinceMs = 0, withMessages = true }: Options,
+  { in: typedRoom = '', since: sinceMs = 0, withMessages = command !== 'delete' }: Options,
 ): Promise<AdminReply & Partial<DeletionPreview>> {
   const { sinceVersion } = command === 'purge' ? purgeAll : purgeMessages;
   if (withMessages && views.rules < sinceVersion) return RULES_TOO_OLD;
@@ -119,7 +119,7 @@ function describeMessages(
   const bots = views.botsOf(account).flatMap((bot) => views.at(bot)?.name ?? []);
   if (bots.length === 0) return [`Would delete ${messages}, ${withFiles}.`];
   return [
-    `Would delete ${messages} and their webhooks, ${withFiles}.`,
+    `Would delete ${messages} or from their webhooks, ${withFiles}.`,
     `${sinceMs === 0 ? 'Would delete' : 'Would keep'} the webhooks that post as ${joinWithAnd(bots)}.`,
     `To delete only one webhook's posts, purge its bot instead: npx --no conclave users purge ${bots.length === 1 ? bots.join() : 'BOT'} --dry-run`,
   ];
