@@ -29,7 +29,7 @@ export interface RefusalWatcher {
   onRefusal(refusal: SpaceRefusal, sender: string | null): void;
 }
 
-const MAX_REMEMBERED = 20;
+const MAX_REMEMBERED_SHARES = 20;
 /** The usage of memory varies a little without anybody having freed space. */
 const TOLERANCE_PERCENT = 1;
 
@@ -77,8 +77,10 @@ export class SpaceRefusals {
     // A limit of 0 turns a feature off on purpose.
     if (refusal.limit === 0) return;
 
-    const others = this.#latest.filter((it) => it.name !== name || it.share !== share);
-    this.#latest = [...others, refusal].slice(-MAX_REMEMBERED);
+    // Senders displace only each other, so that they cannot hide a limit of the whole chat.
+    const all = [...this.#latest.filter((it) => it.name !== name || it.share !== share), refusal];
+    const displaced = all.filter((it) => it.share !== null).at(-MAX_REMEMBERED_SHARES - 1);
+    this.#latest = all.filter((it) => it !== displaced);
 
     this.watcher.onRefusal(refusal, senderName);
   }

@@ -17,7 +17,9 @@ function watchedRefusals() {
     onRefusal: logRefusals({ warn } as never, () => clock.nowMs),
   };
   const refuse = (limit: string): void => refusals.note(state, refused('chat-full', limit), null);
-  return { clock, warn, refuse, unresolved: () => refusals.unresolved(state) };
+  const refuseFileOf = (sender: number): void =>
+    refusals.note(state, refused('own-files-full', 'filesOfSenderMB'), sender as never);
+  return { clock, warn, refuse, refuseFileOf, unresolved: () => refusals.unresolved(state) };
 }
 
 describe('refusals for lack of space', () => {
@@ -50,6 +52,16 @@ describe('refusals for lack of space', () => {
       { event: 'no-space', limit: 'memoryMB' },
       { event: 'no-space', limit: 'storedMessages', unwritten: 99 },
     ]);
+  });
+
+  it('of many senders displace each other, and no limit of the whole chat', () => {
+    const { refuse, refuseFileOf, unresolved } = watchedRefusals();
+
+    refuse('storedMessages');
+    for (let sender = 1; sender <= 30; sender++) refuseFileOf(sender);
+
+    const names = unresolved().map(({ name }) => name);
+    expect(names).toEqual(['storedMessages', ...Array(20).fill('filesOfSenderMB')]);
   });
 
   it('are remembered once for each limit, and for a day', () => {
