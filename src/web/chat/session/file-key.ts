@@ -18,9 +18,13 @@ export function watchFileKey({ state, request }: Pick<ChatSession, 'state' | 're
 
   const load = async (account: string): Promise<void> => {
     const key = readFileKey((await request('file-key')).lines);
-    // The same key must not replace the known one, or videos would load again.
-    const isKnown = key?.handle === (fileKey.value as Partial<FileKey> | null)?.handle && key !== null;
-    if (account === owner && !isKnown) fileKey.change(() => key);
+    if (account !== owner) return;
+
+    // The known key stays if the request failed. It also stays if it is the same, or videos would load again.
+    fileKey.change((known) => {
+      if (known === null || known === 'pending') return key;
+      return key === null || key.handle === known.handle ? known : key;
+    });
   };
 
   state.listen(() => {
