@@ -504,7 +504,7 @@ export async function sendOperatorCommand(
   return isRouteMissing(answer) ? { code: 'refused', message: OLDER_VERSION } : answer;
 }
 
-const OLDER_VERSION =
+export const OLDER_VERSION =
   'The nodes run an older version that does not support this. Install this version on all machines, then run npx --no conclave upgrade.';
 
 /** Whether the route is missing, which means that the node runs an older version. */

@@ -93,6 +93,7 @@ export async function diagnose(options: DoctorOptions, scope: 'all' | 'nodes-onl
     nowMs: Date.now(),
   });
 
+  const isAnyNodeUp = cluster.answers.some(({ kind }) => kind === 'up');
   const findings = {
     ...examined,
     toDo: [
@@ -104,7 +105,7 @@ export async function diagnose(options: DoctorOptions, scope: 'all' | 'nodes-onl
       ...(examined.known ?? []),
       ...notes,
       ...(scope === 'all' ? unlinkedNote(await fetchUnlinked(cluster, quietOptions)) : []),
-      ...(scope === 'all' ? await expiredAccountsNote(quietOptions) : []),
+      ...(scope === 'all' && isAnyNodeUp ? await expiredAccountsNote(quietOptions) : []),
       ...(externalProblems.length === 0 ? testEmailNote(options.mailTo) : []),
     ],
   };

@@ -1,18 +1,19 @@
 /* The check of `conclave doctor` for accounts that only the expiry of their single sign-on keeps closed. */
 
 import { banAdvice, type ExpiredAccounts } from '../../chat/text/expired-accounts.ts';
-import { readAsOperator } from '../admin/people.ts';
+import { OLDER_VERSION, readAsOperator } from '../admin/people.ts';
 import type { ClusterOptions } from '../api/query-cluster.ts';
 
 const HEADING =
   'The single sign-on of these accounts has expired, but they are not banned. They are open while single sign-on is off, and a new issuer can reopen them.';
 
-/**
- * Names those accounts. That is information and not a problem, because a user may only be on leave. Empty if
- * the cluster cannot list them.
- */
+/** Names those accounts. That is information and not a problem, because a user may only be on leave. */
 export async function expiredAccountsNote(options: ClusterOptions): Promise<readonly string[]> {
-  const expired = await readAsOperator<ExpiredAccounts>(options, '/login/expired').catch(() => null);
-  const lines = expired === null ? [] : banAdvice(HEADING, expired);
-  return lines.length === 0 ? [] : [lines.join('\n')];
+  try {
+    const lines = banAdvice(HEADING, await readAsOperator<ExpiredAccounts>(options, '/login/expired'));
+    return lines.length === 0 ? [] : [lines.join('\n')];
+  } catch (error) {
+    const { message } = error as Error;
+    return message === OLDER_VERSION ? [] : [`Could not check for expired single sign-ons: ${message}`];
+  }
 }

@@ -29,3 +29,11 @@ it('doctor names expired accounts as information, but not in a support bundle', 
   expect(all.known).toContainEqual(expect.stringContaining('\n  npx --no conclave users ban lee '));
   expect(JSON.stringify(ofNodes)).not.toContain('users ban');
 });
+
+it('doctor reports that it could not list them', async () => {
+  vi.mocked(readAsOperator).mockRejectedValue(new Error('the node is behind'));
+
+  const { known } = await findings('all');
+
+  expect(known).toContain('Could not check for expired single sign-ons: the node is behind');
+});
