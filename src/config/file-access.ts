@@ -8,7 +8,7 @@ export const FileAccessSchema = z
   .enum(['link', 'login'], { error: 'must be link or login' })
   .default('link')
   .describe(
-    'What a download needs. With link, anybody who has the URL of a file can open it. With login, only users who are logged in can. Needs version 10 of the rules.',
+    'What a download needs. With link, anybody who has the URL of a file can open it. With login, a current login must sign the URL. Profile pictures stay public. Needs version 10 of the rules.',
   );
 
 export const REQUIRE_FILE_LOGIN = `npx --no conclave settings ${FILE_ACCESS}=login openAccounts=nowhere`;
@@ -36,7 +36,7 @@ export function fileLoginWarnings(shared: Shared, { registration, withoutPasswor
   if (!filesNeedLogin(shared)) return [];
 
   const openAccounts =
-    'Files need a login, but new accounts need no password. To require one: npx --no conclave settings openAccounts=nowhere';
+    'Files need a login, but openAccounts still allows new accounts without a password. To require one: npx --no conclave settings openAccounts=nowhere';
   const existingAccounts = `Files need a login, but anybody can log in to an account that has no password, such as ${withoutPassword.join(', ')}. To give it one: npx --no conclave users reset-password NAME`;
   return [
     ...(registration === 'open' ? [OPEN_SIGN_UP_WARNING] : []),

@@ -120,7 +120,7 @@ describe.each([
     expect(await conclave(...advice.split(' '))).toMatch(/^Would delete 1 message .*\n.*not the last member/);
   });
 
-  it('and the real commands tell what becomes of the webhook of a bot', async () => {
+  it("of a bot's deletion reports that its webhook stops, which a purge leaves working", async () => {
     const bot = `${await userWithRooms()}-ci-bot`;
 
     expect(await conclave('users', 'delete', bot, '--dry-run')).toContain('webhook would stop working');

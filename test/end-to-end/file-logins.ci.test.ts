@@ -107,11 +107,11 @@ describe('with fileAccess=login', () => {
     const turnedOn = await conclave('settings', 'fileAccess=login');
     expect(turnedOn).toContain("and webhooks' scripts, can no longer download");
     for (const output of [turnedOn, await conclave('doctor')])
-      expect(output).toMatch(/sign-up is open[^]*accounts need no password/);
+      expect(output).toMatch(/sign-up is open[^]*new accounts without a password/);
 
     await (await cluster.connect('n1')).ask('1|guest');
     const required = await conclave('settings', 'openAccounts=nowhere');
-    expect(required).not.toContain('need no password');
+    expect(required).not.toContain('without a password');
     for (const output of [required, await conclave('doctor')]) expect(output).toContain('such as guest.');
 
     await conclave('users', 'ban', 'guest');

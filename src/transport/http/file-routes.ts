@@ -248,7 +248,7 @@ function findFile(
 }
 
 const refuseUnknownFile = (reply: FastifyReply): FastifyReply =>
-  refuse(reply, 404, 'not-found', 'There is no such file, or not any more.');
+  refuse(reply, 404, 'not-found', 'There is no such file. It may have been deleted.');
 
 /** Sends a browser to the page, which signs in and fetches the file. Any other request is refused. */
 function refuseAccess(

@@ -36,7 +36,7 @@ export const signOut = defineCommand('sign-out', {
   parse(rest) {
     const [whom, ...clientIds] = (rest ?? '').split('|').map((it) => it.trim());
     const hasForm = whom === 'others' || (whom === 'clients' && clientIds.length > 0);
-    if (!hasForm) return fault('sign-out takes whom, as in sign-out|others or sign-out|clients|clientId');
+    if (!hasForm) return fault('sign-out has two forms: sign-out|others and sign-out|clients|clientId');
 
     // The pattern also keeps out the IDs of IRC's devices, such as `irc:7:laptop`, which anybody can guess.
     if (clientIds.length > MAX_CLIENTS || !clientIds.every((id) => CLIENT_ID.test(id)))

@@ -118,7 +118,7 @@ describe('the reply to a deletion', () => {
     ]);
   });
 
-  it('says how to restore an open room that is kept, and that a private one is deleted', async () => {
+  it('prints how to restore an open room that is kept, and reports a private one as deleted', async () => {
     const { chat, request, createRoom, eve } = startNode(10);
     chat.do({ node: n1, number: 0 }, { kind: 'when-full', mode: 'refuse' });
     createRoom(eve, '#handbook');
