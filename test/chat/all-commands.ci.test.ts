@@ -8,7 +8,7 @@
  *
  * Each kind of command must succeed, and each kind of record must pass through a snapshot. `limit-checker.ts`
  * checks that the upkeep deletes what exceeds a limit, and `personal-values.ts` gives each traced value a
- * unique marker. The word `Exempt` marks each exception, with its reason.
+ * marker. The word `Exempt` marks each exception, with its reason.
  */
 
 import * as fc from 'fast-check';
@@ -245,6 +245,7 @@ const ENDINGS: Readonly<Record<string, readonly string[]>> = {
   picture: ['picture', 'operate remove-picture', 'operate delete'],
   address: ['mail', 'set-mail', 'operate address', 'delete', 'operate delete'],
   invitee: ['register', 'operate revoke', 'operate invite-team'],
+  'audit note': ['operate delete'],
   password: ['change-password', 'choose-password', 'operate reset', 'operate delete'],
   'app password': [
     'app',
@@ -266,8 +267,9 @@ it("a personal value that should be gone is in neither the snapshot nor the admi
   reached.assert(
     fc.property(seeds, (seed) => {
       const { chat, state } = inspectedChat(SMALL_LIMITS);
-      const steps = themedSteps(chat, state, new Dice(seed));
-      const values = new PersonalValues(chat, state, reached);
+      const dice = new Dice(seed);
+      const steps = themedSteps(chat, state, dice);
+      const values = new PersonalValues(chat, state, dice, reached);
 
       for (let at = 0; at < STEPS; at += 1) values.apply(steps.next().value);
     }),

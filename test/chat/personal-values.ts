@@ -1,13 +1,17 @@
 /*
- * Traces personal values through a chat, to show that it forgets them. Each value gets a unique marker.
+ * Traces personal values through a chat, to show that it forgets them. Each value gets a marker.
  *
- * A value has one "home", such as a field of an existing account, or the text of a stored message. Once it
- * has no home, or a command has ended it, its marker must be in neither the snapshot nor the administrators'
- * lists. To trace a new value, add it to `isPersonal`, `homesIn` and `endedBy`.
+ * A value has a "home", such as a field of an existing account, or the text of a stored message. A command
+ * must empty the homes that it ends. Once a value has no home, its marker must be in neither the snapshot nor
+ * the administrators' lists. To trace a new value, add it to `isPersonal`, `homesIn` and `endedBy`.
+ *
+ * Markers are written in random case, and found in any. An email address also returns in other fields: an
+ * account's, an invitation's recipients, and its note. So it can have several homes.
  */
 
 import { withoutYielding } from '../../src/base/work.ts';
 import type { CommandBody } from '../../src/chat/commands/index.ts';
+import type { AccountIndex } from '../../src/chat/ids.ts';
 import type { OperatorCommand } from '../../src/chat/operator/index.ts';
 import { snapshotPieces } from '../../src/chat/snapshot/encode-snapshot.ts';
 import { ChatState } from '../../src/chat/state/chat-state.ts';
@@ -17,12 +21,17 @@ import { expectEqual } from '../support/expect-equal.ts';
 import { kindOf } from './all-commands.ts';
 import type { Chat } from './harness.ts';
 import { isSuccess } from './inspected-chat.ts';
+import type { Dice } from './privacy/dice.ts';
 import { applyStep, type Step } from './random-log.ts';
 import { drainSnapshot } from './snapshot/snapshot-helpers.ts';
 
-const markersIn = (text: string): readonly string[] => text.match(/marker\d+x/g) ?? [];
+const markersIn = (text: string): readonly string[] => text.toLowerCase().match(/marker\d+x/g) ?? [];
 
-/** Whether a field of a command, or of one of its parts, holds a personal value. */
+/** Whether a field holds email addresses, separated by commas. */
+const hasAddresses = (part: Readonly<Record<string, unknown>>, field: string, value: string): boolean =>
+  (field === 'mail' || (part['kind'] === 'invite' && field === 'to')) && value.includes('@');
+
+/** Whether a field of a command, or of one of its parts, holds another personal value. */
 function isPersonal(part: Readonly<Record<string, unknown>>, field: string, value: string): boolean {
   switch (field) {
     case 'text':
@@ -32,8 +41,6 @@ function isPersonal(part: Readonly<Record<string, unknown>>, field: string, valu
     case 'secret':
     case 'password':
       return true;
-    case 'mail':
-      return value.includes('@');
     case 'words':
       return value !== '';
     case 'displayName':
@@ -58,6 +65,8 @@ interface Home {
   /** Tells it from other values of its kind, such as the ID of a message. */
   readonly id: string | number;
 }
+
+const labelOf = ({ marker, what, account, id }: Home): string => `${marker} in ${what} ${id} of ${account}`;
 
 function homesIn(state: ChatState): readonly Home[] {
   const homes: Home[] = [];
@@ -90,9 +99,11 @@ function homesIn(state: ChatState): readonly Home[] {
       add('file', JSON.stringify(state.messageMetadata.get(id)?.file), sender, id);
     }
 
-  // Exempt: an expired invitation keeps its address until the next `trim`.
-  for (const { mail, uses, inviter, number } of state.people.invitations.values())
-    if (uses > 0) add('invitee', mail, inviter, number);
+  // Exempt: an expired invitation, or a used-up one with `recipients`, stays until the next `trim`.
+  for (const { mail, recipients, note, uses, inviter, number } of state.people.invitations.values())
+    if (uses > 0 || mail === undefined) add('invitee', [mail, recipients, note].join(), inviter, number);
+  for (const { what, note, number } of state.people.auditLog.values())
+    if (what === 'invite') add('audit note', note, 0, number);
   for (const name of ['login.secret', 'mail.password']) add(name, state.settings.get(name)?.value, 0);
 
   return homes;
@@ -107,15 +118,17 @@ const ofAccount =
   (account: number | undefined, ...kinds: readonly string[]): Selection =>
   (it) =>
     it.account === account && kinds.includes(it.what);
-/** Recipients keep the messages of a deleted account. */
-const ofDeleted =
-  (account: number | undefined): Selection =>
-  (it) =>
-    it.account === account && !isInMessage(it);
 
-function expiredInvitees({ people, atMs }: ChatState): Selection {
-  const expired = people.invitations.ascending().filter(({ untilMs }) => untilMs < atMs);
-  return (it) => it.what === 'invitee' && expired.some(({ number }) => number === it.id);
+/** Recipients keep the messages of a deleted account. The audit log forgets its address. */
+function ofDeleted(account: AccountIndex | undefined, { people }: ChatState): Selection {
+  const [address] = account === undefined ? [] : markersIn(people.personOf(account).mail);
+  return (it) =>
+    it.what === 'audit note' ? it.marker === address : it.account === account && !isInMessage(it);
+}
+
+function staleInvitees({ people, atMs }: ChatState): Selection {
+  const stale = people.invitations.ascending().filter(({ uses, untilMs }) => uses === 0 || untilMs < atMs);
+  return (it) => it.what === 'invitee' && stale.some(({ number }) => number === it.id);
 }
 
 /** The values that a command ends if it succeeds. `state` is the one before it. */
@@ -159,9 +172,9 @@ function endedBy(body: CommandBody, caller: number | undefined, state: ChatState
       return (it) => isInMessage(it) && old.some((id) => id === it.id);
     }
     case 'trim':
-      return expiredInvitees(state);
+      return staleInvitees(state);
     case 'delete':
-      return ofDeleted(accountWithId(state, body.id)?.index);
+      return ofDeleted(accountWithId(state, body.id)?.index, state);
     case 'operate':
       return endedByOperator(body.command, state);
     case 'administer':
@@ -176,7 +189,7 @@ function endedByOperator(command: OperatorCommand, state: ChatState): Selection 
 
   switch (command.kind) {
     case 'delete':
-      return ofDeleted(account);
+      return ofDeleted(account, state);
     case 'log-out':
       return ofAccount(account, ...OF_LOGINS);
     case 'reset':
@@ -231,15 +244,18 @@ function administratorsLines(state: ChatState): readonly string[] {
 export class PersonalValues {
   readonly #chat: Chat;
   readonly #state: ChatState;
+  readonly #dice: Dice;
   readonly #reached: Set<string>;
   /** The field and the command of each marker, for the message of a failure. */
   readonly #origins = new Map<string, string>();
+  readonly #addresses: string[] = [];
   #homes: readonly Home[] = [];
 
   /** `reached` gets a situation such as `status by profile` for each value that a command has ended. */
-  constructor(chat: Chat, state: ChatState, reached: Set<string>) {
+  constructor(chat: Chat, state: ChatState, dice: Dice, reached: Set<string>) {
     this.#chat = chat;
     this.#state = state;
+    this.#dice = dice;
     this.#reached = reached;
   }
 
@@ -253,12 +269,21 @@ export class PersonalValues {
 
     const before = this.#homes;
     this.#homes = homesIn(this.#state);
-    const allowed = new Set(this.#homes.map(({ marker }) => marker));
-    if (isSuccess(result)) for (const { marker } of before.filter(isEnded)) allowed.delete(marker);
+    const kept = new Set(this.#homes.map(labelOf));
+
+    // Exempt: a command may store the same address again.
+    const sent = markersIn(JSON.stringify(body));
+    const ended = before.filter((it) => isSuccess(result) && isEnded(it) && !sent.includes(it.marker));
+    expectEqual(
+      ended.map(labelOf).filter((it) => kept.has(it)),
+      [],
+      `kept after ${JSON.stringify(body)}`,
+    );
 
     // Search at once, because a later command may remove what this one has left behind.
-    const gone = before.filter(({ marker }) => !allowed.has(marker));
-    if (gone.length > 0) this.#expectOnly(allowed, JSON.stringify(body));
+    const gone = before.filter((it) => !kept.has(labelOf(it)));
+    if (gone.length > 0)
+      this.#expectOnly(new Set(this.#homes.map(({ marker }) => marker)), JSON.stringify(body));
     for (const { what } of gone) this.#reached.add(`${what} by ${kindOf(body)}`);
   }
 
@@ -266,17 +291,43 @@ export class PersonalValues {
     const mark = (part: Record<string, unknown>): void => {
       for (const [field, value] of Object.entries(part)) {
         if (typeof value === 'object' && value !== null) mark(value as Record<string, unknown>);
-        if (typeof value !== 'string' || !isPersonal(part, field, value)) continue;
+        if (typeof value !== 'string') continue;
 
-        const marker = `marker${this.#origins.size}x`;
-        this.#origins.set(marker, `${marker}, the ${field} of ${kindOf(body)}`);
-        part[field] = marker + value;
+        const origin = `the ${field} of ${kindOf(body)}`;
+        if (hasAddresses(part, field, value))
+          part[field] = value.replaceAll(/[^,]+/g, () => this.#address(origin));
+        else if (isPersonal(part, field, value))
+          part[field] = this.#inRandomCase(this.#marker(origin)) + value;
       }
+
+      // An operator's note is often the address of the person who is invited.
+      if (part['kind'] === 'invite' && 'note' in part && this.#dice.oneIn(2))
+        part['note'] = this.#address('the note of an invitation');
     };
 
     const copy = structuredClone(body);
     mark(copy);
     return copy;
+  }
+
+  #marker(origin: string): string {
+    const marker = `marker${this.#origins.size}x`;
+    this.#origins.set(marker, `${marker}, first ${origin}`);
+    return marker;
+  }
+
+  /** Returns a new address, or half the time that of an account or a recent one. */
+  #address(origin: string): string {
+    const ofAccounts = this.#homes.filter(({ what }) => what === 'address').map(({ marker }) => marker);
+    const known = this.#dice.among([...ofAccounts, ...this.#addresses.slice(-2)]);
+    const marker = known !== undefined && this.#dice.oneIn(2) ? known : this.#marker(origin);
+
+    this.#addresses.push(marker);
+    return this.#inRandomCase(`${marker}@example.com`);
+  }
+
+  #inRandomCase(text: string): string {
+    return this.#dice.pick(text, text.toUpperCase(), text.replace('m', 'M'));
   }
 
   #expectOnly(allowed: ReadonlySet<string>, command: string): void {

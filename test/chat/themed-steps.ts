@@ -30,6 +30,7 @@ type Theme = Partial<Record<CommandKind, number>>;
 
 const THEMES: readonly Theme[] = [
   { 'operate invite-team': 2, register: 4, 'operate revoke': 2, 'invitation-email': 2, 'operate delete': 2 },
+  { 'operate invite': 4, 'operate address': 4, 'set-mail': 2, register: 1, 'operate delete': 2 },
   { 'operate grant-admin': 3, administer: 6, 'operate settings': 3, invitation: 2, 'operate unban': 1 },
   {
     profile: 10,
