@@ -1,3 +1,4 @@
+import { withSizes } from '../../src/base/fixed-size.ts';
 import type { Plan } from './faults/plan.ts';
 import { BrokenInvariant } from './invariants/invariant.ts';
 import { EventLog, type Listener, type RecordedEvent } from './report/event-log.ts';
@@ -39,6 +40,10 @@ export function runWithDigest(plan: Plan, listener: Listener | null = null): Out
 }
 
 function runInto(eventLog: EventLog, plan: Plan): Outcome {
+  return withSizes(plan.settings.sizes ?? 'usual', () => outcomeOf(eventLog, plan));
+}
+
+function outcomeOf(eventLog: EventLog, plan: Plan): Outcome {
   const world = new World(plan, eventLog);
   let failure: Outcome['failure'] = null;
   try {

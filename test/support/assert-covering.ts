@@ -1,4 +1,5 @@
 import fc from 'fast-check';
+import { withSizes } from '../../src/base/fixed-size.ts';
 import { SEED } from './seed.ts';
 
 /** If this many runs and rounds miss a situation, the generator does not produce it. */
@@ -12,17 +13,18 @@ type Reached = (runs: number) => Readonly<Record<string, boolean>>;
 
 /**
  * Checks a property that proves little unless its runs reach certain situations. A few runs can miss one by
- * chance, so it adds rounds of `numRuns` until none is missing.
+ * chance, so it adds rounds of `numRuns` until none is missing. Pools and scans have their small sizes.
  */
 export function assertCovering<Values>(
   property: fc.IProperty<Values>,
   numRuns: number,
   reached: Reached,
 ): void {
-  for (const seed of seedsUntil(reached, numRuns)) fc.assert(property, { seed, numRuns, endOnFailure: true });
+  for (const seed of seedsUntil(reached, numRuns))
+    withSizes('small', () => fc.assert(property, { seed, numRuns, endOnFailure: true }));
 }
 
-/** `assertCovering` for an asynchronous property. */
+/** `assertCovering` for an asynchronous property, which keeps the usual sizes. */
 export async function assertCoveringAsync<Values>(
   property: fc.IAsyncProperty<Values>,
   numRuns: number,

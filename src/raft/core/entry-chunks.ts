@@ -1,11 +1,12 @@
+import { fixedSize } from '../../base/fixed-size.ts';
 import { sizeOf, withoutContent, type Entry } from './entry.ts';
 import { invariantViolated } from './errors.ts';
 
 /** Entries per chunk. Dropping the front of the log clears at most this many entries one by one. */
-const CHUNK_SIZE = 1024;
+const chunkSize = fixedSize({ usual: 1024, small: 4 });
 
 /**
- * Up to `CHUNK_SIZE` consecutive entries. Chunk 0 has the slots for indexes 1 to 1024, chunk 1 those for 1025
+ * Up to `chunkSize` consecutive entries. Chunk 0 has the slots for indexes 1 to 1024, chunk 1 those for 1025
  * to 2048, and so on.
  */
 interface Chunk {
@@ -15,9 +16,6 @@ interface Chunk {
   /** The cumulative size up to and including each entry, counted from the first entry ever appended. */
   readonly bytesUpTo: number[];
 }
-
-const chunkNumberOf = (index: number): number => Math.floor((index - 1) / CHUNK_SIZE);
-const slotOf = (index: number): number => (index - 1) % CHUNK_SIZE;
 
 /**
  * The in-memory storage of the Raft log: consecutive entries by index, in chunks of fixed size. Entries are
@@ -30,6 +28,7 @@ const slotOf = (index: number): number => (index - 1) % CHUNK_SIZE;
 export class EntryChunks {
   /** Consecutive chunks. After a drop, the first one need not be chunk 0. */
   readonly #chunks: Chunk[] = [];
+  readonly #chunkSize = chunkSize();
   #base: number;
   #last: number;
   /** The cumulative size at the base, which is kept here because its chunk may be gone. */
@@ -56,17 +55,17 @@ export class EntryChunks {
 
   at(index: number): Entry | undefined {
     if (index <= this.#base || index > this.#last) return undefined;
-    return this.#chunkOf(index).entries[slotOf(index)] ?? undefined;
+    return this.#chunkOf(index).entries[this.#slotOf(index)] ?? undefined;
   }
 
   push(entry: Entry): void {
     const bytesUpTo = this.#bytesUpTo(this.#last) + sizeOf(entry);
 
     let chunk = this.#chunks.at(-1);
-    if (chunk === undefined || chunk.number !== chunkNumberOf(entry.index)) {
+    if (chunk === undefined || chunk.number !== this.#chunkNumberOf(entry.index)) {
       // A log may begin in the middle of a chunk. Pad the slots before its first entry.
-      chunk = { number: chunkNumberOf(entry.index), entries: [], bytesUpTo: [] };
-      for (let slot = 0; slot < slotOf(entry.index); slot += 1) {
+      chunk = { number: this.#chunkNumberOf(entry.index), entries: [], bytesUpTo: [] };
+      for (let slot = 0; slot < this.#slotOf(entry.index); slot += 1) {
         chunk.entries.push(null);
         chunk.bytesUpTo.push(0);
       }
@@ -95,7 +94,7 @@ export class EntryChunks {
   release(index: number): void {
     for (let next = this.#released + 1; next <= index; next += 1) {
       const { entries } = this.#chunkOf(next);
-      const slot = slotOf(next);
+      const slot = this.#slotOf(next);
       const entry = entries[slot];
       if (entry?.kind === 'commands') entries[slot] = withoutContent(entry);
     }
@@ -123,7 +122,7 @@ export class EntryChunks {
 
     // Remove whole chunks from the end, and shorten the one that holds the new last entry.
     for (let chunk = this.#chunks.at(-1); chunk !== undefined; chunk = this.#chunks.at(-1)) {
-      const keptSlots = index - chunk.number * CHUNK_SIZE;
+      const keptSlots = index - chunk.number * this.#chunkSize;
       if (keptSlots > 0) {
         chunk.entries.length = Math.min(keptSlots, chunk.entries.length);
         chunk.bytesUpTo.length = chunk.entries.length;
@@ -142,14 +141,14 @@ export class EntryChunks {
     this.#bytesUpToBase = this.#bytesUpTo(index);
 
     // Remove the chunks that lie entirely at or before `index`.
-    const firstKeptChunk = this.#chunks.findIndex((chunk) => (chunk.number + 1) * CHUNK_SIZE > index);
+    const firstKeptChunk = this.#chunks.findIndex((chunk) => (chunk.number + 1) * this.#chunkSize > index);
     this.#chunks.splice(0, firstKeptChunk === -1 ? this.#chunks.length : firstKeptChunk);
 
     // The first remaining chunk may begin with dropped entries. Clear their slots, so that their bytes are
     // freed.
     const first = this.#chunks[0];
     if (first !== undefined) {
-      const indexBeforeChunk = first.number * CHUNK_SIZE;
+      const indexBeforeChunk = first.number * this.#chunkSize;
       const alreadyCleared = Math.max(0, this.#base - indexBeforeChunk);
       first.entries.fill(null, alreadyCleared, index - indexBeforeChunk);
     }
@@ -162,11 +161,21 @@ export class EntryChunks {
   #bytesUpTo(index: number): number {
     if (index <= this.#base) return this.#bytesUpToBase;
     const stored = Math.min(index, this.#last);
-    return this.#chunkOf(stored).bytesUpTo[slotOf(stored)] ?? 0;
+    return this.#chunkOf(stored).bytesUpTo[this.#slotOf(stored)] ?? 0;
   }
 
   #chunkOf(index: number): Chunk {
     const first = this.#chunks[0]?.number ?? 0;
-    return this.#chunks[chunkNumberOf(index) - first] ?? invariantViolated(`no chunk holds entry ${index}`);
+    return (
+      this.#chunks[this.#chunkNumberOf(index) - first] ?? invariantViolated(`no chunk holds entry ${index}`)
+    );
+  }
+
+  #chunkNumberOf(index: number): number {
+    return Math.floor((index - 1) / this.#chunkSize);
+  }
+
+  #slotOf(index: number): number {
+    return (index - 1) % this.#chunkSize;
   }
 }

@@ -7,6 +7,7 @@
  * and the number of its last applied command.
  */
 
+import { fixedSize } from '../../base/fixed-size.ts';
 import type { Incarnation, NodeId, ReadId, StateMachine } from '../../base/ordered-log.ts';
 import type { Entry } from '../core/entry.ts';
 import { NO_INDEX, NO_TERM, logIndex, type LogIndex } from '../core/ids.ts';
@@ -320,7 +321,7 @@ function* headFirst(
  * Bytes of entries that one turn applies at most, so that heartbeats and sockets are not starved. A larger
  * entry is applied alone.
  */
-const APPLY_BYTES_PER_TURN = 256 * 1024;
+const applyBytesPerTurn = fixedSize({ usual: 256 * 1024, small: 512 });
 
 /** A read that may be served once `index` has been applied here. */
 interface ReadyRead {
@@ -391,7 +392,7 @@ export class ApplyTurn<Result> {
   /** Applies as many committed entries as fit into one turn. */
   applyCommitted(): void {
     const { backlog, settings } = this.#parts;
-    const entries = backlog.next(APPLY_BYTES_PER_TURN);
+    const entries = backlog.next(applyBytesPerTurn());
     if (entries.length > 0) this.#applyEntries(entries, settings.splitsEntries === true ? this.#time : null);
   }
 
@@ -468,7 +469,7 @@ export class ApplyTurn<Result> {
 }
 
 /** The size of a *slab*, which is a buffer that the copies of many short payloads share. */
-const SLAB_BYTES = 64 * 1024;
+const slabBytes = fixedSize({ usual: 64 * 1024, small: 2_048 });
 
 /** Copies commands out of the log's reused memory, because a state machine may keep references to them. */
 export class CommandCopies {
@@ -486,10 +487,10 @@ export class CommandCopies {
    * would cost more than applying it. A full slab is replaced, and never overwritten.
    */
   #copy(payload: Uint8Array): Uint8Array {
-    if (payload.length > SLAB_BYTES / 16) return new Uint8Array(payload);
+    if (payload.length > slabBytes() / 16) return new Uint8Array(payload);
 
     if (this.#used + payload.length > this.#slab.length) {
-      this.#slab = new Uint8Array(SLAB_BYTES);
+      this.#slab = new Uint8Array(slabBytes());
       this.#used = 0;
     }
 

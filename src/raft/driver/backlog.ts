@@ -4,6 +4,7 @@
  * and reads evicted entries back into `ReadBackEntries`.
  */
 
+import { fixedSize } from '../../base/fixed-size.ts';
 import { MIB } from '../../base/units.ts';
 import { DiskError } from '../../disk/disk.ts';
 import { isOnlyOnDisk, type Entry } from '../core/entry.ts';
@@ -14,17 +15,17 @@ import type { ReplicaStore } from './make-replica.ts';
 import type { SupportedVersions } from './versions.ts';
 
 /** Bytes of entries that are read ahead of being applied. */
-const READ_AHEAD_BYTES = MIB;
+const readAheadBytes = fixedSize({ usual: MIB, small: 1_024 });
 /**
  * The most entries that are read ahead. More would wait so long that V8 moves them to its old generation,
- * which it rarely collects. This limit and `READ_AHEAD_BYTES` together define the read-ahead *window*.
+ * which it rarely collects. This limit and `readAheadBytes` together define the read-ahead *window*.
  */
-const READ_AHEAD_ENTRIES = 1_024;
+const readAheadEntries = fixedSize({ usual: 1_024, small: 8 });
 /**
  * The most entries that `next` returns. One pass of the applier handles only a few hundred, so listing more
  * would be wasted work.
  */
-const MAX_ENTRIES = 256;
+const maxNextEntries = fixedSize({ usual: 256, small: 3 });
 /** Attempts for one read, because a disk error may be transient. */
 const MAX_READ_ATTEMPTS = 4;
 
@@ -121,7 +122,7 @@ export class Backlog {
    */
   next(maxBytes: number): readonly Entry[] {
     const { appliedIndex } = this.#parts.applier;
-    const entries = this.#unapplied(MAX_ENTRIES, maxBytes);
+    const entries = this.#unapplied(maxNextEntries(), maxBytes);
     this.#readBack.dropUpTo(appliedIndex);
 
     // Usually all entries are still in memory.
@@ -144,8 +145,8 @@ export class Backlog {
     const { core, applier } = this.#parts;
     const { lastIndex } = this.#readBack;
     return (
-      lastIndex - applier.appliedIndex < READ_AHEAD_ENTRIES / 2 &&
-      core.log.bytesBetween(applier.appliedIndex, lastIndex) < READ_AHEAD_BYTES / 2
+      lastIndex - applier.appliedIndex < readAheadEntries() / 2 &&
+      core.log.bytesBetween(applier.appliedIndex, lastIndex) < readAheadBytes() / 2
     );
   }
 
@@ -160,7 +161,7 @@ export class Backlog {
     const { store, schedule } = this.#parts;
     if (this.#readState !== 'idle') return;
 
-    const ahead = this.#unapplied(READ_AHEAD_ENTRIES, READ_AHEAD_BYTES);
+    const ahead = this.#unapplied(readAheadEntries(), readAheadBytes());
     const evicted = ahead.filter(isOnlyOnDisk);
     const missing = evicted.filter(({ index }) => this.#readBack.get(index) === undefined);
     if (missing.length === 0) return;
@@ -189,33 +190,33 @@ export class Backlog {
 
 /**
  * Entries that were read from disk and are not applied yet, in a ring by index. Two of them never need the
- * same slot, because reads end at most `READ_AHEAD_ENTRIES` after the applied index.
+ * same slot, because reads end at most `readAheadEntries` after the applied index.
  *
  * A `Map` would use more memory. The hash tables that it has outgrown still refer to applied entries, and
  * keep them alive until a full garbage collection.
  */
 class ReadBackEntries {
-  readonly #ring = Array.from<Entry | undefined>({ length: READ_AHEAD_ENTRIES });
+  readonly #ring = Array.from<Entry | undefined>({ length: readAheadEntries() });
   #droppedUpTo = NO_INDEX;
   /** The highest index that was ever added. */
   lastIndex = NO_INDEX;
 
   get(index: LogIndex): Entry | undefined {
-    const entry = this.#ring[index % READ_AHEAD_ENTRIES];
+    const entry = this.#ring[index % this.#ring.length];
     return entry?.index === index ? entry : undefined;
   }
 
   /** Adds an entry, unless it is no longer needed because a snapshot was installed during its read. */
   add(entry: Entry): void {
     if (entry.index <= this.#droppedUpTo) return;
-    this.#ring[entry.index % READ_AHEAD_ENTRIES] = entry;
+    this.#ring[entry.index % this.#ring.length] = entry;
     if (entry.index > this.lastIndex) this.lastIndex = entry.index;
   }
 
   dropUpTo(index: LogIndex): void {
     const last = Math.min(index, this.lastIndex);
     for (let next = this.#droppedUpTo + 1; next <= last; next += 1)
-      this.#ring[next % READ_AHEAD_ENTRIES] = undefined;
+      this.#ring[next % this.#ring.length] = undefined;
     this.#droppedUpTo = index;
   }
 }

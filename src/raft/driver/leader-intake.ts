@@ -8,6 +8,7 @@
  * A node's *session* is its incarnation (one run of its process) and the sequence number of its last command.
  */
 
+import { fixedSize } from '../../base/fixed-size.ts';
 import type { NodeId } from '../../base/ordered-log.ts';
 import { isOnlyOnDisk, type EntryKind, type Proposal } from '../core/entry.ts';
 import { trimCommandBatch, type BatchFormats, type CommandBatch } from './command-batch.ts';
@@ -217,7 +218,7 @@ export class FailureDetector {
 }
 
 /** The most entries that one call of `scan` reads. That takes a few milliseconds. */
-const ENTRIES_PER_SLICE = 5_000;
+const entriesPerSlice = fixedSize({ usual: 5_000, small: 3 });
 
 /** Sessions as of a log index. */
 export interface AppliedSessions {
@@ -273,7 +274,7 @@ export class LogEndSessions implements AppliedSessions {
 
     // Only commands and incarnations change sessions. An entry that is only on disk cannot be decoded here.
     this.#isBlocked = false;
-    const end = Math.min(upTo, this.#scannedIndex + ENTRIES_PER_SLICE);
+    const end = Math.min(upTo, this.#scannedIndex + entriesPerSlice());
     for (let index = this.#scannedIndex + 1; index <= end; index += 1) {
       const entry = log.entryAt(logIndex(index));
       if (isOnlyOnDisk(entry)) {

@@ -6,6 +6,7 @@
  * - `storedPieces` and `PieceJoiner` split and rejoin pieces that are too large to store.
  */
 
+import { fixedSize } from '../../base/fixed-size.ts';
 import { isUint8Array } from 'node:util/types';
 import type { SnapshotMeta } from '../core/snapshot-meta.ts';
 import type { SnapshotReader, SnapshotStore, SnapshotWriter, StoredSnapshot } from '../storage/stores.ts';
@@ -23,7 +24,7 @@ import { describeValue } from '../../base/arguments.ts';
  * Bytes of snapshot pieces produced per turn, if time allows. With one piece per turn, the turns would cost
  * more than the pieces.
  */
-const WRITE_BYTES_PER_TURN = 256 * 1024;
+const writeBytesPerTurn = fixedSize({ usual: 256 * 1024, small: 256 });
 
 /** The replicated state at one moment, as a sequence of pieces. The `SnapshotHead` comes first. */
 export interface FrozenReplica {
@@ -126,7 +127,7 @@ export class SnapshotTaker {
     for (let piece: Uint8Array | undefined = first; piece !== undefined; piece = nextPiece(current)) {
       bytes += piece.byteLength;
       yield piece;
-      if (bytes >= WRITE_BYTES_PER_TURN || !this.#parts.time.hasTimeLeft) return;
+      if (bytes >= writeBytesPerTurn() || !this.#parts.time.hasTimeLeft) return;
     }
   }
 

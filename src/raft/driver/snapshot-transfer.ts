@@ -6,6 +6,7 @@
  * one pass over a node's queued inputs. "§7" and "Figure 13" refer to the Raft paper.
  */
 
+import { fixedSize } from '../../base/fixed-size.ts';
 import type { NodeId } from '../../base/ordered-log.ts';
 import { MIB } from '../../base/units.ts';
 import type { LogIndex, Term } from '../core/ids.ts';
@@ -310,7 +311,7 @@ export class SnapshotSender {
 }
 
 /** The most bytes queued for the disk. Further chunks are dropped, and answered with the current progress. */
-const MAX_QUEUED_BYTES = 2 * MIB;
+const maxQueuedBytes = fixedSize({ usual: 2 * MIB, small: 4_096 });
 
 interface SnapshotReceiverParts {
   readonly store: SnapshotStore;
@@ -402,7 +403,7 @@ export class SnapshotReceiver {
     // Only the next chunk is accepted, so the file has no gaps. Any other is dropped, and so is one that the
     // disk cannot keep up with. The reply tells the leader where to continue.
     const isNextChunk = chunk.offset === partial.nextOffset;
-    if (!isNextChunk || partial.queuedBytes >= MAX_QUEUED_BYTES) {
+    if (!isNextChunk || partial.queuedBytes >= maxQueuedBytes()) {
       this.#sendProgress(partial);
       return;
     }

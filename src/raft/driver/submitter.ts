@@ -7,6 +7,7 @@
  * *window*.
  */
 
+import { fixedSize } from '../../base/fixed-size.ts';
 import {
   submissionId,
   type Incarnation,
@@ -398,10 +399,10 @@ export class BatchPacing {
 }
 
 /** The usual size of a slab, which is a buffer for many commands. A larger command gets its own slab. */
-const SLAB_BYTES = 64 * 1024;
+const slabBytes = fixedSize({ usual: 64 * 1024, small: 256 });
 const LENGTH_BYTES = 4;
 /** The limit of empty slabs kept for reuse. */
-const MAX_SPARE_SLABS = 64;
+const maxSpareSlabs = fixedSize({ usual: 64, small: 2 });
 
 /** A buffer that holds consecutive commands. */
 interface CommandSlab {
@@ -431,7 +432,7 @@ const bytesOf = ({ from, to }: QueuedCommand): number => to - from - LENGTH_BYTE
  */
 export class CommandPool {
   readonly #spare: CommandSlab[] = [];
-  #slab = newSlab(SLAB_BYTES);
+  #slab = newSlab(slabBytes());
   #used = 0;
 
   /** Copies a command into the current slab, after its length. */
@@ -455,15 +456,15 @@ export class CommandPool {
   /** Releases a command. Batch pieces that contain it must no longer be used. */
   release({ slab }: QueuedCommand): void {
     slab.commands -= 1;
-    const isFree = slab.commands === 0 && slab !== this.#slab && slab.bytes.length === SLAB_BYTES;
-    if (isFree && this.#spare.length < MAX_SPARE_SLABS) this.#spare.push(slab);
+    const isFree = slab.commands === 0 && slab !== this.#slab && slab.bytes.length === slabBytes();
+    if (isFree && this.#spare.length < maxSpareSlabs()) this.#spare.push(slab);
   }
 
   /** Returns the offset of `bytes` free bytes in `#slab`, which is replaced first if they do not fit. */
   #allocate(bytes: number): number {
     if (this.#used + bytes > this.#slab.bytes.length) {
-      const spare = bytes > SLAB_BYTES ? undefined : this.#spare.pop();
-      this.#slab = spare ?? newSlab(Math.max(SLAB_BYTES, bytes));
+      const spare = bytes > slabBytes() ? undefined : this.#spare.pop();
+      this.#slab = spare ?? newSlab(Math.max(slabBytes(), bytes));
       this.#used = 0;
     }
 

@@ -8,6 +8,7 @@
  * each of its records repeats, so that stale bytes are never taken for records.
  */
 
+import { fixedSize } from '../../base/fixed-size.ts';
 import { NO_INDEX, NO_TERM, logIndex, type LogIndex, type Term } from '../core/ids.ts';
 import { RaftInvariantError } from '../core/errors.ts';
 import type { LogPosition } from '../core/snapshot-meta.ts';
@@ -331,11 +332,11 @@ export type EntryId = Pick<Entry, 'index' | 'term'>;
  */
 export type EntriesRead = (entries: readonly Entry[] | null, transient?: 'for-now') => void;
 
-const BLOCK_BYTES = 256 * 1024;
+const readBlockBytes = fixedSize({ usual: 256 * 1024, small: 1_024 });
 /**
  * How many read positions are cached, so that each follower's next read continues where its last one ended.
  */
-const MAX_CACHED_POSITIONS = 16;
+const maxCachedPositions = fixedSize({ usual: 16, small: 2 });
 /** Where the term and the index lie in an encoded entry, in bytes from its start. */
 const TERM_OFFSET = 8;
 const INDEX_OFFSET = 16;
@@ -396,7 +397,7 @@ export class EntryReader {
     }
 
     const cachedPosition = this.#positions.findLast(({ nextIndex }) => nextIndex === next.index)?.end;
-    if (cachedPosition?.name === name) this.#scan(read, cachedPosition, BLOCK_BYTES);
+    if (cachedPosition?.name === name) this.#scan(read, cachedPosition, readBlockBytes());
     else this.#scanFromStart(read, name);
   }
 
@@ -409,7 +410,7 @@ export class EntryReader {
       const found = readHeader(bytes);
       if (found.kind !== 'header') return read.done(null);
 
-      this.#scan(read, { name, identity: found.header.identity, position: RECORDS_START }, BLOCK_BYTES);
+      this.#scan(read, { name, identity: found.header.identity, position: RECORDS_START }, readBlockBytes());
     });
   }
 
@@ -435,7 +436,7 @@ export class EntryReader {
         return this.#continueInNextSegment(rest, start.name);
 
       // The next block begins with the record that this one cut off, and must be large enough for it.
-      this.#scan(rest, end, Math.max(BLOCK_BYTES, block.neededBytes));
+      this.#scan(rest, end, Math.max(readBlockBytes(), block.neededBytes));
     });
   }
 
@@ -449,7 +450,7 @@ export class EntryReader {
     if (previous !== -1) this.#positions.splice(previous, 1);
 
     this.#positions.push({ nextIndex: (entries.at(-1)?.index ?? 0) + 1, end });
-    if (this.#positions.length > MAX_CACHED_POSITIONS) this.#positions.shift();
+    if (this.#positions.length > maxCachedPositions()) this.#positions.shift();
   }
 
   /** Called at the end of a segment. If the next entry should have been in that segment, it is lost. */

@@ -8,6 +8,7 @@
  * entries, and can then be deleted.
  */
 
+import { fixedSize } from '../../base/fixed-size.ts';
 import { MIB } from '../../base/units.ts';
 import { alignLogWithSnapshot } from '../core/align-log.ts';
 import type { HardState } from '../core/effect.ts';
@@ -38,7 +39,7 @@ import { recoverLog, type FoundLog } from './recover-log.ts';
 import { bytesOf, encodeBatch, encodeBody, recordsOf, type LogRecord, type RecordBody } from './records.ts';
 import { EntryReader, type EntriesRead, type EntryId, type TermRuns } from './log-reader.ts';
 
-const REWRITE_BLOCK_BYTES = 16 * MIB;
+const rewriteBlockBytes = fixedSize({ usual: 16 * MIB, small: 1_024 });
 /** Asks the preallocator for no particular size, so that it uses `segmentBytes`. */
 const USUAL_SIZE = 0;
 
@@ -113,8 +114,8 @@ export function startLog(options: LogOptions, found: FoundLog, repair: RepairOpt
  * process, and no later sync writes them.
  */
 function rewriteUnmarked(disk: Disk, name: string, { from, to }: FoundLog['unmarked']): void {
-  for (let at = from; at < to; at += REWRITE_BLOCK_BYTES) {
-    const bytes = disk.readRange(name, at, new Uint8Array(Math.min(REWRITE_BLOCK_BYTES, to - at)));
+  for (let at = from; at < to; at += rewriteBlockBytes()) {
+    const bytes = disk.readRange(name, at, new Uint8Array(Math.min(rewriteBlockBytes(), to - at)));
     disk.writeDurably(name, at, bytes);
   }
 }

@@ -7,6 +7,7 @@
  * deletes nothing. It *sets files aside*, by renaming or copying them to `aside-NUMBER-…`.
  */
 
+import { fixedSize } from '../../base/fixed-size.ts';
 import { MIB } from '../../base/units.ts';
 import { term } from '../core/ids.ts';
 import {
@@ -430,7 +431,7 @@ export interface FolderOptions {
   readonly keptCommands?: 'all' | 'of-short-log';
 }
 
-const ZERO_BLOCK_BYTES = MIB;
+const zeroBlockBytes = fixedSize({ usual: MIB, small: 1_024 });
 
 /** The number and reason in the names of files that are set aside. */
 interface AsideLabel {
@@ -465,8 +466,8 @@ function truncateLog(disk: Disk, prefix: ValidPrefix | null, { number, reason }:
   const lastSegment = readLastSegment(disk, prefix);
   if (lastSegment.end > segment.position) {
     copyAside(disk, number, reason, segment.name, lastSegment.file.subarray(0, lastSegment.end));
-    for (let at = segment.position; at < lastSegment.end; at += ZERO_BLOCK_BYTES)
-      disk.writeDurably(segment.name, at, new Uint8Array(Math.min(ZERO_BLOCK_BYTES, lastSegment.end - at)));
+    for (let at = segment.position; at < lastSegment.end; at += zeroBlockBytes())
+      disk.writeDurably(segment.name, at, new Uint8Array(Math.min(zeroBlockBytes(), lastSegment.end - at)));
   }
 
   const mark = nextMark(segment, end, 'open');

@@ -8,6 +8,7 @@
  * pieces, each behind its own 8-byte *piece header*, and the *trailer*.
  */
 
+import { fixedSize } from '../../base/fixed-size.ts';
 import { crc32 } from 'node:zlib';
 import { MIB } from '../../base/units.ts';
 import { ByteReader, CodecError, continueChecksum, putU64, viewOf } from '../codec/bytes.ts';
@@ -387,7 +388,7 @@ export class VerifiedFile implements SnapshotFile {
 }
 
 /** The block size for checksumming, small enough to stay in the processor's cache. */
-const CHECKSUM_BLOCK_BYTES = 256 * 1024;
+const checksumBlockBytes = fixedSize({ usual: 256 * 1024, small: 64 });
 
 /** A file that is named like a snapshot but is not a valid one. */
 interface InvalidSnapshot {
@@ -483,7 +484,7 @@ function checksumFile(
   let checksum = 0;
   let bytes = 0;
   let tailBytes: Uint8Array = new Uint8Array();
-  const memory = new Uint8Array(CHECKSUM_BLOCK_BYTES);
+  const memory = new Uint8Array(checksumBlockBytes());
 
   for (;;) {
     const block = disk.readRange(name, bytes, memory);
@@ -499,6 +500,6 @@ function checksumFile(
     checksum = continueChecksum(checksum, unsummed.subarray(0, dataBytes));
     tailBytes = Uint8Array.from(unsummed.subarray(dataBytes));
 
-    if (block.byteLength < CHECKSUM_BLOCK_BYTES) return { bytes, checksum, last: tailBytes };
+    if (block.byteLength < checksumBlockBytes()) return { bytes, checksum, last: tailBytes };
   }
 }

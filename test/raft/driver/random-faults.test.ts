@@ -1,6 +1,7 @@
 /* A few scenarios with random faults. `random-faults.ci.test.ts` plays more of them. */
 
 import { afterAll, describe, expect, it } from 'vitest';
+import { withSizes } from '../../../src/base/fixed-size.ts';
 import { seedsOfRuns } from '../../support/generated-runs.ts';
 import { playRandomScenario } from './support/random-scenario.ts';
 
@@ -13,7 +14,7 @@ describe('a cluster with random process, network and disk faults', () => {
   });
 
   it.each(seedsOfRuns(12))('applies every acknowledged command exactly once (seed %i)', (seed) => {
-    const scenario = playRandomScenario(seed);
+    const scenario = withSizes('small', () => playRandomScenario(seed));
     total.runs += 1;
     total.acknowledged += scenario.acknowledged.size;
   });

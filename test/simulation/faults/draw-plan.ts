@@ -1,7 +1,7 @@
 import { nodeId, type NodeId } from '../../../src/base/ordered-log.ts';
 import { ABILITIES } from '../world/abilities.ts';
 import { Dice, type Stream } from '../world/dice.ts';
-import { drawSettings, NEVER } from '../world/settings.ts';
+import { drawSettings, NEVER, type WorldSettings } from '../world/settings.ts';
 import { REAL_SETTINGS } from '../world/real-settings.ts';
 import { DAMAGES, downMs, KINDS, type Kind } from './kinds.ts';
 import type { Budget, Fault, Plan, Weather } from './plan.ts';
@@ -142,7 +142,9 @@ function drawTheme(dice: Dice): Theme | null {
 }
 
 function withTheme(drawn: Plan, theme: Theme, dice: Dice): Plan {
-  const settings = theme.hasRealSettings ? { ...drawn.settings, ...REAL_SETTINGS } : drawn.settings;
+  const settings: WorldSettings = theme.hasRealSettings
+    ? { ...drawn.settings, ...REAL_SETTINGS, sizes: 'usual' }
+    : drawn.settings;
   const plan = { ...drawn, settings, ...theme.plan };
   const { raft } = plan.settings;
   const stream = dice.of('theme', theme.name);

@@ -41,6 +41,8 @@ export interface WorldSettings extends NodeSettings {
   readonly gate?: GateSettings;
   /** Nodes keep old messages in history files. Absent: in memory. */
   readonly historyFiles?: true;
+  /** The sizes that no option sets, in `src/base/fixed-size.ts`. Absent: the usual ones. */
+  readonly sizes?: 'usual' | 'small';
 }
 
 export function drawSettings(dice: Dice): WorldSettings {
@@ -53,6 +55,7 @@ export function drawSettings(dice: Dice): WorldSettings {
     client: drawClient(dice, stream),
     chat: drawChat(stream),
     ...drawGate(dice.of('gate')),
+    sizes: usually(dice, 'sizes', 'small', 'usual'),
   };
 }
 
