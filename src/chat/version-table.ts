@@ -191,7 +191,7 @@ export const VERSIONS = [
   {
     version: 10,
     snapshotFormat: 12,
-    isReleased: false,
+    isReleased: true,
     features: [
       'fileLogins', // Downloads can require a login. Older nodes would ignore that setting.
       'signOuts', // A user ends their own logins without changing the password.

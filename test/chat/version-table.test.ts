@@ -22,6 +22,7 @@ const RELEASED = [
   { version: 7, format: 9 },
   { version: 8, format: 10 },
   { version: 9, format: 11 },
+  { version: 10, format: 12 },
 ];
 
 function chatUnder(version: number): Chat {

@@ -21,6 +21,7 @@ import { until, within } from '../support/until.ts';
 const OLD_RELEASES = [
   ['0.7.1', 7],
   ['0.8.1', 8],
+  ['0.9.0', 9],
 ] as const;
 const HOOK_CODE = 'the-code-of-the-old-webhook';
 const STRICT_HOOK = 'hook|#ops|cd|the-code-of-the-strict-webhook|strict';
@@ -104,19 +105,30 @@ describe.each(OLD_RELEASES)('a cluster that release %s created', (release, oldRu
     expect(await rulesOfNodes()).toEqual([oldRules, oldRules]);
   });
 
-  it('refuses the commands of version 9 until `conclave upgrade`, although all nodes support them', async () => {
+  it('refuses the commands of version 10 until `conclave upgrade`, although all nodes support them', async () => {
     await restart(['n2'], BIN);
     earlyPost = await webhook.post('#ops', 'posted before the switch');
 
-    expect(await (await logInAsAnn()).ask(STRICT_HOOK)).toEqual([
-      expect.stringContaining('cannot be strict yet'),
+    expect(await (await logInAsAnn()).ask('sign-out|others')).toEqual([
+      expect.stringContaining('"sign-out" is no command'),
     ]);
-    for (const line of COMMANDS_OF_VERSION_9)
-      expect(await conclave(...line.split(' ')), line).toMatchObject({
-        code: 1,
-        stderr: expect.stringMatching(/conclave(\.js)? upgrade/),
-      });
+    expect(await conclave('settings', 'fileAccess=login')).toMatchObject({
+      code: 1,
+      stderr: expect.stringMatching(/conclave(\.js)? upgrade/),
+    });
   });
+
+  if (oldRules < 9)
+    it('refuses the commands of version 9 too', async () => {
+      expect(await (await logInAsAnn()).ask(STRICT_HOOK)).toEqual([
+        expect.stringContaining('cannot be strict yet'),
+      ]);
+      for (const line of COMMANDS_OF_VERSION_9)
+        expect(await conclave(...line.split(' ')), line).toMatchObject({
+          code: 1,
+          stderr: expect.stringMatching(/conclave(\.js)? upgrade/),
+        });
+    });
 
   if (oldRules < 8)
     it('refuses the commands of version 8 too', async () => {
@@ -164,6 +176,7 @@ describe.each(OLD_RELEASES)('a cluster that release %s created', (release, oldRu
     else await webhook.edit(earlyPost, 'edited');
 
     await expectOk(await logInAsAnn(), STRICT_HOOK);
+    await expectOk(await logInAsAnn(), 'sign-out|others');
     expect(await conclave('limits', 'whenFull=refuse')).toMatchObject({ code: 0 });
   });
 

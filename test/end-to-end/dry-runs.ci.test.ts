@@ -73,13 +73,9 @@ async function phraseFor(room: string): Promise<string> {
     : PHRASES.deleted;
 }
 
-describe.each([
-  { rules: 'released', whenFull: 'delete-oldest' },
-  { rules: 'released', whenFull: 'refuse' },
-  { rules: 'next', whenFull: 'refuse' },
-])('a dry run under the $rules rules, with whenFull=$whenFull', ({ rules, whenFull }) => {
+describe.each(['delete-oldest', 'refuse'])('a dry run with whenFull=%s', (whenFull) => {
   beforeAll(async () => {
-    cluster = await RealCluster.launch({ nodes: 1, nextRules: rules === 'next', limits: { whenFull } });
+    cluster = await RealCluster.launch({ nodes: 1, limits: { whenFull } });
     await cluster.untilNewestRules();
     await until('the mode is set', async () => (await cluster.status('n1'))?.whenFull === whenFull);
     bob = await cluster.connect('n1');

@@ -74,7 +74,7 @@ const OPEN = [200, 206, 304];
 const CLOSED = [401];
 
 beforeAll(async () => {
-  cluster = await RealCluster.launch({ nextRules: true });
+  cluster = await RealCluster.launch();
   ann = await newUser('ann');
   await ann.createRoom('#hall');
   file = await send('picture');

@@ -26,7 +26,7 @@ let push: PushService;
 beforeAll(async () => {
   process.env['NODE_EXTRA_CA_CERTS'] = CA_FILE;
   [mail, push] = await Promise.all([TestMailServer.open(), PushService.open()]);
-  cluster = await RealCluster.launch({ nextRules: true });
+  cluster = await RealCluster.launch();
 });
 
 afterAll(async () => {

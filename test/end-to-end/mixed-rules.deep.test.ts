@@ -139,7 +139,9 @@ describe('a cluster in which one node supports newer rules', () => {
     cluster.start('n1', oldProgram);
     await cluster.untilEnded('n1');
     expect(cluster.process('n1').failure?.sentence).toMatch(
-      /^The cluster writes version 9 .* Nothing was changed\. Start this node with a program that reads version 9/,
+      new RegExp(
+        `^The cluster writes version ${RULES.length} .* Nothing was changed\\. Start this node with a program that reads version ${RULES.length}`,
+      ),
     );
 
     cluster.start('n1');

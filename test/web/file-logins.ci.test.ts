@@ -58,7 +58,7 @@ describe('files that need a login, on the chat page (needs Chromium)', () => {
   }
 
   beforeAll(async () => {
-    [cluster, browser] = await Promise.all([RealCluster.launch({ nextRules: true }), startChromium()]);
+    [cluster, browser] = await Promise.all([RealCluster.launch(), startChromium()]);
     await conclave('settings', ...cluster.ids.map((id) => `${id}.publicUrl=${siteOf(id)}`));
     for (const id of cluster.ids)
       await until(`${id} uses its URL`, async () => {

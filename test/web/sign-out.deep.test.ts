@@ -55,7 +55,7 @@ const clientIdsOf = ({ page }: Person): Promise<string[]> =>
 describe('signing out under version 10 (needs Chromium)', () => {
   let cluster: RealCluster;
   beforeAll(async () => {
-    cluster = await RealCluster.launch({ nextRules: true, limits: { clientsPerAccount: 20 } });
+    cluster = await RealCluster.launch({ limits: { clientsPerAccount: 20 } });
   });
   afterAll(() => cluster?.remove());
 

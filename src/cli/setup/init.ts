@@ -11,7 +11,6 @@ import { join, resolve } from 'node:path';
 import { createInterface } from 'node:readline/promises';
 import { isIP } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { NEWEST, VERSION_WITH } from '../../chat/version-table.ts';
 import { REQUIRE_FILE_LOGIN } from '../../config/file-access.ts';
 import { formatAddress, formatHost, correctedAddress, parseAddress } from '../../config/address.ts';
 import { MAX_NODES } from '../../config/cluster-size.ts';
@@ -63,9 +62,7 @@ const LATER_STEPS: readonly (readonly [text: string, command: string])[] = [
     'Once the page has HTTPS, turn on push notifications for phones:',
     'npx --no conclave push on --contact you@example.com',
   ],
-  ...(NEWEST >= VERSION_WITH.fileLogins
-    ? [['To make files require a login, so that former users cannot open them:', REQUIRE_FILE_LOGIN] as const]
-    : []),
+  ['To make files require a login, so that former users cannot open them:', REQUIRE_FILE_LOGIN],
 ];
 
 /**

@@ -7,7 +7,7 @@
  */
 
 import type { CommandBody } from '../../../src/chat/commands/index.ts';
-import { accountIndex, conversationIndex, messageId } from '../../../src/chat/ids.ts';
+import { accountIndex, clientKey, conversationIndex, messageId } from '../../../src/chat/ids.ts';
 import type { OperatorCommand } from '../../../src/chat/operator/index.ts';
 import { AT_MS, FIRST_COMMANDS, KEY } from './first-commands.ts';
 
@@ -408,6 +408,12 @@ const VERSION_9_COMMANDS: readonly (readonly [CommandBody, string])[] = [
   [operate({ kind: 'renew-secret', secret: 'x' }), '1d 04726f6f74200178'],
 ];
 
+/** Added in version 10 of the rules. */
+const VERSION_10_COMMANDS: readonly (readonly [CommandBody, string])[] = [
+  [{ kind: 'sign-out', whom: 'others', clients: [] }, '69 0000'],
+  [{ kind: 'sign-out', whom: 'clients', clients: [clientKey(KEY)] }, `69 010101${KEY}`],
+];
+
 export const ALL_COMMANDS = [
   ...FIRST_COMMANDS,
   ...VERSION_4_COMMANDS,
@@ -416,4 +422,5 @@ export const ALL_COMMANDS = [
   ...VERSION_7_COMMANDS,
   ...VERSION_8_COMMANDS,
   ...VERSION_9_COMMANDS,
+  ...VERSION_10_COMMANDS,
 ];

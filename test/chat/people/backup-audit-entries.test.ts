@@ -1,13 +1,11 @@
 /* Tests which entries of the audit log a backup's entry displaces. */
 
 import { describe, expect, it } from 'vitest';
-import { ChatMachine } from '../../../src/chat/chat-machine.ts';
 import type { OperatorCommand } from '../../../src/chat/operator/index.ts';
 import { MAX_AUDIT_ENTRIES } from '../../../src/chat/state/people.ts';
 import { VERSION_WITH } from '../../../src/chat/version-table.ts';
 import { shownAuditEntry } from '../../../src/chat/views/audit-entries.ts';
 import { backupAuditEntry, limitsAuditEntry } from '../../../src/transport/http/admin/audit-notes.ts';
-import { NEXT_RULES } from '../../support/next-rules.ts';
 import { Chat, n1 } from '../harness.ts';
 import { copyOf } from '../snapshot/snapshot-helpers.ts';
 
@@ -15,8 +13,7 @@ const BAN = { operator: 'root', command: { kind: 'ban', name: 'ann', note: '' } 
 const BACKUP = backupAuditEntry('root');
 
 function chatWithAnn(version: number): Chat {
-  const machine = new ChatMachine({ rules: NEXT_RULES });
-  const chat = new Chat({ accounts: 2 * MAX_AUDIT_ENTRIES }, { version, machine });
+  const chat = new Chat({ accounts: 2 * MAX_AUDIT_ENTRIES }, { version });
   chat.createUser('ann');
   return chat;
 }
@@ -27,7 +24,7 @@ function repeat(chat: Chat, count: number, request: { operator: string; command:
 
 /** Counts the entries by action, in a copy from a snapshot. */
 function countsOf({ machine }: Chat): Record<string, number> {
-  const copy = copyOf(machine, NEXT_RULES);
+  const copy = copyOf(machine);
   expect(copy.recomputeHash()).toBe(machine.stateHash());
 
   const counts: Record<string, number> = {};

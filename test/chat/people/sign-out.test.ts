@@ -5,8 +5,7 @@ import type { CommandBody } from '../../../src/chat/commands/index.ts';
 import { signOut } from '../../../src/chat/commands/logins/sign-out.ts';
 import { clientKey } from '../../../src/chat/ids.ts';
 import { holdsPassword } from '../../../src/client/outbox.ts';
-import { NEXT_RULES } from '../../support/next-rules.ts';
-import { chatWithNextRules, checkedLogin, n1, n2, type Chat, type TestConnection } from '../harness.ts';
+import { Chat, checkedLogin, n1, n2, type TestConnection } from '../harness.ts';
 import { copyOf } from '../snapshot/snapshot-helpers.ts';
 
 const signOutBody = (whom: 'others' | 'clients', ...secrets: string[]): CommandBody => ({
@@ -39,7 +38,7 @@ const logins = (...connections: TestConnection[]) =>
 const passwordLogin = (id = 'ann123'): CommandBody => checkedLogin(chat, id, true);
 
 beforeEach(() => {
-  chat = chatWithNextRules();
+  chat = new Chat();
   terminal = chat.createUser('ann', n1, 'own');
   chat.do(terminal, { kind: 'app', name: 'irssi', key: 'app key' });
   laptop = connectDevice('laptop', passwordLogin());
@@ -57,7 +56,7 @@ describe('sign-out|others', () => {
     expect(logins(laptop, tab)).toEqual(['ann', 'ann']);
     expect(logins(phone, terminal, irssi)).toEqual(['signed-out', 'signed-out', 'signed-out']);
 
-    const copy = copyOf(chat.machine, NEXT_RULES);
+    const copy = copyOf(chat.machine);
     expect([copy.stateHash(), copy.recomputeHash()]).toEqual(Array(2).fill(chat.machine.stateHash()));
   });
 

@@ -165,6 +165,7 @@ export const PIPE_STEPS: Readonly<Record<string, Step>> = {
   edit: asDevice(MANY, (at, attempt) => `edit|${ownMessage(at, attempt)}|${longText(at + 1)}`),
   erase: asDevice(MANY, (at, attempt) => `delete|${ownMessage(at, attempt)}`),
   attachment: asDevice(MANY, (at, { reactedTo }) => `attachment|${reactedTo[at]}`),
+  'file-key': asDevice(MANY, () => 'file-key'),
   quota: asDevice(MANY, () => 'quota'),
   upload: asDevice(MANY, () => 'upload|1000'),
   file: withFile((id) => `file|#big|${id}|${longText(1).slice(0, 7_000)}`),
@@ -231,6 +232,9 @@ export const PIPE_STEPS: Readonly<Record<string, Step>> = {
     `0|${victim(0, attempt)}123`,
     `password||${randomCode()}`,
   ]),
+  'sign-out': asDevice(FEW, () =>
+    ['clients', 'others'].map((whom) => `sign-out|${whom}|${times(100, randomCode).join('|')}`),
+  ),
   app: asDevice(MANY, (at) => `app|app${at % 5}|${randomCode()}`),
   apps: asDevice(FEW, () => 'apps'),
   unapp: asDevice(5, (at) => `unapp|app${at}`),
