@@ -137,6 +137,8 @@ export class ConfigurableProvider extends SecureServer {
   readonly scopes: string[] = [];
   /** A scope that it rejects with `invalid_scope`. */
   forbiddenScope: string | null = null;
+  /** Returns the error with which it rejects an authorization request, or null. */
+  errorFor: (request: URLSearchParams) => string | null = () => null;
   /** The UserInfo response: claims, an HTTP status, or null for no such endpoint. */
   userInfo: Record<string, unknown> | number | null = null;
   readonly #authorizations = new Map<string, URLSearchParams>();
@@ -174,9 +176,10 @@ export class ConfigurableProvider extends SecureServer {
       const redirect = new URL(url.searchParams.get('redirect_uri') ?? '');
       const scope = url.searchParams.get('scope') ?? '';
       this.scopes.push(scope);
-      if (scope.split(' ').some((it) => it === this.forbiddenScope))
-        redirect.searchParams.set('error', 'invalid_scope');
-      else redirect.searchParams.set('code', code);
+      const isForbidden = scope.split(' ').some((it) => it === this.forbiddenScope);
+      const error = isForbidden ? 'invalid_scope' : this.errorFor(url.searchParams);
+      if (error === null) redirect.searchParams.set('code', code);
+      else redirect.searchParams.set('error', error);
       redirect.searchParams.set('state', url.searchParams.get('state') ?? '');
       return void reply.writeHead(302, { location: redirect.href }).end();
     }

@@ -118,8 +118,9 @@ export class ProviderClient {
       code_challenge_method: 'S256',
       state: authorization.state,
       nonce: authorization.nonce,
+      ...(prompt !== null && { prompt }),
       // Providers that ignore `select_account` ask for the password because of `max_age`.
-      ...(prompt === null ? {} : { prompt, max_age: '0' }),
+      ...(prompt === 'select_account' && { max_age: '0' }),
     });
     return { url: url.href, authorization };
   }

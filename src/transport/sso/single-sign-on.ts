@@ -165,8 +165,8 @@ export class SingleSignOn {
 
   /**
    * Restarts a sign-in that the provider rejected, with a simpler request. After `invalid_scope`, it asks
-   * only for the `basic` scopes. Otherwise it replaces the prompt `select_account` with `login`. Returns null
-   * if there was no error, if the user was denied access, or if neither change applies.
+   * only for the `basic` scopes. Otherwise it replaces the prompt `select_account` with `login`, and that
+   * with none. Returns null if there was no error, if the user was denied access, or if no change applies.
    */
   async retry(query: string, cookie: string): Promise<SignInRedirect | null> {
     const params = new URLSearchParams(query);
@@ -177,7 +177,11 @@ export class SingleSignOn {
     const others = this.cookieWithout(query, cookie).cookie;
     if (error === 'invalid_scope' && signIn.scopes === 'all')
       return this.begin(signIn.for, signIn.prompt, others, 'basic');
-    return signIn.prompt === 'select_account' ? this.begin(signIn.for, 'login', others, signIn.scopes) : null;
+    if (signIn.prompt === 'select_account') return this.begin(signIn.for, 'login', others, signIn.scopes);
+
+    // Without a prompt, the provider signs in its last user. A passing fault must not lead to that.
+    const isPromptRefused = signIn.prompt === 'login' && error !== 'temporarily_unavailable';
+    return isPromptRefused ? this.begin(signIn.for, null, others, signIn.scopes) : null;
   }
 
   /**

@@ -9,7 +9,7 @@
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import type { Provider } from '../../../src/chat/state/login-and-mail.ts';
 import { SingleSignOn, hashOf, type SignInRedirect } from '../../../src/transport/sso/single-sign-on.ts';
-import { ProviderClient } from '../../../src/transport/sso/provider.ts';
+import { ProviderClient, type Prompt } from '../../../src/transport/sso/provider.ts';
 import { ConnectProxy } from '../../support/connect-proxy.ts';
 import { CLIENT, LoginBrowser, ConfigurableProvider } from '../../support/identity-providers.ts';
 
@@ -50,8 +50,8 @@ const callbackQuery = async ({ url }: SignInRedirect): Promise<string> =>
  * Runs a whole sign-in as the login routes do, including retries. Returns the verified login ticket's
  * content.
  */
-async function signIn(sso: SingleSignOn = createSso()) {
-  for (let redirect = await sso.begin(hashOf(TAB_CODE)); ;) {
+async function signIn(sso: SingleSignOn = createSso(), prompt: Prompt | null = null) {
+  for (let redirect = await sso.begin(hashOf(TAB_CODE), prompt); ;) {
     const query = await callbackQuery(redirect);
     const again = await sso.retry(query, redirect.cookie);
     if (again === null) return sso.verifyLoginTicket(await sso.finish(query, redirect.cookie), TAB_CODE);
@@ -94,6 +94,41 @@ test.each(['client_secret_basic', 'client_secret_post', 'unencoded_basic'] as co
     expect(provider.tokenRequests).toEqual([method]);
   },
 );
+
+describe('a sign-in after a sign-out', () => {
+  /** Makes the provider reject each request that `refused` matches. Returns the requests' optional parts. */
+  function refuse(refused: RegExp, error = 'invalid_request'): readonly string[] {
+    const requests: string[] = [];
+    provider.errorFor = (query) => {
+      const optional = [...query].filter(([name]) => name === 'prompt' || name === 'max_age');
+      requests.push(new URLSearchParams(optional).toString());
+      return refused.test(requests.at(-1)!) ? error : null;
+    };
+    return requests;
+  }
+
+  test.each([
+    ['select_account', 'prompt=login'],
+    ['max_age', 'prompt=login'],
+    ['prompt', ''],
+  ])('succeeds if the provider refuses %s', async (refused, accepted) => {
+    const requests = refuse(new RegExp(refused));
+    expect(await signIn(createSso(), 'select_account')).not.toBe(null);
+    expect([requests[0], requests.at(-1)]).toEqual(['prompt=select_account&max_age=0', accepted]);
+  });
+
+  test.each(['access_denied', 'temporarily_unavailable'])('keeps its prompt after %s', async (error) => {
+    const requests = refuse(/prompt/, error);
+    await expect(signIn(createSso(), 'select_account')).rejects.toThrow(error);
+    expect(requests).not.toContain('');
+  });
+
+  test('reports the error of a provider that refuses every request', async () => {
+    const requests = refuse(/^/);
+    await expect(signIn(createSso(), 'select_account')).rejects.toThrow('invalid_request');
+    expect(requests).toHaveLength(3);
+  });
+});
 
 describe('the scope groups', () => {
   beforeEach(() => {
