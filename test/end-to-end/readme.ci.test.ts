@@ -8,6 +8,7 @@ import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { GREETING } from '../../src/chat/protocol/replies.ts';
 import { loadConfig } from '../../src/config/load-config.ts';
 import { renderBanner } from '../../src/cli/local/up.ts';
+import { filesToRun } from '../runner/test-files.ts';
 import { Command } from '../support/command.ts';
 import { LineClient } from '../support/line-client.ts';
 import { RealCluster } from '../support/real-cluster.ts';
@@ -234,6 +235,12 @@ describe('README', () => {
       (_style, text) => text,
     ).replaceAll(repository.replace(/\/$/, ''), '/home/ann/conclave');
     expect(blockAfter(installation, 'shape: up')).toEqual(printed.split('\n'));
+  });
+
+  it('has a test command whose every word selects one file of npm test', () => {
+    const words = /npm test -- (.+) --reporter/.exec(readme)![1]!.split(' ');
+    const matches = words.map((word) => filesToRun('quick', []).filter((file) => file.includes(word)).length);
+    expect(matches).toEqual([1, 1, 1]);
   });
 
   it('mentions only files and npm scripts that exist', () => {
