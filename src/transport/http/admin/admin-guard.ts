@@ -285,8 +285,8 @@ const hasForwardingHeader = ({ headers }: Pick<IncomingMessage, 'headers'>): boo
 
 /**
  * Whether a request shows signs of a proxy. Nginx with only `proxy_pass` adds no header and sends the node's
- * own host name. But it either uses HTTP/1.0, which current clients don't, or sends `Connection: upgrade`
- * with every request to support WebSockets. A proxy that hides all these signs cannot be detected.
+ * own host name. Before 1.29.7 it uses HTTP/1.0, which current clients don't. To support WebSockets, it often
+ * sends `Connection: upgrade` with every request. A proxy that shows none of these signs cannot be detected.
  */
 export const isThroughProxy = (request: Pick<IncomingMessage, 'headers' | 'httpVersion'>): boolean =>
   hasForwardingHeader(request) || request.httpVersion === '1.0' || isEmptyUpgrade(request);
