@@ -41,6 +41,21 @@ import { ReferenceState, type RefAccount, type RefClient, type RefConnection } f
 import { ReferenceConversations } from './reference-conversations.ts';
 import { sendMessage, applyHousekeeping } from './reference-send.ts';
 
+/** The results of commands that have changed nothing. */
+const FAILURES: ReadonlySet<ChatResult['kind']> = new Set([
+  'refused',
+  'not-logged-in',
+  'not-recognized',
+  'login-first',
+  'no-account',
+  'no-recipient',
+  'name-taken',
+  'full',
+  'mailbox-not-empty',
+  'nothing-kept',
+  'unreadable',
+]);
+
 /** Commands that require a login. */
 type AccountCommand =
   | Parameters<typeof changePassword>[3]
@@ -266,8 +281,7 @@ export class ReferenceChat {
 
     // A chat that refuses at its limits keeps only so many failures of a client without an account.
     const isBusyVisitor = client.boundTo === null && client.results.size >= MAX_KEPT_RESULTS;
-    const isFailure = result.kind === 'not-logged-in' || result.kind === 'refused';
-    const isDropped = state.conversations?.refuses === true && isBusyVisitor && isFailure;
+    const isDropped = state.conversations?.refuses === true && isBusyVisitor && FAILURES.has(result.kind);
     if (result.kind !== 'check-again' && !isDropped)
       client.results.set(request.number, { fingerprint: request.fingerprint, result });
     return result;
