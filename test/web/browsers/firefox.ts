@@ -47,11 +47,11 @@ interface BidiResponse {
 }
 
 /** Starts the installed Firefox, and drives it through its built-in WebDriver BiDi server. */
-export async function startFirefox(file: string): Promise<BrowserDriver> {
+export async function startFirefox(file: string, extraPreferences: object = {}): Promise<BrowserDriver> {
   const profile = mkdtempSync(join(tmpdir(), 'conclave-firefox-'));
   writeFileSync(
     join(profile, 'user.js'),
-    Object.entries({ ...PREFERENCES, ...SIDE_WORK })
+    Object.entries({ ...PREFERENCES, ...SIDE_WORK, ...extraPreferences })
       .map(([name, value]) => `user_pref(${JSON.stringify(name)}, ${JSON.stringify(value)});\n`)
       .join(''),
   );
@@ -169,6 +169,12 @@ async function createDriver(remote: BidiConnection, end: () => Promise<void>): P
       void (await remote.ask('browsingContext.navigate', { context, url, wait: 'complete' })),
     run: async (act, argument) => JSON.parse(String((await call(String(act), argument))['value'])) as never,
     click: async (selector) => {
+      // Unlike the other drivers, BiDi does not scroll to the element.
+      await call(
+        `(wanted) => document.querySelector(wanted)?.scrollIntoView({ block: 'nearest' })`,
+        selector,
+      );
+
       const origin = { type: 'element', element: await element(selector) };
       const actions = [
         { type: 'pointerMove', x: 0, y: 0, origin },
