@@ -4,7 +4,7 @@
  */
 
 import { describe, expect, it } from 'vitest';
-import { RaftInvariantError } from '../../../src/raft/core/errors.ts';
+import { DiskForgotError, RaftInvariantError } from '../../../src/raft/core/errors.ts';
 import { writeSeq } from '../../../src/raft/core/ids.ts';
 import { Cluster } from './support/cluster.ts';
 import { entryOf, logOf } from './support/entries.ts';
@@ -150,6 +150,27 @@ describe('persistence before responding (dissertation §3.8, §10.2.1)', () => {
     disk
     > n2: append-entries-accepted matchIndex=2
     = durableIndex=2
+  `);
+
+  it('sends the highest of the pending acknowledgements, whatever their order', () => script`
+    follower
+    n2: heartbeat term=1
+    n2: append-entries entries=1/1
+    # A late probe waits only for the term's write.
+    n2: append-entries
+    disk
+    > n2: heartbeat-response
+    > n2: append-entries-accepted matchIndex=1
+  `);
+
+  it('keeps responding after the late completion of an earlier write', () => script`
+    follower
+    n2: heartbeat term=1
+    n3: heartbeat term=2
+    disk
+    disk 1
+    n3: heartbeat
+    > n3: heartbeat-response
   `);
 
   it('drops a pending acknowledgement when its term has ended', () => script`
@@ -301,10 +322,10 @@ describe('invariant checks', () => {
     );
   });
 
-  it('throw if the leader lacks a committed entry', () => {
-    expect(() => follower().receive(n3, appendEntries(2, { index: 2, term: 2 }))).toThrow(
-      /lacks the committed/,
-    );
+  it('stop a voter whose committed entry the leader lacks, and do not make it start over', () => {
+    const receive = () => follower().receive(n3, appendEntries(2, { index: 2, term: 2 }));
+    expect(receive).toThrow(/lacks the committed/);
+    expect(receive).not.toThrow(DiskForgotError);
   });
 
   it('throw if two leaders appear in the same term', () => {
@@ -328,9 +349,9 @@ describe('invariant checks', () => {
   it('throw on entries with index gaps, decreasing terms or a term above the leader’s', () => {
     const receiveEntries = (entries: ReturnType<typeof logOf>) => () =>
       new Server({ term: 2 }).receive(n2, appendEntries(2, { index: 0, term: 0 }, entries));
-    expect(receiveEntries([entryOf(1, 2)])).toThrow(RaftInvariantError);
-    expect(receiveEntries([entryOf(2, 1), entryOf(1, 2)])).toThrow(RaftInvariantError);
-    expect(receiveEntries([entryOf(3, 1)])).toThrow(RaftInvariantError);
+    expect(receiveEntries([entryOf(1, 2)])).toThrow('has entry 2 of term 1 after 0');
+    expect(receiveEntries([entryOf(2, 1), entryOf(1, 2)])).toThrow('has entry 2 of term 1 after 1');
+    expect(receiveEntries([entryOf(3, 1)])).toThrow('has entry 1 of term 3 after 0');
   });
 
   it('throw at startup on a log ahead of the saved term, or on invalid timeouts', () => {

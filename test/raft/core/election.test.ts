@@ -171,6 +171,25 @@ describe('pre-vote (dissertation §9.6)', () => {
     expect([cluster.leaders, cluster.core(n1).term, cluster.core(n3).role]).toEqual([[n1], 1, 'follower']);
   });
 
+  it.each([
+    ['a longer log', 'lastLogTerm=1 lastLogIndex=2', 'follower'],
+    ['a later last term', 'lastLogTerm=2 lastLogIndex=1', 'follower'],
+    ['the same log and a higher ID', 'lastLogTerm=1 lastLogIndex=1', 'pre-candidate'],
+  ])(
+    'decides a tie with a pre-candidate that has %s',
+    (_, log, role) => script`
+    pre-candidate term=2 log=1
+    n2: pre-vote nextTerm=3 ${log}
+    = role=${role}
+  `,
+  );
+
+  it('ends when the pre-candidate grants a real vote in its own term', () => script`
+    pre-candidate term=1
+    n2: request-vote
+    = role=follower votedFor=n2
+  `);
+
   it('resets the election timer of a pre-candidate that grants a real vote', () => script`
     pre-candidate
     n2: request-vote term=1
@@ -220,6 +239,21 @@ describe('leader stickiness (dissertation §4.2.3)', () => {
     leader
     n3: heartbeat-response term=5
     = role=follower term=5
+  `);
+});
+
+describe('a long message from the leader, behind which its heartbeats wait', () => {
+  it('counts as a heartbeat once one is overdue, and confirms no read', () => script`
+    follower term=1
+    n2: heartbeat readSeq=4
+    tick 2
+    arriving n2
+    > nothing
+    tick 7
+    arriving n2
+    > n2: heartbeat-response
+    tick 9
+    = role=follower leader=n2
   `);
 });
 

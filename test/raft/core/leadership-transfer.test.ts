@@ -136,6 +136,12 @@ describe('leadership transfer (dissertation §3.10)', () => {
     > n3: request-vote reason=transfer
   `);
 
+  it('makes a target campaign that has not yet heard from the leader of its term', () => script`
+    follower term=1
+    n2: timeout-now
+    = role=candidate term=2
+  `);
+
   it('ignores TimeoutNow unless it comes from the leader of the current term', () => script`
     follower term=2
     n2: heartbeat

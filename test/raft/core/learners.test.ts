@@ -9,7 +9,7 @@ import { describe, expect, it } from 'vitest';
 import { DifferentHistoryError } from '../../../src/raft/core/errors.ts';
 import { term } from '../../../src/raft/core/ids.ts';
 import { entryOf, logOf } from './support/entries.ts';
-import { learner, snapshotOf, voter, voters } from './support/memberships.ts';
+import { learner, membersEntry, snapshotOf, voter, voters } from './support/memberships.ts';
 import {
   accepted,
   appendEntries,
@@ -68,6 +68,12 @@ describe('learners (dissertation §4.2.1)', () => {
     expect(effectsOf(effects, 'role-changed')).toMatchObject([{ leader: null, reason: 'leader-lost' }]);
   });
 
+  it('do not campaign while the membership that adds them is uncommitted', () => {
+    const log = [membersEntry(1, 1, members)];
+    const server = new Server({ id: n3, snapshot: snapshotOf(0, 0, voters(n1, n2)), log });
+    expect(sent(server.tick(5 * ELECTION_TICKS), 'pre-vote')).toEqual([]);
+  });
+
   it('grant votes, because they may have been promoted without knowing it (raft-rs #57)', () => {
     const server = new Server({ id: n3, snapshot: snapshotOf(0, 0, members) });
     expect(sent(server.receiveDurably(n1, requestVote(1)), 'request-vote-response')).toMatchObject([
@@ -112,8 +118,8 @@ describe('learners (dissertation §4.2.1)', () => {
     const server = new Server(stored);
     server.receive(n2, appendEntries(1, { index: 3, term: 1 }, [], 3));
 
-    // First case: a leader of term 2 replaces the committed entry 2.
-    const overwrite = appendEntries(2, { index: 1, term: 1 }, [entryOf(2, 2)]);
+    // First case: a leader of term 2 replaces the last committed entry.
+    const overwrite = appendEntries(2, { index: 2, term: 1 }, [entryOf(2, 3)]);
     expect(() => server.receive(n2, overwrite)).toThrow(DifferentHistoryError);
 
     // Second case: it sends no entries, but claims that the committed entry 3 has term 2.

@@ -57,6 +57,15 @@ describe('detection of lost disk writes', () => {
     ).toMatch(/its entry 2/);
   });
 
+  it('throws for such a conflict also after a late heartbeat with a lower commit index', () => {
+    const server = new Server({ log: logOf(1, 1, 1), term: 2 });
+    server.receive(n2, heartbeat(2, 3));
+    server.receive(n2, heartbeat(2, 1));
+    expect(diskErrorMessage(() => server.receive(n2, appendEntries(2, { index: 3, term: 2 })))).toMatch(
+      /its entry 3/,
+    );
+  });
+
   it('throws on a leader whose follower acknowledges entries or reads that it never sent', () => {
     // A new leader has only entry 1, and has started no round of reads.
     const { server } = leader();

@@ -226,6 +226,14 @@ describe('ReadIndex on a follower', () => {
     > read-ready id=8 index=5
   `);
 
+  it('sends every request that waited for the term to be durable', () => {
+    const server = new Server();
+    server.receive(n2, heartbeat(1));
+    server.read(1);
+    server.read(2);
+    expect(sent(server.disk(), 'read-index-request')).toHaveLength(2);
+  });
+
   it('uses a new request ID for each read, and a different range after a restart', () => {
     const followerWithSeed = (seed: number): Server => {
       const server = new Server({ term: 1, options: { random: seededRandom(seed) } });

@@ -240,6 +240,15 @@ describe('the replicate state, in which entries are pipelined', () => {
     = n2 matchIndex=2 nextIndex=3
   `);
 
+  it('ignores an acknowledgement and a rejection from a server that is not a member', () => script`
+    leader
+    disk
+    n4: append-entries-accepted matchIndex=1
+    > nothing
+    n4: append-entries-rejected
+    > nothing
+  `);
+
   it('ignores an acknowledgement from an earlier term', () => script`
     leader term=4 log=4
     n2: append-entries-accepted term=4 matchIndex=2

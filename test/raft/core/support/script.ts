@@ -125,6 +125,9 @@ function step(server: Server, line: string): readonly Effect[] {
       return server.step({ kind: 'transfer', to: first === '' ? null : nodeId(first) });
     case 'reads-stalled':
       return server.step({ kind: 'log-reads-stalled' });
+    // `arriving n2` reports that part of a long message from n2 has arrived.
+    case 'arriving':
+      return server.step({ kind: 'arriving', from: nodeId(first) });
     case 'suspect':
       return server.step({ kind: 'leader-suspected', leader: nodeId(first) });
     // `change n1,n2,~n4` proposes a membership, in which `~` marks a learner.
