@@ -246,6 +246,18 @@ describe('the chat page by keyboard (needs Chromium)', () => {
     await user.expectFocusOn(page.getByLabel('Name'));
   });
 
+  it('lets a screen reader reply to a message that has neither the focus nor the mouse', async () => {
+    const { page, user, item, message } = await signUp('cleo');
+    for (const text of ['lunch at noon?', 'never mind']) await ben.askAll(`3|#general|${text}`);
+    await message('never mind').waitFor();
+
+    // In browse mode, the arrow keys never reach the page. The screen reader focuses each button on its way.
+    await message('lunch at noon?').getByRole('button', { name: 'Message actions' }).focus();
+    await user.press('Enter', item(/./).first());
+    await user.choose(item('Reply'), page.getByRole('textbox', { name: 'Your reply' }));
+    await message('lunch at noon?', '.thread').waitFor();
+  });
+
   it('keeps the focus when a column or the offer of notifications disappears at 200 % zoom', async () => {
     const { page, user, button, composer, entry } = await signUp('dana', {
       viewport: { width: 720, height: 450 },

@@ -122,6 +122,7 @@ function MessageContent(props: MessageProps): JSX.Element {
           </Fragment>
         ))}
       </div>
+      {CAN_HOVER && !isDeleted && <MenuButtonForReaders line={line} />}
       {showsTools && <MessageTools line={line} />}
     </li>
   );
@@ -230,6 +231,23 @@ function reactorNames({ by, count }: Reaction, { me, shown }: Names): string {
   const names = by.map((name) => (keyOf(name) === keyOf(me) ? say('you') : shown(name)));
   const others = count - names.length;
   return formatList(others > 0 ? [...names, say('others', { n: others })] : names);
+}
+
+/**
+ * An invisible button that opens the message's menu. A screen reader in browse mode keeps the arrow keys for
+ * itself, so the message never gets the focus that Enter needs. Nor does it hover, which shows the toolbar.
+ */
+function MenuButtonForReaders({ line }: { readonly line: ConversationLine }): JSX.Element {
+  const { onMenu } = useContext(MessageActionsContext);
+  return (
+    <button
+      class="for-readers"
+      type="button"
+      tabIndex={-1}
+      aria-label={say('messageActions')}
+      onClick={({ currentTarget }) => onMenu(line, currentTarget)}
+    />
+  );
 }
 
 /**
