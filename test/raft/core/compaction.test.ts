@@ -112,6 +112,24 @@ describe('a leader whose follower needs discarded entries', () => {
     > n3: append-entries prevLogIndex=4 prevLogTerm=1 entries=1/5,2/6:noop leaderCommit=6
   `);
 
+  it('does not restart the snapshot on a late acknowledgement or rejection', () => script`
+    ${LAGGING}
+    n3: append-entries-accepted
+    > nothing
+    n3: append-entries-rejected prevLogIndex=1 conflictIndex=1
+    > nothing
+    = n3 progress=snapshot
+  `);
+
+  it('ignores the failure of a snapshot that is no longer needed', () => script`
+    ${LAGGING}
+    n3: append-entries-accepted matchIndex=6
+    not-sent n3
+    = n3 progress=replicate
+    not-sent n4
+    > nothing
+  `);
+
   it('sends a newer snapshot if the log was compacted again in the meantime', () => script`
     ${LAGGING}
     propose

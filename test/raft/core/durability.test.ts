@@ -246,6 +246,12 @@ describe('the leader’s own disk write', () => {
     > commit index=2
   `);
 
+  it('does not make a single server step down while it hangs', () => script`
+    leader members=1
+    tick 30
+    = role=leader term=1
+  `);
+
   it('makes the leader step down, and not campaign, while it hangs past the election timeout', () => {
     const { server } = leader();
     const tickWithHeartbeatResponses = (times: number): void => {

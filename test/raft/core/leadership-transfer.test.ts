@@ -42,6 +42,24 @@ describe('leadership transfer (dissertation §3.10)', () => {
     = transferTarget=n3
   `);
 
+  it('picks no learner, although it is the most up to date', () => script`
+    settled-leader
+    change n1,n2,n3,~n4
+    n4: append-entries-accepted matchIndex=2
+    transfer
+    = transferTarget=n2
+  `);
+
+  it('picks no voter that has stopped responding, although it is the most up to date', () => script`
+    leader
+    n3: append-entries-accepted matchIndex=1
+    tick 5
+    n2: heartbeat-response
+    tick 5
+    transfer
+    = transferTarget=n2
+  `);
+
   it('settles on the first follower to catch up if no target is given', () => script`
     leader
     # n2 is ahead of n3, so it is the first choice, but it lacks entry 2.
@@ -113,6 +131,19 @@ describe('leadership transfer (dissertation §3.10)', () => {
     expect([server.core.role, server.core.transferTarget]).toEqual(['leader', null]);
     expect(effectsOf(server.propose(), 'proposal-refused')).toEqual([]);
   });
+
+  it.each(['transfer', 'transfer n3'])(
+    'is aborted in time although "%s" is repeated',
+    (request) => script`
+    leader
+    transfer n3
+    tick 5
+    n2: heartbeat-response
+    ${request}
+    tick 5
+    = role=leader transferTarget=none
+  `,
+  );
 
   it('repeats TimeoutNow with each heartbeat', () => script`
     leader

@@ -94,6 +94,20 @@ describe('single-server membership changes (dissertation §4.1)', () => {
     expect(server.core.peers).toMatchObject([{ id: n2 }]);
   });
 
+  it('stops contacting an unreachable removed server that was never sent the commit', () => script`
+    leader
+    disk
+    n2: append-entries-accepted matchIndex=1
+    change n1,n2
+    disk
+    n2: append-entries-accepted matchIndex=2
+    tick 5
+    n2: heartbeat-response
+    = peers=n2,n3
+    tick 5
+    = role=leader peers=n2
+  `);
+
   it('stops contacting a removed server that needs a snapshot, although it responds', () => {
     // The leader commits its no-op entry and 20 commands with n2, and discards all 21. So n3 needs a
     // snapshot.
@@ -205,8 +219,24 @@ describe('single-server membership changes (dissertation §4.1)', () => {
   });
 
   it('throws if a membership entry is proposed as an ordinary entry', () => {
-    expect(() => settledLeader().propose({ ...command(), kind: 'members' })).toThrow(/membership/);
+    expect(() => settledLeader().propose(command(), { ...command(), kind: 'members' })).toThrow(/membership/);
   });
+});
+
+describe('a guest, which receives the log before it is a member', () => {
+  it('is probed at once, at the end of the leader’s log', () => script`
+    settled-leader
+    guests n4
+    > n4: append-entries prevLogIndex=1 prevLogTerm=1 leaderCommit=1
+  `);
+
+  it('is never the leader or a member, which would then be dropped with the guests', () => script`
+    settled-leader
+    guests n1,n2
+    > nothing
+    guests
+    = peers=n2,n3
+  `);
 });
 
 describe('the 2015 bug in single-server membership changes', () => {

@@ -116,6 +116,15 @@ describe('ReadIndex on the leader (dissertation §6.4)', () => {
     > n3: append-entries leaderCommit=1
   `);
 
+  it('starts the next round for a single read that arrived during a round', () => script`
+    settled-leader
+    read 1
+    read 2
+    n2: heartbeat-response readSeq=1
+    n2: heartbeat-response readSeq=2
+    > read-ready id=2 index=1
+  `);
+
   it('responds to every follower whose read a round confirms (tikv #4071)', () => {
     const server = establishedLeader();
 
@@ -232,6 +241,12 @@ describe('ReadIndex on a follower', () => {
     server.read(1);
     server.read(2);
     expect(sent(server.disk(), 'read-index-request')).toHaveLength(2);
+  });
+
+  it('fails further reads once 10,000 wait for the leader', () => {
+    const server = follower();
+    for (let id = 0; id < 10_000; id += 1) server.read(id);
+    expect(server.read(10_000)).toEqual([{ kind: 'read-failed', id: 10_000, reason: 'too-many' }]);
   });
 
   it('uses a new request ID for each read, and a different range after a restart', () => {

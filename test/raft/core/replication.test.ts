@@ -68,6 +68,14 @@ describe('the probe state, in which the follower’s last matching entry is unkn
     = n3 progress=replicate
   `);
 
+  it('does not end on a late acknowledgement of earlier entries', () => script`
+    leader term=1 log=1,1,1
+    n2: append-entries-rejected prevLogIndex=3 conflictIndex=3
+    n2: append-entries-accepted matchIndex=1
+    > nothing
+    = n2 progress=probe
+  `);
+
   it('resumes after the leader’s last entry of the conflicting term, if it has that term', () => script`
     leader log=1,2,2,4,4
     # The entry of n3 at index 5 has term 2, and its first entry of that term is at index 2.
@@ -343,6 +351,17 @@ describe('AppendEntries on a follower', () => {
     n2: append-entries prevLogIndex=1 prevLogTerm=1 entries=1/2
     = log=1,1
   `);
+});
+
+describe('an input that only a leader needs', () => {
+  it.each(['hurry n2', 'guests n4', 'not-sent n2'])(
+    'is ignored by a follower: %s',
+    (input) => script`
+    follower
+    ${input}
+    > nothing
+  `,
+  );
 });
 
 describe('commit index propagation', () => {

@@ -128,6 +128,11 @@ function step(server: Server, line: string): readonly Effect[] {
     // `arriving n2` reports that part of a long message from n2 has arrived.
     case 'arriving':
       return server.step({ kind: 'arriving', from: nodeId(first) });
+    case 'hurry':
+      return server.step({ kind: 'hurry', to: nodeId(first) });
+    // `guests n4,n5` replicates to these future members.
+    case 'guests':
+      return server.step({ kind: 'guests', ids: parseList(first).map(nodeId) });
     case 'suspect':
       return server.step({ kind: 'leader-suspected', leader: nodeId(first) });
     // `change n1,n2,~n4` proposes a membership, in which `~` marks a learner.
