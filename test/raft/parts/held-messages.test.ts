@@ -154,6 +154,8 @@ it('appends that wait for the disk go out complete and in order, or are lost wit
         }
 
         while (queue[0]?.needsRead === false) expected.push({ to, message: queue.shift()!.message });
+        const isReading = reads.some((read) => read.to === to && read.isWanted);
+        expect(isReading, 'a read is in progress while messages wait').toBe(queue.length > 0);
       }
       expect(sent).toEqual(expected);
     },

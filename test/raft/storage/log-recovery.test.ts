@@ -7,6 +7,7 @@
  */
 
 import { describe, expect, it } from 'vitest';
+import { DiskError } from '../../../src/disk/disk.ts';
 import {
   LogDamagedError,
   LogForeignError,
@@ -17,9 +18,17 @@ import { newestMark, readHeader } from '../../../src/raft/storage/segments.ts';
 import { isOnlyOnDisk, sizeOf, withoutContent } from '../../../src/raft/core/entry.ts';
 import { sealEntry } from '../../../src/raft/codec/entries-and-messages.ts';
 import { logIndex, term } from '../../../src/raft/core/ids.ts';
-import { recoverLog } from '../../../src/raft/storage/recover-log.ts';
+import { recoverLog, tryRecoverLog } from '../../../src/raft/storage/recover-log.ts';
 import { segmentOfVersion } from './future-formats.ts';
-import { batchOf, contentsOf, entryOf, FOLDER_ID, LogFixture, hardStateOf } from './log-fixture.ts';
+import {
+  batchOf,
+  contentsOf,
+  entryOf,
+  FOLDER_ID,
+  LogFixture,
+  hardStateOf,
+  positionOf,
+} from './log-fixture.ts';
 
 const FIRST = 'log-0000000001.seg';
 const SECOND = 'log-0000000002.seg';
@@ -252,6 +261,47 @@ describe('a damaged log', () => {
     expect(openError(fixture)).toMatchObject({ code: 'LOG_DAMAGED', file: `/sim/${used.at(-1)}` });
   });
 
+  it('is reported when the last used segment is missing, and only the reserved one follows it', () => {
+    const fixture = longLog();
+    fixture.disk.destroy('log-0000000004.seg');
+    expect(openError(fixture)).toMatchObject({ code: 'LOG_DAMAGED', file: '/sim/log-0000000004.seg' });
+  });
+
+  it('keeps the entries before a missing segment, for a repair', () => {
+    const { disk } = longLog();
+    disk.destroy(THIRD);
+    expect(tryRecoverLog({ disk, folderIds: [FOLDER_ID], snapshot: null })).toMatchObject({
+      problem: { file: `/sim/${THIRD}` },
+      entries: [{ index: 1 }, { index: 2 }, { index: 3 }, { index: 4 }],
+    });
+  });
+
+  it('keeps the entries before a damaged one, although a segment that the snapshot covers is damaged too', () => {
+    const fixture = longLog();
+    flipBit(fixture, 4_400, SECOND);
+    flipBit(fixture, 4_400, 'log-0000000004.seg');
+    expect(
+      tryRecoverLog({ disk: fixture.disk, folderIds: [FOLDER_ID], snapshot: positionOf(5, 1) }),
+    ).toMatchObject({
+      kind: 'broken',
+      entries: [{ index: 5 }, { index: 6 }],
+    });
+  });
+
+  it('is not reported for a read error, because a repair would cut off intact entries', () => {
+    const { disk } = longLog();
+    const error = new DiskError('io', THIRD, 'the cable is loose');
+    const readRange = disk.readRange.bind(disk);
+    // The header is read first, and the records after it.
+    disk.readRange = (name, offset, into) => {
+      if (name === THIRD && into.length > 512) throw error;
+      return readRange(name, offset, into);
+    };
+    disk.readFile = (name) => disk.readRange(name, 0, new Uint8Array(8_192));
+
+    expect(() => tryRecoverLog({ disk, folderIds: [FOLDER_ID], snapshot: null })).toThrow(error);
+  });
+
   it('is reported when the last segment was zeroed', () => {
     const fixture = longLog();
     const [spare = '', last = ''] = fixture.disk.list().toReversed();
@@ -359,6 +409,43 @@ describe('the last segment', () => {
     expect(fixture.open().entries).toHaveLength(1);
     fixture.appendDurably(batchOf({ entries: [entryOf(2, 1, 'x'.repeat(3000))] }));
     expect(fixture.open().entries).toHaveLength(2);
+  });
+});
+
+describe('the term and vote, if a crash left the newest segment without a durable batch', () => {
+  const snapshot = positionOf(8, 1);
+  const recover = ({ disk }: LogFixture) => recoverLog({ disk, folderIds: [FOLDER_ID], snapshot });
+
+  /** Eight entries that the snapshot covers, and a fifth segment whose first batch is being written. */
+  function logThatBeginsSegment(): LogFixture {
+    const fixture = longLog();
+    fixture.append(batchOf({ entries: [entryOf(9, 1, 'x'.repeat(3_000))] }));
+    while (!fixture.disk.pending.some(({ kind, bytes }) => kind === 'write' && bytes > 3_000))
+      fixture.disk.completeNext();
+    return fixture;
+  }
+
+  it('come from the segment before it, and no segment is deleted at the start', () => {
+    const fixture = logThatBeginsSegment();
+    fixture.disk.crash(keepNoSectors);
+    expect(recover(fixture)).toMatchObject({ log: { hardState: hardStateOf(1, 'n1') }, covered: [] });
+
+    // A segment with a marked batch has the term and vote too.
+    expect(recover(longLog(9)).covered).toEqual([FIRST, SECOND, THIRD]);
+  });
+
+  it('are not reset if the segment before it is damaged', () => {
+    const fixture = logThatBeginsSegment();
+    fixture.disk.crash(keepNoSectors);
+    flipBit(fixture, 4_400, 'log-0000000004.seg');
+    expect(() => recover(fixture)).toThrow(LogDamagedError);
+  });
+
+  it('are not reset if all earlier segments are missing', () => {
+    const fixture = logThatBeginsSegment();
+    fixture.disk.crash(keepNoSectors);
+    for (const name of fixture.disk.list().slice(0, 4)) fixture.disk.destroy(name);
+    expect(() => recover(fixture)).toThrow(LogDamagedError);
   });
 });
 

@@ -7,6 +7,7 @@
  */
 
 import { describe, expect, it } from 'vitest';
+import { DiskError } from '../../../src/disk/disk.ts';
 import { RaftInvariantError } from '../../../src/raft/core/errors.ts';
 import { newestMark, readHeader } from '../../../src/raft/storage/segments.ts';
 import { batchOf, contentsOf, entryOf, LogFixture, EMPTY_LOG, hardStateOf } from './log-fixture.ts';
@@ -161,6 +162,20 @@ describe('DiskLogStore', () => {
     expectSurvivesCrash(fixture);
   });
 
+  it('writes no queued batches beyond a segment’s reserved size', () => {
+    // Entry 3 begins a segment, and entry 4 is queued behind it. The sizes range from fitting to not.
+    for (let bytes = 600; bytes < 1_100; bytes += 8) {
+      const fixture = logWithOneEntry();
+      fixture.appendDurably(batchOf({ entries: [entryOf(2, 1, 'x'.repeat(3_000))] }));
+      fixture.append(batchOf({ entries: [entryOf(3, 1, 'x'.repeat(3_000))] }));
+      fixture.appendDurably(batchOf({ entries: [entryOf(4, 1, 'x'.repeat(bytes))] }));
+
+      expect(new Set(fixture.disk.list().map((name) => fixture.disk.readFile(name).length))).toEqual(
+        new Set([8_192]),
+      );
+    }
+  });
+
   it('continues in the same segment after a restart', () => {
     const fixture = logWithOneEntry();
     expectSurvivesCrash(fixture);
@@ -262,6 +277,23 @@ describe('DiskLogStore when the disk fails', () => {
     expect([fixture.failures, fixture.alarms]).toEqual([['io'], []]);
   });
 
+  it('does not resume when a write completes after a fatal reservation', () => {
+    const fixture = logWithOneEntry();
+    fixture.disk.failNext('reserve');
+    for (const index of [2, 3]) fixture.append(batchOf({ entries: [entryOf(index, 1, 'x'.repeat(3_000))] }));
+    fixture.disk.completeAll();
+
+    expect([fixture.failures, fixture.acknowledged, fixture.store.roomBytes]).toEqual([['io'], 2, 0]);
+  });
+
+  it('does not open if writing the durability mark fails', () => {
+    const fixture = logWithOneEntry();
+    fixture.disk.writeDurably = (name) => {
+      throw new DiskError('io', name, 'the cable is loose');
+    };
+    expect(() => fixture.open()).toThrow('the cable is loose');
+  });
+
   it('treats a reservation that is not permitted as fatal', () => {
     const fixture = new LogFixture();
     fixture.disk.failNext('reserve', 'not-allowed');
@@ -322,6 +354,20 @@ describe('DiskLogStore on a full copy-on-write file system', () => {
       ['no-space', 'room-again'],
       3,
     ]);
+  });
+
+  it('accepts commands again when space is freed, although only the mark was waiting', () => {
+    const fixture = logWithOneEntry();
+    fixture.append(batchOf({ entries: [entryOf(2, 1)] }));
+    fixture.disk.completeAll();
+    fixture.disk.failNext('write', 'no-space');
+    fixture.store.markEnd();
+    fixture.disk.completeAll();
+
+    fixture.store.retryReserve();
+    fixture.disk.completeAll();
+    expect(fixture.alarms).toEqual(['no-space', 'room-again']);
+    expect(fixture.store.roomBytes).toBeGreaterThan(0);
   });
 
   it('starts the next segment once there is space for its header', () => {
