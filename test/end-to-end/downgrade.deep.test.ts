@@ -209,9 +209,9 @@ describe.each(OLD_RELEASES)('a cluster that release %s created', (release, oldRu
     const restored = await oldConclave('restore', 'after.backup', '--data', 'restored');
     expect(restored).toMatchObject({ code: 2, stderr: expect.stringContaining(`version ${NEWEST}`) });
 
-    // 0.8.1 leaves an empty data folder behind.
+    // The later releases leave an empty data folder behind.
     const dataDir = join(cluster.folder, 'restored');
-    if (release === '0.8.1') expect(readdirSync(dataDir)).toEqual([]);
+    if (oldRules >= 8) expect(readdirSync(dataDir)).toEqual([]);
     else expect(existsSync(dataDir)).toBe(false);
     expect(await conclave('backup', '--verify', 'after.backup')).toMatchObject({ code: 0 });
   });

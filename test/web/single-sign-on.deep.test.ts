@@ -139,7 +139,7 @@ describe('single sign-on and password reset in the browser', () => {
   it('offers an SSO user app passwords that work in clients, but no password change', async () => {
     await openAccount();
     expect(await page.getByText('Change your password').count()).toBe(0);
-    await page.getByText('App passwords').click();
+    await page.getByText('App passwords', { exact: true }).click();
     const createAppPassword = async (name: string): Promise<string> => {
       await page.getByLabel('Name of the program').fill(name);
       await button('Create').click();

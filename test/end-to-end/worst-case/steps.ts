@@ -228,13 +228,18 @@ export const PIPE_STEPS: Readonly<Record<string, Step>> = {
   unhook: asDevice(MANY, (at, { round }) => `unhook|#room${at}|h${at}x${round}`),
   'make-pass': asDevice(MANY, () => `pass|${randomCode()}`),
   enter: anonymously(1, (_, { name }) => `enter|${name}123|${randomCode()}`, /^denied/),
+  'sign-out': anonymously(
+    1,
+    (_, attempt) => [
+      `0|${victim(0, attempt)}123`,
+      ...['clients', 'others'].map((whom) => `sign-out|${whom}|${times(100, randomCode).join('|')}`),
+    ],
+    /logged out everywhere else/,
+  ),
   'change-password': anonymously(1, (_, attempt) => [
     `0|${victim(0, attempt)}123`,
     `password||${randomCode()}`,
   ]),
-  'sign-out': asDevice(FEW, () =>
-    ['clients', 'others'].map((whom) => `sign-out|${whom}|${times(100, randomCode).join('|')}`),
-  ),
   app: asDevice(MANY, (at) => `app|app${at % 5}|${randomCode()}`),
   apps: asDevice(FEW, () => 'apps'),
   unapp: asDevice(5, (at) => `unapp|app${at}`),
