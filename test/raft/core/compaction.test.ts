@@ -4,12 +4,12 @@
  */
 
 import { describe, expect, it } from 'vitest';
-import { logIndex } from '../../../src/raft/core/ids.ts';
+import { logIndex, term } from '../../../src/raft/core/ids.ts';
 import { Cluster } from './support/cluster.ts';
 import { logOf } from './support/entries.ts';
 import { membersPayload, snapshotOf, voter } from './support/memberships.ts';
 import { script } from './support/script.ts';
-import { accepted, leader, n1, n2, n3, type Server, THREE } from './support/server.ts';
+import { accepted, heartbeat, leader, n1, n2, n3, Server, THREE } from './support/server.ts';
 
 const MEMBERS = THREE.map((id) => voter(id));
 const snapshotAt = (index: number, inTerm: number) => snapshotOf(index, inTerm, MEMBERS);
@@ -58,6 +58,15 @@ describe('log compaction (§7)', () => {
     expect(() =>
       other.step({ kind: 'snapshot-taken', meta: snapshotAt(4, 1), dropUpTo: logIndex(7) }),
     ).toThrow(/beyond/);
+  });
+
+  it('keeps a leader’s snapshot when its own, older one becomes durable afterwards', () => {
+    const server = new Server({ log: logOf(1, 1) });
+    server.receive(n2, heartbeat(1, 2));
+    server.step({ kind: 'snapshot-received', from: n2, term: term(1), meta: snapshotAt(9, 1) });
+
+    server.step({ kind: 'snapshot-taken', meta: snapshotAt(2, 1), dropUpTo: logIndex(2) });
+    expect(server.core.snapshot).toEqual(snapshotAt(9, 1));
   });
 
   it('sends entries instead of a snapshot to a follower that needs only retained entries', () => script`

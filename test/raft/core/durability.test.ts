@@ -365,6 +365,7 @@ describe('invariant checks', () => {
 
     // The election timeout is too short for this heartbeat interval.
     expect(() => new Server({ options: { electionTicks: 5, heartbeatTicks: 2 } })).toThrow(/electionTicks/);
+    expect(() => new Server({ options: { heartbeatTicks: 0 } })).toThrow(/heartbeatTicks must/);
   });
 
   it('leave a candidate’s vote for itself intact when another candidate requests it', () => script`

@@ -16,6 +16,7 @@ import { logIndex, NO_INDEX, term } from '../../../src/raft/core/ids.ts';
 import { Log } from '../../../src/raft/core/log.ts';
 import { majorityOf, reachedByMajority } from '../../../src/raft/core/quorum.ts';
 import { BYTES_PER_COMMAND, entryOf, logOf } from './support/entries.ts';
+import { collectGarbage } from '../../support/heap.ts';
 import { randomRuns } from '../../support/test-depth.ts';
 
 describe('Log', () => {
@@ -66,6 +67,16 @@ describe('Log', () => {
     expect(log.release(logIndex(5), 0)).toBeNull();
     expect(log.bytesInMemory).toBe(0);
     expect(() => log.truncateFrom(logIndex(5), NO_INDEX)).toThrow('has left memory');
+  });
+
+  it('releases only commands, and returns the oldest one that is still in memory', () => {
+    // The caller reuses all memory before that entry, or all of it if there is none.
+    const noop = (index: number) => ({ ...entryOf(1, index), kind: 'noop' as const });
+    const log = new Log([noop(1), entryOf(1, 2), noop(3), entryOf(1, 4)]);
+
+    expect(log.release(logIndex(2), 0)).toEqual(entryOf(1, 4));
+    expect(log.entryAt(logIndex(1))).toEqual(noop(1));
+    expect(log.release(logIndex(4), 0)).toBeNull();
   });
 
   it('finds the first conflicting or new entry', () => {
@@ -154,11 +165,14 @@ describe('Log after compaction (§7)', () => {
     );
   });
 
-  it('no longer holds discarded entries in its EntryChunks', () => {
+  it('no longer holds discarded entries in its EntryChunks', async () => {
     const chunks = new EntryChunks(0);
-    for (const entry of logOf(...Array.from({ length: 3000 }, () => 1))) chunks.push(entry);
+    for (let index = 1; index <= 3000; index += 1) chunks.push(entryOf(1, index));
+    const watched = [1, 2000, 2500, 2501].map((index) => new WeakRef(chunks.at(index)!));
 
     chunks.dropUpTo(2500);
+    await collectGarbage();
+    expect(watched.map((entry) => entry.deref()?.index)).toEqual([undefined, undefined, undefined, 2501]);
     expect([chunks.at(2500), chunks.at(2501)?.index, chunks.last]).toEqual([undefined, 2501, 3000]);
 
     // It can be emptied, and then continues at the next index.
