@@ -430,8 +430,24 @@ describe('the term and vote, if a crash left the newest segment without a durabl
     fixture.disk.crash(keepNoSectors);
     expect(recover(fixture)).toMatchObject({ log: { hardState: hardStateOf(1, 'n1') }, covered: [] });
 
+    // A start marks the empty segment, which still has no term and vote.
+    fixture.open(snapshot);
+    expect(recover(fixture).covered).toEqual([]);
+
     // A segment with a marked batch has the term and vote too.
     expect(recover(longLog(9)).covered).toEqual([FIRST, SECOND, THIRD]);
+  });
+
+  it('come from further back if two crashes left two such segments', () => {
+    const fixture = logThatBeginsSegment();
+    fixture.disk.crash(keepNoSectors);
+    fixture.open(snapshot);
+    fixture.append(batchOf({ entries: [entryOf(9, 1, 'x'.repeat(9_000))] }));
+    while (!fixture.disk.pending.some(({ kind, bytes }) => kind === 'write' && bytes > 9_000))
+      fixture.disk.completeNext();
+
+    fixture.disk.crash(keepNoSectors);
+    expect(recover(fixture).log.hardState).toEqual(hardStateOf(1, 'n1'));
   });
 
   it('are not reset if the segment before it is damaged', () => {

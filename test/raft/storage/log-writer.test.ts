@@ -6,11 +6,23 @@
  * 'no-space'.
  */
 
+import { randomBytes } from 'node:crypto';
 import { describe, expect, it } from 'vitest';
 import { DiskError } from '../../../src/disk/disk.ts';
 import { RaftInvariantError } from '../../../src/raft/core/errors.ts';
+import { NO_TERM } from '../../../src/raft/core/ids.ts';
+import { startLog } from '../../../src/raft/storage/log-writer.ts';
+import { recoverLog } from '../../../src/raft/storage/recover-log.ts';
 import { newestMark, readHeader } from '../../../src/raft/storage/segments.ts';
-import { batchOf, contentsOf, entryOf, LogFixture, EMPTY_LOG, hardStateOf } from './log-fixture.ts';
+import {
+  batchOf,
+  contentsOf,
+  entryOf,
+  FOLDER_ID,
+  LogFixture,
+  EMPTY_LOG,
+  hardStateOf,
+} from './log-fixture.ts';
 
 const pendingOperations = (fixture: LogFixture): string[] =>
   fixture.disk.pending.map(({ kind, file }) => `${kind} ${file}`);
@@ -176,6 +188,22 @@ describe('DiskLogStore', () => {
     }
   });
 
+  it('keeps writing to the same segment if endSegment() finds no other reserved', () => {
+    const fixture = new LogFixture();
+    fixture.open();
+    fixture.append(batchOf({ hardState: hardStateOf(1, 'n1') }));
+    while (fixture.disk.pending.every(({ file }) => file === SEGMENT)) fixture.disk.completeNext();
+
+    // The second segment's reservation stays pending.
+    const ended: number[] = [];
+    const nextWrite = () => fixture.disk.pending.findIndex(({ file }) => file === SEGMENT);
+    fixture.store.endSegment!((index) => ended.push(index));
+    fixture.append(batchOf({ hardState: hardStateOf(2, 'n2') }));
+    while (nextWrite() !== -1) fixture.disk.complete(nextWrite());
+
+    expect([fixture.acknowledged, ended]).toEqual([2, []]);
+  });
+
   it('continues in the same segment after a restart', () => {
     const fixture = logWithOneEntry();
     expectSurvivesCrash(fixture);
@@ -292,6 +320,31 @@ describe('DiskLogStore when the disk fails', () => {
       throw new DiskError('io', name, 'the cable is loose');
     };
     expect(() => fixture.open()).toThrow('the cable is loose');
+  });
+
+  it('makes the zeros of a repair durable, even if their sync had failed', () => {
+    const { disk } = logWithOneEntry();
+    disk.overwrite(SEGMENT, 6_000, Uint8Array.of(1));
+    disk.failNext('sync');
+    disk.writeInOrder(SEGMENT, [{ offset: 6_000, chunks: [Uint8Array.of(0)] }], () => undefined);
+    disk.completeAll();
+
+    const found = recoverLog({ disk, folderIds: [FOLDER_ID], snapshot: null });
+    const ignore = () => undefined;
+    const options = {
+      disk,
+      folderId: FOLDER_ID,
+      pastFolderIds: [],
+      snapshot: null,
+      segmentBytes: 8_192,
+      randomBytes,
+      onAlarm: ignore,
+      onFailure: ignore,
+    };
+    startLog(options, found, { isInDoubt: true, termAbove: NO_TERM, done: ignore });
+
+    disk.crash(() => false);
+    expect(disk.readFile(SEGMENT)[6_000]).toBe(0);
   });
 
   it('treats a reservation that is not permitted as fatal', () => {
