@@ -44,7 +44,7 @@ function play(beforeStep = (machine: ChatMachine) => machine) {
   chat.do(NODE, { kind: 'clock', wallTimeMs: 1_700_000_000_000 });
 
   // Of three devices, one is signed out by its ID, one with all others, and one is spared.
-  const [laptop, phone, tab] = [...'abc'].map((digit) => clientKey(digit.repeat(32)));
+  const [laptop, phone, tab] = ['a', 'b', 'c'].map((digit) => clientKey(digit.repeat(32)));
   for (const client of [laptop!, phone!, tab!]) {
     const connection = chat.connect();
     chat.do(connection, { kind: 'hello-device', client, floor: 1 });

@@ -19,7 +19,7 @@ import {
   purgeMessages,
 } from './reference-accounts.ts';
 import { administratorRefusal, passwordRefusal } from './reference-administrators.ts';
-import { MAX_KEPT_RESULTS, ReferenceCleanup } from './reference-cleanup.ts';
+import { FAILURES, MAX_KEPT_RESULTS, ReferenceCleanup } from './reference-cleanup.ts';
 import { changeApps, logInWithoutPassword, expireSsoLogins, signOut } from './reference-logins.ts';
 import { executeMessageCommand } from './reference-message-commands.ts';
 import { noteReaders } from './reference-reading.ts';
@@ -40,21 +40,6 @@ import {
 import { ReferenceState, type RefAccount, type RefClient, type RefConnection } from './reference-state.ts';
 import { ReferenceConversations } from './reference-conversations.ts';
 import { sendMessage, applyHousekeeping } from './reference-send.ts';
-
-/** The results of commands that have changed nothing. */
-const FAILURES: ReadonlySet<ChatResult['kind']> = new Set([
-  'refused',
-  'not-logged-in',
-  'not-recognized',
-  'login-first',
-  'no-account',
-  'no-recipient',
-  'name-taken',
-  'full',
-  'mailbox-not-empty',
-  'nothing-kept',
-  'unreadable',
-]);
 
 /** Commands that require a login. */
 type AccountCommand =

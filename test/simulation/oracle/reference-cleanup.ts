@@ -15,6 +15,20 @@ type Of<Kind> = Extract<CommandBody | OperatorCommand, { readonly kind: Kind }>;
 /** A purge expires at most this many clients, and only those with more than `MAX_KEPT_RESULTS`. */
 const MAX_PURGED_CLIENTS = 8;
 export const MAX_KEPT_RESULTS = 32;
+/** The results that a visitor with that many no longer stores, because their commands changed nothing. */
+export const FAILURES: ReadonlySet<ChatResult['kind']> = new Set([
+  'refused',
+  'not-logged-in',
+  'not-recognized',
+  'login-first',
+  'no-account',
+  'no-recipient',
+  'name-taken',
+  'full',
+  'mailbox-not-empty',
+  'nothing-kept',
+  'unreadable',
+]);
 /** The refusals of `restore-room` that the real machine decides. */
 const LIMITS_OF_ROOMS = ['too-many-rooms', 'too-many-rooms-of-yours'];
 
