@@ -1,4 +1,4 @@
-/* The tests that StrykerJS runs against each mutant: one tier of the tests of Raft's parts. See docs/testing.md. */
+/* The tests that StrykerJS runs against each mutant. See docs/testing.md. */
 
 import { defineConfig } from 'vitest/config';
 import { BaseSequencer, type TestSpecification } from 'vitest/node';

@@ -1,4 +1,4 @@
-/* When a slow read of the log makes a leader step down. `unreadable-entries.ci.test.ts` has whole clusters. */
+/* When a slow read makes a leader step down. `unreadable-entries.ci.test.ts` has whole clusters. */
 
 import { expect, it } from 'vitest';
 import { withoutContent } from '../../../src/raft/core/entry.ts';
