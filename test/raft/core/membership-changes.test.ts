@@ -228,6 +228,7 @@ describe('a guest, which receives the log before it is a member', () => {
     settled-leader
     guests n4
     > n4: append-entries prevLogIndex=1 prevLogTerm=1 leaderCommit=1
+    = peers=n2,n3
   `);
 
   it('is never the leader or a member, which would then be dropped with the guests', () => script`
