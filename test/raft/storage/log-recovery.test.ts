@@ -430,9 +430,10 @@ describe('the term and vote, if a crash left the newest segment without a durabl
     fixture.disk.crash(keepNoSectors);
     expect(recover(fixture)).toMatchObject({ log: { hardState: hardStateOf(1, 'n1') }, covered: [] });
 
-    // A start marks the empty segment, which still has no term and vote.
-    fixture.open(snapshot);
-    expect(recover(fixture).covered).toEqual([]);
+    // An unmarked first batch may be only in the system's cache.
+    const unmarked = logThatBeginsSegment();
+    unmarked.disk.kill(keepAllSectors);
+    expect(recover(unmarked)).toMatchObject({ end: { index: 9 }, covered: [] });
 
     // A segment with a marked batch has the term and vote too.
     expect(recover(longLog(9)).covered).toEqual([FIRST, SECOND, THIRD]);
