@@ -9,7 +9,6 @@ import { describe, expect, it } from 'vitest';
 import type { ChatMachine } from '../../../src/chat/chat-machine.ts';
 import { clientKey } from '../../../src/chat/ids.ts';
 import { MAX_AUDIT_ENTRIES } from '../../../src/chat/state/people.ts';
-import { backupAuditEntry } from '../../../src/transport/http/admin/audit-notes.ts';
 import { Chat, checkedLogin, n1, send } from '../harness.ts';
 import { NODE, itemsDigestOf, itemsOf, recorderOf, type Golden } from './golden-scenario.ts';
 import { copyOf } from './snapshot-helpers.ts';
@@ -21,19 +20,19 @@ const GOLDEN: Golden = {
     'when-full noted f0e13d345d166f36',
     'delete ordered:0 4d10f05a0f34a49d',
     'trim noted f25f065ba7d344c9',
-    'backup ordered:1001 ed385fdb382ca8ed',
-    'settings ordered:1 4e380bd07a407d81',
+    'backup ordered:1001 addcb48e1ce28fb0',
+    'settings ordered:1 0edc60835ef66444',
   ],
   // The head, clients, and rooms.
   itemCodes: [1, 5, 19],
   items: [
-    '1 0c0a64e80764080880088094ebdc030206031034653338306264303761343037643831',
+    '1 0c0a64e80764080880088094ebdc030206031030656463363038333565663636343434',
     '19 0105236f70656e000102000e8ed095ffbc31',
     '5 01aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa0101000601',
     '5 01cccccccccccccccccccccccccccccccc0101010003',
     '5 01bbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbb0101000602',
   ],
-  digest: '64fdd5bcf0afe59bceae04465fa558dd4fcb7c696633272ec793c41a492885ae',
+  digest: '2f8428b7604a548d78155af90ff555819c57bdd6c0207ccb3e006e12ffd6d302',
 };
 
 /** `beforeStep` may replace the machine with an equal one. */
@@ -62,8 +61,9 @@ function play(beforeStep = (machine: ChatMachine) => machine) {
   operate({ kind: 'delete', name: 'eve' });
   step(NODE, { kind: 'trim' });
 
-  // The last backup displaces the first, and not the entry of the deletion.
-  const backup = { kind: 'operate', ...backupAuditEntry('root') } as const;
+  // The last backup displaces the first, and not the entry of the deletion. It is stored as an invitation.
+  const command = { kind: 'invite', key: 'd'.repeat(32), uses: 0, forMs: 0, note: '' } as const;
+  const backup = { kind: 'operate', operator: 'root, backup', command } as const;
   for (let n = 0; n < MAX_AUDIT_ENTRIES; n += 1) chat.do(NODE, backup);
   step(NODE, backup, 'backup');
 

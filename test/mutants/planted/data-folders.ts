@@ -28,8 +28,8 @@ export const dataFolderBugs: readonly Mutant[] = [
     breaks:
       'Repair does not zero the rest of a damaged segment, so old bytes remain where new records are written.',
     file: 'src/raft/storage/open-folder.ts',
-    find: 'for (let at = segment.position; at < lastSegment.end; at += ZERO_BLOCK_BYTES)',
-    replace: 'for (let at = lastSegment.end; at < lastSegment.end; at += ZERO_BLOCK_BYTES)',
+    find: 'for (let at = segment.position; at < lastSegment.end; at += zeroBlockBytes())',
+    replace: 'for (let at = lastSegment.end; at < lastSegment.end; at += zeroBlockBytes())',
     theme: 'disks that forget',
   },
 ];
