@@ -62,6 +62,8 @@ const DETAILS: Readonly<Record<string, readonly Details[]>> = {
   '6': [{ sender: 'device' }],
   hello: [{ sender: 'visitor' }, { sender: 'visitor', form: 'clientId|1|device' }],
   queue: [{ sender: 'device' }],
+  'file-key': [{ sender: 'device' }],
+  'sign-out': [DECLARED, { form: 'clients|clientId' }],
   enter: [{ sender: 'visitor', before: ['pass|{newCode}'] }],
   vouch: [{ sender: 'visitor' }],
   register: [{ sender: 'visitor', form: '{invitation}|{newName}|password' }],

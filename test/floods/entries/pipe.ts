@@ -64,7 +64,7 @@ const PLACEHOLDERS: Readonly<Record<string, string | ((context: Context) => stri
     ['text', 'words', 'caption', 'reason', 'key', 'auth'].map((word) => [word, uniqueWord]),
   ),
   // These stand for themselves.
-  ...Object.fromEntries(['yes', 'shows', 'all', 'ban', 'history'].map((word) => [word, word])),
+  ...Object.fromEntries(['yes', 'shows', 'all', 'ban', 'history', 'others'].map((word) => [word, word])),
 };
 
 function lineFor(syntax: string, context: Context): string {
