@@ -26,6 +26,8 @@ const readAheadEntries = fixedSize({ usual: 1_024, small: 8 });
  * would be wasted work.
  */
 const maxNextEntries = fixedSize({ usual: 256, small: 3 });
+/** The most entries that one eviction scans. It has no small size, because the memory bound depends on it. */
+const ENTRIES_PER_EVICTION = 5_000;
 /** Attempts for one read, because a disk error may be transient. */
 const MAX_READ_ATTEMPTS = 4;
 
@@ -112,7 +114,7 @@ export class Backlog {
     // *blocked* if its next entry is already evicted. The sessions then stay unknown whatever is kept, so all
     // committed entries may be evicted.
     this.#evictedSessions ??= new LogEndSessions(applier);
-    this.#evictedSessions.scan(log, applier, program.batches, commitIndex);
+    this.#evictedSessions.scan(log, applier, program.batches, commitIndex, ENTRIES_PER_EVICTION);
     return this.#evictedSessions.isBlocked ? commitIndex : this.#evictedSessions.appliedIndex;
   }
 

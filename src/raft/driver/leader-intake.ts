@@ -265,6 +265,7 @@ export class LogEndSessions implements AppliedSessions {
     applied: AppliedSessions,
     batches: BatchFormats,
     upTo: LogIndex = log.lastIndex,
+    maxEntries = entriesPerSlice(),
   ): Sessions | null {
     // The applier has overtaken the scan, so continue from its sessions.
     if (applied.appliedIndex > this.#scannedIndex) {
@@ -274,7 +275,7 @@ export class LogEndSessions implements AppliedSessions {
 
     // Only commands and incarnations change sessions. An entry that is only on disk cannot be decoded here.
     this.#isBlocked = false;
-    const end = Math.min(upTo, this.#scannedIndex + entriesPerSlice());
+    const end = Math.min(upTo, this.#scannedIndex + maxEntries);
     for (let index = this.#scannedIndex + 1; index <= end; index += 1) {
       const entry = log.entryAt(logIndex(index));
       if (isOnlyOnDisk(entry)) {
