@@ -57,8 +57,8 @@ const createMemoryAdapter = () => {
  * once.
  */
 export class CertifiedProvider extends SecureServer {
-  /** Runs while the browser is on the provider's login page. */
-  duringLogin: () => Promise<void> = async () => undefined;
+  /** Runs while the browser is on the provider's login page. It may end that login with an error. */
+  duringLogin: () => Promise<void | { readonly error: string }> = async () => undefined;
   currentUser: Employee = { sub: '42', email: 'ann@example.com', email_verified: true, name: 'Anna Müller' };
 
   /** @param redirectUris the URLs that the provider may send browsers back to. */
@@ -97,9 +97,10 @@ export class CertifiedProvider extends SecureServer {
       if (request.url?.startsWith('/interaction/') !== true) return void callback(request, reply);
       const { currentUser } = it;
       people.set(currentUser.sub, currentUser);
+      const success = { login: { accountId: currentUser.sub } };
       return void it
         .duringLogin()
-        .then(() => provider.interactionFinished(request, reply, { login: { accountId: currentUser.sub } }));
+        .then((error) => provider.interactionFinished(request, reply, error ?? success));
     };
     return it;
   }

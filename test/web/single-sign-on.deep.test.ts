@@ -384,6 +384,20 @@ describe('single sign-on and password reset in the browser', () => {
       await tab.locator('[data-conversation="lea"]').waitFor();
     });
 
+    it('opens after a sign-in without the prompt that the provider fails', async () => {
+      const tab = await openLink('#lea');
+      await tab.evaluate(() => localStorage.setItem('conclave.ask-who', 'yes'));
+
+      // The provider rejects `select_account`, and its form for `login` ends in an error.
+      provider.duringLogin = async () => {
+        provider.duringLogin = async () => undefined;
+        return { error: 'login_required' };
+      };
+      await signIn(tab);
+      await tab.getByRole('link', { name: 'Continue as whoever is signed in to Example Ltd' }).click();
+      await tab.locator('[data-conversation="lea"]').waitFor();
+    });
+
     it('does not open after a later visit without it', async () => {
       const tab = await openLink('#lea');
       await cancelSignIn(tab);

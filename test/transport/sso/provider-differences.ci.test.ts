@@ -117,11 +117,14 @@ describe('a sign-in after a sign-out', () => {
     expect([requests[0], requests.at(-1)]).toEqual(['prompt=select_account&max_age=0', accepted]);
   });
 
-  test.each(['access_denied', 'temporarily_unavailable'])('keeps its prompt after %s', async (error) => {
-    const requests = refuse(/prompt/, error);
-    await expect(signIn(createSso(), 'select_account')).rejects.toThrow(error);
-    expect(requests).not.toContain('');
-  });
+  test.each(['access_denied', 'temporarily_unavailable', 'server_error', 'login_required'])(
+    'keeps its prompt after %s',
+    async (error) => {
+      const requests = refuse(/prompt/, error);
+      await expect(signIn(createSso(), 'select_account')).rejects.toThrow(error);
+      expect(requests).not.toContain('');
+    },
+  );
 
   test('reports the error of a provider that refuses every request', async () => {
     const requests = refuse(/^/);
