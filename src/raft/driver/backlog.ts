@@ -10,7 +10,7 @@ import { DiskError } from '../../disk/disk.ts';
 import { isOnlyOnDisk, type Entry } from '../core/entry.ts';
 import { NO_INDEX, logIndex, type LogIndex } from '../core/ids.ts';
 import type { Raft } from '../core/raft.ts';
-import { LogEndSessions, type AppliedSessions } from './leader-intake.ts';
+import { ENTRIES_PER_SCAN, LogEndSessions, type AppliedSessions } from './leader-intake.ts';
 import type { ReplicaStore } from './make-replica.ts';
 import type { SupportedVersions } from './versions.ts';
 
@@ -26,8 +26,6 @@ const readAheadEntries = fixedSize({ usual: 1_024, small: 8 });
  * would be wasted work.
  */
 const maxNextEntries = fixedSize({ usual: 256, small: 3 });
-/** The most entries that one eviction scans. It has no small size, because the memory bound depends on it. */
-const ENTRIES_PER_EVICTION = 5_000;
 /** Attempts for one read, because a disk error may be transient. */
 const MAX_READ_ATTEMPTS = 4;
 
@@ -112,9 +110,9 @@ export class Backlog {
 
     // Scan some more entries for their sessions, and allow eviction as far as the scan has come. The scan is
     // *blocked* if its next entry is already evicted. The sessions then stay unknown whatever is kept, so all
-    // committed entries may be evicted.
+    // committed entries may be evicted. This scan has no small size, because the memory bound depends on it.
     this.#evictedSessions ??= new LogEndSessions(applier);
-    this.#evictedSessions.scan(log, applier, program.batches, commitIndex, ENTRIES_PER_EVICTION);
+    this.#evictedSessions.scan(log, applier, program.batches, commitIndex, ENTRIES_PER_SCAN);
     return this.#evictedSessions.isBlocked ? commitIndex : this.#evictedSessions.appliedIndex;
   }
 

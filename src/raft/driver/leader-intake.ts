@@ -218,7 +218,8 @@ export class FailureDetector {
 }
 
 /** The most entries that one call of `scan` reads. That takes a few milliseconds. */
-const entriesPerSlice = fixedSize({ usual: 5_000, small: 3 });
+export const ENTRIES_PER_SCAN = 5_000;
+const entriesPerSlice = fixedSize({ usual: ENTRIES_PER_SCAN, small: 3 });
 
 /** Sessions as of a log index. */
 export interface AppliedSessions {
@@ -265,7 +266,7 @@ export class LogEndSessions implements AppliedSessions {
     applied: AppliedSessions,
     batches: BatchFormats,
     upTo: LogIndex = log.lastIndex,
-    maxEntries = entriesPerSlice(),
+    maxEntries: number = entriesPerSlice(),
   ): Sessions | null {
     // The applier has overtaken the scan, so continue from its sessions.
     if (applied.appliedIndex > this.#scannedIndex) {
