@@ -1,6 +1,7 @@
 /* Records a scenario's results, state hashes and snapshot, in the form that the golden tests pin. */
 
 import { createHash } from 'node:crypto';
+import { expect, it } from 'vitest';
 import type { ChatMachine } from '../../../src/chat/chat-machine.ts';
 import type { CommandBody } from '../../../src/chat/commands/index.ts';
 import { messageId } from '../../../src/chat/ids.ts';
@@ -9,7 +10,7 @@ import { ITEM, ItemSplitter } from '../../../src/chat/snapshot/snapshot-format.t
 import { newSlabRecord, readRecord } from '../../../src/chat/state/messages/message-slab.ts';
 import type { ChatResult } from '../../../src/chat/state/result.ts';
 import { n1, type Chat, type TestConnection } from '../harness.ts';
-import { concatPieces, piecesOf } from './snapshot-helpers.ts';
+import { concatPieces, copyOf, piecesOf } from './snapshot-helpers.ts';
 
 /** Connection number 0 stands for the node itself, which submits operator and maintenance commands. */
 export const NODE = { node: n1, number: 0 };
@@ -48,6 +49,31 @@ export function recorderOf(chat: Chat, beforeStep: (machine: ChatMachine) => Cha
   const lastMessage = () => messageId(chat.machine.conversations()!.last);
 
   return { steps, step, operate, lastMessage };
+}
+
+/** Plays a scenario, and passes `beforeStep` to `recorderOf`. */
+type Play = (beforeStep?: (machine: ChatMachine) => ChatMachine) => {
+  readonly machine: ChatMachine;
+  readonly steps: readonly string[];
+};
+
+/** Declares the tests that compare a scenario with its recorded values. */
+export function itKeepsItsGolden(play: Play, golden: Golden): void {
+  it('keeps its released results and state hashes', () => {
+    const { machine, steps } = play();
+    expect(steps).toEqual(golden.steps);
+    expect(machine.recomputeHash()).toBe(machine.stateHash());
+  });
+
+  it('gives the same ones on a node that restores a snapshot before each command', () => {
+    expect(play((machine) => copyOf(machine)).steps).toEqual(golden.steps);
+  });
+
+  it('keeps its released snapshot bytes', () => {
+    const { machine } = play();
+    expect(itemsOf(machine, golden.itemCodes)).toEqual(golden.items);
+    expect(itemsDigestOf(machine)).toBe(golden.digest);
+  });
 }
 
 /** The snapshot's items with one of these codes, in hexadecimal, each after its code. */

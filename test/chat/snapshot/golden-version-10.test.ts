@@ -5,13 +5,12 @@
  * The scenario uses every rule that version 10 added. `found` creates a room.
  */
 
-import { describe, expect, it } from 'vitest';
+import { describe } from 'vitest';
 import type { ChatMachine } from '../../../src/chat/chat-machine.ts';
 import { clientKey } from '../../../src/chat/ids.ts';
 import { MAX_AUDIT_ENTRIES } from '../../../src/chat/state/people.ts';
 import { Chat, checkedLogin, n1, send } from '../harness.ts';
-import { NODE, itemsDigestOf, itemsOf, recorderOf, type Golden } from './golden-scenario.ts';
-import { copyOf } from './snapshot-helpers.ts';
+import { NODE, itKeepsItsGolden, recorderOf, type Golden } from './golden-scenario.ts';
 
 const GOLDEN: Golden = {
   steps: [
@@ -73,19 +72,5 @@ function play(beforeStep = (machine: ChatMachine) => machine) {
 }
 
 describe('version 10 of the rules', () => {
-  it('keeps its released results and state hashes', () => {
-    const { machine, steps } = play();
-    expect(steps).toEqual(GOLDEN.steps);
-    expect(machine.recomputeHash()).toBe(machine.stateHash());
-  });
-
-  it('gives the same ones on a node that restores a snapshot before each command', () => {
-    expect(play((machine) => copyOf(machine)).steps).toEqual(GOLDEN.steps);
-  });
-
-  it('keeps its released snapshot bytes', () => {
-    const { machine } = play();
-    expect(itemsOf(machine, GOLDEN.itemCodes)).toEqual(GOLDEN.items);
-    expect(itemsDigestOf(machine)).toBe(GOLDEN.digest);
-  });
+  itKeepsItsGolden(play, GOLDEN);
 });

@@ -6,13 +6,12 @@
  * webhook, and `talk` a group conversation. `bring` imports a conversation.
  */
 
-import { describe, expect, it } from 'vitest';
+import { describe } from 'vitest';
 import type { ChatMachine } from '../../../src/chat/chat-machine.ts';
 import type { CommandBody } from '../../../src/chat/commands/index.ts';
 import { accountIndex, messageId } from '../../../src/chat/ids.ts';
 import { Chat, n1, send } from '../harness.ts';
-import { NODE, itemsDigestOf, itemsOf, recorderOf, type Golden } from './golden-scenario.ts';
-import { copyOf } from './snapshot-helpers.ts';
+import { NODE, itKeepsItsGolden, recorderOf, type Golden } from './golden-scenario.ts';
 
 const START_MS = 1_700_000_000_000;
 const [ANN, BOB, CLEO] = [accountIndex(1), accountIndex(2), accountIndex(3)];
@@ -266,19 +265,5 @@ describe.each([
   { scenario: 'features', play: playFeatures, golden: FEATURES },
   { scenario: 'limits', play: playLimits, golden: LIMITS },
 ])('version 8 of the rules, in the scenario of its $scenario', ({ play, golden }) => {
-  it('keeps its released results and state hashes', () => {
-    const { machine, steps } = play();
-    expect(steps).toEqual(golden.steps);
-    expect(machine.recomputeHash()).toBe(machine.stateHash());
-  });
-
-  it('gives the same ones on a node that restores a snapshot before each command', () => {
-    expect(play((machine) => copyOf(machine)).steps).toEqual(golden.steps);
-  });
-
-  it('keeps its released snapshot bytes', () => {
-    const { machine } = play();
-    expect(itemsOf(machine, golden.itemCodes)).toEqual(golden.items);
-    expect(itemsDigestOf(machine)).toBe(golden.digest);
-  });
+  itKeepsItsGolden(play, golden);
 });

@@ -6,13 +6,12 @@
  * `erase` deletes a message, and `vouch` is a single sign-on.
  */
 
-import { describe, expect, it } from 'vitest';
+import { describe } from 'vitest';
 import { DAY_MS } from '../../../src/base/units.ts';
 import type { ChatMachine } from '../../../src/chat/chat-machine.ts';
 import { accountIndex, conversationIndex } from '../../../src/chat/ids.ts';
 import { Chat, n1, send } from '../harness.ts';
-import { NODE, itemsDigestOf, itemsOf, recorderOf, type Golden } from './golden-scenario.ts';
-import { copyOf } from './snapshot-helpers.ts';
+import { NODE, itKeepsItsGolden, recorderOf, type Golden } from './golden-scenario.ts';
 
 const START_MS = 1_700_000_000_000;
 /** The `beforeStep` that never replaces the machine. */
@@ -290,19 +289,5 @@ describe.each([
   { scenario: 'accounts', play: playAccounts, golden: ACCOUNTS },
   { scenario: 'limits', play: playLimits, golden: LIMITS },
 ])('version 9 of the rules, in the scenario of its $scenario', ({ play, golden }) => {
-  it('keeps its released results and state hashes', () => {
-    const { machine, steps } = play();
-    expect(steps).toEqual(golden.steps);
-    expect(machine.recomputeHash()).toBe(machine.stateHash());
-  });
-
-  it('gives the same ones on a node that restores a snapshot before each command', () => {
-    expect(play((machine) => copyOf(machine)).steps).toEqual(golden.steps);
-  });
-
-  it('keeps its released snapshot bytes', () => {
-    const { machine } = play();
-    expect(itemsOf(machine, golden.itemCodes)).toEqual(golden.items);
-    expect(itemsDigestOf(machine)).toBe(golden.digest);
-  });
+  itKeepsItsGolden(play, golden);
 });
