@@ -87,7 +87,9 @@ function backupTask({ world, subject }: Operator, name: string, options: readonl
       times: backupTimes(world),
     };
 
-    const mustSucceed = isAllWithinReach(world, subject);
+    // With `--ask`, the command learns of the other nodes only from the one that it names.
+    const isAskedNodeDown = options.includes('--ask') && site.statusOf(subject) === null;
+    const mustSucceed = !isAskedNodeDown && isAllWithinReach(world, subject);
 
     return async (attempt) => {
       if (mustSucceed && attempt.interruption === null) {
