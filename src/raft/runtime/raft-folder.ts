@@ -423,6 +423,8 @@ export async function bootstrapFromState(applier: Applier<unknown>, cluster: New
   }
   await disk.close();
 
+  // The log has added a spare segment in the background, and nothing has checked that sync.
+  syncFolder(unfinished);
   renameSync(unfinished, path);
   syncFolder(dirname(path));
 }
