@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import pino from 'pino';
 import { nodeId } from '../../src/base/ordered-log.ts';
+import { removeDrafts } from '../../src/cli/node/folder-draft.ts';
 import { configToRun, preflight } from '../../src/cli/node/preflight.ts';
 import { untilStarted } from '../../src/cli/node/until-started.ts';
 import { explainError } from '../../src/cli/output.ts';
@@ -150,6 +151,9 @@ export class SiteNode implements Unit {
     const { root } = this.machine;
     rmSync(this.sharesMachine ? this.dataFolder : root, { recursive: true, force: true, maxRetries: 5 });
     mkdirSync(root, { recursive: true });
+
+    // After a refused restore, the node would not start empty. Its message says to remove these.
+    removeDrafts(this.dataFolder);
   }
 
   /** As with the shipped unit, this returns when the node is ready. */
