@@ -313,9 +313,14 @@ export class Twin {
   #settle(): void {
     for (let isBusy = true; isBusy;) {
       this.#harness.settle();
+      const appliedBefore = this.applied.length;
       isBusy = false;
       for (const clients of this.#clients.values()) isBusy = clients.turn() || isBusy;
-      isBusy = this.#finishReads() || isBusy;
+
+      // A session's tick may have sent a receipt. Left waiting, it would take effect in this step only if
+      // another user's session caused a further round.
+      this.#harness.settle();
+      isBusy = this.#finishReads() || this.applied.length > appliedBefore || isBusy;
     }
   }
 
