@@ -25,7 +25,8 @@ jobs:
       fail-fast: false
       matrix:
         include:
-          - { node: 20, script: test }
+          - { node: 20.19.0, script: test }
+          - { node: 22.12.0, script: test }
           - { node: 24, script: test }
           - { node: 26, script: test }
           - { node: 24, script: 'test:ci' }

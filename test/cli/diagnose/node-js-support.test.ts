@@ -10,9 +10,9 @@ it.each([
     'Node.js 20 has had no security fixes since 2026-04-30. Upgrade to Node.js 24 or 26',
   ],
   ['25.1.0', '2026-12-25', 'Node.js 25 has had no security fixes since 2026-06-01. Upgrade to Node.js 26'],
-  ['22.2.0', '2026-12-25', undefined],
+  ['22.12.0', '2026-12-25', undefined],
   [
-    '22.2.0',
+    '22.12.0',
     '2027-04-30',
     'Node.js 22 gets security fixes only until 2027-04-30. Upgrade to Node.js 24 or 26',
   ],
