@@ -344,6 +344,9 @@ describe('single sign-on and password reset in the browser', () => {
     }
     const signIn = (tab: Page): Promise<void> => button('Sign in with Example Ltd', tab).click();
 
+    const skipPrompt = (tab: Page) =>
+      tab.getByLabel('Use the account that is already signed in to Example Ltd');
+
     /** Makes the next sign-in end as if the user had canceled it, and waits for the page that says so. */
     async function cancelSignIn(tab: Page): Promise<void> {
       await tab.route(
@@ -394,7 +397,31 @@ describe('single sign-on and password reset in the browser', () => {
         return { error: 'login_required' };
       };
       await signIn(tab);
-      await tab.getByRole('link', { name: 'Continue as whoever is signed in to Example Ltd' }).click();
+      await tab.getByText('login_required').waitFor();
+      await tab.getByRole('link').click();
+
+      await skipPrompt(tab).press('Space');
+      const [request] = await Promise.all([tab.waitForRequest('**/login?*'), signIn(tab)]);
+      expect(request.url()).not.toContain('ask=who');
+      await tab.locator('[data-conversation="lea"]').waitFor();
+    });
+
+    it('opens without a prompt after a provider has shown its own error page', async () => {
+      const tab = await openLink('#lea');
+      await tab.evaluate(() => localStorage.setItem('conclave.ask-who', 'yes'));
+      await tab.reload();
+      await button('Sign in with Example Ltd', tab).waitFor();
+      expect(await skipPrompt(tab).count()).toBe(0);
+
+      await tab.route('**/login?*', (route) => route.fulfill({ status: 400, body: 'Unknown parameter' }), {
+        times: 1,
+      });
+      await signIn(tab);
+      await tab.getByText('Unknown parameter').waitFor();
+      await tab.goBack();
+
+      await skipPrompt(tab).check();
+      await signIn(tab);
       await tab.locator('[data-conversation="lea"]').waitFor();
     });
 

@@ -9,7 +9,7 @@ import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import { rateLimitKey } from '../../config/ip-address.ts';
 import { outcomeWithin } from '../callback-timeouts.ts';
 import { KeyedRateLimiter } from '../rate-limits.ts';
-import { PromptError, type SignInRedirect, type SingleSignOn } from '../sso/single-sign-on.ts';
+import type { SignInRedirect, SingleSignOn } from '../sso/single-sign-on.ts';
 import { MAIL_TEXTS, languageFor, type MailLanguage, type MailTexts } from '../mail/mail-texts.ts';
 import { ProviderError } from '../sso/provider.ts';
 import { admits } from './admin/admin-guard.ts';
@@ -25,7 +25,6 @@ const HASH_PATTERN = /^[A-Za-z0-9_-]{43}$/;
 const ATTEMPT_BURST = 20;
 const ATTEMPTS_PER_SECOND = 0.2;
 
-const RETRY_ADVICE = 'Go back to the chat and try again.';
 /** Shown when single sign-on is unavailable. */
 const FALLBACK_ADVICE =
   'People who are signed in stay signed in. To sign in now, ask an operator for a password.';
@@ -69,12 +68,6 @@ export function addLoginRoutes(app: FastifyInstance, logins: SingleSignOn, addre
     } catch (error) {
       if (!(error instanceof ProviderError)) throw error;
       const { name = 'your company' } = logins.provider ?? {};
-      if (error instanceof PromptError)
-        return sendNotice(reply, 403, `Sign-in failed: ${error.message}. ${RETRY_ADVICE}`, {
-          ...FAILED_SIGN_IN,
-          link: { url: `/login?for=${error.hash}`, label: `Continue as whoever is signed in to ${name}` },
-        });
-
       return error.code === 'unreachable'
         ? sendNotice(
             reply,
@@ -82,7 +75,12 @@ export function addLoginRoutes(app: FastifyInstance, logins: SingleSignOn, addre
             `Sign-in with ${name} is unavailable: ${error.message}. ${FALLBACK_ADVICE}`,
             FAILED_SIGN_IN,
           )
-        : sendNotice(reply, 403, `Sign-in failed: ${error.message}. ${RETRY_ADVICE}`, FAILED_SIGN_IN);
+        : sendNotice(
+            reply,
+            403,
+            `Sign-in failed: ${error.message}. Go back to the chat and try again.`,
+            FAILED_SIGN_IN,
+          );
     }
   };
 
@@ -269,8 +267,6 @@ const escapeHtml = (text: string): string =>
 interface NoticeOptions {
   /** The label of a button that posts to the current URL. */
   readonly button?: string;
-  /** A link after the one to the chat. */
-  readonly link?: { readonly url: string; readonly label: string };
   /** The target of the link to the chat. */
   readonly chatUrl?: string;
 }
@@ -280,7 +276,7 @@ const sendNotice = (
   reply: FastifyReply,
   status: number,
   sentence: string,
-  { button, link, chatUrl = '/', language = 'en' }: NoticeOptions & { readonly language?: MailLanguage } = {},
+  { button, chatUrl = '/', language = 'en' }: NoticeOptions & { readonly language?: MailLanguage } = {},
 ): FastifyReply =>
   reply
     .code(status)
@@ -293,7 +289,5 @@ const sendNotice = (
       `<!doctype html><html lang="${language}"><head><meta name="viewport" content="width=device-width"><title>Conclave</title>` +
         `<style>${STYLE}</style></head><body><main><h1>Conclave</h1><p>${escapeHtml(sentence)}</p>` +
         (button === undefined ? '' : `<form method="post"><button>${escapeHtml(button)}</button></form>`) +
-        `<p><a href="${chatUrl}">${escapeHtml(MAIL_TEXTS[language].toChat)}</a></p>` +
-        (link === undefined ? '' : `<p><a href="${link.url}">${escapeHtml(link.label)}</a></p>`) +
-        '</main></body></html>',
+        `<p><a href="${chatUrl}">${escapeHtml(MAIL_TEXTS[language].toChat)}</a></p></main></body></html>`,
     );

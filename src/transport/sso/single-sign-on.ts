@@ -109,17 +109,6 @@ interface LoginTicket extends SsoUser {
   readonly untilMs: number;
 }
 
-/** The provider failed a sign-in with a prompt. One without it may succeed, as the provider's last user. */
-export class PromptError extends ProviderError {
-  /** The hash of the page's secret code, with which to start that sign-in. */
-  readonly hash: string;
-
-  constructor(cause: ProviderError, hash: string) {
-    super(cause.code, cause.message, { cause });
-    this.hash = hash;
-  }
-}
-
 /** Runs the steps of a sign-in, and remembers the latest problems for `conclave doctor`. */
 export class SingleSignOn {
   readonly #parts: LoginParts;
@@ -176,9 +165,10 @@ export class SingleSignOn {
 
   /**
    * Restarts a sign-in that the provider rejected, with a simpler request. After `invalid_scope`, it asks
-   * only for the `basic` scopes. Otherwise it replaces the prompt `select_account` with `login`, and drops
-   * that after `invalid_request`. Returns null if there was no error, if the user was denied access, or if no
-   * change applies.
+   * only for the `basic` scopes. Otherwise it replaces the prompt `select_account` with `login`. Returns
+   * null if there was no error, if the user was denied access, or if no change applies.
+   *
+   * It never drops the prompt, because the provider would sign in its last user. The page offers that.
    */
   async retry(query: string, cookie: string): Promise<SignInRedirect | null> {
     const params = new URLSearchParams(query);
@@ -189,12 +179,7 @@ export class SingleSignOn {
     const others = this.cookieWithout(query, cookie).cookie;
     if (error === 'invalid_scope' && signIn.scopes === 'all')
       return this.begin(signIn.for, signIn.prompt, others, 'basic');
-    if (signIn.prompt === 'select_account') return this.begin(signIn.for, 'login', others, signIn.scopes);
-
-    // Without a prompt, the provider signs in its last user. Other errors may be a passing fault or a
-    // canceled form, so they leave that choice to the user (`PromptError`).
-    const isPromptRefused = signIn.prompt === 'login' && error === 'invalid_request';
-    return isPromptRefused ? this.begin(signIn.for, null, others, signIn.scopes) : null;
+    return signIn.prompt === 'select_account' ? this.begin(signIn.for, 'login', others, signIn.scopes) : null;
   }
 
   /**
@@ -207,8 +192,7 @@ export class SingleSignOn {
 
     // `state` is a random value that the provider echoes, and selects the sign-in among those in the cookie.
     // An error response may lack it. Then the newest sign-in is used.
-    const params = new URLSearchParams(query);
-    const state = params.get('state');
+    const state = new URLSearchParams(query).get('state');
     const signIn = this.#signInsIn(cookie).find((it) => state === null || it.signIn.state === state)?.signIn;
     if (signIn === undefined)
       throw new ProviderError('refused', 'it was started in another browser, or more than ten minutes ago');
@@ -226,11 +210,8 @@ export class SingleSignOn {
       };
       return sign(key, LOGIN_TICKET_PURPOSE, ticket);
     } catch (error) {
-      if (!(error instanceof ProviderError)) throw error;
-      this.#recordProblem(`a sign-in failed: ${error.message}`);
-
-      const mayBePrompt = signIn.prompt && params.has('error') && params.get('error') !== 'access_denied';
-      throw mayBePrompt ? new PromptError(error, signIn.for) : error;
+      if (error instanceof ProviderError) this.#recordProblem(`a sign-in failed: ${error.message}`);
+      throw error;
     }
   }
 

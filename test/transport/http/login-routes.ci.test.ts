@@ -120,27 +120,6 @@ test('completes concurrent sign-ins from two tabs', async () => {
   expect(cookie).toBe('conclave-login=');
 });
 
-test.each([
-  ['offers', 'login_required', '&ask=who', 1],
-  ['offers', 'server_error', '&ask=who', 1],
-  ['does not offer', 'access_denied', '&ask=who', 0],
-  ['does not offer', 'server_error', '', 0],
-])('%s a sign-in without a prompt after %s (%s)', async (_, error, ask, links) => {
-  const { get } = createNode();
-
-  // The provider fails every request.
-  let response = await get(`/login?for=${hashOf(TAB_CODE)}${ask}`);
-  while (response.statusCode === 302) {
-    const state = new URL(String(response.headers.location)).searchParams.get('state') ?? '';
-    const query = new URLSearchParams({ error, state, iss: identityProvider.issuer });
-    response = await get(`/login/done?${query}`, String(response.headers['set-cookie']).split(';')[0]);
-  }
-
-  const link = `<a href="/login?for=${hashOf(TAB_CODE)}">Continue as whoever is signed in to Example &amp; Sons<`;
-  expect(response.body).toContain(`the provider reported: ${error}`);
-  expect(response.body.split(link)).toHaveLength(links + 1);
-});
-
 test('shows a refused user the reason, with HTML escaped', async () => {
   const { get } = createNode({ only: 'groups=<b>chat' });
   const redirect = await get(`/login?for=${hashOf(TAB_CODE)}`);

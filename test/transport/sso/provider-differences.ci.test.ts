@@ -110,14 +110,13 @@ describe('a sign-in after a sign-out', () => {
   test.each([
     ['select_account', 'prompt=login'],
     ['max_age', 'prompt=login'],
-    ['prompt', ''],
   ])('succeeds if the provider refuses %s', async (refused, accepted) => {
     const requests = refuse(new RegExp(refused));
     expect(await signIn(createSso(), 'select_account')).not.toBe(null);
     expect([requests[0], requests.at(-1)]).toEqual(['prompt=select_account&max_age=0', accepted]);
   });
 
-  test.each(['access_denied', 'temporarily_unavailable', 'server_error', 'login_required'])(
+  test.each(['access_denied', 'invalid_request', 'server_error', 'login_required'])(
     'keeps its prompt after %s',
     async (error) => {
       const requests = refuse(/prompt/, error);
@@ -129,7 +128,7 @@ describe('a sign-in after a sign-out', () => {
   test('reports the error of a provider that refuses every request', async () => {
     const requests = refuse(/^/);
     await expect(signIn(createSso(), 'select_account')).rejects.toThrow('invalid_request');
-    expect(requests).toHaveLength(3);
+    expect(requests).toHaveLength(2);
   });
 });
 

@@ -12,7 +12,12 @@ import { say, locale } from '../i18n/say.ts';
 import type { OwnAccount } from '../model/chat-state.ts';
 import type { ChatProps } from '../session/chat-session.ts';
 import { hasSsoTicket, pageSetting, ssoProviderName } from '../session/page-parameters.ts';
-import { redirectToProvider, completeSsoLogin } from '../session/sso-login.ts';
+import {
+  completeSsoLogin,
+  forceSsoPrompt,
+  hasSsoPromptFailed,
+  redirectToProvider,
+} from '../session/sso-login.ts';
 import type { StatusMessage } from '../ui/dialog-parts.tsx';
 import { Icon, Problem } from '../ui/elements.tsx';
 import { hasUsablePassword, useCurrentPassword } from './current-password.tsx';
@@ -41,9 +46,28 @@ export function SsoButton({ provider, variant = 'primary', label }: SsoButtonPro
     void redirectToProvider();
   };
   return (
-    <Button variant={variant} disabled={isRedirecting} onClick={startLogin}>
-      {label ?? say('signInWith', { name: provider })}
-    </Button>
+    <>
+      <Button variant={variant} disabled={isRedirecting} onClick={startLogin}>
+        {label ?? say('signInWith', { name: provider })}
+      </Button>
+      {!isRedirecting && <SkipPrompt provider={provider} />}
+    </>
+  );
+}
+
+/**
+ * Offers to leave out the prompt for an account, after an attempt with it has failed. A provider that refuses
+ * prompts would otherwise lock this browser out.
+ */
+function SkipPrompt({ provider }: { readonly provider: string }): JSX.Element | null {
+  const [isOffered] = useState(hasSsoPromptFailed);
+  if (!isOffered) return null;
+
+  return (
+    <label class="check">
+      <input type="checkbox" onChange={({ currentTarget }) => forceSsoPrompt(!currentTarget.checked)} />
+      {say('skipSsoPrompt', { name: provider })}
+    </label>
   );
 }
 
@@ -74,6 +98,7 @@ function LinkForm({ state, session, provider }: ProviderProps): JSX.Element {
       <Button type="submit">
         {password.isBusy ? say('oneMoment') : say('signInWith', { name: provider })}
       </Button>
+      <SkipPrompt provider={provider} />
     </form>
   );
 }

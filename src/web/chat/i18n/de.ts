@@ -53,6 +53,7 @@ export const texts: Language['texts'] = {
   signingInAs: 'Anmeldung als {name} …',
   signingInWith: 'Anmeldung mit {name} …',
   signInWith: 'Mit {name} anmelden',
+  skipSsoPrompt: 'Das Konto verwenden, das schon bei {name} angemeldet ist',
   slogan: 'Ein Chat, der weiterläuft, wenn ein Server ausfällt.',
   stopWaiting: 'Nicht länger warten',
   otherTabNoAnswer: 'Der andere Tab hat nicht geantwortet. Melde dich als {name} mit deinem Passwort an.',

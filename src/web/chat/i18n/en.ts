@@ -56,6 +56,7 @@ export const texts = {
   signingInAs: 'Signing in as {name}…',
   signingInWith: 'Signing in with {name}…',
   signInWith: 'Sign in with {name}',
+  skipSsoPrompt: 'Use the account that is already signed in to {name}',
   slogan: 'A chat that keeps running when a server dies.',
   stopWaiting: 'Stop waiting',
   otherTabNoAnswer: 'The other tab did not answer. Sign in as {name} with your password.',

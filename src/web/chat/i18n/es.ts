@@ -53,6 +53,7 @@ export const texts: Language['texts'] = {
   signingInAs: 'Iniciando sesión como {name}…',
   signingInWith: 'Iniciando sesión con {name}…',
   signInWith: 'Iniciar sesión con {name}',
+  skipSsoPrompt: 'Usar la cuenta que ya tiene la sesión iniciada en {name}',
   slogan: 'Un chat que sigue funcionando cuando cae un servidor.',
   stopWaiting: 'Dejar de esperar',
   otherTabNoAnswer: 'La otra pestaña no ha respondido. Inicia sesión como {name} con tu contraseña.',

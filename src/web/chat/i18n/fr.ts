@@ -53,6 +53,7 @@ export const texts: Language['texts'] = {
   signingInAs: 'Connexion en tant que {name}…',
   signingInWith: 'Connexion avec {name}…',
   signInWith: 'Se connecter avec {name}',
+  skipSsoPrompt: 'Utiliser le compte déjà connecté à {name}',
   slogan: 'Une messagerie qui continue quand un serveur tombe.',
   stopWaiting: 'Ne plus attendre',
   otherTabNoAnswer: 'L’autre onglet n’a pas répondu. Connectez-vous en tant que {name} avec votre mot de passe.',

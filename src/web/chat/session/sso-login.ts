@@ -16,9 +16,13 @@ const CODE_KEY = 'conclave.company-code';
 
 /**
  * Storage key that is set from a sign-out until the next single sign-on. Without it, the provider would sign
- * the last user in again without a prompt.
+ * the last user in again without a prompt. Its value is `TRIED` once the browser has gone there.
  */
 const PROMPT_KEY = 'conclave.ask-who';
+const TRIED = 'tried';
+
+/** Whether a single sign-on with a prompt has begun, and has not succeeded. */
+export const hasSsoPromptFailed = (): boolean => browserStorage('localStorage').getItem(PROMPT_KEY) === TRIED;
 
 /** Sets whether the next single sign-on makes the provider prompt for an account. */
 export function forceSsoPrompt(isWanted: boolean): void {
@@ -38,7 +42,11 @@ export async function redirectToProvider(): Promise<void> {
 
   const hash = new Uint8Array(await crypto.subtle.digest('SHA-256', new TextEncoder().encode(code)));
   const base64 = btoa(String.fromCharCode(...hash));
-  const promptParameter = browserStorage('localStorage').getItem(PROMPT_KEY) === null ? '' : '&ask=who';
+
+  const storage = browserStorage('localStorage');
+  const isPrompted = storage.getItem(PROMPT_KEY) !== null;
+  if (isPrompted) storage.setItem(PROMPT_KEY, TRIED);
+  const promptParameter = isPrompted ? '&ask=who' : '';
   location.assign(
     `/login?for=${base64.replaceAll('+', '-').replaceAll('/', '_').replace(/=$/, '')}${promptParameter}`,
   );
