@@ -124,7 +124,7 @@ export class HiddenContent {
     node: string,
     command: ChatCommand,
     atMs: number,
-    result: ChatResult,
+    { result, hasAddedLine }: { readonly result: ChatResult; readonly hasAddedLine: boolean },
     step: { readonly at: number; readonly by: string } | null,
   ): void {
     // Older rules cannot read newer commands.
@@ -151,6 +151,9 @@ export class HiddenContent {
       else
         this.#unseenReactions.set(body.message, [...(this.#unseenReactions.get(body.message) ?? []), label]);
     }
+
+    // A nearly full chat does not announce a deletion. The model has no limits, and so follows the real chat.
+    this.#conversations.omitsLines = this.#conversations.refuses && !hasAddedLine;
 
     const firstNew = this.#conversations.nextLine;
     const expected = this.#model.apply(node, { ...command, body }, atMs, result);

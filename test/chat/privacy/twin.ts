@@ -349,7 +349,8 @@ export class Twin {
       const pending = this.#pending;
       const isFromSender = pending !== null && isSameName(sender?.name ?? pending.by, pending.by);
       const step = isFromSender && command.body.kind === pending.body.kind ? pending : null;
-      this.#model?.applied(node, command, clusterTimeMs, result, step && { at: this.#at, by: step.by });
+      const outcome = { result, hasAddedLine: this.lastId >= firstNew };
+      this.#model?.applied(node, command, clusterTimeMs, outcome, step && { at: this.#at, by: step.by });
       if (step !== null) [this.#pending, this.#result] = [null, result];
 
       for (let id = firstNew; id <= this.lastId; id += 1) this.#offline?.onMessage(messageId(id));

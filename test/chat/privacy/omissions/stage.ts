@@ -173,7 +173,9 @@ export class Stage {
     const isTopic = this.#drawing?.kind === 'topic';
     const written = isTopic ? [...(focus?.topics ?? [])] : (focus?.messages ?? []).map(({ text }) => text);
     const guess = this.#isGuessing && dice.oneIn(2) ? written.at(-1) : undefined;
-    return (guess ?? drawText(dice)).slice(0, MAX_TOPIC_LENGTH).trim();
+
+    // Nobody can guess a file's URL. A user who knows it may learn whether the file exists.
+    return (guess?.replaceAll('/files/', '/other/') ?? drawText(dice)).slice(0, MAX_TOPIC_LENGTH).trim();
   };
 
   // ---- commands ----
