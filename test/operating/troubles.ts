@@ -187,13 +187,15 @@ export const TROUBLES: Readonly<Record<TroubleKind, Begin>> = {
     };
   },
 
-  async 'foreign-node'(world, trouble, { subject }) {
-    // The command runs on the subject's machine. If only the foreign node answered, nothing would expose it.
+  async 'foreign-node'(world, trouble, { subject, newcomer }) {
+    // The command runs on the subject's machine, and `join` asks the first other member. If only the foreign
+    // node answered, nothing would expose it.
     const { site } = world;
     const others = site.running.filter((member) => member !== subject);
     const node = picked(others, trouble.node ?? 0);
     if (node === undefined || others.length < 2 || disks.space.has(node.machine.root)) return null;
     if (node.sharesMachine || site.minority.length > 0) return null;
+    if (newcomer !== undefined && node === site.members.find((member) => member !== subject)) return null;
 
     await takeDown(world, node);
     world.note(`(${node.id} founds a cluster of its own)`);

@@ -41,6 +41,7 @@ interface Remains {
 interface DryRun extends Outcome {
   /** The folder that the command would use. */
   readonly source: History;
+  readonly beganAtMs: number;
 }
 
 /**
@@ -166,6 +167,7 @@ async function dryRun(
 ): Promise<DryRun> {
   const { world, subject } = operator;
   const args = named === null ? ['recover'] : ['recover', named.id];
+  const beganAtMs = Date.now();
   const outcome = await operator.expectRefusal(subject, args, NOT_CONFIRMED, subject.machine.root);
   const { stdout } = outcome;
 
@@ -189,7 +191,7 @@ async function dryRun(
     String(suggested.toSorted()) === String(expected.toSorted()),
     `it should abandon [${expected.join()}]`,
   );
-  return { ...outcome, source };
+  return { ...outcome, source, beganAtMs };
 }
 
 /** Nothing may happen without `--yes`, or unless every node that may still have data is named. */
@@ -275,10 +277,14 @@ function checkPosts(world: World, candidates: readonly History[], posts: readonl
 }
 
 /** Checks the sentence "All messages sent before … are there". */
-function checkCompleteUntil({ ledger }: World, { stdout }: Outcome, posts: readonly string[]): void {
-  // The log can end before the nodes have reported a corrected clock.
+function checkCompleteUntil(
+  { ledger }: World,
+  { stdout, beganAtMs }: DryRun,
+  posts: readonly string[],
+): void {
+  // The log can end before the nodes have reported their clocks again, after a jump or a change of leader.
   const endsAtMs = Date.parse(`${/as of (.+) UTC/.exec(stdout)?.[1]}Z`);
-  if (endsAtMs > Date.now() && stdout.includes('That time is in the future')) return;
+  if (endsAtMs > beganAtMs && stdout.includes('That time is in the future')) return;
 
   const time = /All messages sent before (.+) UTC are there/.exec(stdout)?.[1];
   check(time !== undefined, 'the dry run does not say up to when the data is complete');
