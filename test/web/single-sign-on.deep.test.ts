@@ -267,9 +267,13 @@ describe('single sign-on and password reset in the browser', () => {
       await signedIn.click();
     };
 
+    // The form for a link can also leave out a prompt that has failed.
+    await tab.evaluate(() => localStorage.setItem('conclave.ask-who', 'tried'));
     await openAccount(tab);
     await tab.getByText('Sign in with Example Ltd').first().click();
-    await link();
+    await tab.getByLabel('Use the account that is already signed in to Example Ltd').check();
+    const [request] = await Promise.all([tab.waitForRequest('**/login?*'), link()]);
+    expect(request.url()).not.toContain('ask=who');
 
     await openAccount(tab);
     await tab.getByText('Sign in with Example Ltd').first().click();
@@ -423,6 +427,28 @@ describe('single sign-on and password reset in the browser', () => {
       await skipPrompt(tab).check();
       await signIn(tab);
       await tab.locator('[data-conversation="lea"]').waitFor();
+    });
+
+    it('prompts for an account after a failed attempt, and not after a success', async () => {
+      const tab = await openLink('#lea');
+      await cancelSignIn(tab);
+      await tab.getByRole('link').click();
+
+      const [request] = await Promise.all([tab.waitForRequest('**/login?*'), signIn(tab)]);
+      expect(request.url()).toContain('ask=who');
+      await tab.locator('[data-conversation="lea"]').waitFor();
+      await tab.waitForFunction(() => localStorage.getItem('conclave.ask-who') === null);
+    });
+
+    it('prompts the next user if the last one chose to skip the prompt, and left', async () => {
+      const tab = await openLink('#lea');
+      await tab.evaluate(() => localStorage.setItem('conclave.ask-who', 'tried'));
+      await tab.reload();
+      await skipPrompt(tab).check();
+
+      await tab.reload();
+      const [request] = await Promise.all([tab.waitForRequest('**/login?*'), signIn(tab)]);
+      expect(request.url()).toContain('ask=who');
     });
 
     it('does not open after a later visit without it', async () => {

@@ -12,12 +12,7 @@ import { say, locale } from '../i18n/say.ts';
 import type { OwnAccount } from '../model/chat-state.ts';
 import type { ChatProps } from '../session/chat-session.ts';
 import { hasSsoTicket, pageSetting, ssoProviderName } from '../session/page-parameters.ts';
-import {
-  completeSsoLogin,
-  forceSsoPrompt,
-  hasSsoPromptFailed,
-  redirectToProvider,
-} from '../session/sso-login.ts';
+import { completeSsoLogin, hasSsoPromptFailed, redirectToProvider } from '../session/sso-login.ts';
 import type { StatusMessage } from '../ui/dialog-parts.tsx';
 import { Icon, Problem } from '../ui/elements.tsx';
 import { hasUsablePassword, useCurrentPassword } from './current-password.tsx';
@@ -33,6 +28,7 @@ interface SsoButtonProps {
 /** Starts single sign-on. The provider redirects the browser back to this page. */
 export function SsoButton({ provider, variant = 'primary', label }: SsoButtonProps): JSX.Element {
   const [isRedirecting, setIsRedirecting] = useState(false);
+  const [skipsPrompt, setSkipsPrompt] = useState(false);
   // The browser may restore the page from its back/forward cache with the old state.
   useEffect(() => {
     const onPageShow = (): void => setIsRedirecting(false);
@@ -43,29 +39,39 @@ export function SsoButton({ provider, variant = 'primary', label }: SsoButtonPro
   if (!isSecureContext) return <p class="soft">{say('ssoInsecure', { name: provider })}</p>;
   const startLogin = (): void => {
     setIsRedirecting(true);
-    void redirectToProvider();
+    void redirectToProvider({ skipsPrompt });
   };
   return (
     <>
       <Button variant={variant} disabled={isRedirecting} onClick={startLogin}>
         {label ?? say('signInWith', { name: provider })}
       </Button>
-      {!isRedirecting && <SkipPrompt provider={provider} />}
+      {!isRedirecting && <SkipPrompt provider={provider} isChecked={skipsPrompt} onChange={setSkipsPrompt} />}
     </>
   );
 }
 
+interface SkipPromptProps {
+  readonly provider: string;
+  readonly isChecked: boolean;
+  readonly onChange: (isChecked: boolean) => void;
+}
+
 /**
  * Offers to leave out the prompt for an account, after an attempt with it has failed. A provider that refuses
- * prompts would otherwise lock this browser out.
+ * prompts would otherwise lock this browser out. The choice is not saved, so the next user gets a prompt.
  */
-function SkipPrompt({ provider }: { readonly provider: string }): JSX.Element | null {
+function SkipPrompt({ provider, isChecked, onChange }: SkipPromptProps): JSX.Element | null {
   const [isOffered] = useState(hasSsoPromptFailed);
   if (!isOffered) return null;
 
   return (
     <label class="check">
-      <input type="checkbox" onChange={({ currentTarget }) => forceSsoPrompt(!currentTarget.checked)} />
+      <input
+        type="checkbox"
+        checked={isChecked}
+        onChange={({ currentTarget }) => onChange(currentTarget.checked)}
+      />
       {say('skipSsoPrompt', { name: provider })}
     </label>
   );
@@ -80,6 +86,7 @@ interface ProviderProps extends ChatProps {
 function LinkForm({ state, session, provider }: ProviderProps): JSX.Element {
   const password = useCurrentPassword({ state, session });
   const [problem, setProblem] = useState('');
+  const [skipsPrompt, setSkipsPrompt] = useState(false);
   if (!isSecureContext) return <p class="soft">{say('ssoInsecure', { name: provider })}</p>;
 
   const link = async (event: Event): Promise<void> => {
@@ -87,7 +94,9 @@ function LinkForm({ state, session, provider }: ProviderProps): JSX.Element {
     if (password.isBusy) return;
 
     setProblem('');
-    const outcome = await password.run(() => redirectToProvider().then(() => ({ kind: 'done' })));
+    const outcome = await password.run(() =>
+      redirectToProvider({ skipsPrompt }).then(() => ({ kind: 'done' })),
+    );
     if (outcome.kind === 'refused') setProblem(outcome.why);
   };
 
@@ -98,7 +107,7 @@ function LinkForm({ state, session, provider }: ProviderProps): JSX.Element {
       <Button type="submit">
         {password.isBusy ? say('oneMoment') : say('signInWith', { name: provider })}
       </Button>
-      <SkipPrompt provider={provider} />
+      <SkipPrompt provider={provider} isChecked={skipsPrompt} onChange={setSkipsPrompt} />
     </form>
   );
 }

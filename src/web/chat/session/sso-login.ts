@@ -15,8 +15,8 @@ import { saveLink, takeSsoTicket } from './page-parameters.ts';
 const CODE_KEY = 'conclave.company-code';
 
 /**
- * Storage key that is set from a sign-out until the next single sign-on. Without it, the provider would sign
- * the last user in again without a prompt. Its value is `TRIED` once the browser has gone there.
+ * Storage key that is set from a sign-out or a failed attempt until a single sign-on succeeds. Without it,
+ * the provider would choose its last user again. Its value is `TRIED` once a prompt has been requested.
  */
 const PROMPT_KEY = 'conclave.ask-who';
 const TRIED = 'tried';
@@ -35,7 +35,7 @@ export function forceSsoPrompt(isWanted: boolean): void {
  * Redirects to the login route with the SHA-256 hash of a new code, in base64url. The code itself stays in
  * this tab.
  */
-export async function redirectToProvider(): Promise<void> {
+export async function redirectToProvider({ skipsPrompt }: { readonly skipsPrompt: boolean }): Promise<void> {
   const code = newSecretCode();
   sessionStorage.setItem(CODE_KEY, code);
   saveLink();
@@ -43,10 +43,12 @@ export async function redirectToProvider(): Promise<void> {
   const hash = new Uint8Array(await crypto.subtle.digest('SHA-256', new TextEncoder().encode(code)));
   const base64 = btoa(String.fromCharCode(...hash));
 
+  // Every attempt counts as failed until it succeeds. A user who is refused can then choose another account.
   const storage = browserStorage('localStorage');
-  const isPrompted = storage.getItem(PROMPT_KEY) !== null;
-  if (isPrompted) storage.setItem(PROMPT_KEY, TRIED);
-  const promptParameter = isPrompted ? '&ask=who' : '';
+  const isPromptDue = storage.getItem(PROMPT_KEY) !== null;
+  storage.setItem(PROMPT_KEY, isPromptDue ? TRIED : 'yes');
+
+  const promptParameter = isPromptDue && !skipsPrompt ? '&ask=who' : '';
   location.assign(
     `/login?for=${base64.replaceAll('+', '-').replaceAll('/', '_').replace(/=$/, '')}${promptParameter}`,
   );
