@@ -10,7 +10,7 @@
  * node from starting an empty chat, in which anybody could take any name.
  */
 
-import { existsSync, readdirSync, renameSync, rmSync } from 'node:fs';
+import { existsSync, readdirSync, renameSync, rmdirSync, rmSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { systemCode } from '../../disk/disk.ts';
 import { makeFolder, syncFolder } from '../../disk/durable-files.ts';
@@ -157,6 +157,20 @@ export function refuseUnfinished(path: string): void {
   throw new CliError(
     `${folder} has no chat, because a restore or recovery was interrupted, was refused, or is still running. Let it finish, or repeat it with the same options: npx --no conclave restore FILE. To start with an empty data folder instead, run: rm -r ${leftovers.join(' ')}`,
   );
+}
+
+/**
+ * Call this when a node starts with a cluster's data. The empty draft of a refused restore then guards
+ * nothing, and would keep the node from starting after its folder is emptied on purpose.
+ */
+export function releaseDrafts(path: string): void {
+  for (const draft of draftsOf(path)) {
+    try {
+      rmdirSync(draft);
+    } catch {
+      // A draft with files, or one that the node may not remove, is no reason to stay down.
+    }
+  }
 }
 
 /**

@@ -162,16 +162,17 @@ describe('a node next to an unfinished restore', () => {
     expect(start).toThrow(REFUSAL);
   });
 
+  const id = 'a'.repeat(32);
+  const identity = {
+    nodeId: 'n1',
+    folderId: id,
+    pastFolderIds: [],
+    voters: [],
+    forgotCluster: false,
+    doubt: null,
+  };
+
   it('starts in an existing folder only if that belongs to a cluster', () => {
-    const id = 'a'.repeat(32);
-    const identity = {
-      nodeId: 'n1',
-      folderId: id,
-      pastFolderIds: [],
-      voters: [],
-      forgotCluster: false,
-      doubt: null,
-    };
     reserve();
     mkdirSync(n1);
     expect(start).toThrow(REFUSAL);
@@ -181,6 +182,19 @@ describe('a node next to an unfinished restore', () => {
 
     writeIdentity(new NodeDisk(n1), { ...identity, clusterId: id });
     expect(start).not.toThrow();
+  });
+
+  it("removes only an empty draft when it starts with a cluster's data", async () => {
+    const nodes = [{ id: 'n1', peer: '127.0.0.1:7001', client: '127.0.0.1:6666', http: '127.0.0.1:8001' }];
+    const config = resolveConfig(JSON.stringify({ dataDir, nodes }), join(dataDir, 'cluster.config.json'));
+    reserve();
+    createFolder(`${n1}.restoring-3`, 'half');
+    mkdirSync(n1);
+    writeIdentity(new NodeDisk(n1), { ...identity, clusterId: id });
+
+    // Without addresses, the check opens no port.
+    await preflight(config, [{ id: 'n1' }]);
+    expect(readdirSync(dataDir).sort()).toEqual(['n1', 'n1.restoring-3']);
   });
 
   it('decides the same if it may not list the folder above its own', () => {
