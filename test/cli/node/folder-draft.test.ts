@@ -192,8 +192,8 @@ describe('a node next to an unfinished restore', () => {
     mkdirSync(n1);
     writeIdentity(new NodeDisk(n1), { ...identity, clusterId: id });
 
-    // Without addresses, the check opens no port.
-    await preflight(config, [{ id: 'n1' }]);
+    const free = { host: '127.0.0.1', port: 0 };
+    await preflight(config, [{ ...config.nodes[0]!, peer: free, client: free, http: free }]);
     expect(readdirSync(dataDir).sort()).toEqual(['n1', 'n1.restoring-3']);
   });
 
