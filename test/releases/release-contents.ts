@@ -28,6 +28,8 @@ export interface Contents {
   readonly version8?: StoredConversations['asked'];
   /** The same kind of list for version 9. */
   readonly version9?: StoredConversations['asked'];
+  /** Absent before version 10. */
+  readonly hasVersion10?: true;
   /** State hashes, each with the index of the last applied entry. */
   readonly hashes: readonly (readonly [index: number, hash: string])[];
 }

@@ -19,6 +19,7 @@ import { contentsOf, RELEASES, unpackData } from './stored-release.ts';
 import { countVersion7Items } from './version-7-items.ts';
 import { countVersion8Items } from './version-8-items.ts';
 import { countVersion9Items } from './version-9-items.ts';
+import { countVersion10Items } from './version-10-items.ts';
 
 /**
  * Each release was recorded with a scenario of two rounds of commands, with a snapshot between them. These
@@ -91,12 +92,12 @@ function version8ItemsAfter(rounds: number, rules: number): ReturnType<typeof co
 }
 
 /** Version 9's items after one round or after both (`recording/version-9.ts`). */
-function version9ItemsAfter(rounds: number): ReturnType<typeof countVersion9Items> {
+function version9ItemsAfter(rounds: number, rules: number): ReturnType<typeof countVersion9Items> {
   const numbers = Array.from({ length: rounds }, (_, at) => at + 1);
   return {
     whenFull: 'refuse',
     chargesOfZed: ['filesMB'],
-    abandonedRooms: numbers.map((round) => `#kept-${round}`),
+    abandonedRooms: [...numbers.map((round) => `#kept-${round}`), ...(rules >= 10 ? ['#notes'] : [])],
     renamedRooms: numbers.map((round) => `#found-${round}`),
     deletedRooms: rounds,
     purges: rounds,
@@ -123,8 +124,9 @@ describe.each(RELEASES)('data stored by release %s', (version) => {
   const ids = contents.nodes.map(({ id }) => id);
   const hasVersion8 = contents.version8 !== undefined;
   const hasVersion9 = contents.version9 !== undefined;
+  const { hasVersion10 = false } = contents;
   /** The release's version of the rules, if that is at least 7. */
-  const rules = 7 + Number(hasVersion8) + Number(hasVersion9);
+  const rules = 7 + Number(hasVersion8) + Number(hasVersion9) + Number(hasVersion10);
   const states: OpenedState[] = [];
   let dataDir: string;
 
@@ -191,9 +193,9 @@ describe.each(RELEASES)('data stored by release %s', (version) => {
 
   if (hasVersion9) {
     it('keeps what version 9 of the rules stores, from a snapshot and from the log', () => {
-      expect(countVersion9Items(states[0]!.snapshot)).toEqual(version9ItemsAfter(1));
+      expect(countVersion9Items(states[0]!.snapshot)).toEqual(version9ItemsAfter(1, rules));
       for (const { machine } of states)
-        expect(countVersion9Items(piecesOf(machine))).toEqual(version9ItemsAfter(2));
+        expect(countVersion9Items(piecesOf(machine))).toEqual(version9ItemsAfter(2, rules));
     });
 
     it('keeps the retired data folders', () => {
@@ -201,6 +203,14 @@ describe.each(RELEASES)('data stored by release %s', (version) => {
         expect(folder.members?.retiredFolders).toEqual(['1'.repeat(32), '2'.repeat(32)]);
     });
   }
+
+  if (hasVersion10)
+    it('keeps what version 10 of the rules stores, from a snapshot and from the log', () => {
+      const items = { signedOutDevices: 2, textsOfDeletedAuthor: 1, backups: 1 };
+      expect(countVersion10Items(states[0]!.snapshot)).toEqual({ ...items, fileAccess: '"login"' });
+      for (const { machine } of states)
+        expect(countVersion10Items(piecesOf(machine))).toEqual({ ...items, fileAccess: '"link"' });
+    });
 
   it('has readable member lists on the nodes that joined', () => {
     const joined = ids.flatMap((id) => loadJoined(dataDir, nodeId(id))?.nodes.map((node) => node.id) ?? []);

@@ -21,7 +21,7 @@ export function countVersion9Items(snapshot: readonly Uint8Array[]) {
   return {
     whenFull: conversations.whenFull,
     chargesOfZed: [...state.charges.values()].filter((it) => it.payer === zed?.index).map((it) => it.counter),
-    abandonedRooms: rooms.flatMap((it) => (isAbandoned(it) ? it.name : [])),
+    abandonedRooms: rooms.flatMap((it) => (isAbandoned(it) ? it.name : [])).sort(),
     renamedRooms: rooms.flatMap((it) => (it.hadOtherName ? it.name : [])),
     deletedRooms: count(auditLog, (it) => it.what === 'delete-room'),
     purges: count(auditLog, (it) => it.what === 'purge'),

@@ -101,6 +101,12 @@ export class OldCluster {
     return answer;
   }
 
+  async requestBackup(): Promise<void> {
+    const options = { timeoutMs: TIMEOUT_MS, credentials: this.#credentials() };
+    const { status } = await requestHttp(this.#node('n1').http, '/backup', options);
+    if (status !== 200) throw new Error(`no backup: status ${status}`);
+  }
+
   urlOf(id: string): string {
     return `http://${this.#node(id).http}`;
   }

@@ -95,6 +95,7 @@ async function recordData(program: string, folder: string): Promise<Contents> {
       connect: (node) => cluster.connect(node),
       operatorCommand: (path, body, method) => cluster.operatorCommand(path, body, method),
       urlOf: (node) => cluster.urlOf(node),
+      requestBackup: () => cluster.requestBackup(),
       openMailServer: async () => {
         const server = await TestMailServer.open();
         mailServers.push(server);

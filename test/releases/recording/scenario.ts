@@ -12,6 +12,7 @@ import { Version6Scenario } from './version-6.ts';
 import { Version7Scenario } from './version-7.ts';
 import { Version8Scenario } from './version-8.ts';
 import { Version9Scenario } from './version-9.ts';
+import { stopRequiringFileLogins, storeVersion10 } from './version-10.ts';
 
 /** One password in two Unicode normalization forms, which a release may or may not treat as equal. */
 const COMPOSED = 'Crème brûlée'.normalize('NFC');
@@ -71,6 +72,8 @@ export interface ScenarioCluster {
    * not confirmed, and the node would store that after the replies were recorded.
    */
   openMailServer(): Promise<TestMailServer>;
+  /** Downloads a backup from n1, which adds an entry to the audit log. */
+  requestBackup(): Promise<void>;
   /** Makes some of the nodes take a snapshot now. */
   takeSnapshots(): Promise<void>;
 }
@@ -109,7 +112,9 @@ export async function runScenario(
   const version8 = await Version8Scenario.begin(cluster);
   const version9 = await Version9Scenario.begin(cluster);
   const version6 = await Version6Scenario.begin(cluster);
+  const hasVersion10 = await storeVersion10(cluster);
   await cluster.takeSnapshots();
+  if (hasVersion10) await stopRequiringFileLogins(cluster);
   await version9?.stopRefusing();
   await version6?.afterSnapshot();
   await version7?.afterSnapshot();
@@ -130,6 +135,7 @@ export async function runScenario(
     ...(version7 === null ? {} : { version7: await version7.recordReplies() }),
     ...(version8 === null ? {} : { version8: await version8.recordReplies() }),
     ...(version9 === null ? {} : { version9: await version9.recordReplies() }),
+    ...(hasVersion10 ? { hasVersion10 } : {}),
     ...(conversations === null ? {} : { talk: await conversations.finalState() }),
   };
 }
