@@ -264,8 +264,8 @@ export interface Route {
 
 /** Splits a hash such as `#ann/17` into the conversation and an optional line ID. */
 const ADDRESS = /^#(.*?)(?:\/(\d{1,16}))?$/;
-/** A room, a person, or a deleted account (`ann~17`). */
-const CONVERSATION = /^#?[A-Za-z0-9_.-]{1,32}(?:~\d{1,15})?$/;
+/** A room, a person, a deleted account (`ann~17`), or a group that was imported without names (`#~17`). */
+const CONVERSATION = /^(?:#?[A-Za-z0-9_.-]{1,32}(?:~\d{1,15})?|#~\d{1,15})$/;
 const LIST_ROUTE: Route = { conversation: null, line: null };
 /**
  * The route that shows Activity (the user's mentions and replies) instead of a conversation. It differs from

@@ -11,7 +11,7 @@ import {
   conversationAddress,
 } from '../../../../src/web/chat/model/conversation.ts';
 
-it.each(['ann', '#lobby', 'J.R_R-x', 'ann~17'])(
+it.each(['ann', '#lobby', 'J.R_R-x', 'ann~17', '#ann-ben-zoe~17', '#~17'])(
   'parseRoute reads back the address of the conversation %s, and of a line in it',
   (name) => {
     expect(parseRoute(conversationAddress(name))).toEqual({ conversation: name, line: null });
