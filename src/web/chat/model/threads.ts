@@ -32,8 +32,12 @@ export function currentThreadLines(
   for (const page of pages)
     for (const line of page.lines) {
       if (lines.has(line.id) || isInThread(line)) lines.set(line.id, line);
+
+      // An undelivered message outlasts its purge as an empty line. Purged texts are gone from both inputs,
+      // so a text in the range has survived, as a namesake's does.
       const purge = clearingIn(line);
-      if (purge !== null) for (const [id, one] of lines) if (isCleared(purge, one)) lines.delete(id);
+      if (purge === null) continue;
+      for (const [id, one] of lines) if (!isText(one) && isCleared(purge, one)) lines.delete(id);
     }
 
   return [...lines.values()].sort((a, b) => a.id - b.id);

@@ -60,10 +60,13 @@ it('currentThreadLines applies later edits and replies to a loaded thread', () =
   ]);
 });
 
-it('currentThreadLines drops messages that an operator purged', () => {
-  const eve = { ...line(12, 3), from: 'eve' };
+it("currentThreadLines drops a purged message's empty line, and keeps a text that the purge spared", () => {
+  const spared = { ...line(11, 3), from: 'eve' };
+  const purged = { ...line(12, 3, 'deleted'), from: 'eve' };
   const purge = { ...line(14, 0, 'clearing'), text: 'removed what eve wrote from 1 to 13' };
-  expect(currentThreadLines([line(3), eve], pages(line(13, 3), purge)).map(({ id }) => id)).toEqual([3, 13]);
+
+  const lines = currentThreadLines([line(3), spared, purged], pages(line(13, 3), purge));
+  expect(lines.map(({ id }) => id)).toEqual([3, 11, 13]);
 });
 
 it('every comment can be reached from the room, whichever messages are missing', () => {
