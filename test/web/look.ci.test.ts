@@ -136,7 +136,7 @@ describe('files in a message (needs Chromium)', () => {
     const { ann, page, room } = await openRoom(DESKTOP, LONG_TEXT, 'above');
     let release = (): void => undefined;
     const released = new Promise<void>((resolve) => (release = resolve));
-    await page.route(/\.txt$/, async (route) => {
+    await page.route(/\.txt(\?|$)/, async (route) => {
       const isDownload = route.request().method() === 'GET';
       if (isDownload) await released;
       await route.continue();
@@ -149,6 +149,7 @@ describe('files in a message (needs Chromium)', () => {
       'the previews count as slow',
       async () => (await page.evaluate(() => performance.now())) > shownAtMs + SETTLING_MS,
     );
+    expect(await page.locator('.file-text pre').count()).toBe(0);
     release();
     await expect.poll(() => page.locator('.file-text pre').count()).toBe(3);
     await afterFrames(page);
