@@ -7,7 +7,7 @@ import { cpSync, existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { fileURLToPath } from 'node:url';
-import { request } from 'playwright-core';
+import { errors as browserErrors, request, type Page } from 'playwright-core';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { Command } from '../support/command.ts';
 import { usrFolderOf } from '../support/extracted-package.ts';
@@ -101,6 +101,28 @@ async function startGlewlwyd(folder: string, port: number, redirectUri: string):
   return issuer;
 }
 
+/** Waits for Glewlwyd's form, and logs ann in. */
+async function logIn(page: Page): Promise<void> {
+  const password = page.getByPlaceholder('Your password');
+  const proceed = page.getByRole('button', { name: 'Continue' });
+  await password.waitFor();
+
+  // The form empties itself when a request of its page ends, and it ignores OK while it is empty.
+  const briefly = { timeout: 2_000 };
+  await until('Glewlwyd accepts the password', async () => {
+    try {
+      await page.getByPlaceholder('Your username').fill('ann', briefly);
+      await password.fill(PASSWORD, briefly);
+      await page.getByRole('button', { name: 'OK' }).click(briefly);
+      await proceed.waitFor(briefly);
+    } catch (error) {
+      if (!(error instanceof browserErrors.TimeoutError)) throw error;
+    }
+    return proceed.isVisible();
+  });
+  await proceed.click();
+}
+
 describe.runIf(usr !== null)('single sign-on with Glewlwyd', () => {
   it('signs a user in, and asks for the password again after a sign-out', async () => {
     vi.stubEnv('NODE_EXTRA_CA_CERTS', `${CERTIFICATES}/authority.pem`);
@@ -124,10 +146,7 @@ describe.runIf(usr !== null)('single sign-on with Glewlwyd', () => {
 
     await page.goto(site);
     await button('Sign in with Glewlwyd').click();
-    await page.getByPlaceholder('Your username').fill('ann');
-    await page.getByPlaceholder('Your password').fill(PASSWORD);
-    await button('OK').click();
-    await button('Continue').click();
+    await logIn(page);
 
     await account.click();
     await page.getByRole('tab', { name: 'Account' }).click();
@@ -139,9 +158,7 @@ describe.runIf(usr !== null)('single sign-on with Glewlwyd', () => {
     await button('Continue').click();
 
     // The node retries with the prompt `login`.
-    await page.getByPlaceholder('Your password').fill(PASSWORD);
-    await button('OK').click();
-    await button('Continue').click();
+    await logIn(page);
     await account.waitFor();
   });
 });

@@ -218,6 +218,9 @@ describe('the target of typed words (needs Chromium)', () => {
       await type(' one\n');
     });
     await page.locator('.refused').waitFor();
+
+    // The page learns that the room is archived only after the refusal.
+    await page.locator('.composer').waitFor({ state: 'detached' });
     await run(owner, `room|${room}|writes|all`);
     await page.locator('.composer').waitFor();
     await page.locator('.refused .actions button').nth(1).click();
