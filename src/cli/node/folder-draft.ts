@@ -160,13 +160,13 @@ export function refuseUnfinished(path: string): void {
 }
 
 /**
- * Call this when a node starts with a cluster's data. The empty draft of a refused restore then guards
+ * Call this when a node starts. Next to a cluster's data, the empty draft of a refused restore guards
  * nothing, and would keep the node from starting after its folder is emptied on purpose.
  */
 export function releaseDrafts(path: string): void {
   for (const draft of draftsOf(path)) {
     try {
-      rmdirSync(draft);
+      if (belongsToCluster(path)) rmdirSync(draft);
     } catch {
       // A draft with files, or one that the node may not remove, is no reason to stay down.
     }

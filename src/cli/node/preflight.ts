@@ -32,7 +32,7 @@ import { ListenError } from '../../transport/listen-error.ts';
 import { queryNode } from '../api/query-node.ts';
 import { tryToListen } from '../../node/settings/start-check.ts';
 import { joinWithAnd } from '../../base/join-with-and.ts';
-import { belongsToCluster, refuseUnfinished, releaseDrafts } from './folder-draft.ts';
+import { refuseUnfinished, releaseDrafts } from './folder-draft.ts';
 
 export interface StartOptions {
   /** The file that `--config` names. */
@@ -143,7 +143,7 @@ export async function preflight(config: ClusterConfig, nodes: readonly NodeConfi
     const folder = nodeDataDir(config, node.id);
     checkDataFolder(config, folder);
     refuseUnfinished(folder);
-    if (belongsToCluster(folder)) releaseDrafts(folder);
+    releaseDrafts(folder);
   }
 
   for (const node of nodes) {

@@ -184,17 +184,28 @@ describe('a node next to an unfinished restore', () => {
     expect(start).not.toThrow();
   });
 
-  it("removes only an empty draft when it starts with a cluster's data", async () => {
+  /** Runs the checks before a start of n1. */
+  function runPreflight(): Promise<void> {
     const nodes = [{ id: 'n1', peer: '127.0.0.1:7001', client: '127.0.0.1:6666', http: '127.0.0.1:8001' }];
     const config = resolveConfig(JSON.stringify({ dataDir, nodes }), join(dataDir, 'cluster.config.json'));
+    const free = { host: '127.0.0.1', port: 0 };
+    return preflight(config, [{ ...config.nodes[0]!, peer: free, client: free, http: free }]);
+  }
+
+  it("removes only an empty draft when it starts with a cluster's data", async () => {
     reserve();
     createFolder(`${n1}.restoring-3`, 'half');
     mkdirSync(n1);
     writeIdentity(new NodeDisk(n1), { ...identity, clusterId: id });
 
-    const free = { host: '127.0.0.1', port: 0 };
-    await preflight(config, [{ ...config.nodes[0]!, peer: free, client: free, http: free }]);
+    await runPreflight();
     expect(readdirSync(dataDir).sort()).toEqual(['n1', 'n1.restoring-3']);
+  });
+
+  it('leaves a damaged identity to the node, which repairs it, if there is no draft', async () => {
+    mkdirSync(n1);
+    writeFileSync(join(n1, 'identity.json'), '{ damaged');
+    await expect(runPreflight()).resolves.toBeUndefined();
   });
 
   it('decides the same if it may not list the folder above its own', () => {
