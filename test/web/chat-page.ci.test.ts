@@ -13,6 +13,7 @@ import { until, within } from '../support/until.ts';
 import { accessibilityViolations } from './accessibility.ts';
 import { startChromium } from './browsers/installed-browsers.ts';
 import { limitFrames } from './cluster/few-frames.ts';
+import { clickTool } from './message-toolbar.ts';
 import { Person } from './person.ts';
 import { titleWithoutPlace } from './page-title.ts';
 
@@ -96,14 +97,12 @@ describe('chat page in Chromium (needs Chromium)', () => {
     await answer.getByText('Ole Åberg').waitFor();
 
     // Mia reacts, and Ole joins in. A reaction's label has its count and the names.
-    await answer.hover();
-    await answer.getByRole('button', { name: 'More' }).click();
+    await clickTool(answer, 'More');
     await mia.page.getByRole('group', { name: 'React' }).getByRole('button').first().click();
     await ole.page.getByRole('button', { name: /1 ?, Mia Müller$/ }).click();
     await answer.getByRole('button', { name: /2 ?, you and Ole Åberg$/ }).waitFor();
 
-    await answer.hover();
-    await answer.getByRole('button', { name: 'More' }).click();
+    await clickTool(answer, 'More');
     await mia.page.getByRole('button', { name: 'Pin' }).click();
     await ole.page.getByRole('button', { name: /^Pinned: ?Ole Åberg I do/ }).waitFor();
 
@@ -410,12 +409,11 @@ describe('chat page in Chromium (needs Chromium)', () => {
       await page.locator('.message.me[data-id]', { hasText: 'See' }).waitFor();
       await check('a conversation');
 
-      await page.locator('.message.me').last().hover();
-      await page.locator('.message.me').last().getByRole('button', { name: 'React' }).click();
+      await clickTool(page.locator('.message.me').last(), 'React');
       await page.getByRole('button', { name: 'grinning', exact: true }).waitFor();
       await check('emoji');
       await closeDialog();
-      await page.locator('.message.me').last().getByRole('button', { name: 'More' }).click();
+      await clickTool(page.locator('.message.me').last(), 'More');
       await check('the menu of a message');
       await closeDialog();
 

@@ -7,6 +7,7 @@ import { until } from '../support/until.ts';
 import { accessibilityViolations } from './accessibility.ts';
 import { startChromium } from './browsers/installed-browsers.ts';
 import { picture } from './media-bytes.ts';
+import { clickTool } from './message-toolbar.ts';
 import { Person } from './person.ts';
 
 const LOG = Array.from({ length: 90 }, (_, at) => `line ${at + 1}`).join('\n');
@@ -216,8 +217,7 @@ describe('code and text on the chat page (needs Chromium)', () => {
     await page.getByRole('searchbox').fill('');
 
     await ann.openConversation('carla.gomez');
-    await saved('--force').hover();
-    await saved('--force').getByRole('button', { name: 'Reply' }).click();
+    await clickTool(saved('--force'), 'Reply');
     expect(await leftToRight(page.locator('.composer .snippet'))).toBe(expected);
     await field().press('Escape');
 

@@ -8,6 +8,7 @@ import { RealCluster } from '../support/real-cluster.ts';
 import { heic, ispe } from '../uploads/heic-bytes.ts';
 import { startChromium } from './browsers/installed-browsers.ts';
 import { picture, silence } from './media-bytes.ts';
+import { clickTool } from './message-toolbar.ts';
 import { Person } from './person.ts';
 import { TEXT_SAMPLES, TEXTS_WITH_ZEROS } from './text-samples.ts';
 
@@ -135,8 +136,7 @@ describe('dropping on the chat page (needs Chromium)', () => {
     await page.keyboard.press('Enter');
 
     const message = page.locator('.message[data-id]', { has: card('beside.txt') });
-    await message.hover();
-    await message.getByRole('button', { name: 'Reply' }).click();
+    await clickTool(message, 'Reply');
     await page.locator('.thread textarea').waitFor();
     await drop([save('reply.txt', 'b')], '.thread');
     await page.locator('.thread').getByRole('button', { name: 'Remove reply.txt' }).click();

@@ -11,6 +11,7 @@ import { RealCluster } from '../support/real-cluster.ts';
 import { until } from '../support/until.ts';
 import { startChromium } from './browsers/installed-browsers.ts';
 import { withPhoneExif, LATITUDE, silence } from './media-bytes.ts';
+import { clickTool } from './message-toolbar.ts';
 import { Person } from './person.ts';
 
 const SVG_WITH_SCRIPT = '<svg xmlns="http://www.w3.org/2000/svg"><script>alert(1)</script></svg>';
@@ -126,8 +127,7 @@ describe('files on the chat page (needs Chromium)', () => {
     await until('ann has no files left', async () => (await ann.page.locator('.attached li').count()) === 0);
 
     const pictureMessage = ben.page.locator('.message', { has: picture });
-    await pictureMessage.hover();
-    await pictureMessage.getByRole('button', { name: 'Reply' }).click();
+    await clickTool(pictureMessage, 'Reply');
     await ben.page.locator('input[type=file]').setInputFiles({
       name: 'answer.txt',
       mimeType: 'text/plain',

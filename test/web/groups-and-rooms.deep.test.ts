@@ -10,6 +10,7 @@ import { RealCluster } from '../support/real-cluster.ts';
 import { until } from '../support/until.ts';
 import { startChromium } from './browsers/installed-browsers.ts';
 import { picture } from './media-bytes.ts';
+import { clickTool } from './message-toolbar.ts';
 import { Person } from './person.ts';
 
 const PHONE = { viewport: { width: 390, height: 760 } };
@@ -66,8 +67,7 @@ describe('group conversations and room changes (needs Chromium)', () => {
     await ben.ask(`3|${conversation}|Where have you been?`);
 
     const question = page.locator('.message', { hasText: 'Where have' });
-    await question.hover();
-    await question.getByRole('button', { name: 'Reply' }).click();
+    await clickTool(question, 'Reply');
     await page.locator('input[type=file]').setInputFiles(pictures('hut.png', 'lake.png'));
     await page.locator('.attached li.ready').nth(1).waitFor();
     await ann.send('At the lake');

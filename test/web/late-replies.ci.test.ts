@@ -9,6 +9,7 @@ import { MAX_WAIT_MS } from '../../src/web/chat/session/waits.ts';
 import type { LineClient } from '../support/line-client.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 import { startChromium } from './browsers/installed-browsers.ts';
+import { clickTool } from './message-toolbar.ts';
 import { Person } from './person.ts';
 import { withRepliesHeld } from './slow-link.ts';
 
@@ -95,9 +96,8 @@ describe('keys and buttons before a reply has arrived (needs Chromium)', () => {
     await typeAhead('at 2\n{ArrowUp}{Backspace}1\n');
     await untilSaved('first', 'at 1');
 
-    await page.locator('.message[data-id]').first().hover();
     await withRepliesHeld(page, async () => {
-      await page.getByRole('button', { name: 'Reply', exact: true }).first().click();
+      await clickTool(page.locator('.message[data-id]').first(), 'Reply');
       await page.locator('.thread textarea:focus').waitFor();
       await type('no\n{ArrowUp}w\n');
     });

@@ -7,6 +7,7 @@ import { RealCluster } from '../support/real-cluster.ts';
 import { until } from '../support/until.ts';
 import { startChromium } from './browsers/installed-browsers.ts';
 import { picture } from './media-bytes.ts';
+import { clickTool } from './message-toolbar.ts';
 import { Person } from './person.ts';
 import { withRepliesHeld } from './slow-link.ts';
 
@@ -65,8 +66,7 @@ const afterFrames = (page: Page) =>
   });
 
 async function openThread(page: Page, text: string): Promise<Locator> {
-  await saved(page, text).hover();
-  await saved(page, text).getByRole('button', { name: 'Reply' }).click();
+  await clickTool(saved(page, text), 'Reply');
   await saved(page.locator('.thread'), text).waitFor();
   return page.locator('.thread');
 }

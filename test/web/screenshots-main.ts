@@ -5,6 +5,7 @@ import { RealCluster } from '../support/real-cluster.ts';
 import { until } from '../support/until.ts';
 import { startChromium } from './browsers/installed-browsers.ts';
 import { takeClusterPage } from './cluster/screenshots.ts';
+import { clickTool } from './message-toolbar.ts';
 import { Person } from './person.ts';
 import { takeForDocs } from './screenshots-docs.ts';
 import { useFontsForDocs } from './screenshots-fonts.ts';
@@ -181,21 +182,18 @@ async function takeAll(cluster: RealCluster, browser: Browser, shoot: Shoot): Pr
 /** Takes screenshots of the actions on a message, on a desktop and on a phone. */
 async function takeMessages(desktop: Page, phone: Page, shoot: Shoot): Promise<void> {
   const asked = desktop.locator('.message', { hasText: 'room for two' });
-  await asked.hover();
-  await asked.getByRole('button', { name: 'React' }).click();
+  await clickTool(asked, 'React');
   await desktop.getByRole('button', { name: 'grinning', exact: true }).waitFor();
   await shoot(desktop, '20-emoji');
   await desktop.keyboard.type('car');
   await desktop.keyboard.press('Enter');
 
-  await asked.hover();
-  await asked.getByRole('button', { name: 'More' }).click();
+  await clickTool(asked, 'More');
   await shoot(desktop, '21-menu');
   await desktop.getByRole('button', { name: 'Pin' }).click();
   await desktop.locator('.pinned').waitFor();
 
-  await asked.hover();
-  await asked.getByRole('button', { name: 'Reply' }).click();
+  await clickTool(asked, 'Reply');
   await desktop.getByLabel('Also send to').check();
   await desktop.getByRole('textbox', { name: 'Your reply' }).pressSequentially('Me, and perhaps @');
   await desktop.getByRole('option').first().waitFor();

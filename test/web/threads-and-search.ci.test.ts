@@ -6,6 +6,7 @@ import { RealCluster } from '../support/real-cluster.ts';
 import { until } from '../support/until.ts';
 import { accessibilityViolations } from './accessibility.ts';
 import { startChromium } from './browsers/installed-browsers.ts';
+import { clickTool } from './message-toolbar.ts';
 import { Person } from './person.ts';
 
 const PHONE = { viewport: { width: 390, height: 760 }, hasTouch: true, isMobile: true };
@@ -34,8 +35,7 @@ describe('thread panel, sidebar and search form (needs Chromium)', () => {
     /** Ann replies to the message with the text `to`. */
     const reply = async (to: string, text: string): Promise<void> => {
       const row = ann.page.locator('.message[data-id]', { hasText: to }).first();
-      await row.hover();
-      await row.getByRole('button', { name: 'Reply', exact: true }).click();
+      await clickTool(row, 'Reply');
       await ann.page.getByRole('textbox', { name: 'Your reply' }).fill(text);
       await ann.page.keyboard.press('Enter');
       await ann.page.locator('.message[data-id] .text', { hasText: text }).waitFor();
@@ -77,8 +77,7 @@ describe('thread panel, sidebar and search form (needs Chromium)', () => {
 
     // Beside an open thread the room is narrow, and the toolbar of a long message must stay clickable.
     const longMessage = ann.page.locator('.conversation:not(.thread) .message', { hasText: 'so long' });
-    await longMessage.hover();
-    await longMessage.getByRole('button', { name: 'More' }).click({ trial: true });
+    await clickTool(longMessage, 'More', { trial: true });
     await ann.page.keyboard.press('Escape');
     await ann.page.keyboard.press('Escape');
     await field.waitFor({ state: 'detached' });

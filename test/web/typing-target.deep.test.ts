@@ -10,6 +10,7 @@ import { Command } from '../support/command.ts';
 import type { LineClient } from '../support/line-client.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 import { startChromium } from './browsers/installed-browsers.ts';
+import { clickTool } from './message-toolbar.ts';
 import { Person } from './person.ts';
 import { whileOffline, withRepliesHeld } from './slow-link.ts';
 
@@ -76,8 +77,7 @@ async function open(name: string): Promise<void> {
 }
 
 async function reply(): Promise<void> {
-  await row('theirs').hover();
-  await row('theirs').getByRole('button', { name: 'Reply', exact: true }).click();
+  await clickTool(row('theirs'), 'Reply');
   await page.locator('textarea:focus').waitFor();
 }
 
@@ -391,8 +391,7 @@ describe('the target of typed words (needs Chromium)', () => {
     });
 
     it('forwards to the conversation that was preselected', async () => {
-      await row('theirs').hover();
-      await row('theirs').getByRole('button', { name: /^More/ }).click();
+      await clickTool(row('theirs'), 'More');
       await page.getByText('Forward').click();
       await type(`list${count}`);
       const before = await page

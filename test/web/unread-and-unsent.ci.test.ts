@@ -13,6 +13,7 @@ import { ReservedPorts } from '../support/reserved-ports.ts';
 import { until } from '../support/until.ts';
 import { startChromium } from './browsers/installed-browsers.ts';
 import { LinkProxy } from './link-proxy.ts';
+import { clickTool } from './message-toolbar.ts';
 import { Person } from './person.ts';
 
 describe('unread and unsent messages on a bad link (needs Chromium)', () => {
@@ -255,8 +256,7 @@ describe('unread and unsent messages on a bad link (needs Chromium)', () => {
   it('leads to a file of a closed thread that failed twice, also on a phone', async () => {
     let uploads = 0;
     await page.route('**/files?*', (route) => ((uploads += 1) <= 2 ? route.abort() : route.continue()));
-    await page.locator('.message', { hasText: 'first' }).hover();
-    await page.getByRole('button', { name: 'Reply' }).click();
+    await clickTool(page.locator('.message', { hasText: 'first' }), 'Reply');
     await page.getByRole('textbox', { name: 'Your reply' }).waitFor();
     await attach('log.zip');
     await page.getByRole('textbox', { name: 'Your reply' }).press('Enter');
