@@ -4,8 +4,10 @@
  * mark records how far the log was synced. A node that finds other damage logs its kind as `doubt`.
  */
 
-import { readFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { reserveDraft } from '../../src/cli/node/folder-draft.ts';
 import { RECORD_HEADER_BYTES } from '../../src/raft/storage/records.ts';
 import { endOfData } from '../../src/raft/storage/segments.ts';
 import { overwrite, readLogFile } from '../support/log-file.ts';
@@ -102,6 +104,21 @@ describe('a torn log tail', () => {
         .slice(logStart)
         .filter((entry) => entry.includes('torn tail')),
     ).toEqual([line]);
+  });
+});
+
+describe('a damaged identity.json', () => {
+  it.each([
+    ['alone', () => undefined],
+    ['next to the draft of a refused restore', reserveDraft],
+  ])('is repaired by peers (%s)', async (_, prepare) => {
+    const logStart = await killVictim();
+    prepare(cluster.dataDir(VICTIM));
+    writeFileSync(join(cluster.dataDir(VICTIM), 'identity.json'), '{ damaged');
+
+    cluster.start(VICTIM);
+    await cluster.untilLogged(VICTIM, 'identity.json is invalid', logStart);
+    await expectRepaired();
   });
 });
 

@@ -16,7 +16,8 @@ import { systemCode } from '../../disk/disk.ts';
 import { makeFolder, syncFolder } from '../../disk/durable-files.ts';
 import { isMountPoint } from '../../disk/mount-point.ts';
 import { NodeDisk } from '../../disk/node-disk.ts';
-import { readIdentity } from '../../raft/storage/folder-identity.ts';
+import { holdsRecords, readIdentity } from '../../raft/storage/folder-identity.ts';
+import { IdentityError } from '../../raft/storage/stores.ts';
 import { CliError, shellPath } from '../output.ts';
 
 const oldPathOf = (path: string, number: number): string => `${path}.old-${number}`;
@@ -151,12 +152,28 @@ export function refuseUnfinished(path: string): void {
   refuseHalfPublished(path);
 
   const drafts = draftsOf(path);
-  if (drafts.length === 0 || belongsToCluster(path)) return;
+  if (drafts.length === 0 || hasClusterData(path)) return;
 
   const [folder, ...leftovers] = [path, ...drafts].map((it) => shellPath(it, process.cwd()));
   throw new CliError(
     `${folder} has no chat, because a restore or recovery was interrupted, was refused, or is still running. Let it finish, or repeat it with the same options: npx --no conclave restore FILE. To start with an empty data folder instead, run: rm -r ${leftovers.join(' ')}`,
   );
+}
+
+/**
+ * Like `belongsToCluster`, but also true for a log or snapshot whose identity.json is damaged or missing. The
+ * node copies its data from the others then, and never founds a chat.
+ */
+function hasClusterData(path: string): boolean {
+  if (!existsSync(path)) return false;
+
+  const disk = new NodeDisk(path);
+  try {
+    if (readIdentity(disk) !== null) return belongsToCluster(path);
+  } catch (error) {
+    if (!(error instanceof IdentityError)) throw error;
+  }
+  return holdsRecords(disk);
 }
 
 /**

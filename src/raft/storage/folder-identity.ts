@@ -323,7 +323,7 @@ export function isLogOrSnapshot(name: string): boolean {
  * Whether the folder has a snapshot or a segment with log records, in place or set aside. A segment that is
  * only preallocated does not count.
  */
-function holdsRecords(disk: Disk): boolean {
+export function holdsRecords(disk: Disk): boolean {
   return disk.list().some((name) => {
     const original = nameBeforeAside(name);
     if (isSnapshotFileName(original)) return true;

@@ -25,6 +25,7 @@ import { preflight } from '../../../src/cli/node/preflight.ts';
 import { resolveConfig } from '../../../src/config/load-config.ts';
 import { NodeDisk } from '../../../src/disk/node-disk.ts';
 import { writeIdentity } from '../../../src/raft/storage/folder-identity.ts';
+import { snapshotFileName } from '../../../src/raft/storage/snapshot-file.ts';
 
 let dataDir: string;
 let n1: string;
@@ -181,6 +182,19 @@ describe('a node next to an unfinished restore', () => {
     expect(start).toThrow(REFUSAL);
 
     writeIdentity(new NodeDisk(n1), { ...identity, clusterId: id });
+    expect(start).not.toThrow();
+  });
+
+  it.each([
+    ['damaged', () => writeFileSync(join(n1, 'identity.json'), '{ damaged')],
+    ['missing', () => undefined],
+  ])('starts with a %s identity only if the folder has data', (_, spoilIdentity) => {
+    reserve();
+    mkdirSync(n1);
+    spoilIdentity();
+    expect(start).toThrow(REFUSAL);
+
+    writeFileSync(join(n1, snapshotFileName({ index: 1, term: 1, checksum: 0 })), '');
     expect(start).not.toThrow();
   });
 
