@@ -33,8 +33,8 @@ export function currentThreadLines(
     for (const line of page.lines) {
       if (lines.has(line.id) || isInThread(line)) lines.set(line.id, line);
 
-      // An undelivered message outlasts its purge as an empty line. Purged texts are gone from both inputs,
-      // so a text in the range has survived, as a namesake's does.
+      // An undelivered message outlasts its purge as an empty line. Texts are left to the session, which
+      // removes or reloads them, because one in the range may have survived, as a namesake's does.
       const purge = clearingIn(line);
       if (purge === null) continue;
       for (const [id, one] of lines) if (!isText(one) && isCleared(purge, one)) lines.delete(id);
