@@ -15,10 +15,11 @@ const GROWTH = 1.25;
 const timeoutMs = (): number => TIMEOUT_MS * Math.max(1, (loadavg()[0] ?? 0) / availableParallelism());
 
 /**
- * Polls until `probe` returns something other than `undefined` or `false`, and resolves with that value.
+ * Polls until `probe` returns something other than `undefined` or `false`, and resolves with that value. It must
+ * not return null, as a failed `match` does, because that would end the wait.
  * @param what describes the awaited condition, for the timeout error.
  */
-export async function until<Found>(
+export async function until<Found extends NonNullable<unknown>>(
   what: string,
   probe: () => Promise<Found | false | undefined> | Found | false | undefined,
 ): Promise<Found> {

@@ -200,7 +200,7 @@ describe('FileStore replication', () => {
     await stores.restart('n1');
     stores.setReachable('n1', false);
 
-    let result: unknown;
+    let result: NonNullable<unknown> | undefined;
     void stores
       .at('n1')
       .ensureReplicated(ID, 1)
