@@ -170,7 +170,7 @@ describe('chat page in Chromium (needs Chromium)', () => {
     await carl.openConversation('carl');
     await carl.send('first');
     await until('the message is saved', async () =>
-      (await carl.messages()).join().match(/first \((saved|delivered)\)/),
+      /first \((saved|delivered)\)/.test((await carl.messages()).join()),
     );
 
     await cluster.kill('n2');
@@ -268,7 +268,7 @@ describe('chat page in Chromium (needs Chromium)', () => {
     await nora.page.getByRole('button', { name: 'Delete', exact: true }).click();
     await until('one notification is left', async () => (await notifications()).join() === 'hello');
     expect(await otto.page.content()).not.toContain('hunter2');
-    expect(await titleWithoutPlace(otto.page)).toBe('(1) Conclave');
+    await expect.poll(() => titleWithoutPlace(otto.page)).toBe('(1) Conclave');
 
     // Otto reads the other message on a second device.
     const phone = await Person.open(cluster, 'n3', otto.name, browser);
@@ -443,6 +443,17 @@ describe('chat page in Chromium (needs Chromium)', () => {
     await late.page.getByLabel('Name').fill('Late');
     await late.page.getByLabel('Password').fill('a password of its own');
 
+    // The notice may be shown too briefly for a poll.
+    const texts = await late.page.evaluateHandle(() => {
+      const seen = new Set<string>();
+      new MutationObserver(() => seen.add(document.body.innerText)).observe(document.body, {
+        subtree: true,
+        childList: true,
+        characterData: true,
+      });
+      return seen;
+    });
+
     // Forty new accounts fill the queue of passwords that wait to be hashed.
     const others = Array.from({ length: 40 }, (_, index) => {
       const socket = connect({ ...cluster.node('n1').client });
@@ -451,8 +462,10 @@ describe('chat page in Chromium (needs Chromium)', () => {
     });
 
     await late.page.getByRole('button', { name: 'Create account' }).click();
-    await late.page.getByText(/You are number \d+ in line\. About \d+ s left\./).waitFor();
     await late.page.getByRole('navigation').waitFor();
+    expect(await texts.evaluate((seen) => [...seen].join())).toMatch(
+      /You are number \d+ in line\. About \d+ s left\./,
+    );
     expect(late.errors).toEqual([]);
     for (const socket of others) socket.destroy();
   });

@@ -84,11 +84,19 @@ describe("the day's label (needs Chromium)", () => {
 
     const list = await boxOf(panel.locator('.scroller'));
     await page.mouse.move(list.x + 100, list.y + 100);
-    const labelTop = page.waitForFunction(
-      () => document.querySelector('.sticky-day')?.getBoundingClientRect().top,
-    );
+    // The label is shown too briefly for a poll.
+    const labelTops = await page.evaluateHandle(() => {
+      const tops: number[] = [];
+      new MutationObserver(() => {
+        const box = document.querySelector('.sticky-day')?.getBoundingClientRect();
+        if (box !== undefined) tops.push(box.top);
+      }).observe(document.body, { subtree: true, childList: true });
+      return tops;
+    });
     await page.mouse.wheel(0, -40);
-    expect(await (await labelTop).jsonValue()).toBeGreaterThan(list.top);
+    expect(await until('the label is shown', () => labelTops.evaluate(([top]) => top))).toBeGreaterThan(
+      list.top,
+    );
     await label.waitFor({ state: 'detached' });
   });
 });
@@ -106,6 +114,8 @@ describe('files in a message (needs Chromium)', () => {
     await expect.poll(() => ann.page.locator('.attached li.ready').count()).toBe(FILES.length);
     await ann.send('the files');
     await ann.page.locator('.tile', { hasText: 'many.txt' }).waitFor();
+    // The message may arrive before the reply, which empties the composer and so moves the list.
+    await expect.poll(() => ann.page.locator('.attached li').count()).toBe(0);
   }
 
   const rowsOfPreviews = async (page: Page): Promise<readonly number[]> => {

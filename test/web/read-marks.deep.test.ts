@@ -184,7 +184,7 @@ describe('read marks and signing out (needs Chromium)', () => {
     await page.reload();
     await page.getByRole('button', { name: 'Your threads' }).click();
     await page.getByRole('button', { name: 'Unmute this thread' }).waitFor();
-    expect(await titleWithoutPlace(page)).toBe('• Conclave');
+    await expect.poll(() => titleWithoutPlace(page)).toBe('• Conclave');
     await row.click();
     await page.locator('.thread').getByText('or is it?').waitFor();
     expect(reader.errors).toEqual([]);

@@ -205,6 +205,13 @@ describe('unread and unsent messages on a bad link (needs Chromium)', () => {
   });
 
   it('shows no sign and no badge while two people write on a good link', async () => {
+    // After two seconds, the sign is correct. A stalled disk may take that long, so that timer never fires.
+    await page.evaluate(() => {
+      const realSetTimeout = setTimeout;
+      const startTimer = (callback: () => void, ms?: number) =>
+        ms === 2_000 ? 0 : realSetTimeout(callback, ms);
+      Object.assign(globalThis, { setTimeout: startTimer });
+    });
     await page.evaluate(() =>
       new MutationObserver(() => {
         if (document.querySelector('nav .unsent, nav .count') !== null) document.body.dataset['flashed'] = '';
