@@ -14,21 +14,22 @@ const GROWTH = 1.25;
 /** Scales the timeout by the system load, because everything is slower when processes compete for cores. */
 const timeoutMs = (): number => TIMEOUT_MS * Math.max(1, (loadavg()[0] ?? 0) / availableParallelism());
 
+type NotYet = undefined | null | false;
+
 /**
- * Polls until `probe` returns something other than `undefined` or `false`, and resolves with that value. It must
- * not return null, as a failed `match` does, because that would end the wait.
+ * Polls until `probe` returns something other than `undefined`, `null` or `false`, and resolves with that.
  * @param what describes the awaited condition, for the timeout error.
  */
-export async function until<Found extends NonNullable<unknown>>(
+export async function until<Found>(
   what: string,
-  probe: () => Promise<Found | false | undefined> | Found | false | undefined,
+  probe: () => Promise<Found | NotYet> | Found | NotYet,
 ): Promise<Found> {
   const began = performance.now();
   for (let pauseMs = FIRST_PAUSE_MS; ; pauseMs = Math.min(LONGEST_PAUSE_MS, GROWTH * pauseMs)) {
     // A probe has its own deadline, because one that connects to a dying node may never get a reply.
     const result = probe();
     const found = await (result instanceof Promise ? within(what, result) : result);
-    if (found !== undefined && found !== false) return found;
+    if (found !== undefined && found !== null && found !== false) return found;
     if (performance.now() - began > timeoutMs()) throw new Error(`timed out waiting until ${what}`);
     await pause(pauseMs);
   }

@@ -200,7 +200,7 @@ describe('FileStore replication', () => {
     await stores.restart('n1');
     stores.setReachable('n1', false);
 
-    let result: NonNullable<unknown> | undefined;
+    let result: unknown;
     void stores
       .at('n1')
       .ensureReplicated(ID, 1)
