@@ -41,14 +41,19 @@ describe('group conversations and room changes (needs Chromium)', () => {
     const ann = await Person.open(cluster, 'n1', 'ann', browser);
     await ann.createAccount();
     const { page } = ann;
+    // The page opens the first room by itself, and a navigation cancels an Enter that waits for its reply.
+    await page.getByRole('region', { name: 'Conversation with #general' }).waitFor();
 
     await page.getByRole('button', { name: 'New message' }).click();
     const field = page.getByRole('combobox', { name: 'To one person, or several' });
     await field.fill('Zoë');
     await field.press('Enter');
     // Typing on immediately loses no keys, and a name left in the field counts as a recipient.
-    await page.keyboard.type('Ben Yılmaz');
+    await page.keyboard.type('Ben Y');
     await page.getByRole('dialog').getByRole('button', { name: 'Remove Zoë Quinn' }).waitFor();
+    // Playwright has no key for ı, and inserts it like a paste, which would cancel that Enter too.
+    await page.keyboard.type('ılmaz');
+    expect(await field.inputValue()).toBe('Ben Yılmaz');
     await page.getByRole('button', { name: 'Write', exact: true }).click();
     await page.getByRole('heading', { name: 'Ben Yılmaz and Zoë Quinn' }).waitFor();
 
