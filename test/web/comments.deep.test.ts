@@ -230,7 +230,9 @@ describe('comments and messages with several files (needs Chromium)', () => {
   });
 
   it('a room with thousands of comments loads them in bounded steps', async () => {
-    const { user, page, name, room, write, firstMessage, main } = await setUpRoom();
+    const { user, page, name, room, write, asUser, firstMessage, main } = await setUpRoom();
+    // The page may not have marked the message as read yet, and would then reopen the room there.
+    await asUser(`read|${room}|${firstMessage}`);
     await user.openConversation(name);
     // 2,250 comments arrive while the user is in another conversation.
     for (let round = 0; round < 5; round += 1)

@@ -42,11 +42,8 @@ it("an administrator's sidebar warns of a nearly full limit, and then of refusal
   // The open page finds out by itself.
   expect(await postGraph()).toBe(507);
   const warning = page.getByRole('button', { name: /has refused new content/ });
-  await until('the sidebar warns', async () => {
-    await page.clock.fastForward(60_000);
-    return warning.isVisible();
-  });
-
+  // The clock jumps only once, because each further check would discard the reply to the one before.
+  await page.clock.fastForward(60_000);
   await warning.click();
   await page.getByText(/webhooks of mia: 85%.*refused/).waitFor();
   await page.getByText('conclave users purge alerts-bot --dry-run').waitFor();
