@@ -528,6 +528,8 @@ test('ChanServ TALK opens a group conversation, which cannot be joined by name',
   bob.send(`PART ${name}`, `JOIN ${name}`);
   await bob.until(/ PART /);
   await bob.until(/ 473 bob \S+ :Cannot join a group conversation by name. Type \/msg ChanServ TALK /);
+  bob.send('JOIN #~17');
+  expect(await bob.until(/ bob #~17 /)).toMatch(/ 473 bob #~17 :Cannot join a group conversation by name/);
   bob.send('CS TALK ann zoe');
   await bob.until(new RegExp(` JOIN ${name}$`));
   await ownChat.stop();

@@ -32,8 +32,8 @@ import { MAX_MODES } from './server.ts';
 
 const ROOM_NAME = /^#[A-Za-z0-9_.-]{1,32}$/;
 const ROOM_NAME_HINT = 'A room name must be # and 1 to 32 characters of A-Z a-z 0-9 _ - .';
-/** The name of a group conversation, as in `#ann-ben-zoe~17`. */
-const GROUP_CONVERSATION = /^#[A-Za-z0-9_.-]+~\d+$/;
+/** The name of a group conversation, as in `#ann-ben-zoe~17`, or `#~17` if it was imported without names. */
+const GROUP_CONVERSATION = /^#[A-Za-z0-9_.-]*~\d+$/;
 
 /** Commands for rooms and their members. `when: 'open'` requires an open session, that is, a login. */
 export const roomCommands: Commands = {
