@@ -162,7 +162,7 @@ export function refuseUnfinished(path: string): void {
 
 /**
  * Like `belongsToCluster`, but also true for a log or snapshot whose identity.json is damaged or missing. The
- * node copies its data from the others then, and never founds a chat.
+ * node never founds a chat there. It copies its data from the others, or stops if they are no majority.
  */
 function hasClusterData(path: string): boolean {
   if (!existsSync(path)) return false;
