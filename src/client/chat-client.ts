@@ -287,7 +287,12 @@ export class ChatShell implements AccountClient {
     return readSent(await this.#run(`3|${to}|${this.#escape(text ?? '')}`, options));
   }
 
-  async command(line: string, options: CommandOptions = {}): Promise<ClientReply> {
+  command(line: string, options: CommandOptions = {}): Promise<ClientReply> {
+    return this.#command(line, options);
+  }
+
+  /** Other methods pass their own options on to this one, because `command` would warn of them. */
+  async #command(line: string, options: CommandOptions): Promise<ClientReply> {
     this.#assertCommand(line, options);
 
     const { signal, answers } = options;
@@ -317,7 +322,7 @@ export class ChatShell implements AccountClient {
 
   async listAccounts(pattern = '', options: CommandOptions = {}): Promise<readonly string[]> {
     assertText('pattern', pattern);
-    const reply = await this.command(pattern === '' ? '2' : `2|${pattern}`, options);
+    const reply = await this.#command(pattern === '' ? '2' : `2|${pattern}`, options);
     return reply.code === 'not-found' ? [] : readNames(assertOk(reply));
   }
 
@@ -343,7 +348,7 @@ export class ChatShell implements AccountClient {
 
   /** Runs a command, and rejects with `ClientError` if it was refused. */
   async #run(line: string, options: CommandOptions): Promise<ClientReply> {
-    return assertOk(await this.command(line, options), this.#shell.lastError);
+    return assertOk(await this.#command(line, options), this.#shell.lastError);
   }
 
   #assertCommand(line: string, options: CommandOptions): void {

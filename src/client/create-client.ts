@@ -16,10 +16,11 @@ import {
   type DeviceClient,
 } from './chat-client.ts';
 import { ClientError } from './requests.ts';
-import type { ClientLimits, ClientNode, ClientReply } from './client-types.ts';
+import { defaultLimits, type ClientLimits, type ClientNode, type ClientReply } from './client-types.ts';
 import { parseNodeList, assertUniformTls } from './nodes.ts';
 import { describeConnectionError } from './connection-errors.ts';
 import { fileMethods } from './file-methods.ts';
+import { addOptionChecks, optionChecker } from './known-options.ts';
 import { messageMethods } from './messages.ts';
 import { peopleMethods } from './people.ts';
 import { roomMethods } from './room-methods.ts';
@@ -31,6 +32,7 @@ import {
   type ShellOptions,
 } from './client-shell.ts';
 import { replaceFile } from '../disk/durable-files.ts';
+import type { OptionNames } from '../raft/library/warnings.ts';
 import { formatSavedState, parseSavedState, type SavedState } from './saved-state.ts';
 
 /** Options of `createClient`. */
@@ -59,6 +61,25 @@ export interface ChatClientOptions extends Omit<ClientOptions, 'nodes'> {
   readonly flags?: boolean;
 }
 
+const CLIENT_OPTIONS: OptionNames<ChatClientOptions> = {
+  nodes: true,
+  stateFile: true,
+  giveUpAfterMs: true,
+  limits: true,
+  as: true,
+  ownMessages: true,
+  notices: true,
+  bot: true,
+  flags: true,
+  onMessage: true,
+  onStatus: true,
+  onExpired: true,
+  onChange: true,
+  onNotice: true,
+  onLateReply: true,
+};
+const NODE_OPTIONS: OptionNames<ClientNode> = { id: true, host: true, port: true, secure: true };
+
 /**
  * Makes a client and connects it. It keeps the process alive until `close`.
  *
@@ -74,18 +95,24 @@ export function createClient(options: ChatClientOptions): ChatClient;
 export function createClient(options: ChatClientOptions): ChatClient {
   const { nodes, stateFile, giveUpAfterMs, limits, as, ownMessages, notices, bot, flags, ...callbacks } =
     options;
+  optionChecker('createClient', CLIENT_OPTIONS)(options);
+  optionChecker('createClient (limits)', defaultLimits)(limits);
+  if (Array.isArray(nodes)) nodes.forEach(optionChecker('createClient (nodes)', NODE_OPTIONS));
+
   const client = new ChatShell(
     { nodes: parseNodesOption(nodes), giveUpAfterMs, limits, as, ownMessages, notices, bot, flags },
     nodePlatform(stateFile),
     callbacks,
   );
   const sender = client.commandSender;
-  return Object.assign(
-    client,
-    roomMethods(sender),
-    messageMethods(sender),
-    fileMethods(sender),
-    peopleMethods(sender, () => client.account),
+  return addOptionChecks(
+    Object.assign(
+      client,
+      roomMethods(sender),
+      messageMethods(sender),
+      fileMethods(sender),
+      peopleMethods(sender, () => client.account),
+    ),
   );
 }
 

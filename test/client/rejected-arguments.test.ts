@@ -1,6 +1,7 @@
 /*
  * A call that rejects its arguments has changed nothing. Each method has one valid call here, and each of its
- * arguments and options is replaced in turn by each of many wrong values.
+ * arguments and options is replaced in turn by each of many wrong values. An unknown option is not rejected,
+ * but causes a warning.
  */
 
 import { once } from 'node:events';
@@ -10,9 +11,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { inspect } from 'node:util';
-import { afterAll, afterEach, beforeAll, expect, it, onTestFinished, vi } from 'vitest';
+import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { ClientMachine } from '../../src/client/client-machine.ts';
 import { createClient, type ChatClient } from '../../src/client/index.ts';
+import { mentions } from '../../src/client/known-options.ts';
+import { collectProcessWarnings } from '../raft/library/process-warnings.ts';
 
 const FILE = { name: 'plan.txt', bytes: new Uint8Array(1) };
 const OPTIONS = { signal: undefined, answers: { id: 1 } };
@@ -98,17 +101,20 @@ beforeAll(async () => void (await once(node.listen(0, '127.0.0.1'), 'listening')
 afterAll(() => void node.close());
 afterEach(() => void vi.restoreAllMocks());
 
-function connect(): ChatClient {
-  const client = createClient({ nodes: [`127.0.0.1:${(node.address() as AddressInfo).port}`] });
+function connect(options: object = {}): ChatClient {
+  const client = createClient({ nodes: [`127.0.0.1:${(node.address() as AddressInfo).port}`], ...options });
   onTestFinished(async () => void (await client.close(0)));
   return client;
 }
 
 it('has a call for every method', () => {
   const client = connect();
-  const names = [...Object.keys(client), ...Object.getOwnPropertyNames(Object.getPrototypeOf(client))];
+  const names = new Set([
+    ...Object.keys(client),
+    ...Object.getOwnPropertyNames(Object.getPrototypeOf(client)),
+  ]);
   const others = ['constructor', 'commandSender', 'account', 'unanswered'];
-  expect(names.toSorted()).toEqual([...Object.keys(CALLS), ...others].toSorted());
+  expect([...names].toSorted()).toEqual([...Object.keys(CALLS), ...others].toSorted());
 });
 
 it.each(Object.entries(CALLS))('%s changes nothing if it rejects its arguments', async (method, valid) => {
@@ -116,6 +122,7 @@ it.each(Object.entries(CALLS))('%s changes nothing if it rejects its arguments',
     .spyOn(globalThis, 'fetch')
     .mockImplementation(async () => Response.json({ id: 'f'.repeat(32) }));
   const inputs = vi.spyOn(ClientMachine.prototype, 'handle');
+  collectProcessWarnings();
   let client = connect();
 
   const call = async (args: unknown): Promise<unknown> =>
@@ -161,3 +168,52 @@ it.each([6666, { id: 'n1', host: '127.0.0.1' }, { id: 'n1', host: '127.0.0.1', p
     expect(existsSync(stateFile)).toBe(false);
   },
 );
+
+describe('an unknown option', () => {
+  const warningOf = (owner: string, option: string): unknown =>
+    expect.stringContaining(`unknown-option: ${owner} ignores the unknown option "${option}". Use one of`);
+
+  const callsWithOptions = Object.entries(CALLS).filter(
+    ([name]) => name !== 'acknowledge' && name !== 'close',
+  );
+
+  it.each(callsWithOptions)('of %s causes one warning, however often it is passed', async (method, valid) => {
+    vi.spyOn(globalThis, 'fetch').mockImplementation(async () => Response.json({ id: 'f'.repeat(32) }));
+    const warnings = collectProcessWarnings();
+    const client = connect();
+    const call = async (args: readonly unknown[]) => Reflect.apply(client[method as Method], client, args);
+
+    await call(valid);
+    expect(warnings).toEqual([]);
+
+    const mistaken = valid.with(-1, { ...(valid.at(-1) as object), private: true });
+    await call(mistaken);
+    await call(mistaken);
+    expect(warnings).toEqual([warningOf(method, 'private')]);
+  });
+
+  it.each([
+    ['createClient', 'tls', () => ({ tls: true })],
+    ['createClient', 'statefile', () => ({ statefile: 'secret' })],
+    ['createClient (limits)', 'maxwaiting', () => ({ limits: { maxwaiting: 1, maxInFlight: 1 } })],
+    [
+      'createClient (nodes)',
+      'tls',
+      (port: number) => ({ nodes: [{ id: 'n1', host: '127.0.0.1', port, tls: true }] }),
+    ],
+  ])('of %s, such as %s, causes a warning without its value', async (owner, option, optionsFor) => {
+    const warnings = collectProcessWarnings();
+    const client = connect(optionsFor((node.address() as AddressInfo).port));
+
+    expect(await client.command('rooms')).toMatchObject({ code: 'ok' });
+    expect(warnings).toEqual([warningOf(owner, option)]);
+    expect(warnings.join()).not.toContain('secret');
+  });
+
+  it('of mentions causes a warning', () => {
+    const warnings = collectProcessWarnings();
+    expect(mentions('@all', 'dice', { all: false })).toBe(false);
+    expect(mentions('@all', 'dice', { everyone: false } as never)).toBe(true);
+    expect(warnings).toEqual([warningOf('mentions', 'everyone')]);
+  });
+});

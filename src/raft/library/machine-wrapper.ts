@@ -55,7 +55,7 @@ function wrapRestore(restore: StateRestore, returns: ReturnCheck): StateRestore 
   return {
     // The reader of the snapshot's file reuses its buffers.
     add: (piece) => returns.check('add', restore.add(copyBytes(piece))),
-    derive: () => returns.check('derive', restore.derive?.() ?? 'done'),
+    derive: () => returns.checkProgress(restore.derive?.() ?? 'done'),
     finish: () => returns.check('finish', restore.finish()),
   };
 }
@@ -90,6 +90,17 @@ class ReturnCheck {
       message: `stateHash must return a string, not ${describeValue(hash)}. Otherwise replicas that differ may go unnoticed.`,
     });
     return hash;
+  }
+
+  checkProgress(progress: 'more' | 'done'): 'more' | 'done' {
+    if (progress === 'more' || progress === 'done' || isAsyncResult(progress))
+      return this.check('derive', progress);
+
+    this.#warnOnce('derive', {
+      code: 'derive-result',
+      message: `derive must return 'more' or 'done', not ${describeValue(progress)}, and must not be a generator. It is not called again, so the restored state may be incomplete.`,
+    });
+    return 'done';
   }
 
   #warnOnce(method: string, warning: ReplicaWarning): void {

@@ -7,6 +7,7 @@ export interface ReplicaWarning {
   /** Stable from release to release. `async-apply` is for every method of the state machine. */
   readonly code:
     | 'async-apply'
+    | 'derive-result'
     | 'joining-off'
     | 'node-name'
     | 'other-cluster'
