@@ -45,6 +45,9 @@ export class InitialUpgrade {
   #isFirstStart = false;
   /** The time of the first poll that found a note. */
   #beganAtMs: number | null = null;
+  #hasCluster = false;
+  /** The time of the last poll at which this node belonged to no cluster yet. */
+  #wasEmptyAtMs = -Infinity;
 
   constructor(parts: InitialUpgradeParts) {
     this.#parts = parts;
@@ -69,14 +72,22 @@ export class InitialUpgrade {
 
   /** Whether steps remain, and can be expected at any moment. */
   isUnderWay(nowMs: number): boolean {
-    return this.#note !== null && nowMs - (this.#beganAtMs ?? nowMs) < EXPECTED_WITHIN_MS;
+    if (this.#note !== null) return nowMs - (this.#beganAtMs ?? nowMs) < EXPECTED_WITHIN_MS;
+
+    // An initial node that misses the bootstrap copies the log from the others, and so has no note.
+    const { machine } = this.#parts;
+    const hasFirstRules = machine.conversations() === null && machine.newestBehaviour > 1;
+    return hasFirstRules && nowMs - this.#wasEmptyAtMs < EXPECTED_WITHIN_MS;
   }
 
   /** Call this whenever the node is active. */
   poll(nowMs: number): void {
+    const { node, isSignUpSet } = this.#parts;
+    this.#hasCluster ||= node.status().clusterId !== null;
+    if (!this.#hasCluster) this.#wasEmptyAtMs = nowMs;
+
     if (this.#note === null || nowMs < this.#nextStepAtMs) return;
     this.#beganAtMs ??= nowMs;
-    const { node, isSignUpSet } = this.#parts;
 
     // Until a restarted node has caught up, which sets `incarnation`, it may miss steps that are long done.
     const { clusterId, incarnation } = node.status();

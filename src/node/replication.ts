@@ -331,6 +331,7 @@ export class Replication {
       accountMail: this.ssoAndMail.accountMail,
       mayPushTo,
       isSignUpPending: () => this.isSignUpPending,
+      isStarting: () => this.isStarting,
       report: reportTo(logger),
       exceptions: new RequestExceptions({
         log: (message, stack) => logger.error({ stack }, message),

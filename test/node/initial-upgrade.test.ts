@@ -20,7 +20,7 @@ function newCluster() {
     isFirstStart = false,
     commits = Infinity,
     newest = 9,
-    clusterId = 'a',
+    clusterId = 'a' as string | null,
     hasCaughtUp = true,
   }) {
     let commitsLeft = commits;
@@ -56,13 +56,24 @@ function newCluster() {
       isSignUpSet: () => true,
     };
     const upgrade = new InitialUpgrade(parts as unknown as InitialUpgradeParts);
-    if (isFirstStart) upgrade.onBootstrap(clusterId);
+    if (isFirstStart) upgrade.onBootstrap(clusterId!);
     for (const nowMs of [0, 1_000, 2_000]) upgrade.poll(nowMs);
+    return upgrade;
   }
   return { state, run };
 }
 
 describe('InitialUpgrade', () => {
+  it('is under way at a node that has missed the bootstrap, until the rules are raised or it is late', () => {
+    const { state, run } = newCluster();
+    expect(run({}).isUnderWay(3_000)).toBe(false);
+
+    const empty = run({ clusterId: null });
+    expect([3_000, 40_000].map((nowMs) => empty.isUnderWay(nowMs))).toEqual([true, false]);
+    state.rules = 9;
+    expect(empty.isUnderWay(3_000)).toBe(false);
+  });
+
   it.each([0, 1, 2, 3])('finishes after a restart if the leader died after %i steps', (commits) => {
     const { state, run } = newCluster();
     run({ isFirstStart: true, commits });

@@ -5,6 +5,7 @@ import { refusalText } from '../../chat/text/refusals.ts';
 
 export const NODE_CUT_OFF = refusalText('cut-off');
 export const CATCHING_UP = 'this node has just started and is still catching up, try another one';
+export const STILL_STARTING = 'the cluster is still starting, try again in a moment';
 export const NOT_A_MEMBER = 'this node does not belong to the cluster, try another one';
 export const RESULT_SKIPPED_BY_SNAPSHOT =
   'this node caught up by a snapshot and did not see what became of it';

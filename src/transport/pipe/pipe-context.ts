@@ -70,6 +70,8 @@ export interface PipeContext {
   readonly mayPushTo?: (address: string, added: readonly string[]) => boolean;
   /** Whether a new cluster requires invitations, although this node's state does not say so yet. */
   readonly isSignUpPending?: () => boolean;
+  /** Whether the rules may be older only because this node, or its cluster, has just started. */
+  readonly isStarting?: () => boolean;
   /** Called for each chat message that was submitted through this node, once it is applied. */
   readonly onMessage?: (id: MessageId) => void;
   /** Called with the events of the security log, such as logins. */

@@ -64,6 +64,7 @@ import {
   PASSWORDS_BUSY,
   PASSWORD_SLOW,
   SENT_BEFORE,
+  STILL_STARTING,
   noAnswerIn,
   refusedBecause,
 } from './failure-reasons.ts';
@@ -187,7 +188,7 @@ export class RequestRunner {
 
   /** Checks the request, and then refuses or dispatches it. Runs again from the top if a check must wait. */
   #start(connection: Connection, pending: PendingRequest): void {
-    const { options, views } = this.#service.context;
+    const { options, views, isStarting } = this.#service.context;
     // `request` names its room by address. `ambiguity` is a refusal if the typed name fits several rooms.
     const [request, ambiguity] = withRoomAddress(this.#service.context, connection, pending.request);
     const rulesVersion = rulesVersionOf(views);
@@ -195,11 +196,17 @@ export class RequestRunner {
 
     // This replica may be behind and miss an upgrade of the rules, so check again after a linearizable read.
     // By then the request is no longer `waiting`, so this happens only once.
-    if (!isSupported(rulesVersion, request) && pending.progress.kind === 'waiting') {
+    const needsNewerRules = !isSupported(rulesVersion, request);
+    if (needsNewerRules && pending.progress.kind === 'waiting') {
       connection.blockingRequest = pending;
       this.#service.reads.start(connection, pending, () => this.#start(connection, pending));
       return;
     }
+
+    // A new cluster has the oldest rules for a moment. `invalid` is final, so after that reply a device would
+    // continue as a program, and never receive a room.
+    if (needsNewerRules && isStarting?.() === true)
+      return this.#settle(connection, pending, nothingDone(STILL_STARTING));
 
     // A new name is compared with all others. While their index is incomplete, the request waits for `work`.
     const needsNameIndex = immediateReply === null && comparesNames(connection, request, options);
