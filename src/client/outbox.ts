@@ -69,12 +69,15 @@ export function changesLogin(line: string): boolean {
   return loginEffect(line).kind !== 'none';
 }
 
+/** Matches a line with a secret. A test compares this list with the commands that declare `holdsSecret`. */
+const WITH_SECRET =
+  /^\s*(?:0|1|admin\s*\|\s*invite(?:-team)?|app|enter|hello|hook|invitation|pass|password|push|register|sign-out|verify|vouch)\s*(?:\||$)/i;
+
 /**
- * Whether a command may contain a password, a login code or a client ID. Such lines are left out where others
- * could read them.
+ * Whether a command may contain a password, a secret code or a client ID. Such lines are left out where
+ * others could read them.
  */
-export const holdsPassword = (line: string): boolean =>
-  changesLogin(line) || /^\s*(?:pass(?:word)?|app|verify|sign-out)\s*(?:\||$)/.test(line);
+export const holdsPassword = (line: string): boolean => changesLogin(line) || WITH_SECRET.test(line);
 
 /**
  * Whether the client must confirm its received replies with a `hello` before this command. Messages returned

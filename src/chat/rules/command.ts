@@ -120,6 +120,11 @@ interface ProtocolSpec<Typed, Action extends string> {
    */
   readonly syntax: string;
   /**
+   * Set if the line has a password, a secret code or a client ID, which the page must not save. If only some
+   * forms of the command have one, list their templates.
+   */
+  readonly holdsSecret?: true | readonly string[];
+  /**
    * A custom parser, for a line that the placeholders cannot describe, or from which a node still has to
    * compute the fields.
    */
@@ -174,6 +179,8 @@ export interface ProtocolCommand<Body = unknown, Request = unknown> extends Comm
   /** The command's `ProtocolSpec`, with defaults filled in. */
   readonly protocol: {
     readonly syntax: string;
+    /** The templates of the lines that hold a secret. */
+    readonly secretForms: readonly string[];
     /** Parses the line into the request, without its kind. */
     readonly parse: LineReader<Request>;
     readonly help: Help;
@@ -228,6 +235,7 @@ export function defineCommand<
     ...buildCommand<Kind, Sender, Fields>(kind, declared),
     protocol: {
       syntax,
+      secretForms: declared.holdsSecret === true ? [syntax] : (declared.holdsSecret ?? []),
       parse: parse as LineReader<{ readonly kind: Kind } & Typed>,
       help,
       slashCommand,

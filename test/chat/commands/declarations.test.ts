@@ -13,6 +13,7 @@ import { NEWEST } from '../../../src/chat/version-table.ts';
 import { helpFor as pipeHelpFor, parseLine } from '../../../src/chat/protocol/requests.ts';
 import { LINE_KINDS } from '../../../src/chat/state/messages/message-codec.ts';
 import { REFUSALS } from '../../../src/chat/state/result.ts';
+import { changesLogin, holdsPassword } from '../../../src/client/outbox.ts';
 import type { LineKind } from '../../../src/client/server-line.ts';
 import { SLASH_WORDS, helpFor } from '../../../src/client/terminal/slash-commands.ts';
 import { readTypedLine } from '../../../src/client/terminal/typed-line.ts';
@@ -35,6 +36,20 @@ const EXAMPLES: Readonly<Record<string, string>> = {
   '#NAME': '#hall',
   '#ROOM': '#hall',
 };
+
+describe.each(COMMANDS.map(({ protocol }) => protocol))(
+  'the secrets of $syntax',
+  ({ syntax, secretForms }) => {
+    it('are declared, and the client knows exactly those', () => {
+      if (/\|(?:auth|clientId|code|password|seed|ticket)\b/.test(syntax))
+        expect(secretForms).toContain(syntax);
+
+      const spellings = secretForms.flatMap((it) => [it, it.toUpperCase(), it.replaceAll('|', ' | ')]);
+      expect(spellings.filter((it) => !holdsPassword(it))).toEqual([]);
+      expect(holdsPassword(syntax)).toBe(secretForms.includes(syntax) || changesLogin(syntax));
+    });
+  },
+);
 
 describe('command declarations', () => {
   const codes = LOGGED_COMMANDS.map(({ code }) => code);

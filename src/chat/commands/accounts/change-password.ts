@@ -32,6 +32,7 @@ export const changePassword = defineCommand('change-password', {
   },
 
   syntax: 'password|old|new',
+  holdsSecret: true,
   /** `typed` is the current password and the new one, separated by `|`. */
   parse(rest) {
     // At least one character must follow a `|`.

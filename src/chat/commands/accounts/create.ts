@@ -67,6 +67,7 @@ export const create = defineCommand('create', {
   ],
 
   syntax: '1|name|password',
+  holdsSecret: true,
   parse(rest) {
     const [name, password] = firstField(rest);
     const nameError = nameFault(name);

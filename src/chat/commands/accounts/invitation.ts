@@ -51,6 +51,7 @@ export const invitation = defineCommand('invitation', {
   },
 
   syntax: 'invitation|code',
+  holdsSecret: true,
   parse(rest) {
     const code = rest?.trim() ?? '';
     return CODE_PATTERN.test(code)

@@ -93,6 +93,7 @@ export const register = defineCommand('register', {
   ],
 
   syntax: 'register|code|name|password',
+  holdsSecret: true,
   parse(rest) {
     const [code, nameAndPassword] = firstField(rest);
     if (code === '' || nameAndPassword === null)

@@ -74,6 +74,7 @@ export const administer = defineCommand('administer', {
   ],
 
   syntax: 'admin|ban|name|reason',
+  holdsSecret: ['admin|invite|code|note', 'admin|invite-team|seed|addresses'],
   parse(rest) {
     const action = parseAction(rest);
     return isFault(action) ? action : { action };

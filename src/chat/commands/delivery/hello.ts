@@ -40,6 +40,7 @@ export const hello = defineCommand('hello', {
   decide: (state, source, { client, floor }) => helloAs('program', state, source, client, floor),
 
   syntax: 'hello|clientId|1',
+  holdsSecret: true,
   /** A client ID is a secret, so no error quotes it, even if it is malformed. */
   parse(rest): Hello | Fault {
     const [clientId = '', number = '', device, ...others] = rest?.split('|') ?? [];

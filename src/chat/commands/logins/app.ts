@@ -49,6 +49,7 @@ export const app = defineCommand('app', {
   },
 
   syntax: 'app|name|code',
+  holdsSecret: true,
   parse(rest) {
     const [typed, code] = firstField(rest);
     const name = normalText(typed);

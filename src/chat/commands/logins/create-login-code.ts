@@ -33,6 +33,7 @@ export const createLoginCode = defineCommand('make-pass', {
     ]),
 
   syntax: 'pass|code',
+  holdsSecret: true,
   parse: (rest) =>
     rest === null || rest.length < MIN_CHARACTERS || rest.includes('|')
       ? fault(`pass takes a code of your own that nobody can guess, of ${MIN_CHARACTERS} characters or more`)

@@ -24,6 +24,7 @@ export const enter = defineCommand('enter', {
   },
 
   syntax: 'enter|id|code',
+  holdsSecret: true,
   parse(rest) {
     const [id, code] = firstField(rest);
     return id === '' || code === null

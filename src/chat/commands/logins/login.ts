@@ -79,6 +79,7 @@ export const login = defineCommand('login', {
   ],
 
   syntax: '0|id|password',
+  holdsSecret: true,
   parse(rest) {
     const [id, password] = firstField(rest);
     return id === '' ? fault('the account ID is missing, as in 0|id or 0|id|password') : { id, password };

@@ -33,6 +33,7 @@ export const signOut = defineCommand('sign-out', {
     whom === 'others' ? signOutOthers(state, source, clients) : signOutClients(state, clients),
 
   syntax: 'sign-out|others',
+  holdsSecret: true,
   parse(rest) {
     const [whom, ...clientIds] = (rest ?? '').split('|').map((it) => it.trim());
     const hasForm = whom === 'others' || (whom === 'clients' && clientIds.length > 0);

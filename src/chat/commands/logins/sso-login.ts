@@ -87,6 +87,7 @@ export const ssoLogin = defineCommand('vouch', {
   },
 
   syntax: 'vouch|ticket|code',
+  holdsSecret: true,
   parse(rest) {
     const [ticket, code] = firstField(rest);
     return ticket === '' || code === null

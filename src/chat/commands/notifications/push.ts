@@ -55,6 +55,7 @@ export const push = defineCommand('push', {
   },
 
   syntax: 'push|address|key|auth',
+  holdsSecret: true,
   parse(rest) {
     const [address = '', key = '', auth = ''] = rest?.split('|').map((it) => it.trim()) ?? [];
     return ADDRESS.test(address) && KEY.test(key) && AUTH.test(auth)

@@ -7,7 +7,8 @@
  *    its `sinceVersion`. It stays off until that version is released.
  * 2. Write its `syntax` with the placeholders of `schema/line.ts`, which parse the line into the fields. Only
  *    a line that they cannot describe needs a `parse`, as below. Write its `help`. Set `slashCommand` to
- *    null, because the slash commands are frozen.
+ *    null, because the slash commands are frozen. If the line has a secret, set `holdsSecret`, add it to
+ *    `client/outbox.ts`, and hash it in `transport/pipe/request-runner.ts`.
  * 3. List it in `commands/index.ts`, in the order of `help`. Run `npm test -- commands/declarations`, which
  *    rejects the copied `code`, and names the next free one. For a command that the leader repeats, see
  *    `transport/pipe/recurring-commands.ts`.
@@ -19,7 +20,8 @@
  *    in `views` and its text in `views/format-lines.ts`.
  * 6. Announce it in the conversation with `addLineTo` or `roomLine`. Every client shows a line of the kind
  *    `room` as text; only what clients must distinguish needs a new kind in
- *    `state/messages/message-codec.ts`. Set `needsSpaceFor: 'line'`, so that a full chat refuses it.
+ *    `state/messages/message-codec.ts`. Set `needsSpaceFor: 'line'`, so that a full chat refuses it. If
+ *    it must work in a full chat, list it in `space-check.ts` instead.
  * 7. The page offers it only if `supports(state, feature)`. See `web/chat/messages/message-menu.tsx`.
  *
  * Test it:

@@ -36,6 +36,7 @@ export const hook = defineCommand('hook', {
   },
 
   syntax: 'hook|#room|name|code',
+  holdsSecret: true,
   parse(rest) {
     const parsed = parseHook(rest);
     if (isFault(parsed)) return parsed;
