@@ -33,6 +33,8 @@ export interface ClientPlatform {
    * client then stops, because commands must be saved before they are sent.
    */
   readonly save: ((state: SavedState) => void) | null;
+  /** Called once if a client that should be a device has connected as a program. */
+  readonly onFallback?: () => void;
 }
 
 /** A connection to a node: bytes in, text out. */
@@ -106,6 +108,7 @@ export class ClientShell {
   /** Wakes `close` when no command is unanswered any more. */
   #onAllAnswered: (() => void) | null = null;
   #lastError: string | null = null;
+  #hasReportedFallback = false;
 
   /**
    * @param emit receives all events except the replies to `request`. An error that it throws becomes an
@@ -341,7 +344,14 @@ export class ClientShell {
         new ClientError(ERROR_CODE_BY_REFUSAL[event.reason], event.text),
       );
     if (event.kind === 'status') this.#updateLastError(event.status);
+    if (event.kind === 'status' && event.status.kind === 'connected') this.#reportFallback();
     this.#emitSafely(event);
+  }
+
+  #reportFallback(): void {
+    if (this.#options.as !== 'device' || this.as === 'device' || this.#hasReportedFallback) return;
+    this.#hasReportedFallback = true;
+    this.#platform.onFallback?.();
   }
 
   #updateLastError(status: ClientStatus): void {

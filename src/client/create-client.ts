@@ -163,6 +163,12 @@ export interface ClientOptions extends ClientCallbacks {
   readonly as?: 'program' | 'device';
 }
 
+export interface CommandClientOptions
+  extends ClientOptions, Partial<Pick<ShellOptions, 'begin' | 'acknowledge' | 'flags'>> {
+  /** Gets the warning that a device has connected as a program. By default, that is a process warning. */
+  readonly onFallback?: (warning: string) => void;
+}
+
 /** A low-level client for terminals. It sends protocol lines, and returns the replies unparsed. */
 export interface CommandClient {
   /**
@@ -206,12 +212,10 @@ export interface CommandClient {
  *
  * @throws {RangeError} without nodes. @throws {ClientError} `STATE_FILE` if the state file cannot be read.
  */
-export function createCommandClient(
-  options: ClientOptions & Partial<Pick<ShellOptions, 'begin' | 'acknowledge' | 'flags'>>,
-): CommandClient {
+export function createCommandClient(options: CommandClientOptions): CommandClient {
   const shell = new ClientShell(
     { acknowledge: 'when-shown', ...options, catchUp: 'all' },
-    nodePlatform(options.stateFile),
+    nodePlatform(options.stateFile, options.onFallback),
     (event) => runCallbacks(options, event),
   );
   shell.start();
@@ -236,11 +240,32 @@ export function createCommandClient(
  * The platform of a client in Node: TCP, and optionally a state file. Throws `ClientError` if the file cannot
  * be read.
  */
-const nodePlatform = (stateFile: string | undefined): ClientPlatform => ({
-  connect: (node, listener) => new NodeConnection(node, listener),
-  saved: stateFile === undefined ? null : readStateFile(stateFile),
-  save: stateFile === undefined ? null : (state) => writeStateFile(stateFile, state),
-});
+function nodePlatform(stateFile: string | undefined, warn = emitFallbackWarning): ClientPlatform {
+  const saved = stateFile === undefined ? null : readStateFile(stateFile);
+  return {
+    connect: (node, listener) => new NodeConnection(node, listener),
+    saved,
+    save: stateFile === undefined ? null : (state) => writeStateFile(stateFile, state),
+    onFallback: () => warn(explainFallback(stateFile, saved)),
+  };
+}
+
+function emitFallbackWarning(message: string): void {
+  process.emitWarning(message, { type: 'ConclaveWarning', code: 'not-a-device' });
+}
+
+/** Explains why a client that should be a device is a program, and how to change that. */
+function explainFallback(stateFile: string | undefined, saved: SavedState | null): string {
+  const problem = 'This client is not a device, so it receives no room messages.';
+  const restart =
+    stateFile === undefined
+      ? 'restart this client'
+      : `stop this client once its commands are answered, delete ${stateFile}, and log in again`;
+
+  if (saved !== null && saved.device !== true)
+    return `${problem} Its state file is from a run that was not a device. To fix that, ${restart}.`;
+  return `${problem} The cluster has no rooms yet. Ask an operator to start all nodes and run conclave upgrade. Then ${restart}.`;
+}
 
 const KEEP_ALIVE_AFTER_MS = 10_000;
 

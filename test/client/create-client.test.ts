@@ -9,10 +9,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { PassThrough } from 'node:stream';
 import { text as readAll } from 'node:stream/consumers';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import type { ClientReply } from '../../src/client/client-types.ts';
 import { ClientError } from '../../src/client/requests.ts';
-import { createCommandClient } from '../../src/client/create-client.ts';
+import { createClient, createCommandClient } from '../../src/client/create-client.ts';
 import { pipedChat } from '../../src/client/terminal/terminal-chat.ts';
 import { FakeCluster } from './fake-cluster.ts';
 import { FakeServer } from './fake-server.ts';
@@ -132,5 +132,36 @@ describe('pipedChat', () => {
     const errors = new PassThrough();
     expect(await pipedChat({ nodes: nodes() }, { input, output: new PassThrough(), errors })).toBe(false);
     expect(await readAll(errors.end())).toContain('No conversation is open');
+  });
+});
+
+// The fake cluster has no devices.
+describe('a device that falls back to a program', () => {
+  it('warns once in each run, with the remedy for its cause', async () => {
+    const folder = mkdtempSync(join(tmpdir(), 'conclave-fallback-'));
+    const emitWarning = vi.spyOn(process, 'emitWarning').mockImplementation(() => undefined);
+    onTestFinished(() => {
+      emitWarning.mockRestore();
+      rmSync(folder, { recursive: true });
+    });
+
+    for (const as of ['device', 'device', 'program'] as const) {
+      const client = createClient({ nodes: nodes(), as, stateFile: join(folder, 'bot.json') });
+      await client.login('mason');
+      await client.close();
+    }
+
+    const kind = { type: 'ConclaveWarning', code: 'not-a-device' };
+    expect(emitWarning.mock.calls).toEqual([
+      [expect.stringMatching(/no room messages.*conclave upgrade.*delete .*bot\.json/), kind],
+      [expect.stringMatching(/no room messages.*Its state file.*delete .*bot\.json/), kind],
+    ]);
+  });
+
+  it("prints the warning on a script's standard error", async () => {
+    const [input, output, errors] = [new PassThrough(), new PassThrough(), new PassThrough()];
+    input.end('1|mason\n');
+    expect(await pipedChat({ nodes: nodes() }, { input, output, errors })).toBe(true);
+    expect(await readAll(errors.end())).toMatch(/no room messages.*conclave upgrade. Then restart/);
   });
 });

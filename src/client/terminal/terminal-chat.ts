@@ -10,7 +10,12 @@ import type { ReadStream, WriteStream } from 'node:tty';
 import { createInterface } from 'node:readline';
 import type { Readable, Writable } from 'node:stream';
 import { idOfName, nameOfId } from '../../chat/text/account-ids.ts';
-import { createCommandClient, type ClientOptions, type CommandClient } from '../create-client.ts';
+import {
+  createCommandClient,
+  type ClientOptions,
+  type CommandClient,
+  type CommandClientOptions,
+} from '../create-client.ts';
 import { readChange, logoutReasonText } from '../notices.ts';
 import { isConversationLine, type ConversationLine, type PushedMessage } from '../server-line.ts';
 import { ScriptSender, isForScript } from './script-sender.ts';
@@ -485,8 +490,8 @@ const REPORT_LOSS_AFTER_MS = 1_500;
 
 /** Returns handlers that print a client's status events. Messages are handled by the caller. */
 function statusPrinters(
-  chatOutput: Pick<ChatOutput, 'print' | 'printHint'>,
-): Pick<ClientOptions, 'onStatus' | 'onNotice' | 'onExpired' | 'onLateReply'> {
+  chatOutput: Pick<ChatOutput, 'print' | 'printHint' | 'printError'>,
+): Pick<CommandClientOptions, 'onFallback' | 'onStatus' | 'onNotice' | 'onExpired' | 'onLateReply'> {
   const reporter = new StatusReporter();
   let lossTimer: NodeJS.Timeout | undefined;
   const printIfAny = (line: string | null): void => {
@@ -494,6 +499,7 @@ function statusPrinters(
   };
 
   return {
+    onFallback: (warning) => chatOutput.printError(warning),
     onStatus(status) {
       printIfAny(reporter.report(status));
       if (status.kind === 'connecting') return;
