@@ -85,7 +85,7 @@ export function* sendFile(service: PipeService, pending: PendingRequest, request
   const { views, node } = service.context;
   const { connection } = pending;
   const account = views.connection(node, connection.number)?.account ?? null;
-  if (account === null) return NOT_LOGGED_IN;
+  if (account === null) return service.runner.storedResult(connection, pending) ?? NOT_LOGGED_IN;
 
   const uploads = yield* gatherUploads(service, pending, request, account.index);
   if (!Array.isArray(uploads)) return uploads;

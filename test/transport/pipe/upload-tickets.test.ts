@@ -18,7 +18,7 @@ const CLUSTER_TIMES: Readonly<Record<string, number>> = { [FRESH]: NOW_MS, [EXPI
 const IMAGE = { name: 'a.png', type: 'image/png', width: 1, height: 1, bytes: 1, checksum: '' };
 
 /** Returns a function that sends a request of ann, and returns its reply. Her first message has the ID 2. */
-function annUnder(version: number): (line: string) => string | undefined {
+function annUnder(version: number): (line: string, tag?: string) => string | undefined {
   const callbacks: (() => void)[] = [];
   const files: FileService = {
     site: null,
@@ -34,14 +34,14 @@ function annUnder(version: number): (line: string) => string | undefined {
   const ann = chat.createUser('ann');
   ann.send('create|#hall', '3|#hall|hello');
 
-  return (line) => {
-    const lines = [...ann.send(`#t|${line}`)];
+  return (line, tag = 't') => {
+    const lines = [...ann.send(`#${tag}|${line}`)];
     // The stub answers later, as other nodes would.
     while (callbacks.length > 0) {
       callbacks.shift()?.();
       lines.push(...ann.send());
     }
-    return lines.findLast((it) => it.startsWith('#t|'))?.slice(3);
+    return lines.findLast((it) => it.startsWith(`#${tag}|`))?.slice(3);
   };
 }
 
@@ -57,6 +57,19 @@ describe.each(['file|#hall|ID|', 'answer|2|ID|', 'files|#hall|ID|', 'picture|ID'
       expect(ask(deletion)).toMatch(/^ok/);
 
       expect(ask(line.replace('ID', FRESH))).toMatch(/^conflict.*was sent already: upload it again/);
+    });
+
+    it('gets its stored result if it is repeated after the login has ended', () => {
+      const ask = annUnder(NEWEST);
+      const clientId = 'c'.repeat(22);
+      ask(`hello|${clientId}|1|device`);
+      ask('0|ann123', '1');
+      const first = ask(line.replace('ID', FRESH), '2');
+      expect(first).toMatch(/^ok/);
+
+      ask(`sign-out|clients|${clientId}`, '3');
+      expect(ask(line.replace('ID', FRESH), '2')).toBe(first);
+      expect(ask(line.replace('ID', FRESH), '4')).toMatch(/^denied/);
     });
 
     it('asks for a new upload if its ticket is from before the upgrade to version 7', () => {
