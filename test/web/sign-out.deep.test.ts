@@ -1,6 +1,6 @@
 /* Tests "Sign out" and "Sign out other devices". A browser context is one browser, and its pages are tabs. */
 
-import type { Browser, BrowserContext, Route } from 'playwright-core';
+import type { Browser, BrowserContext } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { Command } from '../support/command.ts';
 import { Browser as Phone } from '../support/push-service.ts';
@@ -8,6 +8,15 @@ import { RealCluster } from '../support/real-cluster.ts';
 import { until } from '../support/until.ts';
 import { startChromium } from './browsers/installed-browsers.ts';
 import { fakePushManager } from './fake-push-manager.ts';
+import {
+  button,
+  clientIdsOf,
+  freeze,
+  hasLogin,
+  signOut,
+  signOutOthers,
+  untilSignInScreen,
+} from './logins.ts';
 import { Person } from './person.ts';
 
 const WARNING = /no server confirmed that your login has ended/;
@@ -15,42 +24,6 @@ const WARNING = /no server confirmed that your login has ended/;
 let browser: Browser;
 beforeAll(async () => void (browser = await startChromium()));
 afterAll(() => browser?.close());
-
-const button = ({ page }: Person, name: string) => page.getByRole('button', { name, exact: true });
-const untilSignInScreen = ({ page }: Person) => page.getByLabel('Password').waitFor();
-
-async function signOut(person: Person): Promise<void> {
-  await person.openSettings('Account');
-  await button(person, 'Sign out').click();
-}
-
-async function signOutOthers(person: Person): Promise<void> {
-  await person.openSettings('Account');
-  await person.page.locator('summary', { hasText: 'Sign out other devices' }).click();
-  await button(person, 'Sign out other devices').click();
-  await person.page.locator('.confirmation').getByRole('button', { name: 'Sign out other devices' }).click();
-}
-
-/** Blocks a tab in a synchronous request. Its events wait until the returned function is called. */
-async function freeze({ page }: Person): Promise<() => Promise<void>> {
-  const held: Route[] = [];
-  await page.route('**/freeze', (route) => void held.push(route));
-  await page.evaluate(() => {
-    const request = new XMLHttpRequest();
-    request.open('GET', '/freeze', false);
-    setTimeout(() => request.send());
-  });
-  const route = await until('the tab is blocked', () => held[0]);
-  return () => route.fulfill({ body: '' });
-}
-
-/** The client IDs that the browser has saved. */
-const clientIdsOf = ({ page }: Person): Promise<string[]> =>
-  page.evaluate(() =>
-    Object.entries(localStorage)
-      .filter(([key]) => key.startsWith('conclave.device.'))
-      .map(([, value]) => JSON.parse(JSON.parse(value).state).clientId),
-  );
 
 describe('signing out under version 10 (needs Chromium)', () => {
   let cluster: RealCluster;
@@ -71,15 +44,7 @@ describe('signing out under version 10 (needs Chromium)', () => {
     return person;
   }
 
-  /** Whether the cluster still has a login for this client ID. It takes the client from its tab. */
-  async function isLoggedIn(clientId: string): Promise<boolean> {
-    const client = await cluster.connect('n2');
-    client.write(`hello|${clientId}|1|device\n#999|blocked\n`);
-    let line = '';
-    while (!line.startsWith('#999|')) line = await client.nextLine();
-    client.destroy();
-    return !line.includes('login your account first');
-  }
+  const isLoggedIn = (clientId: string) => hasLogin(cluster, clientId);
 
   it("signs out other devices but not this browser's tabs, and renews the push subscription", async () => {
     await Command.run(['push', 'on'], cluster.folder);

@@ -18,6 +18,7 @@ import { RealCluster } from '../support/real-cluster.ts';
 import { ReservedPorts } from '../support/reserved-ports.ts';
 import { until, within } from '../support/until.ts';
 import { startChromium } from './browsers/installed-browsers.ts';
+import { clientIdsOf, hasLogin } from './logins.ts';
 
 const CA_FILE = fileURLToPath(new URL('../support/certificates/authority.pem', import.meta.url));
 const hasIrssi = ['tmux', 'irssi'].every((program) => spawnSync('which', [program]).status === 0);
@@ -122,14 +123,22 @@ describe('single sign-on and password reset in the browser', () => {
       return pattern.exec(email?.text ?? '')?.[0];
     });
 
+  /** Notes a tab's client ID. The returned function asserts that it has no login. */
+  async function copyId(tab: Page): Promise<() => Promise<void>> {
+    const id = await until('the page has an ID', async () => (await clientIdsOf({ page: tab }))[0]);
+    return async () => expect(await hasLogin(cluster, id)).toBe(false);
+  }
+
   it('signs a user in with one click, although the node that started the login dies', async () => {
     provider.duringLogin = async () => {
       provider.duringLogin = async () => undefined;
       await cluster.kill('n1');
       await cluster.leader();
     };
+    const expectCopyUseless = await copyId(page);
     await button('Sign in with Example Ltd').click();
     await page.getByRole('button', { name: /^Your account.*Anna Müller/ }).waitFor();
+    await expectCopyUseless();
     // The one-time code that completed the login does not stay in the URL.
     expect(new URL(page.url()).hash).not.toContain('entry');
     cluster.start('n1');
@@ -228,6 +237,7 @@ describe('single sign-on and password reset in the browser', () => {
     expect(mail.mails.some(({ to }) => to.includes('nobody@example.com'))).toBe(false);
 
     // Open the link in a browser where another user is signed in.
+    const expectCopyUseless = await copyId(page);
     await page.goto(link);
     await page.getByLabel('New password').fill('password1');
     await button('Save and sign in').click();
@@ -235,6 +245,7 @@ describe('single sign-on and password reset in the browser', () => {
     await page.getByLabel('New password').fill('a new one');
     await button('Save and sign in').click();
     await page.getByRole('button', { name: /^Your account.*bob/ }).waitFor();
+    await expectCopyUseless();
     const client = await cluster.connect('n1');
     expect(await client.ask('0|bob123|a new one')).toBe('user : bob is now logged in');
   });
@@ -263,8 +274,10 @@ describe('single sign-on and password reset in the browser', () => {
         .filter({ hasText: /password/i })
         .waitFor();
       await field.fill('her secret');
+      const expectCopyUseless = await copyId(tab);
       await field.press('Enter');
       await signedIn.click();
+      await expectCopyUseless();
     };
 
     // The form for a link can also leave out a prompt that has failed.

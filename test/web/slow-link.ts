@@ -65,7 +65,10 @@ function delaySockets({ delayMs, holdKey }: { delayMs: number; holdKey: string }
         this.addEventListener(type, (event) => {
           if (delayed.has(event)) return;
           event.stopImmediatePropagation();
-          const copy = new MessageEvent(type, { data: (event as MessageEvent<unknown>).data });
+          const copy =
+            event instanceof CloseEvent
+              ? new CloseEvent(type, event)
+              : new MessageEvent(type, { data: (event as MessageEvent<unknown>).data });
           delayed.add(copy);
 
           const due = new Promise((resolve) => startTimer(resolve, delayMs));

@@ -23,7 +23,7 @@ import { reactionFields } from '../views/format-lines.ts';
 import type { StaleRange } from '../views/stale-range.ts';
 import { counted } from '../views/query.ts';
 import type { LoggedOutBecause } from '../state/records.ts';
-import { ACCOUNT_CREATED, LOGGED_IN, SENDS, inBrackets } from '../text/read-replies.ts';
+import { ACCOUNT_CREATED, LOGGED_IN, LOGIN_NEEDED, SENDS, inBrackets } from '../text/read-replies.ts';
 import { REASON_PREFIX, REFUSALS, refusalText, type ReplyCode } from '../text/refusals.ts';
 import { VERSION_WITH } from '../version-table.ts';
 
@@ -98,7 +98,7 @@ const REPLIES: Readonly<Record<Exclude<ShortResult['kind'], CustomTextKind>, rea
     ],
     'no-recipient': ['not-found', "Receiver: {to} doesn't exist"],
     'mailbox-full': ['full', refusalText('mailbox-full', { subject: '{recipient}', limit: '{limit}' })],
-    'not-logged-in': ['denied', 'Please create or login your account first'],
+    'not-logged-in': ['denied', LOGIN_NEEDED],
     'nothing-kept': ['ok', 'No new messages'],
     'no-account': ['not-found', 'User not Found'],
     'login-first': ['denied', 'Please login as this account first'],

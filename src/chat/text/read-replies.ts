@@ -7,6 +7,8 @@ import { idOfName } from './account-ids.ts';
 
 export const ACCOUNT_CREATED = `Success New Account Creation! Your new Account ID: ${idOfName('{name}')}`;
 export const LOGGED_IN = 'user : {name} is now logged in';
+/** The refusal of a command that needs a login. Its code, `denied`, also has other causes. */
+export const LOGIN_NEEDED = 'Please create or login your account first';
 
 /** The account name in the reply to a successful login or sign-up; null for other texts. */
 export function nameInLogin(text: string): string | null {

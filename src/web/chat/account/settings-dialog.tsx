@@ -13,7 +13,7 @@ import { isQuiet, unreadTotals, type ChatState } from '../model/chat-state.ts';
 import { supports } from '../model/features.ts';
 import { shownName } from '../model/names.ts';
 import { markAllRead } from '../navigation/read-keys.ts';
-import type { ChatSession, ChatProps, Outcome } from '../session/chat-session.ts';
+import type { ChatSession, ChatProps } from '../session/chat-session.ts';
 import type { Drafts } from '../session/drafts.ts';
 import type { Notifier, PushNotifications, PushState } from '../session/notifications.ts';
 import { pageSetting } from '../session/page-parameters.ts';
@@ -34,7 +34,6 @@ interface SettingsDialogProps {
   readonly push: PushNotifications;
   readonly drafts: Drafts;
   readonly onSignOut: () => void;
-  readonly onSignOutOthers: () => Promise<Outcome>;
   readonly onClose: () => void;
 }
 
@@ -139,7 +138,7 @@ function ThemeChoice(): JSX.Element {
 
 /** The section for the account: login settings, the connected server, and signing out. */
 function AccountSettings(props: SettingsDialogProps): JSX.Element {
-  const { state, session, push, drafts, onSignOut, onSignOutOthers } = props;
+  const { state, session, push, drafts, onSignOut } = props;
 
   // The number of texts that signing out would discard: unconfirmed and refused messages, drafts, and the
   // unsent messages of other tabs.
@@ -148,7 +147,7 @@ function AccountSettings(props: SettingsDialogProps): JSX.Element {
   const { connection } = state;
   return (
     <>
-      <LoginSettings state={state} session={session} push={push} onSignOutOthers={onSignOutOthers} />
+      <LoginSettings state={state} session={session} push={push} />
       <DeleteAccount state={state} session={session} onDeleted={onSignOut} />
       <h3>{say('servers')}</h3>
       <p class="soft">

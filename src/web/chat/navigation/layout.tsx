@@ -183,7 +183,6 @@ export function Layout({ tab, state }: LayoutProps): JSX.Element {
           push={tab.push}
           drafts={drafts}
           onSignOut={() => void tab.signOut()}
-          onSignOutOthers={() => tab.signOutOthers()}
           onClose={() => setShowsAccount(false)}
         />
       )}

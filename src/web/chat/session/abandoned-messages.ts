@@ -4,12 +4,11 @@
  */
 
 import { DAY_MS } from '../../../base/units.ts';
-import { ClientShell } from '../../../client/client-shell.ts';
 import type { SavedState } from '../../../client/saved-state.ts';
 import { refusedBy, outgoingOf, type Outgoing, type Refused } from '../model/outgoing.ts';
 import type { OwnPost } from '../model/own-posts.ts';
-import { connectWeb, webClientOptions } from './connection.ts';
-import { isFree, type Device, type DeviceStorage } from './device-storage.ts';
+import { hasWorkLeft, isFree, type Device, type DeviceStorage } from './device-storage.ts';
+import { PageClient } from './page-client.ts';
 import { postsAfter } from './post-checker.ts';
 
 /** Time allowed for sending a closed tab's messages. It outlasts any journey without a network. */
@@ -24,9 +23,6 @@ export interface Heir {
   readonly onPosts: (account: string, posts: readonly OwnPost[]) => boolean;
 }
 
-/** Whether a device has messages to send, or posts to check. */
-export const hasWorkLeft = ({ outgoing, ownPosts }: Device): boolean => outgoing.length + ownPosts.length > 0;
-
 /**
  * Sends the unsent messages of closed tabs, each through its own device. Its saved command numbers let the
  * cluster drop duplicates, so nothing is sent twice.
@@ -40,7 +36,8 @@ export function deliverAbandoned(devices: DeviceStorage, open: ReadonlySet<strin
 }
 
 async function deliver(devices: DeviceStorage, { name }: Device, heir: Heir): Promise<void> {
-  const { account, saved, outgoing, ownPosts, conversationById } = devices.claim(name);
+  const device = devices.claim(name);
+  const { account, outgoing, ownPosts, conversationById } = device;
 
   // A post that this tab cannot check stays in the device, until a tab of its author finds it.
   let posts = ownPosts;
@@ -56,10 +53,9 @@ async function deliver(devices: DeviceStorage, { name }: Device, heir: Heir): Pr
     devices.save(name, account, state, conversationById);
     heir.onOutgoing(account?.name ?? '', name, outgoingOf(state, conversationById));
   };
-  const client = new ClientShell(
-    { ...webClientOptions(), acknowledge: 'when-shown' },
-    { connect: connectWeb, saved, save },
-    (event) => {
+  const client = new PageClient(device, devices, {
+    save,
+    onEvent: (event) => {
       if (event.kind !== 'reply' || account === null) return;
       const refused = refusedBy(event.reply, conversationById);
       if (refused !== null) heir.onRefused(account.name, refused);
@@ -67,11 +63,12 @@ async function deliver(devices: DeviceStorage, { name }: Device, heir: Heir): Pr
       posts = postsAfter(posts, event.reply);
       handOverPosts();
     },
-  );
+  });
 
-  // The client sends its saved commands on starting, and closing waits for their replies.
-  client.start();
-  await client.close(DELIVERY_TIMEOUT_MS);
+  // The client sends its saved commands on starting.
+  client.shell.start();
+  await client.untilAnswered(AbortSignal.timeout(DELIVERY_TIMEOUT_MS));
+  await client.close();
   heir.onOutgoing(account?.name ?? '', name, []);
   devices.release(name, Date.now());
 }

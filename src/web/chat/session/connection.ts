@@ -17,7 +17,7 @@ import { Store } from './store.ts';
 /**
  * The options of the client library for a web page.
  * - `as`: receive the messages of all the account's conversations.
- * - `begin`: start with the node that served the page.
+ * - `begin`: start with the node of the latest connection, or else with the one that served the page.
  * - `flags`: lines include `isComment` and `isContinued`.
  * - `learnNodes`: ignore the TCP addresses that nodes announce.
  * - `passwords`: wait in a busy node's login queue, instead of retrying.
@@ -27,7 +27,9 @@ export const webClientOptions = (): Pick<
   ShellOptions,
   'nodes' | 'as' | 'begin' | 'flags' | 'learnNodes' | 'limits' | 'passwords' | 'pipelining'
 > => ({
-  nodes: webNodes().map(({ node }) => node),
+  nodes: [...webNodes()]
+    .sort((a, b) => Number(b.url === connectedUrl.value) - Number(a.url === connectedUrl.value))
+    .map(({ node }) => node),
   as: 'device',
   begin: 'with-the-first',
   flags: true,

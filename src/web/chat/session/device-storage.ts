@@ -34,11 +34,26 @@ export interface Device {
    * still be open.
    */
   readonly holder: { readonly tab: string; readonly leftAtMs: number | null } | null;
+  /** Set for a successor that has no client yet. See `successors.ts`. */
+  readonly promisedUntilMs?: number | undefined;
+}
+
+/** A device's entry in the storage. `places` is the stored name of `conversationById`. */
+interface StoredDevice {
+  readonly account: Account | null;
+  readonly state?: string;
+  readonly places?: ConversationsById;
+  readonly promisedUntilMs?: number;
 }
 
 const DEVICE_KEY = 'conclave.device.';
 const HOLDER_KEY = 'conclave.holder.';
 const POSTS_KEY = 'conclave.posts.';
+
+/** A successor is stored as a device, so that a sign-out finds it, also in a tab of an earlier release. */
+const SUCCESSOR_SUFFIX = '.next';
+export const successorOf = (name: string): string => name + SUCCESSOR_SUFFIX;
+export const isSuccessor = (name: string): boolean => name.endsWith(SUCCESSOR_SUFFIX);
 
 /** The devices of this browser, in its storage. A tab writes only to the one that it holds. */
 export class DeviceStorage {
@@ -62,10 +77,7 @@ export class DeviceStorage {
   }
 
   read(name: string): Device {
-    const stored = this.#json<{ account?: Account | null; state?: string; places?: ConversationsById }>(
-      DEVICE_KEY + name,
-    );
-    // `places` is the stored name of `conversationById`.
+    const stored = this.#json<StoredDevice>(DEVICE_KEY + name);
     const { account = null, state = '', places: conversationById = {} } = stored;
     const saved = parseSavedState(state) ?? null;
 
@@ -82,6 +94,7 @@ export class DeviceStorage {
       conversationById,
       ownPosts: posts.filter((post) => post.id > 0 || isPending(post)),
       holder: this.#holderOf(name),
+      promisedUntilMs: stored.promisedUntilMs,
     };
   }
 
@@ -116,6 +129,25 @@ export class DeviceStorage {
     }
   }
 
+  /** Announces a successor for another tab's device, unless it has one already. */
+  promiseSuccessor(name: string, account: Account, promisedUntilMs: number): void {
+    if (this.read(successorOf(name)).saved === null) this.#storeSuccessor(name, { account, promisedUntilMs });
+  }
+
+  saveSuccessor(name: string, account: Account, saved: SavedState): void {
+    this.#storeSuccessor(name, { account, state: JSON.stringify(saved) });
+  }
+
+  #storeSuccessor(name: string, successor: StoredDevice): void {
+    // The device may have been signed out meanwhile, and then nothing may be left behind.
+    if ((this.read(name).saved?.login ?? null) === null) return;
+    try {
+      this.#storage.setItem(DEVICE_KEY + successorOf(name), JSON.stringify(successor));
+    } catch {
+      // The storage is full, so that tab asks for a sign-in.
+    }
+  }
+
   savePosts(name: string, posts: readonly OwnPost[]): void {
     if (!this.holds(name)) return;
     try {
@@ -137,6 +169,7 @@ export class DeviceStorage {
 
   remove(name: string): void {
     for (const prefix of [DEVICE_KEY, HOLDER_KEY, POSTS_KEY]) this.#storage.removeItem(prefix + name);
+    this.#storage.removeItem(DEVICE_KEY + successorOf(name));
   }
 
   #holderOf(name: string): Device['holder'] {
@@ -166,6 +199,9 @@ export class DeviceStorage {
 export const isFree = ({ holder }: Device, openTabs: ReadonlySet<string>): boolean =>
   holder === null || holder.leftAtMs !== null || !openTabs.has(holder.tab);
 
+/** Whether a device has messages to send, or posts to check. */
+export const hasWorkLeft = ({ outgoing, ownPosts }: Device): boolean => outgoing.length + ownPosts.length > 0;
+
 /** Whether the open tabs must be polled, because a tab that crashed has not released its device. */
 export const hasHeldDevice = (devices: readonly Device[]): boolean =>
   devices.some(({ holder }) => holder !== null && holder.leftAtMs === null);
@@ -180,7 +216,7 @@ export function chooseDevice(
   openTabs: ReadonlySet<string>,
   ownDevice: string | null,
 ): Device | null {
-  const free = devices.filter((device) => isFree(device, openTabs));
+  const free = devices.filter((device) => isFree(device, openTabs) && !isSuccessor(device.name));
   const leftAt = ({ holder }: Device): number => holder?.leftAtMs ?? 0;
   return (
     free.find(({ name }) => name === ownDevice) ??

@@ -1,0 +1,47 @@
+/* Looks people up by name, for the page's searches and completions. */
+
+import { nameFault } from '../../../chat/text/visible-text.ts';
+import { readNames } from '../../../client/requests.ts';
+import { say } from '../i18n/say.ts';
+import { isRoom, keyOf } from '../model/conversation.ts';
+import { supports } from '../model/features.ts';
+import { findNames, type Mentionable } from '../model/names.ts';
+import type { ChatSession } from './chat-session.ts';
+
+/** Maximum number of results of a search for people. */
+const MAX_NAMES = 20;
+
+/** Finds people whose account name or display name contains the text. */
+export async function findPeople(session: ChatSession, typed: string): Promise<readonly Mentionable[]> {
+  // Strips the account name from a label such as `王芳 (wang.fang)`.
+  const searchText = typed.replace(/ \([\w.-]+\)$/, '');
+  if (supports(session.state.value, 'profiles')) {
+    await session.people.find(searchText);
+    // Searching the cached profiles also matches names that were typed without accents.
+    return findNames([...session.state.value.people.values()], searchText, MAX_NAMES);
+  }
+
+  // An older cluster has only account names, which it finds by a regular expression. `(?i)` ignores case.
+  if (!/^[\w.-]+$/.test(searchText)) return [];
+  const reply = await session.request(`2|(?i).*${searchText.replaceAll('.', '\\.')}.*`);
+  const names = reply.code === 'ok' ? readNames(reply).slice(0, MAX_NAMES) : [];
+  return names.map((name) => ({ name, displayName: '' }));
+}
+
+/** Whether an account with this name exists. The command `2` lists accounts by a pattern. */
+export async function accountExists(session: ChatSession, name: string): Promise<boolean> {
+  if (nameFault(name) !== null) return false;
+  return (await session.request(`2|(?i)${name.replaceAll('.', '\\.')}`)).code !== 'not-found';
+}
+
+/** People who can be mentioned in a conversation. */
+export async function mentionableIn(
+  session: ChatSession,
+  conversation: string,
+): Promise<readonly Mentionable[]> {
+  const me = keyOf(session.state.value.account?.name ?? '');
+  if (!isRoom(conversation))
+    return [session.state.value.people.get(keyOf(conversation)) ?? { name: conversation, displayName: '' }];
+  const members = (await session.members(conversation)).filter(({ name }) => keyOf(name) !== me);
+  return [...members, { name: 'all', displayName: say('mentionAllHint') }];
+}

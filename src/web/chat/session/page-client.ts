@@ -1,0 +1,356 @@
+/*
+ * The client of one device, which can change its client ID. That ID is the secret of the device's login, and
+ * anybody who has used the browser may have copied it. So an ID never serves a second login.
+ *
+ * The cluster recognizes a resent command only under the same ID. The switch therefore waits until each
+ * command has its final reply under the old one. If the old login has ended, there are three such replies:
+ * - The stored result: the command ran before the end.
+ * - "Not logged in": it certainly did not run. It is "postponed", and sent again under the new ID.
+ * - `expired`: the cluster has forgotten the ID. The page shows that the message may have been delivered.
+ */
+
+import { whenAborted } from '../../../base/arguments.ts';
+import { MINUTE_MS } from '../../../base/units.ts';
+import { LOGIN_NEEDED } from '../../../chat/text/read-replies.ts';
+import { refusalIn } from '../../../chat/text/refusals.ts';
+import { ClientShell } from '../../../client/client-shell.ts';
+import type { ClientEvent, ClientReply } from '../../../client/client-types.ts';
+import { isQuery } from '../../../client/query-pipelining.ts';
+import { ClientError } from '../../../client/requests.ts';
+import { newSecretCode, type SavedState } from '../../../client/saved-state.ts';
+import { say } from '../i18n/say.ts';
+import { connectWeb, webClientOptions } from './connection.ts';
+import { successorOf, type Device, type DeviceStorage } from './device-storage.ts';
+import { requestAsNewClient } from './one-off-client.ts';
+import { expectsSuccessor, waitForSuccessor } from './successors.ts';
+
+/** A login code is valid for this long. */
+const ENTER_TIMEOUT_MS = MINUTE_MS;
+/** Any other login of the account voids its login code, so an attempt can fail by chance. */
+const MAX_LOGIN_ATTEMPTS = 3;
+/** A command number that no page reaches by counting. */
+const FAR_NUMBER = 2 ** 40;
+/** How often a program checks whether its cluster supports devices by now. */
+const REPLACE_PROGRAM_EVERY_MS = 5_000;
+
+const LOGGED_OUT: ClientEvent = { kind: 'notice', name: 'logged-out', text: '' };
+
+export interface PageClientEvents {
+  /** Saves the state in the device. Throws `ClientError` if that fails. */
+  readonly save: (state: SavedState) => void;
+  /** Gets the client's events, except for the end of a login that continues under a new ID. */
+  readonly onEvent: (event: ClientEvent) => void;
+  /** Called when the login has moved to a new ID. Lines may have been skipped. */
+  readonly onMoved?: () => void;
+}
+
+export interface NewIdOptions {
+  readonly signal?: AbortSignal;
+  /** What happens if the current login cannot move to the new ID. */
+  readonly ifLoginStays: 'refuse' | 'sign-out';
+}
+
+type NewLogin =
+  | { readonly kind: 'logged-in'; readonly saved: SavedState }
+  | { readonly kind: 'refused'; readonly reply: ClientReply };
+
+/** Passes a command's final reply to whoever waits for it. */
+type Answer = (reply: ClientReply) => void;
+
+/** A login on its way to a new ID. */
+interface Move {
+  readonly login: string;
+  readonly postponed: { readonly refusal: ClientReply; readonly answer: Answer }[];
+  /** The event that has reported the end of the old login. It is passed on only if the move fails. */
+  ending: ClientEvent | null;
+}
+
+export class PageClient {
+  readonly #devices: DeviceStorage;
+  readonly #device: string;
+  readonly #events: PageClientEvents;
+  #shell: ClientShell;
+  /** What the shell has saved last. During the event of a logout, that still has the login. */
+  #saved: SavedState | null;
+  #move: Move | null = null;
+  /** The number of requests whose reply has been neither passed on nor postponed. */
+  #openRequests = 0;
+  /** The end of the last task that needs a new ID. They run one at a time. */
+  #lastTask: Promise<unknown> = Promise.resolve();
+  readonly #waitingForChange: (() => void)[] = [];
+  #programTimer: ReturnType<typeof setTimeout> | undefined;
+  #isStopped = false;
+
+  constructor({ name, saved }: Device, devices: DeviceStorage, events: PageClientEvents) {
+    this.#devices = devices;
+    this.#device = name;
+    this.#events = events;
+    this.#saved = saved;
+    this.#shell = this.#createShell();
+  }
+
+  /** The client under the current ID. */
+  get shell(): Pick<ClientShell, 'start' | 'setNodes' | 'isRetrying' | 'roundTripMs'> {
+    return this.#shell;
+  }
+
+  /** Resolves with the reply. If the client library rejects the request, the reply's code is `not-taken`. */
+  request(line: string, signal?: AbortSignal): Promise<ClientReply> {
+    return new Promise((answer) => void this.#send(line, answer, signal));
+  }
+
+  /** Takes a new ID, with the current login if there is one, and sends the request under that ID. */
+  requestWithNewId(line: string, { signal, ifLoginStays }: NewIdOptions): Promise<ClientReply> {
+    return this.#inTurn(async () => {
+      const refusal = await this.#moveLogin(signal);
+      if (refusal !== null && ifLoginStays === 'refuse' && this.#shell.login !== null) return refusal;
+
+      // This switch is left out only after an abort or a stop, and then the shell rejects the request too.
+      if (refusal !== null) await this.#switchWhenSettled(null, signal);
+      return this.request(line, signal);
+    });
+  }
+
+  /** Logs a new client in as this client's account, by a login code. */
+  async logInNewClient(login: string, signal?: AbortSignal): Promise<NewLogin> {
+    for (let attempt = 1; ; attempt += 1) {
+      const code = newSecretCode();
+      const activation = await this.#requestOnce(`pass|${code}`, signal);
+      if (activation.code !== 'ok') return { kind: 'refused', reply: activation };
+
+      const { reply, saved } = await requestAsNewClient(`enter|${login}|${code}`, ENTER_TIMEOUT_MS);
+      if (reply === null) return { kind: 'refused', reply: notTaken('', say('noServerNow')) };
+      if (reply.code === 'ok' && saved !== null) return { kind: 'logged-in', saved };
+
+      const wasCodeVoided = refusalIn(reply.text)?.reason === 'no-pass';
+      if (!wasCodeVoided || attempt === MAX_LOGIN_ATTEMPTS) return { kind: 'refused', reply };
+    }
+  }
+
+  /**
+   * Replaces this client if it is logged in as a program, which receives no rooms. A page becomes one on a
+   * cluster without devices, and an ID keeps its kind.
+   */
+  replaceProgram(): void {
+    void this.#inTurn(async () => {
+      clearTimeout(this.#programTimer);
+      if (this.#shell.as === 'device' || this.#shell.login === null) return;
+
+      // Such a cluster has no login codes either.
+      const refusal = await this.#moveLogin();
+      if (refusal?.code === 'invalid')
+        this.#programTimer = setTimeout(() => this.replaceProgram(), REPLACE_PROGRAM_EVERY_MS);
+      else if (refusal !== null) await this.#switchWhenSettled(null);
+    });
+  }
+
+  /** Waits until all commands have their final replies, or the signal aborts. */
+  async untilAnswered(signal: AbortSignal): Promise<void> {
+    while (this.#mayWait(signal) && (!this.#isSettled || this.#move !== null)) await this.#nextChange(signal);
+  }
+
+  /** Disconnects. Unanswered commands stay in the saved state. */
+  async close(waitMs?: number): Promise<void> {
+    this.#isStopped = true;
+    await this.#shell.close(waitMs);
+  }
+
+  // ---- changing the ID ----
+
+  #inTurn<Result>(task: () => Promise<Result>): Promise<Result> {
+    const result = this.#lastTask.then(task);
+    this.#lastTask = result.catch(() => undefined);
+    return result;
+  }
+
+  /** Moves the login to a new ID, and returns null. Otherwise returns the refusal, and keeps the ID. */
+  async #moveLogin(signal?: AbortSignal): Promise<ClientReply | null> {
+    while (this.#move !== null && this.#mayWait(signal)) await this.#nextChange(signal);
+    const { login } = this.#shell;
+    if (login === null || this.#move !== null) return notTaken('', say('signedOut'));
+
+    this.#move = { login, postponed: [], ending: null };
+    const next = await this.logInNewClient(login, signal);
+
+    // Another tab may have ended this login first.
+    const hasEnded = next.kind === 'refused' && lacksLogin(next.reply);
+    if (hasEnded && expectsSuccessor(this.#devices, this.#device, login)) {
+      await this.#moveToSuccessor();
+      return this.#moveLogin(signal);
+    }
+
+    // A copy of this ID may have used up its next numbers. That must not keep the user from shutting it out.
+    const isNumberUsed = next.kind === 'refused' && ['below-floor', 'conflict'].includes(next.reply.code);
+    if (isNumberUsed && this.#saved !== null && this.#saved.nextNumber < FAR_NUMBER) {
+      const skipped = { ...this.#saved, nextNumber: FAR_NUMBER, unanswered: [], waiting: [] };
+      if (await this.#switchWhenSettled(skipped, signal)) return this.#moveLogin(signal);
+    }
+
+    const hasSwitched = next.kind === 'logged-in' && (await this.#switchWhenSettled(next.saved, signal));
+    if (!hasSwitched) this.#giveUpMove();
+    return next.kind === 'refused' ? next.reply : null;
+  }
+
+  /** Handles a sign that the login has ended. Returns the move that may continue it, if there is one. */
+  #onLoginEnded(): Move | null {
+    const login = this.#saved?.login ?? null;
+    if (this.#move === null && login !== null && expectsSuccessor(this.#devices, this.#device, login)) {
+      this.#move = { login, postponed: [], ending: null };
+      void this.#moveToSuccessor();
+    }
+    return this.#move;
+  }
+
+  async #moveToSuccessor(): Promise<void> {
+    const successor = await waitForSuccessor(this.#devices, this.#device);
+    const hasSwitched = successor !== null && (await this.#switchWhenSettled(successor));
+
+    // A tab that has taken the device over needs its successor.
+    if (this.#devices.holds(this.#device)) this.#devices.remove(successorOf(this.#device));
+    if (!hasSwitched) this.#giveUpMove();
+  }
+
+  /**
+   * Continues as this client, or with null as a new one, once all commands have their replies.
+   * @returns false if the signal has aborted, or the client has stopped.
+   */
+  async #switchWhenSettled(next: SavedState | null, signal?: AbortSignal): Promise<boolean> {
+    while (this.#mayWait(signal) && !this.#isSettled) await this.#nextChange(signal);
+    if (!this.#mayWait(signal)) return false;
+
+    const [oldShell, old, move] = [this.#shell, this.#saved, this.#move];
+    this.#move = null;
+    this.#saved = next;
+    this.#shell = this.#createShell();
+    this.#shell.start();
+    void oldShell.close(0);
+
+    // An ID that has sent any command may have a login, as after an aborted sign-in. A cluster before version
+    // 10 refuses to end it.
+    if (old !== null && old.nextNumber > 1 && old.clientId !== next?.clientId)
+      void this.#requestOnce(`sign-out|clients|${old.clientId}`);
+    for (const { refusal, answer } of move?.postponed ?? []) void this.#send(refusal.line, answer);
+
+    if (next !== null) this.#events.onMoved?.();
+    else if (oldShell.login !== null) this.#events.onEvent(LOGGED_OUT);
+    return true;
+  }
+
+  /** Passes on what a failed move has held back. A stopped client leaves that to the device's next tab. */
+  #giveUpMove(): void {
+    if (this.#move === null || this.#isStopped) return;
+    const { postponed, ending } = this.#move;
+    this.#move = null;
+
+    if (ending !== null || postponed.length > 0) this.#events.onEvent(ending ?? LOGGED_OUT);
+    for (const { refusal, answer } of postponed) answer(refusal);
+    this.#saveIfPossible();
+  }
+
+  // ---- requests and events ----
+
+  /** Creates a shell from `#saved`. It is ignored once another one has replaced it. */
+  #createShell(): ClientShell {
+    const save = (state: SavedState): void => {
+      if (shell !== this.#shell) return;
+      this.#saved = state;
+      this.#save(state);
+    };
+    const shell: ClientShell = new ClientShell(
+      { ...webClientOptions(), acknowledge: 'when-shown' },
+      { connect: connectWeb, saved: this.#saved, save },
+      (event) => {
+        if (shell === this.#shell) this.#onEvent(event);
+      },
+    );
+    return shell;
+  }
+
+  async #send(line: string, answer: Answer, signal?: AbortSignal): Promise<void> {
+    this.#openRequests += 1;
+    const reply = await this.#requestOnce(line, signal);
+    this.#openRequests -= 1;
+
+    this.#onReply(reply, answer);
+    this.#onChange();
+  }
+
+  /** Sends a request under the current ID, and never under another. */
+  async #requestOnce(line: string, signal?: AbortSignal): Promise<ClientReply> {
+    try {
+      return await this.#shell.request(line, { signal });
+    } catch (error) {
+      if (!(error instanceof ClientError)) throw error;
+      return notTaken(line, error.message);
+    }
+  }
+
+  #onReply(reply: ClientReply, answer: Answer): void {
+    const move = lacksLogin(reply) ? this.#onLoginEnded() : null;
+    if (move === null) return answer(reply);
+
+    move.postponed.push({ refusal: reply, answer });
+    this.#saveIfPossible();
+  }
+
+  #onEvent(event: ClientEvent): void {
+    // This is the reply to a command from before the page was loaded.
+    if (event.kind === 'reply')
+      return this.#onReply(event.reply, (reply) => this.#events.onEvent({ kind: 'reply', reply }));
+
+    if (event.kind === 'status' && event.status.kind === 'stopped') {
+      this.#isStopped = true;
+      this.#onChange();
+    }
+
+    const endsLogin = event.kind === 'expired' || (event.kind === 'notice' && event.name === 'logged-out');
+    const move = endsLogin ? this.#onLoginEnded() : null;
+    if (move === null) this.#events.onEvent(event);
+    else move.ending ??= event;
+  }
+
+  /** During a move, the saved state keeps the login and the postponed commands, so a reload loses neither. */
+  #save(state: SavedState): void {
+    const { login = state.login, postponed = [] } = this.#move ?? {};
+    const writes = postponed.map(({ refusal }) => refusal.line).filter((line) => !isQuery(line));
+
+    this.#onChange();
+    this.#events.save({ ...state, login, waiting: [...writes, ...state.waiting] });
+  }
+
+  #saveIfPossible(): void {
+    try {
+      if (this.#saved !== null) this.#save(this.#saved);
+    } catch (error) {
+      // The shell's next save fails too, and stops the client.
+      if (!(error instanceof ClientError)) throw error;
+    }
+  }
+
+  // ---- waiting ----
+
+  get #isSettled(): boolean {
+    return this.#openRequests === 0 && this.#shell.unanswered === 0;
+  }
+
+  #mayWait(signal: AbortSignal | undefined): boolean {
+    return !this.#isStopped && signal?.aborted !== true;
+  }
+
+  #nextChange(signal: AbortSignal | undefined): Promise<void> {
+    return new Promise((resolve) => {
+      const stopListening = whenAborted(signal, resolve);
+      this.#waitingForChange.push(stopListening, resolve);
+    });
+  }
+
+  #onChange(): void {
+    for (const wake of this.#waitingForChange.splice(0)) wake();
+  }
+}
+
+const lacksLogin = ({ code, text }: ClientReply): boolean => code === 'denied' && text === LOGIN_NEEDED;
+
+function notTaken(line: string, text: string): ClientReply {
+  return { ticket: null, number: null, line, code: 'not-taken', lines: [], text };
+}
