@@ -147,7 +147,8 @@ describe('signing out under version 10 (needs Chromium)', () => {
     const signedIn = [...ids];
     await signOut(first);
     for (const tab of [first, second]) await untilSignInScreen(tab);
-    expect(await Promise.all(signedIn.map(isLoggedIn))).toEqual([false, false]);
+    // Each tab had one ID at the sign-in screen, and another for its login.
+    expect(await Promise.all(signedIn.map(isLoggedIn))).toEqual([false, false, false, false]);
   });
 
   it('ends the login through another node if the node that served the page is dead', async () => {

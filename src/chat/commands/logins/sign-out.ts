@@ -1,7 +1,6 @@
 /*
  * Signing out, in two forms that each take a list of client IDs. `sign-out|others` ends the account's logins,
- * except the caller's and the listed ones. `sign-out|clients` ends only the listed ones. The page lists the
- * devices of its browser's tabs in both.
+ * except the caller's and the listed ones. `sign-out|clients` ends only the listed ones.
  */
 
 import type { ClientKey } from '../../ids.ts';
