@@ -134,6 +134,8 @@ export class ClientMachine {
         return this.#acceptCommand(input);
       case 'give-up':
         return this.#applyAction(this.#session.giveUp(input.requestId, this.#nowMs));
+      case 'give-up-unsent':
+        return this.#session.giveUpUnsent();
       case 'read':
         return this.#session.shown.markRead(input.id, this.#nowMs);
       case 'backlog':

@@ -278,6 +278,13 @@ export class ClientSession {
     return this.#giveUpMatching((command) => command.requestId === requestId, nowMs);
   }
 
+  /** Gives up the commands that were never sent, or only those that match. */
+  giveUpUnsent(matches: (command: WaitingCommand) => boolean = () => true): void {
+    const waiting = this.#outbox.waiting.filter(matches);
+    this.#outbox.dropWaiting(new Set(waiting));
+    for (const command of waiting) this.#emitReply(command, null, 'unavailable', [], GAVE_UP_NOT_RUN);
+  }
+
   /** Reports the unanswered commands when the client closes. */
   close(): void {
     if (this.#options.atClose === 'keep') return this.#reportSavedCommands();
@@ -489,9 +496,7 @@ export class ClientSession {
       if (this.#giveUpSent(command, nowMs) === 'login-in-doubt') action = { kind: 'reconnect' };
     }
 
-    const waiting = this.#outbox.waiting.filter(matches);
-    this.#outbox.dropWaiting(new Set(waiting));
-    for (const command of waiting) this.#emitReply(command, null, 'unavailable', [], GAVE_UP_NOT_RUN);
+    this.giveUpUnsent(matches);
     return action;
   }
 

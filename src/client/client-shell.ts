@@ -192,6 +192,11 @@ export class ClientShell {
     return this.#request(line, options);
   }
 
+  /** Gives up the commands that were never sent. Their replies have the code `unavailable`. */
+  giveUpUnsent(): void {
+    this.#handle({ kind: 'give-up-unsent' });
+  }
+
   /** Marks a message as handled by the user. */
   markRead(id: number): void {
     this.#hasReadSinceBye = true;

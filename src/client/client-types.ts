@@ -198,6 +198,8 @@ export type ClientInput =
   | { readonly kind: 'start' }
   | CommandInput
   | GiveUpInput
+  /** Give up all commands that were never sent. */
+  | { readonly kind: 'give-up-unsent' }
   /** The user has handled this message, so it may be acknowledged. */
   | { readonly kind: 'read'; readonly id: number }
   /** The number of messages that the user has not taken yet. */

@@ -279,6 +279,56 @@ describe("a tab's next ID", () => {
     await expectUseless(copied);
   });
 
+  it('gives way to a sign-out if that copy has used up all numbers', async () => {
+    const user = await createUser();
+    const [copied = ''] = await clientIdsOf(user);
+    await ask(`hello|${copied}|${2 ** 50}|device`);
+
+    await signOutOthers(user);
+    await user.page.getByText('Another browser used a copy of your login').waitFor();
+    await expect.poll(() => hasLogin(cluster, copied)).toBe(false);
+  });
+
+  it('sends nothing as the account to which a copy has logged the old ID in', async () => {
+    const user = await createUser();
+    const [own] = await clientIdsOf(user);
+    const tab = await openTab(user);
+    const link = await addLossyLink(tab);
+    const copied = (await clientIdsOf(user)).find((id) => id !== own);
+    link.loses = 'all';
+    for (const text of ['first', 'second']) await tab.send(text);
+    await endOthers(user);
+
+    const copy = await cluster.connect('n1');
+    copy.write(`hello|${copied}|1|device\n#900|0|host123\n`);
+    while (!(await copy.nextLine()).startsWith('#900|ok'));
+    await link.repair();
+
+    await expect.poll(() => storedTexts(user)).toEqual(['first', 'second']);
+    expect(await ask('0|host123', `history|${roomOf(user)}`)).not.toMatch(/\|host\|.*\|text\|/);
+  });
+
+  it('is made although another login voids each login code', async () => {
+    const user = await createUser();
+    const intruder = await cluster.connect('n1');
+    await intruder.ask(`0|${user.name}123`);
+    await user.page.routeWebSocket('**/pipe', (socket) => {
+      const node = socket.connectToServer();
+      socket.onMessage(async (text) => {
+        if (text.includes('|enter|')) {
+          intruder.write(`#x|pass|${'x'.repeat(16)}\n`);
+          while (!(await intruder.nextLine()).startsWith('#x|'));
+        }
+        node.send(text);
+      });
+    });
+    await user.page.reload();
+    const copied = await clientIdsOf(user);
+
+    await endOthers(user);
+    await expectUseless(copied);
+  });
+
   it('is not made for a wrong password', async () => {
     const user = await openPage();
     await user.createAccount('another long password');

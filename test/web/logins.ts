@@ -48,5 +48,5 @@ export async function hasLogin(cluster: RealCluster, clientId: string): Promise<
   let line = '';
   while (!line.startsWith('#999|')) line = await client.nextLine();
   client.destroy();
-  return !line.includes('login your account first');
+  return !/login your account first|^#999\|expired/.test(line);
 }

@@ -68,6 +68,7 @@ export const texts: Language['texts'] = {
   otherTab: 'Der Chat ist jetzt in einem anderen Tab geöffnet.',
   passwordChanged: 'Dein Passwort wurde geändert. Melde dich mit dem neuen an.',
   ssoExpired: 'Deine Sitzung ist abgelaufen. Melde dich wieder mit {name} an.',
+  loginCopied: 'Ein anderer Browser hat eine Kopie deiner Anmeldung benutzt, daher wurde nichts geändert. Melde dich an und versuche es noch einmal.',
   signedOut: 'Du wurdest abgemeldet. Melde dich neu an.',
   reloadHere: 'Hier weitermachen',
   // The connection

@@ -71,6 +71,7 @@ export const texts = {
   otherTab: 'The chat is now open in another tab.',
   passwordChanged: 'Your password has been changed. Sign in with the new one.',
   ssoExpired: 'Your session has expired. Sign in with {name} again.',
+  loginCopied: 'Another browser used a copy of your login, so nothing was changed. Sign in, and try again.',
   signedOut: 'You have been signed out. Sign in again.',
   reloadHere: 'Use it here',
   // The connection

@@ -68,6 +68,7 @@ export const texts: Language['texts'] = {
   otherTab: 'El chat está ahora abierto en otra pestaña.',
   passwordChanged: 'Tu contraseña ha cambiado. Inicia sesión con la nueva.',
   ssoExpired: 'Tu sesión ha caducado. Vuelve a iniciar sesión con {name}.',
+  loginCopied: 'Otro navegador usó una copia de tu sesión, así que no se cambió nada. Inicia sesión y vuelve a intentarlo.',
   signedOut: 'Se ha cerrado tu sesión. Vuelve a iniciarla.',
   reloadHere: 'Continuar aquí',
   // The connection

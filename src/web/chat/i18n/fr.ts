@@ -68,6 +68,7 @@ export const texts: Language['texts'] = {
   otherTab: 'La messagerie est maintenant ouverte dans un autre onglet.',
   passwordChanged: 'Votre mot de passe a été changé. Connectez-vous avec le nouveau.',
   ssoExpired: 'Votre session a expiré. Reconnectez-vous avec {name}.',
+  loginCopied: 'Un autre navigateur a utilisé une copie de votre session, donc rien n’a été modifié. Reconnectez-vous, puis réessayez.',
   signedOut: 'Vous avez été déconnecté. Reconnectez-vous.',
   reloadHere: 'Continuer ici',
   // The connection

@@ -34,7 +34,7 @@ export interface Device {
    * still be open.
    */
   readonly holder: { readonly tab: string; readonly leftAtMs: number | null } | null;
-  /** Set for a successor that has no client yet. See `successors.ts`. */
+  /** Set for a successor whose client is still to come. See `successors.ts`. */
   readonly promisedUntilMs?: number | undefined;
 }
 
@@ -55,7 +55,7 @@ const SUCCESSOR_SUFFIX = '.next';
 export const successorOf = (name: string): string => name + SUCCESSOR_SUFFIX;
 export const isSuccessor = (name: string): boolean => name.endsWith(SUCCESSOR_SUFFIX);
 
-/** The devices of this browser, in its storage. A tab writes only to the one that it holds. */
+/** The devices of this browser, in its storage. A tab writes to those that it holds, and to successors. */
 export class DeviceStorage {
   readonly #storage: BrowserStorage;
   /** The unique ID of this tab. */
@@ -129,18 +129,12 @@ export class DeviceStorage {
     }
   }
 
-  /** Announces a successor for another tab's device, unless it has one already. */
-  promiseSuccessor(name: string, account: Account, promisedUntilMs: number): void {
-    if (this.read(successorOf(name)).saved === null) this.#storeSuccessor(name, { account, promisedUntilMs });
-  }
-
-  saveSuccessor(name: string, account: Account, saved: SavedState): void {
-    this.#storeSuccessor(name, { account, state: JSON.stringify(saved) });
-  }
-
-  #storeSuccessor(name: string, successor: StoredDevice): void {
+  /** Saves the successor of another tab's device. With `promisedUntilMs`, a newer one is on its way. */
+  saveSuccessor(name: string, account: Account, saved: SavedState | null, promisedUntilMs = 0): void {
     // The device may have been signed out meanwhile, and then nothing may be left behind.
     if ((this.read(name).saved?.login ?? null) === null) return;
+
+    const successor: StoredDevice = { account, state: JSON.stringify(saved ?? {}), promisedUntilMs };
     try {
       this.#storage.setItem(DEVICE_KEY + successorOf(name), JSON.stringify(successor));
     } catch {

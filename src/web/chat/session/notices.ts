@@ -13,6 +13,8 @@ const LOGOUT_REASONS = {
   password: 'passwordChanged',
   operator: 'operatorSignedOut',
   'signed-out': 'signedOutElsewhere',
+  // Only the page itself gives this reason.
+  copied: 'loginCopied',
 } as const;
 
 /** The sentence that explains a `!logged-out` notice. */

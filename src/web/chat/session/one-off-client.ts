@@ -4,15 +4,15 @@ import { ClientError } from '../../../client/requests.ts';
 import type { SavedState } from '../../../client/saved-state.ts';
 import { connectWeb, webClientOptions } from './connection.ts';
 
-export interface OneOffResult {
+export interface OneOffClient {
   /** Null if none came in time. */
   readonly reply: ClientReply | null;
-  /** The state with which another client can continue under the same ID. */
-  readonly saved: SavedState | null;
+  /** Disconnects. Returns the state with which another client can continue the login; null without one. */
+  readonly close: () => Promise<SavedState | null>;
 }
 
 /** Sends one command under a new client ID, which the browser does not save. */
-export async function requestAsNewClient(line: string, timeoutMs: number): Promise<OneOffResult> {
+export async function requestAsNewClient(line: string, timeoutMs: number): Promise<OneOffClient> {
   let saved: SavedState | null = null;
   // The goodbye may stay unanswered, and the next client must not repeat it.
   const save = (state: SavedState): void => void (saved = { ...state, unanswered: [], waiting: [] });
@@ -30,8 +30,6 @@ export async function requestAsNewClient(line: string, timeoutMs: number): Promi
     reply = await client.request(line, { signal: AbortSignal.timeout(timeoutMs) });
   } catch (error) {
     if (!(error instanceof ClientError)) throw error;
-  } finally {
-    await client.close(0);
   }
-  return { reply, saved };
+  return { reply, close: () => client.close(0).then(() => (client.login === null ? null : saved)) };
 }

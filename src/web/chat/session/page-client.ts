@@ -13,7 +13,7 @@ import { whenAborted } from '../../../base/arguments.ts';
 import { MINUTE_MS } from '../../../base/units.ts';
 import { LOGIN_NEEDED } from '../../../chat/text/read-replies.ts';
 import { refusalIn } from '../../../chat/text/refusals.ts';
-import { ClientShell } from '../../../client/client-shell.ts';
+import { ClientShell, type ClientPlatform } from '../../../client/client-shell.ts';
 import type { ClientEvent, ClientReply } from '../../../client/client-types.ts';
 import { isQuery } from '../../../client/query-pipelining.ts';
 import { ClientError } from '../../../client/requests.ts';
@@ -21,7 +21,8 @@ import { newSecretCode, type SavedState } from '../../../client/saved-state.ts';
 import { say } from '../i18n/say.ts';
 import { connectWeb, webClientOptions } from './connection.ts';
 import { successorOf, type Device, type DeviceStorage } from './device-storage.ts';
-import { requestAsNewClient } from './one-off-client.ts';
+import { requestAsNewClient, type OneOffClient } from './one-off-client.ts';
+import { endLoginsOf } from './sign-out.ts';
 import { expectsSuccessor, waitForSuccessor } from './successors.ts';
 
 /** A login code is valid for this long. */
@@ -33,7 +34,7 @@ const FAR_NUMBER = 2 ** 40;
 /** How often a program checks whether its cluster supports devices by now. */
 const REPLACE_PROGRAM_EVERY_MS = 5_000;
 
-const LOGGED_OUT: ClientEvent = { kind: 'notice', name: 'logged-out', text: '' };
+const LOGGED_OUT = { kind: 'notice', name: 'logged-out', text: '' } as const;
 
 export interface PageClientEvents {
   /** Saves the state in the device. Throws `ClientError` if that fails. */
@@ -47,11 +48,11 @@ export interface PageClientEvents {
 export interface NewIdOptions {
   readonly signal?: AbortSignal;
   /** What happens if the current login cannot move to the new ID. */
-  readonly ifLoginStays: 'refuse' | 'sign-out';
+  readonly ifMoveFails: 'refuse' | 'sign-out';
 }
 
 type NewLogin =
-  | { readonly kind: 'logged-in'; readonly saved: SavedState }
+  | { readonly kind: 'logged-in'; readonly close: OneOffClient['close'] }
   | { readonly kind: 'refused'; readonly reply: ClientReply };
 
 /** Passes a command's final reply to whoever waits for it. */
@@ -63,6 +64,10 @@ interface Move {
   readonly postponed: { readonly refusal: ClientReply; readonly answer: Answer }[];
   /** The event that has reported the end of the old login. It is passed on only if the move fails. */
   ending: ClientEvent | null;
+  /** Set for a move to a successor, during which the old ID gets no new commands. */
+  isOldIdRetired?: true;
+  /** The request that ends whatever login a retired ID has now. */
+  signOut?: Promise<unknown>;
 }
 
 export class PageClient {
@@ -87,6 +92,7 @@ export class PageClient {
     this.#events = events;
     this.#saved = saved;
     this.#shell = this.#createShell();
+    addEventListener('storage', this.#takeSuccessor);
   }
 
   /** The client under the current ID. */
@@ -100,10 +106,10 @@ export class PageClient {
   }
 
   /** Takes a new ID, with the current login if there is one, and sends the request under that ID. */
-  requestWithNewId(line: string, { signal, ifLoginStays }: NewIdOptions): Promise<ClientReply> {
+  requestWithNewId(line: string, { signal, ifMoveFails }: NewIdOptions): Promise<ClientReply> {
     return this.#inTurn(async () => {
       const refusal = await this.#moveLogin(signal);
-      if (refusal !== null && ifLoginStays === 'refuse' && this.#shell.login !== null) return refusal;
+      if (refusal !== null && ifMoveFails === 'refuse' && this.#shell.login !== null) return refusal;
 
       // This switch is left out only after an abort or a stop, and then the shell rejects the request too.
       if (refusal !== null) await this.#switchWhenSettled(null, signal);
@@ -118,10 +124,11 @@ export class PageClient {
       const activation = await this.#requestOnce(`pass|${code}`, signal);
       if (activation.code !== 'ok') return { kind: 'refused', reply: activation };
 
-      const { reply, saved } = await requestAsNewClient(`enter|${login}|${code}`, ENTER_TIMEOUT_MS);
-      if (reply === null) return { kind: 'refused', reply: notTaken('', say('noServerNow')) };
-      if (reply.code === 'ok' && saved !== null) return { kind: 'logged-in', saved };
+      const { reply, close } = await requestAsNewClient(`enter|${login}|${code}`, ENTER_TIMEOUT_MS);
+      if (reply?.code === 'ok') return { kind: 'logged-in', close };
 
+      await close();
+      if (reply === null) return { kind: 'refused', reply: notTaken('', say('noServerNow')) };
       const wasCodeVoided = refusalIn(reply.text)?.reason === 'no-pass';
       if (!wasCodeVoided || attempt === MAX_LOGIN_ATTEMPTS) return { kind: 'refused', reply };
     }
@@ -152,6 +159,7 @@ export class PageClient {
   /** Disconnects. Unanswered commands stay in the saved state. */
   async close(waitMs?: number): Promise<void> {
     this.#isStopped = true;
+    removeEventListener('storage', this.#takeSuccessor);
     await this.#shell.close(waitMs);
   }
 
@@ -169,26 +177,33 @@ export class PageClient {
     const { login } = this.#shell;
     if (login === null || this.#move !== null) return notTaken('', say('signedOut'));
 
-    this.#move = { login, postponed: [], ending: null };
+    const move: Move = { login, postponed: [], ending: null };
+    this.#move = move;
     const next = await this.logInNewClient(login, signal);
+    const saved = next.kind === 'logged-in' ? await next.close() : null;
+    if (saved !== null && (await this.#switchWhenSettled(saved, signal))) return null;
 
-    // Another tab may have ended this login first.
-    const hasEnded = next.kind === 'refused' && lacksLogin(next.reply);
-    if (hasEnded && expectsSuccessor(this.#devices, this.#device, login)) {
-      await this.#moveToSuccessor();
-      return this.#moveLogin(signal);
+    const refusal = next.kind === 'refused' ? next.reply : notTaken('', say('noServerNow'));
+    if (await this.#removeObstacle(move, refusal)) return this.#moveLogin(signal);
+    this.#giveUpMove();
+    return refusal;
+  }
+
+  /** Acts on the refusal of a login code. Returns whether another attempt may succeed. */
+  async #removeObstacle(move: Move, refusal: ClientReply): Promise<boolean> {
+    // Another tab has ended this login first.
+    if (lacksLogin(refusal) && expectsSuccessor(this.#devices, this.#device, move.login)) {
+      await this.#moveToSuccessor(move);
+      return true;
     }
 
-    // A copy of this ID may have used up its next numbers. That must not keep the user from shutting it out.
-    const isNumberUsed = next.kind === 'refused' && ['below-floor', 'conflict'].includes(next.reply.code);
-    if (isNumberUsed && this.#saved !== null && this.#saved.nextNumber < FAR_NUMBER) {
-      const skipped = { ...this.#saved, nextNumber: FAR_NUMBER, unanswered: [], waiting: [] };
-      if (await this.#switchWhenSettled(skipped, signal)) return this.#moveLogin(signal);
-    }
-
-    const hasSwitched = next.kind === 'logged-in' && (await this.#switchWhenSettled(next.saved, signal));
-    if (!hasSwitched) this.#giveUpMove();
-    return next.kind === 'refused' ? next.reply : null;
+    // A copy of this ID has used its next command numbers. If skipping them fails too, only a sign-out shuts
+    // that copy out.
+    if (this.#saved === null || !['below-floor', 'conflict'].includes(refusal.code)) return false;
+    if (this.#saved.nextNumber < FAR_NUMBER)
+      return this.#switchWhenSettled({ ...this.#saved, nextNumber: FAR_NUMBER, unanswered: [], waiting: [] });
+    if (await this.#switchWhenSettled(null)) this.#events.onEvent({ ...LOGGED_OUT, text: 'copied' });
+    return false;
   }
 
   /** Handles a sign that the login has ended. Returns the move that may continue it, if there is one. */
@@ -196,12 +211,23 @@ export class PageClient {
     const login = this.#saved?.login ?? null;
     if (this.#move === null && login !== null && expectsSuccessor(this.#devices, this.#device, login)) {
       this.#move = { login, postponed: [], ending: null };
-      void this.#moveToSuccessor();
+      void this.#moveToSuccessor(this.#move);
     }
     return this.#move;
   }
 
-  async #moveToSuccessor(): Promise<void> {
+  /**
+   * Begins the move if the device has a successor. No logout may announce that, because somebody with a copy
+   * of the old ID can log it in to their own account. They would then read what this tab sends.
+   */
+  readonly #takeSuccessor = (): void => {
+    if (this.#devices.read(successorOf(this.#device)).saved !== null) this.#onLoginEnded();
+  };
+
+  async #moveToSuccessor(move: Move): Promise<void> {
+    move.isOldIdRetired = true;
+    this.#shell.giveUpUnsent();
+
     const successor = await waitForSuccessor(this.#devices, this.#device);
     const hasSwitched = successor !== null && (await this.#switchWhenSettled(successor));
 
@@ -258,7 +284,7 @@ export class PageClient {
     };
     const shell: ClientShell = new ClientShell(
       { ...webClientOptions(), acknowledge: 'when-shown' },
-      { connect: connectWeb, saved: this.#saved, save },
+      { connect: this.#connect, saved: this.#saved, save },
       (event) => {
         if (shell === this.#shell) this.#onEvent(event);
       },
@@ -266,7 +292,21 @@ export class PageClient {
     return shell;
   }
 
+  /** A retired ID still resends its numbered commands. Its handshake waits until it is logged out. */
+  readonly #connect: ClientPlatform['connect'] = (node, listener) => {
+    const opened = (): void => {
+      this.#takeSuccessor();
+      if (this.#move?.isOldIdRetired !== true) return listener.opened();
+
+      this.#move.signOut ??= endLoginsOf([{ saved: this.#saved }]);
+      void this.#move.signOut.then(() => listener.opened());
+    };
+    return connectWeb(node, { ...listener, opened });
+  };
+
   async #send(line: string, answer: Answer, signal?: AbortSignal): Promise<void> {
+    if (this.#move?.isOldIdRetired === true) return this.#postpone(this.#move, notSent(line), answer);
+
     this.#openRequests += 1;
     const reply = await this.#requestOnce(line, signal);
     this.#openRequests -= 1;
@@ -286,10 +326,20 @@ export class PageClient {
   }
 
   #onReply(reply: ClientReply, answer: Answer): void {
-    const move = lacksLogin(reply) ? this.#onLoginEnded() : null;
-    if (move === null) return answer(reply);
+    // Only `giveUpUnsent` causes this code, because the client retries a node's `unavailable`.
+    if (reply.code === 'unavailable' && this.#move !== null)
+      return this.#postpone(this.#move, notSent(reply.line), answer);
 
-    move.postponed.push({ refusal: reply, answer });
+    const move = lacksLogin(reply) ? this.#onLoginEnded() : null;
+    if (move === null) answer(reply);
+    else this.#postpone(move, reply, answer);
+  }
+
+  #postpone({ postponed }: Move, refusal: ClientReply, answer: Answer): void {
+    // A numbered command is refused later than the unsent ones, but the user has issued it earlier.
+    const firstUnsent = postponed.findIndex((it) => it.refusal.number === null);
+    const isLast = refusal.number === null || firstUnsent === -1;
+    postponed.splice(isLast ? postponed.length : firstUnsent, 0, { refusal, answer });
     this.#saveIfPossible();
   }
 
@@ -350,6 +400,8 @@ export class PageClient {
 }
 
 const lacksLogin = ({ code, text }: ClientReply): boolean => code === 'denied' && text === LOGIN_NEEDED;
+
+const notSent = (line: string): ClientReply => notTaken(line, LOGIN_NEEDED);
 
 function notTaken(line: string, text: string): ClientReply {
   return { ticket: null, number: null, line, code: 'not-taken', lines: [], text };

@@ -2,16 +2,18 @@
  * Keeps this browser's other tabs signed in when one tab ends all other logins of its account.
  *
  * No client ID is spared, because somebody may have copied it. Instead, that tab logs in a new client for
- * each other device, and saves it as the device's "successor". The device switches to it when it finds its
- * own login ended. For a frozen or closed tab, that may be days later.
+ * each other device, and saves it as the device's "successor". The device's own tab then switches to it.
+ * For a frozen or closed tab, that may be days later.
  */
 
 import { MINUTE_MS } from '../../../base/units.ts';
+import { refusalIn } from '../../../chat/text/refusals.ts';
 import type { ClientReply } from '../../../client/client-types.ts';
 import type { Account } from '../../../client/requests.ts';
 import type { SavedState } from '../../../client/saved-state.ts';
 import { keyOf } from '../model/conversation.ts';
 import { hasWorkLeft, isSuccessor, successorOf, type Device, type DeviceStorage } from './device-storage.ts';
+import type { OneOffClient } from './one-off-client.ts';
 import type { PageClient } from './page-client.ts';
 
 /** A promise of a successor lapses after this time, unless its tab is still open and renews it. */
@@ -20,57 +22,87 @@ const RENEW_EVERY_MS = PROMISE_MS / 3;
 /** A tab gets no event for its own changes to the storage, so it also polls. */
 const POLL_MS = 250;
 
-/**
- * Runs a command that ends the account's other logins, and gives its other devices successors.
- * @param own the name of the client's own device.
- */
-export async function withSuccessors(
-  {
-    devices,
-    own,
-    client,
-  }: { readonly devices: DeviceStorage; readonly own: string; readonly client: PageClient },
-  account: Account,
-  runCommand: () => Promise<ClientReply>,
-): Promise<ClientReply> {
+interface ActingTab {
+  readonly devices: DeviceStorage;
+  /** The name of its own device. */
+  readonly own: string;
+  readonly client: PageClient;
+  readonly account: Account;
+}
+
+/** Sends a command that ends the account's other logins, and gives its other devices successors. */
+export async function endOtherLogins(tab: ActingTab, line: string): Promise<ClientReply> {
+  const { devices, own, client, account } = tab;
   const isOtherLogin = ({ name, saved }: Device): boolean =>
     name !== own && !isSuccessor(name) && (saved?.login ?? null) !== null;
-  const others = new Set(
-    devices
-      .of(account)
-      .filter(isOtherLogin)
-      .map(({ name }) => name),
-  );
+  const others = devices
+    .of(account)
+    .filter(isOtherLogin)
+    .map(({ name }) => name);
+
+  // A frozen tab may still have a successor from an earlier time, which stays valid if the command fails.
+  const earlier = (name: string): SavedState | null => devices.read(successorOf(name)).saved;
 
   // The promises come first, so that a tab that hears of its logout waits instead of signing out.
   const promise = (): void => {
-    for (const name of others) devices.promiseSuccessor(name, account, Date.now() + PROMISE_MS);
+    for (const name of others) devices.saveSuccessor(name, account, earlier(name), Date.now() + PROMISE_MS);
   };
   promise();
   const renewal = setInterval(promise, RENEW_EVERY_MS);
+  addEventListener('beforeunload', askBeforeClosing);
 
   try {
-    const reply = await runCommand();
-    if (reply.code !== 'ok') return reply;
+    const reply = await requestDespiteIntruder(client, line);
+    const successors = reply.code === 'ok' ? await logInSuccessors(tab, others) : null;
 
-    // An account has one login code at a time, so the devices take turns.
     for (const name of others) {
-      const device = devices.read(name);
-      const isClosed = device.holder?.leftAtMs !== null;
-      if (isClosed && !hasWorkLeft(device)) devices.remove(name);
-      else {
-        const login = await client.logInNewClient(account.id);
-        if (login.kind === 'refused') break;
-        devices.saveSuccessor(name, account, login.saved);
-      }
-      others.delete(name);
+      const saved = successors?.get(name) ?? earlier(name);
+      if (saved === null) devices.remove(successorOf(name));
+      else devices.saveSuccessor(name, account, saved);
     }
     return reply;
   } finally {
     clearInterval(renewal);
-    for (const name of [...others].map(successorOf))
-      if (devices.read(name).saved === null) devices.remove(name);
+    removeEventListener('beforeunload', askBeforeClosing);
   }
+}
+
+const askBeforeClosing = (event: Event): void => event.preventDefault();
+
+/** Sends the command under a new ID, even if another login of the account keeps voiding the login codes. */
+async function requestDespiteIntruder(client: PageClient, line: string): Promise<ClientReply> {
+  const reply = await client.requestWithNewId(line, { ifMoveFails: 'refuse' });
+  if (refusalIn(reply.text)?.reason !== 'no-pass') return reply;
+
+  // Before version 10, only the change of the password itself can end that login.
+  const { code } = await client.request('sign-out|others');
+  return code === 'invalid' ? client.request(line) : client.requestWithNewId(line, { ifMoveFails: 'refuse' });
+}
+
+/** Returns a new login for each device that still needs one, by its name. Removes the other devices. */
+async function logInSuccessors(
+  { devices, client, account }: ActingTab,
+  names: readonly string[],
+): Promise<ReadonlyMap<string, SavedState | null>> {
+  // An account has one login code at a time, so the devices take turns.
+  const logins = new Map<string, OneOffClient['close']>();
+  for (const name of names) {
+    const device = devices.read(name);
+    const mayBeOpen = device.holder !== null && device.holder.leftAtMs === null;
+    if (!mayBeOpen && !hasWorkLeft(device)) {
+      devices.remove(name);
+      continue;
+    }
+
+    const login = await client.logInNewClient(account.id);
+    if (login.kind === 'refused') break;
+    logins.set(name, login.close);
+  }
+
+  // They disconnect only now. An account at its limit loses idle clients first, and must keep these.
+  const states = new Map<string, SavedState | null>();
+  for (const [name, close] of logins) states.set(name, await close());
+  return states;
 }
 
 /** Whether the device has a successor for this account ID, or the promise of one. */
@@ -81,7 +113,7 @@ export const expectsSuccessor = (devices: DeviceStorage, name: string, login: st
 export async function waitForSuccessor(devices: DeviceStorage, name: string): Promise<SavedState | null> {
   for (;;) {
     const { saved, promisedUntilMs = 0 } = devices.read(successorOf(name));
-    if (saved !== null || Date.now() >= promisedUntilMs) return saved;
+    if (Date.now() >= promisedUntilMs) return saved;
 
     // The event matters in a background tab, whose timers may fire only once a minute.
     const listening = new AbortController();
