@@ -1,7 +1,7 @@
 /*
- * Finds the events of a decided command for the node's security log: logins, changes of accounts, and the
- * webhooks and invitations that users create. They follow from the command's changes, so a refusal or a retry
- * has no events.
+ * Finds the events of a decided command for the node's security log: logins, sign-outs, changes of accounts,
+ * and the webhooks and invitations that users create. They follow from the command's changes, so a refusal or
+ * a retry has no events.
  */
 
 import type { CommandBody } from './commands/index.ts';
@@ -43,13 +43,43 @@ export function accountEventsOf(
   for (const change of changes) {
     const event = body.kind === 'hook' ? webhookEventOf(state, change, body) : eventOfChange(state, change);
     if (event !== null) events.push({ ...event, ...authorityOf(body) });
+    if (change.kind === 'dropAppPassword' || change.kind === 'dropAppPasswords')
+      events.push(...revokedAppEventsOf(state, change).map((it) => ({ ...it, ...authorityOf(body) })));
   }
+
+  if (body.kind === 'sign-out' || (body.kind === 'operate' && body.command.kind === 'log-out'))
+    events.push(...signOutEventsOf(state, changes).map((it) => ({ ...it, ...authorityOf(body) })));
 
   // A retry gets the stored result of a login, without its changes.
   const logsIn = result.kind === 'logged-in' || result.kind === 'created';
   if (logsIn && changes.some(({ kind }) => LOGIN_CHANGES.has(kind)))
     events.push({ kind: 'login', name: result.name, ...authorityOf(body) });
   return events;
+}
+
+function revokedAppEventsOf(
+  { accounts, appsOf }: ChatState,
+  change: Extract<Change, { readonly kind: 'dropAppPassword' | 'dropAppPasswords' }>,
+): readonly BareEvent[] {
+  const name = accounts.get(change.account)?.name ?? '';
+  const apps = change.kind === 'dropAppPassword' ? [change] : appsOf.of(change.account);
+  return apps.map((app) => ({ kind: 'app-password-revoked', name, details: { app: app.name } }));
+}
+
+/**
+ * One event for each account that a sign-out affects. A sign-out of all devices counts even if none was
+ * logged in, because it also ends push subscriptions. It has a kind of its own, so that routine sign-outs
+ * cannot use up its rate limit.
+ */
+function signOutEventsOf({ accounts, clients }: ChatState, changes: readonly Change[]): readonly BareEvent[] {
+  const isEverywhere = changes.some(({ kind }) => kind === 'dropSubscriptions');
+  const affected = changes.flatMap((change) => {
+    if (change.kind === 'endDeviceLogin') return clients.get(change.client)?.account ?? [];
+    return change.kind === 'endSession' || change.kind === 'dropSubscriptions' ? change.account : [];
+  });
+
+  const kind = isEverywhere ? 'signed-out-everywhere' : 'signed-out';
+  return [...new Set(affected)].map((account) => ({ kind, name: accounts.get(account)?.name ?? '' }));
 }
 
 /** The event of a change by which a code opens a room: a new webhook, a new code, or a further room. */

@@ -187,6 +187,9 @@ function clientStatusOf(status: ConnectionStatus): ConnectionView['client'] {
 export interface AccountEvent {
   readonly kind:
     | 'login'
+    | 'signed-out'
+    | 'signed-out-everywhere'
+    | 'app-password-revoked'
     | 'password-changed'
     | 'password-removed'
     | 'email-changed'
@@ -200,8 +203,11 @@ export interface AccountEvent {
   readonly via: string;
   /** The operator's name, if `via` is `operator`. */
   readonly operator?: string;
-  /** What the user has created: a webhook's name with its room, or an invitation's number. */
-  readonly details?: { readonly webhook: string; readonly room: string } | { readonly invitation: number };
+  /** A webhook's name with its room, an invitation's number, or an app password's name. */
+  readonly details?:
+    | { readonly webhook: string; readonly room: string }
+    | { readonly invitation: number }
+    | { readonly app: string };
 }
 
 /** Watches the commands of one run of a node. Those of earlier runs, which a start replays, are left out. */

@@ -8,6 +8,9 @@ import type { Reporter } from '../../transport/pipe/reports.ts';
 
 const SENTENCES: Readonly<Record<AccountEvent['kind'], (name: string) => string>> = {
   login: (name) => `${name} logged in`,
+  'signed-out': (name) => `a client of ${name} was signed out`,
+  'signed-out-everywhere': (name) => `the devices of ${name} were signed out`,
+  'app-password-revoked': (name) => `an app password of ${name} was revoked`,
   'password-changed': (name) => `the password of ${name} was changed`,
   'password-removed': (name) => `the password of ${name} was removed`,
   'email-changed': (name) => `the email address of ${name} was changed`,

@@ -116,6 +116,41 @@ describe('security log', () => {
     expect(takeEvents()).toEqual(['invitation-created ann123 session', 'login ben123 sign-up']);
   });
 
+  const PHONE = 'p'.repeat(22);
+  const REVOKED = 'app-password-revoked ann123';
+  it.each([
+    [`sign-out|clients|${PHONE}`, ['signed-out ann123 session']],
+    [`sign-out|clients|${'x'.repeat(22)}`, []],
+    ['sign-out|others', [`${REVOKED} session`, 'signed-out-everywhere ann123 session']],
+    ['users logout', [`${REVOKED} operator`, 'signed-out-everywhere ann123 operator']],
+    ['unapp|irssi', [`${REVOKED} session`]],
+    ['unapp|unknown', []],
+    [`app|irssi|new-${APP_PASSWORD}`, [`${REVOKED} session`]],
+    ['password|secret|other', ['password-changed ann123 password', `${REVOKED} password`]],
+  ])('records the logins and app passwords that %s ends', (line, events) => {
+    chat.type('ann', `app|irssi|${APP_PASSWORD}`);
+    chat.harness.n2.connect().send(`hello|${PHONE}|1|device`, '#1|0|ann123|secret');
+    takeEvents();
+
+    if (line === 'users logout') chat.operate({ kind: 'log-out', name: 'ann' });
+    else chat.type('ann', line);
+
+    expect(JSON.stringify(lines)).not.toMatch(new RegExp(`${PHONE}|${APP_PASSWORD}`));
+    for (const { event, app } of lines)
+      expect(app).toBe(event === 'app-password-revoked' ? 'irssi' : undefined);
+    expect(takeEvents()).toEqual(events);
+  });
+
+  it("records a client's sign-out only if it had a login", () => {
+    const program = chat.harness.n2.connect();
+    program.send(`hello|${PHONE}|1`);
+    chat.type('ann', `sign-out|clients|${PHONE}`);
+    program.send('#1|1|ben|secret');
+    chat.type('ann', `sign-out|clients|${PHONE}`, `sign-out|clients|${PHONE}`);
+
+    expect(takeEvents()).toEqual(['login ben123 sign-up', 'signed-out ben123 session']);
+  });
+
   it('records nothing for a retry at another node', () => {
     for (const node of [chat.harness.n1, chat.harness.n2]) {
       const replies = node.connect().send(`hello|${'c'.repeat(22)}|1`, '#1|0|ann123|secret');
