@@ -120,6 +120,8 @@ interface GrantContext {
 export class ConfigurableProvider extends SecureServer {
   /** How many seconds its clock is ahead. */
   skewS = 0;
+  /** How long ago the user authenticated, for `auth_time`; null: that claim is left out. */
+  sessionAgeS: number | null = null;
   /** How long its ID tokens are valid. */
   tokenLifetimeS = 60;
   /** Claims that are added to its ID token, or replace the default ones. */
@@ -207,6 +209,7 @@ export class ConfigurableProvider extends SecureServer {
       sub: '42',
       iss: issuer + this.path,
       aud: CLIENT.client,
+      ...(this.sessionAgeS !== null && { auth_time: nowS - this.sessionAgeS }),
       ...this.claims,
     };
     const id_token = await new SignJWT({ ...claims, iat: nowS, exp: nowS + this.tokenLifetimeS })

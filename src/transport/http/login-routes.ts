@@ -104,13 +104,11 @@ export function addLoginRoutes(app: FastifyInstance, logins: SingleSignOn, addre
       const [, query = ''] = /\?(.*)$/s.exec(request.url) ?? [];
       const cookie = cookieIn(request);
 
-      // If the provider rejected an optional part of the request, the browser goes there again without it.
-      const retryRedirect = await logins.retry(query, cookie);
-      if (retryRedirect !== null) return redirectToProvider(reply, retryRedirect);
+      const ticketOrRedirect = await logins.handleCallback(query, cookie);
+      if (typeof ticketOrRedirect !== 'string') return redirectToProvider(reply, ticketOrRedirect);
 
-      const loginTicket = await logins.finish(query, cookie);
       setCookie(reply, logins.cookieWithout(query, cookie));
-      return `/#entry=${loginTicket}`;
+      return `/#entry=${ticketOrRedirect}`;
     }),
   );
 }

@@ -37,12 +37,24 @@ export class ProviderError extends Error {
   }
 }
 
+/** The provider was to ask who is there, but has reused a session from before the sign-in. */
+export class OldSessionError extends ProviderError {
+  constructor() {
+    super('refused', 'the provider did not ask who is signing in');
+  }
+}
+
 /** Loads the libraries on demand, because most nodes never need them. No request's timeout runs meanwhile. */
 const loadOidc = (): Promise<typeof Oidc> => loadHttpsLibrary().then(() => import('openid-client'));
 
 const TIMEOUT_S = 5;
-/** The tolerated skew of the provider's clock. */
+/**
+ * The tolerated skew of the provider's clock. Entra reportedly answers `max_age=0` with tokens that expire at
+ * once, which pass only because of this.
+ */
 const CLOCK_TOLERANCE_S = 60;
+/** A token's times are whole seconds, so their difference can be too large by this much. */
+const ROUNDING_S = 1;
 /** How long the discovery document is cached. */
 const DISCOVERY_TTL_MS = HOUR_MS;
 /** How much longer a stale discovery document is used after a failed refresh. */
@@ -119,7 +131,7 @@ export class ProviderClient {
       state: authorization.state,
       nonce: authorization.nonce,
       ...(prompt !== null && { prompt }),
-      // Providers that ignore `select_account` ask for the password because of `max_age`.
+      // Most providers that ignore `select_account` ask for the password because of `max_age`.
       ...(prompt === 'select_account' && { max_age: '0' }),
     });
     return { url: url.href, authorization };
@@ -128,16 +140,26 @@ export class ProviderClient {
   /**
    * Exchanges the code in the callback URL `callbackUrl` for the user. Throws a `ProviderError`.
    * @param warn receives warnings about a successful sign-in.
+   * @param maxSessionAgeMs how long ago the user may have authenticated. Beyond that, the error is an
+   *   `OldSessionError`.
    */
   async finish(
     provider: Provider,
     callbackUrl: URL,
     authorization: AuthorizationRequest,
     warn: (text: string) => void = () => undefined,
+    maxSessionAgeMs: () => number = () => Infinity,
   ): Promise<SsoUser> {
     const claims = await this.#claimsFor(provider, callbackUrl, authorization).catch((error: unknown) => {
       throw asProviderError(error);
     });
+
+    // Both times are from the provider's clock, so its skew does not matter. This precedes the admission,
+    // because the session of a refused user must not block the next one.
+    const { iat: issuedS, auth_time: authenticatedS } = claims;
+    const hasTimes = typeof issuedS === 'number' && typeof authenticatedS === 'number';
+    if (hasTimes && issuedS - authenticatedS > maxSessionAgeMs() / 1_000 + ROUNDING_S)
+      throw new OldSessionError();
 
     if (!isAdmitted(provider.only, claims))
       throw new ProviderError(

@@ -28,6 +28,7 @@ import type { Provider } from '../../chat/state/login-and-mail.ts';
 import { visibleText } from '../../chat/text/visible-text.ts';
 import { identitiesAt } from './claims.ts';
 import {
+  OldSessionError,
   ProviderError,
   type AuthorizationRequest,
   type Prompt,
@@ -164,6 +165,22 @@ export class SingleSignOn {
   }
 
   /**
+   * Handles the provider's response. Returns a login ticket, or a redirect if the browser must go to the
+   * provider again. Throws a `ProviderError`.
+   */
+  async handleCallback(query: string, cookie: string): Promise<string | SignInRedirect> {
+    try {
+      return (await this.retry(query, cookie)) ?? (await this.finish(query, cookie));
+    } catch (error) {
+      const signIn = error instanceof OldSessionError ? this.#signInFor(query, cookie) : undefined;
+      if (signIn === undefined) throw error;
+
+      // Authentik ignores both `select_account` and `max_age=0`, but obeys `login`.
+      return this.begin(signIn.for, 'login', this.cookieWithout(query, cookie).cookie, signIn.scopes);
+    }
+  }
+
+  /**
    * Restarts a sign-in that the provider rejected, with a simpler request. After `invalid_scope`, it asks
    * only for the `basic` scopes. Otherwise it replaces the prompt `select_account` with `login`. Returns
    * null if there was no error, if the user was denied access, or if no change applies.
@@ -171,9 +188,8 @@ export class SingleSignOn {
    * It never drops the prompt, because the provider would sign in its last user. The page offers that.
    */
   async retry(query: string, cookie: string): Promise<SignInRedirect | null> {
-    const params = new URLSearchParams(query);
-    const error = params.get('error');
-    const signIn = this.#signInsIn(cookie).find((it) => it.signIn.state === params.get('state'))?.signIn;
+    const error = new URLSearchParams(query).get('error');
+    const signIn = this.#signInFor(query, cookie);
     if (signIn === undefined || error === null || error === 'access_denied') return null;
 
     const others = this.cookieWithout(query, cookie).cookie;
@@ -198,9 +214,18 @@ export class SingleSignOn {
       throw new ProviderError('refused', 'it was started in another browser, or more than ten minutes ago');
     if (signIn.issuer !== provider.issuer) throw new ProviderError('refused', 'the provider has changed');
 
+    // The prompt `login` is the last attempt. It accepts any session, or a provider that ignores every prompt
+    // would admit nobody.
+    const beganMs = signIn.untilMs - SIGN_IN_TIMEOUT_MS;
+    const maxSessionAgeMs = () => (signIn.prompt === 'select_account' ? nowMs() - beganMs : Infinity);
+
     try {
-      const user = await client.finish(provider, new URL(`${signIn.back}?${query}`), signIn, (warning) =>
-        this.#recordProblem(warning),
+      const user = await client.finish(
+        provider,
+        new URL(`${signIn.back}?${query}`),
+        signIn,
+        (warning) => this.#recordProblem(warning),
+        maxSessionAgeMs,
       );
       const ticket: LoginTicket = {
         ...user,
@@ -210,7 +235,8 @@ export class SingleSignOn {
       };
       return sign(key, LOGIN_TICKET_PURPOSE, ticket);
     } catch (error) {
-      if (error instanceof ProviderError) this.#recordProblem(`a sign-in failed: ${error.message}`);
+      if (error instanceof ProviderError && !(error instanceof OldSessionError))
+        this.#recordProblem(`a sign-in failed: ${error.message}`);
       throw error;
     }
   }
@@ -236,6 +262,11 @@ export class SingleSignOn {
     const others = this.#problems.filter((entry) => entry.text !== text);
     this.#problems = [{ atMs: this.#parts.nowMs(), text }, ...others].slice(0, MAX_PROBLEMS);
     this.#parts.warn?.(text);
+  }
+
+  #signInFor(query: string, cookie: string): PendingSignIn | undefined {
+    const state = new URLSearchParams(query).get('state');
+    return this.#signInsIn(cookie).find((it) => it.signIn.state === state)?.signIn;
   }
 
   /** The unexpired sign-ins in a cookie, newest first. */

@@ -53,9 +53,9 @@ const callbackQuery = async ({ url }: SignInRedirect): Promise<string> =>
 async function signIn(sso: SingleSignOn = createSso(), prompt: Prompt | null = null) {
   for (let redirect = await sso.begin(hashOf(TAB_CODE), prompt); ;) {
     const query = await callbackQuery(redirect);
-    const again = await sso.retry(query, redirect.cookie);
-    if (again === null) return sso.verifyLoginTicket(await sso.finish(query, redirect.cookie), TAB_CODE);
-    redirect = again;
+    const outcome = await sso.handleCallback(query, redirect.cookie);
+    if (typeof outcome === 'string') return sso.verifyLoginTicket(outcome, TAB_CODE);
+    redirect = outcome;
   }
 }
 
@@ -124,6 +124,63 @@ describe('a sign-in after a sign-out', () => {
       expect(requests).not.toContain('');
     },
   );
+
+  describe.each([0, -50, 50])("with the provider's clock %i s ahead", (skewS) => {
+    const FIRST = 'prompt=select_account&max_age=0';
+
+    test.each([
+      [
+        'asks once more for an old session, even if that stays',
+        30,
+        'select_account',
+        [FIRST, 'prompt=login'],
+      ],
+      ['accepts a new session', 0, 'select_account', [FIRST]],
+      ['accepts a token without auth_time', null, 'select_account', [FIRST]],
+      ['accepts an old session without a prompt', 3_600, null, ['']],
+    ] as const)('%s', async (_, sessionAgeS, prompt, expected) => {
+      Object.assign(provider, { skewS, sessionAgeS });
+      const requests = refuse(/nothing/);
+      expect(await signIn(createSso(), prompt)).not.toBe(null);
+      expect([requests, logged]).toEqual([expected, []]);
+    });
+  });
+
+  test('accepts a session that began during a slow sign-in', async () => {
+    provider.sessionAgeS = 200;
+    provider.errorFor = () => {
+      nowMs += 300_000;
+      return null;
+    };
+    await signIn(createSso(), 'select_account');
+    expect(provider.scopes).toHaveLength(1);
+  });
+
+  test.each(['chat', 'other'])(
+    'signs in the next user, and not the last one of the group %s',
+    async (group) => {
+      provider.sessionAgeS = 3_600;
+      provider.errorFor = (query) => {
+        const user =
+          query.get('prompt') === 'login'
+            ? { name: 'Next', groups: ['chat'] }
+            : { name: 'Last', groups: [group] };
+        Object.assign(provider.claims, user);
+        return null;
+      };
+      expect(await signIn(createSso({ only: 'groups=chat' }), 'select_account')).toMatchObject({
+        displayName: 'Next',
+      });
+    },
+  );
+
+  test('leaves the sign-in without a prompt, if the provider keeps its session and refuses login', async () => {
+    provider.sessionAgeS = 3_600;
+    const requests = refuse(/login/);
+    await expect(signIn(createSso(), 'select_account')).rejects.toThrow('invalid_request');
+    expect(requests).toHaveLength(2);
+    expect(await signIn()).not.toBe(null);
+  });
 
   test('reports the error of a provider that refuses every request', async () => {
     const requests = refuse(/^/);
