@@ -15,6 +15,7 @@ import { Command } from '../support/command.ts';
 import { documentedNginxConfig } from '../support/documented-nginx.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 import { until, within } from '../support/until.ts';
+import { SECRET_PATHS } from './secret-paths.ts';
 
 const hasNginx = spawnSync('nginx', ['-v']).status === 0;
 if (!hasNginx) console.warn('No nginx: its tests are left out.');
@@ -148,11 +149,11 @@ describe.runIf(hasNginx)("the manual's nginx example", () => {
     expect((await send('/files?ticket=none', {}, Buffer.from('x'))).body).toContain('no-ticket');
   });
 
-  it('logs no signature of a download, even when the node is down', async () => {
+  it('logs no secret of a URL, even when the node is down', async () => {
     const path = `/files/${'0'.repeat(32)}/a.txt?signature=secret`;
     expect((await send(path)).body).toContain('no such file');
     await cluster.kill('n1');
-    for (const one of [path, '/nodes?last']) expect((await send(one)).status).toBe(502);
+    for (const one of [...SECRET_PATHS, '/nodes?last']) expect((await send(one)).status).toBe(502);
 
     for (const log of ['access.log', 'error.log']) {
       const read = (): string => readFileSync(join(folder, log), 'utf8');

@@ -16,6 +16,7 @@ import { startHttpServer, type HttpServer } from '../../src/transport/http/http-
 import { documentedNginxConfig } from '../support/documented-nginx.ts';
 import { ReservedPorts } from '../support/reserved-ports.ts';
 import { until } from '../support/until.ts';
+import { SECRET_PATHS } from './secret-paths.ts';
 import { statusWith } from '../transport/http/stub-status.ts';
 import { adminSourceWith } from '../transport/http/admin/stub-admin-source.ts';
 
@@ -112,35 +113,53 @@ describe('documented proxy configurations', () => {
     rmSync(folder, { recursive: true, force: true });
   });
 
+  async function startProxy(proxy: Proxy, nodePort: number) {
+    const [port = 0] = await ports.take(1);
+    const proxyFolder = join(folder, `${proxy.name}-${port}`);
+    mkdirSync(proxyFolder);
+    const config = join(proxyFolder, 'config');
+    writeFileSync(config, proxy.config(port, nodePort, proxyFolder));
+    const running = spawn(proxy.name, proxy.args(config, proxyFolder), {
+      stdio: ['ignore', 'ignore', 'pipe'],
+      env: { ...process.env, HOME: proxyFolder, XDG_DATA_HOME: proxyFolder, XDG_CONFIG_HOME: proxyFolder },
+    });
+    let stderr = '';
+    running.stderr.on('data', (part) => (stderr += part));
+    const ended = new Promise((resolve) => running.on('exit', resolve));
+    cleanups.push(() => {
+      running.kill('SIGTERM');
+      return ended;
+    });
+
+    const site = `http://127.0.0.1:${port}`;
+    await until(`${proxy.name} answers`, async () => {
+      if (running.exitCode !== null) throw new Error(`${proxy.name} ended: ${stderr}`);
+      return fetch(`${site}/healthz`).then(
+        ({ ok }) => ok || nodePort !== node.address.port,
+        () => false,
+      );
+    });
+
+    return { site, log: () => stderr };
+  }
+
+  it("keep the secrets of URLs out of Caddy's log while the node is down", async ({ skip }) => {
+    const caddy = PROXIES.find(({ name }) => name === 'caddy')!;
+    skip(!isInstalled(caddy), 'caddy is not installed');
+    const [unusedPort = 0] = await ports.take(1);
+    const { site, log } = await startProxy(caddy, unusedPort);
+
+    await Promise.all(SECRET_PATHS.map((path) => fetch(site + path)));
+    await fetch(`${site}/last-request`);
+    await expect.poll(log).toContain('/last-request');
+    expect(log()).not.toContain('secret');
+  });
+
   it.concurrent.for(PROXIES)(
     'pass a slow download and a slow upload of maximum size through $name',
     async (proxy, { skip }) => {
       skip(!isInstalled(proxy), `${proxy.name} is not installed`);
-      const [port = 0] = await ports.take(1);
-      const proxyFolder = join(folder, proxy.name);
-      mkdirSync(proxyFolder);
-      const config = join(proxyFolder, 'config');
-      writeFileSync(config, proxy.config(port, node.address.port, proxyFolder));
-      const running = spawn(proxy.name, proxy.args(config, proxyFolder), {
-        stdio: ['ignore', 'ignore', 'pipe'],
-        env: { ...process.env, HOME: proxyFolder, XDG_DATA_HOME: proxyFolder, XDG_CONFIG_HOME: proxyFolder },
-      });
-      let stderr = '';
-      running.stderr.on('data', (part) => (stderr += part));
-      const ended = new Promise((resolve) => running.on('exit', resolve));
-      cleanups.push(() => {
-        running.kill('SIGTERM');
-        return ended;
-      });
-
-      const site = `http://127.0.0.1:${port}`;
-      await until(`${proxy.name} answers`, async () => {
-        if (running.exitCode !== null) throw new Error(`${proxy.name} ended: ${stderr}`);
-        return fetch(`${site}/healthz`).then(
-          ({ ok }) => ok,
-          () => false,
-        );
-      });
+      const { site } = await startProxy(proxy, node.address.port);
 
       // The proxy hides the operator's routes. `%73` is an encoded "s".
       for (const path of [
