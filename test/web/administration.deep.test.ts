@@ -65,13 +65,14 @@ describe('Administration (needs Chromium)', () => {
   });
 
   /** Sends a request as the cluster's operator, and expects success. */
-  async function operator(method: 'POST' | 'DELETE', path: string, body = {}): Promise<void> {
-    const { code, message } = await sendAdminRequest(
+  async function operator(method: 'POST' | 'DELETE', path: string, body = {}): Promise<object> {
+    const reply = await sendAdminRequest(
       formatAddress(cluster.node('n1').http),
       { method, path, body },
       operatorCredentials({ config: cluster.config.file }),
     );
-    expect(code, message).toBe('done');
+    expect(reply.code, reply.message).toBe('done');
+    return reply;
   }
 
   /** Creates an account in a new browser page. */
@@ -458,6 +459,22 @@ describe('Administration (needs Chromium)', () => {
     await button(screen, 'Reactivate zz1998').click();
     await filter(/^Deactivated 0$/).waitFor();
     await screen.getByText('zz1998 can sign in again.').waitFor();
+  });
+
+  it('offers to revoke the invitation with which a deactivated person can sign up again', async () => {
+    const { secret, count } = Object(await operator('POST', '/invitations', { uses: 20 }));
+    await (await cluster.connect('n1')).ask(`register|${secret}|leaver|${PASSWORD}`);
+
+    await openTab('People');
+    await screen.getByLabel('Find people by name').fill('leaver');
+    await deactivate('leaver');
+    await screen.getByText('leaver can sign up again with this invitation.').waitFor();
+    await expectAccessible(mia, 'the invitation');
+
+    await revoke(`Invitation ${count}`);
+    expect(await (await cluster.connect('n1')).ask(`register|${secret}|again|${PASSWORD}`)).not.toContain(
+      'Success',
+    );
   });
 
   // This test must run last, because it ends Mia's role.

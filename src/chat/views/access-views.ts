@@ -8,9 +8,10 @@ import type { ChatState } from '../state/chat-state.ts';
 import { clampTime } from '../state/clamp-time.ts';
 import { invitationsSentTo, isBannedInvitee } from '../state/invited-addresses.ts';
 import { configOf, isOn, type Provider } from '../state/login-and-mail.ts';
-import type { Invitation, Person } from '../state/people.ts';
+import { accountWithId, type Invitation, type Person } from '../state/people.ts';
 import { pushServices } from '../state/settings-and-hooks.ts';
 import { formerIssuerOf, isFoundByAddress, isLinked, linkCount, pastIssuers } from '../state/sso-links.ts';
+import { idOfName } from '../text/account-ids.ts';
 import type { ExpiredAccount, ExpiredAccounts } from '../text/expired-accounts.ts';
 
 const MAX_NAMED = 100;
@@ -60,6 +61,20 @@ export class AccessViews {
 
   invitationsSentTo(person: Person): readonly Invitation[] {
     return invitationsSentTo(this.#state, person);
+  }
+
+  /** The numbers of the invitations with which a user signed up who is now banned or deleted. */
+  invitationsUsedByLeavers(): ReadonlySet<number> {
+    const { people } = this.#state;
+
+    // Only the audit log remembers a deleted account. A newer account with its name is another one.
+    const signUps = people.auditLog.ascending().filter(({ isSignUp, by, atMs }) => {
+      if (isSignUp !== true) return false;
+      const account = accountWithId(this.#state, idOfName(by));
+      const person = account && people.personOf(account.index);
+      return person === undefined || person.ban !== null || person.createdMs > atMs;
+    });
+    return new Set(signUps.map(({ subject }) => Number(subject)));
   }
 
   isWebhookBot(account: AccountIndex): boolean {

@@ -109,6 +109,7 @@ function accountLine(state: ChatState, index: AccountIndex): string | null {
   // then, which logged them in.
   const hasRecords = person.createdMs > 0;
   const canGetLink = person.mail !== '' && person.ssoIdentity === '' && isOn(state, 'mail');
+  const hasUsesLeft = (state.people.invitations.get(person.usedInvitation)?.uses ?? 0) > 0;
 
   const fields = [
     `bot=${person.isBot ? 'yes' : 'no'}`,
@@ -118,6 +119,7 @@ function accountLine(state: ChatState, index: AccountIndex): string | null {
     hasRecords && person.loginMs === 0 && 'login=never',
     person.mail === '' && 'address=none',
     canGetLink && 'link=yes',
+    hasUsesLeft && `invitation=${person.usedInvitation}`,
   ];
   return `${account.name}|${fields.filter(Boolean).join(';')}|${person.displayName}`;
 }

@@ -412,6 +412,8 @@ async function deleteWithMessages(name: string, options: ClusterOptions): Promis
   const body = { reason: 'the account is being deleted' };
   const ban = await sendOperatorCommand(options, { method: 'POST', path: `${path}/ban`, body });
   if (ban.code !== 'done') return printReply(ban);
+  const { invitationNotes = [] } = ban;
+  for (const note of invitationNotes) printLines(note);
 
   const purge = await sendOperatorCommand(options, { method: 'POST', path: `${path}/unsay`, body: {} });
   if (purge.code !== 'done') {
@@ -423,7 +425,8 @@ async function deleteWithMessages(name: string, options: ClusterOptions): Promis
 
   const { MESSAGES_STAY } = await import('../../chat/operator/delete.ts');
   const deletion = await sendOperatorCommand(options, { method: 'DELETE', path });
-  return printReply({ ...deletion, message: deletion.message.replace(MESSAGES_STAY, '') });
+  const newLines = deletion.message.split('\n').filter((line) => !invitationNotes.includes(line));
+  return printReply({ ...deletion, message: newLines.join('\n').replace(MESSAGES_STAY, '') });
 }
 
 async function showRegistration(options: ClusterOptions): Promise<number> {
@@ -483,7 +486,10 @@ function reachableAmong({ answers, members }: ClusterAnswers): readonly string[]
 }
 
 /** A node's reply to a request about accounts. */
-type PeopleReply = AdminReply & { readonly count?: number } & Partial<ExportPage>;
+type PeopleReply = AdminReply & {
+  readonly count?: number;
+  readonly invitationNotes?: readonly string[];
+} & Partial<ExportPage>;
 
 /**
  * Sends an operator command, which any node can run. Tries the nodes in turn, because a node may not trust

@@ -17,7 +17,7 @@ import { queryCluster, type ClusterAnswers, type ClusterOptions } from '../api/q
 import { MAX_BACKUP_AGE_MS, isInFuture } from '../../status/nightly-backup.ts';
 import { mountPointAdvice } from '../node/folder-draft.ts';
 import { otherChatProblems } from '../node/other-chats.ts';
-import { checkExposure, checkFileAccess, fetchWaysIn } from './exposure.ts';
+import { checkExposure, checkFileAccess, fetchWaysIn, leaversInvitationsNote } from './exposure.ts';
 import { expiredAccountsNote } from './expired-accounts.ts';
 import { checkNightlyBackups } from './nightly-backups.ts';
 import { nodeJsAdvice } from './node-js-support.ts';
@@ -106,6 +106,7 @@ export async function diagnose(options: DoctorOptions, scope: 'all' | 'nodes-onl
       ...notes,
       ...(scope === 'all' ? unlinkedNote(await fetchUnlinked(cluster, quietOptions)) : []),
       ...(scope === 'all' && isAnyNodeUp ? await expiredAccountsNote(quietOptions) : []),
+      ...(scope === 'all' && isAnyNodeUp ? await leaversInvitationsNote(quietOptions) : []),
       ...(externalProblems.length === 0 ? testEmailNote(options.mailTo) : []),
     ],
   };

@@ -33,6 +33,20 @@ type AdvertisedKey = (typeof ADVERTISED)[number];
 export const fetchWaysIn = (options: ClusterOptions): Promise<WaysIn> =>
   readAsOperator<WaysIn>(options, '/registration').catch(() => ({}));
 
+/** Names the open invitations whose code a former user has. The result is empty if the request fails. */
+export async function leaversInvitationsNote(options: ClusterOptions): Promise<readonly string[]> {
+  const { invitations } = await readAsOperator<{
+    readonly invitations: readonly { readonly number: number; readonly usedByLeaver?: true }[];
+  }>(options, '/invitations').catch(() => ({ invitations: [] }));
+
+  return invitations
+    .filter(({ usedByLeaver }) => usedByLeaver)
+    .map(
+      ({ number }) =>
+        `A banned or deleted user can sign up again with invitation ${number}. To end it: npx --no conclave invitations delete ${number}`,
+    );
+}
+
 /** Returns one sentence for each finding. Pure. */
 export const checkExposure = (exposure: Exposure): readonly string[] => [
   ...openSignUp(exposure),

@@ -45,6 +45,16 @@ export function* administer(
 
   const facts = { sender, days: VALID_DAYS };
   const people = views.people();
+  if (action.kind === 'ban' && people !== null) {
+    // The ban has revoked the invitations that were sent to the user, but not one without recipients.
+    const used = people.byName(result.subject)?.usedInvitation;
+    if (people.invitations.some(({ number }) => number === used)) {
+      const reply = conversationReply(result);
+      const warning = `[this user can sign up again with invitation ${used}; to end it: admin|revoke|${used}]`;
+      return { ...reply, text: `${reply.text} ${warning}` };
+    }
+  }
+
   if (action.kind === 'invite-team' && people !== null) {
     const services = { accountMail, submit: nodeCommands.submit.bind(nodeCommands) };
     const reports = emailInvitees(people, services, { ...action, ...facts, languages: listener.languages });

@@ -33,8 +33,9 @@ export function watchConsequences(command: OperatorCommand, before: PeopleViews)
       return (after) => describeNewAddress(command.name, after);
     case 'reset':
       return (after) => describeOtherWaysIn(command.name, after);
-    case 'ban': {
-      const lines = describeInvitations(command.name, before);
+    case 'ban':
+    case 'delete': {
+      const lines = describeInvitations(command.name, before, command.kind);
       return () => lines;
     }
     case 'registration':
@@ -220,17 +221,28 @@ function describeOtherWaysIn(nameOrId: string, views: PeopleViews): Lines {
   return [summary, ...(mail === '' ? [] : [addressAdvice]), ...(isLinked ? [linkAdvice] : [])];
 }
 
-/** Names the open invitations whose code a user has, given the state before their ban. */
-function describeInvitations(nameOrId: string, views: PeopleViews): Lines {
+/**
+ * Names the open invitations whose code a user has, given the state before their removal. A ban revokes those
+ * that were sent to the user, but a deletion does not.
+ */
+export function describeInvitations(
+  nameOrId: string,
+  views: PeopleViews,
+  removal: 'ban' | 'planned-ban' | 'delete',
+): Lines {
   const person = views.byName(nameOrId);
   if (person === null) return [];
 
-  const revoked = new Set(views.access.invitationsSentTo(person).map(({ number }) => number));
-  return views.invitations.flatMap(({ number }) => {
-    if (revoked.has(number))
-      return `Revoked invitation ${number}, whose code this user has. Invite any other recipients again.`;
-    if (number !== person.usedInvitation) return [];
-    return `This user can sign up again with invitation ${number}. To end it: npx --no conclave invitations delete ${number}`;
+  const sent = new Set(views.access.invitationsSentTo(person).map(({ number }) => number));
+  const known = views.invitations.filter(
+    ({ number }) => sent.has(number) || number === person.usedInvitation,
+  );
+  return known.map(({ number }) => {
+    if (removal === 'delete' || !sent.has(number))
+      return `This user can sign up again with invitation ${number}. To end it: npx --no conclave invitations delete ${number}`;
+
+    const verb = removal === 'ban' ? 'Revoked' : 'Would revoke';
+    return `${verb} invitation ${number}, whose code this user has. Invite any other recipients again.`;
   });
 }
 

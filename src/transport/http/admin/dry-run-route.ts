@@ -19,6 +19,7 @@ import { badRequest } from './admin-bodies.ts';
 import { admits } from './admin-guard.ts';
 import { NODE_BEHIND, refusalOf, send, type AdminReply } from './admin-replies.ts';
 import type { AdminSource } from './admin-source.ts';
+import { describeInvitations } from './consequences.ts';
 import { bodySchema } from './operator-command-routes.ts';
 import { PeopleRequests, RULES_TOO_OLD } from './people-requests.ts';
 
@@ -88,6 +89,10 @@ async function dryRun(
   const lines = [
     ...describeMessages(views, query, target.name, preview),
     ...describeRooms(target.name, preview.rooms),
+    // `users delete --with-messages` begins with a ban.
+    ...(command === 'delete'
+      ? describeInvitations(typedName, views, withMessages ? 'planned-ban' : 'delete')
+      : []),
     'Nothing was changed. To delete permanently, repeat the command without --dry-run.',
   ];
   return { code: 'done', message: lines.join('\n'), ...preview };

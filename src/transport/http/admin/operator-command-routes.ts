@@ -150,6 +150,7 @@ class CommandCall {
     return done([message + emailReport, ...consequences].join('\n'), {
       ...(secretKind !== undefined && { secret }),
       ...(returnsCount === true && { count }),
+      ...(this.#isDeparture && consequences.length > 0 && { invitationNotes: consequences }),
     });
   }
 

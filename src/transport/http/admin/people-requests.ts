@@ -29,6 +29,8 @@ export interface PeopleDone {
   /** A new password or code, which is shown only once. */
   readonly secret?: string;
   readonly count?: number;
+  /** After a ban or a deletion, the lines of `message` about invitations, if it has any. */
+  readonly invitationNotes?: readonly string[];
 }
 
 export const done = (message: string, more: Omit<PeopleDone, 'code' | 'message'> = {}): PeopleDone => ({

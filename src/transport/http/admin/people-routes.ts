@@ -57,14 +57,18 @@ export const waysIn = async ({ registration, access }: PeopleViews): Promise<Way
 function addShortReads(app: FastifyInstance, requests: PeopleRequests): void {
   app.get('/registration', admits('operators'), (_request, reply) => requests.handleRead(reply, waysIn));
   app.get('/invitations', admits('operators'), (_request, reply) =>
-    requests.handleRead(reply, ({ invitations }) => ({
-      invitations: invitations.map((it) => ({
-        number: it.number,
-        uses: it.uses,
-        note: it.note,
-        email: emailStatusOf(it),
-      })),
-    })),
+    requests.handleRead(reply, ({ invitations, access }) => {
+      const usedByLeavers = access.invitationsUsedByLeavers();
+      return {
+        invitations: invitations.map((it) => ({
+          number: it.number,
+          uses: it.uses,
+          note: it.note,
+          email: emailStatusOf(it),
+          ...(usedByLeavers.has(it.number) && { usedByLeaver: true }),
+        })),
+      };
+    }),
   );
   app.get('/webhooks', admits('operators'), (_request, reply) =>
     requests.handleRead(reply, ({ webhooks }) => ({ webhooks })),

@@ -6,8 +6,9 @@ import { formatDateTime } from '../i18n/dates.ts';
 import { say } from '../i18n/say.ts';
 import { shownName } from '../model/names.ts';
 import { pageSetting } from '../session/page-parameters.ts';
+import type { Account } from './accounts.ts';
 import { Invite } from './invite.tsx';
-import { List, RevocableRow, useList, type Entry, type TabProps } from './parts.tsx';
+import { FollowUp, List, RevocableRow, useList, type Entry, type TabProps } from './parts.tsx';
 
 /** The text for each state of an invitation's email. */
 const EMAIL_TEXTS = new Map<string, 'emailNotSent' | 'emailUnsure' | 'emailSent'>([
@@ -15,6 +16,8 @@ const EMAIL_TEXTS = new Map<string, 'emailNotSent' | 'emailUnsure' | 'emailSent'
   ['unsure', 'emailUnsure'],
   ['sent', 'emailSent'],
 ]);
+
+const canSendEmail = (): boolean => pageSetting('mail') !== null;
 
 /**
  * The Invitations tab. A line is `7|left=1;until=TIME;by=ann;email=sent|note`. It has no `by` for an
@@ -26,36 +29,47 @@ export function Invitations(tab: TabProps): JSX.Element {
   const reload = (): void => setReloads((count) => count + 1);
   const list = useList(tab.session, 'invitations', reloads);
 
-  const canSendEmail = pageSetting('mail') !== null;
   const unsent = (list.lines ?? []).filter((line) => line.split('|')[1]?.includes('email=none')).length;
-
-  const entryOf = (line: string): Entry => {
-    const [number = '', fields = '', ...note] = line.split('|');
-    const field = fieldReader(fields);
-
-    const title = [say('invitationNumber', { number }), note.join('|')].filter(Boolean).join(': ');
-    const emailText = EMAIL_TEXTS.get(field('email'));
-    const details = [
-      field('by') === ''
-        ? say('byOperator')
-        : say('invitedBy', { name: shownName(tab.state.people, field('by')) }),
-      say('usesLeft', { n: Number(field('left')), time: formatDateTime(field('until')) }),
-      ...(emailText !== undefined && canSendEmail ? [say(emailText)] : []),
-    ];
-
-    const row = { title, details, question: say('confirmRevokeInvitation'), action: `revoke|${number}` };
-    return { text: [title, ...details].join(' '), row: <RevocableRow key={number} {...row} {...tab} /> };
-  };
 
   return (
     <>
       <Invite {...tab} onChange={reload} />
-      {canSendEmail && unsent > 0 && (
+      {canSendEmail() && unsent > 0 && (
         <p class="notice">
           {say('emailsNotSent', { n: unsent })} <Button onClick={reload}>{say('checkAgain')}</Button>
         </p>
       )}
-      <List list={list} entryOf={entryOf} empty={say('noInvitations')} />
+      <List list={list} entryOf={(line) => entryOf(line, tab)} empty={say('noInvitations')} />
     </>
   );
+}
+
+function entryOf(line: string, tab: TabProps): Entry {
+  const [number = '', fields = '', ...note] = line.split('|');
+  const field = fieldReader(fields);
+
+  const title = [say('invitationNumber', { number }), note.join('|')].filter(Boolean).join(': ');
+  const emailText = EMAIL_TEXTS.get(field('email'));
+  const details = [
+    field('by') === ''
+      ? say('byOperator')
+      : say('invitedBy', { name: shownName(tab.state.people, field('by')) }),
+    say('usesLeft', { n: Number(field('left')), time: formatDateTime(field('until')) }),
+    ...(emailText !== undefined && canSendEmail() ? [say(emailText)] : []),
+  ];
+
+  const row = { title, details, question: say('confirmRevokeInvitation'), action: `revoke|${number}` };
+  return { text: [title, ...details].join(' '), row: <RevocableRow key={number} {...row} {...tab} /> };
+}
+
+/** The invitation with which a person who was just deactivated had signed up, if it is still open. */
+export function InvitationUsedBy({
+  account,
+  ...tab
+}: TabProps & { readonly account: Account }): JSX.Element | null {
+  // After a revocation, the account no longer names the invitation. Its row stays, to show the outcome.
+  const [number] = useState(account.invitation);
+  const line = useList(tab.session, 'invitations').lines?.find((it) => it.startsWith(`${number}|`));
+  const text = say('knowsInvitation', { name: shownName(tab.state.people, account.name) });
+  return line === undefined ? null : <FollowUp text={text} rows={[entryOf(line, tab).row]} isNew />;
 }

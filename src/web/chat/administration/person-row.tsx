@@ -6,6 +6,7 @@ import { accountLabel } from '../model/roles.ts';
 import { ConfirmButton } from '../ui/dialog-parts.tsx';
 import { Avatar } from '../ui/elements.tsx';
 import type { Account } from './accounts.ts';
+import { InvitationUsedBy } from './invitations.tsx';
 import { RoomsOwnedBy } from './ownerless-rooms.tsx';
 import { NoteForm, Summary, useAction, type TabProps } from './parts.tsx';
 import { WebhooksCreatedBy } from './webhooks.tsx';
@@ -93,6 +94,7 @@ export function PersonRow({ account, webhooks, onAct, ...tab }: PersonRowProps):
         </div>
       )}
       {outcome}
+      {isDeactivated && isDone && <InvitationUsedBy account={account} {...tab} />}
       {isDeactivated && isDone && <RoomsOwnedBy name={name} {...tab} />}
       {isDeactivated && <WebhooksCreatedBy name={name} webhooks={webhooks} isNew={isDone} {...tab} />}
     </li>

@@ -723,6 +723,7 @@ export const texts: Language['texts'] = {
   revokeNow: 'Widerrufen',
   revoked: 'Widerrufen.',
   confirmRevokeInvitation: 'Der Link dieser Einladung funktioniert dann nicht mehr.',
+  knowsInvitation: '{name} kann mit dieser Einladung ein neues Konto erstellen.',
   noWebhooks: 'Kein Raum hat einen Webhook.',
   confirmRevokeWebhook: '{name} kann dann nicht mehr in {room} schreiben. Die Nachrichten bleiben. Hat der Webhook weitere Räume, funktioniert seine Adresse dort weiter.',
   knowsWebhooks: '{name} kennt vielleicht noch die URLs dieser Webhooks und könnte damit schreiben.',

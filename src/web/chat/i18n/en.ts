@@ -730,6 +730,7 @@ export const texts = {
   revokeNow: 'Revoke',
   revoked: 'Revoked.',
   confirmRevokeInvitation: 'The link of this invitation will stop working.',
+  knowsInvitation: '{name} can sign up again with this invitation.',
   noWebhooks: 'No room has a webhook.',
   confirmRevokeWebhook: '{name} will no longer be able to post in {room}. Its messages stay. If it has other rooms, its URL still works there.',
   knowsWebhooks: '{name} may still know the URLs of these webhooks, and could post with them.',

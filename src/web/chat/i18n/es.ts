@@ -723,6 +723,7 @@ export const texts: Language['texts'] = {
   revokeNow: 'Revocar',
   revoked: 'Se ha revocado.',
   confirmRevokeInvitation: 'El enlace de esta invitación dejará de funcionar.',
+  knowsInvitation: '{name} puede crear otra cuenta con esta invitación.',
   noWebhooks: 'Ninguna sala tiene webhooks.',
   confirmRevokeWebhook: '{name} ya no podrá escribir en {room}. Sus mensajes se conservan. Si tiene otras salas, su dirección sigue funcionando en ellas.',
   knowsWebhooks: 'Puede que {name} aún conozca las URL de estos webhooks y pueda escribir con ellas.',

@@ -723,6 +723,7 @@ export const texts: Language['texts'] = {
   revokeNow: 'Révoquer',
   revoked: 'Révocation effectuée.',
   confirmRevokeInvitation: 'Le lien de cette invitation ne fonctionnera plus.',
+  knowsInvitation: '{name} peut créer un nouveau compte avec cette invitation.',
   noWebhooks: 'Aucun salon n’a de webhook.',
   confirmRevokeWebhook: '{name} ne pourra plus écrire dans {room}. Ses messages restent. S’il a d’autres salons, son adresse y fonctionne toujours.',
   knowsWebhooks: '{name} connaît peut-être encore les URL de ces webhooks, et pourrait écrire avec.',
