@@ -170,7 +170,7 @@ export class SingleSignOn {
    */
   async handleCallback(query: string, cookie: string): Promise<string | SignInRedirect> {
     try {
-      return (await this.retry(query, cookie)) ?? (await this.finish(query, cookie));
+      return (await this.#retry(query, cookie)) ?? (await this.finish(query, cookie));
     } catch (error) {
       const signIn = error instanceof OldSessionError ? this.#signInFor(query, cookie) : undefined;
       if (signIn === undefined) throw error;
@@ -187,7 +187,7 @@ export class SingleSignOn {
    *
    * It never drops the prompt, because the provider would sign in its last user. The page offers that.
    */
-  async retry(query: string, cookie: string): Promise<SignInRedirect | null> {
+  async #retry(query: string, cookie: string): Promise<SignInRedirect | null> {
     const error = new URLSearchParams(query).get('error');
     const signIn = this.#signInFor(query, cookie);
     if (signIn === undefined || error === null || error === 'access_denied') return null;
