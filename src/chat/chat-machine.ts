@@ -34,6 +34,7 @@ import { historyStats, type HistoryStats } from './views/history-stats.ts';
 import { deletionsByLimit } from './views/limit-deletions.ts';
 import { ExportViews } from './views/export-views.ts';
 import { suspendIntegrations } from './state/settings-and-hooks.ts';
+import { saltLaterAccounts } from './state/signing-keys.ts';
 import { isFirstInvitation } from './state/first-invitation.ts';
 import { setClock } from './state/conversation-tables.ts';
 import { snapshotPieces } from './snapshot/encode-snapshot.ts';
@@ -196,6 +197,17 @@ export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
   revokeFirstInvitation(): void {
     for (const { number } of this.#state.people.invitations.ascending().filter(isFirstInvitation))
       applyChange(this.#state, { kind: 'dropInvitation', number });
+  }
+
+  /** Gives later accounts a new signing key. Call it only on a state outside any cluster. */
+  saltLaterAccounts(salt: string): void {
+    saltLaterAccounts(this.#state, salt);
+  }
+
+  /** Drops all push subscriptions. Call it only on a state outside any cluster. */
+  dropSubscriptions(): void {
+    const subscriptions = [...this.#state.subscriptions.values()];
+    for (const { address } of subscriptions) applyChange(this.#state, { kind: 'dropSubscription', address });
   }
 
   get nextMessageId(): number {

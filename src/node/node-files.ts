@@ -213,7 +213,7 @@ export class NodeFiles implements FileService, SurveySource {
 
   /** Issues an upload ticket under a new file ID, or passes the reason for refusing it to `done`. */
   issueUploadTicket(account: AccountIndex, bytes: number, done: (answer: UploadTicketAnswer) => void): void {
-    const key = this.#context?.views.files()?.uploadKey ?? null;
+    const key = this.#context?.views.files()?.signingKeyOf(account) ?? null;
     // A ticket is signed with `key`, and records the cluster time of its issue (`ticketClusterMs`). In a
     // state that was just restored, that time is 0 until the next command.
     if (key === null || this.#context?.views.files()?.ticketClusterMs === 0)
@@ -238,7 +238,7 @@ export class NodeFiles implements FileService, SurveySource {
     if (this.store.wasDeleted(id))
       return this.importUploadTicket(createHash('sha256').update(id).digest('hex').slice(0, 32), account);
 
-    const key = this.#context?.views.files()?.uploadKey ?? null;
+    const key = this.#context?.views.files()?.signingKeyOf(account) ?? null;
     const untilMs = Date.now() + SENDABLE_FOR_MS;
     return key === null ? null : signUploadTicket(key, { id, account, untilMs });
   }

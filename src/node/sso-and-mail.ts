@@ -53,7 +53,6 @@ export class SsoAndMail {
   constructor(parts: SsoAndMailParts) {
     this.#parts = parts;
     const { views, site, wallTimeMs, submit } = parts;
-    const signingKey = (): string | null => views.files()?.uploadKey ?? null;
     const nowMs = wallTimeMs;
 
     // The `undefined` arguments here and for `ProviderClient` are for tests, which pass their own certificate
@@ -62,7 +61,7 @@ export class SsoAndMail {
     this.logins = new SingleSignOn({
       provider: () => views.people()?.provider ?? null,
       pastIssuers: () => views.people()?.access.pastIssuers ?? [],
-      key: signingKey,
+      key: () => views.files()?.uploadKey ?? null,
       site,
       client: new ProviderClient(undefined, undefined, wallTimeMs),
       nowMs,
@@ -72,7 +71,7 @@ export class SsoAndMail {
     this.accountMail = new AccountMail({
       views,
       server: () => views.people()?.mailServer ?? null,
-      key: signingKey,
+      key: (account) => views.files()?.signingKeyOf(account) ?? null,
       site,
       mailer: this.#mailer,
       nowMs,

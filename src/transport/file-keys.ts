@@ -1,6 +1,6 @@
 /*
  * Issues and verifies the keys with which logins sign downloads (`chat/text/file-signature.ts`). A key is
- * derived from the nodes' key for uploads, the account and the client. Nothing is stored, so every node
+ * derived from the account's signing key, its number and the client. Nothing is stored, so every node
  * accepts it, and it is valid for as long as that client is logged in to that account.
  */
 
@@ -15,31 +15,32 @@ const SIGNATURE = /^[0-9a-f]{64}$/;
 
 const hmacOf: Hmac = (key, text) => createHmac('sha256', key).update(text).digest('hex');
 
-const handleOf = (nodesKey: string, account: number, client: ClientKey): string =>
-  `${account}.${hmacOf(nodesKey, `file handle ${account} ${client}`).slice(0, 32)}`;
+const handleOf = (signingKey: string, account: number, client: ClientKey): string =>
+  `${account}.${hmacOf(signingKey, `file handle ${account} ${client}`).slice(0, 32)}`;
 
-const secretOf = (nodesKey: string, handle: string): string => hmacOf(nodesKey, `file secret ${handle}`);
+const secretOf = (signingKey: string, handle: string): string => hmacOf(signingKey, `file secret ${handle}`);
 
-export function issueFileKey(nodesKey: string, account: AccountIndex, client: ClientKey): FileKey {
-  const handle = handleOf(nodesKey, account, client);
-  return { handle, secret: secretOf(nodesKey, handle) };
+export function issueFileKey(signingKey: string, account: AccountIndex, client: ClientKey): FileKey {
+  const handle = handleOf(signingKey, account, client);
+  return { handle, secret: secretOf(signingKey, handle) };
 }
 
 /** Whether a login that still holds has signed the download. @param query the parameters of its URL. */
 export function isSignedByLogin(
-  views: Pick<FileViews, 'uploadKey' | 'loggedInClients'>,
+  views: Pick<FileViews, 'signingKeyOf' | 'loggedInClients'>,
   fileId: string,
   { login, signature }: Readonly<Record<string, unknown>>,
 ): boolean {
-  const nodesKey = views.uploadKey;
   const [handle, account] = (typeof login === 'string' && HANDLE.exec(login)) || [];
   const isWellFormed = handle !== undefined && typeof signature === 'string' && SIGNATURE.test(signature);
-  if (nodesKey === null || !isWellFormed) return false;
+  if (!isWellFormed) return false;
+  const signingKey = views.signingKeyOf(Number(account));
+  if (signingKey === null) return false;
 
   // The signature comes first, so that a stranger cannot make the node search an account's logins.
-  const expected = hmacOf(secretOf(nodesKey, handle), fileId);
+  const expected = hmacOf(secretOf(signingKey, handle), fileId);
   if (!timingSafeEqual(Buffer.from(signature), Buffer.from(expected))) return false;
 
   const clients = views.loggedInClients(Number(account));
-  return clients.some((client) => handleOf(nodesKey, Number(account), client) === handle);
+  return clients.some((client) => handleOf(signingKey, Number(account), client) === handle);
 }

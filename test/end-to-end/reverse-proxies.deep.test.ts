@@ -93,7 +93,7 @@ describe('documented proxy configurations', () => {
     } as unknown as FileStore;
     const views = {
       limits: { file: UPLOAD.length },
-      uploadKey: 'a key',
+      signingKeyOf: () => 'a key',
       find: () => file,
       isInAbandonedRoom: () => false,
     };

@@ -36,7 +36,7 @@ describe('NodeFiles', () => {
     const removed: string[] = [];
     // A stub of the chat state, which reports each ID in `removed` once as deleted.
     const takeChanges = () => ({ kind: 'some', added: [], removed: removed.splice(0) });
-    const views = { files: () => ({ uploadKey: 'key', find: () => null, takeChanges }) };
+    const views = { files: () => ({ signingKeyOf: () => 'key', find: () => null, takeChanges }) };
     const files = await startFiles(views as unknown as ChatViews);
     const requestedId = 'a'.repeat(32);
     // An upload ticket is a signed permission to upload. Its first 32 characters are the file's ID.

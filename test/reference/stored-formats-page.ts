@@ -261,6 +261,7 @@ const SETTINGS = [
         'the contact, the further services, and the private key',
       ],
       ['`files.key`', 'the key that signs upload tickets'],
+      ['`files.salts`', '`FIRST_ACCOUNT:SALT` for each restore, separated by spaces'],
       ['`files.file`, `files.inAll`, `files.ofSender`', 'the limits on files, in bytes'],
       ['`shared.KEY`', 'a [shared setting](settings.md#shared-settings), as JSON'],
       ['`shared.movedFrom`', 'the node whose configuration file supplied the first shared settings'],

@@ -3,12 +3,15 @@
  * notifications in `notices`, and a `Phone` holds the keys that decrypt them.
  */
 
+import { rmSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import type { Browser } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { operatorCredentials } from '../../src/cli/api/credentials.ts';
 import { sendAdminRequest } from '../../src/cli/api/admin-request.ts';
 import { formatAddress } from '../../src/config/address.ts';
+import { readNodeFolder } from '../../src/node/backups/saved-chat.ts';
+import { Command } from '../support/command.ts';
 import { Browser as Phone, PushService } from '../support/push-service.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 import { until } from '../support/until.ts';
@@ -194,5 +197,35 @@ describe('webhooks and push notifications (needs Chromium)', () => {
       body: 'are you there?',
       address: `/#cleo/${(payload as { readonly id: number }).id}`,
     });
+  });
+
+  it('renews the subscription at the first sign-in after a restore', async () => {
+    await adminRequest('/push', { push: 'on' });
+    await adminRequest('/push/services', { services: service.name });
+    const context = await browser.newContext({ permissions: ['notifications'] });
+    await fakePushManager(context, service.addressOf('tablet'), new Phone());
+
+    const dora = await Person.open(cluster, 'n1', 'dora', context);
+    await dora.createAccount();
+    await dora.openSettings('Notifications');
+    await dora.page.getByRole('button', { name: 'Notify me while the page is closed' }).click();
+    await dora.page.getByRole('button', { name: 'Stop notifying me' }).waitFor();
+    await dora.page.keyboard.press('Escape');
+
+    const conclave = (verb: string) =>
+      Command.run([verb, 'monday', '--config', cluster.config.file], cluster.folder);
+    await conclave('backup');
+    await cluster.killAll();
+    for (const id of cluster.ids) rmSync(cluster.dataDir(id), { recursive: true });
+    await conclave('restore');
+    const subscriptions = async () =>
+      (await readNodeFolder(cluster.dataDir('n1')))?.machine.people()?.byName('dora')?.browsers;
+    expect(await subscriptions()).toEqual([]);
+
+    cluster.startAll();
+    await cluster.untilReady();
+    await adminRequest('/push', { push: 'on' });
+    await dora.signIn();
+    await expect.poll(subscriptions).toMatchObject([{ address: service.addressOf('tablet') }]);
   });
 });

@@ -36,7 +36,7 @@ export const MAX_WELCOME_ROOMS = 5;
 const DEFAULT_ROOMS: readonly string[] = ['#general'];
 
 /** The words of a setting that is a list; undefined: it was never set. */
-const wordsOf = ({ settings }: WithSettings, name: string): readonly string[] | undefined =>
+export const wordsOf = ({ settings }: WithSettings, name: string): readonly string[] | undefined =>
   settings
     .get(name)
     ?.value.split(' ')

@@ -14,6 +14,7 @@ import {
 import type { Refused } from '../state/result.ts';
 import { shareOfNewLine } from '../state/settings-and-hooks.ts';
 import { isWebhookShare, type Share } from '../state/shares.ts';
+import { signingKeyOf } from '../state/signing-keys.ts';
 import { VERSION_WITH } from '../version-table.ts';
 import { creatorOf } from './hook-view.ts';
 import { SpaceRefusals } from './space-refusals.ts';
@@ -35,9 +36,14 @@ export class FileViews {
     return fileLimits(this.#state);
   }
 
-  /** The key that signs upload tickets, which authorize uploads. Null if no node has generated it yet. */
+  /** The secret key that all nodes share. Null if no node has generated it yet. */
   get uploadKey(): string | null {
     return this.#state.settings.get(UPLOAD_KEY)?.value ?? null;
+  }
+
+  /** The key for every token that names this account's number. Null while `uploadKey` is. */
+  signingKeyOf(account: number): string | null {
+    return signingKeyOf(this.#state, account);
   }
 
   /** The cluster time for a new upload ticket. Undefined while the rules do not check tickets. */

@@ -2,6 +2,7 @@
  * Loads a chat from a backup or a data folder without running a node, and bootstraps a new cluster from it.
  */
 
+import { randomUUID } from 'node:crypto';
 import { stat } from 'node:fs/promises';
 import { basename, dirname, resolve } from 'node:path';
 import type { NodeId } from '../../base/ordered-log.ts';
@@ -167,10 +168,12 @@ export async function readBackup(file: string): Promise<SavedChat> {
  * Bootstraps a cluster of the configured nodes from a saved chat. It writes the data folder of
  * `bootstrapNode` to `path`, which must be empty.
  *
- * The old cluster may have kept running after the chat was saved, so three precautions are taken:
+ * The old cluster may have kept running after the chat was saved, so these precautions are taken:
  * - The invitation from `conclave init` is revoked. Otherwise it could be used a second time.
  * - The sessions of clients are expired. Otherwise a client could resend a command that had already run
  *   there.
+ * - Push subscriptions are dropped. Otherwise a device that was signed out there would get messages again.
+ * - Later accounts get a new signing key. Otherwise the tokens of accounts created there would act for them.
  * - Message numbers jump beyond any that the old cluster can have assigned. Otherwise a device that has seen
  *   those numbers would mistake new messages for old ones.
  */
@@ -182,6 +185,8 @@ export async function createClusterFrom(
 ): Promise<void> {
   machine.revokeFirstInvitation();
   machine.expireClients();
+  machine.dropSubscriptions();
+  machine.saltLaterAccounts(randomUUID());
   const savedId = machine.nextMessageId;
   machine.skipMessageNumbers(firstMessageId(savedId, atMs, Date.now()) - savedId);
 

@@ -270,7 +270,7 @@ function refuseAccess(
     reply.header('retry-after', '5'),
     503,
     'unavailable',
-    'This node has not caught up since its start: try another node.',
+    'This node has not caught up since its start, or was removed: try another node.',
   );
 }
 
@@ -422,8 +422,7 @@ export async function storeUpload(
   { ticket, expectedBytes, readFile }: IncomingFile,
 ): Promise<Upload> {
   const views = source.views();
-  const key = views?.uploadKey ?? null;
-  const permit = key === null ? null : verifyUploadTicket(key, ticket, Date.now());
+  const permit = views === null ? null : verifyUploadTicket(views, ticket, Date.now());
   if (views === null || permit === null)
     throw new UploadRefusal(
       401,
@@ -635,7 +634,7 @@ const UPLOAD_TICKET_PATTERN =
 
 /**
  * Encodes and signs an upload ticket.
- * @param key shared by all nodes, so any of them accepts the ticket.
+ * @param key the account's signing key. All nodes have it, so any of them accepts the ticket.
  */
 export function signUploadTicket(key: string, { id, account, untilMs, clusterMs }: UploadTicket): string {
   const payload = `${id}.${account}.${untilMs}${clusterMs === undefined ? '' : `.${clusterMs}`}`;
@@ -643,10 +642,12 @@ export function signUploadTicket(key: string, { id, account, untilMs, clusterMs 
 }
 
 /** Verifies and decodes an upload ticket. Returns null if it is invalid, from another cluster, or expired. */
-function verifyUploadTicket(key: string, ticket: string, nowMs: number): UploadTicket | null {
+function verifyUploadTicket(views: FileViews, ticket: string, nowMs: number): UploadTicket | null {
   const [, payload = '', id, account, until, issued, signature = ''] =
     UPLOAD_TICKET_PATTERN.exec(ticket) ?? [];
   if (!isFileId(id)) return null;
+  const key = views.signingKeyOf(Number(account));
+  if (key === null) return null;
 
   const expected = signatureOf(key, payload);
   if (!timingSafeEqual(Buffer.from(signature), Buffer.from(expected))) return null;

@@ -28,8 +28,8 @@ export interface MailParts {
   readonly views: Pick<ChatViews, 'people' | 'credentialById'>;
   /** Null if email is off. */
   readonly server: () => MailServer | null;
-  /** The signing key that all nodes share; null until a node has created it. */
-  readonly key: () => string | null;
+  /** The key that signs an account's links on all nodes; null until a node has created theirs. */
+  readonly key: (account: number) => string | null;
   /** This node's public URL, for links; null if it is unknown. */
   readonly site: () => string | null;
   readonly mailer: Pick<Mailer, 'send'>;
@@ -91,6 +91,19 @@ interface PasswordResetTicket extends AccountTicket {
 interface UnsubscribeTicket {
   readonly account: AccountIndex;
   readonly untilMs: number;
+}
+
+/** Accounts are numbered from 1. */
+const NO_ACCOUNT = 0;
+
+/** The account that an unverified ticket names. It only selects the key that must have signed the ticket. */
+function claimedAccount(ticket: string): number {
+  const [payload = ''] = ticket.split('.', 1);
+  try {
+    return Number(JSON.parse(Buffer.from(payload, 'base64url').toString()).account);
+  } catch {
+    return NO_ACCOUNT;
+  }
 }
 
 /** Concurrent deliveries. Many servers accept only a few connections at once. */
@@ -198,7 +211,7 @@ export class AccountMail {
     languages?: string,
   ): Sent {
     const requester = `account ${account.index}`;
-    const keyOrRefusal = this.#checkAndCharge(mail, this.#emailLimits, requester);
+    const keyOrRefusal = this.#checkAndCharge(mail, this.#emailLimits, requester, account.index);
     if (typeof keyOrRefusal === 'string') return keyOrRefusal;
     const { key, site } = keyOrRefusal;
 
@@ -280,9 +293,9 @@ export class AccountMail {
    */
   #sendPasswordLink(request: ResetRequest, requester: string): void {
     const { id, mail, languages, credentialVersion: versionAtRequest = Infinity } = request;
-    const key = this.#parts.key();
     const site = this.#parts.site();
     const owner = this.#parts.views.people()?.withMail(mail) ?? null;
+    const key = owner && this.#parts.key(owner.account);
     if (key === null || site === null || owner === null || !mayHavePassword(owner))
       return this.resets.forget(id);
 
@@ -338,7 +351,7 @@ export class AccountMail {
 
   /** Returns the account's URL for unsubscribing from reminders of missed messages. */
   unsubscribeUrlOf(account: AccountIndex): string | null {
-    const key = this.#parts.key();
+    const key = this.#parts.key(account);
     const site = this.#parts.site();
     if (key === null || site === null) return null;
     const payload: UnsubscribeTicket = { account, untilMs: this.#parts.nowMs() + UNSUBSCRIBE_TTL_MS };
@@ -473,15 +486,16 @@ export class AccountMail {
 
   /**
    * Checks that email is on, and charges two rate limits: the recipient's, and the requester's in `limiter`.
-   * Returns the signing key and the site, or the reason not to send.
+   * Returns the account's signing key and the site, or the reason not to send.
    * @param requester the requester's key in `limiter`.
    */
   #checkAndCharge(
     mail: string,
     limiter: KeyedRateLimiter,
     requester: string,
+    account = NO_ACCOUNT,
   ): Exclude<Sent, 'sent'> | { readonly key: string; readonly site: string } {
-    const key = this.#parts.key();
+    const key = this.#parts.key(account);
     const site = this.#parts.site();
     if (this.#parts.server() === null || key === null || site === null) return 'off';
 
@@ -502,7 +516,7 @@ export class AccountMail {
   }
 
   #verify(purpose: string, ticket: string): unknown {
-    const key = this.#parts.key();
+    const key = this.#parts.key(claimedAccount(ticket));
     return key === null ? null : verifySigned(key, purpose, ticket, this.#parts.nowMs());
   }
 }

@@ -381,10 +381,10 @@ export class Answers {
     const client = views.clientAt(node, number);
     if (client === undefined) return invalidReply('file-key is only for clients, so send hello first');
 
-    const nodesKey = views.files()?.uploadKey ?? null;
-    if (nodesKey === null) return nothingDone(NOT_READY_FOR_FILES);
+    const signingKey = views.files()?.signingKeyOf(account) ?? null;
+    if (signingKey === null) return nothingDone(NOT_READY_FOR_FILES);
 
-    const { handle, secret } = issueFileKey(nodesKey, account, client);
+    const { handle, secret } = issueFileKey(signingKey, account, client);
     return yield* textOf(tag, [`${handle}|${secret}`, 'end']);
   }
 

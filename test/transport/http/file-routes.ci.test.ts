@@ -73,7 +73,7 @@ describe('file routes', () => {
     await store.begin();
     const views = {
       limits: { file: MAX_BYTES, inAll: 1e9, ofSender: 1e9 },
-      uploadKey: KEY,
+      signingKeyOf: () => KEY,
       refusalOfUpload: () => null,
       isInAbandonedRoom: () => false,
       isProfilePicture: () => false,

@@ -63,7 +63,7 @@ async function openStore(folder: string): Promise<FileStore> {
 export async function startNode(options: Partial<HttpServerOptions> = {}, hooks: Partial<HookSource> = {}) {
   const folder = mkdtempSync(join(tmpdir(), 'conclave-floods-'));
   const store = await openStore(join(folder, 'files'));
-  const views = { limits: { file: 3_000_000 }, uploadKey: UPLOAD_KEY } as FileViews;
+  const views = { limits: { file: 3_000_000 }, signingKeyOf: (_account: number) => UPLOAD_KEY } as FileViews;
   const files = { store, views: () => views };
   const keys = new Set([CODE, OTHER_CODE].map(hookKeyOf));
   const server = await startHttpServer({
