@@ -34,7 +34,7 @@ import { statusSource } from './monitoring/node-status-source.ts';
 import { ownUnit } from './monitoring/process-and-disk.ts';
 import { adminSource, type NodeParts } from './route-sources.ts';
 import { limitsCommandHint } from './settings/settings.ts';
-import { fileAccessOf, settingsReplica } from './settings/shared-settings.ts';
+import { fileAccessOf } from './settings/shared-settings.ts';
 import type { AssembledNode } from './start-node.ts';
 
 /** The route on the peer port through which nodes exchange IRC events. */
@@ -267,7 +267,7 @@ async function openHttpServer(
     files: {
       ...uploads,
       untilCurrent: () => replication.isCurrentWithin(CATCH_UP_TIMEOUT_MS),
-      fileAccess: () => fileAccessOf(parts.settings, settingsReplica(replication)),
+      fileAccess: () => fileAccessOf(parts.settings, replication),
     },
     logins: replication.ssoAndMail.logins,
     mail: replication.ssoAndMail,

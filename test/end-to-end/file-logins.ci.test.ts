@@ -264,3 +264,30 @@ describe('with fileAccess=login', () => {
     expect(await statusesOf(fileUrlPath(file))).toEqual(OPEN);
   });
 });
+
+describe('a removed node', () => {
+  it.each([
+    ['n3', 'link', ['n1', 'n2']],
+    ['n2', 'login', ['n1']],
+  ])(
+    '%s serves no file, also after its restart, if it last saw fileAccess=%s',
+    async (id, access, members) => {
+      await conclave('settings', `fileAccess=${access}`);
+      const path = await signedBy(await newUser(`leaver-${id}`));
+      expect(await statusesOf(path, [id])).toEqual(OPEN);
+
+      await conclave('snapshot');
+      await conclave('members', 'remove', id);
+      await expect.poll(() => statusesOf(path, [id])).toEqual([503]);
+
+      // Alone, it has no peer to tell it of its removal.
+      await cluster.killAll('SIGTERM');
+      cluster.start(id);
+      await until('the node responds', () => cluster.status(id));
+      expect(await statusesOf(path, [id])).toEqual([503]);
+
+      for (const member of members) cluster.start(member);
+      for (const member of members) await cluster.untilNodeReady(member);
+    },
+  );
+});

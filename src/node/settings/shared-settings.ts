@@ -104,8 +104,14 @@ export function settingsSource(
 /** What a download needs now. It reads the replica, which can be ahead of the effective settings. */
 export function fileAccessOf(
   file: Pick<SettingsFile, 'inForce'>,
-  { stored, hasCaughtUp }: SettingsReplica,
+  replication: Replication,
 ): 'link' | 'login' | 'unknown' {
+  // A removed node will never hear of a ban, or that files now need a login. After a restart, it no
+  // longer knows that its removal was committed, but its log still has the membership without it.
+  const { node, removed, members } = replication.node.status();
+  if (removed || !members.some(({ id }) => id === node)) return 'unknown';
+
+  const { stored, hasCaughtUp } = settingsReplica(replication);
   const isRequired = storedFilesNeedLogin(stored);
   if (hasCaughtUp()) return isRequired ? 'login' : 'link';
 

@@ -8,7 +8,8 @@ export interface DownloadAccessSource {
   readonly views: () => FileViews | null;
   /**
    * What a download needs now; `link` if absent. It is `unknown` while a node that may need logins has not
-   * caught up since its start. Its replica may then still have logins that have ended.
+   * caught up since its start, and on a removed node. Its replica may then still have logins that have
+   * ended.
    */
   readonly fileAccess?: () => 'link' | 'login' | 'unknown';
   readonly isFromOperator: (request: FastifyRequest) => boolean;
