@@ -186,7 +186,7 @@ describe('an unknown option', () => {
     await call(valid);
     expect(warnings).toEqual([]);
 
-    const mistaken = valid.with(-1, { ...(valid.at(-1) as object), private: true });
+    const mistaken = [...valid.slice(0, -1), { ...(valid.at(-1) as object), private: true }];
     await call(mistaken);
     await call(mistaken);
     expect(warnings).toEqual([warningOf(method, 'private')]);

@@ -28,9 +28,12 @@ const files = (): readonly string[] => readdirSync(stores.pathAt('n1')).toSorted
 /** Uploads as the HTTP routes do, for a request on this socket. */
 function uploadOn(socket: Socket, body: Readable): Promise<unknown> {
   const request = { raw: { socket }, server: { server: new EventEmitter() } } as unknown as FastifyRequest;
-  const views = { signingKeyOf: () => 'a key', limits: { file: 100, inAll: 100, ofSender: 100 } };
+  const views = {
+    signingKeyOf: (_account: number) => 'a key',
+    limits: { file: 100, inAll: 100, ofSender: 100 },
+  };
   const source = { store: stores.at('n1'), views: () => views } as UploadSource;
-  const ticket = signUploadTicket(views.signingKeyOf(), {
+  const ticket = signUploadTicket(views.signingKeyOf(1), {
     id: ID,
     account: 1,
     untilMs: Date.now() + SENDABLE_FOR_MS,
