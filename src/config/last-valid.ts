@@ -31,6 +31,8 @@ const SavedSchema = z.object({
   file: z.string(),
   folder: z.string(),
   text: z.string(),
+  /** The HTTP address at which the node was started. `text` may already name the next one. */
+  http: z.string().optional(),
   /**
    * Pending warnings, each about a setting that the operator edited in the file although the cluster now
    * stores it in its log. They are saved so that they outlast a restart.
@@ -123,7 +125,12 @@ export function readSaved(
   file: string,
   dataDir: string,
   node: string,
-): { readonly config: ClusterConfig; readonly usedAtMs: number; readonly edits: readonly string[] } | null {
+): {
+  readonly config: ClusterConfig;
+  readonly usedAtMs: number;
+  readonly edits: readonly string[];
+  readonly http: string | undefined;
+} | null {
   try {
     const folder = join(dataDir, node);
     const path = savedSettingsFile(folder);
@@ -137,7 +144,7 @@ export function readSaved(
     const config = isJoined
       ? resolveJoined(saved.text, saved.file, dataDir)
       : { ...resolveConfig(saved.text, file), dataDir };
-    return { config, usedAtMs: statSync(path).mtimeMs, edits: saved.edits ?? [] };
+    return { config, usedAtMs: statSync(path).mtimeMs, edits: saved.edits ?? [], http: saved.http };
   } catch {
     return null;
   }

@@ -27,6 +27,7 @@ import { permissionWarning, parseSecretFile, readSecretBytes } from '../secrets/
 import { LOCAL_OPERATOR_NAME } from '../transport/http/admin/admin-guard.ts';
 import type { KeysStatus } from '../status/node-status.ts';
 import type { Alarms } from './monitoring/operator-log.ts';
+import { KEYS_STILL_IN_USE } from '../base/released-phrases.ts';
 
 /**
  * The cluster's secret and the keys derived from it. The file is reloaded when it changes, and an invalid
@@ -62,13 +63,13 @@ export class NodeKeys {
           logger.info(`reloaded ${file}`);
           this.#checkPermissions(alarms);
         } catch (error) {
-          alarms.setFileAlarm(file, `${(error as Error).message} The previous keys are still in use.`);
+          alarms.setFileAlarm(file, `${(error as Error).message} ${KEYS_STILL_IN_USE}.`);
         }
       },
       failed: () =>
         alarms.setFileAlarm(
           file,
-          `${file} cannot be read. The previous keys are still in use, but do not restart this node. Copy the file to its machine from another one, and let the node's user read it`,
+          `${file} cannot be read. ${KEYS_STILL_IN_USE}, but do not restart this node. Copy the file to its machine from another one, and let the node's user read it`,
         ),
     });
   }

@@ -74,6 +74,7 @@ export function adminSource(parts: NodeParts, folder: RaftFolder, backupNotes: B
         members: node.status().members,
         heapOf: (id) => files.peers.heapOf(id),
       }),
+    checkRestart: () => parts.settings.checkRestart(),
     ...settingsSource(parts.settings, replication, parts.release),
 
     // Single sign-on, email and backups.

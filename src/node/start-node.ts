@@ -47,6 +47,8 @@ import { openServers } from './start-servers.ts';
 
 interface StartNodeOptions {
   readonly config: ClusterConfig;
+  /** Reads the settings with which the node would start now, or throws why it would not start. */
+  readonly nextConfig?: () => ClusterConfig;
   readonly nodeId: NodeId;
   readonly logger: Logger;
   readonly release: Release;
@@ -109,6 +111,7 @@ export async function startNode(options: StartNodeOptions): Promise<RunningNode>
   const startup: Startup = {
     self: nodeId,
     ownConfig,
+    nextConfig: options.nextConfig,
     logger,
     release,
     recentLog,
@@ -139,6 +142,7 @@ interface Startup {
   readonly self: NodeId;
   /** This node's entry in the configuration at startup, with the addresses to listen on. */
   readonly ownConfig: NodeConfig;
+  readonly nextConfig: StartNodeOptions['nextConfig'];
   readonly logger: Logger;
   readonly release: Release;
   readonly recentLog: readonly string[];
@@ -218,7 +222,7 @@ interface Configuration {
 function openConfiguration(initialConfig: ClusterConfig, startup: Startup): Configuration {
   const { self, logger, alarms, folderPath, resources } = startup;
 
-  const settings = new SettingsFile(initialConfig, self, logger, alarms);
+  const settings = new SettingsFile(initialConfig, self, logger, alarms, startup.nextConfig);
   resources.push(settings);
   const sharedSettings = new SharedSettings({ node: self, folder: folderPath, file: settings, logger });
   const config = settings.inForce;

@@ -7,6 +7,7 @@ import { HOUR_MS } from '../base/units.ts';
 import type { CertificateFiles } from '../config/cluster-config.ts';
 import { ConfigError } from '../config/config-error.ts';
 import { WatchedFiles } from '../disk/durable-files.ts';
+import { CERTIFICATE_STILL_IN_USE } from '../base/released-phrases.ts';
 
 /** Automatic renewal happens weeks before expiry, so a warning at this point means that it failed. */
 const EXPIRY_WARNING_MS = 7 * 24 * HOUR_MS;
@@ -62,8 +63,7 @@ export class Certificate {
     const { certFile, keyFile } = this.#files;
     return new WatchedFiles([certFile, keyFile], known, {
       changed: ([cert = Buffer.alloc(0), key = Buffer.alloc(0)]) => this.#reload(cert, key),
-      failed: ({ message }) =>
-        this.#listener.onProblem(`${message}; the previous certificate is still in use`),
+      failed: ({ message }) => this.#listener.onProblem(`${message}; the ${CERTIFICATE_STILL_IN_USE}`),
     });
   }
 
@@ -97,9 +97,7 @@ export class Certificate {
       this.#inUse = load(this.#files, cert, key);
     } catch (error) {
       // The certificate and the key may be replaced a moment apart.
-      return this.#listener.onProblem(
-        `${(error as Error).message} The previous certificate is still in use.`,
-      );
+      return this.#listener.onProblem(`${(error as Error).message} The ${CERTIFICATE_STILL_IN_USE}.`);
     }
 
     this.#listener.changed();

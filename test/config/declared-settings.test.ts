@@ -77,7 +77,12 @@ describe('an edit of a number in the file of a running node', () => {
     let log = '';
     const logger = pino({}, { write: (line) => (log += line) });
     const ignore = (): void => undefined;
-    const alarms = { setFileAlarm: ignore, setRestartAlarm: ignore, setIgnoredAlarms: ignore };
+    const alarms = {
+      setFileAlarm: ignore,
+      setRestartAlarm: ignore,
+      setIgnoredAlarms: ignore,
+      isRestartInDoubt: false,
+    };
     const file = new SettingsFile(configWith({}), nodeId('n1'), logger, alarms);
     await file.close();
     const changed: string[] = [];

@@ -8,17 +8,12 @@ import type { Logger } from 'pino';
 import module from 'node:module';
 import { getHeapStatistics } from 'node:v8';
 import { nodeDataDir, type ClusterConfig, type NodeConfig } from '../../config/cluster-config.ts';
-import { NODE_ID_PATTERN } from '../../config/cluster-schema.ts';
 import { LISTEN_FOR_MEMBERS_MS } from '../../node/lone-founder.ts';
 import { RecentLog } from '../../node/monitoring/recent-log.ts';
 import { THIS_RELEASE, type Release } from '../../node/release.ts';
 import type { RunningNode } from '../../node/start-node.ts';
-import { ConfigError, missingNodeError } from '../../config/config-error.ts';
-import { abandonedFolder, lastValidConfig, savedConfig } from '../../config/last-valid.ts';
-import { movedKeyFileError } from '../../node/settings/start-check.ts';
-import { loadJoined } from '../../config/load-config.ts';
 import { signUpVariableFault } from '../../config/sign-up-variable.ts';
-import { nodeId, type NodeId } from '../../base/ordered-log.ts';
+import { nodeId } from '../../base/ordered-log.ts';
 import { CliError, EXIT, NotYetError, printError, explainError, locationArguments } from '../output.ts';
 import { STOP_TIMEOUT_MS, onStopSignals, stopInTime, makeTerminalNonBlocking } from '../process-end.ts';
 import { operatorCredentials } from '../api/credentials.ts';
@@ -35,6 +30,7 @@ import { untilStarted } from './until-started.ts';
 import { DiskError } from '../../disk/disk.ts';
 import { ListenError } from '../../transport/listen-error.ts';
 import type { Address } from '../../config/address.ts';
+import { configAtRestart, configOfNode, refuseMisspelledDataDir } from './node-config.ts';
 
 export interface NodeOptions extends AddressOptions {
   readonly config?: string;
@@ -80,23 +76,11 @@ export async function nodeCommand(
     for (const sentence of startupMessages) logger.info(sentence);
     if (secretMessage !== null) logger.info(secretMessage);
     const location = locationArguments(config, options);
-    return await runNode({ config, node, logger, recent: recentLog, release, location }, parent);
+    const nextConfig = (): ClusterConfig => configAtRestart(options, node.id);
+    return await runNode({ config, nextConfig, node, logger, recent: recentLog, release, location }, parent);
   } catch (error) {
     return reportError(error, parent);
   }
-}
-
-/**
- * Throws if `dataDir` seems mistyped, because the node has data in another folder. Nodes that all start in
- * empty folders would create a new chat, without the old one's bans and sign-up rules. The old folder is not
- * used automatically, because it may be an outdated copy.
- */
-function refuseMisspelledDataDir(config: ClusterConfig, node: NodeId): void {
-  const abandoned = config.dataDirSource === 'file' ? abandonedFolder(config, node) : null;
-  if (abandoned === null) return;
-  throw new CliError(
-    `${nodeDataDir(config, node)} does not exist, and ${node} has data in ${abandoned}. Correct dataDir in ${config.file}, or move the data. To start without that data, create the new folder first.`,
-  );
 }
 
 interface NodeSetup {
@@ -108,74 +92,25 @@ interface NodeSetup {
 
 /** Finds the node's configuration: the file that lists it, or the settings that it saved when it joined. */
 async function configFor(id: string, options: NodeOptions, release: Release): Promise<NodeSetup> {
-  // Both functions load the file. If it has an error, `configToRun` falls back to the last valid settings,
-  // and `configToStart` throws. A join writes new settings, so it needs a valid file.
-  const config =
-    options.join === undefined
-      ? configToRun(options, process.cwd(), id)
-      : configToStart(options, process.cwd(), [id]);
-  const { dataDirSource, notices = [] } = config;
-  const configured = findNode(config, id);
-
-  if (options.join !== undefined) {
-    const joinOptions = { ...options, join: options.join };
-    const checkCanStart = (joining: NodeConfig): Promise<void> => preflight(config, [joining]);
-    const { dataDir, secretFile = null, tls = null } = config;
-    const keys = { secretFile, tls };
-    const credentials = operatorCredentials(options);
-    const heapBytes = getHeapStatistics().heap_size_limit;
-    const local = {
-      dataDir,
-      configured,
-      reads: release.program.reads,
-      heapBytes,
-      keys,
-      credentials,
-      checkCanStart,
-    };
-    const joined = await joinCluster(nodeId(checkedNodeId(id)), joinOptions, local);
-    return setupFrom({ ...joined.config, dataDirSource }, id, [...notices, ...joined.sentences]);
+  if (options.join === undefined) {
+    const loaded = configToRun(options, process.cwd(), id);
+    return setupFrom(configOfNode(loaded, id), id, loaded.notices ?? []);
   }
 
-  // The usual case: the file lists the node. `origin` is `joined` for settings that `--join` has saved.
-  if (configured !== undefined && config.origin === 'file')
-    return setupFrom(withUsableKeyFiles(config, id), id, notices);
-
-  // Otherwise the node may have saved its own settings. If it has none, `setupFrom` looks in the file.
-  const saved = NODE_ID_PATTERN.test(id) ? configOfUnlistedNode(config, nodeId(id)) : null;
-  return setupFrom(saved === null ? config : { ...saved, dataDirSource }, id, notices);
-}
-
-/**
- * Falls back to the last valid settings if the file has changed the path of the secret or the certificate to
- * an unusable one.
- */
-function withUsableKeyFiles(config: ClusterConfig, node: string): ClusterConfig {
-  // The copy of its last valid settings that the node keeps in its data folder.
-  const saved = savedConfig(config, node);
-  // A copy that came from `--join` says nothing about changes to the file.
-  if (saved?.origin !== 'file') return config;
-
-  const fault = movedKeyFileError(saved, config);
-  if (fault === null) return config;
-
-  // A configuration with a `fault` runs as usual, and the node reports the fault as a warning.
-  return { ...saved, dataDirSource: config.dataDirSource, fault: fault.message };
-}
-
-/**
- * Returns the saved settings of a node that the file does not list, because it joined later or its id is
- * misspelled there. Those saved by `--join` come first. If there are none, or they are unreadable,
- * `lastValidConfig` finds the copy from the node's last run, and notes in it the error that made it needed.
- */
-function configOfUnlistedNode({ file, dataDir }: ClusterConfig, node: NodeId): ClusterConfig | null {
-  try {
-    return loadJoined(dataDir, node) ?? lastValidConfig(missingNodeError(file, node), { node, dataDir });
-  } catch (error) {
-    const lastValid = error instanceof ConfigError ? lastValidConfig(error, { node, dataDir }) : null;
-    if (lastValid === null) throw error;
-    return lastValid;
-  }
+  // A join writes new settings, so it needs a valid file, and cannot fall back as `configToRun` does.
+  const config = configToStart(options, process.cwd(), [id]);
+  const { dataDir, dataDirSource, notices = [], secretFile = null, tls = null } = config;
+  const local = {
+    dataDir,
+    configured: findNode(config, id),
+    reads: release.program.reads,
+    heapBytes: getHeapStatistics().heap_size_limit,
+    keys: { secretFile, tls },
+    credentials: operatorCredentials(options),
+    checkCanStart: (joining: NodeConfig): Promise<void> => preflight(config, [joining]),
+  };
+  const joined = await joinCluster(nodeId(checkedNodeId(id)), { ...options, join: options.join }, local);
+  return setupFrom({ ...joined.config, dataDirSource }, id, [...notices, ...joined.sentences]);
 }
 
 function setupFrom(config: ClusterConfig, id: string, startupMessages: readonly string[]): NodeSetup {
@@ -193,6 +128,7 @@ function findNode(config: ClusterConfig, id: string): NodeConfig | undefined {
 
 interface RunContext {
   readonly config: ClusterConfig;
+  readonly nextConfig: () => ClusterConfig;
   readonly node: NodeConfig;
   readonly logger: Logger;
   readonly recent: RecentLog;
@@ -265,7 +201,7 @@ async function runNode(context: RunContext, parent: ParentChannel | null): Promi
  * configuration.
  */
 async function startConfiguredNode(
-  { config, node, logger, recent: recentLog, release, location }: RunContext,
+  { config, nextConfig, node, logger, recent: recentLog, release, location }: RunContext,
   parent: ParentChannel | null,
 ): Promise<RunningNode> {
   // `conclave up`, the parent, should start at once. It relies on the marker file of `LoneFounderGuard`.
@@ -275,6 +211,7 @@ async function startConfiguredNode(
   try {
     return await startNode({
       config,
+      nextConfig,
       nodeId: node.id,
       logger,
       release,

@@ -212,7 +212,7 @@ export async function nodeOfThisMachine(nodes: readonly NodeConfig[]): Promise<N
  * Checks a data folder without changing anything. If it does not exist yet, checks its nearest existing
  * ancestor.
  */
-function checkDataFolder(config: ClusterConfig, folder: string): void {
+export function checkDataFolder(config: ClusterConfig, folder: string): void {
   const nearest = nearestExisting(folder);
   const refuse = (problem: string, cause?: unknown): never => {
     // Point to whatever has chosen the folder.

@@ -9,6 +9,7 @@ import { joinWithAnd } from '../../base/join-with-and.ts';
 import type { NodeStatus } from '../../status/node-status.ts';
 import { findLeader } from '../../status/verdict.ts';
 import { DO_NOT_RESTART } from '../../node/settings/start-check.ts';
+import type { Credentials } from '../../secrets/cluster-keys.ts';
 import { sendAdminRequest, pickNodeAddress, type AdminRequest } from '../api/admin-request.ts';
 import { isForeign, runningNodes } from '../api/one-cluster.ts';
 import { queryCluster } from '../api/query-cluster.ts';
@@ -19,6 +20,7 @@ import { checkedNodeId, configToRun, nodeOfThisMachine } from '../node/preflight
 import { judgeCluster } from '../diagnose/cluster-health.ts';
 import { IndexWait } from './index-wait.ts';
 import { failureOf, requireUnit, systemctl } from './system.ts';
+import { restartWarning } from './restart-check.ts';
 
 export interface RestartOptions {
   readonly config?: string;
@@ -58,7 +60,18 @@ export async function restartCommand(
   const unitTemplate = requireUnit('restart', 'Stop the node and start it again.');
   const id = idArgument === undefined ? await ownId(options) : checkedNodeId(idArgument);
   const unit = `${unitTemplate}${id}`;
-  const cluster = connectToCluster(options);
+  const credentials = operatorCredentials(options);
+  const cluster = connectToCluster(options, credentials);
+
+  const refuseIfUnableToStart = async (answers: readonly NodeAnswer[]): Promise<void> => {
+    const own = answers.find(({ node }) => node === id);
+    const warning = own === undefined ? null : await restartWarning(own, options, credentials);
+    if (warning === null) return;
+
+    await returnPermit(id, cluster);
+    throw new CliError(`${id}: ${warning}\nTo restart it anyway: systemctl restart ${unit}`);
+  };
+  await refuseIfUnableToStart(await cluster.queryNodes());
 
   const obstacle = await waitForPermit(id, cluster, options.wait * 1_000);
   if (obstacle !== null) {
@@ -71,7 +84,10 @@ export async function restartCommand(
     return EXIT.failed;
   }
 
+  // A file may have changed during the wait.
   const answers = await queryOwnCluster(id, cluster);
+  await refuseIfUnableToStart(answers);
+
   const interruptsChat = judgeCluster(answers).healthy && neededReason(id, answers) !== null;
   if (interruptsChat && canNeverSpareVoter(answers))
     printLines(`The chat pauses until ${id} is back, because fewer than three nodes vote.`);
@@ -157,8 +173,7 @@ async function ownId(options: RestartOptions): Promise<string> {
   throw new CliError(`${file} lists no node of this machine. Name one: npx --no conclave restart ID`);
 }
 
-function connectToCluster(options: RestartOptions): RestartCluster {
-  const credentials = operatorCredentials(options);
+function connectToCluster(options: RestartOptions, credentials: readonly Credentials[]): RestartCluster {
   return {
     // Ignore errors in the configuration here, because the node reports them as a warning.
     queryNodes: async () =>
@@ -193,7 +208,7 @@ export async function tryGetRestartPermit(
   if (own === undefined)
     throw new CliError(`unknown node ${id} (nodes: ${before.map(({ node }) => node).join(', ')}).`);
 
-  // A node warns if its configuration has changed in a way that would prevent its next start.
+  // A node warns if its files have changed in a way that would prevent its next start.
   const alarm = own.kind === 'up' ? own.status.alarms.find((it) => it.startsWith(DO_NOT_RESTART)) : undefined;
   if (alarm !== undefined) throw new CliError(`${id}: ${alarm}`);
 

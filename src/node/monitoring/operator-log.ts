@@ -48,6 +48,8 @@ export class Alarms {
   readonly #logger: Logger;
   /** The text of each active warning, by a key for its subject. */
   readonly #active = new Map<string, string>();
+  /** The files that have a warning from `setFileAlarm`. */
+  readonly #faultyFiles = new Set<string>();
   readonly #reportedProxies = new Set<string>();
   /** The names of the settings that have a warning from `setIgnoredAlarms`. */
   #ignoredSettings: readonly string[] = [];
@@ -62,6 +64,11 @@ export class Alarms {
 
   get list(): readonly string[] {
     return [...this.#active.values()];
+  }
+
+  /** Whether there is a warning against a restart, or about a file that a start reads. */
+  get isRestartInDoubt(): boolean {
+    return this.#faultyFiles.size > 0 || this.#active.has('restart');
   }
 
   /** Raises or clears a warning about the disk or the data folder. */
@@ -97,11 +104,16 @@ export class Alarms {
 
   /** Sets the problem with a file that the node reloads on change. Null clears it. */
   setFileAlarm(file: string, problem: string | null): void {
-    if (problem === null) this.#clear(file, `${file} is valid again`);
-    else this.#raise(file, problem);
+    if (problem === null) {
+      this.#faultyFiles.delete(file);
+      this.#clear(file, `${file} is valid again`);
+    } else {
+      this.#faultyFiles.add(file);
+      this.#raise(file, problem);
+    }
   }
 
-  /** Sets the reason why the node could not restart with its current configuration file. Null clears it. */
+  /** Sets the reason why the node could not restart with its current files. Null clears it. */
   setRestartAlarm(problem: string | null): void {
     if (problem === null) this.#clear('restart', 'this node can be restarted again');
     else this.#raise('restart', problem);

@@ -12,7 +12,7 @@
 import { existsSync, statSync } from 'node:fs';
 import type { Logger } from 'pino';
 import { visibleText } from '../../chat/text/visible-text.ts';
-import { formatAddress, type Address } from '../../config/address.ts';
+import { dialAddress, formatAddress, type Address } from '../../config/address.ts';
 import { nodeDataDir, type ClusterConfig, type NodeConfig } from '../../config/cluster-config.ts';
 import { ENDPOINTS, longestFrame } from '../../config/check-cluster.ts';
 import { missingNodeError } from '../../config/config-error.ts';
@@ -30,12 +30,12 @@ import { WatchedFiles } from '../../disk/durable-files.ts';
 import type { NodeId } from '../../base/ordered-log.ts';
 import type { WaitingSetting } from '../../status/node-status.ts';
 import type { Alarms } from '../monitoring/operator-log.ts';
-import { movedKeyFileError, restartAlarm } from './start-check.ts';
+import { failedStartAlarm, movedKeyFileError, restartAlarm } from './start-check.ts';
 
 const USES_LAST_VALID = 'The last valid settings are in use.';
 const CHECK_EVERY_MS = 5_000;
 
-type FileAlarms = Pick<Alarms, 'setFileAlarm' | 'setRestartAlarm' | 'setIgnoredAlarms'>;
+type FileAlarms = Pick<Alarms, 'setFileAlarm' | 'setRestartAlarm' | 'setIgnoredAlarms' | 'isRestartInDoubt'>;
 type IgnoredSettings = ReturnType<typeof ignoredSettings>;
 
 /**
@@ -89,16 +89,22 @@ export class SettingsFile {
    */
   #timer: NodeJS.Timeout | undefined;
   #isSaved = false;
-  /** The last valid contents of the file if some of them need a restart, otherwise null. */
-  #configAtRestart: ClusterConfig | null = null;
+  /** Reads the settings with which the node would start now, or throws why it would not start. */
+  readonly #nextConfig: () => ClusterConfig;
   /**
    * Contents of the file that were rejected because they name an unusable secret or certificate file. They
    * are read again periodically, because the operator may not have copied that file yet.
    */
   #bytesToRetry: Uint8Array | null = null;
-  #restartCheck: Promise<void> = Promise.resolve();
+  #restartCheck: Promise<string | null> = Promise.resolve(null);
 
-  constructor(config: ClusterConfig, self: NodeId, logger: Logger, alarms: FileAlarms) {
+  constructor(
+    config: ClusterConfig,
+    self: NodeId,
+    logger: Logger,
+    alarms: FileAlarms,
+    nextConfig?: () => ClusterConfig,
+  ) {
     this.started = config;
     this.#fileConfig = config;
     this.inForce = { ...config };
@@ -117,6 +123,8 @@ export class SettingsFile {
 
     // A pipe, such as /dev/stdin, can be read only once.
     const isPipe = statSync(config.file, { throwIfNoEntry: false })?.isFile() === false;
+    this.#nextConfig = isPipe || nextConfig === undefined ? () => this.#fileConfig : nextConfig;
+
     // Pass no known contents, because the file may have changed since it was loaded.
     this.#watched = isPipe
       ? null
@@ -167,26 +175,48 @@ export class SettingsFile {
     this.#timer = setInterval(() => {
       if (!this.#isSaved || !existsSync(savedFile)) this.#save();
       if (this.#bytesToRetry !== null) this.read(this.#bytesToRetry);
-      this.#checkRestart();
+      this.#checkRestartIfInDoubt();
     }, CHECK_EVERY_MS).unref();
     this.#save();
   }
 
-  /** Warns if the node could not start with the waiting settings. The checks run one at a time. */
-  #checkRestart(): void {
-    this.#restartCheck = this.#restartCheck.then(async () =>
-      this.#alarms.setRestartAlarm(
-        this.#configAtRestart && (await restartAlarm(this.started, this.#configAtRestart, this.#self)),
-      ),
-    );
+  /**
+   * Tests whether the node could start with its files as they are now. Raises and returns the warning, or
+   * clears it and returns null. The checks run one at a time, because they open ports.
+   */
+  checkRestart(): Promise<string | null> {
+    this.#restartCheck = this.#restartCheck.then(async () => {
+      let alarm: string | null;
+      try {
+        alarm = await restartAlarm(this.started, this.#nextConfig(), this.#self);
+      } catch (error) {
+        alarm = failedStartAlarm(error);
+      }
+
+      this.#alarms.setRestartAlarm(alarm);
+      return alarm;
+    });
+    return this.#restartCheck;
+  }
+
+  /** The check reads files and opens ports, so it runs unasked only while there is a reason for doubt. */
+  #checkRestartIfInDoubt(): void {
+    if (this.#waiting.length > 0 || this.#alarms.isRestartInDoubt) void this.checkRestart();
   }
 
   #save(): void {
     const isStarting = this.#timer === undefined;
     if (isStarting || this.#lastValidText === undefined) return;
     const folder = nodeDataDir(this.started, this.#self);
+    const http = this.started.nodes.find(({ id }) => id === this.#self)?.http;
     try {
-      saveSettings({ file: this.started.file, folder, text: this.#lastValidText, edits: this.#editWarnings });
+      saveSettings({
+        file: this.started.file,
+        folder,
+        http: http && formatAddress(dialAddress(http)),
+        text: this.#lastValidText,
+        edits: this.#editWarnings,
+      });
       this.#isSaved = true;
     } catch {
       // A full or missing disk has its own alarm. The timer tries again.
@@ -232,9 +262,8 @@ export class SettingsFile {
     this.#apply(withShared(fileConfig, this.#shared));
 
     // A restart can be tested only once the node has started.
-    this.#configAtRestart = this.#waiting.length > 0 ? fileConfig : null;
     const hasStarted = this.#timer !== undefined;
-    if (hasStarted) this.#checkRestart();
+    if (hasStarted) this.#checkRestartIfInDoubt();
   }
 
   /**
@@ -319,7 +348,7 @@ export class SettingsFile {
     const logChanges = (): void => {
       for (const change of changes)
         this.#logger.info({ setting: change.key }, describeChange(change, fileConfig.file));
-      // This gives no advice to restart, because `#checkRestart` may yet warn against it.
+      // This gives no advice to restart, because `checkRestart` may yet warn against it.
       for (const setting of waiting.filter(isNewlyPending))
         this.#logger.warn(
           { setting: setting.key },

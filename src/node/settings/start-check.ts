@@ -1,6 +1,6 @@
 /*
- * Checks whether a node could start with a changed configuration, so that the operator is warned before a
- * restart.
+ * Checks whether a node could start with its configuration, secret and certificate, so that the operator is
+ * warned before a restart.
  */
 
 import { existsSync } from 'node:fs';
@@ -81,8 +81,13 @@ export async function restartAlarm(
       await tryToListen({ host, port: ownPorts.has(port) ? 0 : port });
     return null;
   } catch (error) {
-    // The operator did not configure that port 0, so `example.com:0 …` becomes `example.com …`.
-    const reason = (error as Error).message.replace(/^(\S+):0 /, '$1 ');
-    return `${DO_NOT_RESTART}, because it would fail to start: ${reason}`;
+    return failedStartAlarm(error);
   }
+}
+
+/** The warning that a start would end with this error. */
+export function failedStartAlarm(error: unknown): string {
+  // The operator did not configure that port 0, so `example.com:0 …` becomes `example.com …`.
+  const reason = (error as Error).message.replace(/^(\S+):0 /, '$1 ');
+  return `${DO_NOT_RESTART}, because it would fail to start: ${reason}`;
 }

@@ -433,6 +433,10 @@ export const HTTP_STEPS: Readonly<Record<string, Step>> = Object.fromEntries([
   ],
   ['DELETE /members/:id', request((attempt) => attempt.http('DELETE', '/members/n9'), /^\d/)],
   ['POST /members/:id/restart', request((attempt) => attempt.http('POST', '/members/n1/restart', {}), /^\d/)],
+  [
+    'POST /members/:id/restart-check',
+    request((attempt) => attempt.http('POST', '/members/n1/restart-check', {})),
+  ],
   ['DELETE /members/:id/restart', request((attempt) => attempt.http('DELETE', '/members/n1/restart'))],
   post('/transfer', {}, /^\d/),
   post('/upgrade', {}, /^\d/),

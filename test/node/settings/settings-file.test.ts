@@ -40,6 +40,7 @@ function start(file: object): void {
   settings = new SettingsFile(resolveConfig(JSON.stringify(file), FILE), nodeId('n1'), logger, {
     setFileAlarm: (_: string, problem: string | null) => (warning = problem),
     setRestartAlarm: () => undefined,
+    isRestartInDoubt: false,
     setIgnoredAlarms: () => undefined,
   });
   void settings.close();

@@ -31,6 +31,8 @@ export interface AdminSource {
   replayPage(): Promise<string>;
   /** Whether the node has just started, and its version of the rules may be about to rise by itself. */
   isStarting?(): boolean;
+  /** Tests whether this node could start again. Resolves with the reason why not, or null. */
+  checkRestart(): Promise<string | null>;
   /** The last lines that the node logged. */
   recentLog?(): readonly string[];
   /** `host:port` of a member's HTTP server; null if it is unknown. */

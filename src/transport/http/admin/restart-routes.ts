@@ -4,7 +4,7 @@ import type { AdminSource } from './admin-source.ts';
 import { NodeName, badRequest } from './admin-bodies.ts';
 import { send, type AdminReply } from './admin-replies.ts';
 import { admits } from './admin-guard.ts';
-import { CATCH_UP_TIMEOUT_MS } from '../timeouts.ts';
+import { CATCH_UP_TIMEOUT_MS, withKeepAlive } from '../timeouts.ts';
 import type { StatusSource } from '../../../status/node-status.ts';
 
 /**
@@ -28,11 +28,13 @@ interface Permit {
  *
  * A leader transfers leadership before it restarts, which begins the next term. To keep its permit, it first
  * sends the `POST` with `{ "nextTerm": true }` to each follower.
+ *
+ * `POST /members/:id/restart-check` asks that node itself whether it could start again.
  */
 export function addRestartRoutes(
   app: FastifyInstance,
   source: StatusSource,
-  admin: Pick<AdminSource, 'logRequest' | 'isCurrentWithin'>,
+  admin: Pick<AdminSource, 'logRequest' | 'isCurrentWithin' | 'checkRestart'>,
 ): void {
   let permit: Permit | null = null;
 
@@ -71,6 +73,20 @@ export function addRestartRoutes(
     if (permit?.node === node) permit = null;
     return { code: 'done', message: `${node} holds no restart permit.` };
   };
+
+  app.post<{ Params: { id: string } }>(
+    '/members/:id/restart-check',
+    admits('own-machine'),
+    async (request, reply) => {
+      const { node } = source.status();
+      if (request.params.id !== node)
+        return send(reply, { code: 'bad-request', message: `This is ${node}, which can check only itself.` });
+
+      const alarm = await withKeepAlive(reply, () => admin.checkRestart());
+      if (alarm !== null) return send(reply, { code: 'refused', message: alarm });
+      return send(reply, { code: 'done', message: `${node} can start again.` });
+    },
+  );
 
   for (const [method, handle] of [
     ['post', acquire],

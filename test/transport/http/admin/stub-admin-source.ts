@@ -10,6 +10,7 @@ const REFUSING: Partial<AdminSource> = {
   whenFull: () => null,
   openBackup: async () => 'Nothing to save.',
   recordBackup: () => undefined,
+  checkRestart: async () => null,
   recording: () => null,
   checkExternalServices: async () => [],
   people: {
