@@ -112,6 +112,7 @@ export function adminSource(parts: NodeParts, folder: RaftFolder, backupNotes: B
     imports: importSource(parts),
     logRequest: (operator, request) =>
       logger.info({ operator, request }, `${operator} requested: ${request}`),
+    logWarning: (operator, warning) => logger.warn({ operator }, warning),
   };
 }
 

@@ -139,6 +139,9 @@ export class BackupDownloads {
       );
       if (reply.status !== 200) return `refused the backup: ${refusalMessage(reply.json())}`;
 
+      const warning = headers['conclave-warning'];
+      if (typeof warning === 'string') this.#warn(visibleText(warning));
+
       const verified = await verifyBackup(path);
       if (verified.kind === 'damaged') return `sent a damaged backup: ${verified.why}`;
 

@@ -85,6 +85,8 @@ export interface AdminSource {
   readonly imports: ImportSource;
   /** Logs a request before it runs. `operator` is the name of the caller's operator key. */
   logRequest(operator: string, request: string): void;
+  /** Logs a warning about an operator's request. */
+  logWarning(operator: string, warning: string): void;
   /** This node's configured timings and limits. A joining node uses them unless it has its own. */
   settings(): Readonly<Record<string, unknown>>;
   /**

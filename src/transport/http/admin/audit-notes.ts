@@ -9,10 +9,13 @@ import { invitationKeyOf } from '../../pipe/secret-hashes.ts';
 export interface AuditNote {
   readonly operator: string;
   readonly command: OperatorCommand;
+  /** Names the action in the warning that its entry was lost. */
+  readonly subject: string;
 }
 
 const encodeAsInvitation = (operator: string, action: EncodedAction, text: string): AuditNote => ({
   operator: `${operator}, ${action}`,
+  subject: action === 'limits' ? `change of limits (${text})` : action,
   command: {
     kind: 'invite',
     key: invitationKeyOf(randomBytes(16).toString('hex')),

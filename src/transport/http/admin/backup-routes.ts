@@ -24,6 +24,8 @@ const PAUSE_MS = 16;
  * The download counts as a backup once it has been read to its end. A client that has more to store asks with
  * `?confirm=later`, and sends `POST /backup/confirm` when it is done. The header `conclave-confirm` tells it
  * that this node waits for that, because nodes before 0.7.1 do not.
+ *
+ * The header `conclave-warning` reports a lost audit entry, in the ASCII that a header allows.
  */
 export function addBackupRoute(app: FastifyInstance, source: AdminSource): void {
   // A HEAD request would cause the whole snapshot to be written.
@@ -38,7 +40,10 @@ export function addBackupRoute(app: FastifyInstance, source: AdminSource): void 
     // Writing the snapshot and the audit entry may take longer than the connection's idle timeout.
     const file = await withKeepAlive(reply, async () => {
       const opened = await source.openBackup(onRead);
-      if (typeof opened !== 'string') await writeAuditEntry(source, backupAuditEntry(request.operator));
+      if (typeof opened === 'string') return opened;
+
+      const warning = await writeAuditEntry(source, backupAuditEntry(request.operator));
+      if (warning !== null) reply.header('conclave-warning', warning.replaceAll(/[^ -~]/g, '?'));
       return opened;
     });
     if (typeof file === 'string') return send(reply, { code: 'refused', message: file });

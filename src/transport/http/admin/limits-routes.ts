@@ -25,7 +25,7 @@ import { admits } from './admin-guard.ts';
 import { NO_MAJORITY, OUTCOME_UNKNOWN, refusalOf, send, type AdminReply } from './admin-replies.ts';
 import type { AdminSource, MemoryProblem } from './admin-source.ts';
 import { limitsAuditEntry } from './audit-notes.ts';
-import { writeAuditEntry } from './write-audit-entry.ts';
+import { omitAuditEntry, writeAuditEntry } from './write-audit-entry.ts';
 
 const optionalCount = (min: number, max: number, description: string) => {
   const error = `must be a whole number from ${min} to ${max}`;
@@ -156,20 +156,29 @@ export function addLimitsRoutes(app: FastifyInstance, source: AdminSource): void
     }
 
     source.logRequest(request.operator, `${request.method} ${request.url}`);
-    const failure = await submitAll(request, commandsInOrder(source, changes, whenFull));
-    if (failure !== null) return send(reply, failure);
-
     const applied = Object.entries(requested);
-    if (applied.length > 0) {
-      const note = limitsAuditEntry(request.operator, applied.map((change) => change.join('=')).join(' '));
-      await withKeepAlive(reply, () => writeAuditEntry(source, note));
-    }
+    const note = limitsAuditEntry(request.operator, applied.map((change) => change.join('=')).join(' '));
+    const failure = await submitAll(request, commandsInOrder(source, changes, whenFull));
+    if (failure !== null)
+      return send(
+        reply,
+        withWarning(failure.reply, failure.mayHaveEffect ? omitAuditEntry(source, note) : null),
+      );
+
+    const lostEntry =
+      applied.length > 0 ? await withKeepAlive(reply, () => writeAuditEntry(source, note)) : null;
 
     const summary = applied.map(([name, value]) => `${name} to ${value}`).join(', ');
     const retention = whenFull === undefined ? '' : ` ${retentionText(source)}`;
-    return send(reply, { code: 'done', message: `Set ${summary}.${warning}${retention}` });
+    return send(
+      reply,
+      withWarning({ code: 'done', message: `Set ${summary}.${warning}${retention}` }, lostEntry),
+    );
   });
 }
+
+const withWarning = (reply: AdminReply, warning: string | null): AdminReply =>
+  warning === null ? reply : { ...reply, message: `${reply.message}\nWarning: ${warning}` };
 
 /** The limits in force, except `whenFull`, with the names and units that operators use. */
 function numericLimits(source: AdminSource): Readonly<Record<string, number>> {
@@ -328,17 +337,18 @@ function commandsInOrder(
 async function submitAll(
   request: FastifyRequest,
   commands: readonly LimitCommand[],
-): Promise<AdminReply | null> {
+): Promise<{ readonly reply: AdminReply; readonly mayHaveEffect: boolean } | null> {
   const deadlineMs = performance.now() + ADMIN_TIMEOUT_MS;
-  for (const submit of commands) {
+  for (const [index, submit] of commands.entries()) {
     const [outcome, result] = await outcomeWithin(deadlineMs - performance.now(), submit);
     markSubmitted(request);
 
     // The outcome says whether the cluster ran the command, and the result whether the chat accepted it.
-    if (outcome === 'in-doubt') return OUTCOME_UNKNOWN;
-    if (outcome === 'refused') return NO_MAJORITY;
+    if (outcome === 'in-doubt') return { reply: OUTCOME_UNKNOWN, mayHaveEffect: true };
+    if (outcome === 'refused') return { reply: NO_MAJORITY, mayHaveEffect: index > 0 };
     // `noted` is the result of an accepted change.
-    if (result !== undefined && result.kind !== 'noted') return refusalOf(result);
+    if (result !== undefined && result.kind !== 'noted')
+      return { reply: refusalOf(result), mayHaveEffect: index > 0 };
   }
   return null;
 }

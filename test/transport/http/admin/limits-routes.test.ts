@@ -12,7 +12,7 @@ import { buildHttpApp } from '../../../../src/transport/http/http-server.ts';
 import type { StatusSource } from '../../../../src/status/node-status.ts';
 import type { AdminSource } from '../../../../src/transport/http/admin/admin-source.ts';
 import { refused } from '../../../../src/chat/state/result.ts';
-import { LIMITS } from '../../../chat/harness.ts';
+import { Chat, LIMITS } from '../../../chat/harness.ts';
 import { adminSourceWith } from './stub-admin-source.ts';
 
 /**
@@ -225,4 +225,29 @@ describe('/limits for whenFull', () => {
       expect(steps).toEqual(order);
     },
   );
+});
+
+describe('/limits and the audit log', () => {
+  it.each([
+    ['a refused entry', 'done', 'refused', 200, 'has no entry'],
+    ['an unconfirmed entry', 'done', 'in-doubt', 200, 'may have no entry'],
+    ['an exception in the entry', 'done', 'threw', 200, 'has no entry'],
+    ['a change that fails midway', 'refused', 'done', 409, 'has no entry'],
+    ['an unconfirmed change', 'in-doubt', 'done', 504, 'has no entry'],
+  ] as const)('reports and logs %s', async (_, secondChange, entry, status, words) => {
+    const logged: string[] = [];
+    const app = buildApp(DEFAULT_CONVERSATION_LIMITS, {
+      limitFiles: (_limits, done) => done(secondChange),
+      people: {
+        views: () => new Chat().machine.people(),
+        conversations: () => null,
+        operate: (_operator, _command, done) => done(entry),
+      },
+      logWarning: (_operator, warning) => logged.push(warning),
+    });
+
+    const warning = expect.stringContaining(`the audit log ${words}`);
+    expect(await postLimits(app, { historyDays: 30, fileMB: 5 })).toEqual([status, warning]);
+    expect(logged).toEqual([warning]);
+  });
 });

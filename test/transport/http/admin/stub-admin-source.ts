@@ -28,6 +28,7 @@ const REFUSING: Partial<AdminSource> = {
   isCurrentWithin: async () => true,
   httpAddressOf: () => null,
   logRequest: () => undefined,
+  logWarning: () => undefined,
   settings: () => ({}),
 };
 
