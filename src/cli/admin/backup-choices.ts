@@ -4,6 +4,20 @@
  *
  * Of two backups of one cluster, the newer one has the higher log index, because the date in a name may come
  * from a wrong clock. Different clusters have no order, because the latest may be an empty chat.
+ *
+ * Terms:
+ * - A backup's *snapshot* is the file `NAME`, with the messages. Its uploaded *files* are in `NAME.files`.
+ * - The *head* is the start of a snapshot. It names the cluster and the log index, and is cheap to read.
+ * - A backup is *intact* if its snapshot loads, and otherwise *faulty*. A *good* one also has all its files.
+ * - A *draft* is a snapshot that still has its temporary name, `NAME.….part`.
+ * - A *leftover* is a nightly `NAME` without a snapshot, of which a draft, files or a note remain.
+ * - A *holder* is any `NAME` that has a folder of files, even a leftover.
+ * - An *expired* backup is old enough to be deleted (`nightly-rotation.ts`). It may still be *kept* for its
+ *   messages, or *spared* for the last intact copy of a file.
+ *
+ * For example, the backups A, B and C have expired, and all later ones lack plan.pdf, which the chat still
+ * shows. C is good, but older than that file. A and B are older still. So C is kept as the last good backup,
+ * and A and B are deleted. If an interrupted run has left `D.files` with plan.pdf, the leftover D is spared.
  */
 
 import { filesNotIntact, findFiles, type FoundFiles } from '../../node/backups/backup-files.ts';
