@@ -9,7 +9,7 @@ if [ $# -ne 2 ]; then echo 'usage: copy-backups.sh HOST[:/FOLDER] TARGET' >&2 &&
 
 umask 077
 mkdir -p -- "$2/backups"
-cd -- "$2"
+cd -P -- "$2"
 exec 9< .
 flock -n 9 || { echo "Another copy into $2 is still running. Let it finish, or end it." >&2 && exit 1; }
 

@@ -6,7 +6,7 @@
  */
 
 import { existsSync } from 'node:fs';
-import { basename, dirname, resolve } from 'node:path';
+import { basename, dirname } from 'node:path';
 import { parseAddress } from '../../config/address.ts';
 import { diskErrorCode, systemCode } from '../../disk/disk.ts';
 import { backupFilesFolder, checkBackupFiles, lostFilesNote } from '../../node/backups/backup-files.ts';
@@ -29,6 +29,7 @@ import { BackupDraft } from './backup-draft.ts';
 import type { VerifiedBackup } from './backup-inventory.ts';
 import { describeFaults, describeLost, listNames } from './describe-files.ts';
 import { refuseFolder } from './restore-source.ts';
+import { absolutePath, locateBackup } from './backup-paths.ts';
 
 export interface BackupOptions extends ClusterOptions {
   readonly verify?: boolean;
@@ -42,7 +43,7 @@ export interface BackupOptions extends ClusterOptions {
 export async function backupCommand(file: string, options: BackupOptions): Promise<number> {
   if (options.verify === true) return verify(file);
   await refuseToOverwrite(file);
-  await saveBackup(resolve(file), await findNodes(options));
+  await saveBackup(absolutePath(file), await findNodes(options));
   return EXIT.ok;
 }
 
@@ -153,15 +154,16 @@ function report({ path, saved }: BackupDraft, snapshot: SavedSnapshot): void {
  */
 async function verify(file: string): Promise<number> {
   refuseFolder(file);
-  const chat = await readBackup(file);
-  const files = await checkBackupFiles(chat, file);
+  const path = locateBackup(file);
+  const chat = await readBackup(path, file);
+  const files = await checkBackupFiles(chat, path);
   for (const sentence of describeLost(files.lost)) printWarning(sentence);
 
   const faults = describeFaults(files);
   if (faults.length > 0)
     throw new CliError(
       [
-        `${file} is incomplete. Its messages are intact, but not all files in ${backupFilesFolder(file)}.`,
+        `${file} is incomplete. Its messages are intact, but not all files in ${shown(backupFilesFolder(path))}.`,
         ...faults,
         'Make a new backup if you can. Restoring this one restores everything else, and looks for these files in the backups next to it.',
       ].join('\n'),
@@ -174,9 +176,10 @@ async function verify(file: string): Promise<number> {
 
 /** Refuses to overwrite any file except an earlier backup, which may be damaged. */
 async function refuseToOverwrite(file: string): Promise<void> {
-  if (!existsSync(dirname(resolve(file))))
-    throw new CliError(`the folder ${dirname(resolve(file))} does not exist. Create it first.`);
-  if (!existsSync(file) || (await resemblesBackup(file))) return;
+  const path = absolutePath(file);
+  if (!existsSync(dirname(path)))
+    throw new CliError(`the folder ${dirname(path)} does not exist. Create it first.`);
+  if (!existsSync(path) || (await resemblesBackup(path))) return;
   throw new CliError(`${file} already exists and is not a backup. Choose another file name.`);
 }
 

@@ -5,7 +5,7 @@
  */
 
 import { accessSync, closeSync, constants, existsSync, readdirSync, realpathSync, statSync } from 'node:fs';
-import { join, resolve } from 'node:path';
+import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isWithin } from '../../config/folders.ts';
 import { diskSpace } from '../../disk/disk-space.ts';
@@ -25,6 +25,7 @@ import { lockBackupFolder } from './backup-folder-lock.ts';
 import { readInventory, type VerifiedBackup } from './backup-inventory.ts';
 import { deleteBackups, warnOfRetained } from './delete-backups.ts';
 import { expiredBackups, futureBackup, listBackups, nightlyName } from './nightly-rotation.ts';
+import { absolutePath } from './backup-paths.ts';
 
 export interface NightlyOptions extends ClusterOptions {
   /** The operator copies the folder to another machine, so it may share the node's disk. */
@@ -61,7 +62,7 @@ const POLL_EVERY_MS = 250;
 
 /** @throws {CliError} if the backup is not complete, or an expired one cannot be deleted. */
 export async function nightlyBackupCommand(folderArgument: string, options: NightlyOptions): Promise<number> {
-  const folder = resolve(folderArgument);
+  const folder = absolutePath(folderArgument);
   const { dataDir } = configToRun(options, process.cwd());
   const isCopiedElsewhere = options.copiedElsewhere === true;
   const run: Run = { folder, dataDir, isCopiedElsewhere, clusterId: null, name: null, rotation: null };

@@ -4,7 +4,7 @@
  */
 
 import { closeSync, utimesSync } from 'node:fs';
-import { join, resolve } from 'node:path';
+import { join } from 'node:path';
 import { durationText } from '../../base/duration-text.ts';
 import { backupFilesFolder } from '../../node/backups/backup-files.ts';
 import { MAX_BACKUP_AGE_MS, isInFuture } from '../../status/nightly-backup.ts';
@@ -14,10 +14,11 @@ import { lockBackupFolder } from './backup-folder-lock.ts';
 import { readInventory, type Inventory } from './backup-inventory.ts';
 import { deleteBackups, warnOfRetained } from './delete-backups.ts';
 import { futureBackup, type NightlyBackup } from './nightly-rotation.ts';
+import { absolutePath } from './backup-paths.ts';
 
 /** @throws {CliError} if the folder has no good backup from the last two days. It then deletes nothing. */
 export async function pruneCommand(folderArgument: string): Promise<number> {
-  const folder = resolve(folderArgument);
+  const folder = absolutePath(folderArgument);
   try {
     const lock = await lockBackupFolder(folder);
     await prune(folder).finally(() => closeSync(lock));

@@ -1,7 +1,7 @@
 /* Reads the backup that `conclave restore PATH` means, or lists the choices that a folder offers. */
 
 import { readdirSync, statSync } from 'node:fs';
-import { basename, dirname, join, resolve } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import { joinWithAnd } from '../../base/join-with-and.ts';
 import { visibleText } from '../../chat/text/visible-text.ts';
 import {
@@ -22,9 +22,10 @@ import {
   type IntactBackup,
   type RestoreChoice,
 } from './backup-choices.ts';
-import { readFileCopies, readInventory, type Inventory } from './backup-inventory.ts';
+import { readFileCopies, readInventory } from './backup-inventory.ts';
 import { listNames } from './describe-files.ts';
 import { listBackups } from './nightly-rotation.ts';
+import { absolutePath, locateBackup } from './backup-paths.ts';
 
 /** A chat, and where each of its files is intact. That may be in another backup of the same folder. */
 export interface RestoreSource extends FoundFiles {
@@ -40,26 +41,31 @@ export interface RestoreSource extends FoundFiles {
  */
 export async function readRestoreSource(path: string, options: string): Promise<RestoreSource> {
   const chosen = isFolder(path) ? await chooseInFolder(path, options) : path;
-  const chat = await readBackup(chosen);
+  const file = locateBackup(chosen);
+  const chat = await readBackup(file, chosen);
+  return { file, chat, ...(await findCopies(file, filesOf(chat))) };
+}
 
-  const file = resolve(chosen);
+/** Finds a backup's files in its own folder of files, or in those next to it. */
+async function findCopies(file: string, files: IntactBackup['files']): Promise<FoundFiles> {
   const folder = dirname(file);
-  const backup = { name: basename(file), files: filesOf(chat), lostIds: readLostIds(file) };
+  const backup = { name: basename(file), files, lostIds: readLostIds(file) };
   const { checked, placeOf } = await chooseCopies(readFileCopies(folder), backup);
-  return { file, chat, checked, placeOf: (upload) => backupFilesFolder(join(folder, placeOf(upload))) };
+  return { checked, placeOf: (upload) => backupFilesFolder(join(folder, placeOf(upload))) };
 }
 
 async function chooseInFolder(folder: string, options: string): Promise<string> {
-  const inventory = await readInventory(folder).catch((cause: Error) => {
+  const path = absolutePath(folder);
+  const inventory = await readInventory(path).catch((cause: Error) => {
     throw new CliError(`${folder} cannot be read (${cause.message}). Check its permissions.`, { cause });
   });
   const choice = await chooseRestore(inventory);
-  const shown = (name: string): string => shellPath(resolve(folder, name), process.cwd());
+  const shown = (name: string): string => shellPath(join(path, name), process.cwd());
 
   if (choice.chosen !== null) {
     for (const backup of choice.faulty) printError(`warning: ${describeFault(backup)}`);
     printLines(`The newest backup that can be restored is ${shown(choice.chosen.name)}.`);
-    return join(folder, choice.chosen.name);
+    return join(path, choice.chosen.name);
   }
 
   const faults = choice.faulty.map(describeFault);
@@ -73,7 +79,7 @@ async function chooseInFolder(folder: string, options: string): Promise<string> 
 
   const commands: string[] = [];
   for (const backup of choice.intact.toSorted((a, b) => a.name.localeCompare(b.name, 'en'))) {
-    const loss = await describeLoss(inventory, backup, choice);
+    const loss = await describeLoss(path, backup, choice);
     commands.push(
       `  npx --no conclave restore ${shown(backup.name)}${options}   # this chat (${backup.summary}) ${loss}`,
     );
@@ -100,7 +106,7 @@ function describeDoubt({ intact, faulty }: RestoreChoice): string {
 
 /** Says what restoring this backup loses of all that the folder has. */
 async function describeLoss(
-  inventory: Inventory,
+  folder: string,
   backup: IntactBackup,
   { intact, faulty }: RestoreChoice,
 ): Promise<string> {
@@ -111,7 +117,8 @@ async function describeLoss(
   });
   if (faulty.length > 0) losses.push('any later messages in the backups below');
 
-  const lacking = filesNotIntact((await chooseCopies(inventory, backup)).checked);
+  const { checked } = await findCopies(locateBackup(join(folder, backup.name)), backup.files);
+  const lacking = filesNotIntact(checked);
   if (lacking.length > 0) losses.push(`${filesText(lacking.length)} (${listNames(lacking)})`);
 
   return losses.length === 0 ? 'loses nothing that the folder has' : `loses ${joinWithAnd(losses)}`;
@@ -126,7 +133,9 @@ export function refuseFolder(path: string): void {
 
   const latest = listBackups(readdirSync(path)).at(-1);
   const example =
-    latest === undefined ? '' : `, such as ${shellPath(join(path, latest.name), process.cwd())}`;
+    latest === undefined
+      ? ''
+      : `, such as ${shellPath(join(absolutePath(path), latest.name), process.cwd())}`;
   throw new CliError(`${path} is a folder. Name a backup file${example}.`);
 }
 

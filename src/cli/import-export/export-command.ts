@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { existsSync } from 'node:fs';
-import { dirname, resolve } from 'node:path';
+import { dirname } from 'node:path';
 import { writeMattermost } from '../../import-export/mattermost-writer.ts';
 import { countWithNoun, truncatedList } from '../../import-export/report.ts';
 import { readBackup } from '../../node/backups/saved-chat.ts';
@@ -9,6 +9,7 @@ import { backupFilesFolder, checkBackupFiles, type CheckedFiles } from '../../no
 import { describeFaults, describeLost } from '../admin/describe-files.ts';
 import { refuseFolder } from '../admin/restore-source.ts';
 import { CliError, EXIT, printError, printLines, shellPath } from '../output.ts';
+import { absolutePath, locateBackup } from '../admin/backup-paths.ts';
 
 /**
  * `conclave export BACKUP FILE`: converts a backup to Mattermost's bulk import format. It contacts no node.
@@ -16,16 +17,17 @@ import { CliError, EXIT, printError, printLines, shellPath } from '../output.ts'
  * @throws {CliError} or {BackupError} if nothing was written.
  */
 export async function exportCommand(backup: string, file: string): Promise<number> {
-  const path = resolve(file);
+  const path = absolutePath(file);
   if (!existsSync(dirname(path)))
     throw new CliError(`the folder ${dirname(path)} does not exist. Create it first.`);
   if (existsSync(path)) throw new CliError(`${file} already exists. Choose another file name.`);
 
   refuseFolder(backup);
-  const saved = await readBackup(backup);
+  const snapshot = locateBackup(backup);
+  const saved = await readBackup(snapshot, backup);
   const chat = saved.machine.exportViews();
-  const folder = backupFilesFolder(resolve(backup));
-  const checked = await checkBackupFiles(saved, resolve(backup));
+  const folder = backupFilesFolder(snapshot);
+  const checked = await checkBackupFiles(saved, snapshot);
   if (checked.unreadable.length > 0)
     throw new CliError(
       `the export failed, because a file of the chat cannot be read. ${describeFaults(checked).join(' ')} Check the permissions and the disk of ${folder}.`,

@@ -149,17 +149,17 @@ export async function resemblesBackup(file: string): Promise<boolean> {
  * Verifies and loads a backup as a node would. Throws `BackupError`, `DiskError` if it is unreadable, or
  * `VersionError` if a later release wrote it.
  */
-export async function readBackup(file: string): Promise<SavedChat> {
+export async function readBackup(file: string, shownAs = file): Promise<SavedChat> {
   const path = resolve(file);
   return withDisk(dirname(path), async (disk) => {
     const name = basename(path);
     const stored = readSnapshotFile(disk, name);
     if (typeof stored === 'string')
-      throw new BackupError(`${file} is not a backup, or is damaged: ${stored}.`);
+      throw new BackupError(`${shownAs} is not a backup, or is damaged: ${stored}.`);
 
     const chat = await load({ disk, snapshot: { name, stored }, entries: [] });
     if (chat.atMs !== null && Number.isNaN(new Date(chat.atMs).getTime()))
-      throw new BackupError(`${file} is damaged: its time is not a possible date. Use another backup.`);
+      throw new BackupError(`${shownAs} is damaged: its time is not a possible date. Use another backup.`);
     return chat;
   });
 }

@@ -288,3 +288,100 @@ it('backup --verify suggests the latest backup of a folder that was given in pla
   const [, latest] = [add(0, night(2)), add(0, night(1))];
   expect((await Command.run(['backup', '--verify', 'backups'], root)).stderr).toContain(latest);
 });
+
+describe('the path of a backup', () => {
+  let name: string;
+
+  beforeAll(async () => {
+    cluster.start('n1');
+    await cluster.untilVoting('n1');
+  });
+
+  beforeEach(() => {
+    name = add(2, night(0.1));
+    mkdirSync(join(root, 'links'));
+    const links = {
+      folder: '../backups',
+      files: at(`${name}.files`),
+      absolute: at(name),
+      relative: `../backups/${name}`,
+      chain: 'relative',
+      winding: `files/../${name}`,
+    };
+    for (const [link, target] of Object.entries(links)) symlinkSync(target, join(root, 'links', link));
+    symlinkSync(name, at('latest'));
+  });
+
+  const restoredFiles = (): Buffer[] =>
+    readdirSync(join(root, 'data/n1'), { recursive: true, encoding: 'utf8' })
+      .filter((entry) => entry.endsWith(fileId))
+      .map((entry) => readFileSync(join(root, 'data/n1', entry)));
+
+  async function expectReadable(path: string): Promise<void> {
+    expect.soft((await conclave('backup', '--verify', path)).stdout).toContain('It includes 1 file');
+    expect.soft((await Command.run(['export', path, 'chat.zip'], root)).stdout).toContain(' 1 file,');
+    expect((await restore(path)).code).toBe(0);
+    expect(restoredFiles()).toEqual([CONTENT]);
+  }
+
+  it.each([
+    './backups//NAME',
+    'backups/NAME/',
+    'backups/NAME.files/../NAME',
+    'backups/latest',
+    'links/folder/NAME',
+    'links/folder/latest',
+    'links/files/../NAME',
+    'links/absolute',
+    'links/relative',
+    'links/chain',
+    'links/winding',
+  ])('may be %s for --verify, export and restore', (path) => expectReadable(path.replaceAll('NAME', name)));
+
+  it.each<[string, () => string]>([
+    ['snapshot', () => at(name)],
+    ['folder of files', () => at(`${name}.files`)],
+    ['uploaded file', () => copyIn(name)],
+  ])('may lead to a backup whose %s is a link', async (_, part) => {
+    fs.renameSync(part(), join(root, 'moved'));
+    symlinkSync(join(root, 'moved'), part());
+    await expectReadable('links/chain');
+  });
+
+  it.each([
+    ['.', 'backups'],
+    ['..', 'links/files'],
+    ['backups/', '.'],
+    ['links/folder', '.'],
+    ['links/folder/.', '.'],
+    ['links/files/..', '.'],
+  ])('may be the folder %s, seen from %s, for --prune, restore and --nightly', async (path, from) => {
+    const run = (...args: string[]) =>
+      Command.run([...args, path, '--config', cluster.config.file], join(root, from));
+
+    expect.soft((await run('backup', '--verify')).stderr).toContain(name);
+    expect.soft((await run('backup', '--prune')).stdout).toContain(`${name} is complete`);
+    expect.soft((await run('restore', '--data', join(root, 'data'))).code).toBe(0);
+    await run('backup', '--nightly');
+    expect(readdirSync(at()).filter((entry) => entry.endsWith('.backup'))).toHaveLength(2);
+    expect(restoredFiles()).toEqual([CONTENT]);
+  });
+
+  it('may be a folder that has only a link to the backup', async () => {
+    symlinkSync(at(name), join(root, 'links', name));
+    await restore('links');
+    expect(restoredFiles()).toEqual([CONTENT]);
+  });
+
+  it('does not overwrite another file if a slash follows its name', async () => {
+    writeFileSync(at('notes'), 'mine');
+    expect((await conclave('backup', 'backups/notes/')).stderr).toContain('is not a backup');
+  });
+
+  it('does not overwrite another file if .. follows a link', async () => {
+    writeFileSync(join(root, 'links/notes'), 'mine');
+    await conclave('backup', 'links/files/../notes');
+    expect(readFileSync(join(root, 'links/notes'), 'utf8')).toBe('mine');
+    await expectReadable('backups/notes');
+  });
+});
