@@ -7,3 +7,15 @@
 export const KEYS_STILL_IN_USE = 'The previous keys are still in use';
 /** In a node's warning that it cannot load its certificate. */
 export const CERTIFICATE_STILL_IN_USE = 'previous certificate is still in use';
+/** In a node's warning that its cluster has no secret. */
+export const NEW_SECRET_COMMAND = 'conclave secret new';
+
+/** These follow a node's ID in a peer's refusal of its connection. */
+export const OF_ANOTHER_CLUSTER = 'belongs to another cluster';
+export const NOT_CONFIGURED = 'is not among the configured nodes';
+export const NOT_A_MEMBER = 'is not a member of this cluster';
+
+/** In the reply to an administrator whose invitation is being emailed. */
+export const BY_EMAIL = 'by email';
+/** In the refusal of a new account that has no password. */
+export const NO_OPEN_ACCOUNTS = 'no accounts without a password';

@@ -34,6 +34,17 @@ export interface ClusterAnswers {
   readonly credentials: readonly Credentials[];
 }
 
+/** No node responds at the address of `--ask`, or at those of an operator key. */
+export class NoSeedError extends CliError {
+  /** Whether a request timed out, so that a node may be running there. */
+  readonly isTimedOut: boolean;
+
+  constructor(message: string, answers: readonly NoAnswer[]) {
+    super(message);
+    this.isTimedOut = answers.some(({ failure }) => failure === 'timeout');
+  }
+}
+
 /** A node and its HTTP address. */
 export interface NodeAddress {
   readonly id: NodeId;
@@ -150,8 +161,9 @@ async function seedNodes(
   const why = answers
     .flatMap(({ text: address, target }) => ('why' in target ? [`${address}: ${target.why}`] : []))
     .join('; ');
-  throw new CliError(
+  throw new NoSeedError(
     `none of the nodes listed in ${keyFilePath} responds (${why}). Specify another with --ask ADDRESS.`,
+    answers.flatMap(({ target }) => ('why' in target ? [target] : [])),
   );
 }
 
@@ -168,7 +180,7 @@ async function resolveAskOption(
 
   // `isUnproved` means that authentication with the key failed.
   const target = withKey.isUnproved === true ? await identifyNode(text, PLAIN) : withKey;
-  if (!('http' in target)) throw new CliError(`--ask ${text}: ${withKey.why}.`);
+  if (!('http' in target)) throw new NoSeedError(`--ask ${text}: ${withKey.why}.`, [withKey]);
   printError(`warning: the responses are not authenticated: ${withKey.why}`);
   return { target, credentials: PLAIN };
 }

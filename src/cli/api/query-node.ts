@@ -35,10 +35,15 @@ export type NodeAnswer =
   | { readonly kind: 'up'; readonly node: NodeId; readonly status: NodeStatus }
   | ({ readonly kind: 'down'; readonly node: NodeId } & NoAnswer);
 
+/** How a request failed. `refused` means that the port is closed. */
+export type Failure = 'timeout' | 'refused' | 'other';
+
 /** Why a request got no response. */
 export interface NoAnswer {
   /** The reason, worded to follow the node's name in a sentence. */
   readonly why: string;
+  /** Absent unless the request itself failed. `status --json` prints this field. */
+  readonly failure?: Failure;
   /**
    * Set if authentication failed: the server did not prove that it belongs to the cluster, so the request was
    * not sent. `status --json` prints this field.
@@ -77,7 +82,7 @@ export async function queryNode(
 
 /** Whether the request timed out. Unlike a node whose port is closed, such a node may be running. */
 export const isTimedOut = (answer: NodeAnswer): boolean =>
-  answer.kind === 'down' && answer.why.endsWith(TIMEOUT_REASON);
+  answer.kind === 'down' && answer.failure === 'timeout';
 
 /** The result of a status request to an address. `status` is null if the server is not a Conclave node. */
 type AddressAnswer =
@@ -98,8 +103,12 @@ export async function queryAddress(
       status: typeof status?.node === 'string' ? ({ ...STATUS_DEFAULTS, ...status } as NodeStatus) : null,
     };
   } catch (error) {
-    const why = `${address} ${failureReason(error)}`;
-    return error instanceof NodeAuthError ? { kind: 'down', why, isUnproved: true } : { kind: 'down', why };
+    const down = {
+      kind: 'down',
+      why: `${address} ${failureReason(error)}`,
+      failure: failureKind(error),
+    } as const;
+    return error instanceof NodeAuthError ? { ...down, isUnproved: true } : down;
   }
 }
 
@@ -121,6 +130,9 @@ function hostAndPort(http: Address): string {
 export function failureReason(error: unknown): string {
   return error instanceof RequestError ? error.message : 'cannot be queried';
 }
+
+export const failureKind = (error: unknown): Failure =>
+  error instanceof RequestError ? error.failure : 'other';
 
 /**
  * Returns the members as listed by the most up-to-date node: the leader, or else the one that is furthest
@@ -213,12 +225,14 @@ export class RequestError extends Error {
   at = '';
   /** Whether the server may have read it. */
   readonly wasSent: boolean;
+  readonly failure: Failure;
 
   /** `why` is worded to follow the node's address in a sentence. */
-  constructor(why: string, wasSent: boolean, options?: ErrorOptions) {
+  constructor(why: string, wasSent: boolean, options?: ErrorOptions & { readonly failure?: Failure }) {
     super(why, options);
     this.name = 'RequestError';
     this.wasSent = wasSent;
+    this.failure = options?.failure ?? 'other';
   }
 }
 
@@ -409,8 +423,8 @@ class Exchange {
     clearInterval(this.#ticker);
     if (error instanceof RequestError) return this.#outcome.reject(error);
 
-    const why = this.#hasTimedOut() ? TIMEOUT_REASON : errorText(error);
-    this.#outcome.reject(new RequestError(why, this.#wasSent, { cause: error }));
+    const [failure, why] = this.#hasTimedOut() ? (['timeout', TIMEOUT_REASON] as const) : classify(error);
+    this.#outcome.reject(new RequestError(why, this.#wasSent, { cause: error, failure }));
   }
 }
 
@@ -431,7 +445,10 @@ function connectWithKey(key: SharedKey, timeoutMs: number): NonNullable<RequestO
       done(error, socket);
       socket.destroy();
     };
-    timer = setTimeout(() => fail(new RequestError(TIMEOUT_REASON, wasSent)), timeoutMs);
+    timer = setTimeout(
+      () => fail(new RequestError(TIMEOUT_REASON, wasSent, { failure: 'timeout' })),
+      timeoutMs,
+    );
 
     // Once TCP is connected, an error or a close before the handshake ends counts as a rejected key.
     const failAuthentication = (cause?: Error): void =>
@@ -492,10 +509,10 @@ function sanitized(value: unknown): unknown {
   );
 }
 
-function errorText(error: NodeJS.ErrnoException): string {
+function classify(error: NodeJS.ErrnoException): readonly [Failure, why: string] {
   const code = error.code ?? error.message;
-  if (code === 'ECONNREFUSED') return 'refuses connections';
-  if (code === 'ECONNRESET') return 'closed the connection';
+  if (code === 'ECONNREFUSED') return ['refused', 'refuses connections'];
+  if (code === 'ECONNRESET') return ['other', 'closed the connection'];
   // `HPE_` is the prefix of the HTTP parser's error codes.
-  return code.startsWith('HPE_') ? 'does not speak HTTP' : `cannot be reached (${code})`;
+  return ['other', code.startsWith('HPE_') ? 'does not speak HTTP' : `cannot be reached (${code})`];
 }

@@ -20,6 +20,7 @@ import { membersOf, type NodeAnswer } from '../api/query-node.ts';
 import { formatSize } from '../output.ts';
 import { differentClusters, splitClusterAdvice } from './split-clusters.ts';
 import { compareSecrets, restartHints, secretHints, upgradeHints } from './status-hints.ts';
+import { OF_ANOTHER_CLUSTER } from '../../base/released-phrases.ts';
 
 /** The health of the cluster, computed from the status of all nodes. */
 export interface Verdict {
@@ -259,7 +260,7 @@ function collectWarnings(up: readonly NodeStatus[]): readonly string[] {
  * Filters out the nodes' own warnings about a second cluster. Each side advises moving the other's data
  * away, and following both would leave no chat.
  */
-const isNotAboutSplit = (alarm: string): boolean => !alarm.includes('belongs to another cluster');
+const isNotAboutSplit = (alarm: string): boolean => !alarm.includes(OF_ANOTHER_CLUSTER);
 
 /** Warns about a disk that is nearly or just full, but has not failed a write of the log. */
 export const uploadSpaceWarnings = ({ disk, diskFull }: NodeStatus): readonly string[] =>

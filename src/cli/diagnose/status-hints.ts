@@ -10,6 +10,7 @@ import { joinWithAnd } from '../../base/join-with-and.ts';
 import type { KeysStatus, NodeStatus, WaitingSetting } from '../../status/node-status.ts';
 import { membersOf, type NodeAnswer } from '../api/query-node.ts';
 import { commandToRestart } from '../output.ts';
+import { NEW_SECRET_COMMAND } from '../../base/released-phrases.ts';
 
 /**
  * The result of comparing the nodes' secret files. A rotation that can be finished is a hint, and differing
@@ -32,7 +33,7 @@ const NO_SECRET_HINT =
  */
 const lacksSecretWarning = ({ keys, members, alarms }: NodeStatus): boolean =>
   keys === null &&
-  !alarms.some((alarm) => alarm.includes('conclave secret new')) &&
+  !alarms.some((alarm) => alarm.includes(NEW_SECRET_COMMAND)) &&
   members.some(({ peer }) => {
     const { host = '' } = parseAddress(peer) ?? {};
     return host !== '' && host !== 'localhost' && !isLoopback(host);
@@ -74,12 +75,11 @@ function secretMismatchText(nodesByFingerprint: ReadonlyMap<string, readonly str
   const withoutSecret = nodesByFingerprint.get(NO_FINGERPRINT) ?? [];
   const groupsWithSecret = [...nodesByFingerprint]
     .filter(([fingerprint]) => fingerprint !== NO_FINGERPRINT)
-    .map(([, nodes]) => joinWithAnd(nodes));
+    .map(([, nodes]) => nodes);
 
   if (withoutSecret.length > 0 && groupsWithSecret.length === 1) {
-    const withSecret = groupsWithSecret.join();
     const lacking = `${withVerb(withoutSecret, 'has', 'have')} no secret yet`;
-    const having = `${withSecret} ${withSecret.includes(' and ') ? 'have' : 'has'} one`;
+    const having = `${withVerb(groupsWithSecret.flat(), 'has', 'have')} one`;
     return `${lacking}, but ${having}. Copy cluster.config.json and cluster.secret.json there, and restart the node`;
   }
 

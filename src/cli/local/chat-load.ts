@@ -14,6 +14,8 @@ import { MIB } from '../../base/units.ts';
 import { formatAddress, type Address } from '../../config/address.ts';
 import { CliError } from '../output.ts';
 import { GREETING } from '../../chat/protocol/replies.ts';
+import { NO_OPEN_ACCOUNTS } from '../../base/released-phrases.ts';
+import { REASON_PREFIX } from '../../chat/text/refusals.ts';
 
 interface ChatLoadOptions {
   /** The nodes that senders connect to, round-robin. The rotation continues across runs. */
@@ -363,13 +365,13 @@ export class LineConnection {
    */
   async createAccount(name: string): Promise<'open' | 'with-password'> {
     let answer = await this.request(`1|${name}`);
-    const needsPassword = answer.includes('no accounts without a password');
+    const needsPassword = answer.includes(NO_OPEN_ACCOUNTS);
 
     // The loop runs only if that attempt was refused for lack of a password.
     for (let attemptsLeft = needsPassword ? PASSWORD_ATTEMPTS : 0; attemptsLeft > 0; attemptsLeft -= 1) {
       answer = await this.request(`1|${name}|${randomBytes(16).toString('hex')}`);
       // Retry only if the node was too busy to hash the password.
-      if (!answer.includes('nothing was done')) break;
+      if (!answer.includes(REASON_PREFIX.unavailable)) break;
     }
 
     if (!answer.startsWith('Success ')) throw new CliError(`cannot create a test account: ${answer}`);

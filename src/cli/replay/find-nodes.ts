@@ -10,13 +10,8 @@ import { configFilePath } from '../../config/load-config.ts';
 import type { Credentials } from '../../secrets/cluster-keys.ts';
 import { noNodeReason } from '../api/admin-request.ts';
 import { keyFromEnvironment } from '../api/credentials.ts';
-import { queryCluster, type ClusterOptions } from '../api/query-cluster.ts';
-import { isTimedOut, type NodeAnswer } from '../api/query-node.ts';
-import { CliError } from '../output.ts';
-
-/** How `failureReason` words a timeout and a closed port. */
-const TIMED_OUT = 'does not answer';
-const REFUSED = 'refuses connections';
+import { NoSeedError, queryCluster, type ClusterOptions } from '../api/query-cluster.ts';
+import { isTimedOut, type NoAnswer, type NodeAnswer } from '../api/query-node.ts';
 
 /** A node with its HTTP address, or the reason not to try it. `id` is the address if no name is known. */
 export type FoundNode = { readonly id: string } & ({ readonly http: string } | { readonly why: string });
@@ -29,11 +24,9 @@ interface FoundNodes {
 }
 
 /** Words the failure of a request. Only a node whose port is closed is known to be down. */
-export function missingReason(failure: string): string {
-  if (failure.endsWith(REFUSED)) return 'it is down';
-  return failure.endsWith(TIMED_OUT)
-    ? 'it did not answer in time, and may be slow, paused or cut off'
-    : failure;
+export function missingReason({ failure, why }: NoAnswer): string {
+  if (failure === 'refused') return 'it is down';
+  return failure === 'timeout' ? 'it did not answer in time, and may be slow, paused or cut off' : why;
 }
 
 export async function findNodes(
@@ -50,7 +43,7 @@ export async function findNodes(
 
       // No node has listed it, and it did not answer. If it was only slow, it is worth a longer request.
       const configured = isTimedOut(answer) ? configuredAddress(id, options) : undefined;
-      return configured === undefined ? { id, why: missingReason(answer.why) } : { id, http: configured };
+      return configured === undefined ? { id, why: missingReason(answer) } : { id, http: configured };
     };
 
     return {
@@ -60,7 +53,7 @@ export async function findNodes(
     };
   } catch (error) {
     // `--ask` and an operator key give only addresses, and the query fails if none of them answers.
-    if (!(error instanceof CliError && error.message.includes(TIMED_OUT))) throw error;
+    if (!(error instanceof NoSeedError && error.isTimedOut)) throw error;
     const addresses = options.ask === undefined ? (keyFromEnvironment()?.nodes ?? []) : [options.ask];
     return {
       nodes: addresses.map((http) => ({ id: http, http })),

@@ -11,7 +11,7 @@ import { nodeOf } from '../../raft/driver/node-core.ts';
 import type { Credentials } from '../../secrets/cluster-keys.ts';
 import type { ClusterOptions } from '../api/query-cluster.ts';
 import { operatorCredentials } from '../api/credentials.ts';
-import { requestHttp, failureReason } from '../api/query-node.ts';
+import { failureKind, requestHttp, failureReason } from '../api/query-node.ts';
 import { CliError } from '../output.ts';
 import { findNodes, missingReason, type FoundNode } from './find-nodes.ts';
 
@@ -111,7 +111,7 @@ async function fetchRecording(
       ? message.replace(/\.$/, '')
       : `it answered with status ${reply.status}`;
   } catch (error) {
-    return missingReason(`it ${failureReason(error)}`);
+    return missingReason({ failure: failureKind(error), why: `it ${failureReason(error)}` });
   }
 }
 

@@ -14,6 +14,7 @@ import type { PeerLinkEvent } from '../../transport/peers/peer-links.ts';
 import type { RaftEvent } from '../../raft/driver/node-status.ts';
 import type { Doubt } from '../../raft/storage/folder-identity.ts';
 import type { RecoveredLog } from '../../raft/storage/stores.ts';
+import { NEW_SECRET_COMMAND } from '../../base/released-phrases.ts';
 
 /** The warning for each problem with clients. `strangers` is the configuration's section for abuse limits. */
 const CLIENT_WARNINGS: Readonly<Record<Problem, string>> = {
@@ -34,8 +35,7 @@ const CLIENT_RECOVERIES: Readonly<Record<Problem, string>> = {
   'wrong-password': 'the rate of wrong passwords is back to normal',
 };
 
-const NO_SECRET_WARNING =
-  'the cluster is reachable from other machines but has no secret. Anyone who reaches a peer port can pose as a node and read everything, and admin commands through a proxy are refused. To fix this, run npx --no conclave secret new';
+const NO_SECRET_WARNING = `the cluster is reachable from other machines but has no secret. Anyone who reaches a peer port can pose as a node and read everything, and admin commands through a proxy are refused. To fix this, run npx --no ${NEW_SECRET_COMMAND}`;
 
 /** The most HTTP proxies that are warned about. */
 const MAX_PROXIES = 4;

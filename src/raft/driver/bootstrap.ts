@@ -22,6 +22,7 @@ import type { Entry } from '../core/entry.ts';
 import { logIndex, term } from '../core/ids.ts';
 import type { Raft } from '../core/raft.ts';
 import { decodeFrame, type Frame } from './frames.ts';
+import { NOT_A_MEMBER, NOT_CONFIGURED, OF_ANOTHER_CLUSTER } from '../../base/released-phrases.ts';
 
 /** A node's identity and configuration, independent of its log. */
 export interface NodeSelf {
@@ -145,7 +146,7 @@ export function admitToBootstrap(self: NodeSelf, greeting: Greeting): Admission 
   if (self.forgotCluster) return { kind: 'refused', why: cannotBootstrapReason(self) };
   if (self.nodes.some(({ id }) => id === greeting.from)) return { kind: 'admitted' };
   const nodes = self.nodes.map(({ id }) => id).join(', ');
-  return { kind: 'refused', why: `${greeting.from} is not among the configured nodes (${nodes})` };
+  return { kind: 'refused', why: `${greeting.from} ${NOT_CONFIGURED} (${nodes})` };
 }
 
 /**
@@ -165,7 +166,7 @@ export function admitToCluster(
     return {
       kind: 'refused',
       why:
-        `${from} belongs to another cluster. ` +
+        `${from} ${OF_ANOTHER_CLUSTER}. ` +
         `If ${to} has lost its data and started an empty cluster, move the data folder of ${to} away. ` +
         `If the cluster of ${to} was restored from a backup or recovered from one node, move the data folder of ${from} away and restart it. ` +
         `Otherwise start ${from} with its own configuration`,
@@ -177,17 +178,16 @@ export function admitToCluster(
   const names = members.map(({ id }) => id).join(', ');
   return {
     kind: 'refused',
-    why: `${greeting.from} is not a member of this cluster (${names}); add it first`,
+    why: `${greeting.from} ${NOT_A_MEMBER} (${names}); add it first`,
   };
 }
 
 /** Whether a refusal comes from `admitToBootstrap`, for a node that the empty peer's configuration lacks. */
-export const isRefusalByEmptyNode = (why: string): boolean =>
-  why.includes(' is not among the configured nodes');
+export const isRefusalByEmptyNode = (why: string): boolean => why.includes(NOT_CONFIGURED);
 
 /** Whether a refusal only means that the peer has not seen this node added, which is usual during a join. */
 export const isRefusalOfNonMember = (why: string): boolean =>
-  why.includes(' is not a member of this cluster') || isRefusalByEmptyNode(why);
+  why.includes(NOT_A_MEMBER) || isRefusalByEmptyNode(why);
 
 /** What a node with an empty folder learns about its cluster from a frame. */
 export type DiscoveredCluster =

@@ -11,6 +11,7 @@ import { decodeEntry } from '../codec/entries-and-messages.ts';
 import { decodeFrame, namesCluster } from './frames.ts';
 import { decodeMembers } from './members-payload.ts';
 import type { LinkProblem } from './peers.ts';
+import { OF_ANOTHER_CLUSTER } from '../../base/released-phrases.ts';
 
 /**
  * The sender's cluster ID, if this frame holds it. Nothing else shows the cluster of a peer that greeted with
@@ -32,9 +33,9 @@ export function clusterIdIn(bytes: Uint8Array): string | null {
   }
 }
 
-/** Whether a peer gave this reason because its cluster is not that of `self`. All releases use the words. */
+/** Whether a peer gave this reason because its cluster is not that of `self`. */
 export const isRefusalOfOtherCluster = (self: NodeId, why: string): boolean =>
-  why.startsWith(`${self} belongs to another cluster`);
+  why.startsWith(`${self} ${OF_ANOTHER_CLUSTER}`);
 
 /** The message for the operator, or null if no other cluster was met. Neither side knows which is right. */
 export function otherClusterMessage(links: readonly LinkProblem[]): string | null {
@@ -43,7 +44,7 @@ export function otherClusterMessage(links: readonly LinkProblem[]): string | nul
 
   const subject = peers.length === 1 ? peers.join() : `each of ${joinWithAnd(peers)}`;
   return (
-    `${subject} belongs to another cluster than this node, so their data differs. ` +
+    `${subject} ${OF_ANOTHER_CLUSTER} than this node, so their data differs. ` +
     'Find the cluster that has your data. Stop the nodes of the other, move their data folders away, and let them join'
   );
 }

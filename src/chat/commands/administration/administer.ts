@@ -38,6 +38,7 @@ import {
   type Action,
   type AllowedCommand,
 } from './admin-actions.ts';
+import { BY_EMAIL } from '../../../base/released-phrases.ts';
 
 /** Limits one administrator's audit entries, so that they cannot push earlier ones out of the log. */
 const MAX_ACTIONS_PER_DAY = 100;
@@ -84,7 +85,7 @@ export const administer = defineCommand('administer', {
   replies: {
     'admin-invite': 'one person can sign up with invitation {subject} within 7 days',
     // The node sends this instead of `admin-invite` if it emails the invitation.
-    'admin-invite-emailed': 'invitation {subject} is on its way by email, and is valid for 7 days',
+    'admin-invite-emailed': `invitation {subject} is on its way ${BY_EMAIL}, and is valid for 7 days`,
     'admin-invite-team': 'new invitations, each valid for 7 days: {subject}',
     'admin-revoke': 'invitation {subject} is revoked',
     'admin-ban': '{subject} is deactivated',

@@ -13,9 +13,15 @@ export type AdminReply =
   | { readonly code: 'done'; readonly message: string }
   /**
    * 409: nothing was changed, and the message gives the reason. With `notYet`, a removal waits for files to
-   * be copied, and can be requested again.
+   * be copied, and can be requested again. With `needsUpgrade`, the message advises `conclave upgrade`.
+   * That field is for `starting-node.ts`, which removes it.
    */
-  | { readonly code: 'refused'; readonly message: string; readonly notYet?: true }
+  | {
+      readonly code: 'refused';
+      readonly message: string;
+      readonly notYet?: true;
+      readonly needsUpgrade?: true;
+    }
   /** 307: a redirect to the leader. */
   | { readonly code: 'not-leader'; readonly message: string; readonly leader: string; readonly http: string }
   /** 503: there is no leader, and nothing was changed. */

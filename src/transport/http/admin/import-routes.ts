@@ -214,11 +214,13 @@ const NO_SPACE_FOR_FILES: ImportAnswer = {
 };
 const IMPORTS_UNSUPPORTED = {
   code: 'refused',
+  needsUpgrade: true,
   message:
     'This cluster does not support imports yet. Once all nodes run this version, run npx --no conclave upgrade.',
 } as const;
 const UPDATES_UNSUPPORTED = {
   code: 'refused',
+  needsUpgrade: true,
   message:
     'This cluster does not support that part of an import yet. Once all nodes run this version, run npx --no conclave upgrade.',
 } as const;

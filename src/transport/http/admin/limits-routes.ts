@@ -106,6 +106,7 @@ const LIMIT_NAMES = Object.keys(LimitsBody.shape)
 /** The reply while the cluster's version of the chat rules is too old for the request. */
 const RULES_TOO_OLD: AdminReply = {
   code: 'refused',
+  needsUpgrade: true,
   message:
     'The cluster has no conversations yet. If it has just started, try again in a moment. After an update, run npx --no conclave upgrade once all nodes run this version.',
 };
@@ -253,13 +254,11 @@ function refuseIfUnsupported(
 }
 
 function needsVersion(name: string, version: number): AdminReply {
-  const advice =
-    version <= NEWEST
-      ? 'Once all nodes run this release, run npx --no conclave upgrade'
-      : 'That needs a later release';
-  return refused(
-    `${name} cannot be changed until the cluster uses version ${version} of the chat rules. ${advice}`,
-  );
+  const problem = `${name} cannot be changed until the cluster uses version ${version} of the chat rules`;
+  if (version > NEWEST) return refused(`${problem}. That needs a later release`);
+
+  const { message } = refused(`${problem}. Once all nodes run this release, run npx --no conclave upgrade`);
+  return { code: 'refused', needsUpgrade: true, message };
 }
 
 /** Checks a new memory limit against the nodes' heaps. */

@@ -44,6 +44,7 @@ export type CommandResult = Extract<ChatResult, { readonly kind: 'ordered' }>;
 
 export const RULES_TOO_OLD: AdminReply = {
   code: 'refused',
+  needsUpgrade: true,
   message:
     'The cluster cannot do this yet. If it has just started, try again in a moment. After an update, run npx --no conclave upgrade once all nodes run this version.',
 };

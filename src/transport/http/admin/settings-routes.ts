@@ -26,6 +26,7 @@ const SettingsBody = z.record(z.string().max(100), z.unknown());
 
 const UPGRADE_NEEDED: AdminReply = {
   code: 'refused',
+  needsUpgrade: true,
   message: `The nodes still take these settings from their files. Once all nodes support version ${VERSION_WITH.sharedSettings} of the chat rules, run npx --no conclave upgrade.`,
 };
 
@@ -128,6 +129,7 @@ function refusalOfNewer(changes: Changes, rules: number): AdminReply | null {
     if (rules < version)
       return {
         code: 'refused',
+        needsUpgrade: true,
         message: `${name} needs version ${version} of the chat rules. Once all nodes support it, run npx --no conclave upgrade.`,
       };
   }

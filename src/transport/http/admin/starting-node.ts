@@ -34,8 +34,8 @@ export function holdRequestsWhileStarting(app: FastifyInstance, source: AdminSou
   });
 
   app.addHook('preSerialization', (_request, _reply, body: Partial<AdminReply> | null, next) => {
-    const advisesUpgrade = body?.code === 'refused' && body.message?.includes('conclave upgrade') === true;
-    next(null, advisesUpgrade && isStarting() ? STILL_STARTING : body);
+    if (body?.code !== 'refused' || body.needsUpgrade !== true) return next(null, body);
+    next(null, isStarting() ? STILL_STARTING : { code: body.code, message: body.message });
   });
 }
 

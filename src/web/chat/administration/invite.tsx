@@ -15,6 +15,7 @@ import { Copyable } from '../ui/dialog-parts.tsx';
 import { AddressList, InviteForm } from './invite-form.tsx';
 import { useKept } from './kept.tsx';
 import { useAction, type TabProps } from './parts.tsx';
+import { BY_EMAIL } from '../../../base/released-phrases.ts';
 
 /** The text for each outcome of an address, with those first that leave something to do. */
 const OUTCOME_TEXTS = {
@@ -47,7 +48,7 @@ export function Invite(tab: TabProps): JSX.Element {
     run(`invite|${code}|${note}`, (reply) => {
       setText(null);
       setInvitees([{ mail: '', outcome: '', link: `${location.origin}/#invitation=${code}` }]);
-      return reply.includes('by email')
+      return reply.includes(BY_EMAIL)
         ? say('invitationEmailed', { mail: note })
         : say('invitationNotEmailed');
     });
