@@ -8,7 +8,7 @@
 
 import { namesOtherSite } from './link-labels.ts';
 import { charAt, isWordChar, isUnspaced, visibleAfter, visibleBefore } from './letters.ts';
-import { mailAddressAround, phoneAt, webAddressAt, type Span } from './links.ts';
+import { mailAddressAround, phoneAt, webAddressAt, withWildcard, type Span } from './links.ts';
 import { mentionAt } from './mentions.ts';
 
 /**
@@ -411,7 +411,10 @@ class InlineParser {
     if (!/[hw]/i.test(char) || isWordChar(visibleBefore(this.#text, this.#at))) return false;
     const marks = [...this.#openerCounts.keys()].filter((kind) => MARK.test(kind));
     const found = webAddressAt(this.#text, this.#at, marks);
-    return found !== null && this.#takeLink(found.end, found.url);
+    if (found === null) return false;
+
+    const { end, url } = withWildcard(this.#text, found);
+    return this.#takeLink(end, url);
   }
 
   #takePhone(): boolean {

@@ -82,6 +82,20 @@ export function webAddressAt(text: string, start: number, marks: readonly string
   return { end, endInBrackets, url: `${hasNoScheme ? 'http://' : ''}${text.slice(start, end)}` };
 }
 
+/**
+ * Extends a URL over a final `*` that is a wildcard, as in `?q=*` or `/logs-*`, and not a footnote's mark.
+ * Use it only if `webAddressAt` knew the open marks, because the star could otherwise end italic text.
+ */
+export function withWildcard(text: string, address: WebAddress): WebAddress {
+  const { end, endInBrackets, url } = address;
+  const punctuation = text.slice(end, endInBrackets);
+  const upToStar = punctuation.slice(0, punctuation.lastIndexOf('*') + 1);
+
+  const canBePattern = url.includes('=') || /[/_-]$/.test(url);
+  if (!canBePattern || upToStar.endsWith('**')) return address;
+  return { end: end + upToStar.length, endInBrackets, url: url + upToStar };
+}
+
 /** Returns the end of a host name such as `example.com`, or `start` if there is none. */
 function hostEnd(text: string, start: number): number {
   const ipv6Length = matchLength(IPV6, text, start);

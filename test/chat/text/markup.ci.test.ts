@@ -98,6 +98,24 @@ it.each(AROUND_ADDRESSES)('markup excludes the surrounding %s…%s from a URL', 
 });
 
 it.each([
+  ['https://a.example/find?q=*', 'link(https://a.example/find?q=*)'],
+  ['see https://a.example/find?q=*.', 'see link(https://a.example/find?q=*).'],
+  ['<https://a.example/find?q=*>', '<link(https://a.example/find?q=*)>'],
+  ['(www.a.example/?q=err*)', '(link(http://www.a.example/?q=err*))'],
+  ['https://a.example/?q=*:*, or', 'link(https://a.example/?q=*:*), or'],
+  ['https://a.example/#/?q=.*', 'link(https://a.example/#/?q=.*)'],
+  ['https://a.example/web/*', 'link(https://a.example/web/*)'],
+  ['https://a.example/logs-*', 'link(https://a.example/logs-*)'],
+  ['**see https://a.example/?q=* now**', 'bold(see link(https://a.example/?q=*) now)'],
+  ['*https://a.example/?q=a*', 'italic(link(https://a.example/?q=a))'],
+  ['**https://a.example/?q=a**', 'bold(link(https://a.example/?q=a))'],
+  ['https://a.example/?q=a**', 'link(https://a.example/?q=a)**'],
+  ['https://a.example/prices*', 'link(https://a.example/prices)*'],
+])('markup keeps a final star in a link only if it is a wildcard: %s', (text, expected) => {
+  expect(render(markup(text))).toBe(expected);
+});
+
+it.each([
   ['see https://example.com/a?b=1#c.', ['https://example.com/a?b=1#c']],
   ['**https://example.com/a_b_c**', ['https://example.com/a_b_c']],
   [
