@@ -180,8 +180,11 @@ export const mail = defineOperatorCommand('mail', {
     return { subject: auditSubject(mail, server), changes };
   },
 
-  validate: ({ server, from }) =>
-    server !== '' && from === '' ? "--from is required: the sender's email address" : null,
+  validate: ({ server, from, user, password }) => {
+    if (server === '') return null;
+    if (from === '') return "--from is required: the sender's email address";
+    return user !== '' && password === '' ? '--user needs a --password-file that is not empty' : null;
+  },
 
   method: 'POST',
   path: '/mail',

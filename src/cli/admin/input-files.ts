@@ -11,7 +11,7 @@ import {
   withoutDuplicates,
   type RecipientList,
 } from '../../transport/mail/recipients/recipient-list.ts';
-import { CliError } from '../output.ts';
+import { CliError, printError } from '../output.ts';
 
 const MAX_FILE_MB = 4;
 
@@ -36,7 +36,11 @@ export async function readSecret(file: string): Promise<string> {
   // contains one.
   const isGarbled = text.includes('\0') || (text.includes(REPLACEMENT_CHARACTER) && !isUtf8(bytes));
   if (isGarbled) throw new CliError(`${file} is neither UTF-8 nor UTF-16. Save it as UTF-8.`);
-  return text.trim();
+
+  // The node refuses an empty secret where one is needed. A script may pass one for a service that has none.
+  const secret = text.trim();
+  if (secret === '') printError(`warning: ${file} is empty.`);
+  return secret;
 }
 
 /** The first bytes of .xlsx, .ods and .numbers files, and of .xls and .msg files, in hexadecimal. */

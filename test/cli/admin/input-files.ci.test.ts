@@ -121,6 +121,16 @@ describe('a file with a secret', () => {
     expect(keyFromEnvironment()?.key).toBe(KEY);
   });
 
+  it.each(['email setup smtp://mail --password-file', 'sso setup https://login --secret-file'])(
+    'is named in a warning of %s if it is empty',
+    async (command) => {
+      for (const contents of ['', ' \r\n', '\ufeff']) {
+        const file = save(contents);
+        expect((await conclave(...command.split(' '), file)).errors).toContain(`${file} is empty`);
+      }
+    },
+  );
+
   it('is refused if its letters would be lost', async () => {
     const file = save(Buffer.from('pässword', 'latin1'));
     expect(await conclave('email', 'setup', 'smtp://mail', '--password-file', file)).toEqual({

@@ -225,3 +225,15 @@ describe('GET /login/unlinked', () => {
     expect([count, names.length]).toEqual([32, 20]);
   });
 });
+
+describe('POST /mail', () => {
+  it.each([
+    [{ user: 'chat', password: '' }, 'refused'],
+    [{ user: 'chat' }, 'refused'],
+    [{ user: 'chat', password: 'secret' }, 'done'],
+    [{ password: '' }, 'done'],
+  ])('needs a password for a user, so %j is %s', async (login, code) => {
+    const body = { server: 'smtp://mail.example', from: 'chat@example.com', ...login };
+    expect(await startNode(10).request('POST', '/mail', body)).toMatchObject({ code });
+  });
+});
