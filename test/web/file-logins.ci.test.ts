@@ -95,6 +95,18 @@ describe('files that need a login, on the chat page (needs Chromium)', () => {
     expect(refused).toEqual([]);
   });
 
+  it('downloads with the middle button, from a card and from the gallery', async () => {
+    const byMiddleClick = (link: Locator) => downloaded(ann.page, () => link.click({ button: 'middle' }));
+    expect(await byMiddleClick(linkTo('Büro'))).toEqual([FILES[3]!.name, ARCHIVE]);
+
+    await ann.page.locator('.picture img').click();
+    expect(await byMiddleClick(ann.page.locator('dialog a[download]'))).toEqual([
+      FILES[0]!.name,
+      FILES[0]!.buffer,
+    ]);
+    await ann.page.keyboard.press('Escape');
+  });
+
   it('removes the signature from the address of a picture that is pasted into a message', async () => {
     const signed = (await ann.page.locator('.picture img').getAttribute('src'))!;
     expect(signed).toContain('signature=');

@@ -49,11 +49,18 @@ export function download(file: NamedFile): void {
 
 const linkAttributes = ({ name }: NamedFile) => ({ target: '_blank', rel: 'noopener', download: name });
 
+const MIDDLE_BUTTON = 1;
+
 /** The attributes of a link that downloads a file. Copying it gives the URL without a signature. */
 export const downloadLink = (file: NamedFile): JSX.IntrinsicElements['a'] => ({
   ...linkAttributes(file),
   href: location.origin + fileUrlPath(file),
   onClick(event) {
+    event.preventDefault();
+    download(file);
+  },
+  onAuxClick(event) {
+    if (event.button !== MIDDLE_BUTTON) return;
     event.preventDefault();
     download(file);
   },
