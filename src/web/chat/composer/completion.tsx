@@ -22,6 +22,7 @@ import { NamesContext } from '../ui/names-context.ts';
 import { postponeKey } from '../ui/type-ahead.ts';
 import { findEmoji, cachedEmoji, loadEmoji, type Emoji, type EmojiCategory } from './emoji.tsx';
 import { typeInto } from './text-editing.ts';
+import { hasCommandKey } from '../ui/shortcut-key.ts';
 
 const MAX_SHOWN = 7;
 const LIST_ID = 'completion';
@@ -123,8 +124,8 @@ export function useCompletion(props: CompletionProps): Completion {
 }
 
 /** Whether a key keeps its usual meaning while the list is open, as Shift+Enter does. */
-const isComposerShortcut = ({ key, shiftKey, ctrlKey, metaKey }: KeyboardEvent): boolean =>
-  ctrlKey || metaKey || (shiftKey && (key === 'Enter' || key === 'Escape'));
+const isComposerShortcut = (event: KeyboardEvent): boolean =>
+  hasCommandKey(event) || (event.shiftKey && (event.key === 'Enter' || event.key === 'Escape'));
 
 interface ActiveOption {
   /** The index of the option that Enter picks, or `NO_OPTION`. */

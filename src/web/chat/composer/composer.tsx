@@ -55,6 +55,7 @@ import { lineBreakInFence } from './open-fence.ts';
 import { useSlashCommands } from './slash-commands.tsx';
 import { hasSlackMarkup, pasteLink, typeInto } from './text-editing.ts';
 import { useTypedEmoji } from './typed-emoji.ts';
+import { hasCommandKey } from '../ui/shortcut-key.ts';
 
 /** Bytes of a command besides its text: the command name, the longest conversation name, and a file ID. */
 const OVERHEAD_BYTES = 96;
@@ -380,7 +381,7 @@ function handleKey(event: FieldKeyEvent, { handleInList, submit, editPrevious }:
   const field = event.currentTarget;
   if (handleInList(event) || formatByShortcut(event, field)) return event.preventDefault();
 
-  const isPlainEnter = event.key === 'Enter' && !event.ctrlKey && !event.metaKey;
+  const isPlainEnter = event.key === 'Enter' && !hasCommandKey(event);
   const lineBreak = isPlainEnter ? lineBreakInFence(field.value, field.selectionStart) : null;
   if (lineBreak !== null) {
     // The browser inserts a plain line break itself, and scrolls to it.
@@ -400,7 +401,7 @@ function handleKey(event: FieldKeyEvent, { handleInList, submit, editPrevious }:
 
 function isSendKey(event: KeyboardEvent): boolean {
   if (event.key !== 'Enter') return false;
-  if (event.ctrlKey || event.metaKey) return true;
+  if (hasCommandKey(event)) return true;
   return !event.shiftKey && isHardwareKey(event);
 }
 

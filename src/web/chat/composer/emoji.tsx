@@ -12,7 +12,7 @@ import type { RecentEmoji } from '../session/recent-emoji.ts';
 import { useStore } from '../session/store.ts';
 import type { Wait } from '../session/waits.ts';
 import { Popup, moveInGrid } from '../ui/dialog-parts.tsx';
-import { hasKeyboard } from '../ui/elements.tsx';
+import { isImeKey, hasKeyboard } from '../ui/elements.tsx';
 import { Loading } from '../ui/loading.tsx';
 import { postponeKey } from '../ui/type-ahead.ts';
 
@@ -65,7 +65,7 @@ export function EmojiPicker({ anchor, recentEmoji, onPick, onClose }: EmojiPicke
           value={query}
           onInput={({ currentTarget }) => setQuery(currentTarget.value)}
           onKeyDown={(event) => {
-            if (event.key !== 'Enter' || query === '') return;
+            if (event.key !== 'Enter' || query === '' || isImeKey(event)) return;
             if (postponeKey(event, waitForEmoji) || firstEmoji === undefined) return;
 
             // The key would go on to press the button to which the focus returns.

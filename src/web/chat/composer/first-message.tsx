@@ -14,6 +14,7 @@ import { useDraftText } from '../ui/dialog-parts.tsx';
 import { isImeKey, isHardwareKey } from '../ui/elements.tsx';
 import { sendTyped } from './mentioned.tsx';
 import { lineBreakInFence } from './open-fence.ts';
+import { hasCommandKey } from '../ui/shortcut-key.ts';
 
 /** Goes to an address synchronously, so that the next keystroke goes to its composer. */
 export function openAddress(hash: string): void {
@@ -89,7 +90,7 @@ export function useFirstMessage(session: ChatSession, drafts: Drafts, onClose: (
           const isSendKey =
             event.key === 'Enter' && !event.shiftKey && isHardwareKey(event) && !isImeKey(event);
           const isInFence = lineBreakInFence(typing.text, event.currentTarget.selectionStart) !== null;
-          const breaksCodeLine = isInFence && !event.ctrlKey && !event.metaKey;
+          const breaksCodeLine = isInFence && !hasCommandKey(event);
           if (!isSendKey || breaksCodeLine) return;
           if (typing.text.trim() === '') return event.preventDefault();
 

@@ -52,6 +52,7 @@ import {
 } from './sidebar-section.tsx';
 import { ShortcutList, Switcher, SwitcherButton } from './switcher.tsx';
 import { UnsentButton } from './unsent-signs.tsx';
+import { shortcutKey } from '../ui/shortcut-key.ts';
 
 /** A user with fewer conversations than this gets suggestions for more. */
 const SUGGEST_BELOW = 4;
@@ -390,8 +391,9 @@ function ConversationSections(props: ConversationSectionsProps): JSX.Element {
 function usePointing(): readonly [boolean, (isPointing: boolean) => void] {
   const [isPointing, setIsPointing] = useState(false);
   useEffect(() => {
-    const onKeyDown = ({ key, altKey, ctrlKey, metaKey }: KeyboardEvent): void => {
-      const navigates = altKey ? key.startsWith('Arrow') : (ctrlKey || metaKey) && key.toLowerCase() === 'k';
+    const onKeyDown = (event: KeyboardEvent): void => {
+      const { key, altKey } = event;
+      const navigates = altKey ? key.startsWith('Arrow') : shortcutKey(event) === 'k';
       if (navigates || key === 'Escape') setIsPointing(false);
     };
     addEventListener('keydown', onKeyDown, { capture: true });

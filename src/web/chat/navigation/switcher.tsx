@@ -15,14 +15,12 @@ import type { ChatSession } from '../session/chat-session.ts';
 import { waitForLists, type Wait } from '../session/waits.ts';
 import { UnreadCount } from '../ui/badges.tsx';
 import { Avatar, Dialog, Icon, hasKeyboard, isImeKey } from '../ui/elements.tsx';
-import { shortcutKey } from '../ui/shortcut-key.ts';
+import { hasTypingModifiers, isApple, shortcutKey } from '../ui/shortcut-key.ts';
 import { isCharacter, postponeKey } from '../ui/type-ahead.ts';
 import { conversationsMatching } from './directory.tsx';
 import { useMatches } from './matches.ts';
 
 const MAX_SHOWN = 8;
-
-const isApple = (): boolean => /Mac|iPhone|iPad/.test(navigator.userAgent);
 
 /** Rewrites key names as they are labelled on the user's keyboard. */
 export const keyLabel = (text: string): string =>
@@ -279,10 +277,12 @@ function onGlobalKey(event: KeyboardEvent, session: ChatSession): void {
 
 /** Whether a key press types or pastes outside any field, and so should go to the composer. */
 function belongsInComposer(event: KeyboardEvent): boolean {
-  const { key, altKey, ctrlKey, metaKey, target } = event;
+  const { key, target } = event;
   if (target instanceof Element && target.closest('input, textarea, select') !== null) return false;
-  if (ctrlKey || metaKey) return shortcutKey(event) === 'v';
-  return isCharacter(key) && key !== ' ' && !altKey;
+  if (!hasTypingModifiers(event)) return shortcutKey(event) === 'v';
+
+  // A dead key, such as an accent, begins a character that the next key completes.
+  return key === 'Dead' || (isCharacter(key) && key !== ' ');
 }
 
 type Direction = 'up' | 'down';

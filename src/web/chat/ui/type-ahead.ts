@@ -11,6 +11,7 @@
 import { options } from 'preact';
 import { MAX_WAIT_MS, type Wait } from '../session/waits.ts';
 import { isImeKey, TEXT_FIELD_SELECTOR } from './elements.tsx';
+import { hasCommandKey, hasTypingModifiers } from './shortcut-key.ts';
 
 /** The keys that can be replayed, besides characters. */
 const NAMED_KEYS = ['Enter', 'Tab', 'Backspace', 'Escape', 'ArrowUp', 'ArrowDown'];
@@ -108,10 +109,8 @@ function consume(event: Event): void {
 export const isCharacter = (key: string): boolean => Array.from(key).length === 1;
 
 function canReplay(event: KeyboardEvent): boolean {
-  // Windows reports AltGr as Ctrl+Alt.
-  const isShortcut = event.metaKey || (event.ctrlKey && !event.altKey);
-  if (isImeKey(event) || (isShortcut && event.key !== 'Enter')) return false;
-  if (isCharacter(event.key)) return true;
+  if (isImeKey(event) || (hasCommandKey(event) && event.key !== 'Enter')) return false;
+  if (isCharacter(event.key)) return hasTypingModifiers(event);
 
   // A script cannot replay what a key does on a button, or how Tab moves the focus.
   const fields = event.key === 'Tab' ? 'textarea' : TEXT_FIELD_SELECTOR;
