@@ -94,3 +94,12 @@ it('each repair with steps in docs/guides/troubleshooting.md ends with how to te
     .map((section) => section.split('\n')[0]);
   expect(withoutEnding).toEqual([]);
 });
+
+it('every command in the docs that moves a folder aside has the time in its new name', () => {
+  // If the name exists from an earlier time, `mv` puts the folder inside it.
+  const moves = pages.flatMap(
+    (page) => readFileSync(page, 'utf8').match(/\bmv (?:\S+ )?(\S+) \1\..*/g) ?? [],
+  );
+  expect(moves).not.toEqual([]);
+  expect(moves.filter((move) => !move.includes('-$(date +%F-%H%M%S)'))).toEqual([]);
+});

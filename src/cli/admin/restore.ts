@@ -128,7 +128,7 @@ async function warnIfOldClusterRuns(config: ClusterConfig, options: StartOptions
   const running = answers.filter((answer) => answer.kind === 'up' && answer.status.clusterId !== null);
   if (running.length > 0)
     printError(
-      `warning: the old cluster is still running (${joinWithAnd(running.map(({ node }) => node))}). Stop all its nodes and move their data folders away before you start the new one.`,
+      `warning: the old cluster is still running (${joinWithAnd(running.map(({ node }) => node))}). Stop all its nodes and move their data folders away before you start the new one. But if they already have the restored chat, move only this machine's new folder away, and its node copies the chat from them.`,
     );
 }
 

@@ -156,7 +156,7 @@ export function refuseUnfinished(path: string): void {
 
   const [folder, ...leftovers] = [path, ...drafts].map((it) => shellPath(it, process.cwd()));
   throw new CliError(
-    `${folder} has no chat, because a restore or recovery was interrupted, was refused, or is still running. Let it finish, or repeat it with the same options: npx --no conclave restore FILE. To start with an empty data folder instead, run: rm -r ${leftovers.join(' ')}`,
+    `${folder} has no chat, because a restore or recovery was interrupted, was refused, or is still running. If another machine has the chat, remove the draft, and this node copies the chat from there. Otherwise let the command finish, or repeat it with the same options: npx --no conclave restore FILE. To remove the draft, and start with an empty data folder, run: rm -r ${leftovers.join(' ')}`,
   );
 }
 

@@ -125,7 +125,8 @@ describe('an interruption between the two renames', () => {
 });
 
 describe('a node next to an unfinished restore', () => {
-  const REFUSAL = /was interrupted.*conclave restore FILE.*rm -r \S+n1\.restoring-/;
+  const REFUSAL =
+    /was interrupted.*another machine has the chat.*conclave restore FILE.*rm -r \S+n1\.restoring-/;
   const start = () => refuseUnfinished(n1);
   const reserve = () => reserveDraft(n1);
 
