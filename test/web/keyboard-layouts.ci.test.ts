@@ -15,7 +15,7 @@ const MODIFIER_BITS = { Alt: 1, Option: 1, Ctrl: 2, AltGr: 3, Cmd: 4, Shift: 8 }
 type Key = readonly [keyboard: string, press: string, key: string];
 
 /** A dead key comes with the letter that it composes. */
-const CHARACTERS: readonly (readonly [...Key, text?: string])[] = [
+const CHARACTERS: [...Key, text?: string][] = [
   ['German Windows', 'AltGr+KeyQ', '@'],
   ['German Windows', 'AltGr+KeyE', '€'],
   ['German Windows', 'AltGr+Digit8', '['],

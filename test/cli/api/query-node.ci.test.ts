@@ -62,18 +62,15 @@ describe('queryNode', () => {
     ['a program that returns null', 200, 'null', 'is not node n1'],
     ['a failing node', 500, '{}', 'answers with status 500'],
     ['a process that was halted', 200, null, 'does not answer', 'timeout'],
-  ])(
-    'reports the node as down if the address belongs to %s',
-    async (_, code, body, why, failure = undefined) => {
-      const http = await startServer(code, body);
-      expect(await queryNode(nodeId('n1'), http)).toEqual({
-        kind: 'down',
-        node: 'n1',
-        why: `127.0.0.1:${http.port} ${why}`,
-        failure,
-      });
-    },
-  );
+  ])('reports the node as down if the address belongs to %s', async (_, code, body, why, ...[failure]) => {
+    const http = await startServer(code, body);
+    expect(await queryNode(nodeId('n1'), http)).toEqual({
+      kind: 'down',
+      node: 'n1',
+      why: `127.0.0.1:${http.port} ${why}`,
+      failure,
+    });
+  });
 
   it('escapes terminal control characters in the response, which may be forged', async () => {
     const alarms = ['\u001b]0;title\u0007\u009b2J\u202e', 'two\nlines'];
