@@ -38,7 +38,7 @@ export type {
 } from './messages.ts';
 export type { AppPassword, PeopleClient, PeopleOptions, Person } from './people.ts';
 export { clearingIn, isConversationLine } from './server-line.ts';
-export { mentions } from '../chat/text/mentions.ts';
+export { mentions } from './known-options.ts';
 export type { MentionOptions } from '../chat/text/mentions.ts';
 export type { Clearing, ConversationLine, LineKind, PushedMessage } from './server-line.ts';
 export type {

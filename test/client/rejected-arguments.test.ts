@@ -13,8 +13,7 @@ import { createInterface } from 'node:readline';
 import { inspect } from 'node:util';
 import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { ClientMachine } from '../../src/client/client-machine.ts';
-import { createClient, type ChatClient } from '../../src/client/index.ts';
-import { mentions } from '../../src/client/known-options.ts';
+import { createClient, mentions, type ChatClient } from '../../src/client/index.ts';
 import { collectProcessWarnings } from '../raft/library/process-warnings.ts';
 
 const FILE = { name: 'plan.txt', bytes: new Uint8Array(1) };
