@@ -19,3 +19,7 @@ export const NOT_A_MEMBER = 'is not a member of this cluster';
 export const BY_EMAIL = 'by email';
 /** In the refusal of a new account that has no password. */
 export const NO_OPEN_ACCOUNTS = 'no accounts without a password';
+/** Begins the reply to `add` if the user was added, and not only invited. */
+export const YOU_ADDED = 'you added';
+/** Precedes the stored read mark in the reply to `read`. */
+export const UP_TO_MESSAGE = 'up to message';

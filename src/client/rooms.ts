@@ -1,3 +1,4 @@
+import { YOU_ADDED } from '../base/released-phrases.ts';
 import { decodeDeviceText } from '../chat/text/visible-text.ts';
 
 /*
@@ -154,7 +155,7 @@ export function readRoom(fields: string): Room {
 
 /** Reads from the text of a successful reply to `add` whether the user was added, or only invited. */
 export const readAddition = (text: string): 'added' | 'invited' =>
-  text.startsWith('[you added ') ? 'added' : 'invited';
+  text.startsWith(`[${YOU_ADDED} `) ? 'added' : 'invited';
 
 /** Parses `ann|role=owner;online=yes|Anna Müller`. */
 export function readMember(fields: string): Member {

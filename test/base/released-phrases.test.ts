@@ -18,6 +18,8 @@ describe('phrases that pass between releases', () => {
       NOT_A_MEMBER: 'is not a member of this cluster',
       BY_EMAIL: 'by email',
       NO_OPEN_ACCOUNTS: 'no accounts without a password',
+      YOU_ADDED: 'you added',
+      UP_TO_MESSAGE: 'up to message',
       DO_NOT_RESTART: 'do not restart this node yet',
       LAST_COPY: 'may hold the last copy',
       unavailable: 'The service is unavailable, nothing was done: ',

@@ -4,6 +4,7 @@
  * is a connection that has sent `hello`, and a "device" is a client that syncs all conversations.
  */
 
+import { NO_OPEN_ACCOUNTS } from '../../base/released-phrases.ts';
 import { helloDevice } from '../../chat/commands/delivery/hello-device.ts';
 import { HELLO_USAGE } from '../../chat/commands/delivery/hello.ts';
 import { COMMANDS, QUERIES, type ParsedCommand } from '../../chat/commands/index.ts';
@@ -111,7 +112,7 @@ function refuseOpenAccount({ listener }: Connection, request: Request, options: 
 
   if (options.openAccounts === 'everywhere') return null;
   if (options.openAccounts === 'loopback' && listener.reach === 'loopback') return null;
-  return invalidReply('this server makes no accounts without a password, use 1|name|password');
+  return invalidReply(`this server makes ${NO_OPEN_ACCOUNTS}, use 1|name|password`);
 }
 
 /** Returns the request without the parts that the cluster's version of the rules lacks. */

@@ -3,6 +3,7 @@
  * `unread` marks messages as unread again.
  */
 
+import { UP_TO_MESSAGE } from '../../../base/released-phrases.ts';
 import { defineCommand, done, isRefusal, refuse } from '../../rules/command.ts';
 import { flag, message, text } from '../../schema/field.ts';
 import { addedWithDefault } from '../../schema/group.ts';
@@ -61,7 +62,7 @@ export const read = defineCommand('read', {
   },
   help: null,
   slashCommand: null,
-  replies: { read: 'you have read {subject} up to message {id}' },
+  replies: { read: `you have read {subject} ${UP_TO_MESSAGE} {id}` },
 });
 
 /**

@@ -3,6 +3,7 @@
  * add them. Where an addition may be unwelcome, the user is only invited.
  */
 
+import { YOU_ADDED } from '../../../base/released-phrases.ts';
 import { causedBy } from '../../rules/caused-lines.ts';
 import { defineCommand, isRefusal, refuse, withSharedReply } from '../../rules/command.ts';
 import { addMember, doneInRoom, roomLine } from '../../rules/rooms.ts';
@@ -50,7 +51,7 @@ export const add = defineCommand('add', {
   syntax: 'add|#room|name',
   help: 'add a user to a room; one who has left it is only invited',
   slashCommand: null,
-  replies: { added: 'you added {name} to {subject}' },
+  replies: { added: `${YOU_ADDED} {name} to {subject}` },
 });
 
 /** Whether the person gets an invitation instead of being added. */

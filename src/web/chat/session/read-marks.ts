@@ -13,6 +13,7 @@
  * before that, their lines stay unread.
  */
 
+import { UP_TO_MESSAGE } from '../../../base/released-phrases.ts';
 import type { ClientReply } from '../../../client/client-types.ts';
 import type { ConversationLine } from '../../../client/server-line.ts';
 import { withMentionCounts } from '../model/activity.ts';
@@ -25,7 +26,7 @@ import { canMarkLate, hasUnreadBefore, othersMessagesAfter, type VisibleRange } 
 import type { Store } from './store.ts';
 
 /** Finds the resulting read mark in the reply to `read`. */
-const STORED_MARK = /up to message (\d+)/;
+const STORED_MARK = new RegExp(`${UP_TO_MESSAGE} (\\d+)`);
 
 /** Matches `read` without `seen`, and finds its ID. */
 const PLAIN_READ = /^read\|.*\|(\d+)$/;
