@@ -261,6 +261,16 @@ describe('push notifications', () => {
 
       await conclave(restored, 'people', 'push', 'on');
       expect(await conclave(restored, 'status')).not.toContain('rehearsal');
+
+      // The restore has dropped the subscription, so rob's page renews it at his next login.
+      const rob = await restored.connect('n1');
+      const subscribe = `push|${service.addressOf('rob')}|${phone.key}|${phone.auth}`;
+      rob.write(`0|rob123\n#p|${subscribe}\nbye\n`);
+      let reply = '';
+      while (!reply.startsWith('#p|')) reply = await rob.nextLine();
+      expect(reply).toContain('is told of messages');
+      while (!(await rob.nextLine()).includes('Goodbye'));
+
       await gus.ask('3|rob|for real');
       const payloads = (): readonly unknown[] => service.notices.map(({ body }) => phone.read(body));
       await until('rob is notified', () =>
