@@ -3,6 +3,7 @@ import type {
   ClientEvent,
   ClientInput,
   ClientMachineOptions,
+  ClientNode,
   ClientStatus,
   CommandInput,
 } from './client-types.ts';
@@ -99,6 +100,16 @@ export class ClientMachine {
     return this.#timeouts.roundTripMs;
   }
 
+  /** How long the client waits for a reply on the latest connection. */
+  get silenceMs(): number {
+    return this.#timeouts.silenceMs;
+  }
+
+  /** All nodes, beginning with the next and ending with the current one. */
+  get nodesInTurn(): readonly ClientNode[] {
+    return this.#rotation.inTurn;
+  }
+
   /** Whether the connection is ready for commands. */
   get isConnected(): boolean {
     return this.#link.kind === 'ready';
@@ -150,6 +161,10 @@ export class ClientMachine {
       case 'disconnected':
         if (attemptOf(this.#link) === input.attempt) this.#failOver(input.why, 'closed-already');
         return;
+      case 'silent':
+        if (attemptOf(this.#link) !== input.attempt) return;
+        this.#rotation.prefer(input.next.id);
+        return this.#failOver('it stopped responding', 'close');
       case 'nodes':
         return this.#rotation.learn(input.nodes);
       case 'tick':
@@ -311,6 +326,9 @@ export class ClientMachine {
   }
 
   #onNotice(name: string, text: string): void {
+    // Every event causes a save, which a beat is not worth.
+    if (name === 'beat') return;
+
     this.#events.push({ kind: 'notice', name, text });
     switch (name) {
       case 'leader':

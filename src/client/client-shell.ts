@@ -19,13 +19,15 @@ import { whenAborted, type AbortSignalLike } from '../base/arguments.ts';
 import { ClientError, type ClientErrorCode } from './requests.ts';
 import { newSecretCode, type SavedState } from './saved-state.ts';
 import { ClientMachine } from './client-machine.ts';
+import { SilenceWatch } from './silence-watch.ts';
 
 /**
  * What a client needs from its platform: connections, and perhaps storage. Clocks and randomness exist
  * everywhere.
  */
 export interface ClientPlatform {
-  connect(node: ClientNode, listener: ConnectionListener): Connection;
+  /** A `probe` is a short connection beside the client's own; see `silence-watch.ts`. */
+  connect(node: ClientNode, listener: ConnectionListener, purpose?: 'probe'): Connection;
   /** The saved state of an earlier run; null for a new client. */
   readonly saved: SavedState | null;
   /**
@@ -68,6 +70,8 @@ export interface ShellOptions {
   readonly catchUp?: ClientMachineOptions['catchUp'];
   readonly pipelining?: ClientMachineOptions['pipelining'];
   readonly flags?: boolean | undefined;
+  /** Whether the client requests beats, and so notices a silent node early; see `silence-watch.ts`. */
+  readonly beats?: boolean | undefined;
 }
 
 export interface RequestOptions {
@@ -98,6 +102,9 @@ export class ClientShell {
   /** The input that is being handled, followed by those that its callbacks have raised. */
   readonly #inputs: ClientInput[] = [];
   #connection: { readonly attempt: number; readonly connection: Connection } | null = null;
+  /** Null unless the client has the option `beats`, and is connected. */
+  #watch: SilenceWatch | null = null;
+  #beats: 'on' | 'off' = 'on';
   #timer: ReturnType<typeof setTimeout> | undefined;
   #lastRequestId = 0;
   /** Whether a message was read after `close` sent `bye`. A second `bye` then has to acknowledge it. */
@@ -211,6 +218,12 @@ export class ClientShell {
   /** Sets the node addresses, for a client that does not learn them from notices. */
   setNodes(nodes: readonly ClientNode[]): void {
     this.#handle({ kind: 'nodes', nodes });
+  }
+
+  /** Pauses or resumes the beats of a client that has the option `beats`. */
+  setBeats(beats: 'on' | 'off'): void {
+    this.#beats = beats;
+    this.#watch?.setBeats(beats);
   }
 
   close(waitMs: number = DEFAULT_CLOSE_WAIT_MS): Promise<CloseOutcome> {
@@ -327,7 +340,10 @@ export class ClientShell {
   #connect(attempt: number, node: ClientNode): void {
     const connection = this.#platform.connect(node, {
       opened: () => this.#handle({ kind: 'connected', attempt }),
-      received: (bytes) => this.#handle({ kind: 'bytes', attempt, bytes }),
+      received: (bytes) => {
+        this.#watch?.onBytes();
+        this.#handle({ kind: 'bytes', attempt, bytes });
+      },
       ended: (why) => this.#handle({ kind: 'disconnected', attempt, why }),
     });
     this.#connection = { attempt, connection };
@@ -339,7 +355,27 @@ export class ClientShell {
     this.#connection = null;
   }
 
+  /** A connection is watched from the status `connected` until the next one that concerns connections. */
+  #updateWatch(status: ClientStatus['kind']): void {
+    if (this.#options.beats !== true || status === 'held') return;
+    this.#watch?.cancel();
+    this.#watch = null;
+    if (status !== 'connected' || this.#connection === null) return;
+
+    const { attempt, connection } = this.#connection;
+    this.#watch = new SilenceWatch({
+      machine: this.#machine,
+      write: (text) => connection.write(text),
+      openProbe: (node, listener) => this.#platform.connect(node, listener, 'probe'),
+      moveTo: (next) => this.#handle({ kind: 'silent', attempt, next }),
+    });
+    this.#watch.setBeats(this.#beats);
+  }
+
   #onEvent(event: ClientEvent): void {
+    if (event.kind === 'notice' && event.name === 'beats') return this.#watch?.onReply(event.text);
+    if (event.kind === 'status') this.#updateWatch(event.status.kind);
+
     if (event.kind === 'reply' && !isGivenUp(event.reply)) this.#lastError = null;
     // In the public events, the request ID is called `ticket`.
     if (event.kind === 'reply' && event.reply.ticket !== null)
@@ -387,6 +423,7 @@ export class ClientShell {
   /** Stops the client after a failed save, because commands must be saved before they are sent. */
   #fail(error: ClientError): void {
     this.#failure = error;
+    this.#updateWatch('stopped');
     this.#connection?.connection.abandon();
     this.#connection = null;
     for (const requestId of this.#pendingRequests.keys()) this.#takePendingRequest(requestId)?.reject(error);

@@ -208,6 +208,8 @@ export type ClientInput =
   | { readonly kind: 'bytes'; readonly attempt: number; readonly bytes: Uint8Array }
   /** The connection failed or ended. `why` is a readable reason, such as `connection refused`. */
   | { readonly kind: 'disconnected'; readonly attempt: number; readonly why: string }
+  /** The connection's node has gone silent, while the node `next` responds. */
+  | { readonly kind: 'silent'; readonly attempt: number; readonly next: ClientNode }
   /** Time has passed. The caller must send this no later than `wakeAtMs()`. */
   | { readonly kind: 'tick' }
   /** The current node addresses, for a client that does not learn them from notices. */

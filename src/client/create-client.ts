@@ -71,6 +71,7 @@ const CLIENT_OPTIONS: OptionNames<ChatClientOptions> = {
   notices: true,
   bot: true,
   flags: true,
+  beats: true,
   onMessage: true,
   onStatus: true,
   onExpired: true,
@@ -93,14 +94,25 @@ const NODE_OPTIONS: OptionNames<ClientNode> = { id: true, host: true, port: true
 export function createClient(options: ChatClientOptions & { readonly as: 'device' }): DeviceClient;
 export function createClient(options: ChatClientOptions): ChatClient;
 export function createClient(options: ChatClientOptions): ChatClient {
-  const { nodes, stateFile, giveUpAfterMs, limits, as, ownMessages, notices, bot, flags, ...callbacks } =
-    options;
+  const {
+    nodes,
+    stateFile,
+    giveUpAfterMs,
+    limits,
+    as,
+    ownMessages,
+    notices,
+    bot,
+    flags,
+    beats,
+    ...callbacks
+  } = options;
   optionChecker('createClient', CLIENT_OPTIONS)(options);
   optionChecker('createClient (limits)', defaultLimits)(limits);
   if (Array.isArray(nodes)) nodes.forEach(optionChecker('createClient (nodes)', NODE_OPTIONS));
 
   const client = new ChatShell(
-    { nodes: parseNodesOption(nodes), giveUpAfterMs, limits, as, ownMessages, notices, bot, flags },
+    { nodes: parseNodesOption(nodes), giveUpAfterMs, limits, as, ownMessages, notices, bot, flags, beats },
     nodePlatform(stateFile),
     callbacks,
   );
@@ -161,6 +173,11 @@ export interface ClientOptions extends ClientCallbacks {
    * default, receives only direct messages.
    */
   readonly as?: 'program' | 'device';
+  /**
+   * Whether the node sends a short line every second. The client then leaves a silent node after about two
+   * seconds, instead of `limits.pingMs` plus `limits.silenceMs`.
+   */
+  readonly beats?: boolean;
 }
 
 export interface CommandClientOptions

@@ -130,6 +130,11 @@ export class NodeRotation {
     return node;
   }
 
+  /** All nodes, beginning with the next and ending with the current one. */
+  get inTurn(): readonly ClientNode[] {
+    return [...this.#nodes.slice(this.#index + 1), ...this.#nodes.slice(0, this.#index + 1)];
+  }
+
   /**
    * Adopts the nodes that the cluster announces, and keeps the current node. A configured node with an
    * announced address is not added twice. New nodes inherit the current node's TLS setting, so TLS never
@@ -146,7 +151,7 @@ export class NodeRotation {
     this.#index = known.findIndex((node) => hasSameAddress(node, current));
   }
 
-  /** Tries this node next, once, because it was reported as the leader. Unknown names are ignored. */
+  /** Tries this node next, once, because it is the leader or has just replied. Unknown names are ignored. */
   prefer(id: string): void {
     this.#preferred = id;
   }

@@ -75,6 +75,8 @@ interface ReplicationParts {
   readonly network: PeerNetwork;
   /** The other nodes, with which requests for password resets are shared. */
   readonly peers: ResetPeers;
+  /** Resolves with whether the node of this name responds. */
+  readonly reachPeer: (name: string) => Promise<boolean>;
   readonly files: FileService &
     SurveySource & { readonly status: FilesStatus; readonly isBusy: boolean; poll(): void };
   /** Measures pauses of the event loop. Its `measure` is called whenever the node has done work. */
@@ -332,6 +334,7 @@ export class Replication {
       mayPushTo,
       isSignUpPending: () => this.isSignUpPending,
       isStarting: () => this.isStarting,
+      reachPeer: (name, done) => void this.#parts.reachPeer(name).then(done),
       report: reportTo(logger),
       exceptions: new RequestExceptions({
         log: (message, stack) => logger.error({ stack }, message),

@@ -27,6 +27,7 @@ import { isMountPoint } from '../disk/mount-point.ts';
 import { NightlyReportWatch } from './backups/nightly-report.ts';
 import { FolderKey, openNodeKeys, warnIfOpen, type NodeKeys } from './node-keys.ts';
 import { Halt, Replication } from './replication.ts';
+import { peerReach } from './peer-reach.ts';
 import {
   DiskWatch,
   EventLoopWatch,
@@ -299,6 +300,7 @@ function createClusterParts(startup: Startup, configuration: Configuration): Clu
     },
   });
 
+  const others = (): readonly NodeId[] => otherMembers(replication.node, self);
   const replication: Replication = new Replication({
     settings,
     shared: sharedSettings,
@@ -312,10 +314,8 @@ function createClusterParts(startup: Startup, configuration: Configuration): Clu
     random: seededRandom(randomInt(2 ** 31)),
     randomBytes,
     network: links,
-    peers: {
-      others: () => otherMembers(replication.node, self),
-      send: (...message) => files.peers.sendMessage(...message),
-    },
+    peers: { others, send: (...message) => files.peers.sendMessage(...message) },
+    reachPeer: peerReach({ others, request: (peer) => files.peers.heapOf(peer) }),
     files,
     watch: startup.eventLoopWatch,
     listenForMembersMs: startup.listenForMembersMs,

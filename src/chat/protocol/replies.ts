@@ -283,11 +283,15 @@ export const formatReply = (tag: string | null, reply: Reply): string => {
 const taggedLine = (tag: string, code: ReplyCode | '+', text: string): string => `#${tag}|${code}|${text}\n`;
 
 /**
- * Formats the reply to an untagged `hello` or `queue` as a notice, a line that begins with `!`. Only programs
- * send these requests, and they need the reply's code, which an untagged reply lacks.
+ * Formats the reply to an untagged `hello`, `queue` or `beats` as a notice, a line that begins with `!`. Only
+ * programs send these requests, and they need the reply's code, which an untagged reply lacks.
  */
-export const formatAsNotice = (name: 'hello' | 'queue', { code, text }: Reply): string =>
+export const formatAsNotice = (name: NoticeRequest, { code, text }: Reply): string =>
   `!${name}|${code}|${text}\n`;
+
+export type NoticeRequest = 'hello' | 'queue' | 'beats';
+
+export const BEAT_NOTICE = '!beat|\n';
 
 const detailsText = (facts: SentDetails | RoomDetails): string =>
   'room' in facts

@@ -44,6 +44,10 @@ export type Request =
   | { readonly kind: 'credit'; readonly lines: number; readonly all: boolean }
   /** Requests that history lines include their flags field. */
   | { readonly kind: 'flags' }
+  /** Starts or ends the beats, by which a client notices that its node has gone silent. */
+  | { readonly kind: 'beats'; readonly isOn: boolean }
+  /** Checks whether another node responds to this one. */
+  | { readonly kind: 'reach'; readonly node: string }
   /** Checks the password of the account that is logged in, and changes nothing. */
   | { readonly kind: 'verify'; readonly password: string | null }
   /**
@@ -216,6 +220,12 @@ const parseConnectionCommand = (word: string, rest: string | null): Request => {
       return rest?.trim() === 'on' ? { kind: 'queue' } : invalid('queue is written queue|on');
     case 'flags':
       return rest?.trim() === 'on' ? { kind: 'flags' } : noCommand(word);
+    case 'beats': {
+      const value = rest?.trim();
+      return value === 'on' || value === 'off' ? { kind: 'beats', isOn: value === 'on' } : noCommand(word);
+    }
+    case 'reach':
+      return rest === null ? noCommand(word) : { kind: 'reach', node: rest.trim() };
     case 'verify':
       return { kind: 'verify', password: rest || null };
     case 'credit': {

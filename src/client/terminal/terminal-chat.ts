@@ -171,6 +171,7 @@ class InteractiveChat {
       ...options,
       as: 'device',
       flags: true,
+      beats: true,
       limits: { maxInFlight: 1, maxRoundTripMs: SLOW_ROUND_TRIP_MS },
       ...printers,
       onNotice: (name, text) => {

@@ -72,6 +72,8 @@ export interface PipeContext {
   readonly isSignUpPending?: () => boolean;
   /** Whether the rules may be older only because this node, or its cluster, has just started. */
   readonly isStarting?: () => boolean;
+  /** Checks whether another node responds, and calls back later. Undefined if this node has no peers. */
+  readonly reachPeer?: (name: string, done: (isReached: boolean) => void) => void;
   /** Called for each chat message that was submitted through this node, once it is applied. */
   readonly onMessage?: (id: MessageId) => void;
   /** Called with the events of the security log, such as logins. */

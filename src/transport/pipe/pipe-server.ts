@@ -327,7 +327,8 @@ export class PipeServer implements PipeOutput {
 
   #scheduleTick(): void {
     if (this.#timer !== null) clearTimeout(this.#timer);
-    const ms = this.#pace === 'usual' ? TICK_EVERY_MS : QUIET_TICK_EVERY_MS;
+    const quietMs = Math.min(QUIET_TICK_EVERY_MS, this.#service?.beats.dueInMs ?? Infinity);
+    const ms = this.#pace === 'usual' ? TICK_EVERY_MS : Math.ceil(quietMs);
     // `setImmediate` ensures that sockets are read between two ticks.
     this.#timer = setTimeout(() => setImmediate(() => this.#tick()), ms);
   }

@@ -5,6 +5,7 @@ import type { QueueMeter } from '../../base/meters.ts';
 import type { Incarnation, LogListener, NodeId, ReadId, SubmissionId } from '../../base/ordered-log.ts';
 import { ConnectionLimits } from './admission.ts';
 import { Answers } from './answers.ts';
+import { Beats } from './beats.ts';
 import { LinearizableReads } from './linearizable-reads.ts';
 import type { Connection } from './connection.ts';
 import { Deliveries } from './deliveries.ts';
@@ -65,6 +66,7 @@ export class PipeService implements LogListener<ChatResult> {
   readonly writes: Writes;
   readonly pushes: Pushes;
   readonly notices: ChangeNotices;
+  readonly beats = new Beats(this);
   readonly signOff: SignOff;
 
   // The other nodes, and whether clients should use one of those.
@@ -270,7 +272,7 @@ export class PipeService implements LogListener<ChatResult> {
 
   /**
    * Runs the timers, and returns the pace at which to call it. `usual` is every few milliseconds. `quiet`
-   * means that nothing is pending, and once a second is enough until the next input or output.
+   * means that nothing is pending, and once a second is enough until the next input, output or beat.
    */
   tick(): 'usual' | 'quiet' {
     const pace = this.#deadlines.tick();
@@ -279,6 +281,7 @@ export class PipeService implements LogListener<ChatResult> {
     this.reads.tick();
     this.nodeCommands.tick();
     this.notices.checkPauses();
+    this.beats.tick();
     const isWaiting = this.deliveries.areWaiting || this.logouts.areWaiting || this.notices.pauses.areWaiting;
     return isWaiting ? 'usual' : pace;
   }
@@ -514,6 +517,7 @@ export class PipeService implements LogListener<ChatResult> {
     this.#connectionLimits.leave(connection);
     this.deliveries.forget(connection);
     this.pushes.forget(connection);
+    this.beats.forget(connection);
     this.answers.forget(connection);
     this.runner.forget(connection);
   }

@@ -8,7 +8,7 @@
  */
 
 import { workDone } from '../../base/work.ts';
-import { formatAsNotice, formatReply, type Reply } from '../../chat/protocol/replies.ts';
+import { formatAsNotice, formatReply, type NoticeRequest, type Reply } from '../../chat/protocol/replies.ts';
 import type { FramedLine } from '../../chat/protocol/line-framer.ts';
 import { parseLine, unparsedLine, unreadableLine, type ParsedLine } from '../../chat/protocol/requests.ts';
 import { parseInternalLine } from './device-logins.ts';
@@ -313,8 +313,9 @@ export class RequestFlow {
  * Returns the request's name if it is one that clients send without a command number. Without a tag, its
  * reply is a notice of that name.
  */
-function noticeNameOf({ role }: Connection, { request }: PendingRequest): 'hello' | 'queue' | null {
+function noticeNameOf({ role }: Connection, { request }: PendingRequest): NoticeRequest | null {
   if (request.kind === 'hello' || (request.kind === 'invalid' && request.asked === 'hello')) return 'hello';
+  if (request.kind === 'beats') return 'beats';
   return request.kind === 'queue' && role.kind !== 'plain' ? 'queue' : null;
 }
 

@@ -68,6 +68,7 @@ import {
   noAnswerIn,
   refusedBecause,
 } from './failure-reasons.ts';
+import { reach } from './beats.ts';
 import { InDoubt } from './in-doubt.ts';
 
 /**
@@ -343,6 +344,12 @@ export class RequestRunner {
       case 'credit':
       case 'flags':
         pending.answer(this.#service.pushes.configure(connection, request));
+        return;
+      case 'beats':
+        pending.answer(this.#service.beats.configure(connection, request));
+        return;
+      case 'reach':
+        this.#runHandler(pending, reach(this.#service, pending, request.node));
         return;
       // `validate` has answered these.
       case 'help':

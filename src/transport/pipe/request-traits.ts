@@ -42,6 +42,8 @@ const NON_COMMAND_TRAITS: Readonly<Record<Exclude<Request['kind'], ParsedCommand
   queue: PIPELINED,
   credit: PIPELINED,
   flags: PIPELINED,
+  beats: PIPELINED,
+  reach: ALONE,
   invalid: PIPELINED,
 };
 

@@ -299,7 +299,7 @@ export class PipeHarness {
   readonly report: Reporter;
   readonly configured: readonly ReachableNode[];
   /** Stand-ins for external services. */
-  readonly externalServices: Pick<PipeContext, 'sso' | 'accountMail' | 'mayPushTo' | 'files' | 'isStarting'>;
+  readonly externalServices: Partial<PipeContext>;
   nowMs = 0;
   #sockets = 0;
 
@@ -314,7 +314,7 @@ export class PipeHarness {
     rules: readonly Rules[] = RULES,
     report: Reporter = () => undefined,
     configured: readonly ReachableNode[] = [],
-    externalServices: Pick<PipeContext, 'sso' | 'accountMail' | 'mayPushTo' | 'files' | 'isStarting'> = {},
+    externalServices: Partial<PipeContext> = {},
     cold?: ColdStore,
   ) {
     this.externalServices = externalServices;

@@ -40,9 +40,17 @@ export const webClientOptions = (): Pick<
 });
 
 /** Opens a WebSocket connection to a node for the client library. */
-export const connectWeb: ClientPlatform['connect'] = (node, listener) => {
+export const connectWeb: ClientPlatform['connect'] = (node, listener, purpose) => {
   const known = webNodes().find((one) => one.node.host === node.host && one.node.port === node.port);
-  return new WebSocketConnection(known?.url ?? location.origin, listener);
+  const url = known?.url ?? location.origin;
+  if (purpose === 'probe') return new WebSocketConnection(url, listener);
+
+  const opened = (): void => {
+    listener.opened();
+    connectedUrl.change(() => url);
+    connectionCount.change((times) => times + 1);
+  };
+  return new WebSocketConnection(url, { ...listener, opened });
 };
 
 /** A node's address for the client library, and the URL of its web pages. */
@@ -117,11 +125,7 @@ class WebSocketConnection implements Connection {
     this.#listener = listener;
     this.#socket = openSocket(`${node.replace(/^http/, 'ws')}/pipe`);
 
-    this.#socket.addEventListener('open', () => {
-      this.#listener?.opened();
-      connectedUrl.change(() => node);
-      connectionCount.change((times) => times + 1);
-    });
+    this.#socket.addEventListener('open', () => this.#listener?.opened());
     this.#socket.addEventListener('message', ({ data }: MessageEvent<string>) => this.#passOn(data));
     this.#socket.addEventListener('close', () => {
       this.#hasEnded = true;

@@ -93,6 +93,7 @@ export class PageClient {
     this.#saved = saved;
     this.#shell = this.#createShell();
     addEventListener('storage', this.#takeSuccessor);
+    addEventListener('visibilitychange', this.#updateBeats, { capture: true });
   }
 
   /** The client under the current ID. */
@@ -160,6 +161,7 @@ export class PageClient {
   async close(waitMs?: number): Promise<void> {
     this.#isStopped = true;
     removeEventListener('storage', this.#takeSuccessor);
+    removeEventListener('visibilitychange', this.#updateBeats, { capture: true });
     await this.#shell.close(waitMs);
   }
 
@@ -283,17 +285,22 @@ export class PageClient {
       this.#save(state);
     };
     const shell: ClientShell = new ClientShell(
-      { ...webClientOptions(), acknowledge: 'when-shown' },
+      { ...webClientOptions(), acknowledge: 'when-shown', beats: true },
       { connect: this.#connect, saved: this.#saved, save },
       (event) => {
         if (shell === this.#shell) this.#onEvent(event);
       },
     );
+    shell.setBeats(wantedBeats());
     return shell;
   }
 
+  readonly #updateBeats = (): void => this.#shell.setBeats(wantedBeats());
+
   /** A retired ID still resends its numbered commands. Its handshake waits until it is logged out. */
-  readonly #connect: ClientPlatform['connect'] = (node, listener) => {
+  readonly #connect: ClientPlatform['connect'] = (node, listener, purpose) => {
+    if (purpose === 'probe') return connectWeb(node, listener, purpose);
+
     const opened = (): void => {
       this.#takeSuccessor();
       if (this.#move?.isOldIdRetired !== true) return listener.opened();
@@ -398,6 +405,9 @@ export class PageClient {
     for (const wake of this.#waitingForChange.splice(0)) wake();
   }
 }
+
+/** Beats would keep the radio of a phone awake, so a hidden tab gets none. */
+const wantedBeats = (): 'on' | 'off' => (document.visibilityState === 'hidden' ? 'off' : 'on');
 
 const lacksLogin = ({ code, text }: ClientReply): boolean => code === 'denied' && text === LOGIN_NEEDED;
 
