@@ -2,22 +2,31 @@ import { describe, expect, it, vi } from 'vitest';
 import { PipeHarness } from './pipe-harness.ts';
 
 describe('beats', () => {
-  it('come every second between beats|on and beats|off, on that connection only, without the log', () => {
+  it('come every second between beats|on and beats|off, on that connection only', () => {
     const harness = new PipeHarness();
     const [watcher, other] = [harness.connect(), harness.connect()];
     watcher.send(`hello|${'a'.repeat(22)}|1`);
-    harness.advance(2_000);
-    const submit = vi.spyOn(harness.n1.log, 'submit');
 
     expect(watcher.send('beats|on')).toEqual(['!beats|ok|n1']);
     harness.advance(3_000);
     expect(watcher.read()).toEqual(['!beat|', '!beat|', '!beat|']);
-    const entriesWithBeats = submit.mock.calls.splice(0);
 
     expect(watcher.send('beats|off')).toEqual(['!beats|ok|n1']);
     harness.advance(3_000);
     expect([watcher.read(), other.read()]).toEqual([[], []]);
-    expect(entriesWithBeats).toEqual(submit.mock.calls);
+  });
+
+  it('add no log entries', () => {
+    const entriesAfter = (...lines: string[]) => {
+      const harness = new PipeHarness();
+      const submit = vi.spyOn(harness.n1.log, 'submit');
+      const client = harness.connect();
+      client.send(...lines);
+      harness.advance(3_000);
+      client.drop();
+      return submit.mock.calls;
+    };
+    expect(entriesAfter('beats|on', 'reach|n2')).toEqual(entriesAfter());
   });
 
   it('continue while a request waits', () => {
