@@ -37,6 +37,8 @@ export interface ClientPlatform {
   readonly save: ((state: SavedState) => void) | null;
   /** Called once if a client that should be a device has connected as a program. */
   readonly onFallback?: () => void;
+  /** Called when the connected machine is known to be gone, so that other connections to it are stuck too. */
+  readonly onSilentNode?: () => void;
 }
 
 /** A connection to a node: bytes in, text out. */
@@ -344,7 +346,10 @@ export class ClientShell {
         this.#watch?.onBytes();
         this.#handle({ kind: 'bytes', attempt, bytes });
       },
-      ended: (why) => this.#handle({ kind: 'disconnected', attempt, why }),
+      ended: (why) => {
+        this.#watch?.onEnded();
+        this.#handle({ kind: 'disconnected', attempt, why });
+      },
     });
     this.#connection = { attempt, connection };
   }
@@ -367,6 +372,7 @@ export class ClientShell {
       machine: this.#machine,
       write: (text) => connection.write(text),
       openProbe: (node, listener) => this.#platform.connect(node, listener, 'probe'),
+      onGone: () => this.#platform.onSilentNode?.(),
       moveTo: (next) => this.#handle({ kind: 'silent', attempt, next }),
     });
     this.#watch.setBeats(this.#beats);

@@ -32,6 +32,8 @@ export interface WatchedClient {
   };
   write(text: string): void;
   openProbe(node: ClientNode, listener: ConnectionListener): Connection;
+  /** Reports that the machine is gone, and not only this connection. */
+  onGone(): void;
   /** Gives the connection up, in favor of a node that has just replied. */
   moveTo(node: ClientNode): void;
 }
@@ -65,6 +67,11 @@ export class SilenceWatch {
 
   onBytes(): void {
     this.#expectLineIn(BEAT_EVERY_MS);
+  }
+
+  /** A reset that ends a silence comes from a machine that has taken over the address. */
+  onEnded(): void {
+    if (this.#probes.length > 0) this.#client.onGone();
   }
 
   /** Cancels the timer and the probes. */
@@ -106,10 +113,13 @@ export class SilenceWatch {
       const reply = decoded.lines.map((line) => parseServerLine(line)).find((it) => it.kind === 'reply-end');
       if (reply === undefined) return;
 
-      // Any reply, even an old node's refusal, shows that the link works for a new connection.
       probe.abandon();
+      const isGone = reply.code === 'ok' && reply.text === 'no';
+      if (isGone) this.#client.onGone();
+
+      // Any reply, even an old node's refusal, shows that the link works for a new connection.
       const isOverdue = performance.now() - this.#silentSinceMs >= this.#client.machine.silenceMs;
-      if (isOverdue || (reply.code === 'ok' && reply.text === 'no')) this.#client.moveTo(node);
+      if (isGone || isOverdue) this.#client.moveTo(node);
     };
 
     const probe = this.#client.openProbe(node, {

@@ -47,7 +47,7 @@ function connect({
   options = { beats: true } as Partial<ShellOptions>,
 } = {}) {
   const [wires, probes, events] = [[] as Wire[], [] as Wire[], [] as ClientEvent[]];
-  const save = vi.fn();
+  const [save, onSilentNode] = [vi.fn(), vi.fn()];
   const shell = new ClientShell(
     {
       nodes: ids.map((id) => ({ id, host: id, port: 1 })),
@@ -64,6 +64,7 @@ function connect({
       },
       saved: null,
       save,
+      onSilentNode,
     },
     (event) => events.push(event),
   );
@@ -72,7 +73,7 @@ function connect({
   const own = wires[0]!;
   own.openAndSend('!hello|ok|', roundTripMs);
   own.send(reply);
-  return { shell, own, probes, events, save, visited: () => wires.map(({ to }) => to) };
+  return { shell, own, probes, events, save, onSilentNode, visited: () => wires.map(({ to }) => to) };
 }
 
 describe('a client with beats', () => {
@@ -112,6 +113,22 @@ describe('a client with beats', () => {
     own.written = '';
     wait(5_000);
     expect(own.written).toBe('beats|on\n');
+  });
+
+  it.each([
+    ['a probe that gets no', 1_500, '#1|ok|no', 1],
+    ['a reset that ends a silence', 1_500, null, 1],
+    ['an overdue probe that gets yes', 6_500, '#1|ok|yes', 0],
+    ['a reset between two beats', 900, null, 0],
+  ])('decides from %s whether the whole machine is gone', (_, silenceMs, reply, reports) => {
+    const { own, probes, onSilentNode, visited } = connect();
+
+    wait(silenceMs);
+    if (reply === null) own.listener.ended('reset');
+    else probes.at(-1)!.openAndSend(reply);
+
+    expect(visited()).toHaveLength(2);
+    expect(onSilentNode).toHaveBeenCalledTimes(reports);
   });
 
   it('neither probes, saves nor reports anything while beats arrive and a reply is slow', () => {

@@ -1,4 +1,4 @@
-/* A client ID is the secret of a login. Whoever has copied a browser's IDs must get no later login. */
+/* A client ID is the secret of a login. A copy of a browser's IDs must get no later login. */
 
 import type { Browser, BrowserContext, WebSocketRoute } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';

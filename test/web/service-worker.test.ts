@@ -10,7 +10,7 @@ const ORIGIN = 'http://localhost:8001';
 const PAGE = '<meta name="conclave-nodes" content="[]" /><script src="/assets/chat-1.js"></script>';
 
 /** 'nothing' means that the network request fails. */
-type NetworkResponse = Response | 'nothing';
+type NetworkResponse = Response | Promise<Response> | 'nothing';
 interface Tab {
   readonly id: string;
   readonly url: string;
@@ -22,6 +22,8 @@ class FakeBrowser {
   readonly actions: string[] = [];
   networkResponse: NetworkResponse = 'nothing';
   tabs: readonly Tab[] = [];
+  hasMoved = false;
+  background: unknown;
   readonly #listeners = new Map<string, (event: object) => void>();
 
   constructor() {
@@ -59,10 +61,10 @@ class FakeBrowser {
     };
     const fetch = async (): Promise<Response> => {
       if (this.networkResponse === 'nothing') throw new TypeError('Failed to fetch');
-      return this.networkResponse.clone();
+      return (await this.networkResponse).clone();
     };
-    const caches = { open: async () => cache };
-    runInNewContext(SOURCE, { self, caches, fetch, Request, URL, AbortSignal, Promise });
+    const caches = { open: async () => cache, has: async () => this.hasMoved };
+    runInNewContext(SOURCE, { self, caches, fetch, Request, URL, AbortSignal, Promise, setTimeout });
   }
 
   /** Dispatches an event to the service worker, and waits until it is handled. */
@@ -77,6 +79,7 @@ class FakeBrowser {
     let response: Promise<Response> | undefined;
     this.#listeners.get('fetch')?.({
       request: { method: 'GET', url: ORIGIN + path, mode },
+      waitUntil: (promise: unknown) => (this.background = promise),
       respondWith: (promise: Promise<Response>) => (response = promise),
     });
     return (await response)?.text() ?? '';
@@ -102,6 +105,22 @@ it.each([
   expect(await browser.open('/')).toBe(PAGE);
   browser.networkResponse = answer;
   expect(await browser.open('/')).toBe(PAGE);
+});
+
+it('does not wait for a server that the page has left, but caches its late response', async () => {
+  const browser = new FakeBrowser();
+  browser.networkResponse = html(PAGE);
+  await browser.open('/');
+
+  let respond!: (response: Response) => void;
+  browser.networkResponse = new Promise((resolve) => (respond = resolve));
+  browser.hasMoved = true;
+  expect(await browser.open('/')).toBe(PAGE);
+
+  respond(html(`${PAGE} newer`));
+  await browser.background;
+  browser.networkResponse = 'nothing';
+  expect(await browser.open('/')).toBe(`${PAGE} newer`);
 });
 
 it('caches the page and its assets when a page asks for that on its first visit', async () => {

@@ -17,7 +17,7 @@ export type Hmac = (key: string, text: string) => string;
 export const fileSignatureQuery = ({ handle, secret }: FileKey, fileId: string, hmac: Hmac): string =>
   `login=${handle}&signature=${hmac(secret, fileId)}`;
 
-const SIGNATURE_QUERY = /\?login=\d{1,15}\.[0-9a-f]{32}&signature=[0-9a-f]{64}(?:&download)?/g;
+const SIGNATURE_QUERY = /\?login=\d{1,15}\.[0-9a-f]{32}&signature=[0-9a-f]{64}(?:&download|&again=\d{1,9})?/g;
 
 /** Makes the signed URLs in a text bare, such as the copied address of a picture. */
 export const withoutFileSignatures = (text: string): string => text.replace(SIGNATURE_QUERY, '');

@@ -1,6 +1,7 @@
 /* Reads the event streams of the nodes for the cluster page, and keeps them open. */
 
-import { openEvents, openSocket, refreshNodes, siteNodes } from '../shared/connections/open-connection.ts';
+import { openEvents, openSocket, refreshNodes } from '../shared/connections/open-connection.ts';
+import { siteNodes } from '../shared/connections/site-nodes.ts';
 import type { PageMessage } from './model/cluster-view.ts';
 
 const RETRY_AFTER_MS = 500;

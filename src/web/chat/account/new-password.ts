@@ -2,7 +2,7 @@
 
 import { refusalText } from '../../../chat/text/refusals.ts';
 import { passwordFault } from '../../../chat/text/weak-passwords.ts';
-import { fetchJsonFromAnyNode } from '../../shared/connections/open-connection.ts';
+import { fetchJsonFromAnyNode } from '../../shared/connections/site-nodes.ts';
 import { say } from '../i18n/say.ts';
 import { refusalSentence } from '../model/conversation.ts';
 import type { Outcome } from '../session/chat-session.ts';

@@ -4,7 +4,7 @@ import type { JSX } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { replaceEmojiCodes } from '../../../chat/text/emoji-codes.ts';
 import type { ConversationLine } from '../../../client/server-line.ts';
-import { fetchJsonFromAnyNode } from '../../shared/connections/open-connection.ts';
+import { fetchJsonFromAnyNode } from '../../shared/connections/site-nodes.ts';
 import { Button } from '../../shared/controls.tsx';
 import { say, answerText, language, type LanguageCode } from '../i18n/say.ts';
 import { connectionCount } from '../session/connection.ts';

@@ -12,7 +12,8 @@ import {
   type FileKey,
   type Hmac,
 } from '../../../chat/text/file-signature.ts';
-import { connectedUrl, webNodes } from '../session/connection.ts';
+import { firstNodeUrl, nodesInOrder } from '../../shared/connections/site-nodes.ts';
+import { connectionCount, silencesOf } from '../session/connection.ts';
 import { fileKey } from '../session/file-key.ts';
 import { useStore, type Store } from '../session/store.ts';
 
@@ -24,15 +25,21 @@ const hmacOf: Hmac = (key, text) => bytesToHex(hmac(sha256, utf8ToBytes(key), ut
 const pathOf = (file: NamedFile, key: FileKey | null): string =>
   fileUrlPath(file) + (key === null ? '' : `?${fileSignatureQuery(key, file.id, hmacOf)}`);
 
+const withParameter = (path: string, parameter: string): string =>
+  `${path}${path.includes('?') ? '&' : '?'}${parameter}`;
+
 /** Returns a file's URL on every node, first on the connected one. Returns none while the key is pending. */
 export function useFileUrls(file: NamedFile, keys: Store<FileKey | 'pending' | null> = fileKey): string[] {
   const key = useStore(keys);
-  const first = useStore(connectedUrl);
+  useStore(connectionCount);
   const path = useMemo(() => (key === 'pending' ? null : pathOf(file, key)), [file.id, file.name, key]);
   if (path === null) return [];
 
-  const sites = webNodes().map(({ url }) => url);
-  return sites.sort((a, b) => Number(b === first) - Number(a === first)).map((site) => site + path);
+  // Behind a proxy, all nodes have one address. Only a changed URL makes the browser drop a stuck request.
+  return nodesInOrder().map(({ url }) => {
+    const silences = silencesOf(url);
+    return url + (silences === 0 ? path : withParameter(path, `again=${silences}`));
+  });
 }
 
 /** Downloads a file from the connected node, because the one that served the page may be gone. */
@@ -43,7 +50,7 @@ export function download(file: NamedFile): void {
 
   // Browsers ignore the attribute `download` for another origin. Without the parameter, they would show a
   // picture in a tab, with its signature in the address bar.
-  const href = `${connectedUrl.value ?? ''}${pathOf(file, key)}${key === null ? '?' : '&'}download`;
+  const href = firstNodeUrl() + withParameter(pathOf(file, key), 'download');
   Object.assign(document.createElement('a'), { ...linkAttributes(file), href }).click();
 }
 

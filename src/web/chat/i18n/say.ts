@@ -5,7 +5,7 @@
  */
 
 import type { ComponentChildren } from 'preact';
-import { fetchJsonFromAnyNode } from '../../shared/connections/open-connection.ts';
+import { fetchJsonFromAnyNode } from '../../shared/connections/site-nodes.ts';
 import type { answers, texts } from './en.ts';
 
 /** A text with a number. It has one form for each plural category of the language. */

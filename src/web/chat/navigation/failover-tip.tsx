@@ -5,7 +5,7 @@
 
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import { siteNodes } from '../../shared/connections/open-connection.ts';
+import { siteNodes } from '../../shared/connections/site-nodes.ts';
 import { formatList, say, sayWith } from '../i18n/say.ts';
 import type { ConnectionState } from '../model/chat-state.ts';
 import { assessCluster, type ClusterSummary, type NodeReport } from '../model/local-cluster.ts';

@@ -14,14 +14,14 @@ import { escapeText } from '../../../chat/text/visible-text.ts';
 import type { ClientReply } from '../../../client/client-types.ts';
 import { say } from '../i18n/say.ts';
 import { contentOf, isAttached, type ReplyTarget, type Attachment } from '../model/attachment.ts';
-import { keyOf, refusalSentence } from '../model/conversation.ts';
+import { keyOf } from '../model/conversation.ts';
 import type { Feature } from '../model/features.ts';
-import { connectionCount, webNodes } from './connection.ts';
 import type { Drafts, HeldText } from './drafts.ts';
 import { loadFileTools } from './load-file-tools.ts';
 import type { Prepared } from './prepare-file.ts';
 import { explainReadError, readFile, whyUnreadable } from './read-file.ts';
 import { Store } from './store.ts';
+import { BrokenUpload, requestUploadTicket, upload } from './upload.ts';
 
 /** The part of the session that sending files needs. */
 export interface FileSession {
@@ -407,139 +407,6 @@ function commandFor(conversation: string, replyTo: ReplyTarget | null, count: nu
  */
 const uploadName = (file: Attachment): string =>
   contentOf(file) === file.smaller ? file.name.replace(/\.(heic|heif|webp|png)$/i, '.jpg') : file.name;
-
-/**
- * A failed upload, with a message for the user. `isFinal` means that no other node would accept the file
- * either.
- */
-export class UploadFailure extends Error {
-  readonly isFinal: boolean;
-
-  constructor(message: string, isFinal: boolean) {
-    super(message);
-    this.isFinal = isFinal;
-  }
-}
-
-/** An upload that ended with its connection. */
-class BrokenUpload extends UploadFailure {
-  constructor() {
-    super(say('connectionLost'), false);
-  }
-}
-
-interface UploadResponse {
-  readonly id?: string;
-  readonly code?: string;
-  readonly message?: string;
-}
-
-/** The keys of the error texts, by the code of the node's response. */
-const UPLOAD_REFUSALS = new Map<string, 'uploadTooLarge' | 'uploadNoSpace' | 'uploadBusy'>([
-  ['too-large', 'uploadTooLarge'],
-  ['full', 'uploadNoSpace'],
-  ['too-many', 'uploadBusy'],
-  ['not-spread', 'uploadBusy'],
-]);
-
-interface Uploader extends Pick<FileSession, 'explain'> {
-  readonly request: (line: string) => Promise<ClientReply>;
-}
-
-/** Requests an upload ticket, which is a signed token that permits one upload of this size. */
-async function requestUploadTicket({ request, explain }: Uploader, bytes: number): Promise<string> {
-  const { code, text } = await request(`upload|${bytes}`);
-  if (code !== 'ok') throw new Error(explain(text));
-  return /[?&]ticket=([^&]*)/.exec(text)?.[1] ?? '';
-}
-
-const SMALL_FILE_TIMEOUT_MS = 60_000;
-
-/** Uploads a small file that belongs to no message. Resolves with its ID. */
-export const uploadFile = async (session: Uploader, content: Blob, name: string): Promise<string> =>
-  upload(content, name, await requestUploadTicket(session, content.size), {
-    onPart: () => undefined,
-    signal: AbortSignal.timeout(SMALL_FILE_TIMEOUT_MS),
-  });
-
-/** Uploads a file to the first node that accepts it. Resolves with its ID. */
-async function upload(
-  content: Blob,
-  name: string,
-  ticket: string,
-  { onPart: onProgress, signal }: { readonly onPart: (part: number) => void; readonly signal: AbortSignal },
-): Promise<string> {
-  let failure = new UploadFailure(say('noServerNow'), false);
-  for (const { url } of webNodes()) {
-    try {
-      return await postFile(
-        content,
-        `${url}/files?${new URLSearchParams({ ticket, name })}`,
-        onProgress,
-        signal,
-      );
-    } catch (error) {
-      if (!(error instanceof UploadFailure) || error.isFinal || signal.aborted) throw error;
-      failure = error;
-    }
-  }
-  throw failure;
-}
-
-/** After the page has had to reconnect, an upload without progress for this long is on a dead link. */
-const STALL_MS = 10_000;
-
-/** Uploads with `XMLHttpRequest`, because `fetch` does not report progress. */
-function postFile(
-  content: Blob,
-  url: string,
-  onProgress: (part: number) => void,
-  signal: AbortSignal,
-): Promise<string> {
-  return new Promise((resolve, reject) => {
-    const request = new XMLHttpRequest();
-    const fail = (reason: string, isFinal: boolean): void => reject(new UploadFailure(reason, isFinal));
-
-    request.open('POST', url);
-    request.responseType = 'json';
-    request.setRequestHeader('content-type', 'application/octet-stream');
-
-    request.upload.addEventListener('progress', ({ loaded, total }) =>
-      onProgress(total === 0 ? 1 : loaded / total),
-    );
-    request.addEventListener('error', () => reject(new BrokenUpload()));
-    request.addEventListener('abort', () => fail(say('cancelled'), true));
-    request.addEventListener('load', () => {
-      const { id, code = '', message = '' } = (request.response ?? {}) as UploadResponse;
-      if (request.status === 200 && id !== undefined) resolve(id);
-      else if (code === 'broken-off') reject(new BrokenUpload());
-      // The chat's refusal stands between "Nothing was uploaded: " and a full stop.
-      else if (code === 'limit-reached')
-        fail(refusalSentence(message.slice(message.indexOf(': ') + 2, -1)), true);
-      // A 5xx status is not final, because another node may not be full, or may reach a majority of the
-      // cluster.
-      else fail(say(UPLOAD_REFUSALS.get(code) ?? 'serverRefused'), request.status < 500);
-    });
-
-    let stallTimer: ReturnType<typeof setTimeout> | undefined;
-    const stopListening = connectionCount.listen(() => {
-      stallTimer ??= setTimeout(() => {
-        reject(new BrokenUpload());
-        request.abort();
-      }, STALL_MS);
-    });
-    const cancelStall = (): void => {
-      clearTimeout(stallTimer);
-      stallTimer = undefined;
-    };
-    request.upload.addEventListener('progress', cancelStall);
-    request.addEventListener('loadend', cancelStall);
-    request.addEventListener('loadend', stopListening);
-
-    signal.addEventListener('abort', () => request.abort(), { once: true });
-    request.send(content);
-  });
-}
 
 /** Resolves with null if the script that removes locations cannot be loaded. */
 async function prepare(file: File): Promise<Prepared | null> {

@@ -1,6 +1,6 @@
 /*
- * Connects the client library to the cluster's nodes over WebSockets. It also lists the nodes that this page
- * can reach, recognizes links to them, and makes random names.
+ * Connects the client library to the cluster's nodes over WebSockets. It also recognizes links to them,
+ * and makes random names.
  */
 
 import type {
@@ -10,14 +10,21 @@ import type {
   ShellOptions,
 } from '../../../client/client-shell.ts';
 import { SLOW_ROUND_TRIP_MS, type ClientNode } from '../../../client/client-types.ts';
-import { openSocket, siteNodes } from '../../shared/connections/open-connection.ts';
+import { openSocket } from '../../shared/connections/open-connection.ts';
+import {
+  firstNodeUrl,
+  nodesInOrder,
+  normalizeOrigin,
+  recordConnection,
+  siteNodes,
+} from '../../shared/connections/site-nodes.ts';
 import { MAX_QUERIES } from './scheduling.ts';
 import { Store } from './store.ts';
 
 /**
  * The options of the client library for a web page.
  * - `as`: receive the messages of all the account's conversations.
- * - `begin`: start with the node of the latest connection, or else with the one that served the page.
+ * - `begin`: follow the page's order of nodes.
  * - `flags`: lines include `isComment` and `isContinued`.
  * - `learnNodes`: ignore the TCP addresses that nodes announce.
  * - `passwords`: wait in a busy node's login queue, instead of retrying.
@@ -27,9 +34,7 @@ export const webClientOptions = (): Pick<
   ShellOptions,
   'nodes' | 'as' | 'begin' | 'flags' | 'learnNodes' | 'limits' | 'passwords' | 'pipelining'
 > => ({
-  nodes: [...webNodes()]
-    .sort((a, b) => Number(b.url === connectedUrl.value) - Number(a.url === connectedUrl.value))
-    .map(({ node }) => node),
+  nodes: webNodes().map(({ node }) => node),
   as: 'device',
   begin: 'with-the-first',
   flags: true,
@@ -47,7 +52,10 @@ export const connectWeb: ClientPlatform['connect'] = (node, listener, purpose) =
 
   const opened = (): void => {
     listener.opened();
-    connectedUrl.change(() => url);
+
+    if (silentUrl !== null) silences.set(silentUrl, silencesOf(silentUrl) + 1);
+    recordConnection(url, { afterSilence: silentUrl !== null });
+    silentUrl = null;
     connectionCount.change((times) => times + 1);
   };
   return new WebSocketConnection(url, { ...listener, opened });
@@ -59,19 +67,9 @@ export interface WebNode {
   readonly url: string;
 }
 
-/**
- * The nodes that this page can reach, first the one that served it. A page loaded by HTTPS can only use
- * HTTPS.
- */
+/** The nodes that this page can reach, in the order to try them. */
 export function webNodes(): readonly WebNode[] {
-  const { origin, protocol } = location;
-  const known = siteNodes().filter(({ url }) => protocol !== 'https:' || url.startsWith('https:'));
-
-  const own = known.find(({ url }) => normalizeOrigin(url) === normalizeOrigin(origin));
-  const others = known.filter(({ url }) => normalizeOrigin(url) !== normalizeOrigin(origin));
-  const unique = others.filter(({ url }, index) => others.findIndex((other) => other.url === url) === index);
-
-  return [{ id: own?.id ?? location.host, url: origin }, ...unique].map(({ id, url }) => {
+  return nodesInOrder().map(({ id, url }) => {
     const { hostname, port, protocol: scheme } = new URL(url);
     return { url, node: { id, host: hostname, port: Number(port) || (scheme === 'https:' ? 443 : 80) } };
   });
@@ -87,10 +85,6 @@ export function clusterLinkHash(link: string): string | null {
   return own.some((url) => normalizeOrigin(url) === normalizeOrigin(origin.toLowerCase())) ? hash : null;
 }
 
-/** Normalizes loopback addresses to `localhost`, so that URLs can be compared. */
-const normalizeOrigin = (url: string): string =>
-  url.replace('://127.0.0.1', '://localhost').replace('://[::1]', '://localhost');
-
 /**
  * The longest WebSocket message, in UTF-16 code units. Each takes at most 3 bytes, and 60,000 bytes are below
  * the 64 KiB that a node accepts.
@@ -103,8 +97,19 @@ const NOT_REACHED = 'the connection ended';
 /** Counts the connections that have been opened. */
 export const connectionCount = new Store(0);
 
-/** The URL of the node to which the latest connection was opened; null before the first. */
-export const connectedUrl = new Store<string | null>(null);
+/** The URL that the page has left because it went silent, until the next connection opens. */
+let silentUrl: string | null = null;
+const silences = new Map<string, number>();
+
+export function recordSilentNode(): void {
+  silentUrl = firstNodeUrl();
+}
+
+/**
+ * How often the machine behind this URL has gone silent. Transfers that began under a lower count are stuck.
+ * It changes together with `connectionCount`, when they can start again.
+ */
+export const silencesOf = (url: string): number => silences.get(url) ?? 0;
 
 /** Matches the last line of a numbered reply, such as `#7|ok|end`. */
 const REPLY_END = /(?:^|\n)#\d+\|[a-z][^\n]*\n/;

@@ -9,6 +9,9 @@ import { loadScript, type Script } from './load-script.ts';
 /** `bin/build/web.js` defines this constant, which tests lack. */
 declare const FILE_TOOLS: Script | undefined;
 
+/** An import from a silent node would never end. */
+const IMPORT_TIMEOUT_MS = 30_000;
+
 let loading: Promise<typeof FileTools | null> | null = null;
 let attempts = 0;
 
@@ -25,5 +28,7 @@ export async function loadFileTools(): Promise<typeof FileTools | null> {
 /** A browser remembers a failed import by its URL, so each attempt has its own fragment. */
 function importAgain(address: string): Promise<typeof FileTools | null> {
   attempts += 1;
-  return (import(`${address}#${attempts}`) as Promise<typeof FileTools>).catch(() => null);
+  const imported = (import(`${address}#${attempts}`) as Promise<typeof FileTools>).catch(() => null);
+  const timedOut = new Promise<null>((resolve) => setTimeout(resolve, IMPORT_TIMEOUT_MS, null));
+  return Promise.race([imported, timedOut]);
 }

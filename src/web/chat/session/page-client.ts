@@ -19,7 +19,7 @@ import { isQuery } from '../../../client/query-pipelining.ts';
 import { ClientError } from '../../../client/requests.ts';
 import { newSecretCode, type SavedState } from '../../../client/saved-state.ts';
 import { say } from '../i18n/say.ts';
-import { connectWeb, webClientOptions } from './connection.ts';
+import { connectWeb, recordSilentNode, webClientOptions } from './connection.ts';
 import { successorOf, type Device, type DeviceStorage } from './device-storage.ts';
 import { requestAsNewClient, type OneOffClient } from './one-off-client.ts';
 import { endLoginsOf } from './sign-out.ts';
@@ -286,7 +286,7 @@ export class PageClient {
     };
     const shell: ClientShell = new ClientShell(
       { ...webClientOptions(), acknowledge: 'when-shown', beats: true },
-      { connect: this.#connect, saved: this.#saved, save },
+      { connect: this.#connect, saved: this.#saved, save, onSilentNode: recordSilentNode },
       (event) => {
         if (shell === this.#shell) this.#onEvent(event);
       },

@@ -4,6 +4,7 @@
  */
 
 import { readInvitationLink } from '../../../chat/text/invitation-link.ts';
+import { fetchFromAnyNode } from '../../shared/connections/site-nodes.ts';
 import { browserStorage } from './device-storage.ts';
 import { Store } from './store.ts';
 
@@ -23,20 +24,16 @@ export const isLoopback = (): boolean => /^(localhost|127(\.\d+){3}|\[::1\])$/.t
 const FETCH_TIMEOUT_MS = 5_000;
 
 /**
- * Fetches the page again, and reads a setting as it is now. If the node does not answer, the result is the
+ * Fetches the page again, and reads a setting as it is now. If no node answers, the result is the
  * setting of the open page.
  */
 export async function fetchPageSetting(name: SettingName): Promise<string | null> {
-  try {
-    const response = await fetch('/', { signal: AbortSignal.timeout(FETCH_TIMEOUT_MS) });
-    if (!response.ok) return pageSetting(name);
+  const html = await fetchFromAnyNode('/', { read: (page) => page.text(), timeoutMs: FETCH_TIMEOUT_MS });
+  if (html === null) return pageSetting(name);
 
-    // The node writes the special characters of HTML as numbers, such as `&#38;`.
-    const [, escaped] = new RegExp(`"conclave-${name}" content="([^"]*)"`).exec(await response.text()) ?? [];
-    return escaped?.replaceAll(/&#(\d\d);/g, (_, code: string) => String.fromCharCode(Number(code))) ?? null;
-  } catch {
-    return pageSetting(name);
-  }
+  // The node writes the special characters of HTML as numbers, such as `&#38;`.
+  const [, escaped] = new RegExp(`"conclave-${name}" content="([^"]*)"`).exec(html) ?? [];
+  return escaped?.replaceAll(/&#(\d\d);/g, (_, code: string) => String.fromCharCode(Number(code))) ?? null;
 }
 
 /** The display name of the single sign-on provider; null if there is none. */

@@ -1,8 +1,10 @@
 /*
- * Lets a page reach any node of the cluster: it keeps the list of nodes, fetches JSON from any of them, and
- * opens WebSockets and event streams. The page's Content Security Policy allows only the nodes that existed
- * when it was served, so connections to newer nodes go through a worker (`worker.ts`).
+ * Opens WebSockets and event streams to any node of the cluster. The page's Content Security Policy allows
+ * only the nodes that existed when it was served, so connections to newer nodes go through a worker
+ * (`worker.ts`).
  */
+
+import { embeddedNodes, fetchNodes, siteNodes } from './site-nodes.ts';
 
 /** The values of `WebSocket.CLOSED` and `EventSource.CLOSED`. */
 const CLOSED = { socket: 3, events: 2 } as const;
@@ -93,57 +95,6 @@ export interface RelayEvent {
 
 /** A command for a relayed connection. A string is sent, and null closes the connection. */
 export type RelayCommand = string | null;
-
-/** A node and its URL for browsers, such as `http://127.0.0.1:8001`. */
-export interface SiteNode {
-  readonly id: string;
-  readonly url: string;
-}
-
-const TIMEOUT_MS = 3_000;
-
-/** The most recently fetched list of nodes; null before the first one. */
-let fetchedNodes: readonly SiteNode[] | null = null;
-
-/**
- * Returns all nodes of the cluster. The page embeds the list, because the node that served it may fail at any
- * time.
- */
-export const siteNodes = (): readonly SiteNode[] => fetchedNodes ?? embeddedNodes();
-
-/** Returns the nodes that were embedded in the page when it was served. */
-function embeddedNodes(): readonly SiteNode[] {
-  const content = document.querySelector('meta[name="conclave-nodes"]')?.getAttribute('content');
-  const nodes = content === null || content === undefined ? [] : (JSON.parse(content) as SiteNode[]);
-  return nodes.length > 0 ? nodes : [{ id: location.host, url: location.origin }];
-}
-
-/** Fetches the current list of nodes. If no node has one, the previous list stays. */
-async function fetchNodes(): Promise<void> {
-  const found = await fetchJsonFromAnyNode('/nodes', (nodes) => (nodes as SiteNode[]).length > 0);
-  fetchedNodes = (found as SiteNode[] | null) ?? fetchedNodes;
-}
-
-/**
- * Fetches JSON from the node that served this page, or else from each other node in turn. Returns null if all
- * fail.
- */
-export async function fetchJsonFromAnyNode(
-  address: string,
-  isWanted: (found: unknown) => boolean = () => true,
-  timeoutMs: number = TIMEOUT_MS,
-): Promise<unknown> {
-  for (const url of new Set([location.origin, ...siteNodes().map((node) => node.url)])) {
-    try {
-      const response = await fetch(url + address, { signal: AbortSignal.timeout(timeoutMs) });
-      const found: unknown = response.ok ? await response.json() : null;
-      if (found !== null && isWanted(found)) return found;
-    } catch {
-      // The node is down, or the page's policy blocks it. Try the next one.
-    }
-  }
-  return null;
-}
 
 interface TrustedTypesPolicy {
   createScriptURL(url: string): string;

@@ -1,0 +1,174 @@
+/* Uploads one file over HTTP, and gives the request up if it is stuck at a silent node. */
+
+import type { ClientReply } from '../../../client/client-types.ts';
+import { firstNodeUrl, nodesInOrder } from '../../shared/connections/site-nodes.ts';
+import { say } from '../i18n/say.ts';
+import { refusalSentence } from '../model/conversation.ts';
+import { connectionCount, silencesOf } from './connection.ts';
+
+/**
+ * A failed upload, with a message for the user. `isFinal` means that no other node would accept the file
+ * either.
+ */
+class UploadFailure extends Error {
+  readonly isFinal: boolean;
+
+  constructor(message: string, isFinal: boolean) {
+    super(message);
+    this.isFinal = isFinal;
+  }
+}
+
+/** An upload that ended with its connection. */
+export class BrokenUpload extends UploadFailure {
+  constructor() {
+    super(say('connectionLost'), false);
+  }
+}
+
+/** An upload that was given up for lack of progress. */
+class StalledUpload extends BrokenUpload {}
+
+interface UploadResponse {
+  readonly id?: string;
+  readonly code?: string;
+  readonly message?: string;
+}
+
+/** The keys of the error texts, by the code of the node's response. */
+const UPLOAD_REFUSALS = new Map<string, 'uploadTooLarge' | 'uploadNoSpace' | 'uploadBusy'>([
+  ['too-large', 'uploadTooLarge'],
+  ['full', 'uploadNoSpace'],
+  ['too-many', 'uploadBusy'],
+  ['not-spread', 'uploadBusy'],
+]);
+
+interface Uploader {
+  readonly explain: (refusal: string) => string;
+  readonly request: (line: string) => Promise<ClientReply>;
+}
+
+/** Requests an upload ticket, which is a signed token that permits one upload of this size. */
+export async function requestUploadTicket({ request, explain }: Uploader, bytes: number): Promise<string> {
+  const { code, text } = await request(`upload|${bytes}`);
+  if (code !== 'ok') throw new Error(explain(text));
+  return /[?&]ticket=([^&]*)/.exec(text)?.[1] ?? '';
+}
+
+const SMALL_FILE_TIMEOUT_MS = 60_000;
+
+/** Uploads a small file that belongs to no message. Resolves with its ID. */
+export function uploadFile(session: Uploader, content: Blob, name: string): Promise<string> {
+  const attempt = async (): Promise<string> =>
+    upload(content, name, await requestUploadTicket(session, content.size), {
+      onPart: () => undefined,
+      signal: AbortSignal.timeout(SMALL_FILE_TIMEOUT_MS),
+    });
+  return attempt().catch((error: unknown) => {
+    if (error instanceof BrokenUpload) return attempt();
+    throw error;
+  });
+}
+
+/** Uploads a file to the first node that accepts it. Resolves with its ID. */
+export async function upload(
+  content: Blob,
+  name: string,
+  ticket: string,
+  { onPart: onProgress, signal }: { readonly onPart: (part: number) => void; readonly signal: AbortSignal },
+): Promise<string> {
+  let failure = new UploadFailure(say('noServerNow'), false);
+  for (const { url } of nodesInOrder()) {
+    try {
+      return await postFile(content, url, new URLSearchParams({ ticket, name }), onProgress, signal);
+    } catch (error) {
+      if (!(error instanceof UploadFailure) || error.isFinal || signal.aborted) throw error;
+      // The page has moved meanwhile, so this order of nodes is out of date.
+      if (error instanceof StalledUpload) throw error;
+      failure = error;
+    }
+  }
+  throw failure;
+}
+
+/** Uploads with `XMLHttpRequest`, because `fetch` does not report progress. */
+function postFile(
+  content: Blob,
+  site: string,
+  query: URLSearchParams,
+  onProgress: (part: number) => void,
+  signal: AbortSignal,
+): Promise<string> {
+  return new Promise((resolve, reject) => {
+    const request = new XMLHttpRequest();
+    const fail = (reason: string, isFinal: boolean): void => reject(new UploadFailure(reason, isFinal));
+
+    request.open('POST', `${site}/files?${query}`);
+    request.responseType = 'json';
+    request.setRequestHeader('content-type', 'application/octet-stream');
+
+    request.upload.addEventListener('progress', ({ loaded, total }) =>
+      onProgress(total === 0 ? 1 : loaded / total),
+    );
+    request.addEventListener('error', () => reject(new BrokenUpload()));
+    request.addEventListener('abort', () => fail(say('cancelled'), true));
+    request.addEventListener('load', () => {
+      const { id, code = '', message = '' } = (request.response ?? {}) as UploadResponse;
+      if (request.status === 200 && id !== undefined) resolve(id);
+      else if (code === 'broken-off') reject(new BrokenUpload());
+      // The chat's refusal stands between "Nothing was uploaded: " and a full stop.
+      else if (code === 'limit-reached')
+        fail(refusalSentence(message.slice(message.indexOf(': ') + 2, -1)), true);
+      // A 5xx status is not final, because another node may not be full, or may reach a majority of the
+      // cluster.
+      else fail(say(UPLOAD_REFUSALS.get(code) ?? 'serverRefused'), request.status < 500);
+    });
+
+    whenStalled(request, site, () => {
+      reject(new StalledUpload());
+      request.abort();
+    });
+    signal.addEventListener('abort', () => request.abort(), { once: true });
+    request.send(content);
+  });
+}
+
+/**
+ * How long an upload may make no progress. On a slow link, buffers hide progress for a long time. So there is
+ * a limit only while something else suggests a failure.
+ */
+const STALL_MS = {
+  /** Its node has gone silent. It is not cut at once, because a proxy may have chosen another node for it. */
+  afterSilence: 1_000,
+  /** The page has had to reconnect, so the link may be dead. */
+  afterReconnection: 10_000,
+  /** The page is connected elsewhere, and would not notice the silence of this node. */
+  unwatched: 60_000,
+};
+
+function whenStalled(request: XMLHttpRequest, site: string, onStall: () => void): void {
+  const silencesBefore = silencesOf(site);
+  const hasGoneSilent = (): boolean => silencesOf(site) > silencesBefore;
+
+  let timer: ReturnType<typeof setTimeout> | undefined;
+  const limitTo = (ms: number | null): void => {
+    clearTimeout(timer);
+    if (ms !== null) timer = setTimeout(onStall, ms);
+  };
+
+  const onProgress = (): void => {
+    // A proxy accepts bytes for a silent node until its buffers are full.
+    if (hasGoneSilent()) limitTo(STALL_MS.afterReconnection);
+    else limitTo(site === firstNodeUrl() ? null : STALL_MS.unwatched);
+  };
+  onProgress();
+  request.upload.addEventListener('progress', onProgress);
+
+  const stopListening = connectionCount.listen(() =>
+    limitTo(hasGoneSilent() ? STALL_MS.afterSilence : STALL_MS.afterReconnection),
+  );
+  request.addEventListener('loadend', () => {
+    limitTo(null);
+    stopListening();
+  });
+}
