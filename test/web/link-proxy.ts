@@ -9,8 +9,6 @@ const after = (ms: number): Promise<void> => new Promise((resolve) => setTimeout
 
 export class LinkProxy {
   roundTripMs = 0;
-  /** Where new connections go. */
-  nodePort: number;
   #state: LinkState = 'open';
   readonly #sockets = new Set<Socket>();
   readonly #server;
@@ -18,8 +16,7 @@ export class LinkProxy {
   readonly #held: (() => void)[] = [];
 
   constructor(port: number, nodePort: number) {
-    this.nodePort = nodePort;
-    this.#server = createServer((client) => this.#accept(client)).listen(port, '127.0.0.1');
+    this.#server = createServer((client) => this.#accept(client, nodePort)).listen(port, '127.0.0.1');
   }
 
   set(state: LinkState): void {
@@ -39,14 +36,14 @@ export class LinkProxy {
     this.set('broken');
   }
 
-  #accept(client: Socket): void {
+  #accept(client: Socket, nodePort: number): void {
     client.on('error', () => undefined);
     if (this.#state === 'broken') return void client.destroy();
     if (this.#state === 'bad-gateway')
       return void client.end('HTTP/1.1 502 Bad Gateway\r\nContent-Length: 0\r\n\r\n');
 
     // The handshakes of TCP and TLS take one round trip each.
-    const node = connect(this.nodePort, '127.0.0.1').on('error', () => undefined);
+    const node = connect(nodePort, '127.0.0.1').on('error', () => undefined);
     this.#forward(client, node, 2 * this.roundTripMs);
     this.#forward(node, client, 0);
   }
