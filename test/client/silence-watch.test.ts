@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import { ClientShell, type ConnectionListener, type ShellOptions } from '../../src/client/client-shell.ts';
+import { ClientShell, type ConnectionListener } from '../../src/client/client-shell.ts';
 import type { ClientEvent } from '../../src/client/client-types.ts';
 
 beforeEach(() => void vi.useFakeTimers());
@@ -40,12 +40,7 @@ class Wire {
 }
 
 /** A client that is connected to the first of its nodes. */
-function connect({
-  ids = ['n1', 'n2', 'n3'],
-  reply = '!beats|ok|n1',
-  roundTripMs = 0,
-  options = { beats: true } as Partial<ShellOptions>,
-} = {}) {
+function connect({ ids = ['n1', 'n2', 'n3'], reply = '!beats|ok|n1', roundTripMs = 0, beats = true } = {}) {
   const [wires, probes, events] = [[] as Wire[], [] as Wire[], [] as ClientEvent[]];
   const [save, onSilentNode] = [vi.fn(), vi.fn()];
   const shell = new ClientShell(
@@ -54,7 +49,7 @@ function connect({
       begin: 'with-the-first',
       acknowledge: 'when-shown',
       limits: { maxRoundTripMs: 3_000, connectTimeoutMs: 4_000 },
-      ...options,
+      ...(beats && { beats }),
     },
     {
       connect: ({ id }, listener, purpose) => {
@@ -217,6 +212,6 @@ describe('a client with beats', () => {
 
 describe('a client without the option beats', () => {
   it('requests none', () => {
-    expect(connect({ options: {}, reply: '' }).own.written).not.toContain('beats');
+    expect(connect({ beats: false, reply: '' }).own.written).not.toContain('beats');
   });
 });

@@ -13,7 +13,7 @@ describe('peerReach', () => {
     ['refuses', () => Promise.reject(new Error('refused')), false],
     ['is silent', () => new Promise(() => undefined), false],
   ])('sends one request per timeout to a peer that %s', async (_, respond, isReached) => {
-    const request = vi.fn(respond as () => Promise<unknown>);
+    const request = vi.fn(respond);
     const reach = peerReach({ others, request });
 
     const first = reach('n2');

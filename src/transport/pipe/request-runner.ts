@@ -48,6 +48,7 @@ import {
   endsLogin,
   isDeduplicated,
   isAboutConversations,
+  BINDING_RESULTS,
   allowsPipelining,
   opensSession,
   waitsForEarlier,
@@ -70,17 +71,6 @@ import {
 } from './failure-reasons.ts';
 import { reach } from './beats.ts';
 import { InDoubt } from './in-doubt.ts';
-
-/**
- * Results after which the cluster has a record of the connection, which is then "bound" and needs a logout.
- */
-const BINDING_RESULTS: ReadonlySet<ChatResult['kind']> = new Set([
-  'created',
-  'logged-in',
-  'hello',
-  'expired',
-  'collected',
-]);
 
 const SAY_HELLO_AGAIN = nothingDone('say hello again first, it was not answered with ok');
 

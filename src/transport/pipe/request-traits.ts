@@ -7,6 +7,7 @@
 import { COMMANDS, type ParsedCommand } from '../../chat/commands/index.ts';
 import type { ProtocolCommand } from '../../chat/rules/command.ts';
 import type { Request } from '../../chat/protocol/requests.ts';
+import type { ChatResult } from '../../chat/state/result.ts';
 import type { Connection, PendingRequest } from './connection.ts';
 
 /**
@@ -84,6 +85,17 @@ export const endsLogin = ({ kind }: Request): boolean => TRAITS[kind].bindsConne
  * ends.
  */
 export const opensSession = ({ kind }: Request): boolean => TRAITS[kind].bindsConnectionTo !== 'nothing';
+
+/**
+ * Results after which the cluster has a record of the connection, which is then "bound" and needs a logout.
+ */
+export const BINDING_RESULTS: ReadonlySet<ChatResult['kind']> = new Set([
+  'created',
+  'logged-in',
+  'hello',
+  'expired',
+  'collected',
+]);
 
 /** Whether clients number the request, so that it is executed once and in order. */
 export const isDeduplicated = ({ kind }: Request): boolean => TRAITS[kind].isNumbered;
