@@ -6,7 +6,7 @@
 const CACHE = 'conclave';
 /** How long to wait for the server before the cached page is shown. */
 const TIMEOUT_MS = 3_000;
-/** The wait for this server while the page uses another server, which it marks with the cache `conclave-moved`. */
+/** How long to wait while the page uses another server, which it marks with the cache `conclave-moved`. */
 const MOVED_TIMEOUT_MS = 300;
 /** Beyond this many cached files, those of earlier versions of the page are deleted. */
 const MAX_FILES = 40;

@@ -142,7 +142,10 @@ const STALL_MS = {
   afterSilence: 1_000,
   /** The page has had to reconnect, so the link may be dead. */
   afterReconnection: 10_000,
-  /** The page is connected elsewhere, and would not notice the silence of this node. */
+  /**
+   * The page's connection would not show the failure. It leads to another node, or the browser may have
+   * reused an idle connection from before a silence.
+   */
   unwatched: 60_000,
 };
 
@@ -159,7 +162,7 @@ function whenStalled(request: XMLHttpRequest, site: string, onStall: () => void)
   const onProgress = (): void => {
     // A proxy accepts bytes for a silent node until its buffers are full.
     if (hasGoneSilent()) limitTo(STALL_MS.afterReconnection);
-    else limitTo(site === firstNodeUrl() ? null : STALL_MS.unwatched);
+    else limitTo(site === firstNodeUrl() && silencesBefore === 0 ? null : STALL_MS.unwatched);
   };
   onProgress();
   request.upload.addEventListener('progress', onProgress);
