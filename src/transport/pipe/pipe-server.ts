@@ -327,10 +327,13 @@ export class PipeServer implements PipeOutput {
 
   #scheduleTick(): void {
     if (this.#timer !== null) clearTimeout(this.#timer);
-    const quietMs = Math.min(QUIET_TICK_EVERY_MS, this.#service?.beats.dueInMs ?? Infinity);
-    const ms = this.#pace === 'usual' ? TICK_EVERY_MS : Math.ceil(quietMs);
+    const ms = this.#pace === 'usual' ? TICK_EVERY_MS : this.#quietTickInMs;
     // `setImmediate` ensures that sockets are read between two ticks.
     this.#timer = setTimeout(() => setImmediate(() => this.#tick()), ms);
+  }
+
+  get #quietTickInMs(): number {
+    return Math.min(QUIET_TICK_EVERY_MS, Math.ceil(this.#service?.beats.dueInMs ?? Infinity));
   }
 
   #tick(): void {
