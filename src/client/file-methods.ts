@@ -1,13 +1,14 @@
 /*
  * The client library's methods for files. A file is first uploaded to a node over HTTP, which returns an
  * upload ID. A protocol command then attaches that ID to a message. Failed transfers are retried, at the next
- * node if this one dies.
+ * node if this one dies. For a node that goes silent, see stalled-transfers.ts.
  */
 
 import { createHmac } from 'node:crypto';
 import { constants, createReadStream } from 'node:fs';
 import { access, stat } from 'node:fs/promises';
 import { basename } from 'node:path';
+import { arrayBuffer } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { describeValue } from '../base/arguments.ts';
 import { fileUrlPath } from '../chat/text/file-address.ts';
@@ -26,10 +27,12 @@ import {
   type ClientErrorCode,
 } from './requests.ts';
 import type { FileClient, FileContent } from './messages.ts';
+import { STALL_MS, withSpare, type Attempt, type Chunks } from './stalled-transfers.ts';
 
 const MAX_FILES = 10;
 /** As long as a real ID, for checking the length of a command. */
 const SAMPLE_UPLOAD_ID = '0'.repeat(32);
+const CHUNK_BYTES = 64 * 1_024;
 const MAX_ATTEMPTS = 5;
 const RETRY_DELAY_MS = 1_000;
 /**
@@ -52,10 +55,16 @@ const ERROR_CODE_BY_STATUS: Readonly<Record<number, ClientErrorCode>> = {
 interface UploadSource {
   readonly name: string;
   readonly size: number;
-  readonly body: () => unknown;
+  readonly headers?: Readonly<Record<string, string>>;
+  readonly body: (signal: AbortSignal) => Chunks;
 }
 
-export function fileMethods({ runCommand, assertCommand, escapeField }: CommandSender): FileClient {
+export function fileMethods({
+  runCommand,
+  assertCommand,
+  escapeField,
+  connectionCount,
+}: CommandSender): FileClient {
   /** Requests an upload URL from the connected node, for a file of this size. */
   const requestUploadUrl = async (bytes: number, options: CommandOptions): Promise<URL> => {
     const { text } = await runCommand(`upload|${bytes}`, options);
@@ -63,23 +72,58 @@ export function fileMethods({ runCommand, assertCommand, escapeField }: CommandS
     throw new ClientError('REFUSED', 'The cluster returned no upload address.');
   };
 
+  /** Runs `work` with an upload URL for this size, and again with a new one if it fails or stalls. */
+  const transfer = <Value>(
+    bytes: number,
+    options: CommandOptions,
+    work: (url: URL, attempt: Attempt) => Promise<Value>,
+  ): Promise<Value> => {
+    const connectionOf = (url: URL): string => `${url.origin} ${connectionCount?.()}`;
+
+    // The command also makes an idle client notice a silent node, long before its next ping.
+    const hasLeft = async (connection: string): Promise<boolean> => {
+      try {
+        return connectionOf(await requestUploadUrl(0, { signal: options.signal })) !== connection;
+      } catch (error) {
+        if (error instanceof ClientError && error.code === 'CLOSED') throw error;
+        return false;
+      }
+    };
+
+    const run = (signal: CommandOptions['signal'], stallMs: number): Promise<Value> => {
+      let previousConnection: string | null = null;
+
+      return withRetries({ signal }, async () => {
+        // Request a new URL for each attempt, because the client may have moved to another node.
+        const url = await requestUploadUrl(bytes, options);
+        const connection = connectionOf(url);
+        if (connection === previousConnection) await sleep(RETRY_DELAY_MS);
+        previousConnection = connection;
+
+        const hasMoved = (): Promise<boolean> => hasLeft(connection);
+        return withSpare((attempt) => work(url, attempt), { signal, stallMs, hasMoved, runSpare: run });
+      });
+    };
+    return run(options.signal, STALL_MS);
+  };
+
   /** Resolves with the ID of the upload. */
   const upload = async (source: UploadSource, options: CommandOptions): Promise<string> => {
     let brokenConnections = 0;
 
-    return withRetries(options, async () => {
-      // Request a new URL for each attempt, because the client may have moved to another node.
-      const url = await requestUploadUrl(source.size, options);
+    return transfer(source.size, options, async (url, { signal, track }) => {
       url.searchParams.set('name', source.name);
       try {
-        const response = await httpRequest(url, options, {
+        const response = await httpRequest(url, {
+          signal,
           method: 'POST',
-          body: source.body(),
+          headers: source.headers,
+          body: track(source.body(signal)),
           duplex: 'half',
         });
         return ((await response.json()) as { readonly id: string }).id;
       } catch (cause) {
-        if (isBrokenConnection(cause)) brokenConnections += 1;
+        if (!signal.aborted && isBrokenConnection(cause)) brokenConnections += 1;
         if (brokenConnections < MAX_BROKEN_CONNECTIONS) throw cause;
         throw new ClientError('NOT_DONE', brokenUploadText(source.name), { cause });
       }
@@ -137,18 +181,18 @@ export function fileMethods({ runCommand, assertCommand, escapeField }: CommandS
         throw badArgument(`file must be the file of a line, as in line.file, not ${describeValue(file)}.`);
       const path = fileUrlPath(file);
 
-      return withRetries(options, async () => {
-        // An upload URL for zero bytes is requested only to learn the HTTP address of the connected node.
-        const url = new URL(path, await requestUploadUrl(0, options));
-        const response = await httpRequest(url, options, {}).catch(async (error: unknown) => {
+      // An upload URL for zero bytes is requested only to learn the HTTP address of the connected node.
+      return transfer(0, options, async (uploadUrl, { signal, track }) => {
+        const url = new URL(path, uploadUrl);
+        const response = await httpRequest(url, { signal }).catch(async (error: unknown) => {
           if (!(error instanceof UnauthorizedError)) throw error;
 
           // The cluster's files need a login.
           const key = readFileKey((await runCommand('file-key', options)).lines);
           if (key !== null) url.search = fileSignatureQuery(key, file.id, hmacOf);
-          return httpRequest(url, options, {});
+          return httpRequest(url, { signal });
         });
-        return new Uint8Array(await response.arrayBuffer());
+        return new Uint8Array(await arrayBuffer(track(response.body ?? [])));
       });
     },
   };
@@ -172,17 +216,39 @@ async function sourceOf(file: string | FileContent): Promise<UploadSource> {
   if (typeof file !== 'string') {
     if (typeof file?.bytes?.byteLength !== 'number')
       throw badArgument('a file must be a path, or { name, bytes } with the bytes in a Uint8Array.');
-    return { name: file.name, size: file.bytes.byteLength, body: () => file.bytes };
+    const size = file.bytes.byteLength;
+    return {
+      name: file.name,
+      size,
+      headers: { 'content-length': String(size) },
+      body: () => chunksOf(file.bytes),
+    };
   }
 
   try {
     const stats = await stat(file);
     await access(file, constants.R_OK);
-    if (stats.isFile()) return { name: basename(file), size: stats.size, body: () => createReadStream(file) };
+    if (stats.isFile())
+      return { name: basename(file), size: stats.size, body: (signal) => readChunks(file, signal) };
   } catch (cause) {
     throw new ClientError('BAD_ARGUMENT', `${file} cannot be read: ${(cause as Error).message}`, { cause });
   }
   throw new ClientError('BAD_ARGUMENT', `${file} is not a file.`);
+}
+
+/** Splits bytes, so that their upload shows progress. Like `fetch`, it accepts any buffer or view. */
+function* chunksOf(content: ArrayBufferView | ArrayBuffer): Iterable<Uint8Array> {
+  const bytes = ArrayBuffer.isView(content)
+    ? new Uint8Array(content.buffer, content.byteOffset, content.byteLength)
+    : new Uint8Array(content);
+
+  // Each chunk is a copy, because a stream may detach its buffer.
+  for (let at = 0; at < bytes.length; at += CHUNK_BYTES) yield bytes.slice(at, at + CHUNK_BYTES);
+}
+
+/** Opens the file at the first read, and closes it at the latest when the signal aborts. */
+async function* readChunks(path: string, signal: AbortSignal): AsyncIterable<Uint8Array> {
+  yield* createReadStream(path, { signal });
 }
 
 /** A failed TLS connection to a node. Callers get it as a `ClientError`. */
@@ -195,14 +261,13 @@ class UnauthorizedError extends Error {}
  * Sends an HTTP request to a node. Rejects with a `ClientError` if no other node would accept it either, and
  * with another error if a retry may help.
  */
-async function httpRequest(url: URL, { signal }: CommandOptions, init: object): Promise<Response> {
+async function httpRequest(url: URL, request: object): Promise<Response> {
   const explainTlsError = (cause: unknown): never => {
     const failure = connectionErrorOf(cause);
     if (failure === null || kindOfError(failure) !== 'tls') throw cause;
     throw new TlsError(`Cannot connect to ${url.origin}: ${describeConnectionError(failure)}.`, { cause });
   };
 
-  const request = signal ? { ...init, signal: signal as AbortSignal } : init;
   const response = await fetch(url, request).catch(explainTlsError);
   if (response.ok) return response;
 
@@ -236,7 +301,6 @@ async function withRetries<Value>({ signal }: CommandOptions, work: () => Promis
         const why = failure === null ? (cause as Error).message : describeConnectionError(failure);
         throw new ClientError('NOT_DONE', `The file was not transferred: ${why}`, { cause });
       }
-      await sleep(RETRY_DELAY_MS);
     }
   }
 }

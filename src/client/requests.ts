@@ -49,6 +49,8 @@ export interface CommandSender {
    * @throws {ClientError} `INVALID_COMMAND` if it has line breaks, and the client is not a device.
    */
   readonly escapeField: (text: string) => string;
+  /** How often the client has connected. It reveals a move even if all nodes share one HTTP address. */
+  readonly connectionCount?: () => number;
 }
 
 /**
