@@ -159,7 +159,7 @@ export async function main(argv: readonly string[]): Promise<void> {
     });
   program
     .command('failover')
-    .description('how long nothing is acknowledged when the leader is struck')
+    .description('how long nothing is acknowledged when the leader is struck, and how long its users wait')
     .option('--trials <n>', 'of each blow', parseCount, 20)
     .addOption(
       new Option('--blows <list>', Object.keys(FAULTS).join(', '))

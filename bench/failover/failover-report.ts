@@ -6,6 +6,12 @@ import { FAULTS, type FailoverResult } from './run-failover.ts';
 
 const BAR_WIDTH = 50;
 const EDGES_MS = [10, 20, 30, 50, 75, 100, 150, 200, 300, 450, 600, 1_000, 2_000, Number.POSITIVE_INFINITY];
+const SPREAD_HEAD = ['trials', 'least ms', 'median', 'p95', 'worst'];
+
+const spreadOf = (ms: readonly number[]): readonly string[] => [
+  String(ms.length),
+  ...[Math.min(...ms), median(ms), quantile(ms, 0.95), Math.max(...ms)].map(figure),
+];
 
 export function failoverReport(
   results: readonly FailoverResult[],
@@ -13,18 +19,24 @@ export function failoverReport(
 ): string {
   const rows = results.map(({ blow, silencesMs, acknowledged, unknown, stored }) => [
     blow,
-    String(silencesMs.length),
-    ...[Math.min(...silencesMs), median(silencesMs), quantile(silencesMs, 0.95), Math.max(...silencesMs)].map(
-      figure,
-    ),
+    ...spreadOf(silencesMs),
     String(acknowledged),
     String(unknown),
     String(stored),
   ]);
-  const head = ['blow', 'trials', 'least ms', 'median', 'p95', 'worst', 'acknowledged', 'in doubt', 'stored'];
+  const head = ['blow', ...SPREAD_HEAD, 'acknowledged', 'in doubt', 'stored'];
+
+  const userRows = results
+    .filter(({ ownUsers }) => ownUsers.length > 0)
+    .flatMap(({ blow, ownUsers }) => [
+      [`send after ${blow}`, ...spreadOf(ownUsers.map(({ sendMs }) => sendMs))],
+      [`receive after ${blow}`, ...spreadOf(ownUsers.map(({ receiveMs }) => receiveMs))],
+    ]);
+
   return [
     markdownTable(head, rows),
     '',
+    ...(userRows.length > 0 ? [markdownTable(["the leader's own users", ...SPREAD_HEAD], userRows), ''] : []),
     ...results.flatMap((result) => [FAULTS[result.blow], ...histogram(result.silencesMs), '']),
     `Silence: the longest time without an acknowledgement, of messages sent after the blow, one to each node every ${PROBE_EVERY_MS} ms.`,
     `${at}, commit ${commit}, Node ${node}, ${machine}.`,

@@ -3,6 +3,7 @@ import { sendAdminRequest } from '../../src/cli/api/admin-request.ts';
 import { formatAddress } from '../../src/config/address.ts';
 import type { NodeConfig } from '../../src/config/cluster-config.ts';
 import { ClusterSystem } from '../system/cluster-system.ts';
+import { measureOwnUsers, type UserWaits } from './own-users.ts';
 import { Prober } from './prober.ts';
 
 /** The faults that can be injected into the leader. Flags and output call them "blows". */
@@ -24,6 +25,8 @@ export interface FailoverResult {
   /** Messages that may or may not have been stored. */
   readonly unknown: number;
   readonly stored: number;
+  /** The waits of the leader's own users in each trial. Empty unless the leader dies. */
+  readonly ownUsers: readonly UserWaits[];
 }
 
 const SIGNALS = { kill: 'SIGKILL', stop: 'SIGTERM', cut: 'SIGSTOP' } as const;
@@ -63,7 +66,18 @@ export async function runFailover(
       throw new Error(
         `${acknowledged} messages were acknowledged, ${unknown} are in doubt, ${stored} are stored`,
       );
-    return { blow, silencesMs, acknowledged, unknown, stored };
+
+    // These trials run without the probes, whose messages have been counted by now.
+    const ownUsers: UserWaits[] = [];
+    if (blow === 'kill' || blow === 'cut')
+      for (let trial = 1; trial <= trials; trial += 1) {
+        const waits = await measureOwnUsers(system, SIGNALS[blow], trial);
+        ownUsers.push(waits);
+        say(
+          `${blow} ${trial}, own users: send ${waits.sendMs.toFixed(0)} ms, receive ${waits.receiveMs.toFixed(0)} ms`,
+        );
+      }
+    return { blow, silencesMs, acknowledged, unknown, stored, ownUsers };
   } finally {
     await system.stop();
   }
