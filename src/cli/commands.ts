@@ -254,7 +254,10 @@ function addLoadCommands(program: Command, finish: Finish): void {
     .description(
       'start a temporary cluster, kill its leader under load, and check that every message arrived',
     )
-    .action(async () => finish((await import('./local/demo.ts')).demoCommand()));
+    .option('--silence', 'freeze the leader instead, so that it goes silent as in a power cut')
+    .action(async ({ silence }: { readonly silence?: true }) =>
+      finish((await import('./local/demo.ts')).demoCommand(silence ? 'silence' : 'kill')),
+    );
 
   program
     .command('bench')

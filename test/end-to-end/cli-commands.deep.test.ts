@@ -92,6 +92,20 @@ describe('conclave chat and status while nodes fail', () => {
 });
 
 describe('conclave demo', () => {
+  it("silences the leader with --silence, and prints the wait of that node's user", async () => {
+    const { code, stdout } = await Command.run(['demo', '--silence'], cluster.folder);
+    expect(stdout).toMatch(/kill -STOP.*waited \d+ ms.*has resumed and caught up.*Passed/s);
+    expect(code).toBe(0);
+  });
+
+  it('leaves no frozen process after Ctrl-C', async () => {
+    const demo = new Command(['demo', '--silence'], cluster.folder);
+    const pid = await until('the leader is frozen', () => /kill -STOP (\d+)/.exec(demo.stdout)?.[1]);
+    demo.signal('SIGINT');
+    expect(await demo.ended).toMatchObject({ code: 1 });
+    expect(() => process.kill(Number(pid), 0)).toThrow('ESRCH');
+  });
+
   it('kills the leader under load, prints the length of the pause, and exits with 0', async () => {
     const { code, stdout } = await Command.run(['demo'], cluster.folder);
     expect(stdout).toMatch(/The chat paused for \d+ ms/);

@@ -25,12 +25,15 @@ const TIMEOUT_MS = 180_000;
 /** How many recent log lines of the nodes are kept, to be printed if the demo fails. */
 const MAX_LOG_LINES = 40;
 
+/** What happens to the leader. A silenced process is frozen, and its connections stay open. */
+type Fault = 'kill' | 'silence';
+
 /**
- * `conclave demo`: kills the leader of a cluster under load, and checks that no acknowledged message was lost
- * or duplicated. It removes the cluster afterwards.
+ * `conclave demo`: kills or silences the leader of a cluster under load, and checks that no acknowledged
+ * message was lost or duplicated. It removes the cluster afterwards.
  * @returns the exit code: 0 if the check passed, else 1.
  */
-export async function demoCommand(): Promise<number> {
+export async function demoCommand(fault: Fault): Promise<number> {
   const paint = coloursFor(process.stdout);
   const print = (sentence: string): void => void process.stdout.write(`${sentence}\n`);
 
@@ -57,7 +60,7 @@ export async function demoCommand(): Promise<number> {
 
   try {
     print(`Starting a three-node cluster in ${folder.path}.`);
-    const demo = runDemo({ config: folder.config, cluster, say: print, signal: abort.signal });
+    const demo = runDemo({ config: folder.config, cluster, fault, say: print, signal: abort.signal });
     const passed = await Promise.race([demo, aborted(abort.signal)]);
     print(
       passed
@@ -78,6 +81,7 @@ export async function demoCommand(): Promise<number> {
     return EXIT.failed;
   } finally {
     clearTimeout(timer);
+    // SIGKILL also ends a frozen process.
     cluster.kill();
     await Promise.all(cluster.processes.map((child) => child.exited));
     stopListening();
@@ -103,23 +107,24 @@ function reasonOf(error: unknown, signal: AbortSignal): string {
 
 const READER = 'dora';
 const SENDERS = ['ann', 'ben', 'cat'];
-const SEND_BEFORE_KILL_MS = 2_000;
-const SEND_AFTER_KILL_MS = 3_000;
+const SEND_BEFORE_FAULT_MS = 2_000;
+const SEND_AFTER_FAULT_MS = 3_000;
 
 interface DemoContext {
   readonly config: ClusterConfig;
   readonly cluster: LocalCluster;
+  readonly fault: Fault;
   /** Prints one sentence. */
   readonly say: (sentence: string) => void;
   readonly signal: AbortSignal;
 }
 
 /**
- * Starts the cluster, sends messages, kills the leader, sends more, restarts the node, and verifies the
+ * Starts the cluster, sends messages, takes the leader down, sends more, brings it back, and verifies the
  * messages.
  * @returns whether no acknowledged message was lost or duplicated.
  */
-async function runDemo({ config, cluster, say: print, signal }: DemoContext): Promise<boolean> {
+async function runDemo({ config, cluster, fault, say: print, signal }: DemoContext): Promise<boolean> {
   cluster.startAll();
   await failIfAnyExits(cluster, cluster.untilReady(signal));
   const leader = await leaderProcess(config, cluster);
@@ -131,30 +136,38 @@ async function runDemo({ config, cluster, say: print, signal }: DemoContext): Pr
     `${SENDERS.join(', ')} each connect to a different node and send messages to ${READER}, who is offline.`,
   );
   for (const sender of senders) sender.startSending();
-  await sleep(SEND_BEFORE_KILL_MS, undefined, { signal });
+  await sleep(SEND_BEFORE_FAULT_MS, undefined, { signal });
 
-  const acknowledgedBeforeKill = countAcknowledged(senders);
-  print(`${acknowledgedBeforeKill} messages acknowledged so far. Killing the leader: kill -9 ${leader.pid}.`);
-  const killedAt = performance.now();
-  leader.signal('SIGKILL');
-  await leader.exited;
-  await sleep(SEND_AFTER_KILL_MS, undefined, { signal });
+  const acknowledgedBeforeFault = countAcknowledged(senders);
+  const action = fault === 'kill' ? 'Killing the leader: kill -9' : 'Silencing the leader: kill -STOP';
+  print(`${acknowledgedBeforeFault} messages acknowledged so far. ${action} ${leader.pid}.`);
+  const faultAt = performance.now();
+  leader.signal(fault === 'kill' ? 'SIGKILL' : 'SIGSTOP');
+  if (fault === 'kill') await leader.exited;
+  await sleep(SEND_AFTER_FAULT_MS, undefined, { signal });
   await Promise.all(senders.map((sender) => sender.stopSending()));
 
   const pauseMs = longestGap(
     senders.flatMap((sender) => sender.acknowledgedAt),
-    killedAt,
+    faultAt,
   );
   // `verdict` returns the cluster's health, which names the current leader.
   const successor = (await cluster.verdict()).leader ?? 'no node';
   print(
-    `The chat paused for ${Math.round(pauseMs)} ms. Then ${successor} took over, and ${countAcknowledged(senders) - acknowledgedBeforeKill} more messages were acknowledged.`,
+    `The chat paused for ${Math.round(pauseMs)} ms. Then ${successor} took over, and ${countAcknowledged(senders) - acknowledgedBeforeFault} more messages were acknowledged.`,
   );
 
-  cluster.start(leaderConfig(config, leader.node));
+  if (fault === 'kill') cluster.start(leaderConfig(config, leader.node));
+  else {
+    const waitMs = Math.max(...senders.map((sender) => longestGap(sender.acknowledgedAt, faultAt)));
+    print(
+      `The user of ${leader.node} moved to another node, and waited ${Math.round(waitMs)} ms. Resuming ${leader.node}: kill -CONT ${leader.pid}.`,
+    );
+    leader.signal('SIGCONT');
+  }
   await failIfAnyExits(cluster, cluster.untilReady(signal));
   print(
-    `${leader.node} has restarted and caught up. ${READER} connects to ${leader.node} and reads all messages.`,
+    `${leader.node} has ${fault === 'kill' ? 'restarted' : 'resumed'} and caught up. ${READER} connects to ${leader.node} and reads all messages.`,
   );
   const report = await verifyDelivery(senders, addressesFrom(config, leader.node));
   for (const sender of senders) await sender.close();
@@ -364,7 +377,7 @@ export class DemoSender {
     this.name = name;
     this.#recipient = recipient;
     // `with-the-first` connects to the first listed node, so that each sender starts at a different one.
-    this.#client = createCommandClient({ nodes, begin: 'with-the-first' });
+    this.#client = createCommandClient({ nodes, begin: 'with-the-first', beats: true });
   }
 
   /**
