@@ -14,6 +14,7 @@ import type { ClientReply } from '../../src/client/client-types.ts';
 import { ClientError } from '../../src/client/requests.ts';
 import { createClient, createCommandClient } from '../../src/client/create-client.ts';
 import { pipedChat } from '../../src/client/terminal/terminal-chat.ts';
+import { DEATHS_BY_DEPTH } from '../support/deaths.ts';
 import { FakeCluster } from './fake-cluster.ts';
 import { FakeServer } from './fake-server.ts';
 
@@ -36,7 +37,7 @@ const currentServer = (connected: readonly string[]): FakeServer =>
   servers.find(({ node }) => node.id === connected.at(-1))!;
 
 describe('createCommandClient over real sockets', () => {
-  it('fails over when its node is killed, and every command takes effect exactly once', async () => {
+  it.each(DEATHS_BY_DEPTH)('fails over from a %s node, and runs each command exactly once', async (death) => {
     const connected: string[] = [];
     const shown: string[] = [];
     const client = createCommandClient({
@@ -51,9 +52,9 @@ describe('createCommandClient over real sockets', () => {
     // The client's node stops while 50 commands are in flight.
     const inFlight = Array.from({ length: 50 }, (_, n) => client.send(`3|zoe|${n}`));
     const stopped = currentServer(connected);
-    await stopped.stop();
+    if (death === 'killed') await stopped.stop();
+    else stopped.silence();
     const replies = await Promise.all(inFlight);
-    servers = servers.filter((server) => server !== stopped);
 
     expect(replies.every(({ code }) => code === 'ok')).toBe(true);
     expect(cluster.sends).toEqual(

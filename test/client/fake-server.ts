@@ -39,6 +39,11 @@ export class FakeServer {
     return new FakeServer(id, server, sockets);
   }
 
+  /** Stops reading from its connections, without closing them. */
+  silence(): void {
+    for (const socket of this.#sockets) socket.pause();
+  }
+
   async stop(): Promise<void> {
     const closed = new Promise((resolve) => this.#server.close(resolve));
     for (const socket of this.#sockets) socket.resetAndDestroy();

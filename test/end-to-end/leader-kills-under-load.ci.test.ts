@@ -1,5 +1,5 @@
 /*
- * Kills the leader again and again while six clients send messages, and then compares what was acknowledged
+ * Takes one leader after another down while six clients send messages, and compares what was acknowledged
  * with what arrived. A `NumberedSender` uses the client library, which retries and fails over. A
  * `PlainSender` acts like a user with `nc`.
  */
@@ -8,12 +8,13 @@ import { afterEach, describe, expect, it } from 'vitest';
 import { createCommandClient, type CommandClient } from '../../src/client/create-client.ts';
 import type { PushedMessage } from '../../src/client/server-line.ts';
 import { randomRuns } from '../support/test-depth.ts';
+import { DEATHS_BY_DEPTH, takeDown } from '../support/deaths.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 import { NO_PROBLEMS, checkDelivery } from '../support/delivery-check.ts';
 import { NumberedSender, PlainSender, startUnderLoad, untilNextAcknowledged } from '../support/senders.ts';
 import { until } from '../support/until.ts';
 
-const KILLS = randomRuns(20);
+const ROUNDS = { killed: randomRuns(20), silent: 5 };
 /** `listener` is online throughout. `sleeper` is offline until the end. */
 const RECIPIENTS = ['listener', 'sleeper'] as const;
 
@@ -37,14 +38,15 @@ function listen(cluster: RealCluster, node: string): Listener {
   const received: PushedMessage[] = [];
   const client = createCommandClient({
     nodes: cluster.clientNodes(node),
+    beats: true,
     onMessage: (message) => received.push(message),
   });
   listeners.push({ client, received });
   return { client, received };
 }
 
-describe('kill -9 of the leader under load', () => {
-  it('loses, duplicates and reorders no acknowledged message over repeated kills', async () => {
+describe('the death of the leader under load', () => {
+  it.each(DEATHS_BY_DEPTH)('loses, duplicates and reorders no acknowledged message: %s', async (death) => {
     const cluster = await RealCluster.launch({ limits: { mailboxMessages: 1_000_000 } });
     clusterToRemove = cluster;
     const listener = listen(cluster, 'n2');
@@ -66,10 +68,15 @@ describe('kill -9 of the leader under load', () => {
       ),
     );
 
-    for (let kill = 1; kill <= KILLS; kill += 1) {
+    for (let kill = 1; kill <= ROUNDS[death]; kill += 1) {
       const leader = await cluster.leader();
-      await cluster.kill(leader);
+      await takeDown(cluster, leader, death);
       await untilNextAcknowledged(senders);
+      if (death === 'silent') {
+        // The library's clients must move by themselves. A plain one waits until its connection ends.
+        for (const sender of numbered) await untilNextAcknowledged([sender]);
+        await cluster.kill(leader);
+      }
       await startUnderLoad(senders, cluster, leader);
       await cluster.untilNodeReady(leader);
     }

@@ -14,6 +14,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { WebSocket } from 'ws';
 import { GREETING } from '../../src/chat/protocol/replies.ts';
 import { Command } from '../support/command.ts';
+import { DEATHS, restart, takeDown } from '../support/deaths.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 import { until, within } from '../support/until.ts';
 
@@ -74,22 +75,21 @@ describe('chat clients with TLS', () => {
     socket.destroy();
   });
 
-  it('fail over to another node, even if they were given only one address', async () => {
+  it.each(DEATHS)('fail over from a %s node, even if they were given only its address', async (death) => {
     const chat = new Command(
       ['chat', '--nodes', `tls://127.0.0.1:${portOf('n1', 'clientTls')}`],
       folder,
       undefined,
       trustTestCa,
     );
-    chat.type('/create zoe');
+    chat.type(`/create ${death}-zoe`);
     await chat.untilPrinted(/zoe123/);
-    await cluster.kill('n1');
+    await takeDown(cluster, 'n1', death);
     chat.type('/list');
-    await chat.untilPrinted(/Showing all accounts: .*zoe/);
+    await chat.untilPrinted(new RegExp(`Showing all accounts: .*${death}-zoe`));
     chat.type('/quit');
     await chat.ended;
-    cluster.start('n1');
-    await cluster.untilNodeReady('n1');
+    await restart(cluster, 'n1');
   });
 
   it('explain an untrusted certificate, and a port without TLS', async () => {
