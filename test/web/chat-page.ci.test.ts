@@ -7,6 +7,7 @@ import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { operatorCredentials } from '../../src/cli/api/credentials.ts';
 import { sendAdminRequest } from '../../src/cli/api/admin-request.ts';
 import { formatAddress } from '../../src/config/address.ts';
+import { DEATHS, restart, takeDown } from '../support/deaths.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 import { ExtraNode } from '../support/extra-node.ts';
 import { until, within } from '../support/until.ts';
@@ -116,21 +117,21 @@ describe('chat page in Chromium (needs Chromium)', () => {
     expect([...mia.errors, ...ole.errors]).toEqual([]);
   });
 
-  it("delivers each message once when the sender's node, the leader, is killed", async () => {
+  it.each(DEATHS)("delivers each message once when the sender's node, the leader, is %s", async (death) => {
     const leader = await cluster.leader();
     const [other = ''] = cluster.others(leader);
-    const ann = await signUp('ann', leader);
-    const ben = await signUp('ben', other);
-    await ann.openConversation('ben');
-    await ben.openConversation('ann');
+    const ann = await signUp(`ann-${death}`, leader);
+    const ben = await signUp(`ben-${death}`, other);
+    await ann.openConversation(`ben-${death}`);
+    await ben.openConversation(`ann-${death}`);
     await ann.send('before');
     await ben.untilShown('before');
 
     // Ann keeps sending while her node dies. The state 'moving' means that the page connects to another node.
     const connectionStates = await ann.recordConnectionStates();
-    const killed = cluster.kill(leader);
+    const dead = takeDown(cluster, leader, death);
     for (const text of ['one', 'two', 'three']) await ann.send(text);
-    await killed;
+    await dead;
     await ben.send('four');
 
     // Between these two states, the page may also report that its new node waits for a leader.
@@ -152,8 +153,7 @@ describe('chat page in Chromium (needs Chromium)', () => {
     expect(received.filter((text) => text !== 'four')).toEqual(sent.slice(0, 4));
     expect([...ann.errors, ...ben.errors]).toEqual([]);
 
-    cluster.start(leader);
-    await cluster.untilVoting(leader);
+    await restart(cluster, leader);
   });
 
   it('shows HTML in a message as plain text', async () => {

@@ -2,6 +2,7 @@
 
 import type { Browser, Locator, Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { DEATHS, takeDown } from '../support/deaths.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 import { until } from '../support/until.ts';
 import { accessibilityViolations } from './accessibility.ts';
@@ -33,7 +34,7 @@ const leftToRight = (element: Locator): Promise<string> =>
 
 const topOf = async (element: Locator): Promise<number> => (await element.boundingBox())?.y ?? NaN;
 
-describe('code and text on the chat page (needs Chromium)', () => {
+describe.each(DEATHS)('code and text on the chat page, with a %s node (needs Chromium)', (death) => {
   let cluster: RealCluster;
   let browser: Browser;
   let carla: Awaited<ReturnType<RealCluster['connect']>>;
@@ -251,7 +252,7 @@ describe('code and text on the chat page (needs Chromium)', () => {
     await page.waitForFunction(() => navigator.serviceWorker.controller !== null);
     expect(highlighterRequests).toEqual([]);
 
-    await cluster.kill('n1');
+    await takeDown(cluster, 'n1', death);
     await ann.send(SCRIPT);
     await saved('Note').locator('.code-keyword', { hasText: 'const' }).waitFor();
     await saved('Note').locator('.code-removed').waitFor();

@@ -10,6 +10,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { formatAddress } from '../../src/config/address.ts';
 import type { LineClient } from '../support/line-client.ts';
+import { DEATHS, restart, takeDown } from '../support/deaths.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 import { until } from '../support/until.ts';
 import { picture } from './media-bytes.ts';
@@ -251,16 +252,20 @@ describe('everyday use in every browser', () => {
         await until('the last message is visible', () => isInViewport(`news ${UNREAD_COUNT} of ${name}`));
       });
 
-      it('sends messages and files after the node that served the page has died', async () => {
-        await cluster.kill('n1');
+      it.each(DEATHS)("sends messages and files when the page's node is %s", async (death) => {
+        // In the first case, this is also the node that served the page.
+        const node = await ann.driver.run(
+          () => document.querySelector('.link-line')!.getAttribute('data-node')!,
+          null,
+        );
+        await takeDown(cluster, node, death);
         await ann.driver.run(() => document.querySelector<HTMLElement>('.composer textarea')?.focus(), null);
-        await ann.sendMessage(`Is anybody there, asks ${name}?`);
+        await ann.sendMessage(`Is anybody ${death}, asks ${name}?`);
         await ann.driver.chooseFile('input[type=file]', join(folder, 'hut.png'));
-        await ann.sendMessage(`the hut of ${name}`);
-        await until('the picture has loaded', () => hasPicture(`the hut of ${name}`));
+        await ann.sendMessage(`the ${death} hut of ${name}`);
+        await until('the picture has loaded', () => hasPicture(`the ${death} hut of ${name}`));
 
-        cluster.start('n1');
-        await cluster.untilVoting('n1');
+        await restart(cluster, node);
       });
     });
 });

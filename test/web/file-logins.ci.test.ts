@@ -7,6 +7,7 @@ import { readFileSync } from 'node:fs';
 import type { Browser, Locator, Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { Command } from '../support/command.ts';
+import { DEATHS_BY_DEPTH, takeDown } from '../support/deaths.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 import { until } from '../support/until.ts';
 import { startChromium } from './browsers/installed-browsers.ts';
@@ -22,7 +23,7 @@ const FILES = [
   { name: 'Büro #1 (50%).bin', mimeType: 'application/octet-stream', buffer: ARCHIVE },
 ];
 
-describe('files that need a login, on the chat page (needs Chromium)', () => {
+describe.each(DEATHS_BY_DEPTH)('file logins on the chat page, with a %s node (needs Chromium)', (death) => {
   let cluster: RealCluster;
   let browser: Browser;
   let ann: Person;
@@ -148,7 +149,7 @@ describe('files that need a login, on the chat page (needs Chromium)', () => {
       return element.play();
     });
 
-    await cluster.kill('n1');
+    await takeDown(cluster, 'n1', death);
     await until('the sound plays on from another node', () =>
       sound.evaluate(
         ({ currentSrc, paused, currentTime }: HTMLMediaElement) =>

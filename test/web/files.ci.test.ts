@@ -7,6 +7,7 @@ import { truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Browser, Locator } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
+import { DEATHS_BY_DEPTH, restart, takeDown } from '../support/deaths.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 import { until } from '../support/until.ts';
 import { startChromium } from './browsers/installed-browsers.ts';
@@ -16,7 +17,7 @@ import { Person } from './person.ts';
 
 const SVG_WITH_SCRIPT = '<svg xmlns="http://www.w3.org/2000/svg"><script>alert(1)</script></svg>';
 
-describe('files on the chat page (needs Chromium)', () => {
+describe.each(DEATHS_BY_DEPTH)('files on the chat page, with a %s node (needs Chromium)', (death) => {
   let cluster: RealCluster;
   let browser: Browser;
   beforeAll(async () => {
@@ -141,12 +142,11 @@ describe('files on the chat page (needs Chromium)', () => {
     expect(await answer.locator('.quote').innerText()).toContain('two files');
 
     // Ben's own node dies before he opens the picture.
-    await cluster.kill('n2');
+    await takeDown(cluster, 'n2', death);
     await picture.click();
     const large = ben.page.locator('.gallery img');
     await until('the gallery shows the picture', () => isLoaded(large));
-    cluster.start('n2');
-    await cluster.untilVoting('n2');
+    await restart(cluster, 'n2');
     expect([...ann.errors, ...ben.errors]).toEqual([]);
   });
 
@@ -191,14 +191,13 @@ describe('files on the chat page (needs Chromium)', () => {
     const finn = await Person.open(cluster, 'n3', 'finn', browser);
     await finn.createAccount();
     await finn.openConversation('finn');
-    await cluster.kill('n3');
+    await takeDown(cluster, 'n3', death);
     await finn.page
       .locator('input[type=file]')
       .setInputFiles({ name: 'a.txt', mimeType: 'text/plain', buffer: Buffer.from('x') });
     await finn.send('from the dead');
     await finn.page.locator('.message a.file').waitFor();
     expect((await finn.messages()).join()).toContain('from the dead');
-    cluster.start('n3');
-    await cluster.untilVoting('n3');
+    await restart(cluster, 'n3');
   });
 });

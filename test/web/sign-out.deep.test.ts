@@ -4,6 +4,7 @@ import type { Browser, BrowserContext } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { Command } from '../support/command.ts';
 import { Browser as Phone } from '../support/push-service.ts';
+import { DEATHS, restart, takeDown } from '../support/deaths.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 import { until } from '../support/until.ts';
 import { startChromium } from './browsers/installed-browsers.ts';
@@ -151,18 +152,17 @@ describe('signing out under version 10 (needs Chromium)', () => {
     expect(await Promise.all(signedIn.map(isLoggedIn))).toEqual([false, false, false, false]);
   });
 
-  it('ends the login through another node if the node that served the page is dead', async () => {
-    const dora = await createUser('dora');
+  it.each(DEATHS)("ends the login through another node if the page's own is %s", async (death) => {
+    const dora = await createUser(`dora-${death}`);
     const [id = ''] = await clientIdsOf(dora);
     await dora.openSettings('Account');
-    await cluster.kill('n1');
+    await takeDown(cluster, 'n1', death);
 
     const left = dora.page.waitForRequest((request) => request.isNavigationRequest());
     await button(dora, 'Sign out').click();
     await left;
     expect(await isLoggedIn(id)).toBe(false);
-    cluster.start('n1');
-    await cluster.untilReady();
+    await restart(cluster, 'n1');
   });
 
   it('finishes without a node, and warns until the next sign-in that the login may remain', async () => {

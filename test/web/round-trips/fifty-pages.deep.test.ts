@@ -3,6 +3,7 @@
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { WebSocket } from 'ws';
 import { formatAddress } from '../../../src/config/address.ts';
+import { DEATHS, takeDown } from '../../support/deaths.ts';
 import { RealCluster } from '../../support/real-cluster.ts';
 import { until } from '../../support/until.ts';
 import { Page } from '../chat/reload/page.ts';
@@ -59,7 +60,7 @@ const commandsOf = (name: string, index: number): readonly string[] => [
   ...[1, 2, 3, 4, 5].map((step) => `3|${NAMES[(index + step) % NAMES.length]}|hello`),
 ];
 
-it('fifty pages that return at once from one address get no refusal, and connect only once', async () => {
+it.each(DEATHS)('fifty pages at one address leave a %s node, unrefused and in one attempt', async (death) => {
   const cluster = await RealCluster.launch({ timings: STEADY_TIMINGS });
   const [first = '', second = ''] = cluster.others(await cluster.leader());
   const route: Route = { node: first, headers: {}, sockets: [] };
@@ -87,7 +88,7 @@ it('fifty pages that return at once from one address get no refusal, and connect
     await session.request('quota');
   });
   Object.assign(route, { node: second, headers: OFFICE, sockets: [] });
-  await cluster.kill(first);
+  await takeDown(cluster, first, death);
   await Promise.all(returns);
 
   const codes = route.sockets.flatMap(
