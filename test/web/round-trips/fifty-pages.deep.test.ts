@@ -94,6 +94,10 @@ it.each(DEATHS)('fifty pages at one address leave a %s node, unrefused and in on
   const codes = route.sockets.flatMap(
     ({ received }) => received.match(/(?<=^(#\d+|!hello)\|)[a-z-]+/gm) ?? [],
   );
-  expect([route.sockets.length, new Set(codes)]).toEqual([NAMES.length, new Set(['ok'])]);
+  // The probes that check a silent node send no `hello`.
+  const connections = route.sockets.filter(
+    ({ received }) => death === 'killed' || received.includes('!hello|'),
+  );
+  expect([connections.length, new Set(codes)]).toEqual([NAMES.length, new Set(['ok'])]);
   expect(pages.map(({ state }) => state.conversations.size)).toEqual(NAMES.map(() => ROOMS.length + 10));
 });

@@ -41,7 +41,11 @@ function installHolder(): void {
     }
 
     override send(text: string): void {
-      this.held += text;
+      // A probe of a silent node is not the page's connection.
+      if (text.startsWith('#1|reach|')) {
+        sockets.splice(sockets.indexOf(this), 1);
+        super.send(text);
+      } else this.held += text;
     }
 
     release(): string {
@@ -73,7 +77,10 @@ function installHolder(): void {
         timers.delete(timer);
         task();
       }, ms);
-      if (ms <= MAX_TIMER_MS) timers.add(timer);
+
+      // The wait for the next beat never ends, because each beat restarts it.
+      const awaitsBeat = ms > 1_000 && event instanceof MessageEvent && event.data === '!beat|\n';
+      if (ms <= MAX_TIMER_MS && !awaitsBeat) timers.add(timer);
       return timer;
     },
     clearTimeout: (timer: number): void => {

@@ -35,6 +35,7 @@ it.each(DEATHS.flatMap((death) => SIZES.map((size) => ({ death, ...size }))))(
     cluster.start(leader);
     await cluster.untilReady();
     await takeDown(cluster, ownNode, death);
+    await expect.poll(() => ann.connectionState()).not.toBe('connected');
     await runAll(cluster, ['0|p0123', '3|ann|after the failover']);
     expectAtMost("the page's node dies", 7 * factor, await roundTripsUntilRest(ann.page));
 
