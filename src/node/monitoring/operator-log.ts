@@ -211,10 +211,11 @@ export class PeerLog {
         logger.info({ peer: event.peer }, `connected to ${event.peer}`);
         return;
       case 'disconnected':
+        this.unreached.lost(event.peer);
         logger.info({ peer: event.peer }, `lost ${event.peer}: ${event.why}`);
         return;
       case 'gone':
-        this.unreached.gone(event.peer);
+        this.unreached.lost(event.peer);
         logger.info({ peer: event.peer }, `${event.peer} seems to have died: its port refuses connections`);
         return;
       case 'unreachable':
@@ -274,7 +275,7 @@ export class UnreachedPeers {
   readonly #logger: Logger;
   readonly #attempts = new Map<NodeId, FailedAttempts>();
   /**
-   * Peers that have connected to this node since they last went down. Such a peer is running, so if this node
+   * Peers that have connected to this node since they were last lost. Such a peer is running, so if this node
    * cannot reach it, the address is probably wrong.
    */
   readonly #connectedInbound = new Set<NodeId>();
@@ -305,10 +306,10 @@ export class UnreachedPeers {
   }
 
   /**
-   * Records that a peer's process has ended. Its earlier connection to this node then no longer shows that it
-   * is running.
+   * Records that a peer's process has ended, or that the link to it broke, which is the only sign of a power
+   * cut. Its earlier connection to this node then no longer shows that it is running.
    */
-  gone(peer: NodeId): void {
+  lost(peer: NodeId): void {
     this.#connectedInbound.delete(peer);
   }
 
