@@ -3,8 +3,8 @@
  * requests as long as a real node can.
  */
 
-import { spawn, spawnSync } from 'node:child_process';
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { spawn } from 'node:child_process';
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -13,65 +13,18 @@ import type { FileViews } from '../../src/chat/views/file-views.ts';
 import type { FileStore } from '../../src/uploads/file-store.ts';
 import { signUploadTicket } from '../../src/transport/http/file-routes.ts';
 import { startHttpServer, type HttpServer } from '../../src/transport/http/http-server.ts';
-import { documentedNginxConfig } from '../support/documented-nginx.ts';
 import { ReservedPorts } from '../support/reserved-ports.ts';
 import { until } from '../support/until.ts';
+import { environmentIn, isInstalled, PROXIES, type Proxy } from './documented-proxies.ts';
 import { SECRET_PATHS } from './secret-paths.ts';
 import { statusWith } from '../transport/http/stub-status.ts';
 import { adminSourceWith } from '../transport/http/admin/stub-admin-source.ts';
-
-const read = (path: string): string => readFileSync(new URL(`../../${path}`, import.meta.url), 'utf8');
 
 /** The longest that a node searches its peers for a file, and waits for a majority to store an upload. */
 const LOOKUP_DELAY_MS = 20_000;
 const REPLICATION_DELAY_MS = 40_000;
 /** The largest file that the default limit allows. */
 const UPLOAD = Buffer.alloc(25 * 2 ** 20, 'x');
-
-interface Proxy {
-  readonly name: string;
-  /** Returns the documented configuration, with test addresses and without TLS. */
-  readonly config: (port: number, node: number, folder: string) => string;
-  readonly args: (file: string, folder: string) => readonly string[];
-  /** The argument that prints the proxy's version. It shows whether the proxy is installed. */
-  readonly version: string;
-}
-
-const PROXIES: readonly Proxy[] = [
-  {
-    name: 'nginx',
-    config: (port, node, folder) =>
-      documentedNginxConfig(folder, {
-        http: `unix:${folder}/redirect`,
-        https: `127.0.0.1:${port}`,
-        node: `127.0.0.1:${node}`,
-      }).replace(' ssl;', ';'),
-    args: (file, folder) => ['-p', folder, '-c', file],
-    version: '-v',
-  },
-  {
-    name: 'caddy',
-    config: (port, node) =>
-      read('examples/Caddyfile')
-        .replace(/^\{$/m, '{\nadmin off')
-        .replace(/^chat\.example\.com \{/m, `http://127.0.0.1:${port} {\nbind 127.0.0.1`)
-        .replaceAll(/192\.0\.2\.11:8001 .*:8001/g, `127.0.0.1:${node}`),
-    args: (file) => ['run', '--adapter', 'caddyfile', '--config', file],
-    version: 'version',
-  },
-  {
-    name: 'haproxy',
-    config: (port, node) =>
-      read('examples/haproxy.cfg')
-        .replace(/bind .*/, `bind 127.0.0.1:${port}`)
-        .replace('192.0.2.11:8001', `127.0.0.1:${node}`)
-        .replaceAll(/ +server n[23] .*\n/g, ''),
-    args: (file) => ['-f', file],
-    version: '-v',
-  },
-];
-
-const isInstalled = ({ name, version }: Proxy): boolean => spawnSync(name, [version]).status === 0;
 
 describe('documented proxy configurations', () => {
   const folder = mkdtempSync(join(tmpdir(), 'conclave-proxies-'));
@@ -118,10 +71,10 @@ describe('documented proxy configurations', () => {
     const proxyFolder = join(folder, `${proxy.name}-${port}`);
     mkdirSync(proxyFolder);
     const config = join(proxyFolder, 'config');
-    writeFileSync(config, proxy.config(port, nodePort, proxyFolder));
+    writeFileSync(config, proxy.config(port, proxyFolder, `127.0.0.1:${nodePort}`));
     const running = spawn(proxy.name, proxy.args(config, proxyFolder), {
       stdio: ['ignore', 'ignore', 'pipe'],
-      env: { ...process.env, HOME: proxyFolder, XDG_DATA_HOME: proxyFolder, XDG_CONFIG_HOME: proxyFolder },
+      env: environmentIn(proxyFolder),
     });
     let stderr = '';
     running.stderr.on('data', (part) => (stderr += part));

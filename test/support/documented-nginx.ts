@@ -4,13 +4,21 @@ import { fileURLToPath } from 'node:url';
 const certificateFile = (name: string): string =>
   fileURLToPath(new URL(`certificates/${name}`, import.meta.url));
 
+/** Returns the pattern's first group in docs/guides/reverse-proxy.md. */
+export function fromProxyGuide(pattern: RegExp): string {
+  const guide = readFileSync(new URL('../../docs/guides/reverse-proxy.md', import.meta.url), 'utf8');
+  const found = pattern.exec(guide)?.[1];
+  if (found === undefined) throw new Error(`The guide has no match for ${pattern}.`);
+  return found;
+}
+
 export interface NginxAddresses {
   /** Replaces port 80. */
   readonly http: string;
   /** Replaces port 443. */
   readonly https: string;
-  /** The `http` address of the only node. */
-  readonly node: string;
+  /** The `http` address of the only node. Without it, the example's three nodes stay. */
+  readonly node?: string | undefined;
 }
 
 /**
@@ -18,10 +26,9 @@ export interface NginxAddresses {
  * and certificate are replaced; the test certificate names `localhost`. nginx writes only to `folder`.
  */
 export function documentedNginxConfig(folder: string, { http, https, node }: NginxAddresses): string {
-  const manual = readFileSync(new URL('../../docs/guides/reverse-proxy.md', import.meta.url), 'utf8');
-  let example = /```nginx\n(.*?)```/s.exec(manual)?.[1] ?? '';
+  let example = fromProxyGuide(/```nginx\n(.*?)```/s);
   const replacements: readonly (readonly [RegExp, string])[] = [
-    [/(?: +server 192\.\S+;\n)+/, `server ${node};\n`],
+    ...(node === undefined ? [] : [[/(?: +server 192\.\S+;\n)+/, `server ${node};\n`] as const]),
     [/\/var\/log\/nginx/, folder],
     [/listen 80\b/, `listen ${http}`],
     [/listen 443\b/, `listen ${https}`],
