@@ -18,9 +18,13 @@ import { LineDecoder, parseServerLine } from './server-line.ts';
 
 /** How late a line may be, besides one round trip. */
 const TOLERANCE_MS = 500;
-const PROBE_EVERY_MS = 1_000;
+/**
+ * The pauses between the probes of one silence. They are few, because Chromium delays new WebSockets after
+ * many failed ones. After the last, the timeout of the next ping ends the connection.
+ */
+const PROBE_PAUSES_MS = [1_000, 2_000, 2_500, 5_000];
 /** A probe may have gone to a silent node too, so the next does not wait for it. The oldest is closed. */
-const MAX_PROBES = 3;
+const MAX_PROBES = 2;
 const MAX_PROBE_LINE_BYTES = 4_096;
 
 /** The client whose connection is watched. */
@@ -102,7 +106,9 @@ export class SilenceWatch {
 
     if (this.#probes.length === MAX_PROBES) this.#probes.shift()?.abandon();
     if (node !== undefined) this.#probes.push(this.#open(node));
-    this.#after(PROBE_EVERY_MS, () => this.#probe(number + 1));
+
+    const pauseMs = PROBE_PAUSES_MS[number];
+    if (pauseMs !== undefined) this.#after(pauseMs, () => this.#probe(number + 1));
   }
 
   #open(node: ClientNode): Connection {

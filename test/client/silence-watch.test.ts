@@ -162,11 +162,11 @@ describe('a client with beats', () => {
     expect(visited()).toEqual(['n1', 'n2']);
   });
 
-  it('stays while its own link is down, with three probes at most, and closes them at the next beat', () => {
+  it('stays while its own link is down, with few probes, and closes them at the next beat', () => {
     const { own, probes, visited } = connect();
 
     wait(14_000);
-    expect(probes.filter(({ isOpen }) => isOpen)).toHaveLength(3);
+    expect(probes.map(({ isOpen }) => isOpen)).toEqual([false, false, false, true, true]);
 
     own.send('!beat|');
     expect(probes.filter(({ isOpen }) => isOpen)).toEqual([]);
