@@ -2,7 +2,7 @@
 
 import { readFileSync } from 'node:fs';
 import { runInNewContext } from 'node:vm';
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
 
 const SOURCE = readFileSync(new URL('../../src/web/static/service-worker.js', import.meta.url), 'utf8');
 const ORIGIN = 'http://localhost:8001';
@@ -10,7 +10,7 @@ const ORIGIN = 'http://localhost:8001';
 const PAGE = '<meta name="conclave-nodes" content="[]" /><script src="/assets/chat-1.js"></script>';
 
 /** 'nothing' means that the network request fails. */
-type NetworkResponse = Response | Promise<Response> | 'nothing';
+type NetworkResponse = Response | 'nothing';
 interface Tab {
   readonly id: string;
   readonly url: string;
@@ -23,7 +23,7 @@ class FakeBrowser {
   networkResponse: NetworkResponse = 'nothing';
   tabs: readonly Tab[] = [];
   hasMoved = false;
-  background: unknown;
+  readonly timeout = vi.fn();
   readonly #listeners = new Map<string, (event: object) => void>();
 
   constructor() {
@@ -61,10 +61,11 @@ class FakeBrowser {
     };
     const fetch = async (): Promise<Response> => {
       if (this.networkResponse === 'nothing') throw new TypeError('Failed to fetch');
-      return (await this.networkResponse).clone();
+      return this.networkResponse.clone();
     };
     const caches = { open: async () => cache, has: async () => this.hasMoved };
-    runInNewContext(SOURCE, { self, caches, fetch, Request, URL, AbortSignal, Promise, setTimeout });
+    const AbortSignal = { timeout: this.timeout };
+    runInNewContext(SOURCE, { self, caches, fetch, Request, URL, AbortSignal, Promise });
   }
 
   /** Dispatches an event to the service worker, and waits until it is handled. */
@@ -79,7 +80,6 @@ class FakeBrowser {
     let response: Promise<Response> | undefined;
     this.#listeners.get('fetch')?.({
       request: { method: 'GET', url: ORIGIN + path, mode },
-      waitUntil: (promise: unknown) => (this.background = promise),
       respondWith: (promise: Promise<Response>) => (response = promise),
     });
     return (await response)?.text() ?? '';
@@ -107,20 +107,15 @@ it.each([
   expect(await browser.open('/')).toBe(PAGE);
 });
 
-it('does not wait for a server that the page has left, but caches its late response', async () => {
+it('waits only briefly for a server that the page has left', async () => {
   const browser = new FakeBrowser();
   browser.networkResponse = html(PAGE);
   await browser.open('/');
 
-  let respond!: (response: Response) => void;
-  browser.networkResponse = new Promise((resolve) => (respond = resolve));
+  await browser.open('/');
   browser.hasMoved = true;
-  expect(await browser.open('/')).toBe(PAGE);
-
-  respond(html(`${PAGE} newer`));
-  await browser.background;
-  browser.networkResponse = 'nothing';
-  expect(await browser.open('/')).toBe(`${PAGE} newer`);
+  await browser.open('/');
+  expect(browser.timeout.mock.calls).toEqual([[3_000], [300]]);
 });
 
 it('caches the page and its assets when a page asks for that on its first visit', async () => {

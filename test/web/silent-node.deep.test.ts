@@ -6,6 +6,7 @@ import { connect } from 'node:net';
 import { pipeline } from 'node:stream';
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { restart } from '../support/deaths.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 import { ReservedPorts } from '../support/reserved-ports.ts';
 import { until } from '../support/until.ts';
@@ -143,7 +144,7 @@ describe.each(['directly', 'through a proxy'])('a page that reaches a frozen nod
 });
 
 describe('a page', () => {
-  it('requests nothing from the frozen node after its move, also in a new tab', async () => {
+  it('waits for nothing from the frozen node after its move, also in a new tab', async () => {
     const { page, lines, freeze } = await setUp('directly');
     const frozen = `:${cluster.node('n1').http.port}/`;
     await attach('first.bin', randomBytes(50_000));
@@ -163,10 +164,26 @@ describe('a page', () => {
     await tab.goto(page.url());
     await tab.locator('.code-keyword').waitFor();
 
-    // The browser itself requests the tab's icon, and nothing waits for it.
+    // Nothing waits for the tab's icon, or for the check whether the node is back.
     expect(
-      [...stuck].map((it) => it.url()).filter((url) => url.includes(frozen) && !url.endsWith('/icon.svg')),
+      [...stuck]
+        .map((it) => it.url())
+        .filter((url) => url.includes(frozen) && !/(icon\.svg|readyz)$/.test(url)),
     ).toEqual([]);
+  });
+
+  it('starts at its own node again once that is back', async () => {
+    const { page, lines, freeze } = await setUp('directly');
+    freeze();
+    await untilTrue('the page has moved', () => lines.includes('!beats|ok|n2'));
+    await restart(cluster, 'n1');
+    await cluster.untilNodeReady('n1');
+
+    await page.reload();
+    await expect.poll(() => page.evaluate(() => caches.has('conclave-moved'))).toBe(false);
+    lines.length = 0;
+    await page.reload();
+    await untilTrue('the page is at n1', () => lines.includes('!beats|ok|n1'));
   });
 
   it('stops the beats while it is hidden, and checks its node when it is shown', async () => {

@@ -19,7 +19,7 @@ self.addEventListener('fetch', (event) => {
   const { origin, pathname } = new URL(request.url);
   if (request.method !== 'GET' || origin !== self.location.origin) return;
   if (pathname.startsWith('/assets/')) event.respondWith(cacheFirst(request));
-  else if (request.mode === 'navigate' && pathname === '/') event.respondWith(networkFirst(event));
+  else if (request.mode === 'navigate' && pathname === '/') event.respondWith(networkFirst(request));
 });
 
 /**
@@ -143,23 +143,20 @@ async function cacheFirst(request) {
 }
 
 /** Serves the page from the server, or from the cache if the server is down. */
-async function networkFirst(event) {
-  const { request } = event;
+async function networkFirst(request) {
   const cache = await caches.open(CACHE);
   const cached = await cache.match('/');
   if (cached === undefined) return fetchAndCache(cache, request);
 
-  // A 5xx status may come from a proxy whose server is down. The user must see other responses, such as a
-  // password prompt.
-  const fetched = fetchAndCache(cache, request, AbortSignal.timeout(TIMEOUT_MS)).then(
-    (response) => (response.status >= 500 ? cached : response),
-    () => cached,
-  );
-  if (!(await caches.has('conclave-moved'))) return fetched;
-
-  // This server is probably still down. If it is only slow, its page is cached for the next visit.
-  event.waitUntil(fetched);
-  return Promise.race([fetched, new Promise((resolve) => setTimeout(resolve, MOVED_TIMEOUT_MS, cached))]);
+  const timeoutMs = (await caches.has('conclave-moved')) ? MOVED_TIMEOUT_MS : TIMEOUT_MS;
+  try {
+    const response = await fetchAndCache(cache, request, AbortSignal.timeout(timeoutMs));
+    // A 5xx status may come from a proxy whose server is down. The user must see other responses, such as a
+    // password prompt.
+    return response.status >= 500 ? cached : response;
+  } catch {
+    return cached;
+  }
 }
 
 const isPage = (request) => new URL(request.url).pathname === '/';

@@ -37,6 +37,7 @@ export async function fetchNodes(): Promise<void> {
 const STORAGE_KEY = 'conclave.node';
 /** An empty cache that exists while the page uses another node than its own. See `service-worker.js`. */
 const MOVED_CACHE = 'conclave-moved';
+const OWN_NODE_TIMEOUT_MS = 20_000;
 
 let connectedUrl = readConnectedUrl();
 const moveListeners = new Set<() => void>();
@@ -88,8 +89,19 @@ export const firstNodeUrl = (): string => nodesInOrder()[0]?.url ?? location.ori
 export function recordConnection(url: string, { afterSilence }: { readonly afterSilence: boolean }): void {
   const hasMoved = afterSilence || url !== firstNodeUrl();
   connectedUrl = url;
+  if (!hasMoved) return;
+
   void saveConnectedUrl(url);
-  if (hasMoved) for (const listener of moveListeners) listener();
+  for (const listener of moveListeners) listener();
+}
+
+/** Lets later tabs start at the page's own node again, if that is back. Nothing waits for this check. */
+export async function checkOwnNode(): Promise<void> {
+  if (readConnectedUrl() === null) return;
+
+  const signal = AbortSignal.timeout(OWN_NODE_TIMEOUT_MS);
+  const response = await fetch('/readyz', { cache: 'no-store', signal }).catch(() => null);
+  if (response?.ok === true) await saveConnectedUrl(location.origin);
 }
 
 // ---- fetching ----
