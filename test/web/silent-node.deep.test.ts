@@ -172,6 +172,24 @@ describe('a page', () => {
     ).toEqual([]);
   });
 
+  it('without a service worker signs in, sends a file and colors code after its node has frozen', async () => {
+    cluster = await RealCluster.launch();
+    const context = await browser.newContext();
+    await context.addInitScript(() => Reflect.deleteProperty(Navigator.prototype, 'serviceWorker'));
+    ann = await Person.open(cluster, 'n1', 'ann', context);
+    await ann.page.waitForFunction(() => {
+      const loaded = performance.getEntriesByType('resource');
+      return loaded.filter(({ name }) => /highlighter|file-tools/.test(name)).length === 2;
+    });
+    cluster.signal('n1', 'SIGSTOP');
+
+    await ann.createAccount('plum harbour 7');
+    await ann.openConversation('ann');
+    await attach('a.py', Buffer.from('import os'));
+    await ann.send('the script');
+    expect(await ann.page.locator('.file-text .code-keyword').textContent()).toBe('import');
+  });
+
   it('starts at its own node again once that is back', async () => {
     const { page, lines, freeze } = await setUp('directly');
     freeze();

@@ -27,6 +27,13 @@ export async function loadScript<Loaded>(
   return load(script.address);
 }
 
+/** Puts a script into the browser's own cache, without running it. */
+export function prefetchScript({ address }: Script): void {
+  fetch(address, { priority: 'low' })
+    .then((response) => response.blob())
+    .catch(() => undefined);
+}
+
 async function cacheFromAnyNode({ address, integrity }: Script): Promise<void> {
   const headers = { 'content-type': 'text/javascript', 'content-security-policy': "default-src 'none'" };
   const read = async (response: Response): Promise<'cached'> => {
