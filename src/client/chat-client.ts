@@ -223,7 +223,6 @@ export class ChatShell implements AccountClient {
    * iteration, or at `close`.
    */
   #interruptedMessages: PushedMessage[] = [];
-  #connectionCount = 0;
 
   constructor(
     { ownMessages = false, notices = false, bot = false, ...options }: ChatShellOptions,
@@ -253,7 +252,7 @@ export class ChatShell implements AccountClient {
       runCommand: (line, options) => this.#run(line, options),
       assertCommand: (line, options) => this.#assertCommand(line, options),
       escapeField: (text) => this.#escape(text),
-      connectionCount: () => this.#connectionCount,
+      connectionCount: () => this.#shell.connectionCount,
     };
   }
 
@@ -454,10 +453,7 @@ export class ChatShell implements AccountClient {
         if (event.wasLoggedInAs !== null) this.#onLoggedOut("the client's session has expired");
         break;
       case 'status':
-        if (event.status.kind === 'connected') {
-          this.#connectionCount += 1;
-          this.#subscribeToPresence();
-        }
+        if (event.status.kind === 'connected') this.#subscribeToPresence();
         if (event.status.kind === 'stopped')
           this.#inbox.interrupt(new ClientError('CLOSED', `The client has stopped: ${event.status.why}.`));
         break;

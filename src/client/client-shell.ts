@@ -118,6 +118,7 @@ export class ClientShell {
   #onAllAnswered: (() => void) | null = null;
   #lastError: string | null = null;
   #hasReportedFallback = false;
+  #connectionCount = 0;
 
   /**
    * @param emit receives all events except the replies to `request`. An error that it throws becomes an
@@ -177,6 +178,11 @@ export class ClientShell {
   /** The latest connection's round trip, up to `maxRoundTripMs`. */
   get roundTripMs(): number {
     return this.#machine.roundTripMs;
+  }
+
+  /** How often the client has connected. */
+  get connectionCount(): number {
+    return this.#connectionCount;
   }
 
   /** A readable reason why no node is serving this client; null if one is, or if that is not known yet. */
@@ -391,7 +397,10 @@ export class ClientShell {
         new ClientError(ERROR_CODE_BY_REFUSAL[event.reason], event.text),
       );
     if (event.kind === 'status') this.#updateLastError(event.status);
-    if (event.kind === 'status' && event.status.kind === 'connected') this.#reportFallback();
+    if (event.kind === 'status' && event.status.kind === 'connected') {
+      this.#connectionCount += 1;
+      this.#reportFallback();
+    }
     this.#emitSafely(event);
   }
 

@@ -200,6 +200,8 @@ export interface CommandClient {
   read(id: number): void;
   /** The number of commands without a final reply. */
   readonly unanswered: number;
+  /** How often the client has connected. */
+  readonly connectionCount: () => number;
   /** The last known ID of the account that the client is logged in as. */
   readonly login: string | null;
   /**
@@ -239,6 +241,7 @@ export function createCommandClient(options: CommandClientOptions): CommandClien
 
   return {
     send: (command) => shell.request(command),
+    connectionCount: () => shell.connectionCount,
     read: (id) => shell.markRead(id),
     get unanswered() {
       return shell.unanswered;

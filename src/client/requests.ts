@@ -50,7 +50,7 @@ export interface CommandSender {
    */
   readonly escapeField: (text: string) => string;
   /** How often the client has connected. It reveals a move even if all nodes share one HTTP address. */
-  readonly connectionCount?: () => number;
+  readonly connectionCount?: (() => number) | undefined;
 }
 
 /**

@@ -29,6 +29,8 @@ export class ScriptSender {
     this.#client = client;
   }
 
+  readonly connectionCount = (): number => this.#client.connectionCount();
+
   get login(): string | null {
     return this.#client.login;
   }

@@ -60,7 +60,8 @@ export type LineOutcome =
  * The part of a client that `TypedChat` needs. A client whose `as` is `device` supports rooms and history.
  * `as` is missing in clients that never do.
  */
-export type LineSender = Pick<CommandClient, 'send' | 'login'> & { readonly as?: CommandClient['as'] };
+export type LineSender = Pick<CommandClient, 'send' | 'login'> &
+  Partial<Pick<CommandClient, 'as' | 'connectionCount'>>;
 
 /** How many recent lines to show when the user opens a conversation. */
 const CONTEXT_LINES = 10;
@@ -234,7 +235,11 @@ export class TypedChat {
     this.conversations.lastSent = { id: NO_MESSAGE, text: name };
     try {
       const file = await fileToSend(path);
-      const { id } = await fileMethods({ runCommand, escapeField: escapeText }).sendFile(to, file);
+      const { connectionCount } = this.#client;
+      const { id } = await fileMethods({ runCommand, escapeField: escapeText, connectionCount }).sendFile(
+        to,
+        file,
+      );
       this.conversations.recordSent(id);
       this.conversations.lastSent = { id, text: name };
       this.#printDelivery(`${name} was sent to ${to}`);
