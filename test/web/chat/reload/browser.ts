@@ -6,6 +6,7 @@
 import { setImmediate as nextTask } from 'node:timers/promises';
 import { options as preactOptions } from 'preact';
 import { vi } from 'vitest';
+import { BEAT_EVERY_MS } from '../../../../src/chat/text/beats.ts';
 import type { Dice } from '../../../chat/privacy/dice.ts';
 import type { SimulatedConnection } from '../../../transport/pipe/pipe-harness.ts';
 import { START_MS, type Cluster } from './cluster.ts';
@@ -192,9 +193,21 @@ export class Browser {
 
   /** Advances the clocks of the pages and of the node. */
   async pass(ms: number): Promise<void> {
-    vi.advanceTimersByTime(ms);
+    for (let left = ms; left > 0; left -= BEAT_EVERY_MS) {
+      this.#deliverBeats();
+      vi.advanceTimersByTime(Math.min(left, BEAT_EVERY_MS));
+    }
     this.#cluster.pipe.nowMs += ms;
     await this.runTasks();
+  }
+
+  /** The node does not run while the clock advances. Without its beats, the page would take it for silent. */
+  #deliverBeats(): void {
+    if (this.#network !== 'up') return;
+    for (const socket of this.#sockets) {
+      const isIdle = socket.connection?.isClosed === false && socket.toPage.text === '';
+      if (isIdle) socket.dispatchEvent(Object.assign(new Event('message'), { data: '!beat|\n' }));
+    }
   }
 
   /** Advances the clocks until a page has a socket, in steps that are too short for that one to time out. */
