@@ -109,8 +109,8 @@ export interface PeerNetwork {
    */
   send(to: NodeId, frames: readonly Uint8Array[]): void;
   /**
-   * Sets the peers. Dials new and moved ones, silently disconnects removed ones, and leaves the other
-   * connections alone.
+   * Sets the peers. Dials new and moved ones, disconnects removed ones, and leaves the other connections
+   * alone. Report each closed connection with `disconnected` after this call has returned.
    */
   setPeers(peers: readonly PeerAddress[]): void;
 }

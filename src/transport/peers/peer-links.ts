@@ -102,14 +102,16 @@ export class PeerLinks implements PeerNetwork {
       peers.filter(({ id }) => id !== this.#options.self).map((peer) => [peer.id, peer]),
     );
     this.#incoming.closeAllExcept(new Set(listed.keys()));
-    for (const id of this.#members.keys()) if (!listed.has(id)) this.#hangUp(this.#members, id);
+    for (const id of this.#members.keys())
+      if (!listed.has(id)) this.#hangUp(this.#members, id, 'is no longer a member');
 
     // A peer's optional `places` lists all the addresses at which it may be.
     for (const { id, address, places: addresses = [address] } of listed.values())
       this.#dial(this.#members, id, addresses);
 
     // A node that has become a member no longer needs the link that was dialled back to it.
-    for (const id of this.#unlisted.keys()) if (listed.has(id)) this.#hangUp(this.#unlisted, id);
+    for (const id of this.#unlisted.keys())
+      if (listed.has(id)) this.#hangUp(this.#unlisted, id, 'has become a member');
   }
 
   /** Call this when the credentials have changed. Connections that used removed ones are replaced. */
@@ -154,7 +156,7 @@ export class PeerLinks implements PeerNetwork {
   #onIncomingClosed(peer: NodeId): void {
     if (this.#state !== 'open') return;
     this.#members.get(peer)?.onIncomingClosed();
-    this.#hangUp(this.#unlisted, peer);
+    this.#hangUp(this.#unlisted, peer, 'is not a member, and its own connection has ended');
   }
 
   /** Dials a peer, unless its addresses are unchanged or it is already connected at the first of them. */
@@ -169,14 +171,22 @@ export class PeerLinks implements PeerNetwork {
       if (existing.isConnectedTo(first)) return existing.setAddresses(known);
     }
 
-    existing?.close();
-    links.delete(peer);
+    this.#hangUp(links, peer, 'has another address');
     if (first !== undefined) links.set(peer, new OutgoingLink(peer, known, this.#options));
   }
 
-  #hangUp(links: Map<NodeId, OutgoingLink>, peer: NodeId): void {
-    links.get(peer)?.close();
+  /** Removes the link to a peer. If it was connected, the listener is notified. */
+  #hangUp(links: Map<NodeId, OutgoingLink>, peer: NodeId, why: string): void {
+    const link = links.get(peer);
+    const wasConnected = link?.isConnected === true;
+    link?.close();
     links.delete(peer);
+    if (!wasConnected) return;
+
+    // `setPeers` must not call the listener. A microtask still runs before a new link can connect.
+    queueMicrotask(() => {
+      if (this.#state === 'open') this.#options.listener.disconnected(peer, why);
+    });
   }
 }
 
@@ -288,13 +298,13 @@ class OutgoingLink {
     this.#dialOrder.known = known;
   }
 
+  get isConnected(): boolean {
+    return this.#state.kind === 'dialled' && this.#state.connection.isOpen;
+  }
+
   /** Whether the connection is open, and was made to this address. */
   isConnectedTo(address: string): boolean {
-    return (
-      this.#state.kind === 'dialled' &&
-      this.#state.connection.isOpen &&
-      this.#state.target.address === address
-    );
+    return this.#state.kind === 'dialled' && this.isConnected && this.#state.target.address === address;
   }
 
   /**

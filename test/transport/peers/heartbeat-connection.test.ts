@@ -6,8 +6,7 @@
  * itself.
  */
 
-import { connect, createServer, type AddressInfo, type Socket } from 'node:net';
-import { afterEach, describe, expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { nodeId } from '../../../src/base/ordered-log.ts';
 import type { Address } from '../../../src/config/address.ts';
 import { PLAIN, newSecret, peerKey, type Credentials } from '../../../src/secrets/cluster-keys.ts';
@@ -15,41 +14,19 @@ import { BACKLOG_BYTES } from '../../../src/transport/peers/heartbeat-connection
 import { decodeOpening, encodeFrames, encodeOpening } from '../../../src/transport/peers/protocol.ts';
 import { until, within } from '../../support/until.ts';
 import { greetingOf } from './greetings.ts';
-import { Endpoint, RawClient } from './link-harness.ts';
+import { NEVER_MS, RawClient, endpoint, proxyTo, serve } from './link-harness.ts';
 
-const NEVER_MS = 3_600_000;
 /** A frame large enough to count as a backlog. */
 const LONG = 'x'.repeat(BACKLOG_BYTES);
 const TIMEOUTS = { openingMs: NEVER_MS, unreadMs: NEVER_MS, receiptMs: 750, stalledMs: NEVER_MS };
-const cleanUps: (() => unknown)[] = [];
-
-afterEach(async () => {
-  for (const cleanUp of cleanUps.splice(0)) await cleanUp();
-});
 
 /** Opens a node. Returns its endpoint (`end`) and its address (`at`). */
 async function open(id: string, peers: Record<string, Address>, credentials = PLAIN, stalledMs = NEVER_MS) {
-  const end = new Endpoint(id);
-  cleanUps.push(() => end.close());
+  const end = endpoint(id);
   return {
     end,
     at: await end.open(peers, { credentials: () => credentials, timeouts: { ...TIMEOUTS, stalledMs } }),
   };
-}
-
-/** Starts a TCP server. Returns its address and the list of connections that it accepts. */
-async function serve(accept: (socket: Socket) => void): Promise<{ at: Address; sockets: Socket[] }> {
-  const sockets: Socket[] = [];
-  const server = createServer((socket) => {
-    sockets.push(socket.on('error', () => undefined));
-    accept(socket);
-  });
-  cleanUps.push(() => {
-    for (const socket of sockets) socket.destroy();
-    server.close();
-  });
-  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
-  return { at: { host: '127.0.0.1', port: (server.address() as AddressInfo).port }, sockets };
 }
 
 /**
@@ -58,11 +35,7 @@ async function serve(accept: (socket: Socket) => void): Promise<{ at: Address; s
  */
 async function backlogged(credentials: readonly Credentials[] = PLAIN) {
   const { end: n2, at } = await open('n2', {}, credentials);
-  const proxy = await serve((near) => {
-    const far = connect(at.port, at.host).on('error', () => undefined);
-    near.on('data', (bytes) => far.write(bytes)).on('close', () => far.destroy());
-    far.pipe(near);
-  });
+  const proxy = await proxyTo(at);
   const { end: n1 } = await open('n1', { n2: proxy.at }, credentials);
   await within('n1 is connected', n1.untilCall('connected n2 ab'));
   const main = proxy.sockets[0]!.pause();

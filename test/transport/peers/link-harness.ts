@@ -1,4 +1,5 @@
-import { connect, type Socket } from 'node:net';
+import { connect, createServer, type AddressInfo, type Socket } from 'node:net';
+import { onTestFinished } from 'vitest';
 import { formatAddress, type Address } from '../../../src/config/address.ts';
 import { nodeId, type NodeId } from '../../../src/base/ordered-log.ts';
 import type { Greeting, PeerAddress, PeerNetworkListener } from '../../../src/raft/driver/peers.ts';
@@ -7,7 +8,53 @@ import {
   type PeerLinkEvent,
   type PeerLinksOptions,
 } from '../../../src/transport/peers/peer-links.ts';
+import { encodeFrames, encodeOpening } from '../../../src/transport/peers/protocol.ts';
+import { within } from '../../support/until.ts';
 import { greetingOf } from './greetings.ts';
+
+/** An address where nothing listens. A node that has it for a peer cannot dial that peer. */
+export const CLOSED_PORT: Address = { host: '127.0.0.1', port: 9 };
+export const NEVER_MS = 3_600_000;
+
+/** Creates an endpoint that is closed after the test. */
+export function endpoint(id: string): Endpoint {
+  const end = new Endpoint(id);
+  onTestFinished(() => end.close());
+  return end;
+}
+
+/** The first frame of a connection. `folder` is the start of the sender's folder ID. */
+export function opening(from: string, to: string, folder = 'ab'): Uint8Array {
+  const greeting = { ...greetingOf(from, to), folderId: folder.repeat(16) };
+  return encodeFrames([encodeOpening({ kind: 'greeting', greeting })]);
+}
+
+/** Runs a TCP server during the test. Returns its address and the list of connections that it accepts. */
+export async function serve(accept: (socket: Socket) => void): Promise<{ at: Address; sockets: Socket[] }> {
+  const sockets: Socket[] = [];
+  const server = createServer((socket) => {
+    sockets.push(socket.on('error', () => undefined));
+    accept(socket);
+  });
+  onTestFinished(() => {
+    for (const socket of sockets) socket.destroy();
+    server.close();
+  });
+  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
+  return { at: { host: '127.0.0.1', port: (server.address() as AddressInfo).port }, sockets };
+}
+
+/** Runs a proxy to `to`, which records what the dialling side sends. A paused socket forwards nothing. */
+export async function proxyTo(to: Address) {
+  const recorded: Buffer[] = [];
+  const server = await serve((near) => {
+    const far = connect(to.port, to.host).on('error', () => undefined);
+    near.on('data', (bytes: Buffer) => recorded.push(bytes));
+    near.on('data', (bytes) => far.write(bytes)).on('close', () => far.destroy());
+    far.on('close', () => near.end()).pipe(near);
+  });
+  return { ...server, recorded };
+}
 
 /**
  * One node's `PeerLinks` under test. Records every listener call and link event, and lets a test wait for
@@ -91,13 +138,14 @@ export class Endpoint implements PeerNetworkListener {
 
   /** Resolves once the condition holds. It is checked after every listener call and link event. */
   until(condition: () => boolean): Promise<void> {
-    return new Promise((resolve) => {
+    const holds = new Promise<void>((resolve) => {
       const check = (): void => {
         if (condition()) resolve();
         else this.#waiters.push(check);
       };
       check();
     });
+    return within(`${this.id} reaches ${condition}`, holds);
   }
 
   untilCall(line: string): Promise<void> {

@@ -4,56 +4,27 @@
  * `node` returns a test endpoint (`end`) and its address (`at`).
  */
 
-import { createServer, connect, type Server, type Socket } from 'node:net';
 import { randomBytes } from 'node:crypto';
-import { afterEach, describe, expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import type { Address } from '../../../src/config/address.ts';
 import { newSecret, peerKey, type Credentials } from '../../../src/secrets/cluster-keys.ts';
-import { Endpoint, RawClient } from './link-harness.ts';
+import { CLOSED_PORT, RawClient, endpoint, proxyTo, serve } from './link-harness.ts';
 
-const endpoints: Endpoint[] = [];
-const servers: { readonly server: Server; readonly sockets: Set<Socket> }[] = [];
-/** An address where nothing listens. A node that has it for a peer cannot dial that peer. */
-const CLOSED_PORT: Address = { host: '127.0.0.1', port: 9 };
 const plain: Credentials = { kind: 'plain' };
 const credentialsFrom = (secret: string): Credentials => ({ kind: 'proved', key: peerKey(secret) });
 
-afterEach(async () => {
-  for (const end of endpoints.splice(0)) await end.close();
-  for (const { server, sockets } of servers.splice(0)) {
-    for (const socket of sockets) socket.destroy();
-    await new Promise((resolve) => server.close(resolve));
-  }
-});
-
 /** Opens a node with these credentials, in order of preference. A test may change the list later. */
 async function node(id: string, peers: Readonly<Record<string, Address>>, credentials: Credentials[]) {
-  const end = new Endpoint(id);
-  endpoints.push(end);
+  const end = endpoint(id);
   const at = await end.open(peers, { credentials: () => credentials });
   return { end, at };
-}
-
-/** Starts a proxy to `to` that records the bytes sent by the dialling node. */
-async function recordingProxy(to: Address): Promise<{ readonly at: Address; readonly recorded: Buffer[] }> {
-  const recorded: Buffer[] = [];
-  const sockets = new Set<Socket>();
-  const server = createServer((near) => {
-    const far = connect(to.port, to.host);
-    for (const socket of [near, far]) sockets.add(socket.on('error', () => undefined));
-    near.on('data', (bytes: Buffer) => recorded.push(bytes));
-    near.pipe(far).pipe(near);
-  });
-  servers.push({ server, sockets });
-  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
-  return { at: { host: '127.0.0.1', port: (server.address() as { port: number }).port }, recorded };
 }
 
 describe('PeerLinks with a cluster secret', () => {
   it('encrypts frames, and rejects a replayed connection', async () => {
     const secret = newSecret();
     const n2 = await node('n2', { n1: CLOSED_PORT }, [credentialsFrom(secret)]);
-    const proxy = await recordingProxy(n2.at);
+    const proxy = await proxyTo(n2.at);
     const n1 = await node('n1', { n2: proxy.at }, [credentialsFrom(secret)]);
     await n1.end.untilCall('connected n2 ab');
     n1.end.send('n2', 'the leader is n1', 'x'.repeat(200_000));
@@ -86,24 +57,15 @@ describe('PeerLinks with a cluster secret', () => {
 
   it('sends no plaintext greeting to a server without the key', async () => {
     const recorded: Buffer[] = [];
-    const sockets = new Set<Socket>();
-    let dials = 0;
-    const server = createServer((socket) => {
-      dials += 1;
-      sockets.add(socket);
-      socket
-        .on('error', () => undefined)
-        .on('data', (bytes: Buffer) => {
-          recorded.push(bytes);
-          socket.destroy();
-        });
-    });
-    servers.push({ server, sockets });
-    await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
-    const { port } = server.address() as { port: number };
-    const n1 = await node('n1', { n2: { host: '127.0.0.1', port } }, [credentialsFrom(newSecret())]);
+    const { at, sockets } = await serve((socket) =>
+      socket.on('data', (bytes: Buffer) => {
+        recorded.push(bytes);
+        socket.destroy();
+      }),
+    );
+    const n1 = await node('n1', { n2: at }, [credentialsFrom(newSecret())]);
     await n1.end.until(() => n1.end.events.length > 0);
-    expect(dials).toBeGreaterThan(0);
+    expect(sockets.length).toBeGreaterThan(0);
     expect(Buffer.concat(recorded).includes('greeting')).toBe(false);
   });
 
@@ -143,7 +105,7 @@ describe('PeerLinks while a secret is introduced or rotated', () => {
   it('encrypts between two nodes with the secret, even if both still accept plaintext', async () => {
     const secret = newSecret();
     const n2 = await node('n2', { n1: CLOSED_PORT }, [credentialsFrom(secret), plain]);
-    const proxy = await recordingProxy(n2.at);
+    const proxy = await proxyTo(n2.at);
     const n1 = await node('n1', { n2: proxy.at }, [credentialsFrom(secret), plain]);
     await n1.end.untilCall('connected n2 ab');
     expect(Buffer.concat(proxy.recorded).includes('greeting')).toBe(false);

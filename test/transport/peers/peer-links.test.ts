@@ -5,34 +5,15 @@
  * means that this node rejected a peer, and `refused-by` the reverse.
  */
 
-import { createServer, type Server, type Socket } from 'node:net';
-import { afterEach, describe, expect, it } from 'vitest';
+import type { Socket } from 'node:net';
+import { describe, expect, it } from 'vitest';
 import type { Address } from '../../../src/config/address.ts';
 import { encodeFrames, encodeOpening } from '../../../src/transport/peers/protocol.ts';
 import type { PeerLinksOptions } from '../../../src/transport/peers/peer-links.ts';
 import { ListenError } from '../../../src/transport/listen-error.ts';
 import { until } from '../../support/until.ts';
 import { greetingOf } from './greetings.ts';
-import { Endpoint, RawClient } from './link-harness.ts';
-
-const endpoints: Endpoint[] = [];
-const servers: { readonly server: Server; readonly sockets: Set<Socket> }[] = [];
-/** An address where nothing listens. A node that has it for a peer cannot dial that peer. */
-const CLOSED_PORT: Address = { host: '127.0.0.1', port: 9 };
-
-afterEach(async () => {
-  for (const end of endpoints.splice(0)) await end.close();
-  for (const { server, sockets } of servers.splice(0)) {
-    for (const socket of sockets) socket.destroy();
-    await new Promise((resolve) => server.close(resolve));
-  }
-});
-
-function endpoint(id: string): Endpoint {
-  const end = new Endpoint(id);
-  endpoints.push(end);
-  return end;
-}
+import { CLOSED_PORT, RawClient, endpoint, opening, serve, type Endpoint } from './link-harness.ts';
 
 /** Opens two endpoints, and n1 dials n2. n2 has a wrong address for n1, so it cannot dial back. */
 async function oneWay(
@@ -43,19 +24,6 @@ async function oneWay(
   const at = await n2.open({ n1: CLOSED_PORT }, changes);
   await n1.open({ n2: at }, changes);
   return { n1, n2, at };
-}
-
-/** Starts a raw TCP server that stands in for a peer. `behave` handles each connection. */
-async function fakePeer(behave: (socket: Socket) => void): Promise<Address> {
-  const sockets = new Set<Socket>();
-  const server = createServer((socket) => {
-    sockets.add(socket);
-    socket.on('error', () => undefined);
-    behave(socket);
-  });
-  servers.push({ server, sockets });
-  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
-  return { host: '127.0.0.1', port: (server.address() as { port: number }).port };
 }
 
 describe('PeerLinks between two nodes', () => {
@@ -105,7 +73,7 @@ describe('PeerLinks between two nodes', () => {
     const n1 = endpoint('n1');
     // The peer reads the greeting before it closes, so that every attempt fails for the same reason.
     let attempts = 0;
-    const at = await fakePeer((socket) => {
+    const { at } = await serve((socket) => {
       attempts += 1;
       socket.once('data', () => socket.end());
     });
@@ -279,12 +247,11 @@ describe('PeerLinks connection handling', () => {
   it('replaces the older connection of a peer with a newer one', async () => {
     const n2 = endpoint('n2');
     const at = await n2.open({ n1: CLOSED_PORT });
-    const opening = encodeFrames([encodeOpening({ kind: 'greeting', greeting: greetingOf('n1', 'n2') })]);
     const older = new RawClient(at);
-    older.socket.write(opening);
+    older.socket.write(opening('n1', 'n2'));
     await n2.until(() => n2.events.filter((event) => event.kind === 'accepted').length === 1);
     const newer = new RawClient(at);
-    newer.socket.write(Buffer.concat([opening, encodeFrames([Buffer.from('from the newer')])]));
+    newer.socket.write(Buffer.concat([opening('n1', 'n2'), encodeFrames([Buffer.from('from the newer')])]));
     await older.ended;
     await n2.until(() => n2.texts.length > 0);
     expect(n2.texts).toEqual(['from the newer']);
@@ -293,33 +260,18 @@ describe('PeerLinks connection handling', () => {
 
   it('refuses a server that is not a node', async () => {
     const n1 = endpoint('n1');
-    await n1.open({ n2: await fakePeer((socket) => socket.write('HTTP/1.1 400 Bad Request\r\n\r\n')) });
+    const { at } = await serve((socket) => socket.write('HTTP/1.1 400 Bad Request\r\n\r\n'));
+    await n1.open({ n2: at });
     await n1.untilEvent('refused');
     expect(n1.calls).toEqual([]);
-  });
-
-  it('redials when the peer stops reading', async () => {
-    const timeouts = { openingMs: 3_000, unreadMs: 30, receiptMs: 5 };
-    const at = await fakePeer((socket) => {
-      socket.once('data', () => {
-        socket.write(encodeFrames([encodeOpening({ kind: 'greeting', greeting: greetingOf('n2', 'n1') })]));
-        socket.pause();
-      });
-    });
-    const n1 = endpoint('n1');
-    await n1.open({ n2: at }, { timeouts });
-    await n1.untilCall('connected n2 ab');
-    n1.send('n2', 'is anybody there');
-    await n1.untilCall('disconnected n2: has not read from the connection for 30 ms');
-    await n1.until(() => n1.calls.filter((line) => line.startsWith('connected')).length === 2);
   });
 
   it("keeps the connection after a local stall if the peer's receipt is waiting in the socket", async () => {
     const timeouts = { openingMs: 3_000, unreadMs: 30, receiptMs: 5 };
     let stalled: () => void = () => undefined;
-    const at = await fakePeer((socket) => {
+    const { at } = await serve((socket) => {
       socket.once('data', () => {
-        socket.write(encodeFrames([encodeOpening({ kind: 'greeting', greeting: greetingOf('n2', 'n1') })]));
+        socket.write(opening('n2', 'n1'));
         socket.on('data', () => {
           // Send a receipt, then block the event loop, which n1 shares, for twice the `unreadMs` timeout.
           socket.write(encodeFrames([Buffer.from([1])]));
@@ -348,9 +300,9 @@ describe('PeerLinks connection handling', () => {
     const frame = 'x'.repeat(1_000_000);
     let paused: Socket | undefined;
     let bytes = 0;
-    const at = await fakePeer((socket) => {
+    const { at } = await serve((socket) => {
       socket.once('data', () => {
-        socket.write(encodeFrames([encodeOpening({ kind: 'greeting', greeting: greetingOf('n2', 'n1') })]));
+        socket.write(opening('n2', 'n1'));
         socket.pause();
         paused = socket;
       });
