@@ -21,6 +21,7 @@ import { ListenError } from '../listen-error.ts';
 import type { PeerLinksOptions } from './peer-links.ts';
 import {
   FrameParser,
+  KEEP_ALIVE_AFTER_MS,
   MAX_GREETING_BYTES,
   PEER_TIMEOUTS,
   decodeOpening,
@@ -119,7 +120,7 @@ export class IncomingLinks {
 
   /** @returns the port that was actually bound. */
   #listenOn(host: string, port: number): Promise<number> {
-    const server = createServer({ noDelay: true, keepAlive: true }, (socket) => this.#accept(socket));
+    const server = createServer({ noDelay: true }, (socket) => this.#accept(socket));
     this.#servers.push(server);
     return new Promise((resolve, reject) => {
       const { listenOn } = this.#options;
@@ -157,6 +158,7 @@ export class IncomingLinks {
 
   /** Authenticates a new connection, and then passes it to `#adopt`. */
   #accept(socket: Socket): void {
+    socket.setKeepAlive(true, KEEP_ALIVE_AFTER_MS);
     const remote = `${socket.remoteAddress ?? 'unknown'}:${socket.remotePort ?? 0}`;
     if (this.handshakes.open >= MAX_UNGREETED) this.#evictOldest();
     this.#lastSequence += 1;

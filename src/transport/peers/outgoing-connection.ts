@@ -15,6 +15,7 @@ import type { NodeId } from '../../base/ordered-log.ts';
 import type { Greeting } from '../../raft/driver/peers.ts';
 import {
   FrameParser,
+  KEEP_ALIVE_AFTER_MS,
   MAX_GREETING_BYTES,
   PEER_TIMEOUTS,
   clockIn,
@@ -119,6 +120,13 @@ export class OutgoingConnection {
   send(frames: readonly Uint8Array[]): number {
     if (this.#state !== 'open' || frames.length === 0) return 0;
 
+    // The peer must send a receipt in time, even if the queue is too full for these frames. Further frames do
+    // not extend a deadline that is running.
+    if (this.#deadline === undefined) {
+      const { unreadMs } = this.#timeouts;
+      this.#setDeadline(unreadMs, `has not read from the connection for ${unreadMs} ms`);
+    }
+
     const { bufferedBytes } = this;
     const queued = bufferedBytes + wireBytes(frames);
     this.#heartbeats?.copy(frames, queued, this.#mayOvertake);
@@ -133,12 +141,6 @@ export class OutgoingConnection {
     if (pieces.length > 1) this.#socket.cork();
     for (const piece of pieces) this.#socket.write(piece);
     if (pieces.length > 1) this.#socket.uncork();
-
-    // The peer must send a receipt in time. Further frames do not extend a deadline that is running.
-    if (this.#deadline === undefined) {
-      const { unreadMs } = this.#timeouts;
-      this.#setDeadline(unreadMs, `has not read from the connection for ${unreadMs} ms`);
-    }
     return 0;
   }
 
@@ -166,14 +168,8 @@ export class OutgoingConnection {
       this.#addressLabel = `${this.#target.address} (${ip})`;
       this.#addressCount = addresses;
     });
-    const socket = connect({
-      host,
-      port,
-      noDelay: true,
-      keepAlive: true,
-      autoSelectFamily: false,
-      lookup,
-    });
+    const socket = connect({ host, port, noDelay: true, autoSelectFamily: false, lookup });
+    socket.setKeepAlive(true, KEEP_ALIVE_AFTER_MS);
 
     // Without a key, the greeting follows the TCP handshake. With one, the TLS handshake comes between them.
     const credential = this.#credential;

@@ -388,3 +388,9 @@ export interface PeerTimeouts {
 }
 
 export const PEER_TIMEOUTS: PeerTimeouts = { openingMs: 1_500, unreadMs: 2_000, receiptMs: 750 };
+
+/**
+ * The kernel probes a connection that has been idle for this long. Followers send each other no frames, so
+ * no missing receipt would show that one of them has lost power.
+ */
+export const KEEP_ALIVE_AFTER_MS = 10_000;
