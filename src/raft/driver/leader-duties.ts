@@ -339,7 +339,7 @@ export class LeaderDuties<Result> {
 
   /** Proposes the next membership change that the policy chooses, if any. Called on every tick. */
   #changeMembers(policy: MembershipPolicy): void {
-    const { core, id, folderId, peers } = this.#parts;
+    const { core, id, folderId, peers, settings } = this.#parts;
     const members = this.#members.inForce;
     if (members === null) return;
 
@@ -359,6 +359,7 @@ export class LeaderDuties<Result> {
     }
     const { lastIndex } = core.log;
     const stillCopying = this.#updateGuests(members, folders);
+    const unresponsive = core.peers.filter((peer) => peer.ticksSinceHeard >= settings.electionTicks);
     const nextMembers = policy.tick({
       self: id,
       members,
@@ -367,6 +368,7 @@ export class LeaderDuties<Result> {
       matchIndexes: matchIndexesOf(core.peers),
       folders,
       stillCopying,
+      unresponsive: new Set(unresponsive.map((peer) => peer.id)),
       addresses: new Map(members.members.map((member) => [member.id, this.#addressesOf(member)])),
     });
     this.#reportLagging(policy.laggingLearners(members));

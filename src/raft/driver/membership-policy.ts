@@ -79,6 +79,8 @@ export interface PolicyInput {
    * Voters that came back with a new folder, and whose old folder keeps its vote for now. See `NewFolders`.
    */
   readonly stillCopying?: ReadonlySet<NodeId>;
+  /** Followers that have not responded for an election timeout. Their connections may still be open. */
+  readonly unresponsive?: ReadonlySet<NodeId>;
 }
 
 interface PendingRequest {
@@ -284,7 +286,7 @@ export class MembershipPolicy {
     const ready = candidates.filter((learner) =>
       this.#mayVote(learner, this.#tickCatchUp(learner.id, input), hasEvenVoters),
     );
-    const [first] = ready;
+    const first = ready.find(({ id }) => input.unresponsive?.has(id) !== true);
     if (first === undefined) return null;
 
     const voter: ClusterMember = { ...first, role: 'voter', promote: false };

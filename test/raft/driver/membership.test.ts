@@ -80,6 +80,22 @@ describe('adding a node', () => {
     expect(leader.dials.map(({ id }) => id)).toContain('n4');
   });
 
+  it.each(['the same leader', 'a new leader'])(
+    'is not promoted by %s while it is connected but silent',
+    (who) => {
+      const cluster = startMemoryCluster(2);
+      const joining = cluster.join('n3');
+      cluster.shouldDeliver = ({ from }) => from !== joining.id;
+      administer(cluster.leader!, { kind: 'add-member', member: newMember('n3') });
+      cluster.runTicks(50);
+      if (who === 'a new leader') cluster.leader!.node.transfer(null);
+      expect(cluster.runTicks(50, () => rolesOf(cluster.at(0))['n3'] !== 'learner')).toBe(false);
+
+      cluster.shouldDeliver = () => true;
+      expect(cluster.runTicks(50, () => rolesOf(joining)['n3'] === 'voter')).toBe(true);
+    },
+  );
+
   it('sends it a snapshot if the start of the log was dropped', () => {
     const cluster = startMemoryCluster(3, {
       settings: { ...TEST_SETTINGS, snapshots: { ...TEST_SETTINGS.snapshots, everyLogBytes: 10_000 } },
