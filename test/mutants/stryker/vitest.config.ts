@@ -5,7 +5,12 @@ import { BaseSequencer, type TestSpecification } from 'vitest/node';
 import { filesToRun, projectOf } from '../../runner/test-files.ts';
 
 const TIER = process.env['TEST_TIER'] ?? 'quick';
-const PARTS = /^test\/raft\/(core|parts|driver|storage|codec)\//;
+/** A broken link usually makes its test wait, so the links' tests need a short timeout. */
+const SUITES = {
+  raft: { files: /^test\/raft\/(core|parts|driver|storage|codec)\//, timeoutMs: 120_000 },
+  links: { files: /^test\/transport\/peers\//, timeoutMs: 6_000 },
+};
+const SUITE = process.env['TEST_SUITE'] === 'links' ? SUITES.links : SUITES.raft;
 const SLOW = /random|small-cases|crashes/;
 
 /** A mutant's run ends at the first failure, so the core's examples come first and the generators last. */
@@ -19,11 +24,12 @@ class QuickFilesFirst extends BaseSequencer {
 
 export default defineConfig({
   test: {
-    include: filesToRun(TIER, []).filter((file) => PARTS.test(file) && projectOf(file) === 'shared'),
+    include: filesToRun(TIER, []).filter((file) => SUITE.files.test(file) && projectOf(file) === 'shared'),
     // This one imports the built package.
     exclude: ['test/raft/core/bare-core-example.test.ts'],
     isolate: false,
-    testTimeout: 120_000,
+    testTimeout: SUITE.timeoutMs,
+    hookTimeout: SUITE.timeoutMs,
     sequence: { sequencer: QuickFilesFirst },
     globalSetup: ['test/runner/environment.ts', 'test/support/run-folder.ts'],
     setupFiles: ['test/support/setup.ts'],
