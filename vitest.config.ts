@@ -12,6 +12,8 @@ const nodeRunsTypeScript = 'typescript' in process.features && process.features.
 const runByNode = { experimental: { viteModuleRunner: !nodeRunsTypeScript, nodeLoader: false } };
 /** Real clusters have real timeouts, so they do not share the cores with simulations. */
 const afterTheOthers = { sequence: { groupOrder: 1 } };
+/** `--maxWorkers` changes only the root's number, so a project must not inherit a copy. 0 unsets it. */
+const workersOfRoot = { maxWorkers: 0 };
 
 /** The file for a JSON report, which CI and the deep run read. */
 const report = process.env['TEST_REPORT'] ?? '';
@@ -45,7 +47,7 @@ export default defineConfig({
         setupFiles: ['test/support/every-chat-in-a-file.ts'],
         env: { TEST_DEPTH: 'default' },
       },
-    ].map((test) => ({ extends: true as const, test })),
+    ].map((test) => ({ extends: true as const, test: { ...test, ...workersOfRoot } })),
     coverage: { provider: 'v8', reporter: ['text-summary', 'html'], include: ['src/**/*.ts'] },
   },
 });
