@@ -1,15 +1,28 @@
 /* A follower gets appends, heartbeats and snapshots from n2, the leader of term 3. */
 
 import fc from 'fast-check';
+import { nodeId } from '../../../../src/base/ordered-log.ts';
 import type { Effect } from '../../../../src/raft/core/effect.ts';
+import type { Entry } from '../../../../src/raft/core/entry.ts';
 import { DiskForgotError } from '../../../../src/raft/core/errors.ts';
 import { logIndex, term } from '../../../../src/raft/core/ids.ts';
 import type { Input } from '../../../../src/raft/core/input.ts';
 import type { Message } from '../../../../src/raft/core/messages.ts';
+import { expectEqual } from '../../../support/expect-equal.ts';
 import { aligned, type Disk } from '../support/disk.ts';
-import { logOf } from '../support/entries.ts';
-import { snapshotOf, voters } from '../support/memberships.ts';
-import { appendEntries, heartbeat, n2, n3, sent, THREE, type Server } from '../support/server.ts';
+import { entryOf } from '../support/entries.ts';
+import { learner, membersEntry, snapshotOf, voters } from '../support/memberships.ts';
+import {
+  appendEntries,
+  ELECTION_TICKS,
+  heartbeat,
+  n1,
+  n2,
+  n3,
+  sent,
+  Server,
+  THREE,
+} from '../support/server.ts';
 import {
   allLogs,
   anyDiskEvent,
@@ -30,17 +43,31 @@ interface FollowerCase {
   readonly own: Terms;
   /** Whether the follower's log is still being written, because n3 has only just sent it in term 2. */
   readonly isUnwritten: boolean;
+  /** The entries that are memberships, as `index/term`. If present, derived state is checked too. */
+  readonly memberships?: readonly string[];
   readonly steps: readonly (Input | DiskEvent)[];
 }
+
+const positionsIn = (...logs: Terms[]): string[] => [
+  ...new Set(logs.flatMap((log) => log.map((it, at) => `${at + 1}/${it}`))),
+];
+
+/** Each membership has a voter of its own. The follower, n1, is a voter, a learner, or no member. */
+const logOf = (terms: Terms, memberships?: readonly string[]): Entry[] =>
+  terms.map((it, at) => {
+    if (!memberships?.includes(`${at + 1}/${it}`)) return entryOf(it, at + 1);
+    const follower = [voters(n1), [learner(n1)], []][(at + it) % 3]!;
+    return membersEntry(it, at + 1, [...follower, ...voters(n2, n3, nodeId(`n${at + 1}${it}`))]);
+  });
 
 /** Whether two logs can coexist: they obey Log Matching, and only the leader creates entries of its term. */
 const canCoexist = (leader: Terms, own: Terms): boolean =>
   own.every((it, at) => (it === leader[at] ? at === 0 || own[at - 1] === leader[at - 1] : it !== TERM));
 
 /** Every input that can be cut from the leader's log. An append commits nothing, or the whole log. */
-function inputsFrom(leader: Terms): Input[] {
+function inputsFrom(leader: Terms, memberships?: readonly string[]): Input[] {
   const last = leader.length;
-  const log = logOf(...leader);
+  const log = logOf(leader, memberships);
   const receive = (message: Message): Input => ({ kind: 'receive', from: n2, message });
 
   const appends = [...product(range(0, last), range(0, last), [...new Set([0, last])])]
@@ -53,7 +80,9 @@ function inputsFrom(leader: Terms): Input[] {
   const heartbeats = range(0, last).map((commit) => receive(heartbeat(TERM, commit)));
   const snapshots = log.map((entry): Input => {
     const meta = snapshotOf(entry.index, entry.term, voters(...THREE));
-    return { kind: 'snapshot-received', from: n2, term: term(TERM), meta };
+    const members =
+      log.slice(0, entry.index).findLast((it) => it.kind === 'members')?.payload ?? meta.members;
+    return { kind: 'snapshot-received', from: n2, term: term(TERM), meta: { ...meta, members } };
   });
   return [...appends, ...heartbeats, ...snapshots];
 }
@@ -68,6 +97,16 @@ export function* allFollowerCases(maxEntries: number): Generator<FollowerCase> {
   }
 }
 
+/** Every single input, with every choice of the entries that are memberships. */
+export function* allMembershipCases(maxEntries: number): Generator<FollowerCase> {
+  for (const [leader, own] of product(allLogs(maxEntries), allLogs(maxEntries))) {
+    if (!canCoexist(leader, own)) continue;
+    for (const choice of product(...positionsIn(leader, own).map((it) => [[], [it]])))
+      for (const input of inputsFrom(leader, choice.flat()))
+        yield { leader, own, isUnwritten: false, memberships: choice.flat(), steps: [input] };
+  }
+}
+
 const canBeUnwritten = (own: Terms): boolean => own.length > 0 && !own.includes(TERM);
 
 /** The follower's log is a beginning of the leader's, and then has a tail of its own. */
@@ -79,8 +118,9 @@ export const anyFollowerCase = fc
     return { leader, own, isUnwritten: isUnwritten && canBeUnwritten(own) };
   })
   .filter(({ leader, own }) => canCoexist(leader, own))
+  .chain((it) => fc.subarray(positionsIn(it.leader, it.own)).map((memberships) => ({ ...it, memberships })))
   .chain((logs) => {
-    const step = fc.oneof(fc.constantFrom(...inputsFrom(logs.leader)), anyDiskEvent);
+    const step = fc.oneof(fc.constantFrom(...inputsFrom(logs.leader, logs.memberships)), anyDiskEvent);
     return fc.array(step, { minLength: 3, maxLength: 10 }).map((steps) => ({ ...logs, steps }));
   });
 
@@ -116,10 +156,28 @@ function claimsOf(input: Input | DiskEvent, matched: number): { commit: number; 
   return { commit: message.leaderCommit, verified };
 }
 
-export function runFollowerCase({ leader, own, isUnwritten, steps }: FollowerCase): void {
-  const node = new StoredServer({ log: isUnwritten ? [] : logOf(...own) });
+/** A new server with the same snapshot and log. It learns the commit index from an empty append. */
+function rebuilt({ core: { snapshot, base, log, commitIndex } }: Server): Server {
+  const entries = range(log.firstIndex, log.lastIndex).map((index) => log.entryAt(logIndex(index)));
+  const server = new Server({ snapshot, log: entries, term: TERM, options: { base } });
+  server.receive(n2, appendEntries(TERM, { index: log.lastIndex, term: log.lastTerm }, [], commitIndex));
+  return server;
+}
+
+function derivedState({ core }: Server) {
+  const { membership, membershipIndex, membershipCommitted, standing, uncommittedBytes } = core;
+  return { membership, membershipIndex, membershipCommitted, standing, uncommittedBytes };
+}
+
+/** Whom a server asks for pre-votes after its timeout. That also depends on its previous membership. */
+const askedVoters = (server: Server) =>
+  server.tick(ELECTION_TICKS).flatMap((effect) => (effect.kind === 'send' ? effect.to : []));
+
+export function runFollowerCase({ leader, own, isUnwritten, memberships, steps }: FollowerCase): void {
+  const log = logOf(own, memberships);
+  const node = new StoredServer({ log: isUnwritten ? [] : log });
   if (isUnwritten)
-    node.step({ kind: 'receive', from: n3, message: appendEntries(2, { index: 0, term: 0 }, logOf(...own)) });
+    node.step({ kind: 'receive', from: n3, message: appendEntries(2, { index: 0, term: 0 }, log) });
 
   let leaderCommit = 0;
   let acknowledged = -1;
@@ -154,7 +212,9 @@ export function runFollowerCase({ leader, own, isUnwritten, steps }: FollowerCas
       acknowledged = Math.max(acknowledged, matchIndex);
     }
     check(acknowledged <= matchedOnDisk(leader, node.disk), 'what it has acknowledged is on disk, and stays');
+    if (memberships) expectEqual(derivedState(node.server), derivedState(rebuilt(node.server)));
   }
 
   check(acknowledged >= owed, 'it acknowledges whatever fits its log');
+  if (memberships) expectEqual(askedVoters(node.server), askedVoters(rebuilt(node.server)));
 }

@@ -6,7 +6,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { randomRuns } from '../../../support/test-depth.ts';
-import { allFollowerCases, anyFollowerCase, runFollowerCase } from './follower.ts';
+import { allFollowerCases, allMembershipCases, anyFollowerCase, runFollowerCase } from './follower.ts';
 import {
   acknowledgements,
   allLeaderCases,
@@ -26,6 +26,12 @@ describe("a follower acknowledges and commits only the leader's entries, and ack
 
   it('in sampled cases of up to ten steps, with a leader of up to six entries', () => {
     fc.assert(fc.property(anyFollowerCase, runFollowerCase), SAMPLES);
+  });
+});
+
+describe("a follower's membership equals that of a new core with the same snapshot and log", () => {
+  it('in all 5,858 cases of one input, on logs of up to two commands or memberships', () => {
+    expect(runAll(allMembershipCases(2), runFollowerCase)).toBe(5_858);
   });
 });
 
