@@ -6,6 +6,7 @@
  * To add a version:
  * 1. Append a row with `isReleased: false` and the next snapshot format. If such a row exists, add your
  *    feature to it instead. A released version is supported for ever, so features share one.
+ *    Add a new version to `upgradeTo` in `test/simulation/oracle/reference-chat.ts` too.
  * 2. Make every change in behavior depend on a feature of that row. `commands/rooms/topic.ts` has the steps.
  * 3. Test it with `chatWithNextRules()`. Nodes refuse the row's features, and omit them from the help. To try
  *    them, start a new cluster from `test/support/trial-copy.sh`, whose data may become unreadable later.

@@ -107,7 +107,7 @@ export class StepFitter {
         return {
           connection,
           number: this.#number(connection, number ?? 1),
-          body: this.#conversationCommand(connection, body),
+          body: this.#conversationCommand(connection, this.#withTicket(connection, body)),
         };
     }
   }
@@ -172,6 +172,15 @@ export class StepFitter {
     // Pick a recent message, because older ones have been trimmed.
     const last = this.#chat.machine.conversations()?.last ?? 0;
     return { ...body, message: messageId(Math.max(1, last - (body.message % 12) + 1)) };
+  }
+
+  /** Gives a file the sender's upload ticket, as a node does once the rules check tickets. */
+  #withTicket(connection: TestConnection, body: CommandBody): CommandBody {
+    if (body.kind !== 'file' && body.kind !== 'answer') return body;
+    const account = this.#chat.view(connection)?.account?.index;
+    const clusterMs = this.#chat.machine.files()?.ticketClusterMs;
+    if (account === undefined || clusterMs === undefined) return body;
+    return { ticket: { account, clusterMs }, ...body };
   }
 
   /** Fills in the account's current credential, but keeps the drawn `passwordMatches`. */

@@ -6,15 +6,14 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { recomputeBytes } from '../../../src/chat/state/chat-state.ts';
-import { RULES } from '../../../src/chat/versions.ts';
-import { randomRuns } from '../../support/test-depth.ts';
+import { NEXT_RULES } from '../../support/next-rules.ts';
 import { applyStep, TIGHT_LIMITS } from '../random-log.ts';
 import { Situations } from '../situations.ts';
 import { copyOf } from '../snapshot/snapshot-helpers.ts';
 import { checkConversations } from './conversation-invariants.ts';
 import { withGroupsAndMarks } from './random-groups-and-marks.ts';
 import { withRanks } from './random-ranks.ts';
-import { randomMetadataLog, ModelCheckedChat } from './random-conversations.ts';
+import { randomMetadataLog, ModelCheckedChat, newestAnd } from './random-conversations.ts';
 
 /** Limits that are high enough for commands to succeed more often than under `TIGHT_LIMITS`. */
 const LOOSE_LIMITS = {
@@ -33,16 +32,16 @@ const randomLog = withGroupsAndMarks(withRanks(randomMetadataLog));
 const COMMANDS = ['talk', 'star', 'unread', 'unsay', 'answer', 'room', 'limit-chat'];
 const REFUSALS = ['talk-stays', 'talk-of-two', 'limit-in-use'];
 
-describe('write permissions, group conversations, marks and purges on random logs', () => {
+describe.each(newestAnd(5))('group conversations and marks on version $version', ({ version, share }) => {
   it('match the reference model across an upgrade from version 4', () => {
     const reached = new Situations();
     reached.assert(
       fc.property(randomLog, fc.nat(60), (steps, splitAt) => {
-        const run = new ModelCheckedChat(LOOSE_LIMITS, RULES);
+        const run = new ModelCheckedChat(LOOSE_LIMITS);
         run.upgradeTo(4);
 
         for (const [position, step] of steps.entries()) {
-          if (position === splitAt) run.upgradeToVersion6();
+          if (position === splitAt) run.upgradeTo(version);
           run.play([step]);
           if (position % 8 === 0) run.checker.compareViews();
         }
@@ -50,7 +49,7 @@ describe('write permissions, group conversations, marks and purges on random log
         run.checker.compareViews();
         reached.addAll(run.checker.outcomes);
       }),
-      randomRuns(180),
+      share(180),
       [...COMMANDS, ...REFUSALS],
     );
   });
@@ -58,14 +57,14 @@ describe('write permissions, group conversations, marks and purges on random log
   it('survive a snapshot, after which both replicas stay identical', () => {
     fc.assert(
       fc.property(randomLog, fc.nat(300), (steps, splitAt) => {
-        const run = new ModelCheckedChat(LOOSE_LIMITS, RULES);
-        run.upgradeTo(5);
+        const run = new ModelCheckedChat(LOOSE_LIMITS);
+        run.upgradeTo(version);
         run.play(steps.slice(0, splitAt));
         const { machine } = run.chat;
         expect(machine.recomputeHash()).toBe(machine.stateHash());
         expect(recomputeBytes(machine.freeze())).toBe(machine.memoryUse().usedBytes);
 
-        const restored = run.chat.withMachine(copyOf(machine));
+        const restored = run.chat.withMachine(copyOf(machine, NEXT_RULES));
         expect(restored.machine.stateHash()).toBe(machine.stateHash());
 
         const stepsBeforeSnapshot = run.steps.length;
@@ -76,7 +75,7 @@ describe('write permissions, group conversations, marks and purges on random log
         expect(machine.recomputeHash()).toBe(machine.stateHash());
         checkConversations(restored.machine, run.checker.model.state.conversations!.pins);
       }),
-      { numRuns: randomRuns(15) },
+      { numRuns: share(15) },
     );
   });
 });

@@ -2,27 +2,25 @@
 
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { RULES } from '../../../src/chat/versions.ts';
 import { recomputeBytes } from '../../../src/chat/state/chat-state.ts';
-import { randomRuns } from '../../support/test-depth.ts';
+import { NEXT_RULES } from '../../support/next-rules.ts';
 import { applyStep, TIGHT_LIMITS } from '../random-log.ts';
 import { Situations } from '../situations.ts';
 import { copyOf } from '../snapshot/snapshot-helpers.ts';
 import { checkConversations } from './conversation-invariants.ts';
-import { randomMetadataLog, ModelCheckedChat } from './random-conversations.ts';
+import { randomMetadataLog, ModelCheckedChat, newestAnd } from './random-conversations.ts';
 import { expectEqual } from '../../support/expect-equal.ts';
 
 /** Limits that are high enough for commands to succeed more often than under `TIGHT_LIMITS`. */
 const LOOSE_LIMITS = { ...TIGHT_LIMITS, storedMessages: 60, mailboxMessages: 15, outstandingPerClient: 50 };
-const RUNS = { numRuns: randomRuns(60) };
 
 /** The commands that must succeed in some run, and the refusals that must occur. */
 const COMMANDS = ['reply', 'notice', 'react', 'unreact', 'pin', 'unpin', 'file', 'edit', 'erase'];
 const REFUSALS = ['file-sent', 'file-too-large', 'not-your-message'];
 
-describe.each([5, 6])(
-  'replies, notices, reactions and pins on random logs of rules version %i',
-  (version) => {
+describe.each(newestAnd(6))(
+  'replies, notices, reactions and pins on random logs of rules version $version',
+  ({ version, share }) => {
     it("match the reference model in results and in every user's view", () => {
       const reached = new Situations();
       reached.assert(
@@ -31,7 +29,7 @@ describe.each([5, 6])(
           fc.nat(30),
           fc.constantFrom(TIGHT_LIMITS, LOOSE_LIMITS),
           (log, splitAt, limits) => {
-            const run = new ModelCheckedChat(limits, RULES);
+            const run = new ModelCheckedChat(limits);
             run.play(log.slice(0, splitAt));
             run.upgradeTo(version);
             // Comparing every user's view is slow, so do it only every 16 steps.
@@ -43,7 +41,7 @@ describe.each([5, 6])(
             reached.addAll(run.checker.outcomes);
           },
         ),
-        randomRuns(240),
+        share(480),
         [...COMMANDS, ...REFUSALS],
       );
     });
@@ -51,12 +49,12 @@ describe.each([5, 6])(
     it('survive a snapshot, after which both replicas stay identical', () => {
       fc.assert(
         fc.property(randomMetadataLog, fc.nat(200), (log, splitAt) => {
-          const run = new ModelCheckedChat(LOOSE_LIMITS, RULES);
+          const run = new ModelCheckedChat(LOOSE_LIMITS);
           run.upgradeTo(version);
           run.play(log.slice(0, splitAt));
 
           const { machine } = run.chat;
-          const restored = run.chat.withMachine(copyOf(machine, RULES));
+          const restored = run.chat.withMachine(copyOf(machine, NEXT_RULES));
 
           const stepsBeforeSnapshot = run.steps.length;
           for (const step of log.slice(splitAt)) {
@@ -70,7 +68,7 @@ describe.each([5, 6])(
           expect(recomputeBytes(machine.freeze())).toBe(machine.memoryUse().usedBytes);
           checkConversations(restored.machine, run.checker.model.state.conversations!.pins);
         }),
-        RUNS,
+        { numRuns: share(120) },
       );
     });
   },

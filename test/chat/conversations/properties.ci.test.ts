@@ -2,18 +2,17 @@
 
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { RULES } from '../../../src/chat/versions.ts';
 import { recomputeBytes } from '../../../src/chat/state/chat-state.ts';
 import { applyStep, TIGHT_LIMITS } from '../random-log.ts';
-import { randomRuns } from '../../support/test-depth.ts';
+import { NEXT_RULES } from '../../support/next-rules.ts';
 import { Situations } from '../situations.ts';
 import { copyOf } from '../snapshot/snapshot-helpers.ts';
 import { checkConversations } from './conversation-invariants.ts';
-import { randomConversationLog, ModelCheckedChat } from './random-conversations.ts';
+import { randomConversationLog, ModelCheckedChat, newestAnd } from './random-conversations.ts';
 import { expectEqual } from '../../support/expect-equal.ts';
 
 /** Remove `endOnFailure` to shrink a failing log, which may take minutes. */
-const RUNS = { numRuns: randomRuns(100), endOnFailure: true };
+const withoutShrinking = (numRuns: number) => ({ numRuns, endOnFailure: true });
 
 /** Limits that are high enough for commands to succeed more often than under `TIGHT_LIMITS`. */
 const LOOSE_LIMITS = {
@@ -44,7 +43,7 @@ const snapshotProperty = (version: number) =>
     run.upgradeTo(version);
     run.play(log.slice(upgradeAt, upgradeAt + stepsUntilSnapshot));
 
-    const restored = run.chat.withMachine(copyOf(run.chat.machine, RULES));
+    const restored = run.chat.withMachine(copyOf(run.chat.machine, NEXT_RULES));
     expect(restored.machine.stateHash()).toBe(run.chat.machine.stateHash());
 
     const stepsBeforeSnapshot = run.steps.length;
@@ -73,7 +72,7 @@ const COMMANDS = [
 const REFUSALS = ['too-many-rooms', 'room-full', 'rooms-owned', 'unread-in-all'];
 
 describe('conversations on random logs', () => {
-  it("match the reference model in results and in every user's view", () => {
+  it.each(newestAnd(3))('match the reference model on version $version', ({ version, share }) => {
     const reached = new Situations();
     reached.assert(
       fc.property(
@@ -82,14 +81,14 @@ describe('conversations on random logs', () => {
         fc.nat(80),
         fc.constantFrom(TIGHT_LIMITS, LOOSE_LIMITS),
         fc.infiniteStream(conversationLimits),
-        (log, upgradeAt, version3At, limits, laterLimits) => {
+        (log, upgradeAt, secondUpgradeAt, limits, laterLimits) => {
           const run = new ModelCheckedChat(limits);
           run.play(log.slice(0, upgradeAt));
           run.upgradeTo(2);
 
           for (const [position, step] of log.slice(upgradeAt).entries()) {
-            // `version3At` counts from the upgrade to version 2.
-            if (position === version3At) run.upgradeToVersion3();
+            // `secondUpgradeAt` counts from the upgrade to version 2.
+            if (position === secondUpgradeAt) run.upgradeTo(version);
             if (position % 20 === 10) run.configure(laterLimits.next().value);
             run.play([step]);
             if (position % 8 === 0) run.checker.compareViews();
@@ -98,14 +97,14 @@ describe('conversations on random logs', () => {
           reached.addAll(run.checker.outcomes);
         },
       ),
-      randomRuns(480),
+      share(480),
       [...COMMANDS, ...REFUSALS],
     );
   });
 
-  it('keep their invariants, state hash and size', () => {
+  it.each(newestAnd(6))('keep their invariants, hash and size on version $version', ({ version, share }) => {
     fc.assert(
-      fc.property(randomConversationLog, fc.nat(40), fc.constantFrom(5, 6), (log, upgradeAt, version) => {
+      fc.property(randomConversationLog, fc.nat(40), (log, upgradeAt) => {
         const run = new ModelCheckedChat();
         run.play(log.slice(0, upgradeAt));
         run.upgradeTo(version);
@@ -119,14 +118,14 @@ describe('conversations on random logs', () => {
         checkConversations(machine);
         expect(recomputeBytes(machine.freeze())).toBe(machine.memoryUse().usedBytes);
       }),
-      RUNS,
+      withoutShrinking(share(100)),
     );
   });
 
-  it.each([5, 6])(
-    'survive a snapshot under version %i, after which both replicas stay identical',
-    (version) => {
-      fc.assert(snapshotProperty(version), RUNS);
+  it.each(newestAnd(5))(
+    'survive a snapshot under version $version, after which both replicas stay identical',
+    ({ version, share }) => {
+      fc.assert(snapshotProperty(version), withoutShrinking(share(200)));
     },
   );
 

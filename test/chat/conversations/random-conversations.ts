@@ -6,13 +6,10 @@ import { Chat, n1, n2, type TestConnection } from '../harness.ts';
 import { randomPeople } from '../people/random-people.ts';
 import { randomLog, TIGHT_LIMITS, type RawStep, type Step } from '../random-log.ts';
 import { ChatMachine } from '../../../src/chat/chat-machine.ts';
-import { RULES, type Rules } from '../../../src/chat/versions.ts';
 import type { ChatLimits } from '../../../src/chat/state/records.ts';
-import {
-  DEFAULT_CONVERSATION_LIMITS,
-  type ConversationLimits,
-} from '../../../src/chat/state/conversation.ts';
-import { VERSION_WITH } from '../../../src/chat/version-table.ts';
+import type { ConversationLimits } from '../../../src/chat/state/conversation.ts';
+import { NEXT, NEXT_RULES } from '../../support/next-rules.ts';
+import { randomRuns } from '../../support/test-depth.ts';
 import { ModelChecker } from './model-checker.ts';
 
 /** Conversation limits that are low enough for random logs to reach. */
@@ -163,6 +160,12 @@ export const randomMetadataLog: fc.Arbitrary<readonly RawStep[]> = fc
     ).flat(),
   );
 
+/** The newest version of the rules, even if unreleased, and an old one. `share` divides the runs. */
+export const newestAnd = (oldVersion: number) => [
+  { version: NEXT, share: (runs: number) => randomRuns(Math.ceil((runs * 2) / 3)) },
+  { version: oldVersion, share: (runs: number) => randomRuns(Math.ceil(runs / 3)) },
+];
+
 /** Plays random logs on a chat, and checks each step against the reference model. Starts on version 1. */
 export class ModelCheckedChat {
   readonly chat: Chat;
@@ -171,8 +174,8 @@ export class ModelCheckedChat {
   /** The steps that have run, as adapted. A replica can repeat them. */
   readonly steps: Step[] = [];
 
-  constructor(limits: Partial<ChatLimits> = TIGHT_LIMITS, rules: readonly Rules[] = RULES) {
-    this.chat = new Chat(limits, { version: 1, machine: new ChatMachine({ rules }) });
+  constructor(limits: Partial<ChatLimits> = TIGHT_LIMITS) {
+    this.chat = new Chat(limits, { version: 1, machine: new ChatMachine({ rules: NEXT_RULES }) });
     this.checker = new ModelChecker(this.chat, limits);
     this.#fitter = new StepFitter(this.chat);
   }
@@ -187,42 +190,16 @@ export class ModelCheckedChat {
     }
   }
 
-  /**
-   * Upgrades the chat and the model from version 1. Version 2 added conversations, 3 account management, 4
-   * message metadata, 5 write permissions, and 6 incremental account deletion. Also sets
-   * `TIGHT_CONVERSATION_LIMITS`.
-   */
+  /** Upgrades the chat and the model. The upgrade from version 1 also sets `TIGHT_CONVERSATION_LIMITS`. */
   upgradeTo(version: number): void {
+    const hadConversations = this.chat.machine.conversations() !== null;
     this.chat.machine.behaviourChanged(version);
-    this.checker.model.enableVersion2(DEFAULT_CONVERSATION_LIMITS);
-    if (version > 2) this.checker.model.enableVersion3();
-    if (version > 3) this.checker.model.enableVersion4();
-    if (version > 4) this.checker.model.enableVersion5();
-    if (version > 5) this.checker.model.enableVersion6();
-    this.configure(TIGHT_CONVERSATION_LIMITS);
+    this.checker.model.upgradeTo(version);
+    if (!hadConversations) this.configure(TIGHT_CONVERSATION_LIMITS);
   }
 
   configure(limits: ConversationLimits): void {
     const body = { kind: 'configure' as const, limits };
     this.checker.apply({ kind: 'command', connection: { node: n1, number: 0 }, number: null, body });
-  }
-
-  /** Upgrades from version 3 to 4. */
-  upgradeToVersion4(): void {
-    this.chat.machine.behaviourChanged(VERSION_WITH.messageMetadata);
-    this.checker.model.enableVersion4();
-  }
-
-  /** Upgrades from version 4 to 6, the newest that this class models. */
-  upgradeToVersion6(): void {
-    this.chat.machine.behaviourChanged(6);
-    this.checker.model.enableVersion5();
-    this.checker.model.enableVersion6();
-  }
-
-  /** Upgrades from version 2 to 3. */
-  upgradeToVersion3(): void {
-    this.chat.machine.behaviourChanged(VERSION_WITH.people);
-    this.checker.model.enableVersion3();
   }
 }

@@ -5,15 +5,14 @@
 
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { RULES } from '../../../src/chat/versions.ts';
 import { recomputeBytes } from '../../../src/chat/state/chat-state.ts';
-import { randomRuns } from '../../support/test-depth.ts';
+import { NEXT_RULES } from '../../support/next-rules.ts';
 import { applyStep, TIGHT_LIMITS } from '../random-log.ts';
 import { Situations } from '../situations.ts';
 import { copyOf } from '../snapshot/snapshot-helpers.ts';
 import { checkConversations } from './conversation-invariants.ts';
 import { withRanks } from './random-ranks.ts';
-import { randomConversationLog, ModelCheckedChat } from './random-conversations.ts';
+import { randomConversationLog, ModelCheckedChat, newestAnd } from './random-conversations.ts';
 
 /** Limits that are high enough for commands to succeed more often than under `TIGHT_LIMITS`. */
 const LOOSE_LIMITS = {
@@ -32,7 +31,7 @@ const randomRankLog = withRanks(randomConversationLog);
 const COMMANDS = ['rank', 'room', 'invite', 'hand-on', 'notify', 'profile', 'welcome'];
 const REFUSALS = ['not-an-operator', 'not-the-owner', 'room-full'];
 
-describe('ranks, notification levels and room settings on random logs', () => {
+describe.each(newestAnd(4))('ranks and room settings on version $version', ({ version, share }) => {
   it("match the reference model in results and in every user's view", () => {
     const reached = new Situations();
     reached.assert(
@@ -41,11 +40,11 @@ describe('ranks, notification levels and room settings on random logs', () => {
         fc.nat(60),
         fc.constantFrom(TIGHT_LIMITS, LOOSE_LIMITS),
         (steps, splitAt, limits) => {
-          const run = new ModelCheckedChat(limits, RULES);
+          const run = new ModelCheckedChat(limits);
           run.upgradeTo(3);
 
           for (const [position, step] of steps.entries()) {
-            if (position === splitAt) run.upgradeToVersion4();
+            if (position === splitAt) run.upgradeTo(version);
             run.play([step]);
             if (position % 8 === 0) run.checker.compareViews();
           }
@@ -53,7 +52,7 @@ describe('ranks, notification levels and room settings on random logs', () => {
           reached.addAll(run.checker.outcomes);
         },
       ),
-      randomRuns(360),
+      share(360),
       [...COMMANDS, ...REFUSALS],
     );
   });
@@ -61,15 +60,14 @@ describe('ranks, notification levels and room settings on random logs', () => {
   it('survive a snapshot, after which both replicas stay identical', () => {
     fc.assert(
       fc.property(randomRankLog, fc.nat(200), (steps, splitAt) => {
-        const run = new ModelCheckedChat(LOOSE_LIMITS, RULES);
-        run.upgradeTo(3);
-        run.upgradeToVersion4();
+        const run = new ModelCheckedChat(LOOSE_LIMITS);
+        run.upgradeTo(version);
         run.play(steps.slice(0, splitAt));
         const { machine } = run.chat;
         expect(machine.recomputeHash()).toBe(machine.stateHash());
         expect(recomputeBytes(machine.freeze())).toBe(machine.memoryUse().usedBytes);
 
-        const restored = run.chat.withMachine(copyOf(machine, RULES));
+        const restored = run.chat.withMachine(copyOf(machine, NEXT_RULES));
         expect(restored.machine.stateHash()).toBe(machine.stateHash());
 
         const stepsBeforeSnapshot = run.steps.length;
@@ -80,7 +78,7 @@ describe('ranks, notification levels and room settings on random logs', () => {
         expect(machine.recomputeHash()).toBe(machine.stateHash());
         checkConversations(restored.machine);
       }),
-      { numRuns: randomRuns(30) },
+      { numRuns: share(30) },
     );
   });
 });

@@ -7,9 +7,8 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { CommandBody } from '../../../src/chat/commands/index.ts';
-import { RULES } from '../../../src/chat/versions.ts';
 import { recomputeBytes } from '../../../src/chat/state/chat-state.ts';
-import { randomRuns } from '../../support/test-depth.ts';
+import { NEXT_RULES } from '../../support/next-rules.ts';
 import { create, n1, type TestConnection } from '../harness.ts';
 import { applyStep, TIGHT_LIMITS } from '../random-log.ts';
 import { Situations } from '../situations.ts';
@@ -19,6 +18,7 @@ import { withHooks } from './random-hooks.ts';
 import {
   randomConversationLog,
   ModelCheckedChat,
+  newestAnd,
   TIGHT_CONVERSATION_LIMITS,
 } from './random-conversations.ts';
 
@@ -28,10 +28,10 @@ const LOOSE_LIMITS = { ...TIGHT_LIMITS, accounts: 8, storedMessages: 80, outstan
 /** Raises the member limit, because webhook bots count as room members. */
 const CONVERSATION_LIMITS = { ...TIGHT_CONVERSATION_LIMITS, roomMembers: 6 };
 
-/** A chat under version 4 of the rules, with push enabled and two webhooks in #hall. */
-function chatWithWebhooks(limits: typeof LOOSE_LIMITS = LOOSE_LIMITS): ModelCheckedChat {
-  const run = new ModelCheckedChat(limits, RULES);
-  run.upgradeTo(4);
+/** A chat with push enabled and two webhooks in #hall. */
+function chatWithWebhooks(version: number, limits: typeof LOOSE_LIMITS = LOOSE_LIMITS): ModelCheckedChat {
+  const run = new ModelCheckedChat(limits);
+  run.upgradeTo(version);
   const [node, ann] = [
     { node: n1, number: 0 },
     { node: n1, number: 9 },
@@ -60,12 +60,12 @@ const randomHookLog = withHooks(randomConversationLog).map((steps) =>
 const COMMANDS = ['hook', 'post', 'push', 'unpush', 'end-push'];
 const REFUSALS = ['bot-taken', 'code-taken', 'no-hook', 'push-off'];
 
-describe('webhooks and push notifications on random logs', () => {
+describe.each(newestAnd(4))('webhooks and notifications on version $version', ({ version, share }) => {
   it('match the reference model', () => {
     const reached = new Situations();
     reached.assert(
       fc.property(randomHookLog, fc.constantFrom(TIGHT_LIMITS, LOOSE_LIMITS), (steps, limits) => {
-        const run = chatWithWebhooks(limits);
+        const run = chatWithWebhooks(version, limits);
         for (const [position, step] of steps.entries()) {
           run.play([step]);
           if (position % 8 === 0) run.checker.compareViews();
@@ -73,7 +73,7 @@ describe('webhooks and push notifications on random logs', () => {
         run.checker.compareViews();
         reached.addAll(run.checker.outcomes);
       }),
-      randomRuns(240),
+      share(240),
       [...COMMANDS, ...REFUSALS],
     );
   });
@@ -81,13 +81,13 @@ describe('webhooks and push notifications on random logs', () => {
   it('survive a snapshot, after which both replicas stay identical', () => {
     fc.assert(
       fc.property(randomHookLog, fc.nat(200), (steps, snapshotAt) => {
-        const run = chatWithWebhooks();
+        const run = chatWithWebhooks(version);
         run.play(steps.slice(0, snapshotAt));
         const { machine } = run.chat;
         expect(machine.recomputeHash()).toBe(machine.stateHash());
         expect(recomputeBytes(machine.freeze())).toBe(machine.memoryUse().usedBytes);
 
-        const restored = run.chat.withMachine(copyOf(machine, RULES));
+        const restored = run.chat.withMachine(copyOf(machine, NEXT_RULES));
         expect(restored.machine.stateHash()).toBe(machine.stateHash());
 
         const stepsBeforeSnapshot = run.steps.length;
@@ -98,7 +98,7 @@ describe('webhooks and push notifications on random logs', () => {
         expect(machine.recomputeHash()).toBe(machine.stateHash());
         checkConversations(restored.machine);
       }),
-      { numRuns: randomRuns(30) },
+      { numRuns: share(30) },
     );
   });
 });

@@ -5,7 +5,6 @@
  */
 
 import type { ChatCommand, CommandBody } from '../../../src/chat/commands/index.ts';
-import { DEFAULT_CONVERSATION_LIMITS } from '../../../src/chat/state/conversation.ts';
 import type { ChatLimits } from '../../../src/chat/state/records.ts';
 import type { ChatResult } from '../../../src/chat/state/result.ts';
 import type { MessageId } from '../../../src/chat/ids.ts';
@@ -80,20 +79,12 @@ export class HiddenContent {
   constructor(limits: ChatLimits, rules: number, hasPreviews: boolean) {
     this.#hasPreviews = hasPreviews;
     this.#model = new ReferenceChat(limits);
-    this.#model.enableVersion2(DEFAULT_CONVERSATION_LIMITS);
-    this.#model.enableVersion3();
+    this.#model.upgradeTo(rules);
     this.#conversations = this.#model.state.conversations!;
-    this.upgrade(rules);
   }
 
   upgrade(rules: number): void {
-    if (rules >= 4) this.#model.enableVersion4();
-    if (rules >= 5) this.#model.enableVersion5();
-    if (rules >= 6) this.#model.enableVersion6();
-    if (rules >= 7) this.#model.enableVersion7();
-    if (rules >= 8) this.#model.enableVersion8();
-    if (rules >= 9) this.#model.enableVersion9();
-    if (rules >= 10) this.#model.state.conversations?.enableVersion10();
+    this.#model.upgradeTo(rules);
   }
 
   /** Others' content that the observer could read only before this call counts as hidden. */

@@ -1,4 +1,4 @@
-import type { ConversationLimits } from '../../../src/chat/state/conversation.ts';
+import { DEFAULT_CONVERSATION_LIMITS } from '../../../src/chat/state/conversation.ts';
 import { plainText } from '../../../src/chat/bytes/byte-writer.ts';
 import type { ChatCommand, CommandBody } from '../../../src/chat/commands/index.ts';
 import type { ChatLimits } from '../../../src/chat/state/records.ts';
@@ -77,58 +77,50 @@ export class ReferenceChat {
     this.state.conversations?.nodeEnded(node);
   }
 
-  /** Version 2 of the rules: new messages belong to conversations. */
-  enableVersion2(limits: ConversationLimits): void {
-    this.state.conversations = new ReferenceConversations(this.state, limits);
+  /** Raises the version of the rules, through each one in between. @throws if the model lacks one. */
+  upgradeTo(version: number): void {
+    for (let next = versionOf(this.state) + 1; next <= version; next += 1) this.#enable(next);
   }
 
-  /** Version 3: per-user quotas and operator commands. */
-  enableVersion3(): void {
+  #enable(version: number): void {
     const { state } = this;
-    if (state.conversations !== null) state.quotas ??= new ReferenceQuotas(state, state.conversations);
-  }
+    state.conversations ??= new ReferenceConversations(state, DEFAULT_CONVERSATION_LIMITS);
+    const { conversations } = state;
 
-  /** Version 4: replies, notices, files, pins, ranks and webhooks. */
-  enableVersion4(): void {
-    const { state } = this;
-    if (state.conversations === null) return;
-    state.conversations.hasVersion4 = true;
-  }
-
-  /** Version 5: write permissions in rooms. */
-  enableVersion5(): void {
-    const { conversations } = this.state;
-    if (conversations !== null) conversations.hasVersion5 = true;
-  }
-
-  /** Version 6: deleted accounts leave their rooms in steps. */
-  enableVersion6(): void {
-    const { conversations } = this.state;
-    if (conversations !== null) conversations.departing ??= new Map();
-  }
-
-  /** Version 7: administrators, and withdrawn invitations. */
-  enableVersion7(): void {
-    const { conversations, accounts } = this.state;
-    if (conversations === null) return;
-    conversations.hasVersion7 = true;
-    for (let index = 1; index <= this.state.accountsEver; index += 1)
-      if (accounts.get(index)?.bannedBy !== null) voidInvitations(conversations, index);
-  }
-
-  /** Version 8: added members, and rules that pass over deactivated accounts. */
-  enableVersion8(): void {
-    const { conversations } = this.state;
-    if (conversations !== null) conversations.hasVersion8 = true;
-  }
-
-  /** Version 9: corrected clocks, fewer edits by webhooks, abandoned rooms and full purges. */
-  enableVersion9(): void {
-    const { conversations } = this.state;
-    if (conversations === null || conversations.hasVersion9) return;
-    conversations.hasVersion9 = true;
-    conversations.hooks.endEditsOfLockedOut();
-    this.state.cleanup = new ReferenceCleanup(this.state, conversations);
+    switch (version) {
+      case 2: // New messages belong to conversations.
+        return;
+      case 3: // Per-user quotas and operator commands.
+        state.quotas = new ReferenceQuotas(state, conversations);
+        return;
+      case 4: // Replies, notices, files, pins, ranks and webhooks.
+        conversations.hasVersion4 = true;
+        return;
+      case 5: // Write permissions in rooms.
+        conversations.hasVersion5 = true;
+        return;
+      case 6: // Deleted accounts leave their rooms in steps.
+        conversations.departing = new Map();
+        return;
+      case 7: // Administrators, and withdrawn invitations.
+        conversations.hasVersion7 = true;
+        for (let index = 1; index <= state.accountsEver; index += 1)
+          if (state.accounts.get(index)?.bannedBy !== null) voidInvitations(conversations, index);
+        return;
+      case 8: // Added members, and rules that pass over deactivated accounts.
+        conversations.hasVersion8 = true;
+        return;
+      case 9: // Corrected clocks, fewer edits by webhooks, abandoned rooms and full purges.
+        conversations.hasVersion9 = true;
+        conversations.hooks.endEditsOfLockedOut();
+        state.cleanup = new ReferenceCleanup(state, conversations);
+        return;
+      case 10: // Sign-outs, and open rooms that outlive their last member's account.
+        conversations.hasVersion10 = true;
+        return;
+      default:
+        throw new Error(`The reference model lacks version ${version}. Add it here and to versionOf.`);
+    }
   }
 
   /** `atMs` is the cluster time. `machineResult` comes from a real machine that applied the same log. */

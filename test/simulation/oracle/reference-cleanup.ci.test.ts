@@ -8,14 +8,13 @@ import { expect, it } from 'vitest';
 import type { CommandBody } from '../../../src/chat/commands/index.ts';
 import { accountIndex, clientKey, conversationIndex } from '../../../src/chat/ids.ts';
 import type { OperatorCommand } from '../../../src/chat/operator/index.ts';
-import { DEFAULT_CONVERSATION_LIMITS } from '../../../src/chat/state/conversation.ts';
 import { ModelChecker } from '../../chat/conversations/model-checker.ts';
 import { send, type TestConnection } from '../../chat/harness.ts';
 import { NODE, inspectedChat } from '../../chat/inspected-chat.ts';
 import { Dice } from '../../chat/privacy/dice.ts';
 import { Situations } from '../../chat/situations.ts';
 import { copyOf } from '../../chat/snapshot/snapshot-helpers.ts';
-import { NEXT_RULES } from '../../support/next-rules.ts';
+import { NEXT, NEXT_RULES } from '../../support/next-rules.ts';
 import { randomRuns } from '../../support/test-depth.ts';
 import { checkNothingIsLost } from './full-chat-checks.ts';
 import type { ReferenceConversations } from './reference-conversations.ts';
@@ -31,9 +30,7 @@ function refusingChat() {
   const apply = (connection: TestConnection, body: CommandBody, number: number | null = null): void =>
     checker.apply({ kind: 'command', connection, number, body });
 
-  model.enableVersion2(DEFAULT_CONVERSATION_LIMITS);
-  for (const version of [3, 4, 5, 6, 7, 8, 9] as const) model[`enableVersion${version}`]();
-  model.state.conversations!.enableVersion10();
+  model.upgradeTo(NEXT);
   apply(NODE, { kind: 'when-full', mode: 'refuse' });
   return { chat, checker, model, conversations: model.state.conversations!, apply };
 }

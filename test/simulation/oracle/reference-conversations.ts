@@ -356,10 +356,6 @@ export class ReferenceConversations {
     conversation.status = this.linesOf(conversation).length === 0 ? 'gone' : 'ended';
   }
 
-  enableVersion10(): void {
-    this.hasVersion10 = true;
-  }
-
   /** Closes a room without members. `lastUser` has just left it, when it had `lineCount` lines. */
   close(room: RefRoom, lastUser: number, lineCount: number, isDeleted: boolean): void {
     this.end(room);

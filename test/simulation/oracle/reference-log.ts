@@ -2,7 +2,6 @@ import { ChatMachine } from '../../../src/chat/chat-machine.ts';
 import { decodeCommand, decodeGenesis } from '../../../src/chat/command-codec.ts';
 import type { CommandBody, ChatCommand } from '../../../src/chat/commands/index.ts';
 import type { ChatResult } from '../../../src/chat/state/result.ts';
-import { DEFAULT_CONVERSATION_LIMITS } from '../../../src/chat/state/conversation.ts';
 import type { CommittedCommand } from '../../../src/base/ordered-log.ts';
 import type { Entry } from '../../../src/raft/core/entry.ts';
 import { forEachCommand } from '../../../src/raft/driver/command-batch.ts';
@@ -157,17 +156,7 @@ export class ReferenceLog {
     const { behaviour } = decodeVersions(entry.payload);
     if (behaviour <= this.behaviour) return;
     this.behaviour = behaviour;
-    if (this.#second === 'rooms') {
-      if (this.chat?.state.conversations === null) this.chat.enableVersion2(DEFAULT_CONVERSATION_LIMITS);
-      if (behaviour > 2) this.chat?.enableVersion3();
-      if (behaviour > 3) this.chat?.enableVersion4();
-      if (behaviour > 4) this.chat?.enableVersion5();
-      if (behaviour > 5) this.chat?.enableVersion6();
-      if (behaviour > 6) this.chat?.enableVersion7();
-      if (behaviour > 7) this.chat?.enableVersion8();
-      if (behaviour > 8) this.chat?.enableVersion9();
-      if (behaviour > 9) this.chat?.state.conversations?.enableVersion10();
-    }
+    if (this.#second === 'rooms') this.chat?.upgradeTo(behaviour);
     this.#machine.behaviourChanged(behaviour);
     const { index } = entry;
     this.executed.push({

@@ -7,6 +7,8 @@ import type { RefAccount, ReferenceState } from './reference-state.ts';
 import type { RefLine, ReferenceConversations } from './reference-conversations.ts';
 import { sendDirect } from './reference-send.ts';
 
+const TICKET_LIFETIME_MS = 86_400_000;
+
 const refused = (why: Refusal, subject: string, limit = 0): ChatResult => ({
   kind: 'refused',
   why,
@@ -31,9 +33,14 @@ export function executeMessageCommand(
   machineResult: ChatResult,
 ): ChatResult {
   // A node adds no upload ticket before version 7. If the upgrade overtakes its command, that is refused.
+  // So is a ticket that has expired.
   const sendsUploads = body.kind === 'file' || body.kind === 'files' || body.kind === 'answer';
   const isRefusedUpload = machineResult.kind === 'refused' && machineResult.why === 'no-upload';
-  if (sendsUploads && body.ticket === undefined && isRefusedUpload) return machineResult;
+  if (sendsUploads && isRefusedUpload) {
+    const { ticket } = body;
+    if (ticket === undefined || ticket.clusterMs + TICKET_LIFETIME_MS <= conversations.atMs)
+      return machineResult;
+  }
 
   switch (body.kind) {
     // Pins matter here only because they keep a line from being trimmed. The real machine decides who may

@@ -82,6 +82,13 @@ function isLastEditHidden(conversations: ReferenceConversations, account: number
   return last !== undefined && wasBlocked(conversations, account, message, last.id);
 }
 
+/** Whether the account sees this message as an edited notice, which is marked from version 8 on. */
+function isEditedNotice(conversations: ReferenceConversations, account: number, id: number): boolean {
+  if (!conversations.hasVersion8 || !conversations.lastEdits.has(id)) return false;
+  const message = conversations.lines.get(id);
+  return message?.kind === 'notice' && !isLastEditHidden(conversations, account, message);
+}
+
 /**
  * Whether the line is pushed to the account's devices. Imported lines and lines from before joining are not.
  */
@@ -172,12 +179,15 @@ export function readableBy(
     });
   const lines = [...conversations.lines.values()].flatMap((line): Line[] => {
     const seen = seenOf(conversations, account, line);
+    if (seen === null) return [];
+
     const { sender, conversation, share: _share, ...rest } = line;
-    const { kind, text } = seen ?? line;
+    const { kind, text } = seen;
     const gone = kind !== 'clearing' && !state.accounts.has(sender) && { isAuthorGone: true };
-    return seen === null
-      ? []
-      : [{ ...rest, ...gone, kind, text, conversation: nameFor(state, account, conversation) } as Line];
+    const message = kind === 'edit' ? line.about : line.id;
+    const edited = isEditedNotice(conversations, account, message) && { isEdited: true };
+    const name = nameFor(state, account, conversation);
+    return [{ ...rest, ...gone, ...edited, kind, text, conversation: name } as Line];
   });
   return [...old, ...lines];
 }
