@@ -46,7 +46,9 @@ export const PROXIES: readonly Proxy[] = [
       read('examples/haproxy.cfg')
         .replace(/bind .*/, `bind 127.0.0.1:${port}`)
         .replace('192.0.2.11:8001', (first) => node ?? first)
-        .replaceAll(/ +server n[23] .*\n/g, (line) => (node === undefined ? line : '')),
+        .replaceAll(/ +server n[23] .*\n/g, (line) => (node === undefined ? line : ''))
+        // A single node shares the test's process. One late first check would leave HAProxy without a node.
+        .concat(node === undefined ? '' : '    timeout check 1m\n'),
     args: (file) => ['-f', file],
     version: '-v',
   },
