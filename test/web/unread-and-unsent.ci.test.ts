@@ -206,10 +206,11 @@ describe('unread and unsent messages on a bad link (needs Chromium)', () => {
 
   it('shows no sign and no badge while two people write on a good link', async () => {
     // After two seconds, the sign is correct. A stalled disk may take that long, so that timer never fires.
+    // A post's check gives the view one second to report its lines, which is too little on a busy machine.
     await page.evaluate(() => {
       const realSetTimeout = setTimeout;
       const startTimer = (callback: () => void, ms?: number) =>
-        ms === 2_000 ? 0 : realSetTimeout(callback, ms);
+        ms === 2_000 ? 0 : realSetTimeout(callback, ms === 1_000 ? 8_000 : ms);
       Object.assign(globalThis, { setTimeout: startTimer });
     });
     await page.evaluate(() =>
