@@ -4,7 +4,9 @@
  * The call `connected` is about a connection that the node has dialled, and `accepted` about an incoming one.
  */
 
-import { describe, expect, it } from 'vitest';
+import dns from 'node:dns/promises';
+import { syncBuiltinESMExports } from 'node:module';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { formatAddress } from '../../../src/config/address.ts';
 import { encodeFrames } from '../../../src/transport/peers/protocol.ts';
 import { until } from '../../support/until.ts';
@@ -81,6 +83,29 @@ describe('PeerLinks with a changing peer list', () => {
     const { port } = await n2.open({ n1: CLOSED_PORT });
     await n1.open({ n2: { host: 'localhost', port } });
     await n1.untilCall('connected n2 ab');
+  });
+
+  it('looks a host name up again after a failure, and tries each of its addresses', async () => {
+    const [n1, n2] = [endpoint('n1'), endpoint('n2')];
+    const { port } = await n2.open({});
+    const found = ['::1', '127.0.0.1'].map((address, at) => ({ address, family: [6, 4][at] }));
+    const lookup = vi.spyOn(dns, 'lookup').mockRejectedValueOnce(new Error('no such name'));
+    lookup.mockResolvedValue(found as never);
+    syncBuiltinESMExports();
+    onTestFinished(() => void [lookup.mockRestore(), syncBuiltinESMExports()]);
+
+    await n1.open({ n2: { host: 'localhost', port } });
+    await n1.untilCall('connected n2 ab');
+    expect(n1.events[0]).toMatchObject({ why: 'connection error no such name' });
+  });
+
+  it('dials an unlisted peer back at its configured address, if it advertises none', async () => {
+    const [n1, n4] = [endpoint('n1'), endpoint('n4')];
+    const opened = n1.open({ n3: CLOSED_PORT, n4: await n4.open({}) });
+    n1.setPeers({});
+    n4.setPeers({ n1: await opened });
+    await n1.untilCall('connected n4 ab');
+    expect(n1.events.map(({ kind }) => kind)).toEqual(['accepted', 'connected']);
   });
 
   it('dials an unlisted peer back at its advertised address, also after it restarts', async () => {

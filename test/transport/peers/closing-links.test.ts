@@ -5,8 +5,8 @@
 
 import { describe, expect, it } from 'vitest';
 import { formatAddress } from '../../../src/config/address.ts';
-import { PLAIN, newSecret, peerKey } from '../../../src/secrets/cluster-keys.ts';
-import { CLOSED_PORT, NEVER_MS, RawClient, endpoint, opening, proxyTo } from './link-harness.ts';
+import { PLAIN } from '../../../src/secrets/cluster-keys.ts';
+import { CLOSED_PORT, KEY, NEVER_MS, RawClient, endpoint, opening, proxyTo } from './link-harness.ts';
 
 /** `out` is a proxy on n1's outgoing connection, and `back` one on its incoming connection. */
 async function linked(standing: 'listed' | 'unlisted') {
@@ -48,7 +48,7 @@ const ANY_PEER: Way[] = [
     'its key is retired',
     'stays closed',
     ({ n1, credentials }) => {
-      credentials[0] = { kind: 'proved', key: peerKey(newSecret()) };
+      credentials[0] = KEY[0];
       queueMicrotask(() => n1.links!.credentialsChanged());
     },
   ],

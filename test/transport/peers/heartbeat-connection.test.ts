@@ -6,26 +6,30 @@
  * itself.
  */
 
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { nodeId } from '../../../src/base/ordered-log.ts';
 import type { Address } from '../../../src/config/address.ts';
-import { PLAIN, newSecret, peerKey, type Credentials } from '../../../src/secrets/cluster-keys.ts';
+import { PLAIN, type Credentials } from '../../../src/secrets/cluster-keys.ts';
 import { BACKLOG_BYTES } from '../../../src/transport/peers/heartbeat-connection.ts';
 import { decodeOpening, encodeFrames, encodeOpening } from '../../../src/transport/peers/protocol.ts';
 import { until, within } from '../../support/until.ts';
 import { greetingOf } from './greetings.ts';
-import { NEVER_MS, RawClient, endpoint, proxyTo, serve } from './link-harness.ts';
+import { KEY, NEVER_MS, RawClient, endpoint, proxyTo, serve } from './link-harness.ts';
 
 /** A frame large enough to count as a backlog. */
 const LONG = 'x'.repeat(BACKLOG_BYTES);
-const TIMEOUTS = { openingMs: NEVER_MS, unreadMs: NEVER_MS, receiptMs: 750, stalledMs: NEVER_MS };
+const TIMEOUTS = { unreadMs: NEVER_MS, receiptMs: 750, stalledMs: NEVER_MS };
 
 /** Opens a node. Returns its endpoint (`end`) and its address (`at`). */
 async function open(id: string, peers: Record<string, Address>, credentials = PLAIN, stalledMs = NEVER_MS) {
   const end = endpoint(id);
+  const openingMs = vi.isFakeTimers() ? 1_000 : NEVER_MS;
   return {
     end,
-    at: await end.open(peers, { credentials: () => credentials, timeouts: { ...TIMEOUTS, stalledMs } }),
+    at: await end.open(peers, {
+      credentials: () => credentials,
+      timeouts: { ...TIMEOUTS, openingMs, stalledMs },
+    }),
   };
 }
 
@@ -75,7 +79,7 @@ async function rawPeer(stalledMs?: number) {
 describe('the heartbeat connection', () => {
   it.each([
     ['without a secret', PLAIN],
-    ['with a secret', [{ kind: 'proved', key: peerKey(newSecret()) }]],
+    ['with a secret', KEY],
   ] as const)('carries only urgent frames past a backlog, %s', async (_, credentials) => {
     const { n1, n2, main, overtake } = await backlogged(credentials);
     // There is no backlog yet, so even the urgent frame takes the main connection.
@@ -90,10 +94,24 @@ describe('the heartbeat connection', () => {
   it('is redialled when it breaks, without notifying the listener', async () => {
     const { n1, n2, sockets, overtake } = await backlogged();
     await overtake('!before');
-    sockets[1]!.destroy();
+    sockets[1]!.resetAndDestroy();
     await overtake('!after');
     expect(n1.calls).toEqual(['connected n2 ab']);
     expect(n2.events).toEqual([{ kind: 'accepted', peer: 'n1' }]);
+  });
+
+  it('stays open as long as the backlog lasts, and then closes', async () => {
+    vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
+    onTestFinished(() => void vi.useRealTimers());
+    const { sockets, overtake } = await backlogged();
+    for (const second of [0, 2, 4, 6]) {
+      await overtake(`!${second}`);
+      vi.advanceTimersByTime(2_000);
+    }
+    expect(sockets).toHaveLength(2);
+
+    vi.advanceTimersByTime(2_000);
+    await until('the heartbeat connection is closed', () => sockets[1]!.destroyed);
   });
 
   it('closes with the main connection', async () => {
@@ -114,6 +132,7 @@ describe('the heartbeat connection', () => {
 
   it('is refused with the token of a connection that was replaced', async () => {
     const { n2, greet, second } = await rawPeer();
+    await second('ab'.repeat(16), '!of no connection');
     const [older, newer] = [await greet(), await greet()];
     await second(older, '!of an earlier process');
     await second(newer, '!of this process');

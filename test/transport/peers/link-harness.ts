@@ -3,6 +3,7 @@ import { onTestFinished } from 'vitest';
 import { formatAddress, type Address } from '../../../src/config/address.ts';
 import { nodeId, type NodeId } from '../../../src/base/ordered-log.ts';
 import type { Greeting, PeerAddress, PeerNetworkListener } from '../../../src/raft/driver/peers.ts';
+import { newSecret, peerKey } from '../../../src/secrets/cluster-keys.ts';
 import {
   PeerLinks,
   type PeerLinkEvent,
@@ -14,6 +15,8 @@ import { greetingOf } from './greetings.ts';
 
 /** An address where nothing listens. A node that has it for a peer cannot dial that peer. */
 export const CLOSED_PORT: Address = { host: '127.0.0.1', port: 9 };
+/** The credentials of a cluster with a secret. */
+export const KEY = [{ kind: 'proved', key: peerKey(newSecret()) }] as const;
 export const NEVER_MS = 3_600_000;
 
 /** Creates an endpoint that is closed after the test. */
@@ -30,7 +33,7 @@ export function opening(from: string, to: string, folder = 'ab'): Uint8Array {
 }
 
 /** Runs a TCP server during the test. Returns its address and the list of connections that it accepts. */
-export async function serve(accept: (socket: Socket) => void): Promise<{ at: Address; sockets: Socket[] }> {
+export async function serve(accept: (socket: Socket) => void) {
   const sockets: Socket[] = [];
   const server = createServer((socket) => {
     sockets.push(socket.on('error', () => undefined));
@@ -41,7 +44,7 @@ export async function serve(accept: (socket: Socket) => void): Promise<{ at: Add
     server.close();
   });
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
-  return { at: { host: '127.0.0.1', port: (server.address() as AddressInfo).port }, sockets };
+  return { at: { host: '127.0.0.1', port: (server.address() as AddressInfo).port }, sockets, server };
 }
 
 /** Runs a proxy to `to`, which records what the dialling side sends. A paused socket forwards nothing. */
@@ -110,8 +113,8 @@ export class Endpoint implements PeerNetworkListener {
       },
       ...changes,
     });
-    await links.open(listenHosts);
     this.links = links;
+    await links.open(listenHosts);
     return links.address;
   }
 

@@ -258,9 +258,13 @@ describe('PeerLinks connection handling', () => {
     newer.socket.destroy();
   });
 
-  it('refuses a server that is not a node', async () => {
+  it.each([
+    ['HTTP', 'HTTP/1.1 400 Bad Request\r\n\r\n'],
+    ['another frame than a greeting', encodeFrames([Buffer.from('rubbish')])],
+    ['the greeting of another node', opening('n3', 'n1')],
+  ])('refuses a server that answers with %s', async (_, answer) => {
     const n1 = endpoint('n1');
-    const { at } = await serve((socket) => socket.write('HTTP/1.1 400 Bad Request\r\n\r\n'));
+    const { at } = await serve((socket) => socket.write(answer));
     await n1.open({ n2: at });
     await n1.untilEvent('refused');
     expect(n1.calls).toEqual([]);

@@ -2,12 +2,11 @@
 
 import { Socket } from 'node:net';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
-import { PLAIN, newSecret, peerKey } from '../../../src/secrets/cluster-keys.ts';
+import { PLAIN } from '../../../src/secrets/cluster-keys.ts';
 import { encodeReceipt } from '../../../src/transport/peers/protocol.ts';
 import { until, within } from '../../support/until.ts';
-import { NEVER_MS, RawClient, endpoint, opening, serve } from './link-harness.ts';
+import { KEY, NEVER_MS, RawClient, endpoint, opening, serve } from './link-harness.ts';
 
-const KEY = [{ kind: 'proved', key: peerKey(newSecret()) }] as const;
 const NOTHING = new Uint8Array();
 
 describe.each([
@@ -26,7 +25,7 @@ describe.each([
     const n1 = endpoint('n1');
     await n1.open({ n2: at }, options);
     await until('n1 has replaced the connection', () => sockets.length > 1 && sockets[0]!.destroyed);
-    expect(n1.calls).toEqual([]);
+    expect([n1.calls, n1.events[0]?.kind]).toEqual([[], 'unreachable']);
   });
 
   it('loses its incoming connection', async () => {
@@ -35,6 +34,18 @@ describe.each([
     n2.socket.write(lastBytes);
     await within('n1 closes the connection', n2.ended);
     expect(n1.links!.meters.handshakes.open).toBe(0);
+  });
+
+  it('is displaced by newer connections, and is forgotten after a reset', async () => {
+    const n1 = endpoint('n1');
+    const at = await n1.open({}, { ...options, timeouts: { ...options.timeouts, openingMs: NEVER_MS } });
+    const sockets = Array.from({ length: 65 }, () => new RawClient(at).socket);
+    for (const socket of sockets) socket.write(lastBytes);
+    await until('n1 closes one', () => sockets.some(({ destroyed }) => destroyed));
+    expect(n1.links!.meters.handshakes).toEqual({ open: 64, limit: 64, dropped: 1 });
+
+    for (const socket of sockets) if (!socket.destroyed) socket.resetAndDestroy();
+    await until('n1 has forgotten all', () => n1.links!.meters.handshakes.open === 0);
   });
 });
 
@@ -53,6 +64,7 @@ describe.each([
     await n1.untilCall('connected n2 ab');
 
     if (queuedBytes > 0) n1.send('n2', 'x'.repeat(queuedBytes));
+    expect(n1.links!.meters.frames.dropped, 'an empty queue takes a frame of any size').toBe(0);
     if (when === 'after') sockets[0]!.write(encodeReceipt(undefined));
 
     // Heartbeats go on, and must not extend the deadline.
