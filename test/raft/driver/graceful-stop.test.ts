@@ -20,6 +20,14 @@ describe('graceful stop of a node', () => {
     expect(cluster.runTicks(200, () => node.stopped)).toBe(true);
   });
 
+  it('ends its incarnation, and requests no new one', () => {
+    const cluster = startMemoryCluster(3);
+    const { node } = cluster.nodes.find((member) => member !== cluster.leader)!;
+    node.stop();
+    cluster.runTicks(20);
+    expect([node.stopped, node.status().incarnation]).toEqual([true, null]);
+  });
+
   it('transfers leadership to another follower if the first target dies', () => {
     const cluster = startMemoryCluster(3);
     const leader = cluster.leader!;

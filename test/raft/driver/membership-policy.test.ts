@@ -82,6 +82,33 @@ describe('MembershipPolicy', () => {
     expect(voting?.members[1]).toMatchObject({ id: n2, folderId: 'new', role: 'voter', promote: false });
   });
 
+  it.each<[string, ClusterMember[], Partial<PolicyInput>]>([
+    ['is not connected', [voter(n2)], { folders: new Map() }],
+    ['is behind, and would replace one of two voters', [], { matchIndexes: new Map([[n4, 1]]) }],
+  ])('does not promote a learner that %s', (_, others, overrides) => {
+    const policy = new MembershipPolicy(ELECTION_TICKS);
+    const input = policyInput(membersOf(voter(n1), voter(n3), learner, ...others), overrides);
+    for (let n = 0; n < 30; n += 1) expect(policy.tick(input)).toBeNull();
+  });
+
+  it.each([true, false])('starts over with a learner that has a new folder (promote: %s)', (promote) => {
+    const policy = new MembershipPolicy(ELECTION_TICKS);
+    const members = membersOf(...threeVoters.members, { ...learner, promote });
+    policy.tick(policyInput(members, { committed: false }));
+
+    const proposed = policy.tick(policyInput(members, { folders: new Map([[n4, 'new']]) }))!;
+    expect(proposed.members[3]).toMatchObject({ folderId: 'new', promote });
+    expect(policy.tick(policyInput(proposed, { matchIndexes: new Map([[n4, 0]]) }))).toBeNull();
+  });
+
+  it('never makes a change that it has reported as refused', () => {
+    const policy = new MembershipPolicy(ELECTION_TICKS);
+    policy.request({ kind: 'remove-member', id: n2 }, () => undefined);
+    policy.tick(policyInput(threeVoters));
+    policy.refused('too-few-would-count');
+    for (let n = 0; n < 30; n += 1) expect(policy.tick(policyInput(threeVoters))).toBeNull();
+  });
+
   it('demotes only one voter at a time', () => {
     const policy = new MembershipPolicy(ELECTION_TICKS);
     const folders = new Map([

@@ -160,6 +160,34 @@ describe('removing a node', () => {
     expect(cluster.runTicks(20, () => leader.machine.resultCount === 1)).toBe(true);
   });
 
+  it('stays connected to it for a while, and lets it rejoin after it has learned of its removal', () => {
+    const cluster = startMemoryCluster(3);
+    const leader = cluster.leader!;
+    const removed = cluster.nodes.find((member) => member !== leader)!;
+    const isDialled = () => leader.dials.some(({ id }) => id === removed.id);
+    administer(leader, { kind: 'remove-member', id: removed.id });
+    expect(cluster.runTicks(TEST_SETTINGS.electionTicks, () => !isDialled())).toBe(false);
+    expect(cluster.runTicks(50, () => !isDialled())).toBe(true);
+
+    cluster.restart(removed);
+    cluster.runTicks(20);
+    administer(leader, { kind: 'add-member', member: newMember(removed.id) });
+    expect(cluster.runTicks(100, () => rolesOf(removed)[removed.id] === 'voter')).toBe(true);
+    expect([removed.node.isRemoved, isDialled()]).toEqual([false, true]);
+  });
+
+  it('is refused for a node that is not a member, and so is its replacement', () => {
+    const cluster = startMemoryCluster(1);
+    const removal = administer(cluster.at(0), { kind: 'remove-member', id: nodeId('n9') });
+    const other = administer(cluster.at(0), {
+      kind: 'replace-member',
+      old: nodeId('n9'),
+      member: newMember('n2'),
+    });
+    cluster.runTicks(5);
+    expect([...removal, ...other]).toMatchObject([{ kind: 'refused' }, { kind: 'refused' }]);
+  });
+
   it('sets `isLeftOut`, which is never set while the node is joining', () => {
     const cluster = startMemoryCluster(3);
     const leader = cluster.leader!;

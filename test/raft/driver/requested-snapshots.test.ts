@@ -49,6 +49,34 @@ describe('a requested snapshot', () => {
     expect([first, second]).toEqual([[frozenAt], [appliedIndex]]);
   });
 
+  it("is refused, and no other one begins, once the leader's snapshot is arriving", () => {
+    const snapshots = { ...TEST_SETTINGS.snapshots, chunkBytes: 100, trailingBytes: 1 << 20 };
+    const cluster = startMemoryCluster(3, { settings: { ...TEST_SETTINGS, snapshots } });
+    const leader = cluster.leader!;
+    const follower = cluster.nodes.find((member) => member !== leader)!;
+    const steps: string[] = [];
+    const ask = () => follower.node.administer({ kind: 'take-snapshot' }, ({ kind }) => steps.push(kind));
+    const write = () => void steps.push('write');
+    follower.snapshots.write = () => ({ add: write, finish: write, abandon: () => steps.push('abandon') });
+    ask();
+
+    cluster.shouldDeliver = ({ to }) => to !== follower.id;
+    cluster.submit(leader, 'missed');
+    cluster.runTicks(5);
+    leader.node.administer({ kind: 'take-snapshot', dropLogUpTo: 1_000 }, () => undefined);
+    cluster.settle();
+
+    // Only the first chunk arrives.
+    cluster.shouldDeliver = ({ to }) => to !== follower.id || follower.snapshots.receptions === 0;
+    expect(cluster.runTicks(50, () => follower.snapshots.receptions > 0)).toBe(true);
+    ask();
+    cluster.settle();
+    expect(steps).toEqual(['write', 'abandon', 'refused', 'refused']);
+
+    cluster.shouldDeliver = () => true;
+    expect(cluster.runTicks(100, () => cluster.isInSync)).toBe(true);
+  });
+
   it('is the running one, if nothing was applied since that began', () => {
     const cluster = startMemoryCluster(1);
     const member = cluster.at(0);

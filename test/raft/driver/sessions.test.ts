@@ -42,6 +42,7 @@ describe('Sessions', () => {
 
     // Commands 1 to 3 are applied, so 4 is the next one.
     sessions.advance(batch(1, 1, 3));
+    for (const ignored of [batch(1, 1, 2), batch(1, 9, 1), batch(2, 4, 1)]) sessions.advance(ignored);
     expect(sessions.classify(batch(1, 1, 3))).toEqual({ kind: 'known' });
     expect(sessions.classify(batch(1, 2, 3))).toEqual({ kind: 'overlaps', from: 4 });
     expect(sessions.classify(batch(1, 5, 1))).toEqual({ kind: 'gap', expected: 4 });

@@ -188,6 +188,18 @@ describe('SnapshotReceiver', () => {
     expect(answers.at(-1)).toBe((sent + 2) * size);
   });
 
+  it('completes a transfer that outlasts the timeout because of a slow leader or a slow disk', () => {
+    const { receiver, received, disk } = createReceiver();
+    for (const offset of firstFile.bytes.keys()) {
+      receiver.chunk(n1, chunk(firstFile, offset, offset + 1), leadership);
+      const isDiskSlow = offset % 2 === 1;
+      if (!isDiskSlow) disk();
+      for (let ticks = isDiskSlow ? 30 : 19; ticks > 0; ticks -= 1) receiver.tick(20);
+      disk();
+    }
+    expect(received).toEqual([10]);
+  });
+
   it('resumes the same file from a new leader', () => {
     const { receiver, received, disk, store } = createReceiver();
     receiver.chunk(n1, chunk(firstFile, 0, 9), leadership);

@@ -63,6 +63,17 @@ describe('SnapshotSender', () => {
     expect(sender.next()?.offset).toBe(0);
   });
 
+  it('neither resends nor stalls while a slow follower progresses, and stalls if it repeats itself', () => {
+    const sender = createSender();
+    takeChunks(sender);
+    for (let tick = 1; tick <= 60; tick += 1) {
+      sender.tick();
+      sender.progress(progress(Math.min(tick, 40)));
+      if (tick <= 40) expect(sender.next()).toBeNull();
+      expect(sender.isOverdue).toBe(tick === 60);
+    }
+  });
+
   it('ignores progress for another file', () => {
     const sender = createSender();
     takeChunks(sender);

@@ -38,7 +38,13 @@ function newNode() {
   const applier = { sessions: new Sessions(), versions: FIRST_VERSIONS, appliedIndex: 0 };
   const submitter = new Submitter(SELF, { ...TEST_SETTINGS.submitter, batchCommands: 2, windowCommands: 4 });
   const outcomes = { applied: report('applied'), lost: report('lost'), voided: report('voided') };
-  const listener = { ...outcomes, incarnationBegan: nothing, incarnationEnded: nothing };
+  let live: number | null = null;
+  function incarnationEnded() {
+    expect(applier.sessions.get(SELF).incarnation).toBeGreaterThan(live ?? Infinity);
+    expect(reports, 'no command outlives its incarnation').toHaveLength(submitted.length);
+    live = null;
+  }
+  const listener = { ...outcomes, incarnationEnded, incarnationBegan: (number: number) => (live = number) };
   const fixed = { id: SELF, settings: { electionTicks: 3 }, program: DEFAULT_SUPPORTED_VERSIONS };
   const parts = { ...fixed, core, applier, submitter, listener, newNonce, observer: nothing };
   const sendToLeader = (_to: string, message: LeaderMessage) => {
@@ -82,6 +88,8 @@ function newNode() {
     lose: (n: number) => [inFlight.splice(n, 1), refusals.splice(n, 1)],
     answer: () => refusals.splice(0).forEach((refusal) => session.refused(LEADER, refusal)),
     refuse: (n: number) => session.refused(LEADER, { reason: 'no-room', incarnation: n, expected: 0 }),
+    otherNode: (n: number) => session.command(LEADER, n, 1, logIndex(1), 0),
+    earlierProcess: () => session.command(SELF, (live ?? 2) - 1, 1, logIndex(1), 0),
     tick: () => session.tick(),
     reconnect: () => session.resendAll(),
     /** The leader, another process of this node, or this process ends the incarnation. */
@@ -97,10 +105,12 @@ function newNode() {
       session.onSnapshotInstalled();
     },
   };
-  const step = (input: string, n: number) => [
-    inputs[input as keyof typeof inputs](n),
-    session.sendPending('staying'),
-  ];
+
+  function step(input: string, n: number) {
+    inputs[input as keyof typeof inputs](n);
+    session.sendPending('staying');
+    if (live !== session.incarnation) expect.fail('the listener has missed a change of the incarnation');
+  }
   return { step, inputs, reports, submitted, tookEffect, sent };
 }
 

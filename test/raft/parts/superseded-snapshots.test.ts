@@ -18,7 +18,7 @@ import type { StoredSnapshot } from '../../../src/raft/storage/stores.ts';
 import { SimDisk } from '../../../src/raft/testing/sim-disk.ts';
 
 const LEADERSHIP = { term: term(1), leader: nodeId('n1') };
-const SIZES = [0, 1, MAX_PIECE_BYTES, MAX_PIECE_BYTES + 1, 3 * MAX_PIECE_BYTES, 5];
+const SIZES = [0, 1, MAX_PIECE_BYTES, MAX_PIECE_BYTES + 1, 3 * MAX_PIECE_BYTES, 24];
 const digest = (bytes: Uint8Array) => `${bytes.length} bytes, ${crc32(bytes)}`;
 
 /** Its head has two pieces, because of the long names. */
@@ -35,15 +35,15 @@ function stateAt(index: number) {
 type Snapshot = ReturnType<typeof stateAt> & { stored: StoredSnapshot; bytes: Uint8Array };
 
 /** A node's parts for snapshots. It gets a turn only if it asks for one, and has time for one piece in it. */
-function newNode() {
+function newNode(onFailed: (why: string) => void = expect.fail) {
   const disk = new SimDisk();
-  const store = new SnapshotFolder(disk, null, expect.fail);
+  const store = new SnapshotFolder(disk, null, () => undefined);
   const results: unknown[] = [];
   const deliveries: (() => void)[] = [];
   let [wantsTurn, acknowledged, steps] = [false, '', 0];
 
   const schedule = () => void (wantsTurn = true);
-  const parts = { store, time: { hasTimeLeft: false }, nowMs: () => 0, schedule, onFailed: expect.fail };
+  const parts = { store, time: { hasTimeLeft: false }, nowMs: () => 0, schedule, onFailed };
   const taker = new state.SnapshotTaker({ ...parts, onTaken: (stored) => results.push(stored) });
   const receiver = new SnapshotReceiver({
     ...parts,
@@ -148,4 +148,25 @@ it.each([
     node.begin[second](newer);
     expect(node.finish(), `after ${steps} steps`).toEqual(expected);
   }
+});
+
+it.each(['create', 'write', 'sync', 'publish'] as const)(
+  'a snapshot is given up if a %s fails',
+  (operation) => {
+    for (const work of ['taking', 'receiving'] as const) {
+      const failures: string[] = [];
+      const node = newNode((why) => failures.push(why));
+      node.disk.failNext(operation);
+      node.begin[work](snapshotAt(10));
+      expect(node.finish()).toEqual({ results: [], files: [], newest: null, isBusy: false });
+      expect(failures).toEqual([expect.not.stringContaining('does not match')]);
+    }
+  },
+);
+
+it('no state is loaded from a snapshot that is damaged near its end', () => {
+  const [node, snapshot] = [newNode(), snapshotAt(10)];
+  node.begin.loading({ ...snapshot, bytes: Uint8Array.from(snapshot.bytes).fill(0, -200, -100) });
+  expect(node.finish).toThrow(/damaged|checksum/);
+  expect(node.results).toEqual([]);
 });

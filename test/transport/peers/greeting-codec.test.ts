@@ -8,7 +8,13 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { nodeId } from '../../../src/base/ordered-log.ts';
-import { decodeOpening, encodeOpening, checkGreeting } from '../../../src/transport/peers/protocol.ts';
+import {
+  decodeOpening,
+  encodeOpening,
+  checkGreeting,
+  clockIn,
+  encodeReceipt,
+} from '../../../src/transport/peers/protocol.ts';
 import { greetingOf } from './greetings.ts';
 
 const jsonBytes = (value: unknown): Uint8Array => new TextEncoder().encode(JSON.stringify(value));
@@ -16,7 +22,8 @@ const jsonBytes = (value: unknown): Uint8Array => new TextEncoder().encode(JSON.
 describe('encodeOpening and decodeOpening', () => {
   it.each([null, 'ff'.repeat(16)])('round-trips a greeting with the cluster ID %s', (clusterId) => {
     const formerFolderIds = ['ee'.repeat(16)];
-    const greeting = { ...greetingOf('n1', 'n2'), clusterId, formerFolderIds, listedAt: 7 };
+    const optional = { listedAt: 7, process: 'aa'.repeat(16), client: 'a:1', http: '', timings: 'fast' };
+    const greeting = { ...greetingOf('n1', 'n2'), clusterId, formerFolderIds, ...optional };
     const opening = { kind: 'greeting', greeting } as const;
     expect(decodeOpening(encodeOpening(opening))).toEqual(opening);
   });
@@ -44,10 +51,15 @@ describe('encodeOpening and decodeOpening', () => {
       'an invalid folder ID',
       jsonBytes({ conclave: 'greeting', ...greetingOf('n1', 'n2'), folderId: '../..' }),
     ],
+    ...Object.keys(greetingOf('n1', 'n2')).map((field): [string, Uint8Array] => [
+      `a number as the field ${field}`,
+      jsonBytes({ conclave: 'greeting', ...greetingOf('n1', 'n2'), [field]: 5 }),
+    ]),
     [
       'a greeting without versions',
       jsonBytes({ conclave: 'greeting', ...greetingOf('n1', 'n2'), versions: null }),
     ],
+    ['a refusal without a reason', jsonBytes({ conclave: 'refusal' })],
   ])('returns null for %s', (_, frame) => {
     expect(decodeOpening(frame)).toBeNull();
   });
@@ -59,6 +71,10 @@ describe('encodeOpening and decodeOpening', () => {
       }),
     );
   });
+});
+
+it.each([undefined, 1_000])('clockIn reads the clock %s from a receipt', (clockMs) => {
+  expect(clockIn(encodeReceipt(clockMs).subarray(4))).toBe(clockMs);
 });
 
 describe('checkGreeting', () => {
