@@ -49,7 +49,7 @@ describe('a requested snapshot', () => {
     expect([first, second]).toEqual([[frozenAt], [appliedIndex]]);
   });
 
-  it("is refused, and no other one begins, once the leader's snapshot is arriving", () => {
+  it("is abandoned or refused once the leader's snapshot is arriving", () => {
     const snapshots = { ...TEST_SETTINGS.snapshots, chunkBytes: 100, trailingBytes: 1 << 20 };
     const cluster = startMemoryCluster(3, { settings: { ...TEST_SETTINGS, snapshots } });
     const leader = cluster.leader!;

@@ -121,7 +121,6 @@ describe('tcpNetwork', () => {
     await leader.addMember('n3', addresses['n3']);
     const n3 = await start('n3', ['n1', 'n2', 'n3'], {}, true);
     await until('n3 votes', () => leader.status().members.every(({ role }) => role === 'voter'));
-    // A third voter is promoted as soon as it connects, but counts as reachable only once it has responded.
     await within('n3 follows the leader', n3.propose(Uint8Array.of(2)));
 
     await within('the leader is removed', leader.removeMember(leader.status().id));
