@@ -30,7 +30,7 @@ function newNode() {
   const [submitted, tookEffect, sent] = [[] as number[], [] as number[], new Set<number>()];
   const [inFlight, refusals] = [[] as LeaderMessage[], [] as Refusal[]];
   const committed = new Sessions();
-  const unapplied: { sessions: Sessions; apply(): void }[] = [];
+  const unapplied: { sessions: Sessions; apply: () => void }[] = [];
 
   let nonces = 0;
   const newNonce = () => nonceOf(new Uint8Array(8).fill((nonces += 1)));

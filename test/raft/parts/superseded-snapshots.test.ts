@@ -35,7 +35,7 @@ function stateAt(index: number) {
 type Snapshot = ReturnType<typeof stateAt> & { stored: StoredSnapshot; bytes: Uint8Array };
 
 /** A node's parts for snapshots. It gets a turn only if it asks for one, and has time for one piece in it. */
-function newNode(onFailed: (why: string) => void = expect.fail) {
+function newNode(onFailed = (why: string): unknown => expect.fail(why)) {
   const disk = new SimDisk();
   const store = new SnapshotFolder(disk, null, () => undefined);
   const results: unknown[] = [];

@@ -148,7 +148,7 @@ export class Endpoint implements PeerNetworkListener {
       };
       check();
     });
-    return within(`${this.id} reaches ${condition}`, holds);
+    return within(`${this.id} reaches ${condition.toString()}`, holds);
   }
 
   untilCall(line: string): Promise<void> {

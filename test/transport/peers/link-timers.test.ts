@@ -109,7 +109,7 @@ describe('an incoming connection', { timeout: 120_000 }, () => {
     const [n1, read] = [endpoint('n1'), [] as string[]];
     const at = await n1.open(
       {},
-      { serveHttp: (socket) => socket.on('data', (bytes) => read.push(`${bytes}`)) },
+      { serveHttp: (socket) => socket.on('data', (bytes) => read.push(String(bytes))) },
     );
     const { socket } = new RawClient(at);
     socket.write('GET /');
