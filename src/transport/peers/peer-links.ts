@@ -43,6 +43,8 @@ export class PeerLinks implements PeerNetwork {
   /** The links to the nodes in the peer list, and to the admitted nodes outside it that are dialled back. */
   readonly #members = new Map<NodeId, OutgoingLink>();
   readonly #unlisted = new Map<NodeId, OutgoingLink>();
+  /** The address in the greeting of each open incoming connection. */
+  readonly #advertised = new Map<NodeId, string | null>();
   #state: 'not-open' | 'open' | 'closed' = 'not-open';
   /** The peers to dial when it opens. */
   #initialPeers: readonly PeerAddress[];
@@ -133,6 +135,7 @@ export class PeerLinks implements PeerNetwork {
   /** Called when an incoming connection was admitted. */
   #onIncomingOpened(greeting: Greeting): void {
     const { from, address } = greeting;
+    this.#advertised.set(from, address);
     this.#options.listener.accepted(from, greeting);
 
     // A node outside the peer list is dialled back at the address in its greeting. The library's nodes
@@ -154,6 +157,7 @@ export class PeerLinks implements PeerNetwork {
 
   /** Called when a peer's incoming connection has ended. */
   #onIncomingClosed(peer: NodeId): void {
+    this.#advertised.delete(peer);
     if (this.#state !== 'open') return;
     this.#members.get(peer)?.onIncomingClosed();
     this.#hangUp(this.#unlisted, peer, 'is not a member, and its own connection has ended');
@@ -172,7 +176,13 @@ export class PeerLinks implements PeerNetwork {
     }
 
     this.#hangUp(links, peer, 'has another address');
-    if (first !== undefined) links.set(peer, new OutgoingLink(peer, known, this.#options));
+    if (first === undefined) return;
+    const link = new OutgoingLink(peer, known, this.#options);
+    links.set(peer, link);
+
+    // The new addresses may be wrong, and a peer that stays connected does not advertise its own again.
+    const advertised = this.#advertised.get(peer);
+    if (advertised !== undefined) link.onIncomingOpened(advertised);
   }
 
   /** Removes the link to a peer. If it was connected, the listener is notified. */

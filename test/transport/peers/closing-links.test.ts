@@ -13,7 +13,7 @@ async function linked(standing: 'listed' | 'unlisted') {
   const [n1, n2] = [endpoint('n1'), endpoint('n2')];
   const credentials = [...PLAIN];
   const timeouts = { openingMs: NEVER_MS, unreadMs: 20, receiptMs: 5 };
-  const direct = await n2.open({});
+  const direct = await n2.open({}, { timeouts });
   const out = await proxyTo(direct);
   const peers = standing === 'listed' ? { n2: out.at } : {};
   const back = await proxyTo(await n1.open(peers, { timeouts, credentials: () => credentials }));
@@ -38,7 +38,7 @@ const ANY_PEER: Way[] = [
   ['the peer stops reading', 'reopens', ({ n1, out }) => [out.sockets[0]!.pause(), n1.send('n2', 'hello')]],
   ['the peer is left out of a new list', 'reopens', ({ n1 }) => n1.setPeers({})],
   ['the peer is listed at another address', 'reopens', ({ n1, direct }) => n1.setPeers({ n2: direct })],
-  ['the peer is listed at a dead address', 'stays closed', ({ n1 }) => n1.setPeers({ n2: CLOSED_PORT })],
+  ['the peer is listed at a dead address', 'reopens', ({ n1 }) => n1.setPeers({ n2: CLOSED_PORT })],
   [
     'the peer is listed without an address',
     'stays closed',

@@ -81,7 +81,8 @@ it('both ends of an idle link have the kernel probe it after seconds, not after 
   const setKeepAlive = vi.spyOn(Socket.prototype, 'setKeepAlive');
   onTestFinished(() => setKeepAlive.mockRestore());
   const n1 = endpoint('n1');
-  await n1.open({ n2: await endpoint('n2').open({}) });
+  const timeouts = { openingMs: NEVER_MS, unreadMs: NEVER_MS, receiptMs: 5 };
+  await n1.open({ n2: await endpoint('n2').open({}, { timeouts }) }, { timeouts });
   await n1.untilCall('connected n2 ab');
   expect(setKeepAlive.mock.calls.filter(([isOn, ms]) => isOn && ms === 10_000)).toHaveLength(2);
 });
