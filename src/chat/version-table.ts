@@ -200,6 +200,14 @@ export const VERSIONS = [
       'backupAuditClass', // In the audit log, backups displace only each other.
     ],
   },
+  {
+    version: 11,
+    snapshotFormat: 13,
+    isReleased: false,
+    features: [
+      'crossedPosts', // A message says what its author had seen, and reads no more than that.
+    ],
+  },
 ] as const satisfies readonly Row[];
 
 export type Feature = (typeof VERSIONS)[number]['features'][number];

@@ -22,7 +22,7 @@ const QUERY =
   /^(?:2|activity|administration|apps|attachment|blocked|chats|file-key|find|history|hooks|members|outsiders|people|pins|preview|push-key|quota|reactions|rooms|search|show|thread|threads|upload|who)(?:\||$)/;
 
 /** `3` sends a message. */
-const MESSAGE = /^(?:3|reply|comment)\|/;
+const MESSAGE = /^(?:seen\|\d+\|)?(?:3|reply|comment)\|/;
 const READ_MARK = /^(?:read|activity-read)\|/;
 /** The queries that depend on read marks. `rooms` shows which rooms the user has never opened. */
 const SHOWS_READ_MARKS = /^(?:activity|chats|rooms|threads)(?:\||$)/;

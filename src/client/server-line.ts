@@ -75,6 +75,8 @@ export interface ConversationLine extends PushedMessage {
   readonly isComment?: true;
   /** With the option `flags`: another file of the same message as the previous line. */
   readonly isContinued?: true;
+  /** With the option `flags`: the account's own message, which does not count as reading earlier ones. */
+  readonly isCrossed?: true;
   /** With the option `flags`: the author has no account now, and another user may have the name in `from`. */
   readonly isAuthorGone?: true;
   /** With the option `flags`, from version 8 of the rules on: an edited notice, or the `edit` of a notice. */
@@ -179,6 +181,7 @@ export function parseConversationLine(fields: string): ConversationLine | undefi
     text: decodeDeviceText(text),
     ...(flags.includes('thread') && { isComment: true }),
     ...(flags.includes('continued') && { isContinued: true }),
+    ...(flags.includes('crossed') && { isCrossed: true }),
     ...(flags.includes('edited') && { isEdited: true }),
     ...(flags.includes('settled') && { isSettled: true }),
     ...(flags.includes('gone') && { isAuthorGone: true, from: formerAuthor(from, conversation) }),

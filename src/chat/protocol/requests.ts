@@ -17,7 +17,8 @@ import {
   type ParsedQuery,
 } from '../commands/index.ts';
 import { send } from '../commands/messages/send.ts';
-import { isFault, commandWordOf, type Fault, type LineReader } from '../schema/line.ts';
+import { SEEN_EXTENSION } from '../rules/crossed-posts.ts';
+import { isFault, commandWordOf, firstField, type Fault, type LineReader } from '../schema/line.ts';
 import { refusalText } from '../text/refusals.ts';
 import { quoteInput } from '../text/visible-text.ts';
 import type { Reply } from './replies.ts';
@@ -129,6 +130,25 @@ const PARSERS: ReadonlyMap<string, Parser> = new Map([
   }),
 ]);
 
+/** The words of the commands that may follow the prefix `seen`. */
+const AFTER_SEEN: ReadonlySet<string> = new Set(['3', 'reply', 'comment', 'files']);
+
+/** Parses `seen|17|3|ann|hello`. It is a prefix, because a message's text takes the rest of its line. */
+const parseSeen: Parser = (rest) => {
+  const [digits, command] = firstField(rest);
+  const [word, args] = firstField(command);
+  const seenUpTo = parseWhole(digits);
+  const parse = AFTER_SEEN.has(word.toLowerCase()) ? PARSERS.get(word.toLowerCase()) : undefined;
+  if (seenUpTo === null || parse === undefined) {
+    const usage =
+      'seen takes a message number or 0, then 3, reply, comment or files, as in seen|17|3|to|text';
+    return { fault: usage, newer: SEEN_EXTENSION };
+  }
+
+  const request = parse(args);
+  return isFault(request) ? { ...request, newer: SEEN_EXTENSION } : ({ ...request, seenUpTo } as Request);
+};
+
 /**
  * Parses a line into its optional tag and its request. Never throws, but returns an `invalid` request
  * instead.
@@ -190,7 +210,7 @@ const parseCommand = (command: string, { maxPatternLength }: ParseLimits): Reque
   if (word === '')
     return invalid(rest === null ? 'the line is empty' : 'the command is missing before the first |');
 
-  const parse = PARSERS.get(word.toLowerCase());
+  const parse = word.toLowerCase() === 'seen' ? parseSeen : PARSERS.get(word.toLowerCase());
   // A bare `hello` is a person's greeting, not a client's handshake.
   if (parse === undefined || (word === 'hello' && rest === null)) return parseConnectionCommand(word, rest);
 

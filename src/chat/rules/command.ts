@@ -12,7 +12,7 @@
  */
 
 import { constant, type Codec } from '../schema/field.ts';
-import { codecOf, type Codecs, type ValuesOf } from '../schema/group.ts';
+import { codecOf, isAdded, type Codecs, type ValuesOf } from '../schema/group.ts';
 import { fieldsIn, lineReader, type LineReader } from '../schema/line.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import type { Account, Client, Connection, ConnectionRef } from '../state/records.ts';
@@ -228,8 +228,11 @@ export function defineCommand<
 ): ProtocolCommand<BodyOf<Kind, Fields>, { readonly kind: Kind } & Typed> {
   const { fields, syntax, help, slashCommand, scope, runsAlone, bindsConnectionTo, numbered } = declared;
   const replies: Readonly<Record<string, string>> = declared.replies ?? {};
-  const parse = declared.parse ?? defaultParser(kind, syntax, fields);
-  const lastField = Object.keys(fields).at(-1) ?? null;
+
+  // The syntax is that of the command's first release, so it has no part for an added field.
+  const lineFields = Object.entries(fields).flatMap(([name, field]) => (isAdded(field) ? [] : name));
+  const parse = declared.parse ?? defaultParser(kind, syntax, lineFields);
+  const lastField = lineFields.at(-1) ?? null;
 
   return {
     ...buildCommand<Kind, Sender, Fields>(kind, declared),
@@ -271,8 +274,8 @@ function buildCommand<Kind extends string, Sender extends SenderKind, Fields ext
 }
 
 /** The default parser, for a line with one part per field of the command. */
-function defaultParser(kind: string, line: string, fields: Codecs): LineReader<object> {
-  const missing = Object.keys(fields).filter((field) => !fieldsIn(line).includes(field));
+function defaultParser(kind: string, line: string, fields: readonly string[]): LineReader<object> {
+  const missing = fields.filter((field) => !fieldsIn(line).includes(field));
   if (missing.length > 0)
     throw new Error(`The line ${line} of the command ${kind} has no part for ${missing.join(', ')}.`);
   return lineReader(line);

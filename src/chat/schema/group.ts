@@ -72,7 +72,7 @@ export const added = <Value>(
  */
 export const FIRST_ADDED_CODE = 2;
 
-const isAdded = (field: AnyCodec): field is AnyCodec & AddedField<unknown> => 'unset' in field;
+export const isAdded = (field: AnyCodec): field is AnyCodec & AddedField<unknown> => 'unset' in field;
 
 /**
  * A codec for objects that reads and writes their fields in this order. `label` names the functions in stack

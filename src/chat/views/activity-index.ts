@@ -23,7 +23,7 @@ import { activityMarksOf, findFollow, type ActivityMarks } from '../state/activi
 import { SCAN_COMPLETE, Turn, budgets } from '../state/budgets.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { Column, PairIndex, type MemoryMeter } from '../state/containers/columns.ts';
-import { isText, type LineHead, type TextOrigin } from '../state/messages/message-codec.ts';
+import { isCrossed, isText, type LineHead, type TextOrigin } from '../state/messages/message-codec.ts';
 import { nameKey } from '../state/people.ts';
 import { mentionedNames } from '../text/mentions.ts';
 import { loadWithParents, type MessageReader } from './message-reader.ts';
@@ -240,15 +240,15 @@ export class ActivityIndex {
   /**
    * `#writers` numbers the pairs of a thread and an account that wrote in it. For each pair, `#writersSince`
    * has the row of the account's first reply (0 for the thread's author), and `#writersUntil` that of its
-   * last reply.
+   * last reply that is not crossed.
    */
   readonly #writers = new PairIndex(this.memory);
   readonly #writersSince = new Column(this.memory);
   readonly #writersUntil = new Column(this.memory);
   /**
    * `#posters` numbers the pairs of a room and an account that wrote in it. For each pair, `#lastPosts` has
-   * the row of the account's last text that is not a reply. The pair of a room and `ANY_SENDER` has the
-   * room's last row of any kind.
+   * the row of the account's last text that is neither a reply nor crossed. The pair of a room and
+   * `ANY_SENDER` has the room's last row of any kind.
    */
   readonly #posters = new PairIndex(this.memory);
   readonly #lastPosts = new Column(this.memory);
@@ -304,7 +304,7 @@ export class ActivityIndex {
     return this.#scan(last, this.#rowBelow(after + 1), this.#previousInRoom, matches);
   }
 
-  /** The account's last text in a room that is not a reply, or 0. Everything before it counts as read. */
+  /** The account's last text in a room that reads everything before it, or 0. */
   lastPostIn(room: ConversationIndex, account: AccountIndex): number {
     return this.#ids.get(this.#lastPosts.get(this.#posters.find(room, account)));
   }
@@ -432,7 +432,8 @@ export class ActivityIndex {
     return this.#ids.get(row) === id ? row : 0;
   }
 
-  #indexLine(state: ChatState, id: MessageId, { kind, about, sender, conversation }: LineHead): void {
+  #indexLine(state: ChatState, id: MessageId, head: LineHead): void {
+    const { kind, about, sender, conversation } = head;
     this.indexedCount += 1;
     if (kind === 'edit' || kind === 'deletion') return this.#indexNames(state, this.#rowOf(messageId(about)));
     // A deleted reply stays in its thread, because others may have replied to it.
@@ -446,14 +447,13 @@ export class ActivityIndex {
     this.#previousInRoom.set(row, this.#lastPosts.get(room));
     this.#lastPosts.set(room, row);
 
-    // Only a text that is not a reply counts as its sender's last post.
-    if (about === NO_MESSAGE) this.#lastPosts.set(this.#posters.add(conversation, sender), row);
-    else this.#indexReply(row, sender, about, state.messages.lineHead(about)?.sender);
+    if (about !== NO_MESSAGE) this.#indexReply(row, head, about, state.messages.lineHead(about)?.sender);
+    else if (!isCrossed(head)) this.#lastPosts.set(this.#posters.add(conversation, sender), row);
     this.#indexNames(state, row);
   }
 
   /** Adds a reply to its parent's thread. The first reply creates the thread. */
-  #indexReply(row: number, sender: AccountIndex, parent: MessageId, parentAuthor?: AccountIndex): void {
+  #indexReply(row: number, head: LineHead, parent: MessageId, parentAuthor?: AccountIndex): void {
     // If the parent is a reply, this reply joins its thread. Otherwise the parent is the thread's first
     // message.
     const thread = this.#threadOfRow.get(this.#rowOf(parent)) || this.#threads.add(parent);
@@ -461,8 +461,8 @@ export class ActivityIndex {
 
     // At the first reply, the thread's author becomes a writer too. Row 0 puts that before all replies.
     if (previous === 0 && parentAuthor !== undefined) this.#addWriter(thread, parentAuthor, 0);
-    this.#addWriter(thread, sender, row);
-    this.#writersUntil.set(this.#writers.find(thread, sender), row);
+    this.#addWriter(thread, head.sender, row);
+    if (!isCrossed(head)) this.#writersUntil.set(this.#writers.find(thread, head.sender), row);
 
     this.#threadOfRow.set(row, thread);
     this.#previousReplies.set(row, previous);

@@ -29,6 +29,7 @@ export const singleLineText = (text: string): string =>
 const flagSuffix = ({ flags = 0, isAuthorGone, isEdited, isSettled }: Line): string =>
   ((flags & FLAG.thread) === 0 ? '' : '+thread') +
   ((flags & FLAG.continued) === 0 ? '' : '+continued') +
+  ((flags & FLAG.crossed) === 0 ? '' : '+crossed') +
   (isAuthorGone ? '+gone' : '') +
   (isEdited ? '+edited' : '') +
   (isSettled ? '+settled' : '');

@@ -22,7 +22,7 @@ import { levelOf, marksIn, type Conversation, type Level } from '../state/conver
 import { findConversation, nameFor } from '../state/conversation-tables.ts';
 import { plainText } from '../text/markup.ts';
 import { endOfQuietHours } from '../text/quiet-hours.ts';
-import { FLAG, isText } from '../state/messages/message-codec.ts';
+import { FLAG, isCrossed, isText } from '../state/messages/message-codec.ts';
 import { HERE, mentionMatcher, withoutHere } from '../text/mentions.ts';
 import type { Line } from './conversation-types.ts';
 import { findAccount } from '../state/people.ts';
@@ -266,8 +266,7 @@ function hasResponded(reader: MessageReader, { index }: Readonly<Conversation>, 
   const newerLines = reader.state.conversations.lines.of(index).after(id, RESPONSE_WINDOW);
   return newerLines.some((newerId) => {
     const head = reader.head(newerId);
-    return (
-      head?.sender === reader.account && isText(head.kind) && (head.about === NO_MESSAGE || head.about === id)
-    );
+    if (head?.sender !== reader.account || isCrossed(head)) return false;
+    return isText(head.kind) && (head.about === NO_MESSAGE || head.about === id);
   });
 }

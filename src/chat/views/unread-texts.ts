@@ -12,7 +12,7 @@ import type { Pausing } from '../../base/cold-store.ts';
 import { BoundedCache } from '../../base/caches.ts';
 import { MIB } from '../../base/units.ts';
 import type { Block, Marks } from '../state/conversation.ts';
-import { isText, type LineHead } from '../state/messages/message-codec.ts';
+import { isCrossed, isText, publicFlags, type LineHead } from '../state/messages/message-codec.ts';
 import { NO_MESSAGE, type ConversationIndex, type MessageId, type MessageIdOrNone } from '../ids.ts';
 import type { Access, MessageReader } from './message-reader.ts';
 import type { Line } from './conversation-types.ts';
@@ -77,9 +77,9 @@ interface CachedCount {
    */
   readonly below: 'more' | 'nothing';
   /**
-   * The account's own last text that is not a reply. Writing counts as reading, so nothing below this text is
-   * unread while it exists. 0 if the scan stopped before it found one, at the read mark or at
-   * `budgets.unreadTexts`.
+   * The account's own last text that is neither a reply nor crossed. Writing counts as reading, so nothing
+   * below this text is unread while it exists. 0 if the scan stopped before it found one, at the read mark or
+   * at `budgets.unreadTexts`.
    */
   readonly ownLastText: MessageIdOrNone;
   /** The account's newest reply among the scanned lines, or 0. */
@@ -309,13 +309,13 @@ class TextCollector {
           if (isReply) this.ownLastReply = Math.max(this.ownLastReply, id);
 
           // Writing counts as reading. Replying does not: the author may have seen only the thread.
-          if (this.#isMarkedUnread || isReply) continue;
+          if (this.#isMarkedUnread || isReply || isCrossed(head)) continue;
           this.ownLastText = id;
           return 'nothing';
         }
 
         // Thread-only replies do not count, and neither do the lines that carry a message's additional files.
-        if (head.flags !== 0) continue;
+        if (publicFlags(head) !== 0) continue;
         if (head.kind !== 'deleted') this.#add(id);
         if (this.isFull) return 'more';
       }

@@ -9,7 +9,7 @@ import {
   type Conversation,
 } from '../state/conversation.ts';
 import { nameFor } from '../state/conversation-tables.ts';
-import { isText, type LineHead, type StoredLine } from '../state/messages/message-codec.ts';
+import { isText, publicFlags, type LineHead, type StoredLine } from '../state/messages/message-codec.ts';
 import { VERSION_WITH } from '../version-table.ts';
 import type { Line } from './conversation-types.ts';
 import {
@@ -171,7 +171,8 @@ export function visibleLine(viewer: Viewer, id: MessageId): Line | null {
   const line = state.messages.line(id);
   if (line === undefined || !sees(viewer, id, line)) return null;
 
-  const { from, wallTimeMs, sender, about, flags } = line;
+  const { from, wallTimeMs, sender, about } = line;
+  const flags = sender === account ? line.flags : publicFlags(line);
   // A `clearing` line reports an operator's purge, and never had an account as its sender.
   const isAuthorGone = line.kind !== 'clearing' && state.accounts.get(sender) === undefined;
   const lineAs = (kind: Line['kind'], text: string): Line => {

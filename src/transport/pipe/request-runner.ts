@@ -289,11 +289,11 @@ export class RequestRunner {
         return;
 
       case 'send': {
-        const { to } = request;
+        const { to, seenUpTo } = request;
         const wallTimeMs = this.#service.context.clock.wallTimeMs();
         const text = connection.isDevice ? decodeDeviceText(request.text) : request.text;
         if (to.startsWith('#')) this.#startRoomFeed(connection);
-        this.submit(connection, pending, { kind: 'send', to, text, wallTimeMs });
+        this.submit(connection, pending, { kind: 'send', to, text, wallTimeMs, seenUpTo });
         return;
       }
 

@@ -118,6 +118,9 @@ export class ReferenceChat {
       case 10: // Sign-outs, and open rooms that outlive their last member's account.
         conversations.hasVersion10 = true;
         return;
+      case 11: // Crossed posts, which the simulator's clients do not send.
+        conversations.hasVersion11 = true;
+        return;
       default:
         throw new Error(`The reference model lacks version ${version}. Add it here and to versionOf.`);
     }

@@ -148,6 +148,8 @@ export class ReferenceConversations {
   hasVersion9 = false;
   /** Whether version 10 of the rules is in force. */
   hasVersion10 = false;
+  /** Whether version 11 of the rules is in force. */
+  hasVersion11 = false;
   /** Whether `whenFull` is `refuse`. */
   refuses = false;
   /** Set for a command that deletes something in a nearly full chat, and adds no line about that. */

@@ -7,13 +7,14 @@ import {
   withSharedReply,
   type Decision,
 } from '../../rules/command.ts';
+import { SEEN_EXTENSION, readingOnlySeen, seenLine } from '../../rules/crossed-posts.ts';
 import { refuseIfMailboxFull } from '../../rules/limits.ts';
 import { TICKET_EXTENSION, uploadTicket } from '../../rules/upload-tickets.ts';
 import { list, message, name, textInPlace, type ValueOf } from '../../schema/field.ts';
 import { group, oneOf } from '../../schema/group.ts';
 import { fault, firstField } from '../../schema/line.ts';
 import { messageId } from '../../ids.ts';
-import type { Change } from '../../state/changes/change.ts';
+import { isLineChange, type Change, type LineChange } from '../../state/changes/change.ts';
 import type { ChatState } from '../../state/chat-state.ts';
 import { MessageMetadata, storedFile } from '../../state/message-metadata.ts';
 import { FLAG } from '../../state/messages/message-codec.ts';
@@ -48,12 +49,13 @@ export const files = defineCommand('files', {
     target,
     parts: fileParts,
     ticket: uploadTicket,
+    seenUpTo: seenLine,
   },
   sender: 'account',
   sinceVersion: VERSION_WITH.multiFileMessages,
-  extensions: TICKET_EXTENSION,
+  extensions: [TICKET_EXTENSION, SEEN_EXTENSION],
   needsSpaceFor: 'line',
-  decide(state, caller, { target: to, parts, ticket }) {
+  decide(state, caller, { target: to, parts, ticket, seenUpTo }) {
     const [first] = parts;
     if (first === undefined || parts.length > MAX_FILES) return refuse('too-many-files', '', MAX_FILES);
 
@@ -72,7 +74,7 @@ export const files = defineCommand('files', {
     const full = recipient === undefined ? null : refuseIfMailboxFull(state, recipient, parts.length);
     if (full !== null) return full;
 
-    return { result, changes: fileLines(state, firstLine, parts, claim) };
+    return readingOnlySeen(state, seenUpTo, { result, changes: fileLines(state, firstLine, parts, claim) });
   },
 
   syntax: 'files|#lobby|ID,ID|caption',
@@ -105,12 +107,6 @@ function parseTarget(to: string): Target | null {
   const isMalformedReply = to.includes('=') && !to.startsWith('#');
   return to === '' || isMalformedReply ? null : { kind: 'conversation', to };
 }
-
-/** A change that adds a line, to a room or as a direct message. */
-type LineChange = Extract<Change, { readonly kind: 'addRoomLine' | 'sendDirect' }>;
-
-const isLineChange = (change: Change | undefined): change is LineChange =>
-  change?.kind === 'addRoomLine' || change?.kind === 'sendDirect';
 
 /**
  * The changes that store a message with files. Each file gets a copy of `firstLine` with its own text.

@@ -11,6 +11,7 @@ import {
   withSharedReply,
   type Decision,
 } from '../../rules/command.ts';
+import { SEEN_EXTENSION, readingOnlySeen, seenLine } from '../../rules/crossed-posts.ts';
 import { refusePosting } from '../../rules/rooms.ts';
 import { message, textInPlace, type ValueOf } from '../../schema/field.ts';
 import type { MessageId } from '../../ids.ts';
@@ -29,11 +30,13 @@ import { findVisibleMessage } from './visible-message.ts';
  */
 export const reply = defineCommand('reply', {
   code: 40,
-  fields: { message, text: textInPlace },
+  fields: { message, text: textInPlace, seenUpTo: seenLine },
   sender: 'account',
   sinceVersion: VERSION_WITH.repliesAndReactions,
+  extensions: SEEN_EXTENSION,
   needsSpaceFor: 'line',
-  decide: (state, caller, { message: replyTarget, text }) => replyTo(state, caller, replyTarget, text),
+  decide: (state, caller, { message: replyTarget, text, seenUpTo }) =>
+    readingOnlySeen(state, seenUpTo, replyTo(state, caller, replyTarget, text)),
 
   syntax: 'reply|17|text',
   help: 'answer a message, by its number; show|17, thread|17',
@@ -52,12 +55,13 @@ export const reply = defineCommand('reply', {
  */
 export const comment = defineCommand('comment', {
   code: 86,
-  fields: { message, text: textInPlace },
+  fields: { message, text: textInPlace, seenUpTo: seenLine },
   sender: 'account',
   sinceVersion: VERSION_WITH.comments,
+  extensions: SEEN_EXTENSION,
   needsSpaceFor: 'line',
-  decide: (state, caller, { message: replyTarget, text }) =>
-    withSharedReply(replyTo(state, caller, replyTarget, text, FLAG.thread)),
+  decide: (state, caller, { message: replyTarget, text, seenUpTo }) =>
+    withSharedReply(readingOnlySeen(state, seenUpTo, replyTo(state, caller, replyTarget, text, FLAG.thread))),
 
   syntax: 'comment|17|text',
   help: 'reply in the thread only, without making the room unread',

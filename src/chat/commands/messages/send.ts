@@ -12,6 +12,7 @@ import {
   type Decision,
   type CommandSource,
 } from '../../rules/command.ts';
+import { SEEN_EXTENSION, readingOnlySeen, seenLine, type Seen } from '../../rules/crossed-posts.ts';
 import { refuseHookBot, roomLine, roomToWriteIn } from '../../rules/rooms.ts';
 import { refuseIfNoSpaceForLine, checkUnreadQuota, refuseIfMailboxFull } from '../../rules/limits.ts';
 import type { TextInPlace } from '../../bytes/byte-writer.ts';
@@ -22,7 +23,7 @@ import {
   type ClockUpdate,
 } from '../../rules/wall-clock.ts';
 import { name, textInPlace, whole } from '../../schema/field.ts';
-import { fault } from '../../schema/line.ts';
+import { fault, type Fault } from '../../schema/line.ts';
 import type { MessageId } from '../../ids.ts';
 import { isBlocked } from '../../state/conversation.ts';
 import type { ChatState } from '../../state/chat-state.ts';
@@ -134,16 +135,22 @@ function sentResult(
 export const send = defineCommand('send', {
   // The log stores a message under this number, although its line begins with `3`.
   code: 4,
-  fields: { to: name, wallTimeMs: whole, text: textInPlace },
+  fields: { to: name, wallTimeMs: whole, text: textInPlace, seenUpTo: seenLine },
   sender: 'account',
+  extensions: SEEN_EXTENSION,
   rules: [
+    {
+      sinceVersion: VERSION_WITH.crossedPosts,
+      decide: (state, sender, body, source) =>
+        readingOnlySeen(state, body.seenUpTo, decideSend(state, sender, body, source)),
+    },
     { sinceVersion: VERSION_WITH.quotas, decide: decideSend },
     { sinceVersion: VERSION_WITH.conversations, decide: sendInVersion2 },
     { sinceVersion: VERSION_WITH.mailboxes, decide: sendInVersion1 },
   ],
 
   syntax: '3|name|text',
-  parse(rest) {
+  parse(rest): Fault | ({ readonly to: string; readonly text: string } & Seen) {
     const fields = rest ?? '';
     const barAt = fields.indexOf('|');
     const to = (barAt === -1 ? fields : fields.slice(0, barAt)).trim();

@@ -203,3 +203,9 @@ export function applyChange(state: ChatState, change: Change): void {
   state.revision += 1;
   (CHANGES[change.kind] as (state: ChatState, change: Change) => void)(state, change);
 }
+
+/** A change that adds a line, to a room or as a direct message. */
+export type LineChange = Extract<Change, { readonly kind: 'addRoomLine' | 'sendDirect' }>;
+
+export const isLineChange = (change: Change | undefined): change is LineChange =>
+  change?.kind === 'addRoomLine' || change?.kind === 'sendDirect';

@@ -23,7 +23,7 @@ import { accountOfShare, isWebhookShare, webhookShareOf, type Share } from '../s
 
 /**
  * The kinds of line, indexed by their stored code. Append new ones at the end. Clients skip lines of an
- * unknown kind.
+ * unknown kind. A code has four bits, and 15 is reserved to announce a longer head.
  */
 export const LINE_KINDS = [
   'text',
@@ -66,9 +66,17 @@ export const FLAG = {
   thread: 0x40,
   /** A further file of the same message as the previous line. */
   continued: 0x80,
+  /** From version 11: a message that reads nothing (`rules/crossed-posts.ts`). Only its author sees this. */
+  crossed: 0x10,
 } as const;
 /** The mask of all flag bits. */
-const FLAG_MASK = FLAG.thread | FLAG.continued;
+const FLAG_MASK = FLAG.thread | FLAG.continued | FLAG.crossed;
+
+export const isCrossed = ({ flags }: Pick<LineHead, 'flags'>): boolean => (flags & FLAG.crossed) !== 0;
+
+/** A line's flags as everybody but its author sees them. */
+export const publicFlags = ({ flags }: Pick<LineHead, 'flags'>): number => flags & ~FLAG.crossed;
+
 /**
  * This bit in the byte of the kind says that the head ends with the user against whose webhooks' share the
  * line counts. It is set from version 8 of the rules on.
