@@ -188,6 +188,10 @@ export class AllCommands {
     return messageId(Math.max(1, last - this.#random.below(this.#oneIn(6) ? 200 : 12)));
   };
   #messageField = () => ({ message: this.#message() });
+  #seen = () => {
+    const isSet = this.#chat.machine.rulesVersion >= VERSION_WITH.crossedPosts && this.#oneIn(2);
+    return isSet ? { seenUpTo: this.#oneIn(4) ? 0 : this.#message() } : {};
+  };
   /** An account's index. The range is two larger than the number of accounts, so some do not exist. */
   #account = () => accountIndex(1 + this.#random.below(Math.max(1, this.#chat.names().length + 2)));
 
@@ -332,14 +336,15 @@ export class AllCommands {
       unapp: () => ({ name: pick('irssi', 'bot') }),
       mail: none,
 
-      send: () => ({ to: this.#to(), text: this.#text(), ...this.#wallTime() }),
-      reply: messageAndText,
-      comment: messageAndText,
+      send: () => ({ to: this.#to(), text: this.#text(), ...this.#wallTime(), ...this.#seen() }),
+      reply: () => ({ ...messageAndText(), ...this.#seen() }),
+      comment: () => ({ ...messageAndText(), ...this.#seen() }),
       'activity-read': () => ({ ...this.#messageField(), only: this.#oneIn(2) }),
       mute: () => ({ ...this.#messageField(), muted: !this.#oneIn(3) }),
       follow: () => ({ ...this.#messageField(), follows: !this.#oneIn(4) }),
       picture: () => ({ file: this.#oneIn(4) ? null : this.#file() }),
       files: () => ({
+        ...this.#seen(),
         target: pick(
           { kind: 'conversation', to: this.#to() },
           { kind: pick('reply', 'comment'), ...this.#messageField() },

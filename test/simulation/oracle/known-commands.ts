@@ -81,7 +81,8 @@ export const isSupportedBy = (version: number, body: Known): boolean =>
   (version >= 5 || !isOfVersion5(body)) &&
   (version >= 6 || !isOfVersion6(body)) &&
   (version >= 7 || !isOfVersion7(body)) &&
-  (version >= 8 || !isOfVersion8(body));
+  (version >= 8 || !isOfVersion8(body)) &&
+  (version >= 11 || !('seenUpTo' in body) || body.seenUpTo === undefined);
 
 /** Whether a post uses a field from version 8. */
 const isOfVersion8 = (body: Known): boolean =>

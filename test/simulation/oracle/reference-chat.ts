@@ -7,6 +7,7 @@ import type { MessageId } from '../../../src/chat/ids.ts';
 import { mailOf } from '../../chat/mail-of.ts';
 import { isSpaceRefusal } from './full-chat-checks.ts';
 import { isKnown, isNodeCommand, isSupportedBy, type NodeCommandBody, versionOf } from './known-commands.ts';
+import { applySeen } from './reference-crossing.ts';
 import { importLines, importPeople, revokeImported, undoImport } from './reference-import.ts';
 import { arrive, deliver, devicesOf, forget, pushMailbox, receive } from './reference-mailboxes.ts';
 import {
@@ -118,7 +119,7 @@ export class ReferenceChat {
       case 10: // Sign-outs, and open rooms that outlive their last member's account.
         conversations.hasVersion10 = true;
         return;
-      case 11: // Crossed posts, which the simulator's clients do not send.
+      case 11: // Crossed posts.
         conversations.hasVersion11 = true;
         return;
       default:
@@ -344,7 +345,9 @@ export class ReferenceChat {
   #execute(node: string, number: number, body: CommandBody, request: number | null): ChatResult {
     const { conversations, connections } = this.state;
     const login = loginOf(this.state, connections.get(`${node}/${number}`));
+    const firstId = conversations?.nextLine ?? 0;
     const result = this.#carryOut(node, number, body, request);
+    if ('seenUpTo' in body && body.seenUpTo !== undefined) applySeen(conversations!, firstId, body.seenUpTo);
     return conversations?.hasVersion4 === true ? hidePrivateRoom(conversations, login, body, result) : result;
   }
 

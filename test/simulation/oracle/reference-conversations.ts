@@ -130,6 +130,8 @@ export class ReferenceConversations {
   readonly all: RefConversation[] = [];
   /** The stored lines, in order. */
   readonly lines = new Map<number, RefLine>();
+  /** The IDs of the lines that do not count as reading. */
+  readonly crossed = new Set<number>();
   readonly hooks: ReferenceHooks;
   /**
    * By account, its blocks. Each covers the messages after `after` up to `upTo`, which is null while it

@@ -214,10 +214,12 @@ export function chatsOf(
     });
     const last = seen.at(-1);
 
-    // Writing counts as reading, even if the text was deleted. Replying does not.
-    const answer = seen.findLast(
-      (line) => line.sender === account && line.about === 0 && (isText(line) || line.kind === 'deleted'),
-    );
+    // Writing counts as reading, even if the text was deleted. A reply or a crossed post does not.
+    const answer = seen
+      .filter(({ id }) => !conversations.crossed.has(id))
+      .findLast(
+        (line) => line.sender === account && line.about === 0 && (isText(line) || line.kind === 'deleted'),
+      );
     const readTo = mark.unread === 0 ? Math.max(mark.read, answer?.id ?? 0) : mark.unread - 1;
     const unread = seen.filter((line) => line.id > readTo && isText(line) && line.sender !== account);
 
