@@ -251,7 +251,7 @@ export class HistoryLoader {
   /**
    * Runs `load`, and applies its result to the conversation with `change`. The result is dropped in two
    * cases:
-   * - `no-answer`: the request failed, or the user has left the conversation or changed the account.
+   * - `no-answer`: the request failed, or the user has left the room or changed the account.
    * - `outdated`: the conversation's loaded lines were discarded meanwhile. Its `gaps` counts how often that
    *   has happened.
    */
@@ -270,7 +270,9 @@ export class HistoryLoader {
     // A room can be requested before the first list of conversations shows that the user is not in it.
     const wasAssumed = isRoom(name) && isLoaded && !stateAtRequest.isLoaded;
     const hasLeft = (before !== undefined || wasAssumed) && now === undefined;
-    if (result === null || isOtherAccount || hasLeft) return 'no-answer';
+    if (result === null || isOtherAccount) return 'no-answer';
+    // A direct conversation loses its name when the other account is deleted, but its view stays open.
+    if (hasLeft) return isRoom(name) ? 'no-answer' : 'outdated';
     if ((now?.gaps ?? 0) !== (before?.gaps ?? 0)) return 'outdated';
 
     this.#change(name, (conversation) => change(conversation, result));
