@@ -8,9 +8,9 @@
  * Each command is an entry in the cluster's log, and every user who watches a room would send one for every
  * line. So the page shows such a mark at once, but "holds" its command, which later marks replace.
  *
- * A late mark would undo a marking as unread that another device has made since. A disconnected page does not
- * learn of those, so its marks wait until the counts have been loaded again. If the tab is closed
- * before that, their lines stay unread.
+ * A late mark would undo a marking as unread that another device has made since, or restore one that it has
+ * cleared. A disconnected page learns of neither, so its marks wait until the counts have been loaded again.
+ * If the tab is closed before that, their lines stay unread.
  */
 
 import { UP_TO_MESSAGE } from '../../../base/released-phrases.ts';
@@ -28,9 +28,6 @@ import type { Store } from './store.ts';
 /** Finds the resulting read mark in the reply to `read`. */
 const STORED_MARK = new RegExp(`${UP_TO_MESSAGE} (\\d+)`);
 
-/** Matches `read` without `seen`, and finds its ID. */
-const PLAIN_READ = /^read\|.*\|(\d+)$/;
-
 /** The longest time for which a command is held. Until then, other devices show its lines as unread. */
 export const HOLD_MARK_MS = 30_000;
 
@@ -39,6 +36,20 @@ interface HeldMark {
   readonly name: string;
   upTo: number;
   readonly timer: ReturnType<typeof setTimeout>;
+}
+
+/** The command that moves a read mark. */
+interface MarkCommand {
+  readonly line: string;
+  readonly upTo: number;
+  /** Set if the user has asked for it. Only such a command outlasts its connection. */
+  readonly isExplicit?: true;
+}
+
+/** Reading has moved a marking as unread from one message to another; to 0 if it has cleared the marking. */
+interface MovedMarking {
+  readonly from: number;
+  readonly to: number;
 }
 
 /** Moves the account's read marks, and keeps the unread counts in step with them. */
@@ -52,7 +63,7 @@ export class ReadMarks {
    * The conversations with a command in flight. The value is the command to send after it, or null if none
    * follows.
    */
-  readonly #queuedCommands = new Map<string, string | null>();
+  readonly #queuedCommands = new Map<string, MarkCommand | null>();
   /**
    * The key of the open conversation, if it was already marked as unread when the user opened it. Only then
    * does seeing its lines clear that marking, or if the marking is for a message that was never read. One
@@ -65,6 +76,8 @@ export class ReadMarks {
   #held: HeldMark | null = null;
   /** The marks that are no longer held, until the cluster has confirmed them, by conversation. */
   readonly #lateMarks = new Map<string, number>();
+  /** The moves of markings that the cluster has not confirmed, by conversation. */
+  readonly #movedMarkings = new Map<string, MovedMarking>();
   /** Aborted from a lost connection until `resume`. That withdraws the commands of the late marks. */
   #upToDate = new AbortController();
 
@@ -103,6 +116,7 @@ export class ReadMarks {
   beforeUnread(): void {
     this.#reopened = null;
     this.#hasUserMarked = true;
+    this.#movedMarkings.clear();
     this.resume();
   }
 
@@ -121,11 +135,7 @@ export class ReadMarks {
     if (conversation.unreadFrom === 0) {
       if (mayHideBefore(this.#state.value, conversation, from)) return;
       if (canMarkLate(this.#state.value, conversation, last)) return this.#holdMark(conversation, last);
-      if (this.upToDate.aborted) {
-        this.#lateMarks.set(name, last);
-        return this.#showMark(conversation, last, 0);
-      }
-      return this.#moveMark(conversation, last, `read|${name}|${last}`);
+      return this.#moveMark(conversation, { line: `read|${name}|${last}`, upTo: last });
     }
 
     // The conversation was marked as unread, so the cluster's read mark is further on. This moves the marking
@@ -133,10 +143,17 @@ export class ReadMarks {
     // message may not be loaded, so the marking stays at `last`.
     const nextUnseen = othersMessagesAfter(conversation, last, this.#me)[0];
     const nextId = nextUnseen?.id ?? (conversation.excerpt === null ? 0 : last);
-    if (nextId !== 0) return this.#moveMark(conversation, last, `unread|${nextId}`, nextId);
+    if (nextId === 0) this.#reopened = null;
+    this.#moveMarking(conversation, last, nextId);
+  }
 
-    this.#reopened = null;
-    this.#moveMark(conversation, last, `read|${name}|${last}|seen`);
+  /** Reads up to a line of a conversation that is marked as unread. The marking moves to the line `to`. */
+  #moveMarking(conversation: Conversation, upTo: number, to: number): void {
+    const { name, unreadFrom } = conversation;
+    this.#movedMarkings.set(name, { from: this.#movedMarkings.get(name)?.from ?? unreadFrom, to });
+
+    const line = to === 0 ? `read|${name}|${upTo}|seen` : `unread|${to}`;
+    this.#moveMark(conversation, { line, upTo }, to);
   }
 
   /**
@@ -157,8 +174,10 @@ export class ReadMarks {
   readAll(name: string): void {
     this.#markOpened(name);
     const conversation = this.#conversation(name);
-    if (conversation !== undefined && (conversation.unread > 0 || conversation.unreadFrom > 0))
-      this.#moveMark(conversation, conversation.last, `read|${name}|${conversation.last}|seen`);
+    if (conversation === undefined || (conversation.unread === 0 && conversation.unreadFrom === 0)) return;
+
+    const upTo = conversation.last;
+    this.#moveMark(conversation, { line: `read|${name}|${upTo}|seen`, upTo, isExplicit: true });
   }
 
   /**
@@ -241,16 +260,15 @@ export class ReadMarks {
     void this.#request(`read|${name}|1`);
   }
 
-  /**
-   * Moves the read mark to `id` and sets `unreadFrom` in the state at once, and queues the command for it.
-   */
-  #moveMark(conversation: Conversation, id: number, command: string, unreadFrom = 0): void {
+  /** Moves the read mark and sets `unreadFrom` in the state at once, and queues the command for it. */
+  #moveMark(conversation: Conversation, command: MarkCommand, unreadFrom = 0): void {
     const { name } = conversation;
     // The command covers a mark that is held for the same conversation.
     if (this.#held?.name === name) this.#release();
 
-    this.#showMark(conversation, id, unreadFrom);
-    this.#enqueue(name, command);
+    this.#showMark(conversation, command.upTo, unreadFrom);
+    if (this.upToDate.aborted && !command.isExplicit) this.#lateMarks.set(name, command.upTo);
+    else this.#enqueue(name, command);
   }
 
   /** Moves the read mark to `upTo` in the state at once, and holds the command for it. */
@@ -298,6 +316,7 @@ export class ReadMarks {
     // The next user who signs in must not inherit any marks.
     this.#release();
     this.#lateMarks.clear();
+    this.#movedMarkings.clear();
     this.resume();
   }
 
@@ -307,8 +326,16 @@ export class ReadMarks {
     this.#lateMarks.set(name, upTo);
     if (signal.aborted) return;
 
+    // A marking moves only if it still stands among the lines that were read here.
+    const [conversation, moved] = [this.#conversation(name), this.#movedMarkings.get(name)];
+    this.#movedMarkings.delete(name);
+    if (conversation && moved && conversation.unreadFrom >= moved.from && conversation.unreadFrom <= upTo) {
+      this.#lateMarks.delete(name);
+      return this.#moveMarking(conversation, upTo, moved.to);
+    }
+
     // The mark is dropped if the conversation is gone, or has been marked as unread.
-    const isWanted = this.#conversation(name)?.unreadFrom === 0;
+    const isWanted = conversation?.unreadFrom === 0;
     const reply = isWanted ? await this.#request(`read|${name}|${upTo}`, signal) : null;
     if (signal.aborted || this.#lateMarks.get(name) !== upTo) return;
 
@@ -316,7 +343,7 @@ export class ReadMarks {
     this.#checkStoredMark(name, reply?.text ?? '');
   }
 
-  #enqueue(name: string, command: string): void {
+  #enqueue(name: string, command: MarkCommand): void {
     const isInFlight = this.#queuedCommands.has(name);
     this.#queuedCommands.set(name, command);
     if (!isInFlight) void this.#send(name);
@@ -327,20 +354,21 @@ export class ReadMarks {
    * latest is sent, and other commands are not delayed.
    */
   async #send(name: string): Promise<void> {
-    let line = this.#queuedCommands.get(name);
+    let command = this.#queuedCommands.get(name);
     let replyText = '';
-    while (typeof line === 'string') {
+    while (command) {
       this.#queuedCommands.set(name, null);
 
-      // A plain mark that a lost connection holds up becomes a late one.
-      const upTo = PLAIN_READ.exec(line)?.[1];
-      const signal = upTo === undefined ? undefined : this.upToDate;
-      replyText = (await this.#request(line, signal)).text;
-      if (signal?.aborted === true) void this.#sendLate(name, Number(upTo));
+      // A mark that a lost connection holds up becomes a late one.
+      const signal = command.isExplicit ? undefined : this.upToDate;
+      replyText = (await this.#request(command.line, signal)).text;
+      if (signal?.aborted === true) void this.#sendLate(name, command.upTo);
 
-      line = this.#queuedCommands.get(name);
+      command = this.#queuedCommands.get(name);
     }
+
     this.#queuedCommands.delete(name);
+    if (!this.#lateMarks.has(name)) this.#movedMarkings.delete(name);
     this.#checkStoredMark(name, replyText);
   }
 
