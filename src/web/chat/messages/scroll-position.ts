@@ -14,7 +14,7 @@ import { SENT_EVENT } from '../composer/composer.tsx';
 import type { Route, Conversation } from '../model/conversation.ts';
 import { lastId, type Page } from '../model/history.ts';
 import type { Outgoing } from '../model/outgoing.ts';
-import { NOTHING_VISIBLE, hasUnreadBefore, type VisibleRange } from '../model/reading.ts';
+import { NOTHING_VISIBLE, hasUnreadBefore, lastReadId, type VisibleRange } from '../model/reading.ts';
 import { isIdle } from '../session/attention.ts';
 import type { ReadPosition } from './read-position.ts';
 import { startArrowKeysAt } from './row-events.ts';
@@ -104,7 +104,9 @@ export function useScrollPosition(scroller: Scroller, inputs: ScrollInputs): Scr
 
     // Nothing is left to seek, so the view counts as positioned. This runs again for each new line. While the
     // user is away, it then keeps the first unread message from scrolling out at the top.
-    if (isPositioned && isAway()) showUnread(scroller.current);
+    // The divider of an earlier absence stands above messages that have been read since.
+    if (isPositioned && isAway() && firstUnread > lastReadId(conversation, inputs.me))
+      showUnread(scroller.current);
     updateIsAtEnd();
     setIsPositioned(true);
   }, [readPosition.isKnown, isSeekingUnread, firstUnread, pages]);
@@ -268,8 +270,8 @@ function useSeenLines(
 }
 
 /**
- * Scrolls to the user's own new message, unless it was written in the thread panel. A message with files
- * never waits in the list, so the composer's event counts too.
+ * Scrolls to the user's own new message, unless it was written in the thread panel. Another message may be
+ * confirmed in the same render, which leaves the count as it is, so the composer's event counts too.
  */
 function useScrollToOwnMessage(scroller: Scroller, waitingCount: number, onJump: () => void): void {
   const [sentCount, setSentCount] = useState(0);
@@ -288,9 +290,11 @@ function useScrollToOwnMessage(scroller: Scroller, waitingCount: number, onJump:
     if (sentCount > 0) scrollToEnd();
   }, [sentCount]);
 
+  const countBefore = useRef(0);
   useLayoutEffect(() => {
     const isInThreadPanel = document.activeElement?.closest('.thread') instanceof Element;
-    if (waitingCount > 0 && !isInThreadPanel) scrollToEnd();
+    if (waitingCount > countBefore.current && !isInThreadPanel) scrollToEnd();
+    countBefore.current = waitingCount;
   }, [waitingCount]);
 }
 
