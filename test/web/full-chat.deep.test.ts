@@ -135,7 +135,10 @@ describe('a full chat (needs Chromium)', () => {
     await attach('photos.zip', 500_000);
     await mia.page.getByText(NO_FILE_SPACE).waitFor();
     await mia.send('The photos');
-    await mia.page.locator('.attached .failed', { hasText: 'The photos' }).getByText(NO_FILE_SPACE).waitFor();
+    await mia.page
+      .locator('.message:has(.failed)', { hasText: 'The photos' })
+      .getByText(NO_FILE_SPACE)
+      .waitFor();
 
     await conclave('limits', 'filesOfSenderMB=9');
     await mia.page.getByRole('button', { name: 'Try again' }).click();

@@ -31,12 +31,15 @@ import { ActivityLoader } from '../../../src/web/chat/session/activity-loader.ts
 import { MemoryStorage } from '../../../src/web/chat/session/device-storage.ts';
 import { ReadMarks } from '../../../src/web/chat/session/read-marks.ts';
 import { Store } from '../../../src/web/chat/session/store.ts';
+import { NEXT } from '../../support/next-rules.ts';
 import { randomRuns } from '../../support/test-depth.ts';
 import { TypingUsers } from '../conversations/typing-users.ts';
 import { blocking } from './blocking-views.ts';
 
 /** The open room #hall, which shows its history to newcomers. Ann has not joined yet. */
 class Hall extends TypingUsers {
+  static override readonly version = NEXT;
+
   constructor() {
     super('ann', 'ben', 'cleo');
     this.do('ben', { kind: 'found', room: '#hall', entry: 'open', shows: 'all' });
@@ -180,11 +183,13 @@ const step = fc.record({
   text: fc.constantFrom('hello', '@ann hello', '@all hello'),
   /** Selects an earlier message, counted from the newest. */
   back: fc.nat(6),
+  /** How many of the newest lines the author had not seen; null for a message without `seen`. */
+  unseen: fc.option(fc.nat(3), { freq: 2 }),
 });
 type Step = typeof step extends fc.Arbitrary<infer Value> ? Value : never;
 
 /** Plays a step in the chat, and updates the model `messages` with the rules for what is unread. */
-function run(hall: Hall, messages: Message[], { kind, from, text, back }: Step): void {
+function run(hall: Hall, messages: Message[], { kind, from, text, back, unseen }: Step): void {
   const target = messages.at(-1 - (back % messages.length))!;
   const clear = (isCleared: (message: Message) => boolean): void => {
     for (const message of messages) if (isCleared(message)) message.isNew = false;
@@ -202,11 +207,14 @@ function run(hall: Hall, messages: Message[], { kind, from, text, back }: Step):
   }
 
   const isPost = kind === 'post';
-  const id = hall.write(from, isPost ? `3|#hall|${text}` : `${kind}|${target.id}|${text}`);
+  const line = isPost ? `3|#hall|${text}` : `${kind}|${target.id}|${text}`;
+  const seenUpTo = Math.max(0, hall.views.last - (unseen ?? 0));
+  const id = hall.write(from, unseen === null ? line : `seen|${seenUpTo}|${line}`);
   const root = isPost ? id : target.root;
 
-  // A post by ann counts as reading the room, and her reply as reading that thread.
-  if (from === 'ann') clear((message) => (isPost ? !message.isComment : message.root === root));
+  // A post by ann reads what she had seen of the room. Her reply reads its thread if she had seen every line.
+  if (from === 'ann' && isPost) clear((message) => !message.isComment && message.id <= seenUpTo);
+  if (from === 'ann' && !isPost && !unseen) clear((message) => message.root === root);
 
   const isMention = text.includes('@') || (!isPost && target.from === 'ann');
   const isHerThread = messages.some((message) => message.root === root && message.from === 'ann');
@@ -223,7 +231,7 @@ describe('unread mentions', () => {
         const messages: Message[] = [];
 
         // Nothing from before ann joins is unread.
-        run(hall, messages, { kind: 'post', from: 'ben', text: '@all hello', back: 0 });
+        run(hall, messages, { kind: 'post', from: 'ben', text: '@all hello', back: 0, unseen: null });
         for (const it of beforeJoining)
           if (!it.kind.startsWith('read')) run(hall, messages, { ...it, from: 'cleo' });
         hall.type('ann', 'join|#hall');

@@ -142,7 +142,8 @@ function AccountSettings(props: SettingsDialogProps): JSX.Element {
 
   // The number of texts that signing out would discard: unconfirmed and refused messages, drafts, and the
   // unsent messages of other tabs.
-  const unsentCount = state.outgoing.length + state.refused.length + drafts.count + session.unsentElsewhere;
+  const unsentCount =
+    state.outgoing.length + state.refused.length + drafts.count + session.sender.unsentElsewhere;
 
   const { connection } = state;
   return (

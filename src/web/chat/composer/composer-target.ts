@@ -11,7 +11,7 @@ import type { QuotedLine } from '../messages/message.tsx';
 import { lineInHistory, type Conversation } from '../model/conversation.ts';
 import { withShownMentions, type ShownMentions } from '../model/edited-mentions.ts';
 import { withPendingEdits } from '../model/pending.ts';
-import type { ChatSession, Outcome } from '../session/chat-session.ts';
+import type { ChatSession } from '../session/chat-session.ts';
 import type { Drafts, Edit } from '../session/drafts.ts';
 import { deleteMessage } from '../session/related-lines.ts';
 
@@ -161,12 +161,11 @@ export interface TargetProps extends Pick<ComposerTarget, 'replyId' | 'quote' | 
   readonly onResumeEdit: (() => void) | null;
 }
 
-/** Turns a target into props for the composer. `onOutcome` receives the outcome of a deletion. */
+/** Turns a target into props for the composer. */
 export function targetPropsOf(
   target: ComposerTarget,
   conversation: string,
   session: ChatSession,
-  onOutcome: (outcome: Outcome) => void,
 ): TargetProps {
   const { replyId, quote, editing, editedLine, unfinishedEdit } = target;
   const line = existingLine(editedLine);
@@ -192,7 +191,7 @@ export function targetPropsOf(
     onSaveEdit,
     onDelete: () => {
       target.stopEditing('done');
-      if (message !== null) void deleteMessage(session, message).then(onOutcome);
+      if (message !== null) deleteMessage(session, message);
     },
     onStopEditing: () => target.stopEditing('unfinished'),
     onResumeEdit: unfinishedEdit && (() => target.resumeEdit(unfinishedEdit)),

@@ -4,6 +4,7 @@ import type { ConversationLine } from '../../../client/server-line.ts';
 import { isAttached } from '../model/attachment.ts';
 import { unconfirmedIn, type ChatState } from '../model/chat-state.ts';
 import { isText, keyOf, newConversation } from '../model/conversation.ts';
+import { waitingCommands } from '../model/pending.ts';
 import type { ChatSession } from '../session/chat-session.ts';
 import { expectsReplies, waitForState, type Wait } from '../session/waits.ts';
 import { cutWaitShort, postponeKey } from '../ui/type-ahead.ts';
@@ -29,7 +30,7 @@ export function editPrevious(event: KeyboardEvent, place: EditPlace): void {
   const { session, conversation: name, draftKey, lines, loading = null, target } = place;
   const isLastKnown = (state: ChatState): boolean => {
     const conversation = state.conversations.get(keyOf(name)) ?? newConversation(name);
-    const isDeleting = state.pendingCommands.some((command) => command.startsWith('delete|'));
+    const isDeleting = waitingCommands(state).some((command) => command.startsWith('delete|'));
     const isLoaded = conversation.older !== 'unknown' || conversation.excerpt !== null;
     return isLoaded && !isDeleting && unconfirmedIn(state, conversation).length === 0;
   };

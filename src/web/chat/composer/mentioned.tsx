@@ -77,19 +77,18 @@ export function sendTyped(
   drafts: Drafts,
   to: string,
   text: string,
-  {
-    choices = [],
-    emojiList,
-    send = (resolved) => session.send({ to, text: resolved.text, about: 0 }),
-  }: SendOptions = {},
+  { choices = [], emojiList, send }: SendOptions = {},
 ): void {
+  const seenUpTo = session.sender.seenUpTo(to);
+
   // During the search, the text is kept in the draft, hidden from the composer, so that a reload cannot lose
   // it.
   const held = drafts.hold(to, text);
   const onResolved = (resolved: ResolvedText): void => {
     if (resolved.ambiguous !== null) return held.restore(to);
     held.release();
-    send(resolved);
+    if (send === undefined) session.send({ to, text: resolved.text, about: 0 }, seenUpTo);
+    else send(resolved);
   };
   withResolvedNames(session, text, choices, onResolved, emojiList);
 }

@@ -136,6 +136,7 @@ export const texts: Language['texts'] = {
   inviteOthersHint: 'Sonst ist noch niemand hier. Schick anderen die Adresse dieser Seite: {address}',
   editFailed: 'Die Nachricht wurde nicht geändert. {why}',
   notes: 'Notizen an dich selbst',
+  formerAccount: 'Dieses Konto wurde gelöscht.',
   offlineDeliveredLater: 'Offline. Nachrichten werden später zugestellt.',
   online: 'Online',
   pinnedLast: { one: 'Angeheftet:', other: '{n} angeheftete Nachrichten, die letzte:' },
@@ -152,6 +153,8 @@ export const texts: Language['texts'] = {
   bringBack: 'So startest du {node} in einem neuen Terminal wieder:',
   youBlocked: 'Du hast diese Person blockiert.',
   // A message
+  aDeletion: 'Löschen einer Nachricht',
+  aReaction: 'Reaktion {emoji} auf eine Nachricht',
   aFile: 'Eine Datei',
   repliesOn: { one: '1 Antwort am {day}', other: '{n} Antworten, die letzte am {day}' },
   repliesToday: { one: '1 Antwort um {time}', other: '{n} Antworten, die letzte um {time}' },

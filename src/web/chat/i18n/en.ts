@@ -141,6 +141,7 @@ export const texts = {
   inviteOthersHint: 'No one else is here yet. Share this link to invite people: {address}',
   editFailed: 'The message was not edited. {why}',
   notes: 'Notes to yourself',
+  formerAccount: 'This account was deleted.',
   offlineDeliveredLater: 'Offline. Messages will be delivered later.',
   online: 'Online',
   pinnedLast: { one: 'Pinned:', other: '{n} pinned messages, the last:' },
@@ -157,6 +158,8 @@ export const texts = {
   bringBack: 'To bring {node} back, run this in a new terminal:',
   youBlocked: 'You blocked this person.',
   // A message
+  aDeletion: 'Deletion of a message',
+  aReaction: 'Reaction {emoji} to a message',
   aFile: 'A file',
   repliesOn: { one: '1 reply, on {day}', other: '{n} replies, the last on {day}' },
   repliesToday: { one: '1 reply, at {time}', other: '{n} replies, the last at {time}' },

@@ -136,6 +136,7 @@ export const texts: Language['texts'] = {
   inviteOthersHint: 'Todavía no hay nadie más. Envía a otros la dirección de esta página: {address}',
   editFailed: 'El mensaje no se ha cambiado. {why}',
   notes: 'Notas para ti',
+  formerAccount: 'Esta cuenta se ha eliminado.',
   offlineDeliveredLater: 'Sin conexión. Los mensajes se entregarán más tarde.',
   online: 'En línea',
   pinnedLast: { one: 'Fijado:', other: '{n} mensajes fijados, el último:' },
@@ -152,6 +153,8 @@ export const texts: Language['texts'] = {
   bringBack: 'Para reiniciar {node}, ejecuta esto en un terminal nuevo:',
   youBlocked: 'Has bloqueado a esta persona.',
   // A message
+  aDeletion: 'Eliminación de un mensaje',
+  aReaction: 'Reacción {emoji} a un mensaje',
   aFile: 'Un archivo',
   repliesOn: { one: '{n} respuesta, el {day}', other: '{n} respuestas, la última el {day}' },
   repliesToday: { one: '{n} respuesta, a las {time}', other: '{n} respuestas, la última a las {time}' },

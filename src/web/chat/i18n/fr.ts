@@ -136,6 +136,7 @@ export const texts: Language['texts'] = {
   inviteOthersHint: 'Il n’y a encore personne d’autre ici. Envoyez-leur l’adresse de cette page : {address}',
   editFailed: 'Le message n’a pas été modifié. {why}',
   notes: 'Notes pour vous-même',
+  formerAccount: 'Ce compte a été supprimé.',
   offlineDeliveredLater: 'Hors ligne. Les messages seront distribués plus tard.',
   online: 'En ligne',
   pinnedLast: { one: 'Épinglé :', other: '{n} messages épinglés, le dernier :' },
@@ -152,6 +153,8 @@ export const texts: Language['texts'] = {
   bringBack: 'Pour relancer {node}, exécutez ceci dans un nouveau terminal :',
   youBlocked: 'Vous avez bloqué cette personne.',
   // A message
+  aDeletion: 'Suppression d’un message',
+  aReaction: 'Réaction {emoji} à un message',
   aFile: 'Un fichier',
   repliesOn: { one: '{n} réponse, le {day}', other: '{n} réponses, la dernière le {day}' },
   repliesToday: { one: '{n} réponse, à {time}', other: '{n} réponses, la dernière à {time}' },

@@ -2,6 +2,7 @@
 
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
+import { formerNameIn } from '../../../chat/text/former-author.ts';
 import { locale, say } from '../i18n/say.ts';
 import type { ChatState } from '../model/chat-state.ts';
 import { isRoom, keyOf, groupMembersOf, type Conversation } from '../model/conversation.ts';
@@ -49,7 +50,8 @@ export function ConversationHeader({
 
   const shown = conversationName(state, name);
   // A person's title is the plain display name, because the account name is shown beside it.
-  const title = isRoom(name) ? shown : displayName(state.people, name);
+  const isAccount = !isRoom(name) && formerNameIn(name) === null;
+  const title = isAccount ? displayName(state.people, name) : shown;
   const roomLabel = say(isGroup ? 'aboutConversation' : 'aboutRoom');
   const detailsLabel = isRoom(name) ? roomLabel : say('aboutPerson', { name: shown });
 
@@ -70,7 +72,7 @@ export function ConversationHeader({
           <span aria-hidden="true">
             <PausedSign person={state.people.get(keyOf(name))} />
           </span>
-          {title !== name && !isRoom(name) && <span class="soft"> {name}</span>}
+          {title !== name && isAccount && <span class="soft"> {name}</span>}
         </h2>
         <p class="soft" dir="auto">
           {isUnknown ? say('unknownAccount') : subtitleOf(name, state)}
@@ -144,6 +146,7 @@ function subtitleOf(name: string, { account, rooms, people, online, blocked }: C
   if (isRoom(name)) return rooms.get(key)?.topic ?? '';
 
   if (key === keyOf(account?.name ?? '')) return say('notes');
+  if (formerNameIn(name) !== null) return say('formerAccount');
   if (isDeactivated(people, name)) return say('deactivated');
   if (blocked.has(key)) return say('youBlocked');
 

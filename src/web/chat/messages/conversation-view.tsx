@@ -22,8 +22,9 @@ import { Composer } from '../composer/composer.tsx';
 import { editPrevious } from '../composer/edit-previous.ts';
 import { useFiles, type FileField } from '../files/file-field.tsx';
 import { Gallery } from '../files/gallery.tsx';
+import { sendingFiles } from '../files/sending-files.tsx';
 import { say } from '../i18n/say.ts';
-import { pendingEdits, unconfirmedIn, type ChatState } from '../model/chat-state.ts';
+import { isTo, pendingEdits, unconfirmedIn, type ChatState } from '../model/chat-state.ts';
 import {
   hasComments,
   isCountable,
@@ -40,8 +41,8 @@ import {
 import { supports } from '../model/features.ts';
 import { isMemberOf, isRoomOperator } from '../model/membership.ts';
 import { conversationName } from '../model/names.ts';
-import { withPendingReactions } from '../model/pending.ts';
-import type { VisibleRange } from '../model/reading.ts';
+import { waitingCommands, withPendingReactions } from '../model/pending.ts';
+import { newestShown, type VisibleRange } from '../model/reading.ts';
 import { threadDraftKey } from '../model/threads.ts';
 import { JoinRoom, ReadOnlyNotice } from '../navigation/join-room.tsx';
 import { UnsentOutOfSight } from '../navigation/unsent-signs.tsx';
@@ -63,7 +64,7 @@ import { ConversationIntro } from './conversation-intro.tsx';
 import { useDetailsOfLines } from './line-details.ts';
 import { useMessageSheets } from './message-sheets.tsx';
 import { MessageActionsContext, type MessageActions } from './message-actions.ts';
-import { LastSentContext } from './message.tsx';
+import { LastSentContext, WaitingCommandsContext } from './message.tsx';
 import { Messages } from './messages.tsx';
 import { useOpenThread, type OpenThread } from './open-thread.ts';
 import { Pinned } from './pinned.tsx';
@@ -96,9 +97,11 @@ interface View extends ConversationViewProps {
 export function ConversationView(props: ConversationViewProps): JSX.Element {
   const { name, route, state, session, drafts, recentEmoji } = props;
   const stored = state.conversations.get(keyOf(name)) ?? newConversation(name);
-  const conversation = useMemo(() => withPendingReactions(stored, state), [stored, state.pendingCommands]);
-  const room = state.rooms.get(keyOf(name));
   const me = state.account?.name ?? '';
+  // Each new list renders all messages again.
+  const waiting = useMemo(() => waitingCommands(state), [waitingCommands(state).join()]);
+  const conversation = useMemo(() => withPendingReactions(stored, waiting, me), [stored, waiting]);
+  const room = state.rooms.get(keyOf(name));
   const view: View = { ...props, conversation, me };
   const [problem, setProblem] = useState('');
   /** The tab on which the details dialog opens; null while it is closed. */
@@ -108,7 +111,7 @@ export function ConversationView(props: ConversationViewProps): JSX.Element {
   const target = useComposerTarget(conversation, session, drafts);
   const showOutcome = (outcome: Outcome): void =>
     setProblem(outcome.kind === 'done' ? '' : say('editFailed', { why: outcome.why }));
-  const targetProps = targetPropsOf(target, conversation.name, session, showOutcome);
+  const targetProps = targetPropsOf(target, conversation.name, session);
 
   // A user who is not a member sees a prompt to join. It replaces the messages, unless they can be previewed.
   const { isNonMember, wasMember, readOnlyRoom, joinOrCreate } = useMembership(view, setProblem);
@@ -152,7 +155,7 @@ export function ConversationView(props: ConversationViewProps): JSX.Element {
     <UnsentOutOfSight
       {...{ conversation, state, session }}
       threadId={thread.rootId}
-      hasComposer={!isNonMember && readOnlyRoom === null}
+      showsMessages={showsMessages}
     />
   );
 
@@ -204,7 +207,7 @@ export function ConversationView(props: ConversationViewProps): JSX.Element {
   const hasDetails = isMemberOf(room) || isOtherPerson(view);
   const isThreadOpen = thread.rootId > 0;
   return (
-    <>
+    <WaitingCommandsContext.Provider value={waiting}>
       <section
         class={`conversation ${isThreadOpen ? 'beside-thread' : ''}`}
         aria-label={say('conversationWith', { name: conversationName(state, name) })}
@@ -237,7 +240,7 @@ export function ConversationView(props: ConversationViewProps): JSX.Element {
           onClose={thread.close}
         />
       )}
-    </>
+    </WaitingCommandsContext.Provider>
   );
 }
 
@@ -383,11 +386,11 @@ function refusalsIn(
   return {
     all: state.refused.filter(({ to }) => keyOf(to) === keyOf(name)),
     onRetry: (message) => {
-      session.dismiss(message);
+      session.sender.dismiss(message);
       session.send(message);
     },
     onEdit: (message) => {
-      session.dismiss(message);
+      session.sender.dismiss(message);
       const text = parseFileText(message.text)?.caption ?? message.text;
 
       const { changes, about } = message;
@@ -403,7 +406,7 @@ function refusalsIn(
         if (about > 0) target.replyTo({ id: about });
       }
     },
-    onDismiss: (message) => session.dismiss(message),
+    onDismiss: (message) => session.sender.dismiss(message),
   };
 }
 
@@ -437,6 +440,10 @@ function History({ view, route, readPosition, refusals, onMenu, onDetails }: His
   const edits = useMemo(() => pendingEdits(state), [state.outgoing]);
   const lastSentId = linesOf(conversation).findLast((line) => isSentBy(me, line))?.id ?? 0;
 
+  // Texts do not wait for uploads, so they stand above them.
+  const texts = unconfirmedIn(state, conversation).filter(({ isComment }) => isComment !== true);
+  const uploads = session.files.sent.filter((it) => isTo(it, name, state) && !it.files[0].replyTo?.isComment);
+
   const onOlder = useCallback(() => void history.loadOlder(name), [history, name]);
   const onNewer = useCallback(() => void history.loadNewer(name), [history, name]);
   const jumpToUnread = async (): Promise<void> => {
@@ -456,7 +463,7 @@ function History({ view, route, readPosition, refusals, onMenu, onDetails }: His
             conversation={conversation}
             me={me}
             readPosition={readPosition}
-            waiting={unconfirmedIn(state, conversation).filter(({ isComment }) => isComment !== true)}
+            waiting={[...texts, ...sendingFiles(uploads, conversation, session.files)]}
             edits={edits}
             refusals={refusals}
             intro={<ConversationIntro {...{ conversation, state, session, onDetails }} />}
@@ -494,10 +501,12 @@ function ConversationComposer({ view, target, targetProps, files }: Conversation
     target.replyTo(null);
     target.stopEditing('done');
 
+    // The text may have waited for a search of names, but `conversation` is from the time of the user's Enter.
+    const seenUpTo = newestShown(conversation);
     const to = conversation.name;
-    if (files?.hasFiles !== true) return session.send({ to, text, about: replyId });
-    if (replyId === 0) return session.files.send(to, text, null);
-    if (supports(state, 'fileReplies')) return session.files.send(to, text, { id: replyId, to });
+    if (files?.hasFiles !== true) return session.send({ to, text, about: replyId }, seenUpTo);
+    if (replyId === 0) return session.files.send(to, text, null, seenUpTo);
+    if (supports(state, 'fileReplies')) return session.files.send(to, text, { id: replyId, to }, seenUpTo);
 
     // An older cluster cannot store a file as a reply. The text is then sent as the reply, and the files
     // follow.

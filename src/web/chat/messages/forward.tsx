@@ -47,12 +47,12 @@ export function ForwardDialog({ line, state, session, onClose }: ForwardDialogPr
   /** Resolving names may wait for the cluster, and a second Enter meanwhile must not send again. */
   const isSent = useRef(false);
   const isMounted = useIsMounted();
-  const forward = (resolvedComment: string): void => {
+  const forward = (resolvedComment: string, seenUpTo: number): void => {
     if (to === undefined || isSent.current) return;
     isSent.current = true;
 
     for (const text of forwardedTexts(state, line, { to, comment: resolvedComment, origin: location.origin }))
-      session.send({ to, text, about: 0 });
+      session.send({ to, text, about: 0 }, seenUpTo);
     if (!isMounted()) return;
 
     onClose();
@@ -63,8 +63,9 @@ export function ForwardDialog({ line, state, session, onClose }: ForwardDialogPr
   const question = useNameQuestion(comment, session);
   const submit = (event?: Event): void => {
     event?.preventDefault();
+    const seenUpTo = session.sender.seenUpTo(to ?? '');
     withResolvedNames(session, comment.trim(), question.choices, ({ text, ambiguous }) =>
-      ambiguous === null ? forward(text) : question.askAbout(comment),
+      ambiguous === null ? forward(text, seenUpTo) : question.askAbout(comment),
     );
   };
 

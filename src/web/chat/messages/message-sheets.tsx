@@ -13,6 +13,7 @@ import type { ChatState } from '../model/chat-state.ts';
 import { hasReacted, keyOf, type Conversation, isDirectOrGroup } from '../model/conversation.ts';
 import { supports } from '../model/features.ts';
 import { isRoomOperator, mayPreview } from '../model/membership.ts';
+import { outgoingCommand } from '../model/outgoing.ts';
 import { loadedMessage, type WholeLine } from '../model/rows.ts';
 import type { ChatSession, Outcome } from '../session/chat-session.ts';
 import type { RecentEmoji } from '../session/recent-emoji.ts';
@@ -32,7 +33,7 @@ interface MessageSheetsProps {
   readonly onEdit: (line: ConversationLine) => void;
   /** Opens the thread that begins with this message ID; null inside the thread panel. */
   readonly onThread: ((first: number) => void) | null;
-  /** Receives the outcome of a command, such as a reaction or a deletion, so that a refusal can be shown. */
+  /** Receives the outcome of a command, such as pinning, so that a refusal can be shown. */
   readonly onOutcome: (outcome: Outcome) => void;
 }
 
@@ -48,7 +49,7 @@ export function useMessageSheets(props: MessageSheetsProps): {
   readonly actions: MessageActions;
   readonly sheet: JSX.Element | null;
 } {
-  const { conversation, state, session, recentEmoji, onReply, onThread, onOutcome } = props;
+  const { conversation, state, session, recentEmoji, onReply, onThread } = props;
   const [open, setOpen] = useState<Sheet | null>(null);
   const mayReact = supports(state, 'repliesAndReactions') && !mayPreview(state, conversation.name);
   const me = state.account?.name ?? '';
@@ -58,11 +59,13 @@ export function useMessageSheets(props: MessageSheetsProps): {
   shownReactions.current = conversation.reactions;
 
   /** Adds the user's reaction, or removes it. */
-  const react = async ({ id }: ConversationLine, emoji: string): Promise<void> => {
+  const react = ({ id }: ConversationLine, emoji: string): void => {
     const reactions = shownReactions.current.get(id) ?? [];
     const hasOwnReaction = reactions.some((one) => one.emoji === emoji && hasReacted(one, me));
     if (!hasOwnReaction) recentEmoji.use(emoji);
-    onOutcome(await session.command(`${hasOwnReaction ? 'unreact' : 'react'}|${id}|${emoji}`));
+    session.send(
+      outgoingCommand(conversation.name, `${hasOwnReaction ? 'unreact' : 'react'}|${id}|${emoji}`),
+    );
   };
 
   const actions = useMemo(
@@ -72,7 +75,7 @@ export function useMessageSheets(props: MessageSheetsProps): {
       onAuthor: (line, anchor) => setOpen({ kind: 'author', line, anchor }),
       onMenu: (line, anchor) => setOpen({ kind: 'menu', line, anchor }),
       onPickEmoji: (line, anchor) => setOpen({ kind: 'emoji', line, anchor }),
-      onReact: (line, emoji) => void react(line, emoji),
+      onReact: react,
       onReply: state.rooms.get(keyOf(conversation.name))?.mayWrite === false ? null : onReply,
       onThread: onThread ?? (() => undefined),
     }),
@@ -84,7 +87,7 @@ export function useMessageSheets(props: MessageSheetsProps): {
   const line = loadedMessage(state, open.line);
   // Leaves the state alone if another sheet has already replaced this one.
   const onClose = (): void => setOpen((current) => (current === open ? null : current));
-  const onReact = (emoji: string): void => void react(line, emoji);
+  const onReact = (emoji: string): void => react(line, emoji);
 
   const renderSheet = (): JSX.Element => {
     switch (kind) {
@@ -168,7 +171,7 @@ function MenuSheet(props: MenuSheetProps): JSX.Element {
       follow={follow}
       onEdit={mayWrite ? () => onEdit(line) : null}
       onForward={() => onOpen('forward')}
-      onDelete={() => void deleteMessage(session, line).then(onOutcome)}
+      onDelete={() => deleteMessage(session, line)}
       session={session}
       onUnread={mayMarkUnread ? () => runCommand(`unread|${line.id}`) : null}
       onCommand={runCommand}

@@ -19,6 +19,7 @@ import { formatList, say } from '../i18n/say.ts';
 import type { ChatState } from '../model/chat-state.ts';
 import { hasReacted, isRoom, isText, keyOf, lineAddress, type Conversation } from '../model/conversation.ts';
 import { plainTextWithNames } from '../model/mentions.ts';
+import { targetOf } from '../model/outgoing.ts';
 import { shownText, type WholeLine } from '../model/rows.ts';
 import { Avatar, Icon, tintOf } from '../ui/elements.tsx';
 import { Loading } from '../ui/loading.tsx';
@@ -71,6 +72,7 @@ function MessageContent(props: MessageProps): JSX.Element {
   const [isHovered, setIsHovered] = useState(false);
   const { shown } = useContext(NamesContext);
   const textOf = useEmojiCodes([line]);
+  const waiting = useContext(WaitingCommandsContext);
 
   const isDeleted = line.kind === 'deleted';
   if (!isText(line) && !isDeleted)
@@ -96,10 +98,13 @@ function MessageContent(props: MessageProps): JSX.Element {
   };
 
   const isReply = line.about > 0 && !isDeleted && position !== 'tile';
+  const isChanging =
+    !isDeleted && waiting.some((command) => parts.some(({ id }) => id === targetOf(command)));
+  const isBeingDeleted = isChanging && waiting.includes(`delete|${line.id}`);
   const showsTools = !isDeleted && (isHovered || !CAN_HOVER);
   return (
     <li
-      class={`message ${author} ${position}`}
+      class={`message ${author} ${position}${isBeingDeleted ? ' waiting deleting' : ''}`}
       data-id={line.id}
       data-time={line.time}
       tabIndex={-1}
@@ -113,7 +118,8 @@ function MessageContent(props: MessageProps): JSX.Element {
         {renderText()}
         {(line.kind === 'edited' || line.isEdited) && <span class="edited">{say('edited')}</span>}
         {hasSeveralFiles && <FileTiles lines={parts} />}
-        {author === 'me' && !isDeleted && <Marks line={line} state={state} />}
+        {isChanging && <MessageState name="sending" />}
+        {author === 'me' && !isDeleted && !isChanging && <Marks line={line} state={state} />}
         {/* Each file is a line of its own, which other clients can react and reply to. */}
         {parts.map((part) => (
           <Fragment key={part.id}>
@@ -127,6 +133,9 @@ function MessageContent(props: MessageProps): JSX.Element {
     </li>
   );
 }
+
+/** The deletions and reactions that the cluster has not confirmed, such as `react|17|👍`. */
+export const WaitingCommandsContext = createContext<readonly string[]>([]);
 
 /** The ID of the user's last message in the conversation; 0 if there is none. */
 export const LastSentContext = createContext(0);
@@ -206,6 +215,7 @@ function Reactions({
 }): JSX.Element | null {
   const names = useContext(NamesContext);
   const { mayReact, onReact } = useContext(MessageActionsContext);
+  const waiting = useContext(WaitingCommandsContext);
   if (reactions === undefined) return null;
 
   return (
@@ -214,6 +224,9 @@ function Reactions({
         <button
           key={reaction.emoji}
           type="button"
+          class={
+            waiting.some((it) => it.endsWith(`react|${line.id}|${reaction.emoji}`)) ? 'waiting' : undefined
+          }
           disabled={!mayReact}
           aria-pressed={hasReacted(reaction, names.me)}
           title={reactorNames(reaction, names)}

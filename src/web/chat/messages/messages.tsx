@@ -13,7 +13,6 @@ import type { ChatState } from '../model/chat-state.ts';
 import { MAX_COUNTED, type Route, type Conversation } from '../model/conversation.ts';
 import type { Page } from '../model/history.ts';
 import { plainTextWithNames } from '../model/mentions.ts';
-import type { Outgoing } from '../model/outgoing.ts';
 import type { VisibleRange } from '../model/reading.ts';
 import { lineBefore } from '../model/rows.ts';
 import { rootlessThreads } from '../model/threads.ts';
@@ -26,7 +25,7 @@ import { RepliesContext } from './reply-summary.tsx';
 import { copyMessages, moveAmongMessages, onLongPress, openRowMenu } from './row-events.ts';
 import { useScrollPosition } from './scroll-position.ts';
 import { StickyDay } from './sticky-day.tsx';
-import { RefusedMessages, type Refusals, WaitingMessages } from './unsent-messages.tsx';
+import { RefusedMessages, type Refusals, WaitingMessages, type WaitingRow } from './unsent-messages.tsx';
 
 /** Pages within this margin of the viewport are rendered. The others are empty placeholders. */
 const RENDER_MARGIN = '1200px 0px';
@@ -41,7 +40,7 @@ interface MessagesProps {
   readonly me: string;
   readonly readPosition: ReadPosition;
   /** The user's messages that the cluster has not confirmed yet. */
-  readonly waiting: readonly Outgoing[];
+  readonly waiting: readonly WaitingRow[];
   /** The new texts of pending edits, by message ID. */
   readonly edits: ReadonlyMap<number, string>;
   readonly refusals: Refusals;

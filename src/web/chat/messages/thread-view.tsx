@@ -13,6 +13,7 @@ import { Composer } from '../composer/composer.tsx';
 import { editPrevious } from '../composer/edit-previous.ts';
 import { useFiles } from '../files/file-field.tsx';
 import { Gallery } from '../files/gallery.tsx';
+import { sendingFiles } from '../files/sending-files.tsx';
 import { say } from '../i18n/say.ts';
 import { pendingEdits, unconfirmedIn, type ChatState } from '../model/chat-state.ts';
 import {
@@ -27,6 +28,8 @@ import { supports } from '../model/features.ts';
 import { followActionFor } from '../model/following.ts';
 import { mayPreview } from '../model/membership.ts';
 import { conversationName } from '../model/names.ts';
+import { targetOf, type Outgoing } from '../model/outgoing.ts';
+import { newestShown } from '../model/reading.ts';
 import { threadDraftKey } from '../model/threads.ts';
 import { MuteThread } from '../navigation/activity.tsx';
 import { ReadOnlyNotice } from '../navigation/join-room.tsx';
@@ -85,7 +88,7 @@ export function ThreadView(props: ThreadViewProps): JSX.Element {
   // name.
   const draftKey = threadDraftKey(rootId);
   const target = useComposerTarget(conversation, session, drafts, draftKey);
-  const targetProps = targetPropsOf(target, conversation.name, session, showOutcome);
+  const targetProps = targetPropsOf(target, conversation.name, session);
   const isPreview = mayPreview(state, conversation.name);
   const files = useFiles(draftKey, session, supports(state, 'fileReplies') && !isPreview, setProblem);
 
@@ -112,8 +115,9 @@ export function ThreadView(props: ThreadViewProps): JSX.Element {
     const about = target.replyId || rootId;
     const to = conversation.name;
     const destination = staysInThread && !alsoSendsToRoom ? { to, isComment: true as const } : { to };
-    if (files?.hasFiles === true) session.files.send(draftKey, text, { ...destination, id: about });
-    else session.send({ ...destination, text, about });
+    const seenUpTo = thread.isLoaded ? newestShown(conversation) : 0;
+    if (files?.hasFiles === true) session.files.send(draftKey, text, { ...destination, id: about }, seenUpTo);
+    else session.send({ ...destination, text, about }, seenUpTo);
 
     target.replyTo(null);
     setAlsoSendsToRoom(false);
@@ -243,8 +247,14 @@ function ThreadMessages(props: ThreadMessagesProps): JSX.Element {
   const [scrolledFor, setScrolledFor] = useState<ThreadPurpose | null>(null);
   const mayScroll = thread.isLoaded && scrolledFor !== purpose;
 
-  const isInThread = ({ about }: { readonly about: number }): boolean => thread.ids.has(about);
-  const waiting = unconfirmedIn(state, conversation).filter(isInThread);
+  const isInThread = ({ about, command = '' }: Outgoing): boolean =>
+    thread.ids.has(about || targetOf(command));
+  const { files } = props.session;
+  const uploads = files.sent.filter(({ composer }) => composer === threadDraftKey(rootId));
+  const waiting = [
+    ...unconfirmedIn(state, conversation).filter(isInThread),
+    ...sendingFiles(uploads, conversation, files),
+  ];
 
   return (
     <div class="messages">
@@ -338,7 +348,7 @@ function useReadInActivity(
     session.activity.markRead(({ id }) => ids.has(id) && id >= first && id <= last);
 
     // This clears the room's mark for new replies, also in a thread that has no entries.
-    const lastReply = lines.findLast((line) => isText(line) && line.isContinued !== true);
+    const lastReply = lines.findLast((line) => isText(line) && !line.isContinued && !line.isCrossed);
     const isMember = !mayPreview(state, conversation.name);
     if (isMember && lastReply !== undefined && lastReply.id <= last) session.activity.markOpened(lastReply);
   });

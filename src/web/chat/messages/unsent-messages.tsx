@@ -9,7 +9,8 @@ import type { ConversationLine } from '../../../client/server-line.ts';
 import { dayName, isSameDay } from '../i18n/dates.ts';
 import { say } from '../i18n/say.ts';
 import type { ChatState } from '../model/chat-state.ts';
-import type { Outgoing, Refused } from '../model/outgoing.ts';
+import { lineAddress } from '../model/conversation.ts';
+import { targetOf, type Outgoing, type Refused } from '../model/outgoing.ts';
 import { continuesGroup, sharesQuote } from '../model/rows.ts';
 import { ConfirmButton } from '../ui/dialog-parts.tsx';
 import { Avatar } from '../ui/elements.tsx';
@@ -19,8 +20,13 @@ import { MessageHeader } from './author.tsx';
 import { MessageState, Quote } from './message.tsx';
 import { Text } from './text.tsx';
 
+/** An unconfirmed message. `files` shows the progress of its uploads. */
+export interface WaitingRow extends Outgoing {
+  readonly files?: JSX.Element | undefined;
+}
+
 interface WaitingMessagesProps {
-  readonly waiting: readonly Outgoing[];
+  readonly waiting: readonly WaitingRow[];
   /** The last line that is shown above them. */
   readonly lastLine: ConversationLine | undefined;
   /** The messages that replies quote. */
@@ -55,11 +61,12 @@ export function WaitingMessages({
           <span>{dayName(time)}</span>
         </li>
       )}
-      {waiting.map(({ to, text, about }, at) => (
+      {waiting.map(({ to, text, about, files }, at) => (
         <WaitingMessage
           // A row that passed to the next message would pass on the delay of its clock too.
           key={`${waiting.slice(0, at).filter((one) => one.text === text).length} ${text}`}
           line={{ id: 0, kind: 'text', conversation: to, from: me, time, text, about }}
+          files={files}
           // A direct reply to a thread's first message does not quote it.
           quoted={about === rootId ? null : quoted.get(about)}
           repeatsQuote={at > 0 ? waiting[at - 1]?.about === about : sharesQuote(lineAbove, about)}
@@ -70,7 +77,7 @@ export function WaitingMessages({
   );
 }
 
-interface WaitingMessageProps {
+interface WaitingMessageProps extends Pick<WaitingRow, 'files'> {
   /** The line as it would be stored now, without an ID. */
   readonly line: ConversationLine;
   /** The message that it replies to, if known. */
@@ -80,7 +87,7 @@ interface WaitingMessageProps {
   readonly follows: boolean;
 }
 
-function WaitingMessage({ line, quoted, repeatsQuote, follows }: WaitingMessageProps): JSX.Element {
+function WaitingMessage({ line, files, quoted, repeatsQuote, follows }: WaitingMessageProps): JSX.Element {
   const { shown } = useContext(NamesContext);
   const isInOutage = useContext(OutageContext) !== '';
   return (
@@ -89,8 +96,9 @@ function WaitingMessage({ line, quoted, repeatsQuote, follows }: WaitingMessageP
       <div class={quoted ? 'body reply' : 'body'}>
         {!follows && <MessageHeader line={line} isShown />}
         {quoted && !repeatsQuote && <Quote line={quoted} />}
-        {line.text === '' ? <p class="text soft">{say('aFile')}</p> : <Text text={line.text} />}
-        <MessageState name="sending" />
+        {line.text !== '' && <Text text={line.text} />}
+        {line.text === '' && files === undefined && <p class="text soft">{say('aFile')}</p>}
+        {files ?? <MessageState name="sending" />}
       </div>
     </li>
   );
@@ -106,42 +114,74 @@ export interface Refusals {
 }
 
 export function RefusedMessages({ refusals }: { readonly refusals: Refusals }): JSX.Element {
-  const { all, onRetry, onEdit, onDismiss } = refusals;
   return (
     <>
-      {all.map((message, index) => (
+      {refusals.all.map((message, index) => (
         <li key={`${index} ${message.text}`} class="message me first refused">
           <span class="gutter" />
           <div class="body">
-            {message.text === '' ? <p class="text soft">{say('aFile')}</p> : <Text text={message.text} />}
+            <RefusedContent message={message} />
             <p class="problem" role="alert">
               {say(message.changes === undefined ? 'notSent' : 'notEdited', { why: message.why })}
             </p>
-            <span class="actions">
-              {/* The page that had the file has been closed. */}
-              {message.text !== '' && (
-                <>
-                  <button type="button" onClick={() => onRetry(message)}>
-                    {say('tryAgain')}
-                  </button>
-                  <button type="button" onClick={() => onEdit(message)}>
-                    {say('rewrite')}
-                  </button>
-                </>
-              )}
-              <ConfirmButton
-                variant=""
-                question={say('confirmDiscard')}
-                yes={say('remove')}
-                no={say('keepIt')}
-                onYes={() => onDismiss(message)}
-              >
-                {say('remove')}
-              </ConfirmButton>
-            </span>
+            <RefusedActions message={message} refusals={refusals} />
           </div>
         </li>
       ))}
     </>
+  );
+}
+
+interface RefusedProps {
+  readonly message: Refused;
+  readonly refusals: Refusals;
+}
+
+function RefusedContent({ message: { to, text, command } }: Pick<RefusedProps, 'message'>): JSX.Element {
+  if (text !== '') return <Text text={text} />;
+  if (command === undefined) return <p class="text soft">{say('aFile')}</p>;
+
+  const [, , emoji] = command.split('|');
+  return (
+    <p class="text">
+      <a href={lineAddress(to, targetOf(command))}>
+        {emoji === undefined ? say('aDeletion') : say('aReaction', { emoji })}
+      </a>
+    </p>
+  );
+}
+
+/** A file without a caption cannot be sent again, because the page that had the file has been closed. */
+function RefusedActions({ message, refusals: { onRetry, onEdit, onDismiss } }: RefusedProps): JSX.Element {
+  const hasText = message.text !== '';
+  const isCommand = message.command !== undefined;
+  return (
+    <span class="actions">
+      {(hasText || isCommand) && (
+        <button type="button" onClick={() => onRetry(message)}>
+          {say('tryAgain')}
+        </button>
+      )}
+      {hasText && (
+        <button type="button" onClick={() => onEdit(message)}>
+          {say('rewrite')}
+        </button>
+      )}
+      {isCommand ? (
+        <button type="button" onClick={() => onDismiss(message)}>
+          {say('cancel')}
+        </button>
+      ) : (
+        <ConfirmButton
+          variant=""
+          question={say('confirmDiscard')}
+          yes={say('remove')}
+          no={say('keepIt')}
+          onYes={() => onDismiss(message)}
+        >
+          {say('remove')}
+        </ConfirmButton>
+      )}
+    </span>
   );
 }

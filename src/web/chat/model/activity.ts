@@ -117,7 +117,10 @@ export function withChange(activity: Activity, line: ConversationLine): Activity
  * Sets `isSettled` on the entries that a new message by the user answers. A settled entry counts as read,
  * although no read mark covers it.
  */
-export function withOwnMessage(activity: Activity, { id, conversation, about }: ConversationLine): Activity {
+export function withOwnMessage(activity: Activity, message: ConversationLine): Activity {
+  const { id, conversation, about, isCrossed } = message;
+  if (isCrossed) return activity;
+
   // The message is in the thread of the entry that it replies to. If that is unknown, or starts a thread
   // itself (`thread` is 0), the message that it replies to is taken for the thread's first.
   const thread = activity.lines.find((entry) => entry.id === about)?.thread || about;
@@ -150,7 +153,7 @@ export function mayAffectActivity(state: ChatState, line: ConversationLine, isPu
     if (line.kind === 'left') return true;
     const isInSameRoom = ({ conversation }: Entry): boolean =>
       keyOf(conversation) === keyOf(line.conversation);
-    return isText(line) && line.about > 0 && unreadEntries(state).some(isInSameRoom);
+    return isText(line) && line.about > 0 && !line.isCrossed && unreadEntries(state).some(isInSameRoom);
   }
 
   // An edit may add a mention to a message, or remove it.

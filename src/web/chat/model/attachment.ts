@@ -22,7 +22,7 @@ export interface Attachment {
   readonly caption: string;
   /** The message that it replies to, if any. */
   readonly replyTo: ReplyTarget | null;
-  /** The newest line that the page showed when the user pressed Send (`OwnPost.seenUpTo`). */
+  /** The newest line that the page showed when the user pressed Send. */
   readonly seenUpTo?: number | undefined;
   /** The URL of a preview image; null for other files. */
   readonly preview: string | null;
@@ -37,7 +37,7 @@ export interface Attachment {
     /** The file is uploaded, and waits for the other files of its message. */
     | { readonly kind: 'uploaded'; readonly id: string }
     /** All nodes have the file, and the message is being saved. It can no longer be cancelled. */
-    | { readonly kind: 'being-saved' }
+    | { readonly kind: 'being-saved'; readonly id: string }
     /** `isFinal` means that a retry cannot succeed. */
     | { readonly kind: 'failed'; readonly why: string; readonly isFinal: boolean };
 }

@@ -34,7 +34,7 @@ import {
 } from './conversation.ts';
 import { notifiedCount, applyChange, unreadIn, withGap, withLine } from './history.ts';
 import { withLinesMoved } from './line-copies.ts';
-import type { Outgoing, Refused } from './outgoing.ts';
+import { isNewMessage, type Outgoing, type Refused } from './outgoing.ts';
 import { withHiddenCounted, type OwnPost } from './own-posts.ts';
 
 /** A room, with its previous address if the page has seen the rename or looked that address up. */
@@ -111,11 +111,11 @@ export interface ChatState {
   readonly activity: Activity | null;
   /** The list of conversations has been loaded. */
   readonly isLoaded: boolean;
-  /** The user's messages that the cluster has not confirmed yet. */
+  /** The user's messages, edits, deletions and reactions that the cluster has not confirmed yet. */
   readonly outgoing: readonly Outgoing[];
   /** The user's posts that may hide unseen messages, in the order of sending. */
   readonly ownPosts: readonly OwnPost[];
-  /** The user's other commands that have no reply yet, such as `react|17|👍`, oldest first. */
+  /** Deletions and reactions, such as `react|17|👍`. Unlike `outgoing`, it has each until its effect shows. */
   readonly pendingCommands: readonly string[];
   /** The user's messages that the cluster has rejected. */
   readonly refused: readonly Refused[];
@@ -366,8 +366,11 @@ export function unreadTotals(state: ChatState): UnreadTotals {
 }
 
 /** Whether a text goes to this conversation, which may have been renamed since it was written. */
-const isTo = ({ to }: Outgoing, name: string, state: Pick<ChatState, 'renamed'>): boolean =>
-  keyOf(currentName(state, to)) === keyOf(name);
+export const isTo = (
+  { to }: Pick<Outgoing, 'to'>,
+  name: string,
+  state: Pick<ChatState, 'renamed'>,
+): boolean => keyOf(currentName(state, to)) === keyOf(name);
 
 /** Returns the new texts of pending edits, by message ID. */
 export const pendingEdits = ({ outgoing }: Pick<ChatState, 'outgoing'>): ReadonlyMap<number, string> =>
@@ -379,7 +382,7 @@ export const pendingEdits = ({ outgoing }: Pick<ChatState, 'outgoing'>): Readonl
  */
 export function unconfirmedIn(state: ChatState, { name, pages }: Conversation): readonly Outgoing[] {
   const { outgoing, pushedEarly } = state;
-  const waiting = outgoing.filter((one) => one.changes === undefined && isTo(one, name, state));
+  const waiting = outgoing.filter((one) => isNewMessage(one) && isTo(one, name, state));
   if (waiting.length === 0 || pushedEarly.size === 0) return waiting;
   // Each pushed line hides one message with its text, so that the same text sent twice still appears twice.
   const arrived = pages.slice(-2).flatMap(({ lines }) => lines.filter(({ id }) => pushedEarly.has(id)));

@@ -145,13 +145,14 @@ export const hasComments = (state: ChatState, name: string): boolean =>
 
 /**
  * Whether a line marks everything before it as read, which a message by the user does, even once it is
- * deleted. There are two exceptions: a reply, whose author may have seen only the thread, and any message
- * while the user has marked the conversation as unread.
+ * deleted. There are three exceptions: a reply, whose author may have seen only the thread; a message that
+ * has crossed others on its way; and any message while the user has marked the conversation as unread.
  */
 export const marksAllRead = ({ unreadFrom }: Conversation, line: ConversationLine, me: string): boolean =>
   unreadFrom === 0 &&
   (isText(line) || line.kind === 'deleted') &&
   line.about === 0 &&
+  line.isCrossed !== true &&
   keyOf(line.from) === keyOf(me);
 
 /** Whether the recipient has the user's direct message. A notice waits in no mailbox, and gets no receipt. */

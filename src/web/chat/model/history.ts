@@ -369,6 +369,8 @@ export interface ReplySummary {
   /** The number of replies. */
   readonly count: number;
   readonly last: ConversationLine;
+  /** Set if `last` is the user's crossed reply, and so has not read this last one before it. */
+  readonly beforeCrossed?: ConversationLine | undefined;
   /** The authors of the latest replies, at most `MAX_REPLIERS`, the most recent last. */
   readonly repliers: readonly string[];
 }
@@ -406,7 +408,9 @@ export function summarizeReplies(pages: readonly Page[]): ReplySummaries {
       const before = summaries.get(rootId);
       const count = (before?.count ?? 0) + 1;
       const others = before?.repliers.filter((name) => name !== line.from) ?? [];
-      summaries.set(rootId, { count, last: line, repliers: [...others, line.from].slice(-MAX_REPLIERS) });
+      const repliers = [...others, line.from].slice(-MAX_REPLIERS);
+      const beforeCrossed = line.isCrossed && (before?.beforeCrossed ?? before?.last);
+      summaries.set(rootId, { count, last: line, beforeCrossed, repliers });
 
       // A file without a caption, directly after the same author's reply, is part of that reply.
       const adjacentReply = adjacentReplies.get(rootId);

@@ -31,7 +31,8 @@ export function threadsWithNewReplies(
   if (activity === null) return new Set();
 
   const threads = new Set(unreadEntries(state).map(({ thread }) => thread));
-  for (const [thread, { last }] of summaries) {
+  for (const [thread, summary] of summaries) {
+    const last = summary.beforeCrossed ?? summary.last;
     const isNew = last.id > readAtOpening && isUnopenedComment(last, account?.name ?? '', activity.done);
     if (isNew && !activity.muted.includes(thread)) threads.add(thread);
   }

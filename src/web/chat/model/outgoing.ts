@@ -3,19 +3,24 @@
  * saves only those lines, so the page parses them to show what is still pending. The lines are:
  * - `3|TO|TEXT` for a plain message
  * - `reply|ID|TEXT`, `comment|ID|TEXT` (a reply that stays in its thread) and `edit|ID|TEXT`
+ * - `delete|ID`, `react|ID|EMOJI` and `unreact|ID|EMOJI`
  * - `file|TO|FILE|CAPTION`, and `answer|ID|FILE|CAPTION` for a reply with a file
  * - `files|TARGET|FILES|CAPTION`, where the target is a conversation, `reply=ID` or `comment=ID`
+ *
+ * From version 11 of the rules on, a new message has the prefix `seen|ID|`, and reads no line after that one.
  */
 
 import { refusalSentence } from './conversation.ts';
 import { escapeText, decodeDeviceText } from '../../../chat/text/visible-text.ts';
 import type { ClientReply } from '../../../client/client-types.ts';
+import { readSent } from '../../../client/requests.ts';
 import type { SavedState } from '../../../client/saved-state.ts';
+import type { ConversationLine } from '../../../client/server-line.ts';
 import { say } from '../i18n/say.ts';
 
 /**
- * A message or an edit that the cluster has not confirmed yet. Refused ones are stored in the browser with
- * these field names.
+ * A message, or a change to one, that the cluster has not confirmed yet. Refused ones are stored in the
+ * browser with these field names.
  */
 export interface Outgoing {
   readonly to: string;
@@ -26,7 +31,24 @@ export interface Outgoing {
   readonly isComment?: true;
   /** The ID of the message that this text replaces. Absent for a new message. */
   readonly changes?: number;
+  /** The line of a deletion or a reaction, which has no `text`. */
+  readonly command?: string;
 }
+
+export const isNewMessage = ({ changes, command }: Outgoing): boolean =>
+  changes === undefined && command === undefined;
+
+/** A deletion or a reaction in the conversation `to`. */
+export const outgoingCommand = (to: string, command: string): Outgoing => ({
+  to,
+  text: '',
+  about: 0,
+  command,
+});
+
+/** The ID of the message that a line deletes or reacts to; 0 for any other line. */
+export const targetOf = (line: string): number =>
+  Number(/^(?:delete|react|unreact)\|(\d+)/.exec(line)?.[1] ?? 0);
 
 /** A text that the cluster refused permanently. It is kept until its author resends or dismisses it. */
 export interface Refused extends Outgoing {
@@ -34,13 +56,14 @@ export interface Refused extends Outgoing {
 }
 
 /**
- * The conversations of messages that are being replied to or edited, by message ID. These commands contain
+ * The conversations of messages that are being replied to or changed, by message ID. These commands contain
  * only the ID.
  */
 export type ConversationsById = Readonly<Record<number, string>>;
 
 /** Builds the protocol line that sends a text. */
-export function formatSendLine({ to, text, about, changes, isComment }: Outgoing): string {
+export function formatSendLine({ to, text, about, changes, isComment, command }: Outgoing): string {
+  if (command !== undefined) return command;
   if (changes !== undefined) return `edit|${changes}|${escapeText(text)}`;
   if (about > 0) return `${isComment === true ? 'comment' : 'reply'}|${about}|${escapeText(text)}`;
   return `3|${to}|${escapeText(text)}`;
@@ -52,17 +75,23 @@ export function formatSendLine({ to, text, about, changes, isComment }: Outgoing
  */
 const SEND_LINE = /^(3|reply|comment|edit|files?|answer)\|(?:(reply|comment)=)?([^|]*)\|(.*)$/s;
 
+const SEEN_PREFIX = /^seen\|\d+\|/;
+const withoutSeen = (line: string): string => line.replace(SEEN_PREFIX, '');
+
 /** Whether a command line sends files. */
-export const sendsFiles = (line: string): boolean => /^(?:files?|answer)\|/.test(line);
+const sendsFiles = (line: string): boolean => /^(?:files?|answer)\|/.test(withoutSeen(line));
 
 /**
  * Parses a command line back into the message that it sends; undefined if it sends none. A file's text is its
  * caption, which may be empty.
  */
 export function readSendLine(line: string, conversationById: ConversationsById): Outgoing | undefined {
+  const changedIn = conversationById[targetOf(line)];
+  if (changedIn !== undefined) return outgoingCommand(changedIn, line);
+
   // `kind` is the command, except in `files|reply=ID` and `files|comment=ID`, where it is the word before
   // `=`.
-  const [, command, kind = command, target = '', rest = ''] = SEND_LINE.exec(line) ?? [];
+  const [, command, kind = command, target = '', rest = ''] = SEND_LINE.exec(withoutSeen(line)) ?? [];
   if (command === undefined) return undefined;
 
   // In a command with files, the caption follows the field with their IDs.
@@ -91,13 +120,26 @@ export const outgoingOf = (
     exclude.has(line) ? [] : (readSendLine(line, conversationById) ?? []),
   );
 
-/** Returns the conversations of the messages that these texts reply to or edit. */
+/** Returns the conversations of the messages that these reply to or change. */
 export const conversationsById = (outgoing: readonly Outgoing[]): ConversationsById =>
   Object.fromEntries(
-    outgoing.flatMap(({ to, about, changes: targetId = about }) =>
+    outgoing.flatMap(({ to, about, command = '', changes: targetId = about || targetOf(command) }) =>
       targetId > 0 ? [[targetId, to] as const] : [],
     ),
   );
+
+/** Returns the line that a reply confirms. Null if only the pushed line can show it, as for a file. */
+export function confirmedLine(message: Outgoing, reply: ClientReply, from: string): ConversationLine | null {
+  const { id, time } = readSent(reply);
+  if (!(id > 0) || sendsFiles(reply.line) || message.command !== undefined) return null;
+
+  const { to: conversation, changes, ...content } = message;
+  const line = { ...content, id, time, conversation, from };
+  if (changes !== undefined) return { ...line, kind: 'edit', about: changes };
+
+  // Only the pushed line tells whether the message has crossed others. Until then, it must read nothing.
+  return { ...line, kind: 'text', ...(SEEN_PREFIX.test(reply.line) && { isCrossed: true }) };
+}
 
 /**
  * Returns the message that a server's reply permanently refuses, or null. A file without a caption has an
@@ -117,6 +159,7 @@ export function refusedBy(
 function sendFailureText({ code, line }: ClientReply, to: string): string | null {
   // The client's session expired before the reply came, so nobody knows whether the command ran.
   if (code === 'expired') return say('mayHaveArrived');
-  if (code === 'not-found' && line.startsWith('3|')) return say('noSuchConversation', { name: to });
+  if (code === 'not-found' && withoutSeen(line).startsWith('3|'))
+    return say('noSuchConversation', { name: to });
   return null;
 }

@@ -32,13 +32,6 @@ export interface Hidden {
 const conversationOf = (state: ChatState, name: string): Conversation | undefined =>
   state.conversations.get(keyOf(currentName(state, name)));
 
-/** Returns the newest loaded line of a conversation that has none missing before it; 0 if there is none. */
-export function newestShown(conversation: Conversation | undefined): number {
-  if (conversation === undefined || conversation.older === 'unknown') return 0;
-  const firstUnpushed = conversation.unpushed?.[0] ?? Infinity;
-  return linesOf(conversation).findLast(({ id }) => id < firstUnpushed)?.id ?? 0;
-}
-
 /** Searches consecutive lines, given in ascending order, for the messages that a post has hidden. */
 export function hiddenAmong(state: ChatState, post: OwnPost, lines: readonly ConversationLine[]): Hidden {
   const me = state.account?.name ?? '';

@@ -15,14 +15,19 @@ export function withPendingEdits(state: ChatState, line: ConversationLine): Whol
   return { ...edited(message), further: message.further?.map(edited) ?? [] };
 }
 
-/** Returns a conversation with the reactions that it will have after the pending commands. */
+/** The deletions and reactions that wait, including those from before a reload and from closed tabs. */
+export const waitingCommands = ({ pendingCommands, outgoing }: ChatState): readonly string[] => [
+  ...pendingCommands,
+  ...outgoing.flatMap(({ command }) => command ?? []),
+];
+
+/** Returns a conversation with the reactions that it will have after these commands. */
 export function withPendingReactions(
   stored: Conversation,
-  { pendingCommands, account }: ChatState,
+  commands: readonly string[],
+  me: string,
 ): Conversation {
-  const me = account?.name ?? '';
-
-  return pendingCommands.reduce((conversation, command) => {
+  return commands.reduce((conversation, command) => {
     const [verb, id, emoji = ''] = command.split('|');
     if (verb !== 'react' && verb !== 'unreact') return conversation;
 

@@ -34,6 +34,13 @@ export interface VisibleRange {
 
 export const NOTHING_VISIBLE: VisibleRange = { first: Infinity, last: 0, from: Infinity, isAtEnd: false };
 
+/** Returns the newest loaded line of a conversation that has none missing before it; 0 if there is none. */
+export function newestShown(conversation: Conversation | undefined): number {
+  if (conversation === undefined || conversation.older === 'unknown') return 0;
+  const firstUnpushed = conversation.unpushed?.[0] ?? Infinity;
+  return linesOf(conversation).findLast(({ id }) => id < firstUnpushed)?.id ?? 0;
+}
+
 /** The last line that counts as read: the read mark, or the account's last message in the conversation. */
 export function lastReadId(conversation: Conversation, me: string): number {
   const ownMessage = linesOf(conversation).findLast((line) => marksAllRead(conversation, line, me));

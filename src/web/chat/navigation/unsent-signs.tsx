@@ -3,9 +3,10 @@
 import type { JSX } from 'preact';
 import { AttachmentList } from '../files/attached.tsx';
 import { say } from '../i18n/say.ts';
-import { unconfirmedIn } from '../model/chat-state.ts';
-import { currentName, keyOf, type Conversation } from '../model/conversation.ts';
+import { isTo, unconfirmedIn } from '../model/chat-state.ts';
+import { keyOf, type Conversation } from '../model/conversation.ts';
 import { threadDraftKey } from '../model/threads.ts';
+import type { SentMessage } from '../session/attachments.ts';
 import type { ChatProps } from '../session/chat-session.ts';
 import { useStore } from '../session/store.ts';
 import { placeOf, type UnsentPlaces, type UnsentState } from '../session/unsent.ts';
@@ -19,7 +20,7 @@ const labelOf = (state: UnsentState): string => say(state === 'failed' ? 'unsent
 export function UnsentSign({ state }: { readonly state: UnsentState | undefined }): JSX.Element | null {
   if (state === undefined) return null;
   return (
-    <span class="unsent" title={labelOf(state)}>
+    <span class={`unsent ${state}`} title={labelOf(state)}>
       <Icon name={state === 'failed' ? 'warning' : 'clock'} />
       <span class="for-readers">, {labelOf(state)}</span>
     </span>
@@ -61,22 +62,24 @@ interface UnsentOutOfSightProps extends ChatProps {
   readonly conversation: Conversation;
   /** The ID of the open thread's first message; 0 if none is open. */
   readonly threadId: number;
-  readonly hasComposer: boolean;
+  readonly showsMessages: boolean;
 }
 
 /**
- * Shows what is unsent in a conversation, but belongs to a composer that is not on the screen. That is the
- * composer of a closed thread, or of a room in which the user can no longer write.
+ * Shows what is unsent in a conversation, but belongs to a list of messages that is not on the screen. That
+ * is a closed thread, or a room that the user can no longer read.
  */
 export function UnsentOutOfSight(props: UnsentOutOfSightProps): JSX.Element | null {
-  const { conversation, threadId, hasComposer, state, session } = props;
+  const { conversation, threadId, showsMessages, state, session } = props;
   const { files, unsent } = session;
   useStore(files.waiting);
   if (!useStore(unsent.shown).has(placeOf(conversation.name))) return null;
 
-  const onScreen = hasComposer ? [keyOf(conversation.name), threadDraftKey(threadId)] : [];
-  const isHere = (to: string): boolean => keyOf(currentName(state, to)) === keyOf(conversation.name);
-  const hidden = files.sent.filter(({ to, composer }) => isHere(to) && !onScreen.includes(composer));
+  const isListed = ({ composer, files: [first] }: SentMessage): boolean =>
+    showsMessages && (first.replyTo?.isComment !== true || composer === threadDraftKey(threadId));
+  const hidden = files.sent.filter(
+    (message) => isTo(message, conversation.name, state) && !isListed(message),
+  );
   const composers = [...new Set(hidden.map(({ composer }) => composer))];
 
   const hasReply =
@@ -91,8 +94,9 @@ export function UnsentOutOfSight(props: UnsentOutOfSightProps): JSX.Element | nu
         <AttachmentList
           key={key}
           conversation={key}
-          files={hidden.flatMap(({ composer, file }) => (composer === key ? [file] : []))}
+          files={hidden.flatMap((message) => (message.composer === key ? message.files : []))}
           attachments={files}
+          place="footer"
         />
       ))}
     </div>

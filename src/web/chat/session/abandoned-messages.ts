@@ -7,7 +7,7 @@ import { DAY_MS } from '../../../base/units.ts';
 import type { SavedState } from '../../../client/saved-state.ts';
 import { refusedBy, outgoingOf, type Outgoing, type Refused } from '../model/outgoing.ts';
 import type { OwnPost } from '../model/own-posts.ts';
-import { hasWorkLeft, isFree, type Device, type DeviceStorage } from './device-storage.ts';
+import { hasUnsentCommands, hasWorkLeft, isFree, type Device, type DeviceStorage } from './device-storage.ts';
 import { PageClient } from './page-client.ts';
 import { postsAfter } from './post-checker.ts';
 
@@ -37,7 +37,7 @@ export function deliverAbandoned(devices: DeviceStorage, open: ReadonlySet<strin
 
 async function deliver(devices: DeviceStorage, { name }: Device, heir: Heir): Promise<void> {
   const device = devices.claim(name);
-  const { account, outgoing, ownPosts, conversationById } = device;
+  const { account, ownPosts, conversationById } = device;
 
   // A post that this tab cannot check stays in the device, until a tab of its author finds it.
   let posts = ownPosts;
@@ -47,7 +47,7 @@ async function deliver(devices: DeviceStorage, { name }: Device, heir: Heir): Pr
     devices.savePosts(name, posts);
   };
   handOverPosts();
-  if (outgoing.length === 0) return devices.release(name, Date.now());
+  if (!hasUnsentCommands(device)) return devices.release(name, Date.now());
 
   const save = (state: SavedState): void => {
     devices.save(name, account, state, conversationById);

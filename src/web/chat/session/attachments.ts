@@ -25,10 +25,8 @@ import { BrokenUpload, requestUploadTicket, upload } from './upload.ts';
 
 /** The part of the session that sending files needs. */
 export interface FileSession {
-  /** Sends a request to the cluster. @param replyTo the message that the file replies to. */
-  readonly request: (line: string, replyTo?: ReplyTarget | null, seenUpTo?: number) => Promise<ClientReply>;
-  /** The newest line that the page shows of a conversation. It is passed to the request that posts a file. */
-  readonly seenUpTo?: (conversation: string) => number;
+  /** Sends a request to the cluster. @param post is set for the command that posts files. */
+  readonly request: (line: string, post?: Pick<Attachment, 'replyTo' | 'seenUpTo'>) => Promise<ClientReply>;
   /** Turns a node's refusal into a sentence for the user. */
   readonly explain: (text: string) => string;
   /** Whether the cluster supports a feature. */
@@ -40,9 +38,9 @@ export interface FileSession {
 /** The unsent files of each conversation, by `keyOf` its name, in the order in which they were added. */
 export type FilesByConversation = ReadonlyMap<string, readonly Attachment[]>;
 
-/** A file on its way to the conversation `to`. `composer` is its key in `FilesByConversation`. */
-export interface SentFile {
-  readonly file: Attachment;
+/** A message on its way to the conversation `to`. `composer` is its files' key in `FilesByConversation`. */
+export interface SentMessage {
+  readonly files: readonly [Attachment, ...Attachment[]];
   readonly composer: string;
   readonly to: string;
 }
@@ -91,13 +89,25 @@ export class Attachments {
     return this.sent.length > 0 || [...this.waiting.value.values()].flat().some(isAttached);
   }
 
-  /** The files for which the user has pressed Send, and that have not been posted. */
-  get sent(): readonly SentFile[] {
-    return [...this.waiting.value].flatMap(([composer, files]) =>
-      files
-        .filter((file) => !isAttached(file) && this.#messageKeys.has(file.key))
-        .map((file) => ({ file, composer, to: file.replyTo?.to ?? composer })),
-    );
+  /** The messages for which the user has pressed Send, and that have not been posted. */
+  get sent(): readonly SentMessage[] {
+    const messages = new Map<number | undefined, SentMessage>();
+    for (const [composer, all] of this.waiting.value)
+      for (const file of all.filter((it) => this.isSent(it))) {
+        const firstKey = this.#messageKeys.get(file.key)?.[0];
+        const before = messages.get(firstKey)?.files;
+        messages.set(firstKey, {
+          files: before ? [...before, file] : [file],
+          composer,
+          to: file.replyTo?.to ?? composer,
+        });
+      }
+    return [...messages.values()];
+  }
+
+  /** Whether a file has left its composer for the list of messages. */
+  isSent(file: Attachment): boolean {
+    return !isAttached(file) && this.#messageKeys.has(file.key);
   }
 
   /** Adds files to the message that is being written. */
@@ -131,6 +141,7 @@ export class Attachments {
 
   /** Selects whether the original or the smaller version of a photo is sent. */
   choose(conversation: string, { key }: Attachment, version: Attachment['version']): void {
+    this.#messageKeys.delete(key);
     this.#change(key, { version, state: { kind: 'ready' } });
     void this.#checkSize(conversation, key);
   }
@@ -139,12 +150,12 @@ export class Attachments {
    * Uploads the attached files, and then posts them together. The text becomes the first one's caption. Later
    * input starts a new message.
    * @param replyTo the message that the files reply to.
+   * @param seenUpTo the newest line that the message may count as read.
    */
-  send(conversation: string, text: string, replyTo: ReplyTarget | null = null): void {
+  send(conversation: string, text: string, replyTo: ReplyTarget | null = null, seenUpTo = 0): void {
     const keys = this.of(conversation)
       .filter(isAttached)
       .map(({ key }) => key);
-    const seenUpTo = this.#session.seenUpTo?.(conversation);
 
     for (const [index, key] of keys.entries()) {
       // Each full message is posted by itself, because nodes limit the uploads that wait for one.
@@ -252,19 +263,21 @@ export class Attachments {
   /** Posts uploaded files with one command. Only the first can have a caption. */
   async #post(files: readonly Attachment[]): Promise<void> {
     if (files[0] === undefined) return;
-    const { key, replyTo, caption, seenUpTo } = files[0];
+    const { key, replyTo, caption } = files[0];
     const [conversation] = this.#find(key);
     const keys = files.map((file) => file.key);
     const ids = files.flatMap(({ state }) => (state.kind === 'uploaded' ? state.id : []));
 
-    for (const fileKey of keys) {
-      this.#change(fileKey, { state: { kind: 'being-saved' } });
+    for (const [at, fileKey] of keys.entries()) {
+      this.#change(fileKey, { state: { kind: 'being-saved', id: ids[at] ?? '' } });
       // If the command is refused, only its files are retried.
       this.#messageKeys.set(fileKey, keys);
     }
 
-    const command = commandFor(conversation, replyTo, ids.length);
-    const reply = this.#session.request(`${command}|${ids.join()}|${escapeText(caption)}`, replyTo, seenUpTo);
+    // Only `files` takes the prefix `seen`.
+    const word = ids.length > 1 || this.#session.supports('crossedPosts') ? 'files' : 'file';
+    const command = commandFor(conversation, replyTo, word);
+    const reply = this.#session.request(`${command}|${ids.join()}|${escapeText(caption)}`, files[0]);
     // From here on, the client library stores the caption.
     this.#releaseCaption(key);
 
@@ -395,10 +408,10 @@ export class Attachments {
  * Returns the command and the target for posting files. `file` and `answer` (a reply with one file) also work
  * on older clusters, which lack `files`.
  */
-function commandFor(conversation: string, replyTo: ReplyTarget | null, count: number): string {
-  if (replyTo === null) return `${count > 1 ? 'files' : 'file'}|${conversation}`;
+function commandFor(conversation: string, replyTo: ReplyTarget | null, word: 'file' | 'files'): string {
+  if (replyTo === null) return `${word}|${conversation}`;
   if (replyTo.isComment === true) return `files|comment=${replyTo.id}`;
-  return count > 1 ? `files|reply=${replyTo.id}` : `answer|${replyTo.id}`;
+  return word === 'files' ? `files|reply=${replyTo.id}` : `answer|${replyTo.id}`;
 }
 
 /**

@@ -5,6 +5,7 @@
  */
 
 import { holdsPassword } from '../../../client/outbox.ts';
+import { isQuery } from '../../../client/query-pipelining.ts';
 import { ClientError, type Account } from '../../../client/requests.ts';
 import { parseSavedState, type SavedState } from '../../../client/saved-state.ts';
 import { say } from '../i18n/say.ts';
@@ -25,7 +26,7 @@ export interface Device {
   readonly saved: SavedState | null;
   /** Its unsent messages. */
   readonly outgoing: readonly Outgoing[];
-  /** The conversations of the messages that its pending commands reply to or edit. */
+  /** The conversations of the messages that its pending commands reply to or change. */
   readonly conversationById: ConversationsById;
   /** Its posts that may hide unseen messages. */
   readonly ownPosts: readonly OwnPost[];
@@ -49,6 +50,7 @@ interface StoredDevice {
 const DEVICE_KEY = 'conclave.device.';
 const HOLDER_KEY = 'conclave.holder.';
 const POSTS_KEY = 'conclave.posts.';
+const RULES_KEY = 'conclave.rules';
 
 /** A successor is stored as a device, so that a sign-out finds it, also in a tab of an earlier release. */
 const SUCCESSOR_SUFFIX = '.next';
@@ -152,6 +154,19 @@ export class DeviceStorage {
     }
   }
 
+  /** The version of the rules that the cluster reported last; 0 if it never has. */
+  get rules(): number {
+    return Number(this.#storage.getItem(RULES_KEY));
+  }
+
+  saveRules(version: number): void {
+    try {
+      this.#storage.setItem(RULES_KEY, String(version));
+    } catch {
+      // The storage is full, so the next page learns the version only once it is connected.
+    }
+  }
+
   holds(name: string): boolean {
     return this.#holderOf(name)?.tab === this.tab;
   }
@@ -193,8 +208,18 @@ export class DeviceStorage {
 export const isFree = ({ holder }: Device, openTabs: ReadonlySet<string>): boolean =>
   holder === null || holder.leftAtMs !== null || !openTabs.has(holder.tab);
 
-/** Whether a device has messages to send, or posts to check. */
-export const hasWorkLeft = ({ outgoing, ownPosts }: Device): boolean => outgoing.length + ownPosts.length > 0;
+/** Matches what a page sends as the user reads: an acknowledgement (`6`), or a mark. */
+const READING = /^(?:6|read|unread|activity-read)\|/;
+
+/** Whether a device has any command of the user to send, such as a message, a deletion or a pin. */
+export function hasUnsentCommands({ saved }: Device): boolean {
+  const lines = saved === null ? [] : [...saved.unanswered.map(({ line }) => line), ...saved.waiting];
+  return lines.some((line) => !isQuery(line) && !READING.test(line));
+}
+
+/** Whether a device has commands to send, or posts to check. */
+export const hasWorkLeft = (device: Device): boolean =>
+  hasUnsentCommands(device) || device.ownPosts.length > 0;
 
 /** Whether the open tabs must be polled, because a tab that crashed has not released its device. */
 export const hasHeldDevice = (devices: readonly Device[]): boolean =>

@@ -2,12 +2,8 @@ import type { ClientReply } from '../../../client/client-types.ts';
 import type { ChatState } from '../model/chat-state.ts';
 import type { Store } from './store.ts';
 
-/** Lists a command in `pendingCommands` until its reply has come, and returns that reply. */
-export function whilePending(
-  state: Store<ChatState>,
-  command: string,
-  reply: Promise<ClientReply>,
-): Promise<ClientReply> {
+/** Lists a command in `pendingCommands` until its reply has come. */
+export function whilePending(state: Store<ChatState>, command: string, reply: Promise<ClientReply>): void {
   state.change((now) => ({ ...now, pendingCommands: [...now.pendingCommands, command] }));
 
   const remove = (now: ChatState): ChatState => {
@@ -16,5 +12,4 @@ export function whilePending(
   };
   // The notice of the command's effect follows the reply, and is handled in the next task.
   void reply.finally(() => setTimeout(() => state.change(remove)));
-  return reply;
 }

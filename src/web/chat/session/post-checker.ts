@@ -1,6 +1,6 @@
 /*
- * Keeps the messages unread that the user's posts would hide (`model/own-posts.ts`). Each post goes through
- * three steps:
+ * Keeps the messages unread that the user's posts would hide (`model/own-posts.ts`). From version 11 on, the
+ * cluster's rules do that. Before it, each post goes through three steps:
  * 1. At the user's Enter, it is added to `ownPosts`. From then on, no read mark passes an unseen message.
  * 2. The cluster confirms it, and the view gets a moment to report what is on the screen.
  * 3. If an unseen message precedes it, the conversation is marked as unread from there. The post is removed.
@@ -14,7 +14,7 @@ import type { ConversationLine } from '../../../client/server-line.ts';
 import { currentName, keyOf } from '../model/conversation.ts';
 import { supports } from '../model/features.ts';
 import { readSendLine } from '../model/outgoing.ts';
-import { hiddenAmong, hiddenAmongLoaded, newestShown, type OwnPost } from '../model/own-posts.ts';
+import { hiddenAmong, hiddenAmongLoaded, type OwnPost } from '../model/own-posts.ts';
 import type { ChatSession } from './chat-session.ts';
 import { QueuedTask } from './scheduling.ts';
 
@@ -42,14 +42,6 @@ export class PostChecker {
 
   constructor(parts: Parts) {
     this.#parts = parts;
-  }
-
-  /** The newest line of a conversation that a post may count as read, if the user presses Enter now. */
-  seenUpTo(name: string): number {
-    const { state, marks } = this.#parts;
-    const conversation = state.value.conversations.get(keyOf(name));
-    // The user who forwards to another conversation has seen its badge.
-    return keyOf(marks.shown ?? '') === keyOf(name) ? newestShown(conversation) : (conversation?.last ?? 0);
   }
 
   /** Call it before a command that sends a message. @param seenUpTo is from the time of the user's Enter. */

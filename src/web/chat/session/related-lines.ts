@@ -8,9 +8,10 @@ import type { ConversationLine } from '../../../client/server-line.ts';
 import { withQuoted, type ChatState } from '../model/chat-state.ts';
 import { keyOf, loadedLine } from '../model/conversation.ts';
 import { supports } from '../model/features.ts';
+import { outgoingCommand } from '../model/outgoing.ts';
 import type { WholeLine } from '../model/rows.ts';
 import type { AnnotationLoader } from './annotation-loader.ts';
-import type { ChatSession, Outcome } from './chat-session.ts';
+import type { ChatSession } from './chat-session.ts';
 import type { Store } from './store.ts';
 
 /** The maximum number of requests for following a chain of replies. */
@@ -85,8 +86,7 @@ export async function loadMessage(
  * Deletes a message with all its files. The first line goes last, so that the others never appear as a
  * message of their own.
  */
-export async function deleteMessage(session: ChatSession, message: WholeLine): Promise<Outcome> {
-  const lines = partsOf(message).toReversed();
-  const outcomes = await Promise.all(lines.map(({ id }) => session.command(`delete|${id}`)));
-  return outcomes.find(({ kind }) => kind === 'refused') ?? { kind: 'done' };
+export function deleteMessage(session: ChatSession, message: WholeLine): void {
+  for (const { id } of partsOf(message).toReversed())
+    session.send(outgoingCommand(message.conversation, `delete|${id}`));
 }

@@ -1,4 +1,4 @@
-/* Tracks where the user has sent something that the cluster has not stored: texts, edits and files. */
+/* Tracks where the cluster has not stored the user's texts, files, edits, deletions or reactions. */
 
 import { conversationAddress, currentName, keyOf, parseRoute } from '../model/conversation.ts';
 import type { ChatSession } from './chat-session.ts';
@@ -51,8 +51,8 @@ export class Unsent {
     };
     for (const { to } of refused) add(to, 'failed');
     for (const { to } of outgoing) add(to, 'waiting');
-    for (const { to, file } of this.#parts.files.sent)
-      add(to, file.state.kind === 'failed' ? 'failed' : 'waiting');
+    for (const { to, files } of this.#parts.files.sent)
+      add(to, files.some(({ state }) => state.kind === 'failed') ? 'failed' : 'waiting');
 
     for (const { draftKey, why } of this.#parts.firstMessages.unsent.value)
       places.set(`#${draftKey}`, why === undefined ? 'waiting' : 'failed');

@@ -25,11 +25,12 @@ function sendWhileSearchFinds(accounts: readonly string[] | null) {
     state,
     people: { isComplete: false },
     findPeople,
-    send: ({ text }: { readonly text: string }) => sent.push(text),
+    sender: { seenUpTo: () => 17 },
+    send: vi.fn(({ text }: { readonly text: string }) => sent.push(text)),
   };
   const send = (text: string): void => sendTyped(session as unknown as ChatSession, drafts, '#den', text);
   send('@Ben Okafor, hi');
-  return { send, sent, drafts, afterReload: () => new Drafts(storage, 'ann').of('#den') };
+  return { session, send, sent, drafts, afterReload: () => new Drafts(storage, 'ann').of('#den') };
 }
 
 describe('sendTyped in a large chat', () => {
@@ -40,6 +41,13 @@ describe('sendTyped in a large chat', () => {
     expect([sent, drafts.of('#den'), afterReload()]).toEqual([[], '', '@Ben Okafor, hi']);
     await vi.runAllTimersAsync();
     expect([sent, afterReload()]).toEqual([['@ben.okafor, hi'], '']);
+  });
+
+  it('reads no line that arrives during the search', async () => {
+    const { session } = sendWhileSearchFinds(['ben.okafor']);
+    session.sender.seenUpTo = () => 18;
+    await vi.runAllTimersAsync();
+    expect(session.send).toHaveBeenCalledWith(expect.anything(), 17);
   });
 
   it('sends a later text behind the one that waits for its search', async () => {

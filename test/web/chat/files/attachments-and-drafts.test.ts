@@ -313,9 +313,10 @@ it('refusedBy recovers the text of a refused message, reply, edit or caption', (
 
   // A file without a caption has no text to recover, but its author must learn that it was not sent.
   expect(refused('file|#lobby|id|')).toMatchObject({ to: '#lobby', text: '' });
+  expect(refused('react|17|👍')).toMatchObject({ to: '#lobby', command: 'react|17|👍' });
 
   // There is nothing to recover from another command, or after a success.
-  expect(refused('react|17|👍')).toBeNull();
+  expect(refused('pin|17')).toBeNull();
   expect(refused('3|#lobby|a', 'ok')).toBeNull();
 });
 

@@ -1,0 +1,173 @@
+/*
+ * Sends the user's messages and their changes. Each is in the state's `outgoing` until the cluster confirms
+ * it, and in `refused` if the cluster does not.
+ */
+
+import type { ClientReply } from '../../../client/client-types.ts';
+import type { SavedState } from '../../../client/saved-state.ts';
+import type { ConversationLine } from '../../../client/server-line.ts';
+import type { ReplyTarget } from '../model/attachment.ts';
+import { withConfirmedLine } from '../model/chat-state.ts';
+import { keyOf, loadedLine } from '../model/conversation.ts';
+import { supports } from '../model/features.ts';
+import {
+  confirmedLine,
+  conversationsById,
+  formatSendLine,
+  isNewMessage,
+  outgoingOf,
+  readSendLine,
+  refusedBy,
+  targetOf,
+  type ConversationsById,
+  type Outgoing,
+  type Refused,
+} from '../model/outgoing.ts';
+import { newestShown } from '../model/reading.ts';
+import type { ChatSession } from './chat-session.ts';
+import type { Device, DeviceStorage } from './device-storage.ts';
+import { whilePending } from './pending-commands.ts';
+import { followAgain } from './related-lines.ts';
+
+type Request = (line: string) => Promise<ClientReply>;
+
+export class Sender {
+  /** The ID of the last line that a node has pushed or skipped. */
+  pushedUpTo = 0;
+  readonly #session: ChatSession;
+  readonly #request: Request;
+  readonly #devices: DeviceStorage;
+  readonly #device: string;
+  /** What this tab is sending, by device. That of other devices is from closed tabs. */
+  readonly #outgoing = new Map<string, readonly Outgoing[]>();
+  /** Pending commands that send files. `Attachments` still has these files, so `outgoing` leaves them out. */
+  readonly #pendingFileCommands = new Set<string>();
+  #conversationById: ConversationsById;
+
+  /** @param request sends a command ahead of a read mark that is being held. */
+  constructor(session: ChatSession, request: Request, device: Device, devices: DeviceStorage) {
+    this.#session = session;
+    this.#request = request;
+    this.#devices = devices;
+    this.#device = device.name;
+    this.#conversationById = device.conversationById;
+    this.#outgoing.set(device.name, device.outgoing);
+  }
+
+  /** The newest line of a conversation that a message may count as read, if the user presses Enter now. */
+  seenUpTo(name: string): number {
+    const { state, marks } = this.#session;
+    const conversation = state.value.conversations.get(keyOf(name));
+    if (keyOf(marks.shown ?? '') === keyOf(name)) return newestShown(conversation);
+
+    // The user who forwards to another conversation has seen only its badge.
+    return this.#supportsSeen ? 0 : (conversation?.last ?? 0);
+  }
+
+  send(message: Outgoing, seenUpTo = this.seenUpTo(message.to)): void {
+    const { state, annotations } = this.#session;
+    this.#conversationById = { ...this.#conversationById, ...conversationsById([message]) };
+    void annotations.loadQuote({ kind: 'text', about: message.about, conversation: message.to });
+
+    const line = formatSendLine(message);
+    const reply = this.#request(isNewMessage(message) ? this.#withSeen(line, seenUpTo) : line);
+    if (message.command !== undefined) whilePending(state, line, reply);
+    void reply.then((it) => this.onReply(it));
+  }
+
+  /** Sends the command that posts uploaded files. The caller handles a refusal. */
+  async postFiles(command: string, replyTo: ReplyTarget | null, seenUpTo: number): Promise<ClientReply> {
+    if (replyTo !== null) this.#conversationById = { ...this.#conversationById, [replyTo.id]: replyTo.to };
+    const line = this.#withSeen(command, seenUpTo);
+    this.#pendingFileCommands.add(line);
+
+    const reply = await this.#session.request(line);
+    this.#pendingFileCommands.delete(line);
+    this.#session.posts.onReply(reply);
+    if (replyTo !== null && reply.code === 'ok') void followAgain(this.#session, replyTo.to, replyTo.id);
+    return reply;
+  }
+
+  /** Saves the client's state in the browser, and shows its pending commands as `outgoing`. */
+  save(saved: SavedState): void {
+    const waiting = outgoingOf(saved, this.#conversationById);
+    this.#devices.save(this.#device, this.#session.state.value.account, saved, conversationsById(waiting));
+    this.showOutgoing(this.#device, outgoingOf(saved, this.#conversationById, this.#pendingFileCommands));
+  }
+
+  /** Shows the messages that a device is sending. */
+  showOutgoing(device: string, messages: readonly Outgoing[]): void {
+    if (messages.length === 0) this.#outgoing.delete(device);
+    else this.#outgoing.set(device, messages);
+
+    // Without unconfirmed messages, no pushed line has a second copy to hide.
+    const outgoing = [...this.#outgoing.values()].flat();
+    const change = { outgoing, ...(outgoing.length === 0 && { pushedEarly: new Set<number>() }) };
+    this.#session.state.change((state) => ({ ...state, ...change }));
+  }
+
+  /** How many unsent messages the account's other tabs have, besides those in the state. */
+  get unsentElsewhere(): number {
+    const { account } = this.#session.state.value;
+    const devices = account === null ? [] : this.#devices.of(account);
+    const others = devices.filter(({ name }) => name !== this.#device && !this.#outgoing.has(name));
+    return others.reduce((sum, { outgoing }) => sum + outgoing.length, 0);
+  }
+
+  /** Shows a refused message to its author, who can send it again. */
+  refuse(message: Refused): void {
+    // A deletion or a reaction needs no retry if its message has been deleted.
+    const { state } = this.#session;
+    if (loadedLine(state.value, message.to, targetOf(message.command ?? ''))?.kind === 'deleted') return;
+    state.change((now) => ({ ...now, refused: [...now.refused, message] }));
+  }
+
+  /** Removes a refused message that the user has handled. */
+  dismiss(message: Outgoing): void {
+    this.#session.state.change((now) => ({ ...now, refused: now.refused.filter((it) => it !== message) }));
+  }
+
+  /** Handles a pushed line. A deletion may arrive after the refusals that it has caused. */
+  onLine({ id, kind, about }: ConversationLine): void {
+    this.pushedUpTo = id;
+    if (kind !== 'deletion') return;
+
+    for (const message of this.#session.state.value.refused)
+      if (targetOf(message.command ?? '') === about) this.dismiss(message);
+  }
+
+  /** Handles the final reply to a message. */
+  onReply(reply: ClientReply): void {
+    const { state, posts, explain } = this.#session;
+    posts.onReply(reply);
+    const refused = refusedBy(reply, this.#conversationById, explain);
+    if (refused !== null) return this.refuse(refused);
+
+    const message = readSendLine(reply.line, this.#conversationById);
+    const { account } = state.value;
+    if (message === undefined || account === null || reply.code !== 'ok') return;
+    void followAgain(this.#session, message.to, message.about);
+
+    // Adds the confirmed message to the history at once.
+    const line = confirmedLine(message, reply, account.name);
+    if (line === null) return;
+    state.change((now) => {
+      // A reply can come after its line, as when the command is sent again. The message may have been changed
+      // or removed by then.
+      const known = line.id > this.pushedUpTo ? withConfirmedLine(now, line) : now;
+      return { ...known, pushedEarly: new Set([...known.pushedEarly].filter((id) => id !== line.id)) };
+    });
+  }
+
+  /** A page that was loaded offline goes by the version that an earlier page has learned. */
+  get #supportsSeen(): boolean {
+    return supports({ rules: this.#session.state.value.rules || this.#devices.rules }, 'crossedPosts');
+  }
+
+  /** Keeps the command of a new message from reading the lines after `seenUpTo`. */
+  #withSeen(line: string, seenUpTo: number): string {
+    if (this.#supportsSeen) return `seen|${seenUpTo}|${line}`;
+    this.#session.posts.beforeSending(line, seenUpTo);
+    return line;
+  }
+}
