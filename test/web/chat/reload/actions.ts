@@ -5,6 +5,7 @@ import { hasText } from '../../../../src/chat/text/whole-message.ts';
 import { listedConversations, loadedLine } from '../../../../src/web/chat/model/conversation.ts';
 import { search } from '../../../../src/web/chat/navigation/search.ts';
 import { threadRootOf } from '../../../../src/web/chat/session/related-lines.ts';
+import { outgoingCommand } from '../../../../src/web/chat/model/outgoing.ts';
 import type { Dice } from '../../../chat/privacy/dice.ts';
 import { writeOnBadLink } from './bad-link.ts';
 import { COMMON_WORD, NAMES, ROOMS, type CommandDraw } from './commands.ts';
@@ -116,6 +117,7 @@ export const ACTIONS = {
         { ...message, about: id },
         id > 0 && to.startsWith('#') ? { ...message, about: id, isComment: true } : message,
         own === undefined ? message : { ...message, changes: own.id },
+        own === undefined ? message : outgoingCommand(to, dice.pick(`delete|${own.id}`, `react|${id}|🎉`)),
       ),
     );
   },

@@ -1,17 +1,22 @@
 /*
  * The user writes in a conversation on a link that breaks, goes silent and returns, while others write there
- * too. The screen has room for a few lines only. Two rules are checked:
+ * too. The screen has room for a few lines only. From version 11 of the rules on, the user also sends
+ * replies and files, and has a laptop with a good link and a large screen. Three rules are checked:
  *
  * - A message that nobody saw stays unread, and one that another device has read stays read.
  * - Whatever the user sent is stored once, or marked as unsent.
+ * - Nothing stays unread in a conversation that the user watches on the laptop.
  */
 
 import { expect } from 'vitest';
 import { messageId } from '../../../../src/chat/ids.ts';
 import { MAX_COUNTED, isCountable, isRoom, keyOf } from '../../../../src/web/chat/model/conversation.ts';
+import { supports } from '../../../../src/web/chat/model/features.ts';
 import { placeOf } from '../../../../src/web/chat/session/unsent.ts';
 import type { Dice } from '../../../chat/privacy/dice.ts';
 import { NAMES } from './commands.ts';
+import { secondDevice } from './compare.ts';
+import type { Page } from './page.ts';
 import { loadedLines } from './shown.ts';
 import { Stored } from './stored.ts';
 import type { World } from './world.ts';
@@ -26,6 +31,11 @@ const MARKED_WITHIN_MS = 2_500;
 export const BAD_LINK_OUTCOMES = [
   'an unseen text precedes a post, after a broken link',
   'an unseen text precedes a post, after a silent link',
+  'an unseen text precedes a file',
+  'an unseen text precedes a post of each device',
+  'an unseen comment precedes a reply',
+  'an unseen comment precedes a reply with a file',
+  'the laptop watches a crossed post',
   'a text before a post was read on another device',
   'a waiting text is marked as unsent',
   'a refused text is marked as unsent',
@@ -40,15 +50,29 @@ export async function writeOnBadLink(world: World, dice: Dice): Promise<void> {
   if (name !== undefined) await new Episode(world, dice, name).play();
 }
 
+/** A message of the user. */
+interface Written {
+  readonly text: string;
+  readonly isReply: boolean;
+  readonly isOnLaptop: boolean;
+  /** The time of its Enter, and the newest line that was loaded then. */
+  readonly atMs: number;
+  readonly loadedUpTo: number;
+  wasStored?: boolean;
+}
+
 class Episode {
   readonly #world: World;
   readonly #dice: Dice;
   readonly #name: string;
   readonly #user: string;
+  readonly #hasCrossedPosts: boolean;
   /** Lines up to this one are from before the episode. */
   readonly #start: number;
-  /** The user's texts, each with the time of its Enter, and the newest line that was loaded then. */
-  readonly #written: { text: string; atMs: number; loadedUpTo: number; wasStored?: boolean }[] = [];
+  readonly #written: Written[] = [];
+  #laptop: Page | null = null;
+  /** The first message of the thread in which everybody replies; 0 if nobody does. */
+  #rootId = 0;
   /** The lines that were on the screen of a page that has been reloaded since. */
   readonly #displayed = new Set<number>();
   #readElsewhereUpTo = 0;
@@ -60,10 +84,25 @@ class Episode {
     this.#dice = dice;
     this.#name = name;
     this.#user = world.page.user;
+    this.#hasCrossedPosts = supports(world.page.state, 'crossedPosts');
     this.#start = world.cluster.views.last;
   }
 
   async play(): Promise<void> {
+    const world = this.#world;
+    const { browser } = world;
+    if (this.#hasCrossedPosts) {
+      this.#laptop = await browser.onGoodLink(() => secondDevice(browser, world.page));
+      this.#othersWrite(1);
+      this.#rootId = this.#lines.find(isCountable)?.id ?? 0;
+    }
+
+    await this.#playEvents();
+    this.#laptop?.close();
+    world.page.screen.height = Infinity;
+  }
+
+  async #playEvents(): Promise<void> {
     const [world, dice] = [this.#world, this.#dice];
     const { browser, cluster } = world;
     this.#readElsewhere();
@@ -80,24 +119,33 @@ class Episode {
       await this.#events[event]();
       cluster.endBatch();
       await browser.runTasks();
+      if (this.#laptop !== null) await browser.exchangeOnGoodLinks();
       this.#checkUnsent();
     }
 
     if (await world.check()) {
       this.#checkUnsent();
+      await this.#checkLaptop();
       this.#checkUnread();
+      this.#checkThread();
     }
-    world.page.screen.height = Infinity;
   }
 
   readonly #events = {
-    'the user writes': () => this.#write(),
+    'the user writes': () => this.#write(this.#world.page),
+    'the user writes on the laptop': () => this.#laptop && this.#write(this.#laptop),
+    'the user opens it on the laptop, or leaves': () =>
+      this.#laptop?.conversation === null
+        ? this.#open(this.#laptop)
+        : this.#laptop?.screen.go({ kind: 'list' }),
+    'another user replies': () => this.#othersWrite(1, this.#rootId),
     'another user writes': () => this.#othersWrite(this.#dice.pick(1, 1, 2, 5, 25, MAX_FLOOD)),
     'the user leaves': () => this.#world.page.screen.go({ kind: 'list' }),
     'the user returns': () => this.#open(),
     'time passes': () => this.#world.browser.pass(this.#dice.pick(400, 1_100, 3_000, 20_000)),
-    // Exempt: reading elsewhere while the page's own `unread` is under way, which undoes that.
-    'another device reads': () => void (this.#hasLinkReturned || this.#readElsewhere()),
+    // Exempt before version 11: reading elsewhere while the page's `unread` is under way, which undoes that.
+    'another device reads': () =>
+      void ((this.#hasLinkReturned && !this.#hasCrossedPosts) || this.#readElsewhere()),
 
     'the link fails': () => {
       const network = this.#dice.pick('down', 'silent', 'stalled');
@@ -114,9 +162,11 @@ class Episode {
         await browser.receive();
       }
     },
-    'the user reloads': () => {
+    'the user reloads': async () => {
+      // Exempt: files, which a reload loses. The page asks first.
+      if (this.#world.page.session.files.hasUnsent) return;
       for (const id of this.#world.page.screen.displayed) this.#displayed.add(id);
-      return this.#world.reload();
+      await this.#world.reload();
     },
   };
 
@@ -124,7 +174,7 @@ class Episode {
   async #failBehindReply(): Promise<void> {
     const { browser } = this.#world;
     this.#world.note('the link goes silent behind a reply');
-    this.#write();
+    await this.#write(this.#world.page);
     await browser.runTasks();
     this.#othersWrite(2 * SCREEN_HEIGHT);
 
@@ -133,29 +183,43 @@ class Episode {
     browser.setNetwork('silent');
   }
 
-  #open(): void {
-    this.#world.page.screen.go({ kind: 'conversation', name: this.#name, thread: 0 });
+  #open(page = this.#world.page): void {
+    page.screen.go({ kind: 'conversation', name: this.#name, thread: 0 });
   }
 
-  #write(): void {
-    const { page } = this.#world;
-    const text = `on a bad link ${this.#start} ${this.#written.length}`;
+  async #write(page: Page): Promise<void> {
+    const [to, dice, { session }] = [this.#name, this.#dice, page];
+    const hasFile = this.#laptop !== null && dice.oneIn(3);
+    if (hasFile) session.files.add(to, [new File(['a'], 'a.zip')]);
+    while (session.files.of(to).some(({ state }) => state.kind === 'being-prepared'))
+      await this.#world.browser.runTasks();
+
+    // From another conversation, the user forwards. Before version 11, that reads what the badge counts.
+    const { last = 0 } = page.state.conversations.get(keyOf(to)) ?? {};
+    const forwardReads = this.#hasCrossedPosts ? 0 : last;
     const others = loadedLines(page).filter(({ from }) => from !== this.#user);
-    const { last = 0 } = page.state.conversations.get(keyOf(this.#name)) ?? {};
-    const loadedUpTo = page.conversation === null ? last : (others.at(-1)?.id ?? 0);
+    const loadedUpTo = page.conversation === null ? forwardReads : (others.at(-1)?.id ?? 0);
 
-    this.#written.push({ text, atMs: Date.now(), loadedUpTo });
-    page.session.send({ to: this.#name, text, about: 0 });
+    const isOnLaptop = page === this.#laptop;
+    const text = `on the ${isOnLaptop ? 'laptop' : 'phone'} ${this.#start} ${this.#written.length}.`;
+    const about = dice.oneIn(3) ? this.#rootId : 0;
+    this.#written.push({ text, isReply: about > 0, isOnLaptop, atMs: Date.now(), loadedUpTo });
+
+    const target = about > 0 && isRoom(to) && dice.oneIn(2) ? { to, isComment: true as const } : { to };
+    if (!hasFile) return session.send({ ...target, text, about });
+    session.files.send(to, text, about > 0 ? { ...target, id: about } : null, session.sender.seenUpTo(to));
   }
 
-  #othersWrite(count: number): void {
+  #othersWrite(count: number, rootId = 0): void {
     const name = this.#name;
     const sender = isRoom(name) ? this.#dice.pick(...NAMES) : NAMES.find((it) => keyOf(it) === keyOf(name));
     if (sender === undefined || sender === this.#user) return;
 
     const to = isRoom(name) ? name : this.#user;
-    for (let left = count; left > 0; left -= 1)
-      this.#world.apply(sender, { kind: 'send', to, text: `do not deploy @${this.#user}`, wallTimeMs: 0 });
+    const text = `do not deploy @${this.#user}`;
+    const post = { kind: 'send', to, text, wallTimeMs: 0 } as const;
+    const comment = { kind: 'comment', message: messageId(rootId), text } as const;
+    for (let left = count; left > 0; left -= 1) this.#world.apply(sender, rootId === 0 ? post : comment);
   }
 
   #readElsewhere(): void {
@@ -173,19 +237,23 @@ class Episode {
   }
 
   #checkUnsent(): void {
-    const { state, session } = this.#world.page;
     const [lines, place] = [this.#lines, placeOf(this.#name)];
 
     for (const written of this.#written) {
-      const { text, atMs } = written;
-      const copies = lines.filter((line) => line.text === text).length;
+      const { text, atMs, isOnLaptop } = written;
+      const { state, session } = isOnLaptop ? this.#laptop! : this.#world.page;
+      const copies = lines.filter((line) => line.text.startsWith(text)).length;
       expect(copies, `the stored copies of "${text}"`).toBeLessThanOrEqual(1);
       // Another limit may have dropped it since.
       written.wasStored ||= copies === 1;
       if (written.wasStored) continue;
 
       const isRefused = state.refused.some((it) => it.text === text);
-      expect(isRefused || state.outgoing.some((it) => it.text === text), `"${text}" is kept`).toBe(true);
+      const isUploading = session.files.sent.some(({ files }) => files[0].caption === text);
+      expect(
+        isRefused || isUploading || state.outgoing.some((it) => it.text === text),
+        `"${text}" is kept`,
+      ).toBe(true);
       expect(session.unsent.all.has(place), `closing the tab asks because of "${text}"`).toBe(true);
       if (!isRefused && Date.now() - Math.max(atMs, this.#world.page.loadedAtMs) < MARKED_WITHIN_MS) continue;
 
@@ -206,16 +274,22 @@ class Episode {
     expect(unread, 'unread texts, without those that were read').toBeLessThanOrEqual(notReadElsewhere.length);
 
     // Posting reads what the page had loaded at the user's Enter. Unread texts have no read one behind them.
-    const skippedUpTo = Math.max(0, ...this.#written.map((it) => (it.wasStored ? it.loadedUpTo : 0)));
-    const wasSeen = (id: number): boolean =>
-      browser.hasFocus && (this.#displayed.has(id) || page.screen.displayed.has(id));
+    const skippedUpTo = this.#loadedAtEnter(({ isReply }) => !isReply);
+    const screens = [this.#displayed, page.screen.displayed, this.#laptop?.screen.displayed];
+    const wasSeen = (id: number): boolean => browser.hasFocus && screens.some((it) => it?.has(id));
     const firstUnseen = notReadElsewhere.find(({ id }) => id > skippedUpTo && !wasSeen(id))?.id ?? Infinity;
     const expected = Math.min(texts.filter(({ id }) => id >= firstUnseen).length, MAX_COUNTED);
     expect(unread, `unread texts, of which ${firstUnseen} is the first unseen`).toBeGreaterThanOrEqual(
       expected,
     );
 
-    const lastPost = lines.findLast(({ from }) => from === this.#user)?.id ?? 0;
+    const posts = lines.filter(({ from, about }) => from === this.#user && about === 0);
+    const later = posts.filter(({ id }) => id > firstUnseen);
+    if (later.some(({ file }) => file)) this.#world.note('an unseen text precedes a file');
+    if (['laptop', 'phone'].every((device) => later.some(({ text }) => text.includes(device))))
+      this.#world.note('an unseen text precedes a post of each device');
+
+    const lastPost = posts.at(-1)?.id ?? 0;
     if (firstUnseen < lastPost)
       this.#world.note(
         `an unseen text precedes a post, after a ${this.#hasLinkBroken ? 'broken' : 'silent'} link`,
@@ -223,11 +297,49 @@ class Episode {
     if (texts.some(({ id }) => id <= this.#readElsewhereUpTo && id < lastPost))
       this.#world.note('a text before a post was read on another device');
   }
+
+  /** No device opens the thread, so only the user's replies read its comments. */
+  #checkThread(): void {
+    const stored = this.#stored;
+    const skippedUpTo = Math.max(
+      this.#start,
+      this.#loadedAtEnter(({ isReply }) => isReply),
+    );
+    const unseen = stored.activity('entries').filter(({ id, isComment }) => isComment && id > skippedUpTo);
+    expect(stored.unreadAmong(unseen), 'unread comments').toEqual(unseen);
+
+    for (const { id, from, about, file } of this.#lines)
+      if (from === this.#user && about > 0 && unseen.some((comment) => comment.id < id))
+        this.#world.note(`an unseen comment precedes a reply${file ? ' with a file' : ''}`);
+  }
+
+  async #checkLaptop(): Promise<void> {
+    const [laptop, { browser }] = [this.#laptop, this.#world];
+    if (laptop === null) return;
+    laptop.session.marks.flush();
+    await browser.exchange();
+
+    const unread = this.#stored.unread().get(this.#name) ?? 0;
+    const badge = laptop.state.conversations.get(keyOf(this.#name))?.unread ?? 0;
+    expect(Math.min(badge, MAX_COUNTED), 'the badge on the laptop').toBe(unread);
+    if (!browser.hasFocus || laptop.conversation === null) return;
+
+    expect(unread, 'unread texts, while the laptop shows them').toBe(0);
+    if (this.#lines.some(({ isCrossed }) => isCrossed)) this.#world.note('the laptop watches a crossed post');
+  }
+
+  /** The newest line that was loaded at the Enter of any such message that was stored. */
+  #loadedAtEnter(counts: (written: Written) => boolean): number {
+    return Math.max(0, ...this.#written.map((it) => (it.wasStored && counts(it) ? it.loadedUpTo : 0)));
+  }
 }
 
 const WEIGHTS = {
   'the user writes': 5,
+  'the user writes on the laptop': 2,
+  'the user opens it on the laptop, or leaves': 1,
   'another user writes': 5,
+  'another user replies': 2,
   'the user leaves': 1,
   'the user returns': 1,
   'time passes': 3,

@@ -1,6 +1,6 @@
 /*
- * Stands in for what the page's session needs of a browser, which is a clock, WebSockets, and the focus. No
- * byte moves and no time passes unless the test says so.
+ * Stands in for what the page's session needs of a browser, which is a clock, WebSockets, uploads and the
+ * focus. No byte moves and no time passes unless the test says so.
  */
 
 import { setImmediate as nextTask } from 'node:timers/promises';
@@ -39,6 +39,8 @@ class Socket extends EventTarget {
   connection: SimulatedConnection | null = null;
   unsent = '';
   isClosedByPage = false;
+  /** Set for a device that the network's faults do not affect. */
+  hasGoodLink = false;
   readonly toNode = new InTransit();
   readonly toPage = new InTransit();
 
@@ -48,6 +50,19 @@ class Socket extends EventTarget {
 
   close(): void {
     this.isClosedByPage = true;
+  }
+}
+
+/** A page's `XMLHttpRequest`, which uploads a file. */
+class Upload extends EventTarget {
+  readonly upload = new EventTarget();
+  readonly open = doNothing;
+  readonly setRequestHeader = doNothing;
+  readonly abort = doNothing;
+
+  finish(id: string): void {
+    Object.assign(this, { status: 200, response: { id } });
+    for (const type of ['load', 'loadend']) this.dispatchEvent(new Event(type));
   }
 }
 
@@ -63,11 +78,14 @@ export class Browser {
   /** The ports of message channels, once for each message that they have yet to receive. */
   readonly #postedTo: EventTarget[] = [];
   readonly #preactOptions = { requestAnimationFrame: undefined, ...preactOptions };
+  readonly #uploads: Upload[] = [];
+  #uploadCount = 0;
   #network: Network = 'up';
 
   constructor(cluster: Cluster, dice: Dice) {
     this.#cluster = cluster;
     const sockets = this.#sockets;
+    const uploads = this.#uploads;
     const postedTo = this.#postedTo;
     const { host, protocol } = new URL(ORIGIN);
     const globals = {
@@ -76,6 +94,9 @@ export class Browser {
           super();
           sockets.add(this);
         }
+      },
+      XMLHttpRequest: class extends Upload {
+        send = () => uploads.push(this);
       },
       MessageChannel: class {
         port1 = Object.assign(new EventTarget(), { start: doNothing, close: doNothing });
@@ -120,10 +141,31 @@ export class Browser {
   setNetwork(network: Network): void {
     this.#network = network;
     for (const socket of this.#sockets) {
+      if (socket.hasGoodLink) continue;
       if (network === 'down') this.#end(socket);
       else if (network !== 'up') socket.connection?.stopReading();
       else this.#cluster.pipe.stuck.clear();
     }
+  }
+
+  /** Exempts the connections that `connect` opens from the network's faults. */
+  async onGoodLink<Result>(connect: () => Promise<Result>): Promise<Result> {
+    const before = new Set(this.#sockets);
+    const result = await connect();
+    for (const socket of this.#sockets) socket.hasGoodLink ||= !before.has(socket);
+    return result;
+  }
+
+  /** Like `exchange`, but only for the devices that have a good link. */
+  async exchangeOnGoodLinks(): Promise<void> {
+    const network = this.#network;
+    this.#network = 'silent';
+    await this.exchange();
+    this.#network = network;
+  }
+
+  #networkOf({ hasGoodLink }: Socket): Network {
+    return hasGoodLink ? 'up' : this.#network;
   }
 
   /** Lets the pages finish what they do without the network. */
@@ -140,7 +182,7 @@ export class Browser {
       socket.toNode.add(socket.unsent, this.delays?.toNodeMs ?? 0);
       socket.unsent = '';
 
-      const text = this.#network === 'silent' ? '' : socket.toNode.take(dueByMs);
+      const text = this.#networkOf(socket) === 'silent' ? '' : socket.toNode.take(dueByMs);
       if (socket.isClosedByPage) this.#end(socket);
       else if (text !== '') socket.connection?.sendRaw(text);
       hasSent ||= text !== '';
@@ -152,7 +194,11 @@ export class Browser {
 
   /** Gives each page all that the node has written, in one message. Returns whether there was anything. */
   async receive(dueByMs = Infinity): Promise<boolean> {
-    let hasReceived = false;
+    // Uploads take until the network is up, also on a good link.
+    const uploads = this.#network === 'up' ? this.#uploads.splice(0) : [];
+    for (const upload of uploads) upload.finish(`${(this.#uploadCount += 1)}`.padStart(32, 'f'));
+
+    let hasReceived = uploads.length > 0;
     for (const socket of this.#sockets) hasReceived = this.#deliver(socket, dueByMs) || hasReceived;
     await this.runTasks();
     return hasReceived;
@@ -203,8 +249,8 @@ export class Browser {
 
   /** The node does not run while the clock advances. Without its beats, the page would take it for silent. */
   #deliverBeats(): void {
-    if (this.#network !== 'up') return;
     for (const socket of this.#sockets) {
+      if (this.#networkOf(socket) !== 'up') continue;
       const isIdle = socket.connection?.isClosed === false && socket.toPage.text === '';
       if (isIdle) socket.dispatchEvent(Object.assign(new Event('message'), { data: '!beat|\n' }));
     }
@@ -212,7 +258,11 @@ export class Browser {
 
   /** Advances the clocks until a page has a socket, in steps that are too short for that one to time out. */
   async waitForSocket(): Promise<void> {
-    for (let ms = 0; [...this.#sockets].every((it) => it.isClosedByPage); ms += RETRY_STEP_MS) {
+    for (
+      let ms = 0;
+      [...this.#sockets].every((it) => it.isClosedByPage || it.hasGoodLink);
+      ms += RETRY_STEP_MS
+    ) {
       if (ms > MAX_RETRY_MS) throw new Error('The page does not connect again.');
       await this.pass(RETRY_STEP_MS);
     }
@@ -227,8 +277,9 @@ export class Browser {
 
   /** @param part matches the part of the text that arrives. Without a match, all of it does. */
   #deliver(socket: Socket, dueByMs: number, part?: RegExp): boolean {
-    if (this.#network === 'stalled' || this.#network === 'silent' || socket.isClosedByPage) return false;
-    if (this.#network === 'down') {
+    const network = this.#networkOf(socket);
+    if (network === 'stalled' || network === 'silent' || socket.isClosedByPage) return false;
+    if (network === 'down') {
       this.#end(socket);
       return true;
     }

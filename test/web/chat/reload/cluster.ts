@@ -10,8 +10,8 @@ import { nodeId } from '../../../../src/base/ordered-log.ts';
 import { budgets } from '../../../../src/chat/state/budgets.ts';
 import type { ConversationViews } from '../../../../src/chat/views/conversation-views.ts';
 import type { FileService } from '../../../../src/transport/pipe/files.ts';
-import { RULES } from '../../../../src/chat/versions.ts';
 import { Chat, checkedLogin, create, logout, type TestConnection } from '../../../chat/harness.ts';
+import { NEXT_RULES } from '../../../support/next-rules.ts';
 import { withTicket } from '../../../support/with-ticket.ts';
 import { PipeHarness } from '../../../transport/pipe/pipe-harness.ts';
 
@@ -30,12 +30,7 @@ const PIPE_OPTIONS = {
 };
 /** Each comparison logs one more device in. */
 const CHAT_LIMITS = { clientsPerAccount: 16 };
-const FILES: FileService = {
-  site: 'https://chat.example',
-  makeKey: () => 'key',
-  issueUploadTicket: (_account, _bytes, done) => done({ ticket: 'ticket' }),
-  ensureReplicated: (_id, _account, done) => done(null),
-};
+const UPLOAD = { name: 'a.zip', type: 'application/zip', bytes: 1, checksum: '', width: null, height: null };
 
 /** Pinned lines can keep history above its limit indefinitely. */
 const MAX_UPKEEP_ROUNDS = 50;
@@ -45,12 +40,24 @@ const NODE_KINDS: ReadonlySet<string> = new Set(
 );
 
 export class Cluster {
-  readonly pipe = new PipeHarness(PIPE_OPTIONS, CHAT_LIMITS, RULES, undefined, [], { files: FILES });
-  readonly chat = new Chat().withMachine(this.pipe.cluster.machine);
+  readonly pipe: PipeHarness;
+  readonly chat: Chat;
   /** The connection of each user who has sent a command, by name. */
   readonly #connections = new Map<string, TestConnection>();
 
-  constructor() {
+  constructor(rules = NEXT_RULES) {
+    const files: FileService = {
+      site: 'https://chat.example',
+      makeKey: () => 'key',
+      issueUploadTicket: (_account, _bytes, done) => done({ ticket: 'ticket' }),
+      ensureReplicated: (id, account, done) => {
+        const clusterMs = this.chat.machine.files()?.ticketClusterMs;
+        queueMicrotask(() => done({ ...UPLOAD, id, account, clusterMs }));
+      },
+    };
+    this.pipe = new PipeHarness(PIPE_OPTIONS, CHAT_LIMITS, rules, undefined, [], { files });
+    this.chat = new Chat().withMachine(this.pipe.cluster.machine);
+
     // The page needs only one node, and a second one would cost as much time again.
     this.pipe.nodes.pop()?.log.detach();
     this.chat.restart(OTHER_NODE);

@@ -55,6 +55,19 @@ async function waitForPreview(browser: Browser): Promise<void> {
   }
 }
 
+/** Signs the user of the open page in on a new device. Null if the cluster has no room for that. */
+export async function secondDevice(browser: Browser, open: Page): Promise<Page | null> {
+  const fresh = await Page.load();
+  void open.session.command(`pass|${LOGIN_CODE}`);
+  await browser.exchange();
+  void fresh.session.loginWith(`enter|${open.user}123|${LOGIN_CODE}`);
+  await rest(browser);
+
+  if (fresh.user !== '') return fresh;
+  fresh.close();
+  return null;
+}
+
 export class Comparison {
   /** Everything that was compared, for the test of coverage. */
   readonly compared: string[] = [];
@@ -63,17 +76,9 @@ export class Comparison {
   readonly #fresh: Page;
   readonly #stored: Stored;
 
-  /** Signs the user of the open page in on a new device. Null if the cluster has no room for that. */
   static async begin(cluster: Cluster, browser: Browser, open: Page): Promise<Comparison | null> {
-    const fresh = await Page.load();
-    void open.session.command(`pass|${LOGIN_CODE}`);
-    await browser.exchange();
-    void fresh.session.loginWith(`enter|${open.user}123|${LOGIN_CODE}`);
-    await rest(browser);
-
-    if (fresh.user !== '') return new Comparison(cluster, browser, open, fresh);
-    fresh.close();
-    return null;
+    const fresh = await secondDevice(browser, open);
+    return fresh && new Comparison(cluster, browser, open, fresh);
   }
 
   private constructor(cluster: Cluster, browser: Browser, open: Page, fresh: Page) {

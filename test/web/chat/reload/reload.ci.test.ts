@@ -6,7 +6,8 @@
  * open page with the cluster. The word "Exempt" marks each difference that is allowed, with its reason.
  *
  * The page's real session, model and loading hooks run against the real pipe service and chat, in simulated
- * time. A new command is drawn as soon as `all-commands.ts` has its generator.
+ * time. A new command is drawn as soon as `all-commands.ts` has its generator. Four runs in five use the
+ * rules of the next release, and the others the released ones.
  *
  * 1. fast-check generates a run. Its steps are every kind of command in the log, the actions of the page's
  *    user, disconnections, stalls, delays and snapshots.

@@ -35,7 +35,7 @@ export interface Details {
  */
 export function lineText(line: ConversationLine): string {
   const { id, conversation, from, time, kind, about, text, file, isComment, isContinued } = line;
-  const flags = `${isComment ? '+comment' : ''}${isContinued ? '+continued' : ''}${line.isEdited ? '+edited' : ''}`;
+  const flags = `${isComment ? '+comment' : ''}${isContinued ? '+continued' : ''}${line.isEdited ? '+edited' : ''}${line.isCrossed ? '+crossed' : ''}`;
   const head = `${id} ${conversation} ${from} ${time} ${kind}${flags} about=${about}`;
   const shownFile = file === undefined ? '' : ` [file ${file.name}${file.isGone ? ' gone' : ''}]`;
   return `${head} ${kind === 'deleted' ? '' : text}${shownFile}`;

@@ -3,10 +3,12 @@
 import type { CommandBody } from '../../../../src/chat/commands/index.ts';
 import { messageId } from '../../../../src/chat/ids.ts';
 import { budgets } from '../../../../src/chat/state/budgets.ts';
+import { RULES } from '../../../../src/chat/versions.ts';
 import type { Line } from '../../../../src/chat/views/conversation-types.ts';
 import { isRoom } from '../../../../src/web/chat/model/conversation.ts';
 import { Dice } from '../../../chat/privacy/dice.ts';
 import { restoreBudgets } from '../../../chat/privacy/small-budgets.ts';
+import { NEXT_RULES } from '../../../support/next-rules.ts';
 import { ACTIONS, type ActionName } from './actions.ts';
 import { Browser } from './browser.ts';
 import { Check } from './check.ts';
@@ -43,7 +45,7 @@ const NEW_PASSWORD = 'another long password';
 /** Plays a plan, and adds what it has reached to `reached`. Throws if a comparison fails. */
 export async function play(plan: Plan, reached: Set<string>): Promise<void> {
   const dice = new Dice(plan.seed);
-  const cluster = new Cluster();
+  const cluster = new Cluster(dice.oneIn(5) ? RULES : NEXT_RULES);
   const browser = new Browser(cluster, dice);
   const log: string[] = [];
 

@@ -1,0 +1,108 @@
+/* Races that the generated runs reach too rarely. Ann's page is signed in, and Ben has written to her. */
+
+import { expect, it, onTestFinished } from 'vitest';
+import { messageId } from '../../../../src/chat/ids.ts';
+import { outgoingCommand } from '../../../../src/web/chat/model/outgoing.ts';
+import { Dice } from '../../../chat/privacy/dice.ts';
+import { Browser } from './browser.ts';
+import { Cluster } from './cluster.ts';
+import { rest } from './compare.ts';
+import { Page } from './page.ts';
+import { Stored } from './stored.ts';
+
+async function setUp(messageCount: number) {
+  const cluster = new Cluster();
+  const browser = new Browser(cluster, new Dice(1));
+  onTestFinished(() => browser.restore());
+  const send = (from: string, to: string) => {
+    cluster.apply(from, { kind: 'send', to, text: 'hi', wallTimeMs: 0 });
+    cluster.endBatch();
+    return messageId(cluster.views.last);
+  };
+
+  const note = send('ann', 'ann');
+  const ids = Array.from({ length: messageCount }, () => send('ben', 'ann'));
+  const page = await Page.load();
+  void page.session.signIn('ann', '');
+  await rest(browser);
+
+  const unread = (): number => new Stored(cluster, 'ann').unread().get('ben') ?? 0;
+  return { cluster, browser, page, note, ids, send, unread };
+}
+
+it('a direct conversation finishes loading if the other account is deleted meanwhile', async () => {
+  const { cluster, browser, page } = await setUp(150);
+  page.screen.go({ kind: 'conversation', name: 'ben', thread: 0 });
+  await rest(browser);
+
+  cluster.apply('', { kind: 'operate', operator: 'root', command: { kind: 'delete', name: 'ben' } });
+  cluster.finishUpkeep();
+  await rest(browser);
+  expect(page.screen.open?.conversation.older).toBe('nothing');
+});
+
+it('a page that was loaded offline posts without reading', async () => {
+  const { browser, page, unread } = await setUp(2);
+  browser.setNetwork('down');
+  page.close();
+
+  const reloaded = await Page.load(page.storages);
+  reloaded.session.send({ to: 'ben', text: 'on the train', about: 0 });
+  expect(reloaded.state.ownPosts).toEqual([]);
+  browser.setNetwork('up');
+  await rest(browser);
+  expect([unread(), reloaded.state.outgoing]).toEqual([2, []]);
+});
+
+// Of 26 messages, the last 24 are marked as unread. Offline, the page reads up to the number `readTo`.
+it.each(
+  [
+    { readTo: 8, elsewhere: 'does nothing', left: 18 },
+    { readTo: 8, elsewhere: 'reads all', left: 0 },
+    { readTo: 8, elsewhere: 'reads 20', left: 6 },
+    { readTo: 26, elsewhere: 'does nothing', left: 0 },
+    { readTo: 26, elsewhere: 'marks all', left: 26 },
+  ].flatMap((row) => (['down', 'silent'] as const).map((network) => ({ ...row, network }))),
+)(
+  'reading $readTo marked messages while the link is $network leaves $left if another device $elsewhere',
+  async ({ readTo, elsewhere, left, network }) => {
+    const { cluster, browser, page, ids, unread } = await setUp(26);
+    const markFrom = (at: number) => cluster.apply('ann', { kind: 'unread', message: ids[at]! });
+    markFrom(2);
+    cluster.endBatch();
+    browser.hasFocus = false;
+    await rest(browser);
+    page.screen.go({ kind: 'conversation', name: 'ben', thread: 0 });
+    await rest(browser);
+
+    browser.setNetwork(network);
+    for (const last of [ids[4]!, ids[readTo - 1]!]) {
+      await browser.runTasks();
+      page.session.marks.markRead('ben', { first: ids[0]!, from: ids[0]!, last, isAtEnd: false });
+    }
+    browser.setNetwork('down');
+
+    if (elsewhere === 'reads all')
+      cluster.apply('ann', { kind: 'read', conversation: 'ben', message: ids[25]!, seen: true });
+    else if (elsewhere !== 'does nothing') markFrom(elsewhere === 'reads 20' ? 20 : 0);
+    cluster.endBatch();
+    browser.setNetwork('up');
+    await rest(browser);
+    expect([unread(), page.state.conversations.get('ben')?.unread]).toEqual([left, left]);
+  },
+);
+
+it('a refused deletion is kept, unless another device has deleted the message', async () => {
+  const { cluster, browser, page, note, ids } = await setUp(1);
+  page.screen.go({ kind: 'conversation', name: 'ann', thread: 0 });
+  await rest(browser);
+
+  browser.setNetwork('down');
+  page.session.send(outgoingCommand('ann', `delete|${note}`));
+  page.session.send(outgoingCommand('ben', `delete|${ids[0]}`));
+  cluster.apply('ann', { kind: 'erase', message: note });
+  cluster.endBatch();
+  browser.setNetwork('up');
+  await rest(browser);
+  expect(page.state.refused).toMatchObject([{ to: 'ben', command: `delete|${ids[0]}` }]);
+});
