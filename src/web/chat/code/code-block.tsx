@@ -1,11 +1,10 @@
 /* A block of code in a message, and the parts that it shares with the preview of a text file. */
 
 import type { ComponentChildren, JSX } from 'preact';
-import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
+import { useMemo, useRef, useState } from 'preact/hooks';
 import { say } from '../i18n/say.ts';
-import { announce } from '../ui/announce.ts';
 import { useAsyncEffect } from '../ui/async-effect.ts';
-import { copyText } from '../ui/clipboard.ts';
+import { useCopy } from '../ui/clipboard.ts';
 import { Icon } from '../ui/elements.tsx';
 import { isLongCode, measureCode, useFolding } from './folding.ts';
 import { Highlighter } from './highlighter.ts';
@@ -13,9 +12,6 @@ import { useHasBeenNear } from './in-view.ts';
 import { grammarOf } from '../../../chat/text/languages.ts';
 import { startWorker } from './start-worker.ts';
 import type { Token } from './tokenize.ts';
-
-/** How long the button shows that it has copied. */
-const CONFIRMATION_MS = 2_000;
 
 const highlighter = new Highlighter(startWorker);
 
@@ -71,23 +67,10 @@ function withColors(code: string, tokens: readonly Token[]): ComponentChildren {
 }
 
 export function CopyButton({ text }: { readonly text: string }): JSX.Element {
-  const [outcome, setOutcome] = useState<'copied' | 'cannotCopy' | null>(null);
-  useEffect(() => {
-    if (outcome === null) return undefined;
-    announce(say(outcome));
-    const timer = setTimeout(() => setOutcome(null), CONFIRMATION_MS);
-    return () => clearTimeout(timer);
-  }, [outcome]);
-
+  const [outcome, copy] = useCopy(text);
   const label = say(outcome ?? 'copy');
   return (
-    <button
-      class="copy"
-      type="button"
-      title={label}
-      aria-label={label}
-      onClick={() => void copyText(text).then((isDone) => setOutcome(isDone ? 'copied' : 'cannotCopy'))}
-    >
+    <button class="copy" type="button" title={label} aria-label={label} onClick={copy}>
       <Icon name={outcome === null ? 'copy' : OUTCOME_ICONS[outcome]} />
     </button>
   );

@@ -413,7 +413,6 @@ export const texts: Language['texts'] = {
   create: 'Anlegen',
   historyVisible: 'Auch frühere Nachrichten',
   everybody: 'Alle',
-  roomLinkLabel: 'Link zu diesem Raum:',
   leave: 'Verlassen',
   leaveRoom: '{room} verlassen',
   leaveGroup: 'Dieses Gespräch verlassen',

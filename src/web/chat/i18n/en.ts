@@ -420,7 +420,6 @@ export const texts = {
   create: 'Create',
   historyVisible: 'Earlier messages, too',
   everybody: 'Everyone',
-  roomLinkLabel: 'Link to this room:',
   leave: 'Leave',
   leaveRoom: 'Leave {room}',
   leaveGroup: 'Leave this conversation',

@@ -413,7 +413,6 @@ export const texts: Language['texts'] = {
   create: 'Crear',
   historyVisible: 'También los mensajes anteriores',
   everybody: 'Todo el mundo',
-  roomLinkLabel: 'Enlace a esta sala:',
   leave: 'Salir',
   leaveRoom: 'Salir de {room}',
   leaveGroup: 'Salir de esta conversación',

@@ -413,7 +413,6 @@ export const texts: Language['texts'] = {
   create: 'Créer',
   historyVisible: 'Les messages antérieurs aussi',
   everybody: 'Tout le monde',
-  roomLinkLabel: 'Lien vers ce salon :',
   leave: 'Quitter',
   leaveRoom: 'Quitter {room}',
   leaveGroup: 'Quitter cette conversation',

@@ -20,6 +20,7 @@ import { roomTitle, shownName, conversationName } from '../model/names.ts';
 import { isDeactivated } from '../model/roles.ts';
 import { NewMessageDialog } from '../navigation/new-message.tsx';
 import type { ChatSession } from '../session/chat-session.ts';
+import { useCopy } from '../ui/clipboard.ts';
 import {
   oncePerDoubleClick,
   useChoice,
@@ -29,7 +30,7 @@ import {
   Sections,
   type Section,
 } from '../ui/dialog-parts.tsx';
-import { Avatar, Dialog, Problem } from '../ui/elements.tsx';
+import { Avatar, Dialog, Icon, Problem } from '../ui/elements.tsx';
 import { RoomNameSettings } from './room-naming.tsx';
 import { RoomPeople } from './room-people.tsx';
 import { RoomHooks } from './room-webhooks.tsx';
@@ -143,14 +144,7 @@ function RoomAbout({ room, conversation, session, state, onClose }: RoomAboutPro
         <NotifyChoice conversation={conversation} session={session} />
       )}
       {Boolean(room.displayName) && <p class="soft">{say('shortNameIs', { room: name })}</p>}
-      {room.entry === 'open' && (
-        <p class="soft address">
-          {say('roomLinkLabel')}{' '}
-          <a href={conversationAddress(name)}>
-            {location.origin + location.pathname + conversationAddress(name)}
-          </a>
-        </p>
-      )}
+      {!isGroup && <CopyRoomLink name={name} />}
       <ConfirmButton
         variant="button danger"
         question={isGroup ? say('leavingGroup') : leaveWarning(room, state.rooms, bots.size)}
@@ -162,6 +156,16 @@ function RoomAbout({ room, conversation, session, state, onClose }: RoomAboutPro
       </ConfirmButton>
       <Problem text={problem} />
     </>
+  );
+}
+
+function CopyRoomLink({ name }: { readonly name: string }): JSX.Element {
+  const [outcome, copy] = useCopy(location.origin + location.pathname + conversationAddress(name));
+  return (
+    <button class="as-link with-icon" type="button" onClick={copy}>
+      <Icon name={outcome === 'copied' ? 'saved' : 'link'} />
+      {say(outcome ?? 'copyLink')}
+    </button>
   );
 }
 
