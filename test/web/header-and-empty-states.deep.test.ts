@@ -96,7 +96,7 @@ describe('headers and empty states (needs Chromium)', () => {
     await button(cleo, 'Join #hut').click();
     await button(cleo, 'Set a topic').click();
     await page.getByRole('dialog').getByLabel('Topic').fill('Saturday');
-    await button(cleo, 'Set').click();
+    await button(cleo, 'Save').click();
     await button(cleo, 'Set a topic').waitFor({ state: 'detached' });
     await page.keyboard.press('Escape');
 

@@ -165,7 +165,7 @@ describe('the chat page by keyboard (needs Chromium)', () => {
     await chooseInMenu('Forward', dialog.getByLabel('To a room or a person'));
     await user.press('Escape', message('two'));
     await chooseInMenu('Delete', item(/^Keep/));
-    await user.choose(item('Delete'), message('three'), 'Shift+Tab');
+    await user.choose(item('Delete'), message('three'));
     await chooseInMenu('Forward', dialog.getByLabel('To a room or a person'));
     await send('zoo', composer('#zoo'));
 

@@ -94,13 +94,13 @@ describe('room display names and user profiles (needs Chromium)', () => {
     await button(ann, 'About this room').click();
     await page.getByRole('tab', { name: 'Settings' }).click();
     await page.getByLabel('Name', { exact: true }).fill('<b>Büro</b>');
-    await button(ann, 'Rename').click();
+    await button(ann, 'Save').first().click();
     await cleo.page.getByRole('heading', { name: '#<b>Büro</b>', exact: true }).waitFor();
     await cleo.page.getByText('ann named the room #<b>Büro</b>').waitFor();
 
     // A new address keeps the display name.
     await page.getByLabel('Address, for links and IRC').fill('office');
-    await button(ann, 'Change').click();
+    await button(ann, 'Save').last().click();
     const renamed = cleo.page.locator('[data-conversation="#office"]');
     await renamed.getByRole('heading', { name: '#<b>Büro</b>', exact: true }).waitFor();
     expect([...ann.errors, ...cleo.errors]).toEqual([]);
@@ -267,7 +267,7 @@ describe('room display names and user profiles (needs Chromium)', () => {
     await choose(withPhoneExif(Buffer.from(photo, 'base64')));
     // Moves the picture up, so that the crop shows its lower, blue half.
     for (let step = 0; step < 12; step += 1) await page.locator('.cropper canvas').press('ArrowUp');
-    await button(dora, 'Use this picture').click();
+    await button(dora, 'Save').click();
 
     // Emil's page shows the picture, which is stored with 320 pixels a side. One pixel near its top gives
     // the colour.
@@ -354,7 +354,7 @@ describe('room display names and user profiles (needs Chromium)', () => {
       });
     await hal.page.getByLabel('From', { exact: true }).fill(inHours(-1));
     await hal.page.getByLabel('To', { exact: true }).fill(inHours(2));
-    await button(hal, 'Save quiet hours').click();
+    await button(hal, 'Save').last().click();
     await hal.page.getByText(/^Notifications are paused every day .* \(Asia\//).waitFor();
     await hal.page.locator('.account .icon-moon').waitFor();
     await hal.page.close();

@@ -96,8 +96,8 @@ async function takeAll(cluster: RealCluster, browser: Browser, shoot: Shoot): Pr
 
   await ann.page.getByRole('button', { name: 'About this room' }).click();
   await ann.page.getByLabel('Topic').fill('Hut weekend: train 7:12, platform 4');
-  await ann.page.getByRole('button', { name: 'Set', exact: true }).click();
-  await ann.page.getByText('Done.').waitFor();
+  await ann.page.getByRole('button', { name: 'Save', exact: true }).click();
+  await ann.page.getByText('Saved.').waitFor();
   await shoot(ann.page, '06-about-room');
   await ann.page.getByRole('button', { name: 'Close' }).click();
   await shoot(ann.page, '07-room');

@@ -326,7 +326,7 @@ describe('single sign-on and password reset in the browser', () => {
   it('changes the email address without a password under required single sign-on', async () => {
     await page.getByText('Email address').first().click();
     await page.getByLabel('Email address').fill('robert@example.com');
-    await button('Save').click();
+    await button('Save').last().click();
     await page.getByText('Open the link that was sent to robert@example.com').waitFor();
   });
 

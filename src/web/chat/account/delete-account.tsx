@@ -31,14 +31,16 @@ export function DeleteAccount({ state, session, onDeleted }: DeleteAccountProps)
       <form class="passwords" onSubmit={(event) => event.preventDefault()}>
         {password.field}
         <Problem text={problem} />
-        <ConfirmButton
-          variant="button danger"
-          question={say('confirmDeleteAccount')}
-          yes={say('deleteAccount')}
-          onYes={() => void deleteAccount()}
-        >
-          {say(password.isBusy ? 'oneMoment' : 'deleteAccount')}
-        </ConfirmButton>
+        <div class="form-actions">
+          <ConfirmButton
+            variant="button danger"
+            question={say('confirmDeleteAccount')}
+            yes={say('deleteAccount')}
+            onYes={() => void deleteAccount()}
+          >
+            {say(password.isBusy ? 'oneMoment' : 'deleteAccount')}
+          </ConfirmButton>
+        </div>
       </form>
     </details>
   );

@@ -3,14 +3,13 @@
  * value clears the field.
  */
 
-import type { JSX } from 'preact';
+import type { ComponentChildren, JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import { Button } from '../../shared/controls.tsx';
 import { say } from '../i18n/say.ts';
 import { keyOf } from '../model/conversation.ts';
 import { supports } from '../model/features.ts';
 import type { ChatProps } from '../session/chat-session.ts';
-import { type StatusMessage, useDraftText } from '../ui/dialog-parts.tsx';
+import { type StatusMessage, useDraftText, FormActions } from '../ui/dialog-parts.tsx';
 import { Field } from '../ui/elements.tsx';
 import { StatusEndChoice, expiryTime, type StatusEnd } from './schedules.tsx';
 
@@ -30,8 +29,13 @@ function useProfileField(key: ProfileField['key'], saved = ''): ProfileField {
   return { key, saved, typed, onInput, discardDraft };
 }
 
+interface ProfileFormProps extends ChatProps {
+  /** Further settings, shown above the button. */
+  readonly children: ComponentChildren;
+}
+
 /** The user's display name and status. An away message, which IRC clients set, can only be cleared. */
-export function ProfileForm({ state, session }: ChatProps): JSX.Element {
+export function ProfileForm({ state, session, children }: ProfileFormProps): JSX.Element {
   const account = state.account?.name ?? '';
   const person = state.people.get(keyOf(account));
   const name = useProfileField('name', person?.displayName);
@@ -82,6 +86,7 @@ export function ProfileForm({ state, session }: ChatProps): JSX.Element {
         value={name.typed}
         onInput={name.onInput}
       />
+      <p class="soft name-hint">{say('yourAccountIs', { name: account })}</p>
       <Field
         label={say('statusField')}
         autocomplete="off"
@@ -93,13 +98,12 @@ export function ProfileForm({ state, session }: ChatProps): JSX.Element {
         <StatusEndChoice chosen={expiryChoice} current={savedExpiry} onChoose={setExpiryChoice} />
       )}
       <AwayMessage text={person?.away} onClear={() => void clearAway()} />
-      <p class={result?.kind === 'refused' ? 'problem' : 'soft'} role="status">
-        {result?.text}
-      </p>
-      <Button variant="primary" type="submit">
-        {say('save')}
-      </Button>
-      <p class="soft">{say('yourAccountIs', { name: account })}</p>
+      {children}
+      <FormActions>
+        <p class={result?.kind === 'refused' ? 'problem' : 'soft'} role="status">
+          {result?.text}
+        </p>
+      </FormActions>
     </form>
   );
 }

@@ -45,9 +45,12 @@ export function SettingsDialog(props: SettingsDialogProps): JSX.Element {
     content: (
       <>
         {supports(state, 'profilePictures') && <PictureSettings state={state} session={session} />}
-        <ProfileForm state={state} session={session} />
-        <LanguageChoice />
-        <ThemeChoice />
+        <ProfileForm state={state} session={session}>
+          <div class="field-pair">
+            <LanguageChoice />
+            <ThemeChoice />
+          </div>
+        </ProfileForm>
       </>
     ),
   };
@@ -194,7 +197,6 @@ function NotificationSettings({ notifier }: { readonly notifier: Notifier }): JS
       <p>{say(NOTIFICATION_TEXTS[notifications])}</p>
       {(notifications === 'on' || notifications === 'off') && (
         <Button
-          variant={notifications === 'on' ? 'plain' : 'primary'}
           onClick={() =>
             void notifier.toggle(notifications === 'on' ? 'off' : 'on').then((now) => setNotifications(now))
           }
@@ -263,7 +265,7 @@ function DoNotDisturbSettings({ state, session }: ChatProps): JSX.Element {
               value={customEnd}
               onText={setCustomEnd}
             />
-            <Button type="submit">{say('set')}</Button>
+            <Button type="submit">{say('save')}</Button>
           </form>
         </>
       )}
@@ -314,11 +316,7 @@ function PushSettings({ push, account }: PushSettingsProps): JSX.Element {
       <h3>{say('whileClosed')}</h3>
       <p>{state === null ? <Loading /> : say(PUSH_TEXTS[state])}</p>
       {(state === 'on' || state === 'off') && (
-        <Button
-          variant={state === 'on' ? 'plain' : 'primary'}
-          disabled={isBusy}
-          onClick={() => void toggle()}
-        >
+        <Button disabled={isBusy} onClick={() => void toggle()}>
           {say(state === 'on' ? 'pushStop' : 'pushStart')}
         </Button>
       )}

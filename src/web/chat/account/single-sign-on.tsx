@@ -13,7 +13,7 @@ import type { OwnAccount } from '../model/chat-state.ts';
 import type { ChatProps } from '../session/chat-session.ts';
 import { hasSsoTicket, pageSetting, ssoProviderName } from '../session/page-parameters.ts';
 import { completeSsoLogin, hasSsoPromptFailed, redirectToProvider } from '../session/sso-login.ts';
-import type { StatusMessage } from '../ui/dialog-parts.tsx';
+import { FormActions, type StatusMessage } from '../ui/dialog-parts.tsx';
 import { Icon, Problem } from '../ui/elements.tsx';
 import { hasUsablePassword, useCurrentPassword } from './current-password.tsx';
 
@@ -104,10 +104,8 @@ function LinkForm({ state, session, provider }: ProviderProps): JSX.Element {
     <form class="passwords" onSubmit={(event) => void link(event)}>
       {password.field}
       <Problem text={problem} />
-      <Button type="submit">
-        {password.isBusy ? say('oneMoment') : say('signInWith', { name: provider })}
-      </Button>
       <SkipPrompt provider={provider} isChecked={skipsPrompt} onChange={setSkipsPrompt} />
+      <FormActions label={say('signInWith', { name: provider })} isBusy={password.isBusy} />
     </form>
   );
 }

@@ -7,6 +7,7 @@ import { Button } from '../../shared/controls.tsx';
 import { say } from '../i18n/say.ts';
 import { MAX_PASTED_LENGTH, readPastedAddresses, type PastedAddresses } from '../model/pasted-addresses.ts';
 import { pageSetting } from '../session/page-parameters.ts';
+import { FormActions } from '../ui/dialog-parts.tsx';
 import { hasKeyboard, Problem } from '../ui/elements.tsx';
 import { MAX_NOTE_LENGTH } from './parts.tsx';
 
@@ -60,12 +61,9 @@ export function InviteForm({ takesList, text, onText, onSubmit, onCancel }: Invi
         <p class="notice found">{say('addressesSkipped', { list: skipped.join(' · ') })}</p>
       )}
       <Problem text={problem} />
-      <div class="buttons">
-        <Button variant="primary" type="submit">
-          {say('invite')}
-        </Button>
+      <FormActions label={say('invite')}>
         <Button onClick={onCancel}>{say('cancel')}</Button>
-      </div>
+      </FormActions>
     </form>
   );
 }

@@ -3,9 +3,9 @@
 import type { JSX } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import { fieldReader } from '../../../client/rooms.ts';
-import { Button } from '../../shared/controls.tsx';
 import { say } from '../i18n/say.ts';
 import { roomTitle, shownName } from '../model/names.ts';
+import { FormActions } from '../ui/dialog-parts.tsx';
 import {
   FollowUp,
   List,
@@ -104,7 +104,7 @@ function OwnerForm(
   };
 
   return (
-    <form class="field-form" onSubmit={submit}>
+    <form class="stack" onSubmit={submit}>
       <label class="field">
         {say('newOwnerOf', { room: room.title })}
         <select required value={chosen} onChange={({ currentTarget }) => setChosen(currentTarget.value)}>
@@ -116,9 +116,7 @@ function OwnerForm(
           ))}
         </select>
       </label>
-      <Button variant="primary" type="submit">
-        {say('makeOwner')}
-      </Button>
+      <FormActions label={say('makeOwner')} />
     </form>
   );
 }

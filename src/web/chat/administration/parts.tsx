@@ -10,7 +10,7 @@ import { Button } from '../../shared/controls.tsx';
 import { say } from '../i18n/say.ts';
 import type { ChatProps, ChatSession } from '../session/chat-session.ts';
 import { useAsyncEffect } from '../ui/async-effect.ts';
-import { ConfirmButton, type StatusMessage } from '../ui/dialog-parts.tsx';
+import { ConfirmButton, type StatusMessage, FormActions } from '../ui/dialog-parts.tsx';
 import { hasKeyboard, InputField, Problem } from '../ui/elements.tsx';
 import { Loading } from '../ui/loading.tsx';
 import { PagedList } from '../ui/paged-list.tsx';
@@ -223,12 +223,9 @@ export function NoteForm(props: NoteFormProps): JSX.Element {
     <form ref={form} class="stack" aria-label={question} onSubmit={submit}>
       <p>{question}</p>
       <InputField label={label} dir="auto" maxLength={MAX_NOTE_LENGTH} value={note} onText={setNote} />
-      <div class="buttons">
-        <Button variant="danger" type="submit">
-          {button}
-        </Button>
+      <FormActions label={button} variant="danger">
         <Button onClick={cancel}>{say('cancel')}</Button>
-      </div>
+      </FormActions>
     </form>
   );
 }

@@ -1,7 +1,6 @@
 import type { JSX } from 'preact';
 import { useRef, useState } from 'preact/hooks';
 import { wholeText } from '../../../chat/text/whole-message.ts';
-import { Button } from '../../shared/controls.tsx';
 import { useNameQuestion, withResolvedNames } from '../composer/mentioned.tsx';
 import { say } from '../i18n/say.ts';
 import type { ChatState } from '../model/chat-state.ts';
@@ -14,6 +13,7 @@ import { useMatches } from '../navigation/matches.ts';
 import { useMoves } from '../navigation/open-conversation.ts';
 import type { ChatSession } from '../session/chat-session.ts';
 import { useIsMounted } from '../ui/async-effect.ts';
+import { FormActions } from '../ui/dialog-parts.tsx';
 import { Avatar, Dialog, Field, InputField, isImeKey } from '../ui/elements.tsx';
 import { postponeKey } from '../ui/type-ahead.ts';
 import { Quote } from './message.tsx';
@@ -103,9 +103,7 @@ export function ForwardDialog({ line, state, session, onClose }: ForwardDialogPr
           onText={setComment}
         />
         {question.renderLine(submit)}
-        <Button variant="primary" type="submit" disabled={to === undefined}>
-          {say('forward')}
-        </Button>
+        <FormActions label={say('forward')} disabled={to === undefined} />
       </form>
     </Dialog>
   );

@@ -69,6 +69,7 @@ export function NewMessageDialog(props: NewMessageDialogProps): JSX.Element {
             onChoose={({ name }) => add([name])}
             onEnter={isFieldEmpty ? undefined : () => holdKeys(addTyped())}
           />
+          {/* In a footer, late suggestions would move this button away from the pointer. */}
           <Button variant="primary" type="submit" disabled={!hasRecipients}>
             {say('startWriting')}
           </Button>

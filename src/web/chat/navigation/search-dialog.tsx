@@ -2,7 +2,6 @@
 
 import type { JSX } from 'preact';
 import { useEffect, useId, useRef, useState } from 'preact/hooks';
-import { Button } from '../../shared/controls.tsx';
 import { say } from '../i18n/say.ts';
 import type { ChatState } from '../model/chat-state.ts';
 import { keyOf, listedConversations } from '../model/conversation.ts';
@@ -10,6 +9,7 @@ import { conversationName, shownName } from '../model/names.ts';
 import { resolvePerson } from '../rooms/person-field.tsx';
 import type { ChatSession } from '../session/chat-session.ts';
 import { useIsMounted } from '../ui/async-effect.ts';
+import { FormActions } from '../ui/dialog-parts.tsx';
 import { Dialog, Problem, InputField } from '../ui/elements.tsx';
 import { formatSearch, parseSearch, resolveFilters, type SearchFields } from './search.ts';
 
@@ -111,7 +111,7 @@ export function SearchDialog({
             ))}
           </select>
         </label>
-        <div class="days">
+        <div class="field-pair">
           <InputField
             label={say('fromDay')}
             type="date"
@@ -144,9 +144,7 @@ export function SearchDialog({
           {say('onlyLinks')}
         </label>
         <Problem text={problem} />
-        <Button variant="primary" type="submit">
-          {say('search')}
-        </Button>
+        <FormActions label={say('search')} />
       </form>
     </Dialog>
   );

@@ -124,45 +124,54 @@ function RoomAbout({ room, conversation, session, state, onClose }: RoomAboutPro
 
   const { bots } = useWebhookBots(room, session);
   const isGroup = room.talk !== null;
-  return (
+  const controls = (
     <>
-      {maySetTopic(room) ? (
-        <FieldForm
-          label={say('topic')}
-          button={say('set')}
-          scope={name}
-          value={topic}
-          empty="allowed"
-          maxLength={250}
-          onSubmit={(text) => session.command(`topic|${name}|${escapeText(text)}`)}
-        />
-      ) : (
-        topic !== '' && <p dir="auto">{topic}</p>
-      )}
       {supports(state, 'favourites') && <StarChoice conversation={conversation} session={session} />}
       {supports(state, 'notificationLevels') && (
         <NotifyChoice conversation={conversation} session={session} />
       )}
       {Boolean(room.displayName) && <p class="soft">{say('shortNameIs', { room: name })}</p>}
-      {!isGroup && <CopyRoomLink name={name} />}
-      <ConfirmButton
-        variant="button danger"
-        question={isGroup ? say('leavingGroup') : leaveWarning(room, state.rooms, bots.size)}
-        yes={say('leave')}
-        no={say('stay')}
-        onYes={() => void leave()}
-      >
-        {isGroup ? say('leaveGroup') : say('leaveRoom', { room: roomTitle(room, state.rooms) })}
-      </ConfirmButton>
+      <div class="buttons">
+        {!isGroup && <CopyRoomLink name={name} />}
+        <ConfirmButton
+          variant="button danger"
+          question={isGroup ? say('leavingGroup') : leaveWarning(room, state.rooms, bots.size)}
+          yes={say('leave')}
+          no={say('stay')}
+          onYes={() => void leave()}
+        >
+          {isGroup ? say('leaveGroup') : say('leaveRoom', { room: roomTitle(room, state.rooms) })}
+        </ConfirmButton>
+      </div>
       <Problem text={problem} />
     </>
+  );
+
+  if (!maySetTopic(room))
+    return (
+      <>
+        {topic !== '' && <p dir="auto">{topic}</p>}
+        {controls}
+      </>
+    );
+  return (
+    <FieldForm
+      label={say('topic')}
+      scope={name}
+      value={topic}
+      empty="allowed"
+      maxLength={250}
+      onSubmit={(text) => session.command(`topic|${name}|${escapeText(text)}`)}
+    >
+      {controls}
+    </FieldForm>
   );
 }
 
 function CopyRoomLink({ name }: { readonly name: string }): JSX.Element {
   const [outcome, copy] = useCopy(location.origin + location.pathname + conversationAddress(name));
   return (
-    <button class="as-link with-icon" type="button" onClick={copy}>
+    <button class="button copy-link" type="button" onClick={copy}>
       <Icon name={outcome === 'copied' ? 'saved' : 'link'} />
       {say(outcome ?? 'copyLink')}
     </button>

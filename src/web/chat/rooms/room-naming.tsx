@@ -206,7 +206,7 @@ export function RoomNameSettings({ room, session }: RoomNameSettingsProps): JSX.
     <>
       <FieldForm
         label={say('name')}
-        button={say('rename')}
+
         scope={name}
         value={displayName === '' ? name : `#${displayName}`}
         maxLength={hasDisplayNames ? MAX_DISPLAY_NAME : MAX_NAME}
@@ -217,7 +217,7 @@ export function RoomNameSettings({ room, session }: RoomNameSettingsProps): JSX.
       {displayName !== '' && (
         <FieldForm
           label={say('shortName')}
-          button={say('change')}
+
           scope={name}
           value={name}
           maxLength={MAX_NAME}

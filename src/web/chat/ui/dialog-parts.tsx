@@ -1,7 +1,7 @@
 /*
- * Controls that the chat page's dialogs share: a confirmation button, a one-field form, a copyable text,
- * radio buttons, tabs and a popup. It also has `useDraftText`, which remembers a field's text, and
- * `moveInGrid` for arrow keys. `say` returns a translated text.
+ * Controls that the chat page's dialogs share: a confirmation button, a form's main button, a one-field form,
+ * a copyable text, radio buttons, tabs and a popup. It also has `useDraftText`, which remembers a field's
+ * text, and `moveInGrid` for arrow keys. `say` returns a translated text.
  */
 
 import type { ComponentChildren, JSX } from 'preact';
@@ -52,32 +52,52 @@ export function ConfirmButton(props: ConfirmButtonProps): JSX.Element {
   return (
     <div class="confirmation" role="group" aria-label={question}>
       <p>{question}</p>
-      <button
-        type="button"
-        class="button danger"
-        onClick={() => {
-          setIsConfirming(false);
-          onYes();
-        }}
-      >
-        {yes}
-      </button>
-      <button ref={cancelButton} type="button" class="button plain" onClick={() => setIsConfirming(false)}>
-        {no}
-      </button>
+      <div class="form-actions">
+        <button ref={cancelButton} type="button" class="button plain" onClick={() => setIsConfirming(false)}>
+          {no}
+        </button>
+        {/* This button may appear under the pointer, between the two clicks of a double click. */}
+        <Button
+          variant="danger"
+          onClick={oncePerDoubleClick(() => {
+            setIsConfirming(false);
+            onYes();
+          })}
+        >
+          {yes}
+        </Button>
+      </div>
     </div>
   );
 }
 
-/** Returns the status text below a form; empty before the first outcome. */
-export function outcomeText(outcome: Outcome | null): string {
-  if (outcome === null) return '';
-  return outcome.kind === 'done' ? say('done') : outcome.why;
+interface FormActionsProps {
+  /** The main button's label. It is _Save_, unless the form does something other than change settings. */
+  readonly label?: string;
+  readonly variant?: 'primary' | 'danger';
+  readonly disabled?: boolean;
+  readonly isBusy?: boolean;
+  /** What stands before the main button: a status, or other buttons such as _Cancel_. */
+  readonly children?: ComponentChildren;
+}
+
+/** The last row of a form in a dialog. Its main button submits the form, and stands at the bottom right. */
+export function FormActions(props: FormActionsProps): JSX.Element {
+  const { label = say('save'), variant = 'primary', disabled = false, isBusy = false, children } = props;
+  return (
+    <div class="form-actions">
+      {children}
+      <Button variant={variant} type="submit" disabled={disabled}>
+        {isBusy ? say('oneMoment') : label}
+      </Button>
+    </div>
+  );
 }
 
 interface FieldFormProps {
   readonly label: string;
-  readonly button: string;
+  /** The button's label, if it is not _Save_. */
+  readonly button?: string;
   readonly value?: string;
   /** Distinguishes this field from others with the same label. */
   readonly scope?: string;
@@ -92,16 +112,14 @@ interface FieldFormProps {
   /** Returns a second field that depends on the text. */
   readonly fieldFor?: (text: string) => ComponentChildren;
   readonly onSubmit: (text: string) => Promise<Outcome>;
-  /**
-   * Further controls, shown above the button. With them, the button is styled as the dialog's main action.
-   */
+  /** Further controls. With them, the button is the dialog's main one. Otherwise it is beside the field. */
   readonly children?: ComponentChildren;
 }
 
 /** A form with one text field and a submit button. It shows whether the command succeeded. */
 export function FieldForm({
   label,
-  button,
+  button = say('save'),
   value = '',
   scope = '',
   empty = 'not-sent',
@@ -115,12 +133,15 @@ export function FieldForm({
   const [outcome, setOutcome] = useState<Outcome | null>(null);
 
   /** Mutable state, which `submit` reads again after it has waited. */
-  const { current: form } = useRef({ text, submitted: new Set<string>() });
+  const { current: form } = useRef({ text, isEdited: text !== value, submitted: new Set<string>() });
   form.text = text;
 
   const submit = async (event: Event): Promise<void> => {
     event.preventDefault();
     if ((text.trim() === '' && empty === 'not-sent') || form.submitted.has(text)) return;
+
+    // The user may press Save for another control. An untouched text must not undo somebody else's change.
+    if (!form.isEdited) return setOutcome({ kind: 'done' });
 
     form.submitted.add(text);
     const result = await onSubmit(text.trim());
@@ -129,12 +150,20 @@ export function FieldForm({
 
     const hasTypedSince = form.text !== text;
     if (result.kind === 'refused' || hasTypedSince) return;
+    form.isEdited = false;
     discardDraft();
     if (empty === 'not-sent') setText('');
   };
 
+  const status = (
+    <p class={outcome?.kind === 'refused' ? 'problem' : 'soft'} role="status">
+      {outcome?.kind === 'refused' && outcome.why}
+      {outcome?.kind === 'done' && say(button === say('save') ? 'savedNow' : 'done')}
+    </p>
+  );
+
   return (
-    <form class="field-form" onSubmit={(event) => void submit(event)}>
+    <form class={children === undefined ? 'field-form' : 'stack'} onSubmit={(event) => void submit(event)}>
       <label class="field">
         {label}
         <input
@@ -143,6 +172,7 @@ export function FieldForm({
           maxLength={maxLength}
           autocapitalize="none"
           onInput={({ currentTarget }) => {
+            form.isEdited = true;
             setText(currentTarget.value);
             setOutcome(null);
           }}
@@ -155,12 +185,14 @@ export function FieldForm({
       )}
       {fieldFor?.(text)}
       {children}
-      <Button variant={children === undefined ? 'plain' : 'primary'} type="submit">
-        {button}
-      </Button>
-      <p class={outcome?.kind === 'refused' ? 'problem' : 'soft'} role="status">
-        {outcomeText(outcome)}
-      </p>
+      {children === undefined ? (
+        <>
+          <Button type="submit">{button}</Button>
+          {status}
+        </>
+      ) : (
+        <FormActions label={button}>{status}</FormActions>
+      )}
     </form>
   );
 }
