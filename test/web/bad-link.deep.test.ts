@@ -98,8 +98,9 @@ describe('the chat page on a bad link (needs Chromium)', () => {
     await Promise.all([cluster.kill('n2'), cluster.kill('n3')]);
     await send(page, 'two');
     await untilBanner(page, TOO_FEW);
+    await page.locator('.link-line.failed').waitFor();
     link.set('silent');
-    await untilBanner(page, NO_SERVER);
+    await page.locator('.link-line:not(.failed)', { hasText: NO_SERVER }).waitFor();
     link.set('open');
     await untilBanner(page, TOO_FEW);
 

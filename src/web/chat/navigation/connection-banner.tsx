@@ -3,8 +3,8 @@
  * `alone` if no server can be reached, and `held` if a server is connected but cannot save anything.
  */
 
-import type { JSX } from 'preact';
-import { useEffect, useState } from 'preact/hooks';
+import type { ComponentChildren, JSX, RefObject } from 'preact';
+import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { say } from '../i18n/say.ts';
 import type { ConnectionState, Trouble } from '../model/chat-state.ts';
 
@@ -13,14 +13,17 @@ const LONG_MS = 5_000;
 /** The client gives up a silent connection within this time, unless the link was slow before. */
 const DEAD_CONNECTION_MS = 25_000;
 
-/** A thin line that reports problems with the connection to the cluster. It disappears by itself. */
-export function ConnectionBanner({
-  connection,
-  waiting,
-}: {
+interface ConnectionBannerProps {
   readonly connection: ConnectionState;
   readonly waiting: number;
-}): JSX.Element {
+  /** Further banners, shown below this one. */
+  readonly children?: ComponentChildren;
+}
+
+/** A thin line that reports problems with the connection to the cluster. It disappears by itself. */
+export function ConnectionBanner({ connection, waiting, children }: ConnectionBannerProps): JSX.Element {
+  const banners = useReservedSpace();
+
   // A short election or switch is normal. Only one that lasts gets another text.
   const isElecting = connection.kind === 'held' && connection.trouble.kind === 'electing';
   const isLongElection = useHasLastedLong(isElecting);
@@ -28,15 +31,43 @@ export function ConnectionBanner({
   const text = bannerText(connection, waiting, isLongElection || isLongSwitch);
 
   return (
-    <div
-      class={`link-line ${connection.kind}`}
-      role="status"
-      data-link={connection.kind}
-      data-node={'node' in connection ? connection.node : ''}
-    >
-      {text !== null && <p>{text}</p>}
+    <div class="banners" ref={banners}>
+      <div
+        class={`link-line ${connection.kind} ${isFailure(connection) ? 'failed' : ''}`}
+        role="status"
+        data-link={connection.kind}
+        data-node={'node' in connection ? connection.node : ''}
+      >
+        {text !== null && <p>{text}</p>}
+      </div>
+      {children}
     </div>
   );
+}
+
+/** Publishes an element's height as `--banner-height`, for which banners.css makes space. */
+function useReservedSpace(): RefObject<HTMLDivElement | null> {
+  const element = useRef<HTMLDivElement>(null);
+  useLayoutEffect(() => {
+    const observer = new ResizeObserver(() =>
+      document.documentElement.style.setProperty(
+        '--banner-height',
+        `${element.current?.offsetHeight ?? 0}px`,
+      ),
+    );
+    if (element.current !== null) observer.observe(element.current);
+    return () => observer.disconnect();
+  }, []);
+  return element;
+}
+
+/** Whether a server has reported a problem that waiting does not solve, such as full disks. */
+function isFailure(connection: ConnectionState): boolean {
+  if (connection.kind !== 'held') return false;
+
+  const { trouble } = connection;
+  if (trouble.kind === 'other') return !trouble.why.endsWith(say('tryingAgain'));
+  return trouble.kind === 'too-few';
 }
 
 /** Returns why the cluster cannot answer. It is empty while it can, and during an ordinary failover. */

@@ -146,10 +146,9 @@ export function Layout({ tab, state }: LayoutProps): JSX.Element {
   const app = (
     <div class={`app ${search.isShown ? 'shows-results' : routeClass}`} onKeyDown={moveInList}>
       <SkipLink />
-      <div class="banners">
-        <ConnectionBanner connection={state.connection} waiting={state.outgoing.length} />
+      <ConnectionBanner connection={state.connection} waiting={state.outgoing.length}>
         <FailoverTip connection={state.connection} />
-      </div>
+      </ConnectionBanner>
       <Sidebar
         state={state}
         tab={tab}

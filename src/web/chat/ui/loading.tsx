@@ -33,7 +33,7 @@ export function OutageNotice(): JSX.Element | null {
   const outage = useContext(OutageContext);
   if (outage === '') return null;
   return (
-    <p class="notice outage" role="status">
+    <p class="outage" role="status">
       {outage} {say('waitsForConnection')}
     </p>
   );
