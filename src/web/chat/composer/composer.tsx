@@ -43,7 +43,7 @@ import { postponeKey } from '../ui/type-ahead.ts';
 import { useCompletion } from './completion.tsx';
 import { existingLine, type TargetProps } from './composer-target.ts';
 import { EmojiPicker } from './emoji.tsx';
-import { FormatBar, formatByShortcut } from './format-bar.tsx';
+import { formatByShortcut, useFormatBar, type Panel } from './format-bar.tsx';
 import {
   NotNotified,
   sendTyped,
@@ -91,6 +91,7 @@ interface ComposerProps extends TargetProps {
    * being edited.
    */
   readonly onEditPrevious: (event: KeyboardEvent) => void;
+  readonly panel?: Panel;
   /** Shown below the field. */
   readonly children?: ComponentChildren;
 }
@@ -122,6 +123,7 @@ export function Composer(props: ComposerProps): JSX.Element {
     conversation,
     session,
   });
+  const formatting = useFormatBar(field, props.panel);
   const typedEmoji = useTypedEmoji();
   const emojiList = typedEmoji.pending.current;
   useSavedText(props, setText, question);
@@ -219,13 +221,14 @@ export function Composer(props: ComposerProps): JSX.Element {
               if (!event.defaultPrevented) pasteLink(event);
             }}
           />
+          {formatting.toggle}
           <EmojiButton recentEmoji={recentEmoji} onPick={(emoji) => replaceSelection(field.current, emoji)} />
         </div>
         <button class="send" type="submit" disabled={!isSendable} title={say('send')}>
           <Icon name="send" />
           <span class="for-readers">{say('send')}</span>
         </button>
-        <FormatBar field={field} />
+        {formatting.bar}
       </div>
       {props.children}
       {bytesLeft < COUNTER_BELOW_BYTES && (

@@ -1,9 +1,10 @@
-/* The composer's row of buttons for markup, and their shortcuts. */
+/* The composer's row of buttons for markup, the toggle that hides it, and the shortcuts. */
 
 import type { JSX, RefObject } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import { say } from '../i18n/say.ts';
 import { keyLabel } from '../navigation/switcher.tsx';
+import { browserStorage } from '../session/device-storage.ts';
 import { Icon } from '../ui/elements.tsx';
 import { shortcutKey } from '../ui/shortcut-key.ts';
 import { useSteadyValue } from '../ui/steady-value.ts';
@@ -67,11 +68,61 @@ function useIsWriting(field: RefObject<HTMLTextAreaElement | null>): boolean {
   return isWriting;
 }
 
-/** The row of buttons. It is one tab stop, within which the arrow keys move. */
-export function FormatBar({ field }: { readonly field: RefObject<HTMLTextAreaElement | null> }): JSX.Element {
-  const [tabStop, setTabStop] = useState(0);
+/** Where a composer is. The browser remembers for each whether the buttons are shown. */
+export type Panel = 'conversation' | 'thread';
+
+/** Returns whether the buttons are shown, and the function that toggles them. A thread starts without. */
+function useIsShown(panel: Panel): readonly [boolean, () => void] {
+  const key = `conclave.formatting.${panel}`;
+  const [choice, setChoice] = useState(() => browserStorage('localStorage').getItem(key));
+  const isShown = choice === null ? panel === 'conversation' : choice === 'shown';
+
+  const toggle = (): void => {
+    const next = isShown ? 'hidden' : 'shown';
+    setChoice(next);
+    browserStorage('localStorage').setItem(key, next);
+  };
+  return [isShown, toggle];
+}
+
+/** Handles a press on a button, so that the field keeps the focus, and a phone keeps its keyboard open. */
+const keepFocus = (event: MouseEvent): void => event.preventDefault();
+
+/** Returns the row of buttons, or null if it is hidden, and the button that toggles it. */
+export function useFormatBar(
+  field: RefObject<HTMLTextAreaElement | null>,
+  panel: Panel = 'conversation',
+): { readonly bar: JSX.Element | null; readonly toggle: JSX.Element } {
+  const [isShown, toggle] = useIsShown(panel);
   // On a phone, the row comes and goes with the focus. That moves the messages, so a tap must end first.
   const isWriting = useSteadyValue(useIsWriting(field), 0);
+
+  const label = say(isShown ? 'hideFormatting' : 'showFormatting');
+  return {
+    bar: isShown ? <FormatBar field={field} isWriting={isWriting} /> : null,
+    toggle: (
+      <button
+        class={`round format-toggle ${isWriting ? '' : 'idle'}`}
+        type="button"
+        title={label}
+        onMouseDown={keepFocus}
+        onClick={toggle}
+      >
+        <Icon name="format" />
+        <span class="for-readers">{label}</span>
+      </button>
+    ),
+  };
+}
+
+interface FormatBarProps {
+  readonly field: RefObject<HTMLTextAreaElement | null>;
+  readonly isWriting: boolean;
+}
+
+/** The row of buttons. It is one tab stop, within which the arrow keys move. */
+function FormatBar({ field, isWriting }: FormatBarProps): JSX.Element {
+  const [tabStop, setTabStop] = useState(0);
 
   const onKeyDown = (event: KeyboardEvent & { readonly currentTarget: HTMLElement }): void => {
     const buttons = [...event.currentTarget.querySelectorAll('button')];
@@ -100,8 +151,7 @@ export function FormatBar({ field }: { readonly field: RefObject<HTMLTextAreaEle
           tabIndex={index === tabStop ? 0 : -1}
           title={`${say(format.name)} (${keyLabel(`Ctrl+${format.keys}`)})`}
           onFocus={() => setTabStop(index)}
-          // The field keeps the focus, and a phone keeps its keyboard open.
-          onMouseDown={(event) => event.preventDefault()}
+          onMouseDown={keepFocus}
           onClick={() => field.current !== null && applyFormat(field.current, format)}
         >
           <Icon name={format.name} />

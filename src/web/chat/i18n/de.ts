@@ -273,6 +273,8 @@ export const texts: Language['texts'] = {
   textNotReachable: 'Die Datei ist gerade nicht erreichbar.',
   fileGoesOn: 'Die Datei geht weiter. Lade sie herunter, um den Rest zu sehen.',
   formatting: 'Formatierung',
+  showFormatting: 'Formatierung einblenden',
+  hideFormatting: 'Formatierung ausblenden',
   bold: 'Fett',
   italic: 'Kursiv',
   struck: 'Durchgestrichen',

@@ -280,6 +280,8 @@ export const texts = {
   textNotReachable: 'The file can’t be loaded right now.',
   fileGoesOn: 'The file goes on. Download it to see the rest.',
   formatting: 'Formatting',
+  showFormatting: 'Show formatting',
+  hideFormatting: 'Hide formatting',
   bold: 'Bold',
   italic: 'Italic',
   struck: 'Strikethrough',

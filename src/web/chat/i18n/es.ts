@@ -273,6 +273,8 @@ export const texts: Language['texts'] = {
   textNotReachable: 'El archivo no está disponible ahora mismo.',
   fileGoesOn: 'El archivo continúa. Descárgalo para ver el resto.',
   formatting: 'Formato',
+  showFormatting: 'Mostrar formato',
+  hideFormatting: 'Ocultar formato',
   bold: 'Negrita',
   italic: 'Cursiva',
   struck: 'Tachado',

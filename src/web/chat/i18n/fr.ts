@@ -273,6 +273,8 @@ export const texts: Language['texts'] = {
   textNotReachable: 'Le fichier est injoignable pour le moment.',
   fileGoesOn: 'Le fichier continue. Téléchargez-le pour voir la suite.',
   formatting: 'Mise en forme',
+  showFormatting: 'Afficher la mise en forme',
+  hideFormatting: 'Masquer la mise en forme',
   bold: 'Gras',
   italic: 'Italique',
   struck: 'Barré',

@@ -137,6 +137,7 @@ export function ThreadView(props: ThreadViewProps): JSX.Element {
 
     return (
       <Composer
+        panel="thread"
         draftKey={draftKey}
         room={isDirectOrGroup(state, conversation.name) ? null : conversation.name}
         session={session}
