@@ -37,6 +37,7 @@ const SIDE_WORK = {
   'layout.spellcheckDefault': 0,
   'places.history.enabled': false,
   'ui.caretBlinkTime': 0,
+  'ui.prefersReducedMotion': 1,
 };
 
 interface BidiResponse {

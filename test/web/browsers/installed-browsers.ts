@@ -82,7 +82,8 @@ export async function startChromium(): Promise<Browser> {
   const browser = await chromium.launch({ executablePath: file, args: FLAGS, ...SIGNALS });
   const newContext = browser.newContext.bind(browser);
   browser.newContext = async (options) => {
-    const context = await newContext(options);
+    // Nothing eases in, so that no test measures a position or a contrast halfway, or waits for the end.
+    const context = await newContext({ reducedMotion: 'reduce', ...options });
     context.setDefaultTimeout(TIMEOUT_MS);
 
     // The page's text for a lost connection would otherwise depend on whether the machine has a network.

@@ -25,7 +25,7 @@ let page: Page;
 let pageErrors: string[];
 
 async function open(url: string): Promise<Page> {
-  const context = await browser.newContext();
+  const context = await browser.newContext({ reducedMotion: 'no-preference' });
   const opened = await context.newPage();
   opened.setDefaultTimeout(TIMEOUT_MS);
   opened.on('pageerror', (error) => pageErrors.push(String(error.stack)));

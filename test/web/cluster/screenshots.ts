@@ -24,7 +24,8 @@ export async function onClusterPage(
   const up = new Command(['up'], cluster.folder);
   try {
     const [, link = ''] = await up.untilPrinted(/cluster page +(\S+)/);
-    const page = await browser.newPage(screen);
+    // With reduced motion, the diagram would show no messages.
+    const page = await browser.newPage({ ...screen, reducedMotion: 'no-preference' });
     page.setDefaultTimeout(TIMEOUT_MS);
     await page.goto(link);
     await use(page);
