@@ -24,7 +24,7 @@ import type { World } from './world.ts';
 const EVENTS = 14;
 const MAX_FLOOD = 40;
 const SCREEN_HEIGHT = 3;
-/** The page marks a message as unsent within this time. */
+/** The page marks a message as unsent within this time, and two round trips. */
 const MARKED_WITHIN_MS = 2_500;
 
 /** What the runs must have seen. */
@@ -76,6 +76,7 @@ class Episode {
   /** The lines that were on the screen of a page that has been reloaded since. */
   readonly #displayed = new Set<number>();
   #readElsewhereUpTo = 0;
+  #slowestRoundTripMs = 0;
   #hasLinkReturned = false;
   #hasLinkBroken = false;
 
@@ -99,6 +100,8 @@ class Episode {
 
     await this.#playEvents();
     this.#laptop?.close();
+    // The user removes the files that have failed.
+    world.page.session.files.clear();
     world.page.screen.height = Infinity;
   }
 
@@ -200,6 +203,7 @@ class Episode {
     const others = loadedLines(page).filter(({ from }) => from !== this.#user);
     const loadedUpTo = page.conversation === null ? forwardReads : (others.at(-1)?.id ?? 0);
 
+    this.#slowestRoundTripMs = Math.max(this.#slowestRoundTripMs, session.roundTripMs);
     const isOnLaptop = page === this.#laptop;
     const text = `on the ${isOnLaptop ? 'laptop' : 'phone'} ${this.#start} ${this.#written.length}.`;
     const about = dice.oneIn(3) ? this.#rootId : 0;
@@ -255,7 +259,8 @@ class Episode {
         `"${text}" is kept`,
       ).toBe(true);
       expect(session.unsent.all.has(place), `closing the tab asks because of "${text}"`).toBe(true);
-      if (!isRefused && Date.now() - Math.max(atMs, this.#world.page.loadedAtMs) < MARKED_WITHIN_MS) continue;
+      const waitedMs = Date.now() - Math.max(atMs, this.#world.page.loadedAtMs);
+      if (!isRefused && waitedMs < Math.max(MARKED_WITHIN_MS, 2 * this.#slowestRoundTripMs)) continue;
 
       expect(session.unsent.shown.value.get(place), `the sign for "${text}"`).toMatch(
         isRefused ? 'failed' : /./,

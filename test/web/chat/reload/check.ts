@@ -169,7 +169,9 @@ export class Check {
     expect([...outgoing, ...ownPosts], 'messages that are still being sent or checked').toEqual([]);
 
     const marked = namesIn(this.#page.session.unsent.shown.value).map((name) => `unsent in ${name}`);
-    const places = refused.map(({ to }) => `unsent in ${keyOf(renamed.get(keyOf(to)) ?? to)}`);
+    const { sent } = this.#page.session.files;
+    for (const { files } of sent) expect(files[0].state.kind, 'a file that is not stored').toBe('failed');
+    const places = [...refused, ...sent].map(({ to }) => `unsent in ${keyOf(renamed.get(keyOf(to)) ?? to)}`);
     this.#expect('the signs for unsent messages', marked.sort(), [...new Set(places)].sort());
   }
 

@@ -31,12 +31,16 @@ async function setUp(messageCount: number) {
 }
 
 it('a direct conversation finishes loading if the other account is deleted meanwhile', async () => {
-  const { cluster, browser, page } = await setUp(150);
+  const { cluster, browser, page, send } = await setUp(1);
   page.screen.go({ kind: 'conversation', name: 'ben', thread: 0 });
   await rest(browser);
 
+  // After a gap, the page asks for the lines and for the list of conversations at the same time.
+  browser.setNetwork('down');
+  for (let count = 0; count < 40; count += 1) send('ann', 'ben');
   cluster.apply('', { kind: 'operate', operator: 'root', command: { kind: 'delete', name: 'ben' } });
   cluster.finishUpkeep();
+  browser.setNetwork('up');
   await rest(browser);
   expect(page.screen.open?.conversation.older).toBe('nothing');
 });
