@@ -2,6 +2,8 @@
 
 import { expect, it, onTestFinished } from 'vitest';
 import { messageId } from '../../../../src/chat/ids.ts';
+import { withConversation } from '../../../../src/web/chat/model/chat-state.ts';
+import { withGap } from '../../../../src/web/chat/model/history.ts';
 import { outgoingCommand } from '../../../../src/web/chat/model/outgoing.ts';
 import { Dice } from '../../../chat/privacy/dice.ts';
 import { Browser } from './browser.ts';
@@ -27,20 +29,25 @@ async function setUp(messageCount: number) {
   await rest(browser);
 
   const unread = (): number => new Stored(cluster, 'ann').unread().get('ben') ?? 0;
-  return { cluster, browser, page, note, ids, send, unread };
+  return { cluster, browser, page, note, ids, unread };
 }
 
 it('a direct conversation finishes loading if the other account is deleted meanwhile', async () => {
-  const { cluster, browser, page, send } = await setUp(1);
-  page.screen.go({ kind: 'conversation', name: 'ben', thread: 0 });
+  const { cluster, browser, page } = await setUp(1);
+  page.session.marks.readAll('ben');
   await rest(browser);
-
-  // After a gap, the page asks for the lines and for the list of conversations at the same time.
-  browser.setNetwork('down');
-  for (let count = 0; count < 40; count += 1) send('ann', 'ben');
+  page.session.state.change((state) => withConversation(state, 'ben', withGap));
   cluster.apply('', { kind: 'operate', operator: 'root', command: { kind: 'delete', name: 'ben' } });
   cluster.finishUpkeep();
-  browser.setNetwork('up');
+
+  // The list, which no longer has the conversation, arrives before its lines.
+  void page.session.lists.loadChats();
+  await browser.runTasks();
+  browser.send();
+  page.screen.go({ kind: 'conversation', name: 'ben', thread: 0 });
+  await browser.runTasks();
+  await browser.receive();
+
   await rest(browser);
   expect(page.screen.open?.conversation.older).toBe('nothing');
 });
