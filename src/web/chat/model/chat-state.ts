@@ -648,5 +648,5 @@ export type Trouble =
   | { readonly kind: 'too-few' }
   /** A server has refused for a reason of its own, as while it starts or stops. */
   | { readonly kind: 'unavailable' }
-  /** Anything else, as a sentence. */
-  | { readonly kind: 'other'; readonly why: string };
+  /** Anything else, as a sentence. `isFailure` means that waiting does not solve it. */
+  | { readonly kind: 'other'; readonly why: string; readonly isFailure?: true };

@@ -66,7 +66,7 @@ function isFailure(connection: ConnectionState): boolean {
   if (connection.kind !== 'held') return false;
 
   const { trouble } = connection;
-  if (trouble.kind === 'other') return !trouble.why.endsWith(say('tryingAgain'));
+  if (trouble.kind === 'other') return trouble.isFailure === true;
   return trouble.kind === 'too-few';
 }
 

@@ -76,7 +76,7 @@ export function troubleOf(code: string, text: string): Trouble {
   const reason = refusalIn(text)?.reason;
   if (reason === 'cut-off') return { kind: 'electing' };
   if (reason === 'no-leader' || reason === 'no-majority') return { kind: 'too-few' };
-  if (reason === 'disks-full') return { kind: 'other', why: refusalSentence(text) };
+  if (reason === 'disks-full') return { kind: 'other', why: refusalSentence(text), isFailure: true };
   if (reason === undefined && code !== 'busy') return { kind: 'unavailable' };
   return { kind: 'other', why: `${refusalSentence(text)} ${say('tryingAgain')}` };
 }

@@ -38,6 +38,7 @@ it.each([
     {
       kind: 'other',
       why: 'The servers’ disks are full. The chat is read-only until an operator frees up space.',
+      isFailure: true,
     },
   ],
   [
