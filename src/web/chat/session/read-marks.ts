@@ -116,8 +116,13 @@ export class ReadMarks {
   beforeUnread(): void {
     this.#reopened = null;
     this.#hasUserMarked = true;
-    this.#movedMarkings.clear();
-    this.resume();
+
+    const name = this.#conversation(this.shown ?? '')?.name ?? '';
+    this.#movedMarkings.delete(name);
+
+    // The late marks go first, unless one moves a marking, and so must wait for the current counts.
+    if (this.#movedMarkings.size === 0) this.resume();
+    else this.#lateMarks.delete(name);
   }
 
   /**
