@@ -67,7 +67,7 @@ interface UnsentOutOfSightProps extends ChatProps {
 
 /**
  * Shows what is unsent in a conversation, but belongs to a list of messages that is not on the screen. That
- * is a closed thread, or a room that the user can no longer read.
+ * is a closed thread, the end of the list during a jump to older lines, or a room that the user has left.
  */
 export function UnsentOutOfSight(props: UnsentOutOfSightProps): JSX.Element | null {
   const { conversation, threadId, showsMessages, state, session } = props;
@@ -76,7 +76,8 @@ export function UnsentOutOfSight(props: UnsentOutOfSightProps): JSX.Element | nu
   if (!useStore(unsent.shown).has(placeOf(conversation.name))) return null;
 
   const isListed = ({ composer, files: [first] }: SentMessage): boolean =>
-    showsMessages && (first.replyTo?.isComment !== true || composer === threadDraftKey(threadId));
+    showsMessages &&
+    ((!first.replyTo?.isComment && conversation.excerpt === null) || composer === threadDraftKey(threadId));
   const hidden = files.sent.filter(
     (message) => isTo(message, conversation.name, state) && !isListed(message),
   );
