@@ -50,6 +50,9 @@ export const outgoingCommand = (to: string, command: string): Outgoing => ({
 export const targetOf = (line: string): number =>
   Number(/^(?:delete|react|unreact)\|(\d+)/.exec(line)?.[1] ?? 0);
 
+/** The ID of the message that is edited, deleted or reacted to; 0 for a new message. */
+export const changedId = ({ changes, command = '' }: Outgoing): number => changes ?? targetOf(command);
+
 /** A text that the cluster refused permanently. It is kept until its author resends or dismisses it. */
 export interface Refused extends Outgoing {
   readonly why: string;

@@ -7,17 +7,23 @@ import { DAY_MS } from '../../../base/units.ts';
 import type { SavedState } from '../../../client/saved-state.ts';
 import { refusedBy, outgoingOf, type Outgoing, type Refused } from '../model/outgoing.ts';
 import type { OwnPost } from '../model/own-posts.ts';
-import { hasUnsentCommands, hasWorkLeft, isFree, type Device, type DeviceStorage } from './device-storage.ts';
+import { hasWorkLeft, isFree, type Device, type DeviceStorage } from './device-storage.ts';
 import { PageClient } from './page-client.ts';
 import { postsAfter } from './post-checker.ts';
+import type { Request } from './sender.ts';
 
 /** Time allowed for sending a closed tab's messages. It outlasts any journey without a network. */
 const DELIVERY_TIMEOUT_MS = 7 * DAY_MS;
 
 /** The open tab, which takes over what a closed tab would have done after sending. */
 export interface Heir {
-  /** Reports the messages that a device has yet to send. */
-  readonly onOutgoing: (account: string, device: string, messages: readonly Outgoing[]) => void;
+  /** Reports the messages that a device has yet to send. `request` queues a command behind them. */
+  readonly onOutgoing: (
+    account: string,
+    device: string,
+    messages: readonly Outgoing[],
+    request?: Request,
+  ) => void;
   readonly onRefused: (account: string, message: Refused) => void;
   /** Offers confirmed posts for checking. Returns false if this account is not signed in. */
   readonly onPosts: (account: string, posts: readonly OwnPost[]) => boolean;
@@ -37,7 +43,7 @@ export function deliverAbandoned(devices: DeviceStorage, open: ReadonlySet<strin
 
 async function deliver(devices: DeviceStorage, { name }: Device, heir: Heir): Promise<void> {
   const device = devices.claim(name);
-  const { account, ownPosts, conversationById } = device;
+  const { account, outgoing, ownPosts, conversationById } = device;
 
   // A post that this tab cannot check stays in the device, until a tab of its author finds it.
   let posts = ownPosts;
@@ -47,11 +53,13 @@ async function deliver(devices: DeviceStorage, { name }: Device, heir: Heir): Pr
     devices.savePosts(name, posts);
   };
   handOverPosts();
-  if (!hasUnsentCommands(device)) return devices.release(name, Date.now());
+  if (outgoing.length === 0) return devices.release(name, Date.now());
 
   const save = (state: SavedState): void => {
     devices.save(name, account, state, conversationById);
-    heir.onOutgoing(account?.name ?? '', name, outgoingOf(state, conversationById));
+    heir.onOutgoing(account?.name ?? '', name, outgoingOf(state, conversationById), (line) =>
+      client.request(line),
+    );
   };
   const client = new PageClient(device, devices, {
     save,

@@ -5,7 +5,6 @@
  */
 
 import { holdsPassword } from '../../../client/outbox.ts';
-import { isQuery } from '../../../client/query-pipelining.ts';
 import { ClientError, type Account } from '../../../client/requests.ts';
 import { parseSavedState, type SavedState } from '../../../client/saved-state.ts';
 import { say } from '../i18n/say.ts';
@@ -24,7 +23,7 @@ export interface Device {
   readonly account: Account | null;
   /** The client's saved state; null before it has connected. */
   readonly saved: SavedState | null;
-  /** Its unsent messages. */
+  /** Its unsent messages, edits, deletions and reactions. */
   readonly outgoing: readonly Outgoing[];
   /** The conversations of the messages that its pending commands reply to or change. */
   readonly conversationById: ConversationsById;
@@ -208,18 +207,8 @@ export class DeviceStorage {
 export const isFree = ({ holder }: Device, openTabs: ReadonlySet<string>): boolean =>
   holder === null || holder.leftAtMs !== null || !openTabs.has(holder.tab);
 
-/** Matches what a page sends as the user reads: an acknowledgement (`6`), or a mark. */
-const READING = /^(?:6|read|unread|activity-read)\|/;
-
-/** Whether a device has any command of the user to send, such as a message, a deletion or a pin. */
-export function hasUnsentCommands({ saved }: Device): boolean {
-  const lines = saved === null ? [] : [...saved.unanswered.map(({ line }) => line), ...saved.waiting];
-  return lines.some((line) => !isQuery(line) && !READING.test(line));
-}
-
-/** Whether a device has commands to send, or posts to check. */
-export const hasWorkLeft = (device: Device): boolean =>
-  hasUnsentCommands(device) || device.ownPosts.length > 0;
+/** Whether a device has messages to send, or posts to check. */
+export const hasWorkLeft = ({ outgoing, ownPosts }: Device): boolean => outgoing.length + ownPosts.length > 0;
 
 /** Whether the open tabs must be polled, because a tab that crashed has not released its device. */
 export const hasHeldDevice = (devices: readonly Device[]): boolean =>

@@ -11,6 +11,7 @@ import { withConfirmedLine } from '../model/chat-state.ts';
 import { keyOf, loadedLine } from '../model/conversation.ts';
 import { supports } from '../model/features.ts';
 import {
+  changedId,
   confirmedLine,
   conversationsById,
   formatSendLine,
@@ -29,7 +30,7 @@ import type { Device, DeviceStorage } from './device-storage.ts';
 import { whilePending } from './pending-commands.ts';
 import { followAgain } from './related-lines.ts';
 
-type Request = (line: string) => Promise<ClientReply>;
+export type Request = (line: string) => Promise<ClientReply>;
 
 export class Sender {
   /** The ID of the last line that a node has pushed or skipped. */
@@ -39,7 +40,10 @@ export class Sender {
   readonly #devices: DeviceStorage;
   readonly #device: string;
   /** What this tab is sending, by device. That of other devices is from closed tabs. */
-  readonly #outgoing = new Map<string, readonly Outgoing[]>();
+  readonly #outgoing = new Map<
+    string,
+    { readonly messages: readonly Outgoing[]; readonly request: Request }
+  >();
   /** Pending commands that send files. `Attachments` still has these files, so `outgoing` leaves them out. */
   readonly #pendingFileCommands = new Set<string>();
   #conversationById: ConversationsById;
@@ -51,7 +55,7 @@ export class Sender {
     this.#devices = devices;
     this.#device = device.name;
     this.#conversationById = device.conversationById;
-    this.#outgoing.set(device.name, device.outgoing);
+    this.#outgoing.set(device.name, { messages: device.outgoing, request });
   }
 
   /** The newest line of a conversation that a message may count as read, if the user presses Enter now. */
@@ -70,9 +74,17 @@ export class Sender {
     void annotations.loadQuote({ kind: 'text', about: message.about, conversation: message.to });
 
     const line = formatSendLine(message);
-    const reply = this.#request(isNewMessage(message) ? this.#withSeen(line, seenUpTo) : line);
+    const reply = isNewMessage(message)
+      ? this.#request(this.#withSeen(line, seenUpTo))
+      : this.#requestChange(changedId(message), line);
     if (message.command !== undefined) whilePending(state, line, reply);
     void reply.then((it) => this.onReply(it));
+  }
+
+  /** Only one device's commands keep their order, so a change joins those that wait for the same message. */
+  #requestChange(id: number, line: string): Promise<ClientReply> {
+    const device = [...this.#outgoing.values()].find(({ messages }) => messages.map(changedId).includes(id));
+    return (device?.request ?? this.#request)(line);
   }
 
   /** Sends the command that posts uploaded files. The caller handles a refusal. */
@@ -96,12 +108,12 @@ export class Sender {
   }
 
   /** Shows the messages that a device is sending. */
-  showOutgoing(device: string, messages: readonly Outgoing[]): void {
+  showOutgoing(device: string, messages: readonly Outgoing[], request = this.#request): void {
     if (messages.length === 0) this.#outgoing.delete(device);
-    else this.#outgoing.set(device, messages);
+    else this.#outgoing.set(device, { messages, request });
 
     // Without unconfirmed messages, no pushed line has a second copy to hide.
-    const outgoing = [...this.#outgoing.values()].flat();
+    const outgoing = [...this.#outgoing.values()].flatMap((it) => it.messages);
     const change = { outgoing, ...(outgoing.length === 0 && { pushedEarly: new Set<number>() }) };
     this.#session.state.change((state) => ({ ...state, ...change }));
   }

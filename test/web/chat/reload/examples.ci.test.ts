@@ -8,7 +8,7 @@ import { outgoingCommand } from '../../../../src/web/chat/model/outgoing.ts';
 import { Dice } from '../../../chat/privacy/dice.ts';
 import { Browser } from './browser.ts';
 import { Cluster } from './cluster.ts';
-import { rest } from './compare.ts';
+import { rest, secondDevice } from './compare.ts';
 import { Page } from './page.ts';
 import { Stored } from './stored.ts';
 
@@ -77,7 +77,7 @@ it.each(
 )(
   'reading $readTo marked messages while the link is $network leaves $left if another device $elsewhere',
   async ({ readTo, elsewhere, left, network }) => {
-    const { cluster, browser, page, ids, unread } = await setUp(26);
+    const { cluster, browser, page, note, ids, unread } = await setUp(26);
     const markFrom = (at: number) => cluster.apply('ann', { kind: 'unread', message: ids[at]! });
     markFrom(2);
     cluster.endBatch();
@@ -92,6 +92,11 @@ it.each(
       page.session.marks.markRead('ben', { first: ids[0]!, from: ids[0]!, last, isAtEnd: false });
     }
     browser.setNetwork('down');
+
+    // A new marking in another conversation changes nothing here.
+    page.screen.go({ kind: 'conversation', name: 'ann', thread: 0 });
+    await browser.runTasks();
+    void page.session.command(`unread|${note}`);
 
     if (elsewhere === 'reads all')
       cluster.apply('ann', { kind: 'read', conversation: 'ben', message: ids[25]!, seen: true });
@@ -116,4 +121,27 @@ it('a refused deletion is kept, unless another device has deleted the message', 
   browser.setNetwork('up');
   await rest(browser);
   expect(page.state.refused).toMatchObject([{ to: 'ben', command: `delete|${ids[0]}` }]);
+});
+
+it("a closed tab's waiting reaction can be taken back in the tab that sends it", async () => {
+  const { cluster, browser, page, ids } = await setUp(1);
+  const closed = (await secondDevice(browser, page))!;
+  browser.setNetwork('down');
+  closed.session.send(outgoingCommand('ben', `react|${ids[0]}|👍`));
+  await browser.runTasks();
+  for (const tab of [closed, page]) tab.close();
+
+  // Two tabs share their storage.
+  const { shared } = closed.storages;
+  for (let at = 0; at < shared.length; at += 1)
+    page.storages.shared.setItem(shared.key(at)!, shared.getItem(shared.key(at)!)!);
+  const heir = await Page.load(page.storages);
+  await browser.pass(5_000);
+  expect(heir.state.outgoing).toHaveLength(1);
+
+  heir.session.send(outgoingCommand('ben', `unreact|${ids[0]}|👍`));
+  browser.setNetwork('up');
+  for (let rounds = 0; rounds < 5; rounds += 1) await rest(browser);
+  expect([heir.state.outgoing, heir.state.refused]).toEqual([[], []]);
+  expect(new Stored(cluster, 'ann').rows('ben').join()).not.toContain('👍');
 });
