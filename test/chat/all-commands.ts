@@ -15,6 +15,7 @@ import { VERSION_WITH } from '../../src/chat/version-table.ts';
 import type { seededRandom } from '../../src/raft/core/random.ts';
 import { withTicket } from '../support/with-ticket.ts';
 import { n1, n2, type Chat, type TestConnection } from './harness.ts';
+import { messageMakers } from './message-makers.ts';
 import { KEYS, postMakers } from './post-makers.ts';
 import type { Step } from './random-log.ts';
 import { blocking } from './views/blocking-views.ts';
@@ -188,10 +189,6 @@ export class AllCommands {
     return messageId(Math.max(1, last - this.#random.below(this.#oneIn(6) ? 200 : 12)));
   };
   #messageField = () => ({ message: this.#message() });
-  #seen = () => {
-    const isSet = this.#chat.machine.rulesVersion >= VERSION_WITH.crossedPosts && this.#oneIn(2);
-    return isSet ? { seenUpTo: this.#oneIn(4) ? 0 : this.#message() } : {};
-  };
   /** An account's index. The range is two larger than the number of accounts, so some do not exist. */
   #account = () => accountIndex(1 + this.#random.below(Math.max(1, this.#chat.names().length + 2)));
 
@@ -284,6 +281,8 @@ export class AllCommands {
   #bodyMakers(): Makers<CommandBody> {
     const pick = this.#pick.bind(this);
     const none = () => ({});
+    const draws = { to: this.#to, text: this.#text, message: this.#message, file: this.#file };
+    const { files, ...texts } = messageMakers(this.#chat, this.#random, draws, this.#wallTime);
     const messageAndText = () => ({ ...this.#messageField(), text: this.#text() });
     const emoji = () => ({ ...this.#messageField(), emoji: pick('👍', '🎉') });
     const room = () => ({ room: this.#room() });
@@ -336,21 +335,12 @@ export class AllCommands {
       unapp: () => ({ name: pick('irssi', 'bot') }),
       mail: none,
 
-      send: () => ({ to: this.#to(), text: this.#text(), ...this.#wallTime(), ...this.#seen() }),
-      reply: () => ({ ...messageAndText(), ...this.#seen() }),
-      comment: () => ({ ...messageAndText(), ...this.#seen() }),
+      ...texts,
       'activity-read': () => ({ ...this.#messageField(), only: this.#oneIn(2) }),
       mute: () => ({ ...this.#messageField(), muted: !this.#oneIn(3) }),
       follow: () => ({ ...this.#messageField(), follows: !this.#oneIn(4) }),
       picture: () => ({ file: this.#oneIn(4) ? null : this.#file() }),
-      files: () => ({
-        ...this.#seen(),
-        target: pick(
-          { kind: 'conversation', to: this.#to() },
-          { kind: pick('reply', 'comment'), ...this.#messageField() },
-        ),
-        parts: this.#listOf(3, () => ({ text: this.#text(), file: this.#file() })),
-      }),
+      files,
       edit: messageAndText,
       notice: () => ({ to: this.#to(), text: this.#text() }),
       file: () => ({ to: this.#to(), text: this.#text(), file: this.#file() }),

@@ -3,13 +3,12 @@ import { plainText } from '../../../src/chat/bytes/byte-writer.ts';
 import type { ChatCommand, CommandBody } from '../../../src/chat/commands/index.ts';
 import type { ChatLimits } from '../../../src/chat/state/records.ts';
 import type { ChatResult, Mail } from '../../../src/chat/state/result.ts';
-import type { MessageId } from '../../../src/chat/ids.ts';
 import { mailOf } from '../../chat/mail-of.ts';
 import { isSpaceRefusal } from './full-chat-checks.ts';
 import { isKnown, isNodeCommand, isSupportedBy, type NodeCommandBody, versionOf } from './known-commands.ts';
 import { applySeen } from './reference-crossing.ts';
 import { importLines, importPeople, revokeImported, undoImport } from './reference-import.ts';
-import { arrive, deliver, devicesOf, forget, pushMailbox, receive } from './reference-mailboxes.ts';
+import { arrive, devicesOf, forget, pushMailbox, receive } from './reference-mailboxes.ts';
 import {
   changePassword,
   checkProof,
@@ -40,7 +39,7 @@ import {
 } from './reference-sessions.ts';
 import { ReferenceState, type RefAccount, type RefClient, type RefConnection } from './reference-state.ts';
 import { ReferenceConversations } from './reference-conversations.ts';
-import { sendMessage, applyHousekeeping } from './reference-send.ts';
+import { sendInVersion1, sendMessage, applyHousekeeping } from './reference-send.ts';
 
 /** Commands that require a login. */
 type AccountCommand =
@@ -391,7 +390,7 @@ export class ReferenceChat {
         return signOut(state, here, body);
       case 'send':
         return state.conversations === null
-          ? this.#send(here, body.to, plainText(body.text), body.wallTimeMs)
+          ? sendInVersion1(state, here, body.to, plainText(body.text), body.wallTimeMs)
           : sendMessage(state, state.conversations, node, loginOf(state, here), body);
       case 'collect':
         return this.#collect(node, number, body.id, request);
@@ -493,32 +492,6 @@ export class ReferenceChat {
   #logIn(node: string, number: number, { index, name }: RefAccount): ChatResult {
     logIn(this.state, connectionAt(this.state, node, number), index);
     return { kind: 'logged-in', name };
-  }
-
-  #send(from: RefConnection | undefined, to: string, text: string, wallTimeMs: number): ChatResult {
-    const { state } = this;
-    const login = loginOf(state, from);
-    const sender = login === null ? undefined : state.accounts.get(login);
-    if (sender === undefined) return { kind: 'not-logged-in' };
-    const recipient = state.accountCalled(to);
-    if (recipient === undefined) return { kind: 'no-recipient', to };
-    const limit = state.limits.mailboxMessages;
-    if (recipient.mailbox.length + recipient.outstanding >= limit)
-      return { kind: 'mailbox-full', recipient: recipient.name, limit };
-    if (state.stored.size >= state.limits.storedMessages)
-      return { kind: 'full', what: 'messages', limit: state.limits.storedMessages };
-    const id = (state.messages.length + 1) as MessageId;
-    state.messages.push({ id, from: sender.name, wallTimeMs, text, account: recipient.index });
-    state.stored.add(id);
-    const isPushed = deliver(state, recipient, id);
-    return {
-      kind: 'sent',
-      id,
-      sender: sender.name,
-      recipient: recipient.name,
-      wallTimeMs,
-      state: isPushed ? 'pushed' : 'kept',
-    };
   }
 
   #collect(node: string, number: number, id: string, request: number | null): ChatResult {

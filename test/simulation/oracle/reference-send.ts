@@ -1,8 +1,10 @@
 import type { CommandBody } from '../../../src/chat/commands/index.ts';
+import type { MessageId } from '../../../src/chat/ids.ts';
 import type { ChatResult } from '../../../src/chat/state/result.ts';
 import { plainText } from '../../../src/chat/bytes/byte-writer.ts';
-import type { RefAccount, ReferenceState } from './reference-state.ts';
+import type { RefAccount, RefConnection, ReferenceState } from './reference-state.ts';
 import { deliver } from './reference-mailboxes.ts';
+import { loginOf } from './reference-sessions.ts';
 import { isOnline } from './reference-reading.ts';
 import { isBlockedBy, storeFullRefusal, sendToRoom } from './reference-rooms.ts';
 import type { ReferenceConversations } from './reference-conversations.ts';
@@ -86,4 +88,36 @@ export function applyHousekeeping(
   if (body.kind === 'configure') conversations.configure(body.limits);
   if (body.kind === 'trim' && conversations.needsTrimming) conversations.trim();
   return { kind: 'noted' };
+}
+
+/** The model's `send` command before there were conversations. */
+export function sendInVersion1(
+  state: ReferenceState,
+  from: RefConnection | undefined,
+  to: string,
+  text: string,
+  wallTimeMs: number,
+): ChatResult {
+  const login = loginOf(state, from);
+  const sender = login === null ? undefined : state.accounts.get(login);
+  if (sender === undefined) return { kind: 'not-logged-in' };
+  const recipient = state.accountCalled(to);
+  if (recipient === undefined) return { kind: 'no-recipient', to };
+  const limit = state.limits.mailboxMessages;
+  if (recipient.mailbox.length + recipient.outstanding >= limit)
+    return { kind: 'mailbox-full', recipient: recipient.name, limit };
+  if (state.stored.size >= state.limits.storedMessages)
+    return { kind: 'full', what: 'messages', limit: state.limits.storedMessages };
+  const id = (state.messages.length + 1) as MessageId;
+  state.messages.push({ id, from: sender.name, wallTimeMs, text, account: recipient.index });
+  state.stored.add(id);
+  const isPushed = deliver(state, recipient, id);
+  return {
+    kind: 'sent',
+    id,
+    sender: sender.name,
+    recipient: recipient.name,
+    wallTimeMs,
+    state: isPushed ? 'pushed' : 'kept',
+  };
 }
