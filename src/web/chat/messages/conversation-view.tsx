@@ -501,7 +501,7 @@ function ConversationComposer({ view, target, targetProps, files }: Conversation
     target.replyTo(null);
     target.stopEditing('done');
 
-    // The text may have waited for a search of names, but `conversation` is from the time of the user's Enter.
+    // The text may have waited for a search of names, but `conversation` is as it was at Enter.
     const seenUpTo = newestShown(conversation);
     const to = conversation.name;
     if (files?.hasFiles !== true) return session.send({ to, text, about: replyId }, seenUpTo);
