@@ -4,6 +4,7 @@
  */
 
 import type { ClientReply } from '../../../client/client-types.ts';
+import { readSent } from '../../../client/requests.ts';
 import type { SavedState } from '../../../client/saved-state.ts';
 import type { ConversationLine } from '../../../client/server-line.ts';
 import type { ReplyTarget } from '../model/attachment.ts';
@@ -29,6 +30,7 @@ import type { ChatSession } from './chat-session.ts';
 import type { Device, DeviceStorage } from './device-storage.ts';
 import { whilePending } from './pending-commands.ts';
 import { followAgain } from './related-lines.ts';
+import { MAX_WAIT_MS, waitForState } from './waits.ts';
 
 export type Request = (line: string) => Promise<ClientReply>;
 
@@ -96,7 +98,13 @@ export class Sender {
     const reply = await this.#session.request(line);
     this.#pendingFileCommands.delete(line);
     this.#session.posts.onReply(reply);
-    if (replyTo !== null && reply.code === 'ok') void followAgain(this.#session, replyTo.to, replyTo.id);
+    if (reply.code !== 'ok') return reply;
+    if (replyTo !== null) void followAgain(this.#session, replyTo.to, replyTo.id);
+
+    // The upload's row stays until the pushed line takes its place.
+    const { id } = readSent(reply);
+    const pushed = waitForState(this.#session, () => this.pushedUpTo >= id);
+    await Promise.race([pushed, new Promise((resolve) => setTimeout(resolve, MAX_WAIT_MS))]);
     return reply;
   }
 

@@ -3,6 +3,7 @@
 import { expect, it, onTestFinished } from 'vitest';
 import { messageId } from '../../../../src/chat/ids.ts';
 import { withConversation } from '../../../../src/web/chat/model/chat-state.ts';
+import { linesOf } from '../../../../src/web/chat/model/conversation.ts';
 import { withGap } from '../../../../src/web/chat/model/history.ts';
 import { outgoingCommand } from '../../../../src/web/chat/model/outgoing.ts';
 import { Dice } from '../../../chat/privacy/dice.ts';
@@ -144,4 +145,17 @@ it("a closed tab's waiting reaction can be taken back in the tab that sends it",
   for (let rounds = 0; rounds < 5; rounds += 1) await rest(browser);
   expect([heir.state.outgoing, heir.state.refused]).toEqual([[], []]);
   expect(new Stored(cluster, 'ann').rows('ben').join()).not.toContain('👍');
+});
+
+it('a confirmed file stays among the sent ones until its line has arrived', async () => {
+  const { browser, page } = await setUp(1);
+  const { files } = page.session;
+  files.add('ben', [new File(['a'], 'a.zip')]);
+  files.send('ben', 'the log');
+
+  while (files.sent.length > 0) {
+    browser.send();
+    await (files.of('ben')[0]?.state.kind === 'being-saved' ? browser.receiveOneReply() : browser.receive());
+  }
+  expect(linesOf(page.state.conversations.get('ben')!).at(-1)?.text).toContain('the log');
 });
