@@ -52,7 +52,7 @@ const PREVIEWED = /^image\/(png|jpeg|gif|webp|avif|bmp)$/;
 
 /**
  * Manages attached files and their uploads, which continue while the user reads other conversations. A
- * caption stays with its file until it is sent. If the file is removed, the caption returns to the composer.
+ * caption stays with its message's first file. If all files are removed, it returns to the composer.
  */
 export class Attachments {
   /** All files that have not been posted yet, in any state. */
@@ -132,8 +132,19 @@ export class Attachments {
 
   remove(conversation: string, { key }: Attachment): void {
     this.#uploads.get(key)?.abort();
-    this.#returnCaption(conversation, key);
     const keys = this.#messageKeys.get(key) ?? [];
+
+    const held = this.#heldCaptions.get(key);
+    const next = this.of(conversation).find(
+      (it) => it.key > key && keys.includes(it.key) && !hasFailedPermanently(it),
+    );
+    if (held !== undefined && next !== undefined) {
+      this.#heldCaptions.set(next.key, held).delete(key);
+      this.#change(next.key, { caption: this.#find(key)[1]?.caption ?? '' });
+    } else {
+      this.#returnCaption(conversation, key);
+    }
+
     this.#drop(key);
     // The other files of its message may have been waiting only for this one.
     this.#postIfUploaded(keys);
@@ -250,7 +261,6 @@ export class Attachments {
    */
   #postIfUploaded(keys: readonly number[]): void {
     const files = keys.flatMap((key) => this.#find(key)[1] ?? []);
-    const hasFailedPermanently = ({ state }: Attachment): boolean => state.kind === 'failed' && state.isFinal;
     if (!files.every((file) => file.state.kind === 'uploaded' || hasFailedPermanently(file))) return;
 
     // All commands are queued at once, so that the user's next message follows them, and they survive a
@@ -403,6 +413,8 @@ export class Attachments {
     this.waiting.change((before) => new Map(before).set(keyOf(conversation), next(this.of(conversation))));
   }
 }
+
+const hasFailedPermanently = ({ state }: Attachment): boolean => state.kind === 'failed' && state.isFinal;
 
 /**
  * Returns the command and the target for posting files. `file` and `answer` (a reply with one file) also work

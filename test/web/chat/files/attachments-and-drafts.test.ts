@@ -121,6 +121,12 @@ describe('files of one message', () => {
     expect(composer.posted).toEqual(['file|ben|one|all', 'file|ben|three|']);
   });
 
+  it('keep their caption if the user removes the first ones', async () => {
+    const composer = await afterFailedUpload();
+    for (const file of composer.attached.slice(0, 2)) composer.files.remove('ben', file);
+    expect(composer.posted).toEqual(['file|ben|three|all']);
+  });
+
   it('skip a file that is removed while its upload ticket is being requested', async () => {
     const composer = new FakeComposer();
     composer.attach('one', 'two');
