@@ -102,6 +102,7 @@ describe('one account on two devices (needs Chromium)', () => {
     if (kind === 'file') await attach();
     await field.press('Enter');
     await page.locator('.thread .message.waiting', { hasText: 'I will merge it' }).waitFor();
+    await page.getByText('Your message will be sent later.').waitFor();
     await mia.openConversation(mia.name);
     await tom.askAll(`comment|${rootId}|@${mia.name} do NOT merge`);
     link.set('open');
@@ -158,6 +159,7 @@ describe('one account on two devices (needs Chromium)', () => {
       for (const text of ['salary list', 'ready to merge'])
         await message(text, tab).getByTitle('Sending').waitFor();
       await rowOf(tab).getByTitle('Not sent yet').waitFor();
+      await tab.getByText('Messages that you write now will be sent later.').waitFor();
       await page.close();
     }
 

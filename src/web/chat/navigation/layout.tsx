@@ -26,6 +26,7 @@ import { NOTHING_VISIBLE, type VisibleRange } from '../model/reading.ts';
 import { nextStatusEnd, withoutEndedStatuses } from '../model/schedules.ts';
 import { chatName, tabTitle } from '../model/titles.ts';
 import type { ChatSession } from '../session/chat-session.ts';
+import { useStore } from '../session/store.ts';
 import type { Tab } from '../session/tab.ts';
 import { useAsyncEffect } from '../ui/async-effect.ts';
 import { focusedSearchField, IsBotContext, isImeKey, PortraitContext } from '../ui/elements.tsx';
@@ -56,6 +57,7 @@ export function Layout({ tab, state }: LayoutProps): JSX.Element {
   const accountName = state.account?.name ?? '';
   const drafts = useMemo(() => tab.draftsOf(accountName), [tab, accountName]);
 
+  const waitingCount = useStore(session.unsent.waitingCount);
   const outage = useOutage(state.connection);
 
   const route = useRoute();
@@ -146,7 +148,7 @@ export function Layout({ tab, state }: LayoutProps): JSX.Element {
   const app = (
     <div class={`app ${search.isShown ? 'shows-results' : routeClass}`} onKeyDown={moveInList}>
       <SkipLink />
-      <ConnectionBanner connection={state.connection} waiting={state.outgoing.length}>
+      <ConnectionBanner connection={state.connection} waiting={waitingCount}>
         <FailoverTip connection={state.connection} />
       </ConnectionBanner>
       <Sidebar

@@ -1,6 +1,7 @@
 /* Tracks where the cluster has not stored the user's texts, files, edits, deletions or reactions. */
 
 import { conversationAddress, currentName, keyOf, parseRoute } from '../model/conversation.ts';
+import type { SentMessage } from './attachments.ts';
 import type { ChatSession } from './chat-session.ts';
 import { Store } from './store.ts';
 
@@ -23,11 +24,15 @@ export const placeOf = (name: string): string => conversationAddress(keyOf(name)
 export const namesIn = (places: UnsentPlaces): readonly string[] =>
   [...places.keys()].flatMap((address) => parseRoute(address).conversation ?? []);
 
+const hasFailed = ({ files }: SentMessage): boolean => files.some(({ state }) => state.kind === 'failed');
+
 type Parts = Pick<ChatSession, 'state' | 'files' | 'firstMessages' | 'roundTripMs'>;
 
 export class Unsent {
   /** What the page marks as unsent. That leaves out messages which have been waiting only briefly. */
   readonly shown = new Store<UnsentPlaces>(new Map());
+  /** How many messages wait, with or without files. A deletion or a reaction is no message. */
+  readonly waitingCount = new Store(0);
   readonly #parts: Parts;
   /** The timer of each place that is waiting, and not shown yet. */
   readonly #timers = new Map<string, ReturnType<typeof setTimeout>>();
@@ -51,8 +56,7 @@ export class Unsent {
     };
     for (const { to } of refused) add(to, 'failed');
     for (const { to } of outgoing) add(to, 'waiting');
-    for (const { to, files } of this.#parts.files.sent)
-      add(to, files.some(({ state }) => state.kind === 'failed') ? 'failed' : 'waiting');
+    for (const message of this.#parts.files.sent) add(message.to, hasFailed(message) ? 'failed' : 'waiting');
 
     for (const { draftKey, why } of this.#parts.firstMessages.unsent.value)
       places.set(`#${draftKey}`, why === undefined ? 'waiting' : 'failed');
@@ -61,6 +65,10 @@ export class Unsent {
 
   /** @param late the place whose timer has just run out. */
   #update(late?: string): void {
+    const texts = this.#parts.state.value.outgoing.filter(({ command }) => command === undefined);
+    const uploads = this.#parts.files.sent.filter((message) => !hasFailed(message));
+    this.waitingCount.change(() => texts.length + uploads.length);
+
     const { all } = this;
     const before = this.shown.value;
     const shown = new Map(
