@@ -301,6 +301,7 @@ export const texts: Language['texts'] = {
   unpin: 'Lösen',
   messageActions: 'Aktionen für die Nachricht',
   // Messages that were refused
+  notDeleted: 'Nicht gelöscht. {why}',
   notEdited: 'Nicht geändert. {why}',
   notSent: 'Nicht gesendet. {why}',
   rewrite: 'Umschreiben',

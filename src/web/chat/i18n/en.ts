@@ -308,6 +308,7 @@ export const texts = {
   unpin: 'Unpin',
   messageActions: 'Message actions',
   // Messages that were refused
+  notDeleted: 'Not deleted. {why}',
   notEdited: 'Not edited. {why}',
   notSent: 'Not sent. {why}',
   rewrite: 'Rewrite',

@@ -301,6 +301,7 @@ export const texts: Language['texts'] = {
   unpin: 'Desfijar',
   messageActions: 'Acciones del mensaje',
   // Messages that were refused
+  notDeleted: 'No se ha eliminado. {why}',
   notEdited: 'No se ha cambiado. {why}',
   notSent: 'No se ha enviado. {why}',
   rewrite: 'Reescribir',

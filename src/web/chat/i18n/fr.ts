@@ -301,6 +301,7 @@ export const texts: Language['texts'] = {
   unpin: 'Détacher',
   messageActions: 'Actions du message',
   // Messages that were refused
+  notDeleted: 'Non supprimé. {why}',
   notEdited: 'Non modifié. {why}',
   notSent: 'Non envoyé. {why}',
   rewrite: 'Réécrire',

@@ -98,7 +98,8 @@ function WaitingMessage({ line, files, quoted, repeatsQuote, follows }: WaitingM
         {quoted && !repeatsQuote && <Quote line={quoted} />}
         {line.text !== '' && <Text text={line.text} />}
         {line.text === '' && files === undefined && <p class="text soft">{say('aFile')}</p>}
-        {files ?? <MessageState name="sending" />}
+        {files}
+        <MessageState name="sending" />
       </div>
     </li>
   );
@@ -122,7 +123,7 @@ export function RefusedMessages({ refusals }: { readonly refusals: Refusals }): 
           <div class="body">
             <RefusedContent message={message} />
             <p class="problem" role="alert">
-              {say(message.changes === undefined ? 'notSent' : 'notEdited', { why: message.why })}
+              {say(failureOf(message), { why: message.why })}
             </p>
             <RefusedActions message={message} refusals={refusals} />
           </div>
@@ -130,6 +131,11 @@ export function RefusedMessages({ refusals }: { readonly refusals: Refusals }): 
       ))}
     </>
   );
+}
+
+function failureOf({ changes, command }: Refused): 'notSent' | 'notEdited' | 'notDeleted' {
+  if (command?.startsWith('delete|') === true) return 'notDeleted';
+  return changes === undefined ? 'notSent' : 'notEdited';
 }
 
 interface RefusedProps {
