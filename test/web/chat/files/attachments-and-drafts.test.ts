@@ -251,7 +251,7 @@ describe('caption of attached files', () => {
     expect(composer.posted).toEqual(['answer|17|one|both', 'answer|17|two|']);
   });
 
-  it('returns to the draft after a reload, or when its file is removed', async () => {
+  it('returns to the draft after a reload, or when all its files are removed', async () => {
     const composer = new FakeComposer();
     composer.attach('one', 'two');
 
@@ -263,10 +263,8 @@ describe('caption of attached files', () => {
     expect(composer.drafts.of('ben')).toBe('typed since');
     expect(composer.afterReload).toBe('first\ntyped since');
 
-    // Removing the file that has the caption changes the draft. The new revision makes the composer reload
-    // it.
-    const [one] = composer.attached;
-    if (one !== undefined) composer.files.remove('ben', one);
+    // The new revision makes the composer reload the draft.
+    for (const file of composer.attached) composer.files.remove('ben', file);
     expect(composer.drafts.of('ben')).toBe('first\ntyped since');
     expect(composer.drafts.revision.value).toBe(1);
   });
