@@ -54,7 +54,7 @@ describe('dropping on the chat page (needs Chromium)', () => {
     await drop(paths);
     await page.locator('.attached li').first().waitFor();
     await ann.send('here');
-    await page.locator('.attached').waitFor({ state: 'detached' });
+    await page.locator('.attached').first().waitFor({ state: 'detached' });
   }
 
   const card = (name: string): Locator =>
