@@ -11,6 +11,8 @@ import type { ChatState } from './state/chat-state.ts';
 import type { Invitation } from './state/people.ts';
 import { NO_PASSWORD, type Hook } from './state/settings-and-hooks.ts';
 import type { AccountEvent } from './views/chat-views.ts';
+import type { AccountIndex } from './ids.ts';
+import type { SecondFactor } from './state/second-factors.ts';
 
 type BareEvent = Omit<AccountEvent, 'via' | 'operator'>;
 
@@ -108,8 +110,24 @@ function invitationEventOf(
   return { kind: 'invitation-created', name: account.name, details: { invitation: number } };
 }
 
+/** Null for a right code, which the login's event implies, and for a new account. */
+function factorEventOf(
+  state: ChatState,
+  account: AccountIndex,
+  after: SecondFactor | null,
+): BareEvent | null {
+  const name = state.accounts.get(account)?.name;
+  if (name === undefined) return null;
+
+  if (after === null) return { kind: 'factor-removed', name };
+  if (!state.secondFactors.has(account)) return { kind: 'factor-added', name };
+  return after.failures === 0 ? null : { kind: 'wrong-code', name, details: { failures: after.failures } };
+}
+
 function eventOfChange(state: ChatState, change: Change): BareEvent | null {
   if (change.kind === 'setInvitation') return invitationEventOf(state, change.invitation);
+  if (change.kind === 'setSecondFactor') return factorEventOf(state, change.factor.account, change.factor);
+  if (change.kind === 'dropSecondFactor') return factorEventOf(state, change.account, null);
   if (change.kind !== 'deleteAccount' && change.kind !== 'setPassword' && change.kind !== 'setPerson')
     return null;
 

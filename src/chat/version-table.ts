@@ -206,6 +206,10 @@ export const VERSIONS = [
     isReleased: false,
     features: [
       'crossedPosts', // A message says what its author had seen, and reads no more than that.
+      'secondFactors', // Codes from an authenticator app.
+      'loginLifetimes', // The setting `loginDays`.
+      'ssoForAll', // `sso require all`, and linking an account by its password.
+      'logoutsVoidLinks', // Whatever ends all logins of an account voids its emailed links too.
     ],
   },
 ] as const satisfies readonly Row[];

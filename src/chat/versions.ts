@@ -23,6 +23,7 @@ import {
   refuseIfReserveFull,
 } from './rules/limits.ts';
 import { isUnstoredFailure, maxOutstanding } from './rules/client-space.ts';
+import { checkSignIn } from './sign-in-check.ts';
 import { withinSpace } from './space-check.ts';
 import { hideRoomInRefusal } from './rules/rooms.ts';
 import type { ChatState } from './state/chat-state.ts';
@@ -58,7 +59,10 @@ export function rulesOfVersion(version: number): Rules {
     const rule = command.rules.find(({ sinceVersion }) => sinceVersion <= version)?.decide;
     if (rule === undefined) continue;
 
-    const checkedRule = version >= VERSION_WITH.whenFull ? checkSpace(rule) : rule;
+    // Only a command that needs no login can begin one.
+    const maySignIn = version >= VERSION_WITH.secondFactors && command.sender === 'anyone';
+    const guardedRule = maySignIn ? checkSignIns(rule) : rule;
+    const checkedRule = version >= VERSION_WITH.whenFull ? checkSpace(guardedRule) : guardedRule;
     const hidesRooms = version >= VERSION_WITH.hiddenRooms;
     const decide = withSenderChecks(command, hidesRooms ? hidePrivateRooms(checkedRule) : checkedRule);
     deciders.set(command.kind, rejectNewerFields(command, version, decide));
@@ -85,6 +89,12 @@ function rejectNewerFields({ extensions }: Command, version: number, decide: Dec
  * `withSenderChecks` passes that argument `as never`.
  */
 type AnyRule = Rule<'account' & 'anyone' & 'connection' & 'node', unknown>;
+
+/** Wraps a rule so that it logs nobody in without a second factor that is due. */
+const checkSignIns =
+  (rule: AnyRule): AnyRule =>
+  (state, caller, body, source) =>
+    checkSignIn(state, source, body as CommandBody, rule(state, caller, body, source));
 
 /** Wraps a rule so that it stores only what there is space for, under `whenFull=refuse`. */
 const checkSpace =

@@ -161,6 +161,10 @@ export function logoutReasonText(reason: string): string {
       return 'single sign-on has expired; sign in again on the web page';
     case 'signed-out':
       return 'the account signed this device out';
+    case 'too-old':
+      return 'the login has expired; log in again, or use an app password for a bot';
+    case 'second-factor':
+      return 'the account needs a second factor now';
     default:
       return `the cluster ended the session (${visibleText(reason)})`;
   }

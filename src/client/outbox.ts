@@ -35,13 +35,16 @@ export type LoginEffect =
   | { readonly kind: 'delete'; readonly id: string }
   | { readonly kind: 'none' };
 
+/** A prefix that adds the code of a second factor to a login. */
+const FACTOR_PREFIX = /^\s*(?:otp\s*|unenrol\s*|enrol\s*\|[^|]*)\|[^|]*\|/i;
+
 /**
  * Classifies a command. In the protocol, `1` and `register` create an account, and `5` deletes one. `0`,
- * `enter` (with a login code) and `vouch` (by single sign-on) log in.
+ * `enter` (with a login code) and `vouch` (by single sign-on) log in, and so does `link`.
  */
 export function loginEffect(line: string): LoginEffect {
   // The second field names the account. Only `register` has the new account's name in the third.
-  const [verb = '', account = '', name = ''] = line.split('|');
+  const [verb = '', account = '', name = ''] = line.replace(FACTOR_PREFIX, '').split('|');
   switch (verb.trim()) {
     case '1':
       return { kind: 'login', id: idOfName(account.trim()) };
@@ -51,6 +54,7 @@ export function loginEffect(line: string): LoginEffect {
     case 'enter':
       return { kind: 'login', id: account.trim() };
     case 'vouch':
+    case 'link':
       return { kind: 'login', id: '' };
     case '5':
       return { kind: 'delete', id: account.trim() };
@@ -71,7 +75,7 @@ export function changesLogin(line: string): boolean {
 
 /** Matches a line with a secret. A test compares this list with the commands that declare `holdsSecret`. */
 const WITH_SECRET =
-  /^\s*(?:0|1|admin\s*\|\s*invite(?:-team)?|app|enter|hello|hook|invitation|pass|password|push|register|sign-out|verify|vouch)\s*(?:\||$)/i;
+  /^\s*(?:0|1|admin\s*\|\s*invite(?:-team)?|app|enrol|enter|hello|hook|invitation|link|otp|pass|password|push|register|sign-out|unenrol|verify|vouch)\s*(?:\||$)/i;
 
 /**
  * Whether a command may contain a password, a secret code or a client ID. Such lines are left out where

@@ -19,6 +19,9 @@ import { ClusterFileSchema, NODE_ID_PATTERN, NodeSchema } from './cluster-schema
 import { settingsWithScope, valueIn, withValues, type DeclaredSetting } from './declared-settings.ts';
 import { FILE_ACCESS, FileAccessSchema } from './file-access.ts';
 import { LimitsSchema, wholeNumber } from './limits-schema.ts';
+import { LoginDaysSchema, SecondFactorSchema } from './login-settings.ts';
+import { LOGIN_DAYS } from '../chat/state/login-lifetime.ts';
+import { SECOND_FACTOR } from '../chat/state/second-factors.ts';
 
 /** Values by their key in the file, such as `strangers.httpProxies`. A missing setting has its default. */
 export type SharedValues = Readonly<Record<string, unknown>>;
@@ -51,8 +54,10 @@ export const SHARED_SCHEMAS: ReadonlyMap<string, z.ZodType> = new Map<string, z.
   // Only the replicated chat logic reads this setting, so it has no key in the file.
   ['invitationsPerUser', InvitationsPerUserSchema],
   [TEAM_NAME, TeamNameSchema],
-  // It has no key in the file either, so that no restore turns it off.
+  // These have no key in the file either, so that no restore turns them off.
   [FILE_ACCESS, FileAccessSchema],
+  [SECOND_FACTOR, SecondFactorSchema],
+  [LOGIN_DAYS, LoginDaysSchema],
   ...SHARED_IN_FILE.filter(({ group }) => group !== null).map(nameAndSchema),
 ]);
 

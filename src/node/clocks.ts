@@ -80,11 +80,16 @@ export class CommonClock {
    * far in the future.
    */
   nowMs(): number {
-    const now = Math.floor(this.#own.monotonicMs() + this.#offset());
+    const now = this.exactMs();
     const earliestMs = Math.max(this.#latestMs, this.#lastSentMs());
     const wasEarliestWrong = earliestMs - now > MAX_STALL_MS;
     this.#latestMs = wasEarliestWrong ? now : Math.max(earliestMs, now);
     return this.#latestMs;
+  }
+
+  /** The median itself. Unlike `nowMs`, it keeps no error from before the other clocks were known. */
+  exactMs(): number {
+    return Math.floor(this.#own.monotonicMs() + this.#offset());
   }
 
   /** How many clocks are known, this node's own included. */

@@ -326,7 +326,11 @@ export class Replication {
       views: this.machine,
       options,
       output: this.pipe,
-      clock: { nowMs: () => performance.now(), wallTimeMs: () => this.clock.nowMs() },
+      clock: {
+        nowMs: () => performance.now(),
+        wallTimeMs: () => this.clock.nowMs(),
+        exactWallTimeMs: () => this.clock.exactMs(),
+      },
       nodes: reachableNodes(nodes.map(memberAddresses), nodes),
       files,
       sso: this.ssoAndMail.logins,

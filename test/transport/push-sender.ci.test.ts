@@ -39,6 +39,7 @@ const subscription = (address = service.addressOf('phone')) => ({
   key: phone.key,
   auth: phone.auth,
   renewedMs: 0,
+  signIn: null,
 });
 const settings = () => ({ key: KEY, contact: 'mailto:ops@example.org', services: [service.name] });
 

@@ -103,6 +103,7 @@ import { expireSsoLogins, ssoLogin } from './logins/sso-login.ts';
 import { welcome } from './accounts/welcome.ts';
 import { who } from './people/who.ts';
 import { purgeStep } from './administration/purge-step.ts';
+import { expireLogins } from './logins/expire-logins.ts';
 
 /**
  * Everything that users and clients can send, in the order of `help`. Commands go through the log, and
@@ -216,6 +217,7 @@ const INTERNAL = [
   choosePassword,
   renewPassword,
   expireSsoLogins,
+  expireLogins,
   setMail,
   mailed,
   invitationEmail,

@@ -11,6 +11,8 @@ import { NO_PASSWORD } from '../state/settings-and-hooks.ts';
 import { VERSION_WITH } from '../version-table.ts';
 import { revokeInvitationsBy } from './invite.ts';
 import { defineOperatorCommand, withAccount } from './operator-command.ts';
+import { endLoginsWithoutFactor } from '../rules/end-logins.ts';
+import { factorPolicyOf } from '../state/second-factors.ts';
 
 /** Grants the role. Anybody can log in to an account without a password, so such an account is refused. */
 export const grantAdmin = defineOperatorCommand('grant-admin', {
@@ -28,7 +30,9 @@ export const grantAdmin = defineOperatorCommand('grant-admin', {
     const hasNoWayToLogIn = passwordHash === NO_PASSWORD && person.ssoIdentity === '';
     if (passwordHash === null || hasNoWayToLogIn) return refuse('has-no-credential', name);
 
-    return { changes: [{ kind: 'setPerson', person: { ...person, isAdministrator: true } }] };
+    const promoted = { ...person, isAdministrator: true };
+    const logouts = endLoginsWithoutFactor(state, factorPolicyOf(state), promoted);
+    return { changes: [{ kind: 'setPerson', person: promoted }, ...logouts] };
   }),
 
   method: 'POST',

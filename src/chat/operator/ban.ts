@@ -1,4 +1,3 @@
-import { endLogins } from '../rules/logins.ts';
 import { text } from '../schema/field.ts';
 import { revokeInvitationsFor } from '../state/invited-addresses.ts';
 import { VERSION_WITH } from '../version-table.ts';
@@ -10,6 +9,7 @@ import {
   listOwnedRooms,
   webhookReminder,
 } from './operator-command.ts';
+import { endLogins } from '../rules/end-logins.ts';
 
 /**
  * Bans an account, ends its logins, and revokes any role as an administrator. `note` is the reason, which the
@@ -34,7 +34,7 @@ export const ban = defineOperatorCommand('ban', {
         { kind: 'setPerson', person },
         ...revokedInvitations,
         ...revokeInvitationsFor(state, person),
-        ...endLogins(account, 'operator', null),
+        ...endLogins(state, account, 'operator', null),
       ],
       note,
     };

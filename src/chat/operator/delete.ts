@@ -1,7 +1,7 @@
 import { leaveSomeRooms } from '../rules/departures.ts';
-import { endLogins } from '../rules/logins.ts';
 import { text } from '../schema/field.ts';
 import { withAccount, defineOperatorCommand, listOwnedRooms, webhookReminder } from './operator-command.ts';
+import { endLogins } from '../rules/end-logins.ts';
 
 /** The part of the reply that `users delete --with-messages` omits. */
 export const MESSAGES_STAY = ' Recipients keep its messages.';
@@ -11,7 +11,7 @@ export const deletePerson = defineOperatorCommand('delete', {
   fields: { name: text },
   decide: withAccount((state, account, _command, { at }) => ({
     changes: [
-      ...endLogins(account, 'deleted', null),
+      ...endLogins(state, account, 'deleted', null),
       { kind: 'emptyMailbox', account: account.index },
       ...leaveSomeRooms(state, account),
       { kind: 'deleteAccount', account: account.index, by: at },

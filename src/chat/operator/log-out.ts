@@ -1,11 +1,11 @@
-import { endLogins } from '../rules/logins.ts';
 import { text } from '../schema/field.ts';
 import { withAccount, defineOperatorCommand } from './operator-command.ts';
+import { endLogins } from '../rules/end-logins.ts';
 
 /** The operator command that ends all logins of an account. */
 export const logOut = defineOperatorCommand('log-out', {
   fields: { name: text },
-  decide: withAccount((_state, account) => ({ changes: endLogins(account, 'operator', null) })),
+  decide: withAccount((state, account) => ({ changes: endLogins(state, account, 'operator', null) })),
 
   method: 'POST',
   path: '/people/:name/logout',

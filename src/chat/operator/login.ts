@@ -129,12 +129,27 @@ export const login = defineOperatorCommand('login', {
         '\nTo test it: npx --no conclave doctor',
 });
 
-/** Sets whether accounts that are linked to the provider may still log in with a password. */
+const REQUIREMENTS = [...STATES, 'all'] as const;
+
+const REQUIREMENT_REPLIES: Readonly<Record<(typeof REQUIREMENTS)[number], string>> = {
+  off: 'Linked accounts can log in with a password again.',
+  on:
+    'Linked accounts must use single sign-on or an app password. Current logins continue.' +
+    '\nTo end those of one account: npx --no conclave users logout NAME' +
+    '\nTo list the accounts that are not linked: npx --no conclave doctor',
+  all:
+    'All accounts must use single sign-on or an app password. Current logins continue.' +
+    '\nThe password of an account that is not linked only links it, on the web page.' +
+    '\nShut out: users whom the provider does not admit, accounts without a password, and bots and IRC clients without an app password. Invitations and password links no longer work.' +
+    '\nTo list the accounts that are not linked: npx --no conclave doctor',
+};
+
+/** Sets which accounts may not log in with a password: none, the linked ones (`on`), or all. */
 export const requireSso = defineOperatorCommand('require-sso', {
   sinceVersion: VERSION_WITH.requiredSso,
-  fields: { required: word(...STATES) },
+  fields: { required: word(...REQUIREMENTS) },
   decide(state, { required }) {
-    if (required === 'on' && !isOn(state, 'login')) return refuse('no-such-provider', '');
+    if (required !== 'off' && !isOn(state, 'login')) return refuse('no-such-provider', '');
 
     return {
       subject: required,
@@ -147,15 +162,16 @@ export const requireSso = defineOperatorCommand('require-sso', {
   usage: 'sso require <required>',
   help: 'refuse password logins for accounts that are linked to the provider',
   parameters: {
-    required: { ...oneOfWords(STATES, 'on: refuse them; off: allow them'), displayName: 'on-or-off' },
+    required: {
+      ...oneOfWords(
+        REQUIREMENTS,
+        'on: refuse them; off: allow them; all: refuse those of unlinked accounts too (version 11)',
+      ),
+      displayName: 'mode',
+    },
   },
   toFields: ({ required }) => ({ required }),
-  formatReply: (_done, { required }) =>
-    required === 'off'
-      ? 'Linked accounts can log in with a password again.'
-      : 'Linked accounts must use single sign-on or an app password. Current logins continue.' +
-        '\nTo end those of one account: npx --no conclave users logout NAME' +
-        '\nTo list the accounts that are not linked: npx --no conclave doctor',
+  formatReply: (_done, { required }) => REQUIREMENT_REPLIES[required],
 });
 
 /** An smtp or smtps URL that consists of a host and an optional port. */

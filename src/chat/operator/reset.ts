@@ -1,5 +1,4 @@
 import { DAY_MS } from '../../base/units.ts';
-import { endLogins } from '../rules/logins.ts';
 import { refuseHookBot } from '../rules/rooms.ts';
 import { flag, text, whole } from '../schema/field.ts';
 import { added } from '../schema/group.ts';
@@ -17,36 +16,64 @@ import {
   webhookReminder,
 } from './operator-command.ts';
 import { clampTime } from '../state/clamp-time.ts';
+import { endLogins } from '../rules/end-logins.ts';
+import { forgetFailures } from '../rules/second-factors.ts';
+import type { Change } from '../state/changes/change.ts';
 
 const ALL_REVOKED =
   'Nothing else opens the account. It now has no email address, link to single sign-on, or open invitation.';
 
 /**
  * Replaces an account's password with a one-time password that is valid for `forMs`, and ends the account's
- * logins. With `revokesAll`, that password becomes the only way into the account.
+ * logins. With `revokesAll`, that password becomes the only way into the account. It still needs the code
+ * of a second factor, unless either flag removes that.
  */
 export const reset = defineOperatorCommand('reset', {
-  fields: { name: text, passwordHash: text, forMs: whole, revokesAll: added(flag) },
-  decide: withAccount((state, account, { passwordHash, forMs, revokesAll = false }) => {
-    const botRefusal = refuseHookBot(state, account);
-    if (botRefusal !== null) return botRefusal;
+  fields: {
+    name: text,
+    passwordHash: text,
+    forMs: whole,
+    revokesAll: added(flag),
+    removesFactor: added(flag),
+  },
+  decide: withAccount(
+    (state, account, { passwordHash, forMs, revokesAll = false, removesFactor = false }) => {
+      const botRefusal = refuseHookBot(state, account);
+      if (botRefusal !== null) return botRefusal;
 
-    const stored = state.people.personOf(account.index);
-    const before = releasedFromSso(state, revokesAll ? withoutAddressAndLink(stored) : stored);
-    // The operator has verified the user, which counts as a fresh single sign-on.
-    const ssoLoginMs = before.ssoIdentity === '' ? 0 : state.atMs;
-    const person = { ...before, ssoLoginMs, oneTimePasswordUntilMs: clampTime(state, state.atMs + forMs) };
+      // After a break-in, the factor may be the intruder's.
+      const factor = state.secondFactors.get(account.index);
+      const dropsFactor = factor !== undefined && (removesFactor || revokesAll);
+      const factorChanges: Change[] = [];
+      if (dropsFactor) factorChanges.push({ kind: 'dropSecondFactor', account: account.index });
+      else if (factor !== undefined) factorChanges.push(forgetFailures(factor));
 
-    return {
-      changes: [
-        { kind: 'setPassword', account: account.index, passwordHash },
-        { kind: 'setPerson', person },
-        ...endLogins(account, 'operator', null),
-        ...(revokesAll ? revokeInvitationsBy(state, account.index) : []),
-      ],
-      note: revokesAll ? '--revoke-all' : '',
-    };
-  }),
+      const stored = state.people.personOf(account.index);
+      const hasLostFactor = removesFactor && (dropsFactor || stored.hasLostFactor);
+      const before = releasedFromSso(state, revokesAll ? withoutAddressAndLink(stored) : stored);
+      // The operator has verified the user, which counts as a fresh single sign-on.
+      const ssoLoginMs = before.ssoIdentity === '' ? 0 : state.atMs;
+      const person = {
+        ...before,
+        ssoLoginMs,
+        hasLostFactor,
+        oneTimePasswordUntilMs: clampTime(state, state.atMs + forMs),
+      };
+
+      return {
+        changes: [
+          { kind: 'setPassword', account: account.index, passwordHash },
+          { kind: 'setPerson', person },
+          ...factorChanges,
+          ...endLogins(state, account, 'operator', null),
+          ...(revokesAll ? revokeInvitationsBy(state, account.index) : []),
+        ],
+        note: [...(revokesAll ? ['--revoke-all'] : []), ...(dropsFactor ? ['--remove-factor'] : [])].join(
+          ' ',
+        ),
+      };
+    },
+  ),
 
   method: 'POST',
   path: '/people/:name/password',
@@ -58,13 +85,18 @@ export const reset = defineOperatorCommand('reset', {
       ...optionalFlag('after a break-in: also remove the email address and the link to single sign-on'),
       sinceVersion: VERSION_WITH.ssoUnlinking,
     },
+    removeFactor: {
+      ...optionalFlag('after the loss of a phone: also remove the second factor'),
+      sinceVersion: VERSION_WITH.secondFactors,
+    },
   },
   secret: 'password',
-  toFields: ({ name, days, revokeAll }, passwordHash) => ({
+  toFields: ({ name, days, revokeAll, removeFactor }, passwordHash) => ({
     name,
     passwordHash,
     forMs: days * DAY_MS,
     ...(revokeAll && { revokesAll: true }),
+    ...(removeFactor && { removesFactor: true }),
   }),
   formatReply: ({ subject, secret, webhooks }, { days, revokeAll }) =>
     `${subject} is logged out everywhere. ${passwordInstructions(subject, secret, days)}` +

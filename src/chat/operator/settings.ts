@@ -12,6 +12,10 @@ import {
 import { defineOperatorCommand } from './operator-command.ts';
 import { operatorResult } from '../state/result.ts';
 import { VERSION_WITH } from '../version-table.ts';
+import { endLoginsWithoutFactor } from '../rules/end-logins.ts';
+import type { ChatState } from '../state/chat-state.ts';
+import { LIFETIME_START, LOGIN_DAYS, loginDaysIn, loginDaysOf } from '../state/login-lifetime.ts';
+import { SECOND_FACTOR, factorPolicyIn, factorPolicyOf } from '../state/second-factors.ts';
 
 /** The longest note for the audit log, in characters. */
 const MAX_NOTE_LENGTH = 500;
@@ -58,7 +62,7 @@ export const settings = defineOperatorCommand('settings', {
       subject: 'cluster',
       count: values.length,
       note: Array.from(note).slice(0, MAX_NOTE_LENGTH).join(''),
-      changes: values.map(sharedSettingChange),
+      changes: [...values.map(sharedSettingChange), ...effectsOnLogins(state, updated)],
     };
   },
 
@@ -70,3 +74,19 @@ export const settings = defineOperatorCommand('settings', {
   toFields: () => ({ values: [] }),
   formatReply: () => '',
 });
+
+/** The changes to existing logins that these new shared settings cause. */
+function effectsOnLogins(state: ChatState, updated: ReadonlyMap<string, string>): readonly Change[] {
+  if (state.rules < VERSION_WITH.secondFactors) return [];
+  const changes: Change[] = [];
+
+  if (loginDaysOf(state) === 0 && loginDaysIn(updated.get(LOGIN_DAYS)) > 0)
+    changes.push({ kind: 'setSetting', setting: { name: LIFETIME_START, value: `${state.atMs}` } });
+
+  // This takes no batches, because a login that was left could create an app password in between.
+  const policy = factorPolicyIn(updated.get(SECOND_FACTOR));
+  if (policy === 'optional' || policy === factorPolicyOf(state)) return changes;
+  for (const { index } of [...state.accounts.values()].sort((a, b) => a.index - b.index))
+    changes.push(...endLoginsWithoutFactor(state, policy, state.people.personOf(index)));
+  return changes;
+}

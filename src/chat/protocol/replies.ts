@@ -341,6 +341,8 @@ const LOGOUT_TEXTS: Readonly<Record<LogoutReason, string>> = {
   operator: 'an operator has ended your login',
   lapsed: 'sign in with your company again, the last time is too long ago',
   'signed-out': 'your account has signed this device out',
+  'too-old': 'this login has expired, sign in again',
+  'second-factor': 'your account needs a second factor now',
 };
 
 /**

@@ -22,6 +22,7 @@ import { isFault, commandWordOf, firstField, type Fault, type LineReader } from 
 import { refusalText } from '../text/refusals.ts';
 import { quoteInput } from '../text/visible-text.ts';
 import type { Reply } from './replies.ts';
+import { SIGN_IN_FORMS } from './sign-in-forms.ts';
 
 /** A query (a read-only request) about conversations. */
 export type ConversationQuery = Exclude<ParsedQuery, { readonly kind: 'list' }>;
@@ -128,6 +129,7 @@ const PARSERS: ReadonlyMap<string, Parser> = new Map([
       },
     ];
   }),
+  ...Object.entries(SIGN_IN_FORMS),
 ]);
 
 /** The words of the commands that may follow the prefix `seen`. */

@@ -1,6 +1,6 @@
 /*
- * The rules for logins: logging in, app passwords, the password check ("proof"), logging out, and the
- * eviction of old clients.
+ * The rules for logins: logging in, app passwords, the password check ("proof"), and the eviction of old
+ * clients. `end-logins.ts` ends logins.
  *
  * A "client" has identified itself with `hello`, and keeps its login across connections. A "device" is a
  * client that receives all its account's conversations. An account has any number of device logins, and at
@@ -11,16 +11,18 @@
 import { NO_MESSAGE, accountIndex, type AccountIndex, type ClientKey } from '../ids.ts';
 import type { Change } from '../state/changes/change.ts';
 import type { ChatState } from '../state/chat-state.ts';
-import { sameConnection, type Account, type LoggedOutBecause, type Session } from '../state/records.ts';
+import type { Account } from '../state/records.ts';
 import { wallTimeNow } from '../state/conversation-tables.ts';
 import { refuse, type Decision, type CommandSource } from './command.ts';
 import { UnreadableBytesError } from '../bytes/byte-reader.ts';
 import type { Codec } from '../schema/field.ts';
 import { basic } from '../schema/layout.ts';
-import { nameKey, type Person } from '../state/people.ts';
-import { isSsoExpired, providerOf } from '../state/login-and-mail.ts';
+import type { Person } from '../state/people.ts';
+import { isSsoExpired, isSsoRequired, isSsoRequiredOfAll, providerOf } from '../state/login-and-mail.ts';
 import { oldestClients } from '../state/presence.ts';
 import { maxClientsOfAccount, maxUnboundClients } from './client-space.ts';
+import { factorPolicyOf } from '../state/second-factors.ts';
+import type { SignIn } from '../state/sign-ins.ts';
 
 /**
  * The changes that log the connection, or its client, in as this account, which may be about to be created.
@@ -82,6 +84,25 @@ export function refuseIfLockedOut(
   return null;
 }
 
+/** Operators can require single sign-on. Users who are linked to the provider then can't use a password. */
+export function refuseIfSsoRequired(state: ChatState, person: Person): Decision<never> | null {
+  // `refuseIfLockedOut` has more useful refusals for these two cases.
+  if (person.ban !== null || person.oneTimePasswordUntilMs !== null) return null;
+
+  const isLinked = person.ssoIdentity !== '';
+  return isLinked && isSsoRequired(state) ? refuse('sso-required', providerOf(state)?.name ?? '') : null;
+}
+
+/** The refusal of an unlinked account's password under `sso require all`; otherwise null. */
+export const refuseUnlinkedPassword = (state: ChatState): Decision<never> | null =>
+  isSsoRequiredOfAll(state) ? refuse('must-link', providerOf(state)?.name ?? '') : null;
+
+/** The refusal of an account without a password, if all accounts need more than one; otherwise null. */
+export function refuseOpenAccount(state: ChatState): Decision<never> | null {
+  if (isSsoRequiredOfAll(state)) return refuse('sso-only', providerOf(state)?.name ?? '');
+  return factorPolicyOf(state) === 'all' ? refuse('needs-password', '') : null;
+}
+
 /**
  * The change that stores the time of a login, and revokes the user's one-time login code. The user is back,
  * so messages that they miss later may be emailed again (`mailedUpTo`).
@@ -125,17 +146,14 @@ export const mayUse = (
 ): boolean => account.passwordHash === null || source.login === account.index;
 
 /**
- * The refusal if the account has no password and is banned; otherwise null. A ban is normally enforced at
- * login, but such an account can be used without one.
+ * The refusal if the account has no password, and a ban or a setting shuts it out; otherwise null. Those are
+ * normally enforced at login, but such an account can be used without one.
  */
-export function refuseIfBannedWithoutPassword(
-  state: ChatState,
-  account: Readonly<Account>,
-): Decision<never> | null {
+export function refuseIfOpenAndShutOut(state: ChatState, account: Readonly<Account>): Decision<never> | null {
   if (account.passwordHash !== null) return null;
 
   const { ban } = state.people.personOf(account.index);
-  return ban === null ? null : refuse('banned', ban);
+  return ban === null ? refuseOpenAccount(state) : refuse('banned', ban);
 }
 
 /** The name of the app password with which the caller logged in; '' if none. */
@@ -162,32 +180,9 @@ export function recordAppPassword(
 export const refuseIfAppPassword = (source: CommandSource): Decision<never> | null =>
   appPasswordOf(source) === '' ? null : refuse('only-logs-in', appPasswordOf(source));
 
-/** Revokes an app password, and ends the logins that used it. */
-export function revokeAppPassword(
-  state: ChatState,
-  { index, session, devices }: Readonly<Account>,
-  name: string,
-): readonly Change[] {
-  const changes: Change[] = [{ kind: 'dropAppPassword', account: index, name }];
-
-  // End the session if it used this password, and likewise each device login.
-  if (session !== null && usesAppPassword(holderOf(state, session), name))
-    changes.push({ kind: 'endSession', account: index, because: 'password' });
-  const appDevices = devices.filter((client) => usesAppPassword(state.clients.get(client), name));
-  for (const client of appDevices) changes.push({ kind: 'endDeviceLogin', client, because: 'password' });
-  return changes;
-}
-
-/** A client or connection. `app` names the app password with which it logged in; '' if none. */
-interface LoginHolder {
-  readonly app: string;
-}
-
-const holderOf = (state: ChatState, session: Session): LoginHolder | undefined =>
-  session.kind === 'client' ? state.clients.get(session.client) : state.connection(session.at);
-
-const usesAppPassword = (login: LoginHolder | undefined, name: string): boolean =>
-  nameKey(login?.app ?? '') === nameKey(name);
+/** The sign-in from which the caller's login comes. */
+export const signInOf = ({ client, connection }: CommandSource): SignIn | null =>
+  (client ?? connection)?.signIn ?? null;
 
 /**
  * The result of a node's password check. The node checks against its own replica before it submits the
@@ -250,51 +245,6 @@ export function checkProof(
   if (!isCurrent) return 'not-checked';
   return proof.passwordMatches ? 'proven' : 'refused';
 }
-
-/**
- * The changes that end an account's logins, except the one that sent the command and those of the `spared`
- * clients. They also revoke its login code, app passwords and push subscriptions.
- */
-export function endLogins(
-  { index, session, devices }: Readonly<Account>,
-  reason: LoggedOutBecause,
-  except: CommandSource | null,
-  spared: readonly ClientKey[] = [],
-): readonly Change[] {
-  const changes: Change[] = [
-    { kind: 'dropLoginCode', account: index },
-    { kind: 'dropAppPasswords', account: index },
-    { kind: 'dropSubscriptions', account: index },
-  ];
-
-  const isSendersSession = session !== null && except !== null && belongsTo(session, except);
-  const isSparedSession = session?.kind === 'client' && spared.includes(session.client);
-  if (session !== null && !isSendersSession && !isSparedSession)
-    changes.push({ kind: 'endSession', account: index, because: reason });
-
-  for (const client of devices)
-    if (client !== except?.client?.key && !spared.includes(client))
-      changes.push({ kind: 'endDeviceLogin', client, because: reason });
-  return changes;
-}
-
-/**
- * The changes that end the account's logins and push subscriptions, but keep its credentials. Empty if there
- * is nothing to end.
- */
-export function logOut(
-  { subscriptionsOf }: ChatState,
-  { index, session, devices }: Readonly<Account>,
-  reason: LoggedOutBecause,
-): readonly Change[] {
-  const changes: Change[] = devices.map((client) => ({ kind: 'endDeviceLogin', client, because: reason }));
-  if (session !== null) changes.push({ kind: 'endSession', account: index, because: reason });
-  if (subscriptionsOf.count(index) > 0) changes.push({ kind: 'dropSubscriptions', account: index });
-  return changes;
-}
-
-const belongsTo = (session: Session, { client, at }: CommandSource): boolean =>
-  session.kind === 'client' ? session.client === client?.key : sameConnection(session.at, at);
 
 /*
  * The number of clients is limited, both per account and for clients without an account. The oldest are

@@ -72,6 +72,7 @@ import { refusesWhenFull } from './when-full.ts';
 import type { ColdStore } from '../../base/cold-store.ts';
 import { asBytes } from '../bytes/byte-writer.ts';
 import { VERSION_WITH } from '../version-table.ts';
+import { SecondFactor } from './second-factors.ts';
 
 /** The limits before the cluster is created, which allow nothing. */
 const NO_LIMITS: ChatLimits = {
@@ -163,6 +164,7 @@ export class ChatState {
   /** App passwords. */
   readonly apps = this.tables.of(AppPassword, appKey);
   readonly appsOf = this.apps.indexedByOwner((it) => it.account);
+  readonly secondFactors = this.tables.ownedByAccount(SecondFactor);
   readonly activityMarks = this.tables.ownedByAccount(ActivityMarks);
   readonly pictures = this.tables.ownedByAccount(Picture);
   readonly picturesByFile = this.pictures.indexedBy((it) => it.file.id);

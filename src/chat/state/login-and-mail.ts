@@ -72,7 +72,7 @@ export const isOn = ({ settings }: WithSettings, service: Service): boolean =>
 export const providerOf = (state: WithSettings): Provider | null =>
   isOn(state, 'login') ? configOf(state, 'login') : null;
 
-/** The name of the setting that is `on` if accounts with a single sign-on identity may use no password. */
+/** The name of the setting that `sso require` sets to `off`, `on` or `all`. */
 export const SSO_REQUIRED = 'login.required';
 
 /**
@@ -80,7 +80,11 @@ export const SSO_REQUIRED = 'login.required';
  * off, because those accounts could then not log in at all.
  */
 export const isSsoRequired = (state: WithSettings): boolean =>
-  state.settings.get(SSO_REQUIRED)?.value === 'on' && isOn(state, 'login');
+  (state.settings.get(SSO_REQUIRED)?.value ?? 'off') !== 'off' && isOn(state, 'login');
+
+/** Whether that also holds for the accounts without such an identity. */
+export const isSsoRequiredOfAll = (state: WithSettings): boolean =>
+  state.settings.get(SSO_REQUIRED)?.value === 'all' && isOn(state, 'login');
 
 /** The mail server's configuration; null if email is off. */
 export const mailServerOf = (state: WithSettings): MailServer | null =>

@@ -33,6 +33,7 @@ import { copyIntoLarger } from '../../base/memory.ts';
 import type { ChatState } from './chat-state.ts';
 import { slackIdOf } from './origins.ts';
 import type { Account } from './records.ts';
+import { storedSignIn } from './sign-ins.ts';
 
 const loginCodeFields = group('loginCode', {
   /** A digest of the login code, computed like that of an invitation code. */
@@ -142,6 +143,13 @@ export const Person = record(
     usedInvitation: addedWithDefault(0, whole),
     /** The checksum of that invitation's address (`invited-addresses.ts`); 0 unless it was for one person. */
     invitedAs: addedWithDefault(0, whole),
+    /** The sign-in that `loginCode` passes on. It means nothing without that. */
+    loginCodeSignIn: storedSignIn,
+    /**
+     * Set from an operator's removal of the second factor until the next enrolment or reset. Meanwhile the
+     * email address opens nothing, because the lost phone may read the user's mail.
+     */
+    hasLostFactor: addedWithDefault(false, flag),
   },
 );
 

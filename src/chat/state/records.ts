@@ -82,12 +82,25 @@ import { RecordTable } from './containers/copy-on-write.ts';
 import { chatResult, type ChatResult } from './result.ts';
 import { FactDigest, type Fact } from '../schema/state-hash.ts';
 import type { BytesInPlace } from '../bytes/byte-writer.ts';
+import { storedSignIn } from './sign-ins.ts';
 
 /** Tells a `RecordTable` whether a snapshot may still read the record, so that a change needs a copy. */
 export const version = derived(() => 0);
 
-/** Why a login was ended. `lapsed` means that the single sign-on expired, and `signed-out` is `sign-out`. */
-const loggedOutBecause = wordOrNone('elsewhere', 'deleted', 'password', 'operator', 'lapsed', 'signed-out');
+/**
+ * Why a login was ended. `lapsed` means that the single sign-on expired, `signed-out` is `sign-out`, and
+ * `too-old` is `loginDays`.
+ */
+const loggedOutBecause = wordOrNone(
+  'elsewhere',
+  'deleted',
+  'password',
+  'operator',
+  'lapsed',
+  'signed-out',
+  'too-old',
+  'second-factor',
+);
 export type LoggedOutBecause = ValueOf<typeof loggedOutBecause>;
 
 const connectionRef = group('connectionRef', { node, number: connectionNumber });
@@ -192,9 +205,10 @@ export const Connection = record(
     ),
     /** The app password that it logged in with; empty: none. */
     app: addedWithDefault('', text),
+    signIn: storedSignIn,
   },
   // The order in which the fields are hashed.
-  ['ref', 'account', 'loggedOutBecause', 'clientStatus', 'app'],
+  ['ref', 'account', 'loggedOutBecause', 'clientStatus', 'app', 'signIn'],
 );
 
 /**
@@ -276,9 +290,10 @@ export const Client = record(
     ),
     /** The app password that it logged in with; empty: none. */
     app: addedWithDefault('', text),
+    signIn: storedSignIn,
   },
   // The order in which the fields are hashed.
-  ['key', 'floor', 'lastUse', 'boundTo', 'account', 'loggedOutBecause', 'connection', 'app'],
+  ['key', 'floor', 'lastUse', 'boundTo', 'account', 'loggedOutBecause', 'connection', 'app', 'signIn'],
 );
 
 /** A node's part of the state. */

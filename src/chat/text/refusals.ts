@@ -254,6 +254,34 @@ export const REFUSALS = {
   'awaits-link': ['denied', 'you may have an account already: ask an operator to set its email address'],
   /** `subject`: the accounts. Only operators get this refusal. */
   'several-accounts': ['conflict', '{limit} accounts have had this name, so choose one: {subject}'],
+  'code-needed': [
+    'denied',
+    'this account needs a code from its authenticator app, as in otp|CODE|0|id|password; IRC clients and bots need an app password',
+  ],
+  'wrong-code': ['denied', 'this code is wrong: enter the one that your authenticator app shows now'],
+  'code-used': ['denied', 'this code was used already: wait for the next one'],
+  'codes-delayed': ['denied', 'too many wrong codes were entered for this account: try again in {limit} s'],
+  'must-enrol': [
+    'denied',
+    'the account {subject} needs a second factor: set it up on the web page; IRC clients and bots then need an app password',
+  ],
+  'has-factor': ['denied', 'this account has a second factor already: sign in with its code'],
+  'factor-required': ['denied', 'this account must keep its second factor: ask an operator to replace it'],
+  'lost-factor': [
+    'denied',
+    'an operator has removed the second factor of this account: sign in with its password, and set up a new one',
+  ],
+  'needs-password': ['denied', 'this needs an account with a password: choose one, or ask an operator'],
+  /** `subject`: the provider's display name, here and in the next one. */
+  'must-link': [
+    'denied',
+    'this password only links its account to {subject}: enter it on the web page; other clients then need an app password',
+  ],
+  'sso-only': ['denied', 'everybody here must sign in with {subject} on the web page'],
+  'sign-in-again': [
+    'denied',
+    'an app password needs a sign-in within the last {limit} minutes: sign in again',
+  ],
 } as const satisfies Readonly<Record<string, readonly [ReplyCode, string, string?]>>;
 
 export type Refusal = keyof typeof REFUSALS;

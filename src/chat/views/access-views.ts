@@ -1,4 +1,4 @@
-/* Read-only access to what lets people into the chat and into an account, for the replies to operators. */
+/* Read-only access to what lets people into the chat and into an account. */
 
 import type { Pausing } from '../../base/cold-store.ts';
 import { DAY_MS } from '../../base/units.ts';
@@ -7,12 +7,22 @@ import { Turn } from '../state/budgets.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { clampTime } from '../state/clamp-time.ts';
 import { invitationsSentTo, isBannedInvitee } from '../state/invited-addresses.ts';
-import { configOf, isOn, type Provider } from '../state/login-and-mail.ts';
+import { configOf, isOn, isSsoRequiredOfAll, type Provider } from '../state/login-and-mail.ts';
 import { accountWithId, type Invitation, type Person } from '../state/people.ts';
 import { pushServices } from '../state/settings-and-hooks.ts';
 import { formerIssuerOf, isFoundByAddress, isLinked, linkCount, pastIssuers } from '../state/sso-links.ts';
 import { idOfName } from '../text/account-ids.ts';
 import type { ExpiredAccount, ExpiredAccounts } from '../text/expired-accounts.ts';
+import type { Decision } from '../rules/command.ts';
+import { endOldLogins } from '../rules/end-logins.ts';
+import {
+  refuseIfLockedOut,
+  refuseIfSsoRequired,
+  refuseOpenAccount,
+  refuseUnlinkedPassword,
+} from '../rules/logins.ts';
+import { refuseWithoutCode } from '../rules/second-factors.ts';
+import { loginDaysOf } from '../state/login-lifetime.ts';
 
 const MAX_NAMED = 100;
 const MAX_WITHOUT_PASSWORD = 10;
@@ -45,6 +55,34 @@ export class AccessViews {
   /** The push services that an operator has allowed. */
   get pushServices(): readonly string[] {
     return pushServices(this.#state);
+  }
+
+  get isSsoRequiredOfAll(): boolean {
+    return isSsoRequiredOfAll(this.#state);
+  }
+
+  /** 0 if logins have no lifetime. */
+  get loginDays(): number {
+    return loginDaysOf(this.#state);
+  }
+
+  /** Whether a login or a push subscription has outlasted `loginDays`, by the node's clock. */
+  hasOldLogins(wallTimeMs: number): boolean {
+    return endOldLogins(this.#state, this.#clusterTimeAt(wallTimeMs)).length > 0;
+  }
+
+  /** The refusal of the account's right password, if an app password would still log in; otherwise null. */
+  refusalOfPassword(index: AccountIndex): Decision<never>['result'] | null {
+    const state = this.#state;
+    const account = state.accounts.get(index);
+    if (account === undefined || refuseIfLockedOut(state, account) !== null) return null;
+    if (account.passwordHash === null) return refuseOpenAccount(state)?.result ?? null;
+
+    const refusal =
+      refuseIfSsoRequired(state, state.people.personOf(index)) ??
+      refuseUnlinkedPassword(state) ??
+      refuseWithoutCode(state, index, account.name);
+    return refusal?.result ?? null;
   }
 
   isLinked(person: Person): boolean {
@@ -110,10 +148,13 @@ export class AccessViews {
    * @param wallTimeMs the node's clock. Without it, "now" is the last command, which is old in an idle chat.
    */
   expiredAccounts(wallTimeMs = -Infinity): Pausing<ExpiredAccounts> {
+    return this.#lastSignedOn(-Infinity, this.#clusterTimeAt(wallTimeMs) - this.#validMs);
+  }
+
+  #clusterTimeAt(wallTimeMs: number): number {
     const { atMs, conversations } = this.#state;
     const isWallTimeKnown = conversations.clocks.size > 0;
-    const nowMs = isWallTimeKnown ? Math.max(atMs, wallTimeMs - conversations.offsetMs) : atMs;
-    return this.#lastSignedOn(-Infinity, nowMs - this.#validMs);
+    return isWallTimeKnown ? Math.max(atMs, wallTimeMs - conversations.offsetMs) : atMs;
   }
 
   /** The unbanned accounts that are open, but would have expired if a sign-on lasted only this long. */

@@ -19,6 +19,7 @@ import type { InFlightEntry } from '../state/containers/message-lists.ts';
 import { currentClient } from '../state/presence.ts';
 import { messagesInFlight, type InFlight } from './message-reader.ts';
 import type { Greeting } from './pings.ts';
+import { deadlineOfClient } from '../state/login-lifetime.ts';
 
 /** The entry point to all read-only views of the chat state. */
 export interface ChatViews {
@@ -145,6 +146,11 @@ export class ConnectionView {
     return account === undefined ? null : { index: account.index, name: account.name };
   }
 
+  /** The cluster time at which `loginDays` ends its login. It can be infinite. */
+  get loginDeadlineMs(): number {
+    return deadlineOfClient(this.#state, currentClient(this.#state, this.#connection));
+  }
+
   /** The account whose mailbox the client read with the command of this number, if its result is stored. */
   mailboxReadBy(commandNumber: number): AccountIndex | undefined {
     return currentClient(this.#state, this.#connection)?.held.get(commandNumber)?.account;
@@ -192,6 +198,9 @@ export interface AccountEvent {
     | 'app-password-revoked'
     | 'password-changed'
     | 'password-removed'
+    | 'factor-added'
+    | 'factor-removed'
+    | 'wrong-code'
     | 'email-changed'
     | 'email-removed'
     | 'account-deleted'
@@ -207,7 +216,8 @@ export interface AccountEvent {
   readonly details?:
     | { readonly webhook: string; readonly room: string }
     | { readonly invitation: number }
-    | { readonly app: string };
+    | { readonly app: string }
+    | { readonly failures: number };
 }
 
 /** Watches the commands of one run of a node. Those of earlier runs, which a start replays, are left out. */

@@ -557,8 +557,8 @@ export class ConversationViews {
     return this.#state.accounts.get(account)?.name ?? null;
   }
 
-  privateProfile(account: AccountIndex): PrivateProfile {
-    return privateProfile(this.#state, account);
+  privateProfile(account: AccountIndex, loginDeadlineMs?: number): PrivateProfile {
+    return privateProfile(this.#state, account, loginDeadlineMs);
   }
 
   isOnline(account: AccountIndex): boolean {

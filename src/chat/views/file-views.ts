@@ -18,6 +18,7 @@ import { signingKeyOf } from '../state/signing-keys.ts';
 import { VERSION_WITH } from '../version-table.ts';
 import { creatorOf } from './hook-view.ts';
 import { SpaceRefusals } from './space-refusals.ts';
+import { deadlineOfClient } from '../state/login-lifetime.ts';
 
 /**
  * Read-only access to the metadata of files. Their bytes are on the node's disk. A file's ID opens it for
@@ -119,16 +120,17 @@ export class FileViews {
 
   /** The clients that are logged in to the account. */
   loggedInClients(account: number): readonly ClientKey[] {
-    const { accounts, people } = this.#state;
+    const { accounts, people, clients, atMs } = this.#state;
     const found = accounts.get(accountIndex(account));
     if (found === undefined) return [];
 
-    // The leader ends expired logins only once an hour.
+    // The leader ends expired logins only at intervals.
     const person = people.personOf(found.index);
     if (person.ban !== null || isSsoExpired(this.#state, person)) return [];
 
     const { session, devices } = found;
-    return session?.kind === 'client' ? [session.client, ...devices] : devices;
+    const keys = session?.kind === 'client' ? [session.client, ...devices] : devices;
+    return keys.filter((key) => deadlineOfClient(this.#state, clients.get(key)) > atMs);
   }
 
   /** Whether the file's message is in a room that has lost its last member, and is kept for operators. */

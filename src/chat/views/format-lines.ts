@@ -281,6 +281,9 @@ function profileForProgram(profile: PublicProfile, own: PrivateProfile): string 
     fields.push(`company=${isoTime(ssoLoginMs)}`, `lapses=${isoTime(loginsExpireMs)}`);
   if (own.awaitsLink === true) fields.push('linked=no');
   if (password !== 'own') fields.push('password=none');
+  if (own.hasFactor === true) fields.push('factor=on');
+  if (own.isFactorRequired === true) fields.push('factor-required=yes');
+  if (own.loginEndsMs !== undefined) fields.push(`ends=${isoTime(own.loginEndsMs)}`);
 
   return `${name}|${fields.join(';')}|${[displayName, status, away].map(singleLineText).join('|')}`;
 }
@@ -302,6 +305,7 @@ function profileForPerson(profile: PublicProfile, own: PrivateProfile): string {
   if (quietHours !== '') details.push(`quiet hours ${quietHours}`);
   if (quietUntilMs !== 0) details.push(`notified of nothing until ${isoTime(quietUntilMs)}`);
   if (mail !== '') details.push(`mail goes to ${mail}`);
+  if (own.hasFactor === true) details.push('second factor');
   if (loginsExpireMs !== 0) details.push(`logged in until ${isoTime(loginsExpireMs)}`);
 
   const words = [withDisplayName(name, displayName), ...details.map(singleLineText)];

@@ -36,6 +36,7 @@ import { hookView, type HookView } from './hook-view.ts';
 import { MessageReader } from './message-reader.ts';
 import { roomTitleFor } from './room-views.ts';
 import { Subscribers, pushCandidates, pushSource, type PushSource } from './push-subscribers.ts';
+import { isTooOld } from '../state/login-lifetime.ts';
 
 /** Read-only access to the current state, for serving webhooks and sending push notifications. */
 export class IntegrationViews {
@@ -128,7 +129,7 @@ export class IntegrationViews {
   }
 
   subscriptions(account: AccountIndex): readonly Subscription[] {
-    return this.#state.subscriptionsOf.of(account);
+    return this.#state.subscriptionsOf.of(account).filter(({ signIn }) => !isTooOld(this.#state, signIn));
   }
 }
 

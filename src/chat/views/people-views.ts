@@ -5,7 +5,6 @@
  */
 
 import type { Pausing } from '../../base/cold-store.ts';
-import { logOut } from '../rules/logins.ts';
 import {
   NO_MESSAGE,
   accountIndex,
@@ -62,6 +61,9 @@ import {
 import { findAbandonedRoom } from '../rules/abandoned-rooms.ts';
 import { previewDeletion, type DeletionPreview, type PreviewQuery } from './deletion-preview.ts';
 import { isImposedBy } from '../rules/full-purges.ts';
+import { logOut } from '../rules/end-logins.ts';
+import { clampTime } from '../state/clamp-time.ts';
+import { isFactorRequired } from '../state/second-factors.ts';
 
 /** A webhook, for an operator. */
 export interface WebhookSummary extends HookSummary {
@@ -130,6 +132,7 @@ export interface PersonSummary extends Person {
   readonly logins: number;
   /** `to-choose` means that the account has a one-time password, and must choose its own. */
   readonly password: 'none' | 'own' | 'to-choose';
+  readonly hasFactor: boolean;
   /** `ssoLoginMs` as a wall-clock time; 0 if the account does not use single sign-on. */
   readonly ssoLoginWallMs: number;
   /** How many webhooks the user created in the last hour that had any; undefined if none is recorded. */
@@ -447,6 +450,7 @@ export class PeopleViews {
       isOnline: presence.online.has(index),
       logins: devices.length + (session === null ? 0 : 1),
       password,
+      hasFactor: this.#state.secondFactors.has(index),
       ssoLoginWallMs: person.ssoIdentity === '' ? 0 : toWallTime(this.#state, person.ssoLoginMs),
       newWebhooks: this.#state.newWebhooks.get(index)?.count,
       kept: mailbox.size + outstanding,
@@ -513,9 +517,17 @@ export interface PrivateProfile {
   readonly awaitsLink?: true;
   /** `none` means that the account logs in only by single sign-on. */
   readonly password: 'own' | 'none';
+  readonly hasFactor?: true;
+  readonly isFactorRequired?: true;
+  /** When `loginDays` ends the caller's own login, if it does. */
+  readonly loginEndsMs?: number;
 }
 
-export function privateProfile(state: ChatState, account: AccountIndex): PrivateProfile {
+export function privateProfile(
+  state: ChatState,
+  account: AccountIndex,
+  loginDeadlineMs = Infinity,
+): PrivateProfile {
   const person = state.people.personOf(account);
   const nowMs = wallTimeNow(state);
   const untilMs = loginUntilMs(state, person);
@@ -527,6 +539,11 @@ export function privateProfile(state: ChatState, account: AccountIndex): Private
     loginsExpireMs: untilMs === null ? 0 : toWallTime(state, untilMs),
     ...(awaitsLink(state, person) && { awaitsLink: true }),
     password: state.accounts.get(account)?.passwordHash === NO_PASSWORD ? 'none' : 'own',
+    ...(state.secondFactors.has(account) && { hasFactor: true }),
+    ...(isFactorRequired(state, account) && { isFactorRequired: true }),
+    ...(loginDeadlineMs !== Infinity && {
+      loginEndsMs: clampTime(state, toWallTime(state, loginDeadlineMs)),
+    }),
   };
 }
 

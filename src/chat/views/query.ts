@@ -22,6 +22,8 @@ export interface QueryContext {
   readonly account: AccountIndex;
   /** The name of the app password with which the caller logged in, if any. */
   readonly appPassword?: string;
+  /** The cluster time at which the caller's login ends. */
+  readonly loginDeadlineMs?: number;
   /** The conversations that the query covers. The default is the account's own. */
   readonly scope?: ReadScope;
   /** Programs get `|`-separated fields, and people get readable text. */

@@ -313,7 +313,12 @@ export class Answers {
       this.#runOrEnqueue({
         connection,
         pending,
-        pieces: this.#answer(connection, pending, { account, appPassword: login.app }, query),
+        pieces: this.#answer(
+          connection,
+          pending,
+          { account, appPassword: login.app, loginDeadlineMs: login.loginDeadlineMs },
+          query,
+        ),
       });
     });
   }
@@ -325,7 +330,7 @@ export class Answers {
   *#answer(
     connection: Connection,
     { tag }: PendingRequest,
-    caller: Pick<QueryContext, 'account' | 'appPassword'>,
+    caller: Pick<QueryContext, 'account' | 'appPassword' | 'loginDeadlineMs'>,
     query: ConversationQuery,
   ): Generator<string, string | Reply> {
     const { views, files, clock, options } = this.#context;

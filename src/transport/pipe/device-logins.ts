@@ -93,6 +93,10 @@ export class DeviceLogins {
     if (account === undefined || (proof.kind === 'checked' && !proof.passwordMatches))
       return replyTo(request, { kind: 'not-recognized', id });
 
+    // A right password may not be enough, and the device may still be logged in by an app password.
+    const refusal = proof.kind === 'app' ? null : (views.people()?.access.refusalOfPassword(account) ?? null);
+    if (refusal !== null) return replyTo(request, refusal as ShortResult);
+
     // Register the connection as the device. `floor` is the lowest command number that still needs a reply.
     const device =
       request.device === '' ? this.#pickSlot(account, id) : this.#findDevice(account, request.device);

@@ -21,6 +21,8 @@ export interface PipeClock {
   nowMs(): number;
   /** Milliseconds since 1970. Shown to people as the time of a message, and not used otherwise. */
   wallTimeMs(): number;
+  /** The same clock, but it also goes back at once. The default is `wallTimeMs`. */
+  exactWallTimeMs?(): number;
 }
 
 /** The node's single sign-on service. */
@@ -28,9 +30,9 @@ interface SsoService {
   /**
    * Returns the identity in a login ticket, the signed token that ends a single sign-on. `company` is the
    * user's ID at the identity provider. Null if the ticket is invalid, has expired, or was issued to a
-   * browser page with another secret `code`.
+   * browser page with another secret `code`. `extraMs` extends its life.
    */
-  verifyLoginTicket(ticket: string, code: string): VerifiedIdentity | null;
+  verifyLoginTicket(ticket: string, code: string, extraMs?: number): VerifiedIdentity | null;
 }
 
 /**

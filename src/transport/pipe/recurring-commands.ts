@@ -36,7 +36,7 @@ interface RecurringCommand {
   /** The pause after each check of an active command, whether or not it was submitted. None by default. */
   readonly pauseMs?: number;
   /** Whether there is work. This is asked only once the pause is over, so it may search. True by default. */
-  readonly hasWork?: (views: ChatViews) => boolean;
+  readonly hasWork?: (views: ChatViews, clock: PipeContext['clock']) => boolean;
   /** Submit it even without work if the log has not accepted it from this node for this long. */
   readonly atLeastEveryMs?: number;
   /** A shorter pause, which replaces `pauseMs` once the outcome of a submission is known, whatever it is. */
@@ -81,6 +81,17 @@ const RECURRING_COMMANDS: readonly RecurringCommand[] = [
     pauseMs: HOUR_MS,
     hasWork: (views) => views.people()?.hasExpiredSsoLogins === true,
     nextBatchAfterMs: 5_000,
+    needsClock: true,
+  },
+
+  // Ends the logins that have outlasted `loginDays`. Finding them means looking at every client.
+  {
+    body: { kind: 'expire-logins' },
+    occasion: 'every-second',
+    isActive: (views) => (views.people()?.access.loginDays ?? 0) > 0,
+    pauseMs: 10_000,
+    hasWork: (views, clock) => views.people()?.access.hasOldLogins(clock.wallTimeMs()) === true,
+    nextBatchAfterMs: 1_000,
     needsClock: true,
   },
 ];
@@ -136,13 +147,14 @@ export class RecurringCommands {
 
   #check(schedule: Schedule, nowMs: number): void {
     const { pauseMs, hasWork, atLeastEveryMs } = schedule.command;
+    const { views, clock } = this.#parts.context;
 
     if (nowMs - schedule.pause.startMs < schedule.pause.lengthMs) return;
     if (pauseMs !== undefined) this.#pause(schedule, pauseMs);
 
     const intervalMs = nowMs - (schedule.intervalStartMs ?? Number.NEGATIVE_INFINITY);
     const isOverdue = atLeastEveryMs !== undefined && intervalMs >= atLeastEveryMs;
-    const isDue = isOverdue || hasWork === undefined || hasWork(this.#parts.context.views);
+    const isDue = isOverdue || hasWork === undefined || hasWork(views, clock);
     if (!isDue) return;
 
     // After a refusal the interval keeps running, so an overdue command is tried again at the next check.

@@ -41,7 +41,8 @@ import { greet } from './greeting.ts';
 import { subscribe } from './push-subscription.ts';
 import { wait, type Connection, type PendingRequest, type Role, type Steps } from './connection.ts';
 import { withFileUrl, sendFile } from './files.ts';
-import { handleMailRequest, ssoLogin } from './passwords/passwords.ts';
+import { handleMailRequest } from './passwords/passwords.ts';
+import { ssoLogin } from './passwords/sso-login.ts';
 import type { PipeService } from './pipe-service.ts';
 import { downgraded, isSupported, validate, rulesVersionOf, withPlainText } from './request-rules.ts';
 import {

@@ -294,9 +294,9 @@ export class SingleSignOn {
 
   /**
    * Returns the user in a login ticket; null if the ticket is invalid, expired, or for a page with another
-   * code. `company` is the user's identity at the provider.
+   * code. `company` is the user's identity at the provider. `extraMs` extends the ticket's life.
    */
-  verifyLoginTicket(ticket: string, code: string): VerifiedIdentity | null {
+  verifyLoginTicket(ticket: string, code: string, extraMs = 0): VerifiedIdentity | null {
     const key = this.#parts.key();
     if (key === null) return null;
 
@@ -304,7 +304,7 @@ export class SingleSignOn {
       key,
       LOGIN_TICKET_PURPOSE,
       ticket,
-      this.#parts.nowMs(),
+      this.#parts.nowMs() - extraMs,
     ) as LoginTicket | null;
     if (payload === null || payload.for !== hashOf(code)) return null;
 

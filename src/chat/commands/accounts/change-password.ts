@@ -1,8 +1,9 @@
 import { changeNothing, defineCommand, done, refuse } from '../../rules/command.ts';
-import { endLogins, checkProof, loginProof, refuseIfAppPassword } from '../../rules/logins.ts';
+import { checkProof, loginProof, refuseIfAppPassword } from '../../rules/logins.ts';
 import { text } from '../../schema/field.ts';
 import { fault } from '../../schema/line.ts';
 import { VERSION_WITH } from '../../version-table.ts';
+import { endLogins } from '../../rules/end-logins.ts';
 
 /**
  * Changes the account's own password. All its other logins end, as one of them may be an intruder. `proof` is
@@ -13,7 +14,7 @@ export const changePassword = defineCommand('change-password', {
   fields: { proof: loginProof, passwordHash: text },
   sender: 'account',
   sinceVersion: VERSION_WITH.passwordChanges,
-  decide(_state, account, { proof, passwordHash }, source) {
+  decide(state, account, { proof, passwordHash }, source) {
     const refusal = refuseIfAppPassword(source);
     if (refusal !== null) return refusal;
 
@@ -27,7 +28,7 @@ export const changePassword = defineCommand('change-password', {
 
     return done('password-changed', { subject: account.name }, [
       { kind: 'setPassword', account: account.index, passwordHash },
-      ...endLogins(account, 'password', source),
+      ...endLogins(state, account, 'password', source),
     ]);
   },
 

@@ -4,6 +4,7 @@ import { text } from '../../schema/field.ts';
 import { isSsoExpired, providerOf } from '../../state/login-and-mail.ts';
 import { accountWithId } from '../../state/people.ts';
 import { VERSION_WITH } from '../../version-table.ts';
+import { FACTOR_EXTENSION, factorProof } from '../../rules/second-factors.ts';
 
 /**
  * Logs in with a one-time password from an operator, and replaces it with a new password. A node derives it
@@ -12,8 +13,9 @@ import { VERSION_WITH } from '../../version-table.ts';
  */
 export const choosePassword = defineInternalCommand('choose-password', {
   code: 27,
-  fields: { id: text, proof: loginProof, passwordHash: text },
+  fields: { id: text, proof: loginProof, passwordHash: text, factor: factorProof },
   sender: 'anyone',
+  extensions: FACTOR_EXTENSION,
   sinceVersion: VERSION_WITH.passwordChanges,
   decide(state, source, { id, proof, passwordHash }) {
     const account = accountWithId(state, id);

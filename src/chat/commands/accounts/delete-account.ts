@@ -2,7 +2,7 @@
 
 import { leaveSomeRooms } from '../../rules/departures.ts';
 import { changeNothing, defineCommand, type Decision, type CommandSource } from '../../rules/command.ts';
-import { refuseIfAppPassword, mayUse, refuseIfBannedWithoutPassword } from '../../rules/logins.ts';
+import { refuseIfAppPassword, mayUse, refuseIfOpenAndShutOut } from '../../rules/logins.ts';
 import { text } from '../../schema/field.ts';
 import type { ChatState } from '../../state/chat-state.ts';
 import { accountWithId } from '../../state/people.ts';
@@ -27,7 +27,7 @@ function decideDeleteAccount(
   // account without a password, unless it is banned.
   if (!mayUse(source, account)) return changeNothing({ kind: 'login-first' });
   const hasPassword = account.passwordHash !== null;
-  const refusal = hasPassword ? refuseIfAppPassword(source) : refuseIfBannedWithoutPassword(state, account);
+  const refusal = hasPassword ? refuseIfAppPassword(source) : refuseIfOpenAndShutOut(state, account);
   if (refusal !== null) return refusal;
 
   if (hasUnreadMessages(source, account)) return changeNothing({ kind: 'mailbox-not-empty' });

@@ -26,6 +26,7 @@ import { inviteeFields, revokeDuplicatesOf } from '../../state/invited-addresses
 import type { Invitation } from '../../state/people.ts';
 import { nameFault } from '../../text/visible-text.ts';
 import { VERSION_WITH } from '../../version-table.ts';
+import { FACTOR_EXTENSION, factorProof } from '../../rules/second-factors.ts';
 
 interface Register extends NewAccount {
   /** The digest of the invitation's code. */
@@ -85,8 +86,9 @@ function auditSignUp(state: ChatState, invitation: Invitation, name: string): re
 
 export const register = defineCommand('register', {
   code: 28,
-  fields: { invitation: digest, name: text, passwordHash: optional(text) },
+  fields: { invitation: digest, name: text, passwordHash: optional(text), factor: factorProof },
   sender: 'anyone',
+  extensions: FACTOR_EXTENSION,
   rules: [
     { sinceVersion: VERSION_WITH.reservedNameAll, decide: decideRegister },
     { sinceVersion: VERSION_WITH.registration, decide: registerInVersion3 },

@@ -63,5 +63,15 @@ export const runOperatorCommand = defineInternalCommand('operate', {
       isUsedBy: ({ command }) => command.kind === 'hook' && command.isStrict !== undefined,
       ifUnsupported: 'a webhook cannot be strict yet',
     },
+    {
+      sinceVersion: VERSION_WITH.secondFactors,
+      isUsedBy: ({ command }) => command.kind === 'reset' && command.removesFactor !== undefined,
+      ifUnsupported: 'an account cannot have a second factor yet',
+    },
+    {
+      sinceVersion: VERSION_WITH.ssoForAll,
+      isUsedBy: ({ command }) => command.kind === 'require-sso' && command.required === 'all',
+      ifUnsupported: 'single sign-on cannot be required of all accounts yet',
+    },
   ],
 });

@@ -1,7 +1,7 @@
 /* Reading a mailbox: `4|ann123`. It holds the direct messages that the account has not received yet. */
 
 import { changeNothing, defineCommand, type Decision, type CommandSource } from '../../rules/command.ts';
-import { mayUse, refuseIfBannedWithoutPassword } from '../../rules/logins.ts';
+import { mayUse, refuseIfOpenAndShutOut } from '../../rules/logins.ts';
 import type { ChatState } from '../../state/chat-state.ts';
 import { text } from '../../schema/field.ts';
 import { accountWithId } from '../../state/people.ts';
@@ -19,7 +19,7 @@ function decideCollect(state: ChatState, source: CommandSource, { id }: Collect)
   if (account === undefined) return changeNothing({ kind: 'no-account', id });
   if (!mayUse(source, account)) return changeNothing({ kind: 'login-first' });
 
-  return refuseIfBannedWithoutPassword(state, account) ?? collectMailbox(state, source, account);
+  return refuseIfOpenAndShutOut(state, account) ?? collectMailbox(state, source, account);
 }
 
 /** Returns the messages, and takes them out of the mailbox. */

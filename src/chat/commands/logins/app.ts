@@ -6,7 +6,7 @@
 
 import { changeNothing, defineCommand, done, defineInternalCommand, refuse } from '../../rules/command.ts';
 import { refuseIfFull } from '../../rules/limits.ts';
-import { revokeAppPassword, logIn, refuseIfAppPassword } from '../../rules/logins.ts';
+import { logIn, refuseIfAppPassword, signInOf } from '../../rules/logins.ts';
 import { digest, messageOrNone, text } from '../../schema/field.ts';
 import { fault, firstField } from '../../schema/line.ts';
 import { wallTimeNow } from '../../state/conversation-tables.ts';
@@ -15,12 +15,21 @@ import { normalText, profileFault } from '../../text/visible-text.ts';
 import { appLine } from '../../views/format-lines.ts';
 import { listAnswer, defineQuery } from '../../views/query.ts';
 import { VERSION_WITH } from '../../version-table.ts';
+import { revokeAppPassword } from '../../rules/end-logins.ts';
+import { MINUTE_MS } from '../../../base/units.ts';
+import { loginDaysOf } from '../../state/login-lifetime.ts';
+import type { SignIn } from '../../state/sign-ins.ts';
 
 /**
  * The code is typed in place of a password, so it must not contain `|` or `:`, which end a password in some
  * protocols.
  */
 const APP_PASSWORD_PATTERN = /^[A-Za-z0-9_-]{16,128}$/;
+
+const RECENT_MINUTES = 10;
+
+const isRecent = (signIn: SignIn | null, nowMs: number): boolean =>
+  signIn !== null && !signIn.isInherited && nowMs - signIn.atMs <= RECENT_MINUTES * MINUTE_MS;
 
 /**
  * Creates an app password. The caller chooses its value, which the protocol line calls `code`. A client can
@@ -39,6 +48,11 @@ export const app = defineCommand('app', {
     // Repeating the command changes nothing. Another code for the same name replaces the old password.
     const existing = state.apps.get(appKey({ account: account.index, name }));
     if (existing?.key === key) return done('app-made', { subject: existing.name }, []);
+
+    // An app password needs no code and never expires, so an unattended browser must not create one.
+    const needsSignIn = loginDaysOf(state) > 0 || state.secondFactors.has(account.index);
+    if (needsSignIn && !isRecent(signInOf(source), state.atMs))
+      return refuse('sign-in-again', '', RECENT_MINUTES);
     if (existing === undefined && state.appsOf.count(account.index) >= MAX_APPS)
       return refuse('too-many-apps', '', MAX_APPS);
 

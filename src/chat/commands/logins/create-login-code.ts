@@ -1,14 +1,19 @@
 import { MINUTE_MS } from '../../../base/units.ts';
 import { defineCommand, done } from '../../rules/command.ts';
-import { refuseIfAppPassword } from '../../rules/logins.ts';
+import { refuseIfAppPassword, signInOf } from '../../rules/logins.ts';
 import { digest } from '../../schema/field.ts';
 import { fault } from '../../schema/line.ts';
 import { VERSION_WITH } from '../../version-table.ts';
+import type { SignIn } from '../../state/sign-ins.ts';
 
 /** Long enough for another device, or another page of the same browser, to log in. */
 const CODE_VALID_MS = MINUTE_MS;
 /** The shortest code that a client may choose. */
 const MIN_CHARACTERS = 16;
+
+/** The code's user keeps its login, even if the maker presents a password at each connection. */
+const inherited = (signIn: SignIn | null): SignIn | null =>
+  signIn && { atMs: signIn.atMs, by: signIn.by === 'sso' ? 'sso' : 'password', isInherited: true };
 
 /**
  * Creates a one-time login code, with which another device can log in (see `enter`). It replaces the
@@ -28,6 +33,7 @@ export const createLoginCode = defineCommand('make-pass', {
         person: {
           ...state.people.personOf(account.index),
           loginCode: { key, untilMs: state.atMs + CODE_VALID_MS },
+          loginCodeSignIn: inherited(signInOf(source)),
         },
       },
     ]),

@@ -3,13 +3,7 @@
  * replica, so only the outcome, the "proof", enters the log. Every replica then runs `decideLogin`.
  */
 
-import {
-  changeNothing,
-  defineCommand,
-  refuse,
-  type Decision,
-  type CommandSource,
-} from '../../rules/command.ts';
+import { changeNothing, defineCommand, type Decision, type CommandSource } from '../../rules/command.ts';
 import {
   checkProof,
   loginProof,
@@ -18,16 +12,17 @@ import {
   recordAppPassword,
   recordLogin,
   refuseIfLockedOut,
+  refuseIfSsoRequired,
   type LoginProof,
 } from '../../rules/logins.ts';
 import { text } from '../../schema/field.ts';
 import { fault, firstField } from '../../schema/line.ts';
 import type { ChatState } from '../../state/chat-state.ts';
-import { isSsoRequired, providerOf } from '../../state/login-and-mail.ts';
-import { accountWithId, type Person } from '../../state/people.ts';
+import { accountWithId } from '../../state/people.ts';
 import { VERSION_WITH } from '../../version-table.ts';
+import { FACTOR_EXTENSION, factorProof } from '../../rules/second-factors.ts';
 
-interface Login {
+export interface Login {
   /** The account's name, followed by `123`. */
   readonly id: string;
   readonly proof: LoginProof;
@@ -59,20 +54,15 @@ export function decideLogin(state: ChatState, source: CommandSource, { id, proof
   };
 }
 
-/** Operators can require single sign-on. Users who are linked to the provider then can't use a password. */
-function refuseIfSsoRequired(state: ChatState, person: Person): Decision<never> | null {
-  // `refuseIfLockedOut` has more useful refusals for these two cases.
-  if (person.ban !== null || person.oneTimePasswordUntilMs !== null) return null;
-
-  const isLinked = person.ssoIdentity !== '';
-  return isLinked && isSsoRequired(state) ? refuse('sso-required', providerOf(state)?.name ?? '') : null;
-}
-
 export const login = defineCommand('login', {
   // The log numbers commands independently of the protocol, in which a login is `0`.
   code: 2,
-  fields: { id: text, proof: loginProof },
+  fields: { id: text, proof: loginProof, factor: factorProof },
   sender: 'anyone',
+  extensions: {
+    ...FACTOR_EXTENSION,
+    helpRow: { line: 'otp|code|0|id|password', help: 'log in with a code from your authenticator app' },
+  },
   rules: [
     { sinceVersion: VERSION_WITH.people, decide: decideLogin },
     { sinceVersion: VERSION_WITH.accounts, decide: loginBeforeVersion3 },

@@ -11,13 +11,13 @@ import {
   type CommandSource,
   type Decision,
 } from '../../rules/command.ts';
-import { endLogins, refuseIfAppPassword, NO_APP_PASSWORD } from '../../rules/logins.ts';
+import { refuseIfAppPassword, NO_APP_PASSWORD } from '../../rules/logins.ts';
 import { client, list, word } from '../../schema/field.ts';
 import { fault } from '../../schema/line.ts';
-import type { Change } from '../../state/changes/change.ts';
 import type { ChatState } from '../../state/chat-state.ts';
 import { VERSION_WITH } from '../../version-table.ts';
 import { CLIENT_ID } from '../delivery/hello.ts';
+import { endClientLogin, endLogins } from '../../rules/end-logins.ts';
 
 /** More than the tabs that one browser has open at a time. */
 const MAX_CLIENTS = 100;
@@ -66,10 +66,11 @@ function signOutOthers(
 
   // A login must not outlive the app password that it used.
   const spared = kept.filter((key) => state.clients.get(key)?.app === NO_APP_PASSWORD);
-  return done('others-signed-out', { subject: account.name }, [
-    { kind: 'voidEmailedLinks', account: account.index },
-    ...endLogins(account, 'signed-out', source, spared),
-  ]);
+  return done(
+    'others-signed-out',
+    { subject: account.name },
+    endLogins(state, account, 'signed-out', source, spared),
+  );
 }
 
 /**
@@ -77,14 +78,6 @@ function signOutOthers(
  * client's ID can already act as that client. The reply does not tell whether an ID is known.
  */
 function signOutClients(state: ChatState, keys: readonly ClientKey[]): Decision<'clients-signed-out'> {
-  const changes = [...new Set(keys)].flatMap((key): readonly Change[] => {
-    const { account = null, receivedUpTo = null } = state.clients.get(key) ?? {};
-    if (account === null) return [];
-
-    const isDevice = receivedUpTo !== null;
-    return isDevice
-      ? [{ kind: 'endDeviceLogin', client: key, because: 'signed-out' }]
-      : [{ kind: 'endSession', account, because: 'signed-out' }];
-  });
+  const changes = [...new Set(keys)].flatMap((key) => endClientLogin(state, key, 'signed-out'));
   return done('clients-signed-out', { subject: '' }, changes);
 }

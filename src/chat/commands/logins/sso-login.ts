@@ -13,9 +13,8 @@ import {
   type CommandSource,
 } from '../../rules/command.ts';
 import {
-  endLogins,
   loginChanges,
-  logOut,
+  loginProof,
   recordAppPassword,
   refuseIfAppPassword,
   NO_APP_PASSWORD,
@@ -34,26 +33,41 @@ import {
   refuseSecondAccount,
   type VerifiedIdentity,
 } from '../../rules/sso-matching.ts';
-import { digest, list, text } from '../../schema/field.ts';
-import { added } from '../../schema/group.ts';
+import { digest, list, nothing, text } from '../../schema/field.ts';
+import { added, codecOf } from '../../schema/group.ts';
 import { fault, firstField } from '../../schema/line.ts';
 import type { ChatState } from '../../state/chat-state.ts';
 import { isSsoExpired, providerOf } from '../../state/login-and-mail.ts';
-import { isTaken, mailKey, type Person } from '../../state/people.ts';
+import { accountWithId, isTaken, mailKey, type Person } from '../../state/people.ts';
 import type { Account } from '../../state/records.ts';
 import { NO_PASSWORD } from '../../state/settings-and-hooks.ts';
 import type { Change } from '../../state/changes/change.ts';
 import { operatorResult } from '../../state/result.ts';
 import { currentGeneration, formerIssuerOf, isLinked } from '../../state/sso-links.ts';
 import { VERSION_WITH } from '../../version-table.ts';
+import { endLogins, logOut } from '../../rules/end-logins.ts';
+import { FACTOR_EXTENSION, factorProof } from '../../rules/second-factors.ts';
+import { refusalText } from '../../text/refusals.ts';
+import { decideLogin, type Login } from './login.ts';
+
+/** The account that the line `link` names, and the node's check of its password. Commands are not hashed. */
+const ownerField = { ...codecOf('owner', { id: text, proof: loginProof }), hash: nothing };
 
 /**
  * Logs in to the account that is linked to the identity. An identity that is not linked yet is linked to the
- * caller's account if they are logged in, else to the account with its email address, else to a new account.
+ * first of these: the `owner`, the caller's account, the account with its email address, and a new account.
  */
 export const ssoLogin = defineCommand('vouch', {
   code: 77,
-  fields: { company: digest, mail: text, name: text, displayName: text, pastIdentities: added(list(digest)) },
+  fields: {
+    company: digest,
+    mail: text,
+    name: text,
+    displayName: text,
+    pastIdentities: added(list(digest)),
+    owner: added(ownerField),
+    factor: factorProof,
+  },
   sender: 'anyone',
   sinceVersion: VERSION_WITH.loginSettings,
   decide(state, source, identity) {
@@ -68,6 +82,8 @@ export const ssoLogin = defineCommand('vouch', {
     const banRefusal = refuseIfAnyBanned(formerOwners);
     if (banRefusal !== null) return banRefusal;
 
+    if (identity.owner !== undefined) return linkByPassword(state, source, identity.owner, identity, linked);
+
     // A caller who is logged in already renews that login, or links the identity to that account.
     if (currentAccount !== undefined) {
       const refusal = refuseOtherIdentity(state, source, currentAccount, linked);
@@ -80,11 +96,19 @@ export const ssoLogin = defineCommand('vouch', {
       return refuseSecondAccount(state, identity) ?? createForIdentity(state, source, identity);
     return logInAs(state, source, account, identity);
   },
-  extensions: {
-    sinceVersion: VERSION_WITH.ssoUnlinking,
-    isUsedBy: ({ pastIdentities }) => pastIdentities !== undefined,
-    ifUnsupported: 'single sign-on knows no past issuers yet',
-  },
+  extensions: [
+    {
+      sinceVersion: VERSION_WITH.ssoUnlinking,
+      isUsedBy: ({ pastIdentities }) => pastIdentities !== undefined,
+      ifUnsupported: 'single sign-on knows no past issuers yet',
+    },
+    FACTOR_EXTENSION,
+    {
+      sinceVersion: VERSION_WITH.ssoForAll,
+      isUsedBy: ({ owner }) => owner !== undefined,
+      ifUnsupported: refusalText('no-command', { subject: 'link' }),
+    },
+  ],
 
   syntax: 'vouch|ticket|code',
   holdsSecret: true,
@@ -100,6 +124,22 @@ export const ssoLogin = defineCommand('vouch', {
   runsAlone: 'always',
   bindsConnectionTo: 'login',
 });
+
+/** Links as a login followed by `vouch` would. `sso require all` refuses that login on its own. */
+function linkByPassword(
+  state: ChatState,
+  source: CommandSource,
+  owner: Login,
+  identity: VerifiedIdentity,
+  linked: Person | undefined,
+): Decision<never> {
+  const login = decideLogin(state, source, owner);
+  const account = accountWithId(state, owner.id);
+  if (account === undefined || login.result.kind !== 'logged-in') return login;
+  if (account.passwordHash === null) return refuse('needs-password', '');
+
+  return refuseOtherIdentity(state, source, account, linked) ?? logInAs(state, source, account, identity);
+}
 
 /**
  * The refusal if the caller's account may not use the identity; null if it may. `linked` is the user who has
@@ -140,7 +180,7 @@ function logInAs(
 
   // Anybody could log in to an account without a password, so its other logins end.
   const hadNoPassword = passwordHash === null;
-  const changes: Change[] = hadNoPassword ? [...endLogins(account, 'password', source)] : [];
+  const changes: Change[] = hadNoPassword ? [...endLogins(state, account, 'password', source)] : [];
   // Disables password logins if the account had no password, or only a one-time password. Unlike null, which
   // needs no password, `NO_PASSWORD` is a hash that no password matches.
   if (hadNoPassword || person.oneTimePasswordUntilMs !== null)

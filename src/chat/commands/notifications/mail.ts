@@ -8,7 +8,6 @@
 import { NO_MESSAGE } from '../../ids.ts';
 import { changeNothing, defineCommand, done, defineInternalCommand, refuse } from '../../rules/command.ts';
 import {
-  endLogins,
   loginChanges,
   recordAppPassword,
   refuseIfAppPassword,
@@ -24,6 +23,8 @@ import { asciiAddress, isMailAddress } from '../../text/mail-addresses.ts';
 import { refusalText } from '../../text/refusals.ts';
 import { operatorResult } from '../../state/result.ts';
 import { VERSION_WITH } from '../../version-table.ts';
+import { endLogins } from '../../rules/end-logins.ts';
+import { FACTOR_EXTENSION, factorProof } from '../../rules/second-factors.ts';
 
 /**
  * Removes the account's email address. Only `mail|`, without an address, becomes this command. For a line
@@ -141,8 +142,9 @@ export const mailed = defineInternalCommand('mailed', {
  */
 export const renewPassword = defineInternalCommand('renew-password', {
   code: 83,
-  fields: { account: accountField, credentialVersion: whole, passwordHash: text },
+  fields: { account: accountField, credentialVersion: whole, passwordHash: text, factor: factorProof },
   sender: 'anyone',
+  extensions: FACTOR_EXTENSION,
   sinceVersion: VERSION_WITH.loginSettings,
   decide(state, source, { account: index, credentialVersion, passwordHash }) {
     const account = state.accounts.get(index);
@@ -161,7 +163,7 @@ export const renewPassword = defineInternalCommand('renew-password', {
       result: { kind: 'logged-in', name: account.name },
       changes: [
         { kind: 'setPassword', account: index, passwordHash },
-        ...endLogins(account, 'password', source),
+        ...endLogins(state, account, 'password', source),
         ...loginChanges(state, source, index),
         ...recordAppPassword(source, index, NO_APP_PASSWORD),
         recordLogin(state, { ...person, oneTimePasswordUntilMs: null }),

@@ -1,7 +1,7 @@
 import { DAY_MS } from '../../../base/units.ts';
 import { defineCommand, done, refuse } from '../../rules/command.ts';
 import { refuseIfFull } from '../../rules/limits.ts';
-import { refuseIfAppPassword } from '../../rules/logins.ts';
+import { refuseIfAppPassword, signInOf } from '../../rules/logins.ts';
 import { text } from '../../schema/field.ts';
 import { fault } from '../../schema/line.ts';
 import type { Change } from '../../state/changes/change.ts';
@@ -32,11 +32,16 @@ export const push = defineCommand('push', {
     const refusal = refuseIfAppPassword(source);
     if (refusal !== null) return refusal;
 
-    // A subscription that the browser repeats is only renewed once it is no longer fresh.
-    const renewedMs = wallTimeNow(state);
+    // The tabs of a browser share its subscription, which lasts as long as their latest sign-in.
     const existing = state.subscriptions.get(address);
     const isSame = existing?.account === index && existing.key === key && existing.auth === auth;
-    if (isSame && renewedMs - existing.renewedMs < FRESH_MS) return done('push-begun', { subject: name }, []);
+    const keepsSignIn = isSame && (existing.signIn?.atMs ?? -1) >= (signInOf(source)?.atMs ?? -1);
+    const signIn = keepsSignIn ? existing.signIn : signInOf(source);
+
+    // A subscription that the browser repeats is only renewed once it is no longer fresh.
+    const renewedMs = wallTimeNow(state);
+    if (keepsSignIn && renewedMs - existing.renewedMs < FRESH_MS)
+      return done('push-begun', { subject: name }, []);
 
     const full = existing === undefined ? refuseIfFull(state) : null;
     if (full !== null) return full;
@@ -50,7 +55,7 @@ export const push = defineCommand('push', {
 
     return done('push-begun', { subject: name }, [
       ...oldestExcess.map((it): Change => ({ kind: 'dropSubscription', address: it.address })),
-      { kind: 'setSubscription', subscription: { account: index, address, key, auth, renewedMs } },
+      { kind: 'setSubscription', subscription: { account: index, address, key, auth, renewedMs, signIn } },
     ]);
   },
 

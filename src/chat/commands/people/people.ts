@@ -37,14 +37,14 @@ export const people = defineQuery<'people', PeopleQuery>('people', {
     help: 'find users by a part of their name',
     helpPage: 'people',
   },
-  *answer({ views, account, reader, isPaused }, query) {
+  *answer({ views, account, reader, isPaused, loginDeadlineMs }, query) {
     const { people, next } = yield* views.findPeople(query);
 
     const ownName = views.accountName(account);
     const summary = counted(people.length, 'person', 'people');
     return {
       lines: formatLazily(people, (it) => {
-        const privateProfile = it.name === ownName ? views.privateProfile(account) : null;
+        const privateProfile = it.name === ownName ? views.privateProfile(account, loginDeadlineMs) : null;
         return personLine({ ...it, isPaused: isPaused?.(it.name) === true }, reader, privateProfile);
       }),
       end: next === SCAN_COMPLETE ? 'end' : `more|${next}`,

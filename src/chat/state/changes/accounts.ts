@@ -49,6 +49,7 @@ import { appKey, nameKey, type AppPassword } from '../people.ts';
 import { setPicture } from '../activity-marks-and-pictures.ts';
 import { VERSION_WITH } from '../../version-table.ts';
 import { nodeId } from '../../../base/ordered-log.ts';
+import type { SignIn } from '../sign-ins.ts';
 
 /** Creates the account with the next index. */
 export function createAccount(
@@ -180,6 +181,16 @@ export function setApp(state: ChatState, { at, app }: { at: ConnectionRef; app: 
   else state.alterClient(client.key, (it) => void (it.app = app));
 }
 
+/** Records the sign-in from which the login of this connection, or of its client, comes. */
+export function setSignIn(
+  state: ChatState,
+  { at, signIn }: { at: ConnectionRef; signIn: SignIn | null },
+): void {
+  const client = currentClient(state, state.connection(at));
+  if (client === undefined) state.alterConnection(at, (it) => void (it.signIn = signIn));
+  else state.alterClient(client.key, (it) => void (it.signIn = signIn));
+}
+
 /**
  * Ends the account's session, which is its one login that is not a device. Undelivered pushed messages return
  * to the mailbox.
@@ -200,6 +211,7 @@ export function endSession(
     state.alterConnection(session.at, (it) => {
       it.account = null;
       it.app = '';
+      it.signIn = null;
       it.loggedOutBecause = because;
     });
     returnPushes(state, session.at);
@@ -209,6 +221,7 @@ export function endSession(
   state.alterClient(session.client, (it) => {
     it.account = null;
     it.app = '';
+    it.signIn = null;
     it.loggedOutBecause = because;
   });
 
@@ -485,6 +498,7 @@ export function endDeviceLogin(
   state.alterClient(client, (it) => {
     it.account = null;
     it.app = '';
+    it.signIn = null;
     it.loggedOutBecause = because;
   });
   markDeviceDirty(state, client);

@@ -18,6 +18,7 @@ import {
   removeHookBot,
   dropSubscriptions,
   setApp,
+  setSignIn,
   addAppPassword,
   dropAppPasswords,
 } from './accounts.ts';
@@ -89,6 +90,7 @@ import { setPicture } from '../activity-marks-and-pictures.ts';
 import { unpin, trim } from '../retention.ts';
 import type { ChatState } from '../chat-state.ts';
 import { endAbandonedRoom, restoreRoom } from './abandoned-rooms.ts';
+import { dropSecondFactor, setSecondFactor } from '../second-factors.ts';
 
 /**
  * The functions that modify the state. A change is a call to one of them, written as data: `kind` is the
@@ -117,8 +119,11 @@ const CHANGES = {
   removeHookBot,
   dropSubscriptions,
   setApp,
+  setSignIn,
   addAppPassword,
   dropAppPasswords,
+  setSecondFactor,
+  dropSecondFactor,
   beginDeparture,
   endDeparture,
   setPassword,

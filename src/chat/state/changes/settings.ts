@@ -12,6 +12,8 @@ import { TEAM_NAME } from '../team-name.ts';
 import { VERSION_WITH } from '../../version-table.ts';
 import { restartExpiry } from '../retention.ts';
 import { refusesWhenFull, type WhenFull } from '../when-full.ts';
+import { LOGIN_DAYS } from '../login-lifetime.ts';
+import { SECOND_FACTOR } from '../second-factors.ts';
 
 /**
  * Switches to a version of the rules (the code that decides commands). For each newly enabled feature, it
@@ -68,17 +70,21 @@ export function setLimits(state: ChatState, { limits }: { limits: ChatLimits }):
 
 export function setSetting(state: ChatState, { setting }: { setting: Setting }): void {
   state.settings.set(setting);
-  reportIfTeamName(state, setting.name);
+  reportToDevices(state, setting.name);
 }
 
 export function dropSetting(state: ChatState, { name }: { name: string }): void {
   state.settings.delete(name);
-  reportIfTeamName(state, name);
+  reportToDevices(state, name);
 }
 
-/** Devices are sent the team's name along with the history limits and the version of the rules. */
-function reportIfTeamName({ rules, pendingChanges }: ChatState, setting: string): void {
+function reportToDevices({ rules, pendingChanges, presence }: ChatState, setting: string): void {
+  // Devices are sent the team's name along with the history limits and the version of the rules.
   if (setting === SHARED + TEAM_NAME && rules >= VERSION_WITH.teamName) pendingChanges.historyLimits();
+
+  // These two show in each user's private profile.
+  if (setting === SHARED + LOGIN_DAYS || setting === SHARED + SECOND_FACTOR)
+    for (const account of presence.online) pendingChanges.listChanged(account);
 }
 
 export function setHook({ hooks }: ChatState, { hook }: { hook: Hook }): void {

@@ -21,6 +21,8 @@ import { waysIn } from './people-routes.ts';
 import { PeopleRequests } from './people-requests.ts';
 import { waitWhile } from './starting-node.ts';
 import { refuseOnException } from '../route-exceptions.ts';
+import { LOGIN_DAYS } from '../../../chat/state/login-lifetime.ts';
+import { SECOND_FACTOR } from '../../../chat/state/second-factors.ts';
 
 const SettingsBody = z.record(z.string().max(100), z.unknown());
 
@@ -120,6 +122,8 @@ function errorIn(changes: Changes, nodes: readonly string[]): string | null {
 /** The version of the rules whose nodes all obey this value. A script may always write back a default. */
 function versionNeededFor(name: string, value: unknown): number {
   if (name === TEAM_NAME) return VERSION_WITH.teamName;
+  if (name === SECOND_FACTOR && (value ?? 'optional') !== 'optional') return VERSION_WITH.secondFactors;
+  if (name === LOGIN_DAYS && (value ?? 0) !== 0) return VERSION_WITH.loginLifetimes;
   return filesNeedLogin({ [name]: value }) ? VERSION_WITH.fileLogins : 0;
 }
 

@@ -1,6 +1,6 @@
 /*
  * The requests that authenticate a user. `PasswordRequests` handles sign-up, login and password change. The
- * end of the file has single sign-on and `mail`, which leads to a password reset.
+ * end of the file has `mail`, which leads to a password reset.
  *
  * Hashing is too slow for the replicated state machine. So this node checks the password against its replica,
  * and submits only the verdict, a `LoginProof`. If the password has changed by then, the result is
@@ -20,9 +20,7 @@ import {
   busyReply,
   nothingDone,
   NOT_LOGGED_IN,
-  replyTo,
   type Reply,
-  type ShortResult,
 } from '../../../chat/protocol/replies.ts';
 import { passwordFault } from '../../../chat/text/weak-passwords.ts';
 import { refused, type Refusal } from '../../../chat/state/result.ts';
@@ -38,6 +36,7 @@ import { isOpenToNetwork } from '../request-guard.ts';
 import { guessedTooOften, tooManyAccounts } from '../failure-reasons.ts';
 import type { CommandBody, ParsedCommand } from '../../../chat/commands/index.ts';
 import { refusalText } from '../../../chat/text/refusals.ts';
+import { factorFieldOf } from './factor-field.ts';
 
 /**
  * How many `|` characters to try as the separator between the old and the new password. Most passwords
@@ -74,6 +73,7 @@ export class PasswordRequests {
   *create(pending: PendingRequest, { name, password, code }: NewAccount): Steps {
     const { context, reads, runner } = this.#service;
     const { quota } = pending.connection;
+    const factor = factorFieldOf(context, pending);
 
     if (this.#registrationRefusal(code) !== null) {
       // This replica may not have applied the invitation yet, so check again once it is up to date.
@@ -92,12 +92,17 @@ export class PasswordRequests {
     quota?.accounts.take();
 
     const passwordHash = password === null ? null : yield* this.#hash(pending, password);
-    return yield* runner.submitAndWait(
+    const result = yield* runner.submitAndWait(
       pending,
       code === null
-        ? { kind: 'create', name, passwordHash }
-        : { kind: 'register', invitation: invitationKeyOf(code), name, passwordHash },
+        ? { kind: 'create', name, passwordHash, ...factor }
+        : { kind: 'register', invitation: invitationKeyOf(code), name, passwordHash, ...factor },
     );
+
+    // A sign-up with a required second factor takes several attempts, which count as one.
+    const isUnfinished = result.kind === 'refused' && ['must-enrol', 'wrong-code'].includes(result.why);
+    if (isUnfinished) quota?.accounts.take(-1);
+    return result;
   }
 
   /**
@@ -154,7 +159,9 @@ export class PasswordRequests {
     const { context, deliveries, runner } = this.#service;
     const credential = context.views.credentialById(id);
 
-    const key = this.appKeyFor(id, typed);
+    // An app password would ignore the prefix, and so report an enrolment that did not happen.
+    const factor = factorFieldOf(context, pending);
+    const key = 'factor' in factor ? null : this.appKeyFor(id, typed);
     if (key !== null && credential !== undefined) {
       yield* deliveries.beforeTakeover(pending, credential.account);
       return yield* runner.submitAndWait(pending, { kind: 'log-in-app', id, key, after: NO_MESSAGE });
@@ -168,7 +175,7 @@ export class PasswordRequests {
       const { credentialVersion } = reset;
       if (newPassword === '') return conversationReply(refused('choose-password', nameOfId(id)));
       return yield* this.#submitNewPassword(pending, nameOfId(id), newPassword, (passwordHash) => {
-        return { kind: 'renew-password', account, credentialVersion, passwordHash };
+        return { kind: 'renew-password', account, credentialVersion, passwordHash, ...factor };
       });
     }
 
@@ -182,7 +189,8 @@ export class PasswordRequests {
     typed: string | null,
     credential: CredentialView | undefined,
   ): Steps {
-    const { deliveries, runner } = this.#service;
+    const { context, deliveries, runner } = this.#service;
+    const factor = factorFieldOf(context, pending);
 
     // With a one-time password from an operator (`once`), `typed` is `one-time password|new password`.
     const [currentPassword, chosenPassword] =
@@ -196,9 +204,10 @@ export class PasswordRequests {
       yield* deliveries.beforeTakeover(pending, credential.account);
 
     const choosesPassword = isRightPassword && chosenPassword !== '';
-    if (!choosesPassword) return yield* runner.submitAndWait(pending, { kind: 'login', id, proof });
+    if (!choosesPassword)
+      return yield* runner.submitAndWait(pending, { kind: 'login', id, proof, ...factor });
     return yield* this.#submitNewPassword(pending, nameOfId(id), chosenPassword, (passwordHash) => {
-      return { kind: 'choose-password', id, proof, passwordHash };
+      return { kind: 'choose-password', id, proof, passwordHash, ...factor };
     });
   }
 
@@ -481,27 +490,7 @@ const proofOf = ({ account, credentialVersion }: CredentialView, verdict: 'right
   passwordMatches: verdict === 'right',
 });
 
-type SsoLogin = Extract<ParsedCommand, { readonly kind: 'vouch' }>;
 type MailRequest = Extract<ParsedCommand, { readonly kind: 'mail' }>;
-
-/**
- * Handles single sign-on, whose stored command kind is `vouch`. This node verifies the login ticket from the
- * provider's callback, which the state machine cannot do.
- */
-export function* ssoLogin(
-  { context, runner }: PipeService,
-  pending: PendingRequest,
-  request: SsoLogin,
-): Steps {
-  const user = context.sso?.verifyLoginTicket(request.ticket, request.code) ?? null;
-  if (user !== null) return yield* runner.submitAndWait(pending, { kind: 'vouch', ...user });
-
-  // This may be the retry of a command that succeeded while the login ticket was valid.
-  const stored = runner.storedResult(pending.connection, pending);
-  return stored === undefined
-    ? conversationReply(refused('no-ticket', ''))
-    : replyTo(request, stored as ShortResult);
-}
 
 /** Handles `mail`, which sets an account's email address or, without a login, sends a password reset link. */
 export function* handleMailRequest(

@@ -1,0 +1,99 @@
+/*
+ * The lines that extend a command which signs in. `otp|123456|0|ann123|secret` adds a code, and `enrol` and
+ * `unenrol` also turn the second factor on and off. They are prefixes, because a password takes the rest of
+ * its line. `link` is `vouch` with an account's password. No error quotes any of these lines.
+ */
+
+import { create } from '../commands/accounts/create.ts';
+import { register } from '../commands/accounts/register.ts';
+import type { ParsedCommand } from '../commands/index.ts';
+import { login } from '../commands/logins/login.ts';
+import { ssoLogin } from '../commands/logins/sso-login.ts';
+import { CODE_PATTERN, SEED_PATTERN, type FactorProof } from '../rules/second-factors.ts';
+import { commandWordOf, firstField, isFault, type Fault } from '../schema/line.ts';
+import { refusalText } from '../text/refusals.ts';
+import { VERSION_WITH } from '../version-table.ts';
+
+const COMMANDS = [login, create, register, ssoLogin] as const;
+
+export type SignInRequest = Extract<
+  ParsedCommand,
+  { readonly kind: 'login' | 'create' | 'register' | 'vouch' }
+> & {
+  readonly factor?: Omit<FactorProof, 'wallTimeMs'>;
+  /** The account that `link` names. */
+  readonly owner?: { readonly id: string; readonly password: string };
+};
+
+type Prefix = FactorProof['use'];
+
+/** For each prefix, the words of the lines that may follow it, and its usage error. */
+const PREFIXES: Readonly<Record<Prefix, { readonly before: readonly string[]; readonly usage: string }>> = {
+  otp: {
+    before: ['0', 'vouch', 'link'],
+    usage: 'otp takes a code of 6 digits and a login, as in otp|123456|0|id|password',
+  },
+  enrol: {
+    before: ['0', '1', 'register', 'link'],
+    usage:
+      'enrol takes a random seed of 32 of A-Z 2-7, its code of 6 digits, and a login, as in enrol|seed|123456|0|id|password',
+  },
+  unenrol: {
+    before: ['0', 'vouch'],
+    usage: 'unenrol takes a code of 6 digits and a login, as in unenrol|123456|0|id|password',
+  },
+};
+
+/** Older rules do not know the word, so they give no usage. */
+const faultOf = (word: string, usage: string): Fault => ({
+  fault: usage,
+  newer: {
+    sinceVersion: VERSION_WITH.secondFactors,
+    ifUnsupported: refusalText('no-command', { subject: word }),
+  },
+});
+
+function parseLink(rest: string | null): SignInRequest | Fault {
+  const [ticket, afterTicket] = firstField(rest);
+  const [code, account] = firstField(afterTicket);
+  const [id, password] = firstField(account);
+  if (id === '' || password === null)
+    return faultOf(
+      'link',
+      'link takes the two parts of vouch and a login, as in link|ticket|code|id|password',
+    );
+  return { kind: 'vouch', ticket, code, owner: { id, password } };
+}
+
+function parseSignIn(word: string, rest: string | null): SignInRequest | Fault {
+  const command = COMMANDS.find(({ protocol }) => commandWordOf(protocol.syntax) === word);
+  if (command === undefined) return parseLink(rest);
+
+  const typed = command.protocol.parse(rest);
+  return isFault(typed) ? typed : ({ ...typed, kind: command.kind } as SignInRequest);
+}
+
+function parsePrefixed(use: Prefix, rest: string | null): SignInRequest | Fault {
+  const [seed, afterSeed] = use === 'enrol' ? firstField(rest) : ['', rest];
+  const [typedCode, line] = firstField(afterSeed);
+  const [word, args] = firstField(line);
+  // Apps show a code as `123 456`.
+  const code = typedCode.replaceAll(/\s/g, '');
+
+  const { before, usage } = PREFIXES[use];
+  const isValid = CODE_PATTERN.test(code) && (use !== 'enrol' || SEED_PATTERN.test(seed));
+  if (!isValid || !before.includes(word.toLowerCase())) return faultOf(use, usage);
+
+  const request = parseSignIn(word.toLowerCase(), args);
+  return isFault(request) ? faultOf(use, request.fault) : { ...request, factor: { use, code, seed } };
+}
+
+/** The parser for each of these words. */
+export const SIGN_IN_FORMS: Readonly<
+  Record<Prefix | 'link', (rest: string | null) => SignInRequest | Fault>
+> = {
+  otp: (rest) => parsePrefixed('otp', rest),
+  enrol: (rest) => parsePrefixed('enrol', rest),
+  unenrol: (rest) => parsePrefixed('unenrol', rest),
+  link: parseLink,
+};

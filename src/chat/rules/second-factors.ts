@@ -1,0 +1,119 @@
+/*
+ * The rules for codes from an authenticator app (TOTP, RFC 6238). Unlike a password, a code is cheap to
+ * check, so the rule checks it. The log then orders all attempts, and no node needs to read a seed.
+ */
+
+import { HOTP, Secret } from 'otpauth';
+import { HOUR_MS } from '../../base/units.ts';
+import type { AccountIndex } from '../ids.ts';
+import { text, whole, word, type ValueOf } from '../schema/field.ts';
+import { added, group } from '../schema/group.ts';
+import type { Change } from '../state/changes/change.ts';
+import type { ChatState } from '../state/chat-state.ts';
+import { clampTime } from '../state/clamp-time.ts';
+import { refused } from '../state/result.ts';
+import { SecondFactor, isFactorRequired } from '../state/second-factors.ts';
+import { refusalText } from '../text/refusals.ts';
+import { VERSION_WITH } from '../version-table.ts';
+import { refuse, type CommandExtension, type Decision } from './command.ts';
+
+/** What a prefix such as `otp|123456|` adds to a command that signs in. */
+export type FactorProof = ValueOf<typeof proofFields>;
+const proofFields = group('factorProof', {
+  /** The word of the prefix. */
+  use: word('otp', 'enrol', 'unenrol'),
+  code: text,
+  /** Empty except with `enrol`. */
+  seed: text,
+  /** The median of the nodes' clocks when the request began. The state's clock can lag after a failover. */
+  wallTimeMs: whole,
+});
+
+/** The field `factor`. Each command with it lists `FACTOR_EXTENSION` in its `extensions`. */
+export const factorProof = added(proofFields);
+
+export const FACTOR_EXTENSION = {
+  sinceVersion: VERSION_WITH.secondFactors,
+  isUsedBy: ({ factor }) => factor !== undefined,
+  ifUnsupported: ({ factor }) => refusalText('no-command', { subject: factor?.use ?? '' }),
+} satisfies CommandExtension<{ readonly factor?: FactorProof | undefined }>;
+
+/** 160 bits, as RFC 4226 recommends. */
+export const SEED_PATTERN = /^[A-Z2-7]{32}$/;
+export const CODE_PATTERN = /^\d{6}$/;
+
+const STEP_MS = 30_000;
+const FAILURES_WITHOUT_DELAY = 4;
+const FIRST_DELAY_MS = 30_000;
+const MAX_DELAY_MS = HOUR_MS;
+
+/** Returns the time step whose code this is, or null. The phone's clock may be one step off. */
+export function stepOfCode(seed: string, code: string, wallTimeMs: number): number | null {
+  // The library throws for other texts, and a rule must not.
+  if (!SEED_PATTERN.test(seed) || !CODE_PATTERN.test(code)) return null;
+
+  const options = { token: code, secret: Secret.fromBase32(seed), algorithm: 'SHA1', digits: 6, window: 0 };
+  const now = Math.floor(wallTimeMs / STEP_MS);
+  // Two steps can have the same code. The later one is spent, so that the code still works only once.
+  const steps = [now + 1, now, now - 1].filter((it) => it >= 0);
+  return steps.find((counter) => HOTP.validate({ ...options, counter }) !== null) ?? null;
+}
+
+/** The refusal of a right password that comes without a code; null if the account needs none. */
+export function refuseWithoutCode(
+  state: ChatState,
+  account: AccountIndex,
+  name: string,
+): Decision<never> | null {
+  if (state.secondFactors.has(account)) return refuse('code-needed', '');
+  return isFactorRequired(state, account) ? refuse('must-enrol', name) : null;
+}
+
+/** Returns the change that turns the factor on, or a refusal. The code shows that the app has the seed. */
+export function enrol(state: ChatState, account: AccountIndex, proof: FactorProof): Change | Decision<never> {
+  if (state.secondFactors.has(account)) return refuse('has-factor', '');
+
+  const { seed, code, wallTimeMs } = proof;
+  const lastStep = stepOfCode(seed, code, wallTimeMs);
+  if (lastStep === null) return refuse('wrong-code', '');
+  return { kind: 'setSecondFactor', factor: SecondFactor.create({ account, seed, lastStep }) };
+}
+
+/** Returns the change that spends the code, or with `unenrol` removes the factor. Otherwise, a refusal. */
+export function spendCode(
+  state: ChatState,
+  factor: SecondFactor,
+  proof: FactorProof,
+): Change | Decision<never> {
+  const { account, seed, lastStep, blockedUntilMs } = factor;
+  if (proof.use === 'unenrol' && isFactorRequired(state, account)) return refuse('factor-required', '');
+
+  // A right code is refused too, or the delay would slow down no guessing.
+  const waitMs = blockedUntilMs - state.atMs;
+  if (waitMs > 0) return refuse('codes-delayed', '', Math.ceil(waitMs / 1_000));
+
+  const step = stepOfCode(seed, proof.code, proof.wallTimeMs);
+  if (step === null) return countFailure(state, factor);
+  if (step <= lastStep) return refuse('code-used', '');
+
+  return proof.use === 'unenrol'
+    ? { kind: 'dropSecondFactor', account }
+    : forgetFailures({ ...factor, lastStep: step });
+}
+
+function countFailure(state: ChatState, factor: SecondFactor): Decision<never> {
+  const failures = factor.failures + 1;
+  const doublings = failures - FAILURES_WITHOUT_DELAY - 1;
+  const delayMs = doublings < 0 ? 0 : Math.min(MAX_DELAY_MS, FIRST_DELAY_MS * 2 ** doublings);
+
+  const blockedUntilMs = clampTime(state, state.atMs + delayMs);
+  return {
+    result: refused('wrong-code', ''),
+    changes: [{ kind: 'setSecondFactor', factor: { ...factor, failures, blockedUntilMs } }],
+  };
+}
+
+export const forgetFailures = (factor: SecondFactor): Change => ({
+  kind: 'setSecondFactor',
+  factor: { ...factor, failures: 0, blockedUntilMs: 0 },
+});

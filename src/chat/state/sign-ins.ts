@@ -1,0 +1,20 @@
+/*
+ * A "sign-in" is the moment at which a user proves who they are. A login, a login code and a push
+ * subscription each store the sign-in that they come from, so that they all end with it.
+ */
+
+import { flag, optional, whole, word, type ValueOf } from '../schema/field.ts';
+import { addedWithDefault, group } from '../schema/group.ts';
+
+export type SignIn = ValueOf<typeof signIn>;
+const signIn = group('signIn', {
+  /** Cluster time. */
+  atMs: whole,
+  /** `irc` is a password too, but one that the client presents at each connection. */
+  by: word('password', 'sso', 'irc'),
+  /** Whether it was passed on by a login code. */
+  isInherited: flag,
+});
+
+/** The field that holds a sign-in. It is null for one from before version 11. */
+export const storedSignIn = addedWithDefault<SignIn | null>(null, optional(signIn));

@@ -1,0 +1,33 @@
+import { MINUTE_MS } from '../../../base/units.ts';
+import type { SignInRequest } from '../../../chat/protocol/sign-in-forms.ts';
+import { refused } from '../../../chat/state/result.ts';
+import type { PendingRequest, Steps } from '../connection.ts';
+import type { PipeService } from '../pipe-service.ts';
+import { factorFieldOf } from './factor-field.ts';
+
+/** A login ticket lasts this much longer if the user has had to type a password or a code. */
+const TYPING_MS = 5 * MINUTE_MS;
+
+/**
+ * Handles single sign-on, whose stored command kind is `vouch`. This node verifies the login ticket from the
+ * provider's callback, which the state machine cannot do.
+ */
+export function* ssoLogin(
+  { context, runner, passwords }: PipeService,
+  pending: PendingRequest,
+  { ticket, code, owner, factor }: Extract<SignInRequest, { readonly kind: 'vouch' }>,
+): Steps {
+  const extraMs = owner === undefined && factor === undefined ? 0 : TYPING_MS;
+  const user = context.sso?.verifyLoginTicket(ticket, code, extraMs) ?? null;
+  // This may be the retry of a command that succeeded while the login ticket was valid.
+  if (user === null) return runner.storedResult(pending.connection, pending) ?? refused('no-ticket', '');
+
+  const command = { kind: 'vouch', ...user, ...factorFieldOf(context, pending) } as const;
+  if (owner === undefined) return yield* runner.submitAndWait(pending, command);
+
+  for (;;) {
+    const proof = yield* passwords.prove(pending, owner.id, owner.password);
+    const result = yield* runner.submitAndWait(pending, { ...command, owner: { id: owner.id, proof } });
+    if (result.kind !== 'check-again') return result;
+  }
+}
