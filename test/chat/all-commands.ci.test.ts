@@ -37,6 +37,7 @@ import { applyStep, type Step } from './random-log.ts';
 import { copyOf } from './snapshot/snapshot-helpers.ts';
 import { expectEqual } from '../support/expect-equal.ts';
 import { abandonedRoomsOf } from './cleanup-makers.ts';
+import { watchFactors } from './random-factors.ts';
 
 const SMALL_LIMITS = {
   mailboxMessages: 30,
@@ -139,7 +140,9 @@ it('replicas agree on random commands, and deleting all accounts leaves no data'
 
         // Both replicas apply the same step, and sometimes a corrupted copy of it.
         const step = steps.next().value;
+        const checkFactors = watchFactors(chat, state, step);
         const result = applyStep(chat, step);
+        if (checkFactors()) reached.add('a login with a code');
         expectEqual(applyStep(replica, step), result, JSON.stringify(step));
         expectEqual(replica.machine.stateHash(), chat.machine.stateHash(), JSON.stringify(step));
         if (step.kind === 'command' && isSuccess(result)) reached.add(kindOf(step.body));
@@ -180,7 +183,11 @@ it('replicas agree on random commands, and deleting all accounts leaves no data'
       });
     }),
     randomRuns(240),
-    [...COMMAND_KINDS, ...new ChatState().tables.types.map(({ item }) => `restored record ${item}`)],
+    [
+      'a login with a code',
+      ...COMMAND_KINDS,
+      ...new ChatState().tables.types.map(({ item }) => `restored record ${item}`),
+    ],
   );
 });
 

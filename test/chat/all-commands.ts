@@ -398,6 +398,7 @@ export class AllCommands {
       trim: none,
       depart: none,
       rest: none,
+      'expire-logins': none,
       configure: () => ({
         limits: {
           rooms: pick(4, 20),

@@ -15,6 +15,8 @@ import { n1, n2, type Chat, type TestConnection } from './harness.ts';
 import { NODE, isSuccess } from './inspected-chat.ts';
 import type { Dice } from './privacy/dice.ts';
 import type { Step } from './random-log.ts';
+import { withFactors } from './random-factors.ts';
+import { VERSION_WITH } from '../../src/chat/version-table.ts';
 
 export const COMMAND_KINDS = [
   ...LOGGED_COMMANDS.map(({ kind }) => kind).filter((kind) => kind !== 'operate'),
@@ -28,7 +30,25 @@ const NODE_COMMANDS: ReadonlySet<string> = new Set(
 /** The weight of each kind. */
 type Theme = Partial<Record<CommandKind, number>>;
 
+/** Only the commands of this theme get codes, and change the settings about logins. */
+const SECOND_FACTORS: Theme = {
+  login: 6,
+  create: 1,
+  vouch: 2,
+  'choose-password': 2,
+  'renew-password': 2,
+  'make-pass': 1,
+  enter: 1,
+  'expire-logins': 1,
+  'operate settings': 2,
+  'operate grant-admin': 1,
+  'operate reset': 1,
+  'operate login': 1,
+  'operate require-sso': 1,
+};
+
 const THEMES: readonly Theme[] = [
+  SECOND_FACTORS,
   { 'operate invite-team': 2, register: 4, 'operate revoke': 2, 'invitation-email': 2, 'operate delete': 2 },
   { 'operate invite': 4, 'operate address': 4, 'set-mail': 2, register: 1, 'operate delete': 2 },
   { 'operate grant-admin': 3, administer: 6, 'operate settings': 3, invitation: 2, 'operate unban': 1 },
@@ -131,6 +151,7 @@ const FIRST_CONNECTION = 10_000;
 export function* themedSteps(chat: Chat, state: ChatState, dice: Dice): Generator<Step, never> {
   const commands = new AllCommands(chat, dice, NODE_COMMANDS);
   let nextConnection = FIRST_CONNECTION;
+  let usesFactors = false;
 
   /** Draws commands until the rules would accept one. Asking them changes nothing. */
   function aim(kind: CommandKind, senders: readonly TestConnection[]): Step {
@@ -138,7 +159,7 @@ export function* themedSteps(chat: Chat, state: ChatState, dice: Dice): Generato
       const drawn = commands.make(kind);
       const sender = NODE_COMMANDS.has(drawn.kind) ? NODE : dice.among(senders)!;
       const at = { node: sender.node, number: connectionNumber(sender.number) };
-      const body = withTicket(chat.machine, at, drawn);
+      const body = withTicket(chat.machine, at, usesFactors ? withFactors(drawn, chat, dice) : drawn);
 
       const { result } = NEXT_RULES[state.rules - 1]!(state, at, {
         connection: at.number,
@@ -173,6 +194,7 @@ export function* themedSteps(chat: Chat, state: ChatState, dice: Dice): Generato
     yield { kind: 'command', connection: NODE, number: null, body };
 
     const theme = dice.oneIn(3) ? randomTheme() : dice.among(THEMES)!;
+    usesFactors = theme === SECOND_FACTORS && state.rules >= VERSION_WITH.secondFactors;
     for (let at = 0; at < STEPS_PER_THEME; at += 1) yield stepOf(theme);
   }
 }

@@ -47,6 +47,13 @@ describe('CommonClock', () => {
     expect(clock.errors).toEqual([{ node: n1, aheadMs: 400 * DAY_MS - 10 }]);
   });
 
+  it('checks codes by the median at once, while timestamps wait for it', () => {
+    aheadMs = 300_000;
+    clock.nowMs();
+    for (const peer of [n2, n3]) clock.recordReading(peer, NOON, 'greeting');
+    expect([clock.exactMs(), clock.nowMs()]).toEqual([NOON, NOON + aheadMs]);
+  });
+
   it('keeps advancing when no more readings arrive', () => {
     aheadMs = -400 * DAY_MS;
     clock.recordReading(n2, NOON, 'greeting');

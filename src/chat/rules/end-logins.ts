@@ -1,6 +1,6 @@
 /*
  * All the ways in which the rules end access to an account. A login leaves more behind than itself: a login
- * code, push subscriptions, app passwords and emailed links. `test/chat/people/ways-out.test.ts` has the
+ * code, push subscriptions, app passwords and emailed links. `ways-out.test.ts` has the
  * table of what each way ends. `logins.ts` explains sessions and devices.
  */
 

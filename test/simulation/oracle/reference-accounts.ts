@@ -248,6 +248,7 @@ export function logOut(
       : session.at === except?.key && mine === undefined);
   if (!isMine) endSession(state, account.index);
   account.apps.clear();
+  if (state.conversations?.hasVersion11 === true) account.credentialVersion += 1;
   for (const device of devicesOf(state, account.index))
     if (device !== mine && !spared.includes(device)) device.account = null;
 }

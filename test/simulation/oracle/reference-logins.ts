@@ -94,7 +94,8 @@ export function signOut(
   const { app } = clientOf(state, here) ?? here;
   if (app !== '') return { kind: 'refused', why: 'only-logs-in', subject: app, limit: 0 };
 
-  account.credentialVersion += 1;
+  // From version 11 on, `logOut` voids emailed links.
+  if (state.conversations?.hasVersion11 !== true) account.credentialVersion += 1;
   const spared = named.filter((it) => it.app === '');
   logOut(state, account, here, spared);
   return { ...success, action: 'others-signed-out', subject: account.name };

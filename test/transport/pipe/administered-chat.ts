@@ -4,6 +4,7 @@ import { RULES, type Rules } from '../../../src/chat/versions.ts';
 import { AccountMail, type Email, type MailParts } from '../../../src/transport/mail/mail.ts';
 import type { Reporter } from '../../../src/transport/pipe/reports.ts';
 import { PipeHarness } from './pipe-harness.ts';
+import type { PipeContext } from '../../../src/transport/pipe/pipe-context.ts';
 
 export const APP_PASSWORD = 'a-code-that-nobody-can-guess';
 export const SITE = 'https://chat.example.com';
@@ -18,7 +19,12 @@ export class AdministeredChat {
   readonly accountMail: AccountMail;
   readonly #connections = new Map<string, ReturnType<PipeHarness['connect']>>();
 
-  constructor(names: readonly string[], rules: readonly Rules[] = RULES, report?: Reporter) {
+  constructor(
+    names: readonly string[],
+    rules: readonly Rules[] = RULES,
+    report?: Reporter,
+    services: Partial<PipeContext> = {},
+  ) {
     this.accountMail = this.newAccountMail();
 
     const sso = {
@@ -30,7 +36,7 @@ export class AdministeredChat {
       }),
     };
 
-    const extras = { accountMail: this.accountMail, sso };
+    const extras = { accountMail: this.accountMail, sso, ...services };
     this.harness = new PipeHarness({ freeGuesses: Infinity }, {}, rules, report, undefined, extras);
     for (const name of names) this.open(name, `1|${name}|secret`);
   }

@@ -19,7 +19,11 @@ class FakeNode {
   leader = nodeId('n1');
   logAnswer: 'accepted' | 'refused' = 'accepted';
   readonly conversations = { hasDepartures: false, needsTrimming: false };
-  readonly people = { provider: null as object | null, hasExpiredSsoLogins: false };
+  readonly people = {
+    provider: null as object | null,
+    hasExpiredSsoLogins: false,
+    access: { loginDays: 0, hasOldLogins: (wallTimeMs: number) => wallTimeMs >= HOUR_MS },
+  };
   readonly scheduler: RecurringCommands;
   /** Reports the outcome of the latest submission. */
   finishSubmission = (): void => undefined;
@@ -30,7 +34,7 @@ class FakeNode {
       node: nodeId('n1'),
       log: { leader: () => this.leader },
       views: { conversations: () => this.conversations, people: () => this.people },
-      clock: { nowMs: () => this.nowMs },
+      clock: { nowMs: () => this.nowMs, wallTimeMs: () => this.nowMs },
     };
     this.scheduler = new RecurringCommands({
       context: context as never,
@@ -162,5 +166,14 @@ describe('rest', () => {
 
     expect(node.submitsAfter(5 * SECOND_MS - 1, 'with-upkeep')).toEqual([]);
     expect(node.submitsAfter(1, 'with-upkeep')).toContain('rest');
+  });
+});
+
+describe('expire-logins', () => {
+  it('is submitted within ten seconds of a deadline, and never before', () => {
+    const node = new FakeNode();
+    node.people.access.loginDays = 1;
+    const isSubmittedAfter = (ms: number) => node.submitsAfter(ms, 'every-second').includes('expire-logins');
+    expect([HOUR_MS - 1, 9 * SECOND_MS, SECOND_MS].map(isSubmittedAfter)).toEqual([false, false, true]);
   });
 });

@@ -1,0 +1,57 @@
+/* A login from before version 11 has no stored sign-in. */
+
+import { beforeEach, expect, it } from 'vitest';
+import { DAY_MS } from '../../../src/base/units.ts';
+import { NO_PASSWORD } from '../../../src/chat/state/settings-and-hooks.ts';
+import { NEXT, NEXT_RULES } from '../../support/next-rules.ts';
+import { create, type Chat, type TestConnection } from '../harness.ts';
+import { NODE, inspectedChat } from '../inspected-chat.ts';
+import { copyOf } from '../snapshot/snapshot-helpers.ts';
+
+let chat: Chat;
+beforeEach(() => {
+  ({ chat } = inspectedChat({ accounts: 2_000 }, 10));
+});
+
+function signUp(name: string, passwordHash = 'hash'): TestConnection {
+  const connection = chat.connectClient(name);
+  chat.doNumbered(connection, 1, create(name, passwordHash));
+  return connection;
+}
+
+function upgradeAndSet(name: string, value: string): void {
+  chat.machine.behaviourChanged(NEXT);
+  chat.do(NODE, {
+    kind: 'operate',
+    operator: 'root',
+    command: { kind: 'settings', values: [{ name, value }] },
+  });
+}
+
+const isLoggedIn = (connection: TestConnection) => chat.view(connection)!.account !== null;
+
+it('a required factor ends it, unless only single sign-on opens its account', () => {
+  const logins = [signUp('ann'), signUp('ben', NO_PASSWORD)];
+  upgradeAndSet('secondFactor', '"all"');
+  expect(logins.map(isLoggedIn)).toEqual([false, true]);
+});
+
+it('loginDays ends such logins in batches, which a restored replica chooses alike', () => {
+  const logins = Array.from({ length: 1_010 }, (_, i) => signUp(`u${i}x`));
+  chat.advanceTime(9 * DAY_MS);
+  upgradeAndSet('loginDays', '1');
+  expect(chat.doNumbered(logins[0]!, 2, { kind: 'app', name: 'bot', key: 'k' })).toMatchObject({
+    why: 'sign-in-again',
+  });
+  const replica = chat.withMachine(copyOf(chat.machine, NEXT_RULES));
+
+  const left = [DAY_MS - 100, 100, 0].map((ms) => {
+    for (const it of [chat, replica]) {
+      it.advanceTime(ms);
+      it.do(NODE, { kind: 'expire-logins' });
+    }
+    expect(replica.machine.stateHash()).toBe(chat.machine.stateHash());
+    return logins.filter(isLoggedIn).length;
+  });
+  expect(left).toEqual([1_010, 10, 0]);
+});

@@ -1,0 +1,108 @@
+import { beforeEach, describe, expect, it } from 'vitest';
+import { DAY_MS, MINUTE_MS } from '../../../../src/base/units.ts';
+import { APP_PASSWORD } from '../administered-chat.ts';
+import { ANN, GuardedChat, LOGIN_CODE, pushLine, type Caller } from './guarded-chat.ts';
+
+let chat: GuardedChat;
+let phone: Caller;
+beforeEach(() => {
+  chat = new GuardedChat();
+  phone = chat.caller().must(ANN, pushLine('phone'));
+});
+
+const ENTER = `enter|ann123|${LOGIN_CODE}`;
+const endOf = (caller: Caller) =>
+  Date.parse(/ends=([^;|]+)/.exec(caller.must('people|@ann').reply)?.[1] ?? '');
+
+describe('loginDays', () => {
+  it('counts an existing login from when it is switched on, and not from a later change', () => {
+    chat.waitWithUpkeep(100 * DAY_MS);
+    chat.set('loginDays', 3);
+    chat.waitWithUpkeep(2 * DAY_MS - MINUTE_MS);
+    chat.set('loginDays', 2);
+    expect([phone.isLoggedIn, chat.pushesTo('phone'), chat.opensFiles(phone)]).toEqual([true, true, true]);
+
+    chat.waitWithUpkeep(MINUTE_MS);
+    expect(phone.connection.read()).toContain('!logged-out|too-old');
+
+    chat.set('loginDays', 0);
+    expect([phone.isLoggedIn, chat.pushesTo('phone'), chat.opensFiles(phone)]).toEqual([false, false, false]);
+  });
+
+  it('counts for each device, whose push a new sign-in extends', () => {
+    chat.set('loginDays', 2);
+    const [pc, oldTab] = [chat.caller().must(ANN, pushLine('pc')), chat.caller().must(ANN)];
+    chat.wait(2 * MINUTE_MS);
+    pc.must(ANN, pushLine('pc'));
+    oldTab.must(pushLine('pc'));
+    expect(endOf(pc) - endOf(phone)).toBe(2 * MINUTE_MS);
+
+    chat.waitWithUpkeep(2 * DAY_MS - MINUTE_MS);
+    expect([phone.isLoggedIn, chat.pushesTo('phone')]).toEqual([false, false]);
+    expect([pc.isLoggedIn, chat.pushesTo('pc')]).toEqual([true, true]);
+  });
+
+  it('is not extended by a login code, a new connection or a password change', () => {
+    chat.set('loginDays', 2);
+    const endMs = endOf(phone);
+    chat.wait(DAY_MS);
+    phone.must(`pass|${LOGIN_CODE}`);
+    const { clientId } = chat.caller().must(ENTER);
+    const tab = chat.caller('device', clientId).must(ENTER, 'password|secret|changed', pushLine('tab'));
+    expect(endOf(tab)).toBe(endMs);
+
+    chat.waitWithUpkeep(DAY_MS);
+    expect([tab.isLoggedIn, chat.pushesTo('tab')]).toEqual([false, false]);
+  });
+
+  it('ends files, push and login codes before the leader has ended the login', () => {
+    chat.set('loginDays', 1);
+    chat.wait(DAY_MS - 1_000);
+    phone.must(`pass|${LOGIN_CODE}`);
+    chat.wait(1_000);
+    expect([chat.attempt(ENTER), chat.pushesTo('phone'), chat.opensFiles(phone)]).toEqual([
+      'no-pass',
+      false,
+      false,
+    ]);
+  });
+
+  it('makes open pages fetch their deadline', () => {
+    expect(endOf(phone)).toBeNaN();
+    chat.set('loginDays', 1);
+    chat.base.harness.advance(10);
+    expect(phone.connection.read()).toContain('!changed|');
+  });
+});
+
+describe('creating an app password', () => {
+  const APP = `app|bot|${APP_PASSWORD}`;
+
+  it('needs no recent sign-in by default', () => {
+    chat.wait(DAY_MS);
+    expect(phone.ask(APP)).toBe('ok');
+  });
+
+  describe.each([
+    ['loginDays', () => chat.set('loginDays', 30)],
+    ['a factor', () => chat.enrol(phone)],
+  ])('with %s', (_name, turnOn) => {
+    beforeEach(() => void turnOn());
+
+    it.each(['device', 'nc'] as const)('needs a sign-in of that %s within ten minutes', (kind) => {
+      const caller = chat.caller(kind).must(`otp|${chat.code()}|${ANN}`);
+      chat.wait(10 * MINUTE_MS);
+      expect(caller.ask(APP)).toBe('ok');
+
+      chat.wait(1);
+      chat.caller().must(`otp|${chat.code()}|${ANN}`);
+      expect(caller.ask(`${APP}-2`)).toBe('sign-in-again');
+      expect(caller.must(`otp|${chat.code(1)}|${ANN}`).ask(`${APP}-2`)).toBe('ok');
+    });
+
+    it('does not accept a login code as a sign-in', () => {
+      phone.must(`pass|${LOGIN_CODE}`);
+      expect(chat.caller().must(ENTER).ask(APP)).toBe('sign-in-again');
+    });
+  });
+});

@@ -1,0 +1,238 @@
+import { beforeEach, describe, expect, it, vi } from 'vitest';
+import { stepOfCode } from '../../../../src/chat/rules/second-factors.ts';
+import { SEED, STEP_MS } from '../../../support/authenticator.ts';
+import { APP_PASSWORD } from '../administered-chat.ts';
+import { ANN, GuardedChat } from './guarded-chat.ts';
+
+let chat: GuardedChat;
+beforeEach(() => {
+  chat = new GuardedChat();
+});
+
+const withCode = (line = ANN, steps = 0) => chat.attempt(`otp|${chat.code(steps)}|${line}`);
+const guess = (times: number, line = ANN) =>
+  Array.from({ length: times }, () => chat.attempt(`otp|000000|${line}`)).at(-1);
+const hasFactor = () => chat.machine.people()!.byName('ann')!.hasFactor;
+
+describe('a code', () => {
+  // RFC 6238, appendix B, for SHA-1. A code of 6 digits is the end of the one with 8.
+  it.each([
+    [59, '94287082'],
+    [1_111_111_109, '07081804'],
+    [1_111_111_111, '14050471'],
+    [1_234_567_890, '89005924'],
+    [2_000_000_000, '69279037'],
+    [20_000_000_000, '65353130'],
+  ])('matches the vector of RFC 6238 for %i s', (seconds, code) => {
+    expect(stepOfCode(SEED, code.slice(2), seconds * 1_000)).toBe(Math.floor(seconds / 30));
+  });
+
+  it('may be one step off, but not two', () => {
+    chat.enrol();
+    expect([-2, 2, -1, 0, 1].map((steps) => withCode(ANN, steps))).toEqual([
+      'wrong-code',
+      'wrong-code',
+      'ok',
+      'ok',
+      'ok',
+    ]);
+  });
+
+  it('may have spaces', () => {
+    chat.enrol();
+    expect(chat.attempt(`otp| ${chat.code().replace(/^.../, '$&\u00a0')} |${ANN}`)).toBe('ok');
+  });
+
+  it('is spent by enrolling, and so are earlier ones', () => {
+    chat.caller().must(`enrol|${SEED}|${chat.code()}|${ANN}`);
+    expect([withCode(), withCode(ANN, -1)]).toEqual(['code-used', 'code-used']);
+  });
+
+  it('works once if two nodes get it at once', () => {
+    chat.enrol();
+    const callers = [chat.caller(), chat.caller()];
+    for (const { connection } of callers) connection.sendRaw(`#9|otp|${chat.code()}|${ANN}\n`);
+    chat.base.harness.settle();
+    expect(callers.filter((it) => it.isLoggedIn)).toHaveLength(1);
+  });
+
+  it('does not expire while the password waits for its check', () => {
+    chat.enrol();
+    const caller = chat.caller();
+    for (const node of chat.base.harness.nodes) node.passwords = 'by-hand';
+    caller.ask(`otp|${chat.code()}|${ANN}`);
+
+    chat.wait(5 * STEP_MS);
+    for (const node of chat.base.harness.nodes) node.passwords = 'at-once';
+    expect(caller.isLoggedIn).toBe(true);
+  });
+
+  it('extends the life of a login ticket only if it is checked', () => {
+    chat.caller().must('vouch|ben|new');
+    chat.enrol();
+    expect(['ben', 'cleo', 'ann'].map((name) => withCode(`vouch|${name}|old`))).toEqual([
+      'no-ticket',
+      'no-ticket',
+      'ok',
+    ]);
+    expect([chat.attempt('vouch|ann|old'), guess(1, 'vouch|ann|old')]).toEqual(['no-ticket', 'wrong-code']);
+  });
+});
+
+describe('a retried request', () => {
+  it.each([ANN, '0|ann123|once|changed'])('gets its stored result at another node: %s', (signIn) => {
+    chat.enrol();
+    if (signIn !== ANN) chat.reset();
+    const line = `otp|${chat.code()}|${signIn}`;
+    const { clientId } = chat.caller().must(line);
+
+    chat.wait(10 * STEP_MS);
+    expect(chat.caller('device', clientId).ask(line)).toBe('ok');
+  });
+
+  it('counts as one wrong code', () => {
+    chat.enrol();
+    const { clientId } = chat.caller();
+    for (let i = 0; i < 9; i += 1)
+      expect(chat.caller('device', clientId).ask(`otp|000000|${ANN}`)).toBe('wrong-code');
+    expect(withCode()).toBe('ok');
+  });
+});
+
+describe('wrong codes', () => {
+  beforeEach(() => void chat.enrol());
+
+  it('delay even a right code at all nodes, twice as long each time, and for at most an hour', () => {
+    guess(4);
+    const delays = Array.from({ length: 10 }, () => {
+      expect(guess(1)).toBe('wrong-code');
+      const caller = chat.caller();
+      expect([caller.ask(`otp|${chat.code()}|${ANN}`), guess(3)]).toEqual(['codes-delayed', 'codes-delayed']);
+
+      const seconds = Number(/in (\d+) s/.exec(caller.reply)![1]);
+      chat.wait(seconds * 1_000);
+      return seconds;
+    });
+
+    expect(delays).toEqual([30, 60, 120, 240, 480, 960, 1920, 3600, 3600, 3600]);
+    expect([withCode(), guess(4), withCode(ANN, 1)]).toEqual(['ok', 'wrong-code', 'ok']);
+  });
+
+  it('do not count with a wrong password or a void link, which spend no code either', async () => {
+    const link = `0|ann123|${await chat.emailedTicket()}|changed`;
+    chat.operate({ kind: 'log-out', name: 'ann' });
+
+    expect([guess(9, '0|ann123|wrong'), guess(9, link)]).toEqual(['not-found', 'link-used']);
+    expect([withCode('0|ann123|wrong'), withCode()]).toEqual(['not-found', 'ok']);
+  });
+
+  it("count with a valid link, and only an operator's reset ends the delay", async () => {
+    guess(5, `0|ann123|${await chat.emailedTicket()}|changed`);
+    expect(withCode(`0|ann123|${await chat.emailedTicket()}|changed`)).toBe('codes-delayed');
+
+    chat.reset();
+    expect(withCode('0|ann123|once|changed')).toBe('ok');
+  });
+
+  it('count when turning the factor off, and are logged', () => {
+    for (let i = 0; i < 5; i += 1) chat.attempt(`unenrol|000000|${ANN}`);
+    expect([withCode(), hasFactor()]).toEqual(['codes-delayed', true]);
+    expect(chat.events).toEqual(expect.arrayContaining(['factor-added', 'wrong-code']));
+  });
+});
+
+describe('turning the factor on and off', () => {
+  it('keeps the login of a plain connection that replaces another', () => {
+    const [other, own] = [chat.caller('nc').must(ANN), chat.enrol(chat.caller('nc'))];
+    expect([other.isLoggedIn, own.isLoggedIn]).toEqual([false, true]);
+  });
+
+  it('needs the password, for which an app password does not count', () => {
+    const own = chat.caller().must(ANN, `app|bot|${APP_PASSWORD}`);
+    expect(own.ask(`enrol|${SEED}|${chat.code()}|0|ann123|${APP_PASSWORD}`)).toBe('not-found');
+
+    chat.enrol(own);
+    expect(own.ask(`unenrol|${chat.code()}|0|ann123|wrong`)).toBe('not-found');
+    own.must(`unenrol|${chat.code()}|${ANN}`);
+    expect([hasFactor(), chat.attempt(ANN)]).toEqual([false, 'ok']);
+  });
+
+  it('is refused while the factor is required, which ends no other login', () => {
+    const [own, ben] = [chat.enrol(), chat.caller().must('1|ben|secret')];
+    chat.operate({ kind: 'grant-admin', name: 'ann' });
+    chat.set('secondFactor', 'administrators');
+
+    expect(own.ask(`unenrol|${chat.code()}|${ANN}`)).toBe('factor-required');
+    expect([own.isLoggedIn, ben.isLoggedIn]).toEqual([true, true]);
+  });
+
+  it('is hidden from other users', () => {
+    chat.enrol();
+    expect(chat.caller().must('1|ben|secret', 'people|@ann').reply).not.toContain('factor');
+  });
+
+  it.each([
+    `enrol|${SEED}`,
+    `enrol|${SEED}A|123456|${ANN}`,
+    `enrol|123456|${SEED}|${ANN}`,
+    `otp|123456|${SEED}|secret`,
+    'otp|123456|3|ann|secret',
+  ])('quotes nothing of the malformed line %s', (line) => {
+    const caller = chat.caller();
+    expect(caller.ask(line)).toBe('invalid');
+    expect(caller.reply).not.toMatch(/GEZD|secret/);
+  });
+});
+
+describe('a lost factor', () => {
+  it.each([{ removesFactor: true }, { revokesAll: true }] as const)(
+    'is removed by an audited reset with %o',
+    (flags) => {
+      chat.enrol();
+      chat.reset(flags);
+
+      expect(chat.machine.people()!.auditLog.at(-1)).toMatchObject({
+        what: 'reset',
+        note: expect.stringContaining('--remove-factor'),
+      });
+      expect([chat.attempt(ANN), chat.attempt('0|ann123|once|changed')]).toEqual(['not-found', 'ok']);
+    },
+  );
+
+  it('leaves the account closed to its mailbox until the next enrolment', async () => {
+    chat.enrol();
+    chat.reset({ removesFactor: true });
+    chat.reset({ removesFactor: true });
+    chat.caller().must('0|ann123|once|secret');
+
+    // A node that lags may still send a link.
+    const { account, credentialVersion } = chat.machine.credentialById('ann123')!;
+    const verify = vi
+      .spyOn(chat.base.accountMail, 'verifyResetTicket')
+      .mockReturnValue({ account, credentialVersion });
+    for (const line of [
+      '0|ann123|ticket|stolen',
+      `enrol|${SEED}|${chat.code()}|0|ann123|ticket|stolen`,
+      'vouch|ann|new',
+    ])
+      expect(chat.attempt(line), line).toBe('lost-factor');
+    verify.mockRestore();
+
+    chat.enrol();
+    expect(withCode(`0|ann123|${await chat.emailedTicket()}|changed`)).toBe('ok');
+  });
+});
+
+it('version 10 knows none of the new lines and operator commands', () => {
+  chat = new GuardedChat(10);
+  for (const line of [
+    `otp|123456|${ANN}`,
+    `enrol|${SEED}|${chat.code()}|1|ben|secret`,
+    'unenrol',
+    'link|ann|new|ann123|secret',
+  ])
+    expect(chat.attempt(line), line).toBe('no-command');
+
+  expect(() => chat.reset({ removesFactor: true })).toThrow('unreadable');
+  expect(() => chat.operate({ kind: 'require-sso', required: 'all' })).toThrow('unreadable');
+});

@@ -1,0 +1,226 @@
+/* Crosses every way to end access to an account with everything that a login leaves behind. */
+
+import { readFileSync, readdirSync } from 'node:fs';
+import { expect, it } from 'vitest';
+import { DAY_MS } from '../../../../src/base/units.ts';
+import { SEED } from '../../../support/authenticator.ts';
+import { APP_PASSWORD } from '../administered-chat.ts';
+import { ANN, GuardedChat, LOGIN_CODE, pushLine, type Caller } from './guarded-chat.ts';
+
+interface Scene {
+  readonly chat: GuardedChat;
+  /** The device with which ann acts. */
+  readonly own: Caller;
+  /** The device that she has lost. */
+  readonly lost: Caller;
+}
+
+const stays = (caller: Caller) => () => caller.isLoggedIn;
+const appLogin = `0|ann123|${APP_PASSWORD}`;
+const createApp = `app|irssi|${APP_PASSWORD}`;
+
+/** Each creates one thing, and returns a check of whether that still works. */
+const LEFT_BEHIND = {
+  device: ({ lost }) => stays(lost),
+  files:
+    ({ chat, lost }) =>
+    () =>
+      chat.opensFiles(lost),
+  program: ({ chat }) => stays(chat.caller('program').must(ANN)),
+  nc: ({ chat }) => stays(chat.caller('nc').must(ANN)),
+  irc: ({ chat }) => stays(chat.caller('irc').must('attach|ann123||secret')),
+  'sign-on': ({ chat }) => stays(chat.caller().must('vouch|ann|new')),
+  push({ chat, lost }) {
+    lost.must(pushLine('lost'));
+    return () => chat.pushesTo('lost');
+  },
+  'login code'({ chat, lost }) {
+    lost.must(`pass|${LOGIN_CODE}`);
+    return () => chat.attempt(`enter|ann123|${LOGIN_CODE}`) === 'ok';
+  },
+  'app password'({ chat, lost }) {
+    lost.must(createApp);
+    return () => chat.attempt(appLogin) === 'ok';
+  },
+  'app login'({ chat, lost }) {
+    lost.must(createApp);
+    return stays(chat.caller().must(appLogin));
+  },
+  async 'password link'({ chat }) {
+    const ticket = await chat.emailedTicket();
+    // A link that gets as far as the second factor is still valid.
+    return () => ['ok', 'code-needed', 'must-enrol'].includes(chat.attempt(`0|ann123|${ticket}|stolen`));
+  },
+  async 'address link'({ chat, lost }) {
+    const ticket = await chat.emailedTicket(lost, 'finder@example.com');
+    return () => chat.base.accountMail.verifyAddressTicket(ticket) !== null;
+  },
+} satisfies Record<string, (scene: Scene) => (() => boolean) | Promise<() => boolean>>;
+
+type Thing = keyof typeof LEFT_BEHIND;
+const THINGS = Object.keys(LEFT_BEHIND) as Thing[];
+const allBut = (...ended: Thing[]) => THINGS.filter((it) => !ended.includes(it));
+const APPS_AND_LINKS: Thing[] = ['app password', 'app login', 'password link', 'address link'];
+
+interface WayOut {
+  /** The file of its rule, below `src/chat`. */
+  readonly file: string;
+  readonly run: (scene: Scene) => unknown;
+  readonly spares?: readonly Thing[];
+  /** What cannot exist before it. */
+  readonly excludes?: Thing;
+}
+
+/** A one-time password and a ban refuse everything, so the rows go on until neither hides a survivor. */
+const reset = (flags: Parameters<GuardedChat['reset']>[0]): WayOut => ({
+  file: 'operator/reset',
+  run({ chat }) {
+    chat.reset(flags);
+    chat.caller().must('0|ann123|once|my own');
+  },
+});
+
+const WAYS_OUT: Record<string, WayOut> = {
+  'nothing, as a control': { file: '', run: () => null, spares: THINGS },
+  'users logout': {
+    file: 'operator/log-out',
+    run: ({ chat }) => chat.operate({ kind: 'log-out', name: 'ann' }),
+  },
+  'users reset-password': reset({}),
+  'users reset-password --revoke-all': reset({ revokesAll: true }),
+  'users reset-password --remove-factor': reset({ removesFactor: true }),
+  'users ban': {
+    file: 'operator/ban',
+    run({ chat }) {
+      chat.operate({ kind: 'ban', name: 'ann', note: '' });
+      chat.operate({ kind: 'unban', name: 'ann' });
+    },
+  },
+  "an administrator's ban": {
+    file: 'operator/ban',
+    run({ chat }) {
+      const ben = chat.caller().must('1|ben|secret');
+      chat.operate({ kind: 'grant-admin', name: 'ben' });
+      ben.must('admin|ban|ann', 'admin|unban|ann');
+    },
+  },
+  'users delete': {
+    file: 'operator/delete',
+    run({ chat }) {
+      chat.operate({ kind: 'delete', name: 'ann' });
+      chat.caller().must('1|ann|another');
+    },
+  },
+  'deleting the own account': { file: '', run: ({ own }) => own.must('5|ann123', '1|ann|another') },
+  'a password change': {
+    file: 'commands/accounts/change-password',
+    run: ({ own }) => own.must('password|secret|changed'),
+  },
+  'a password link': {
+    file: 'commands/notifications/mail',
+    run: async ({ chat, own }) => own.must(`0|ann123|${await chat.emailedTicket()}|changed`),
+    excludes: 'sign-on',
+  },
+  'signing out other devices': {
+    file: 'commands/logins/sign-out',
+    run: ({ own }) => own.must('sign-out|others'),
+  },
+  enrolling: {
+    file: 'sign-in-check',
+    run: ({ chat, own }) => own.must(`enrol|${SEED}|${chat.code()}|${ANN}`),
+  },
+
+  'signing out one device': {
+    file: 'commands/logins/sign-out',
+    run: ({ own, lost }) => own.must(`sign-out|clients|${lost.clientId}`),
+    spares: allBut('device', 'files'),
+  },
+  'revoking an app password': {
+    file: 'commands/logins/app',
+    run: ({ own }) => own.ask('unapp|irssi'),
+    spares: allBut('app password', 'app login'),
+  },
+  'secondFactor=all': {
+    file: 'operator/settings',
+    run: ({ chat }) => chat.set('secondFactor', 'all'),
+    spares: ['sign-on', ...APPS_AND_LINKS],
+  },
+  'secondFactor=administrators': {
+    file: 'operator/settings',
+    run({ chat }) {
+      chat.operate({ kind: 'grant-admin', name: 'ann' });
+      chat.set('secondFactor', 'administrators');
+    },
+    spares: ['sign-on', ...APPS_AND_LINKS],
+  },
+  'becoming an administrator who needs a factor': {
+    file: 'operator/administrators',
+    run({ chat }) {
+      chat.set('secondFactor', 'administrators');
+      chat.operate({ kind: 'grant-admin', name: 'ann' });
+    },
+    spares: ['sign-on', ...APPS_AND_LINKS],
+  },
+
+  // The clock of emailed links stands still here. They have shorter lifetimes of their own.
+  loginDays: {
+    file: 'commands/logins/expire-logins',
+    run({ chat }) {
+      chat.set('loginDays', 1);
+      chat.waitWithUpkeep(DAY_MS);
+    },
+    spares: ['nc', 'irc', ...APPS_AND_LINKS],
+  },
+  'an expired single sign-on': {
+    file: 'commands/logins/sso-login',
+    run({ chat, own }) {
+      own.must('vouch|ann|new');
+      chat.waitWithUpkeep(31 * DAY_MS);
+    },
+    spares: ['address link'],
+  },
+};
+
+it.each(Object.entries(WAYS_OUT))(
+  '%s spares only what its row lists',
+  async (_name, { run, spares = [], excludes }) => {
+    const survivors: Thing[] = [];
+
+    // Each cell has a chat of its own, because creating or using one thing can end another.
+    for (const thing of THINGS.filter((it) => it !== excludes)) {
+      const chat = new GuardedChat();
+      const scene = { chat, own: chat.caller().must(ANN), lost: chat.caller().must(ANN) };
+      const works = await LEFT_BEHIND[thing](scene);
+      await run(scene);
+      if (works()) survivors.push(thing);
+    }
+    expect(survivors).toEqual(spares);
+  },
+);
+
+/** The names of the files of rules that match. */
+const rulesWith = (pattern: RegExp) =>
+  readdirSync('src/chat', { recursive: true, encoding: 'utf8' })
+    .filter((it) => it.endsWith('.ts') && !/^(?:views|state)\//.test(it))
+    .filter((it) => pattern.test(readFileSync(`src/chat/${it}`, 'utf8')))
+    .map((it) => it.slice(0, -'.ts'.length))
+    .sort();
+
+it('has a row for each rule that ends logins', () => {
+  const files = new Set(Object.values(WAYS_OUT).flatMap(({ file }) => file || []));
+  expect(rulesWith(/\/end-logins\.ts'/)).toEqual([...files].sort());
+
+  // The other two only replace a login with a new one.
+  expect(rulesWith(/kind: '(?:endSession|endDeviceLogin|dropSubscriptions|voidEmailedLinks)'/)).toEqual([
+    'commands/delivery/hello',
+    'rules/end-logins',
+    'rules/logins',
+  ]);
+});
+
+it('users logout leaves an emailed link valid under version 10, as released', async () => {
+  const chat = new GuardedChat(10);
+  const ticket = await chat.emailedTicket();
+  chat.operate({ kind: 'log-out', name: 'ann' });
+  expect(chat.attempt(`0|ann123|${ticket}|changed`)).toBe('ok');
+});
