@@ -52,6 +52,9 @@ export function accountEventsOf(
   if (body.kind === 'sign-out' || (body.kind === 'operate' && body.command.kind === 'log-out'))
     events.push(...signOutEventsOf(state, changes).map((it) => ({ ...it, ...authorityOf(body) })));
 
+  if (result.kind === 'created' && changes.some(({ kind }) => kind === 'setSecondFactor'))
+    events.push({ kind: 'factor-added', name: result.name, ...authorityOf(body) });
+
   // A retry gets the stored result of a login, without its changes.
   const logsIn = result.kind === 'logged-in' || result.kind === 'created';
   if (logsIn && changes.some(({ kind }) => LOGIN_CHANGES.has(kind)))

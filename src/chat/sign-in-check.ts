@@ -10,7 +10,7 @@ import type { CommandBody } from './commands/index.ts';
 import type { AccountIndex } from './ids.ts';
 import { isRefusal, refuse, type CommandSource, type Decision } from './rules/command.ts';
 import { endLogins } from './rules/end-logins.ts';
-import { refuseOpenAccount, refuseUnlinkedPassword } from './rules/logins.ts';
+import { oldSignInOf, refuseOpenAccount, refuseUnlinkedPassword } from './rules/logins.ts';
 import { enrol, refuseWithoutCode, spendCode, type FactorProof } from './rules/second-factors.ts';
 import type { Change } from './state/changes/change.ts';
 import type { ChatState } from './state/chat-state.ts';
@@ -45,8 +45,9 @@ export function checkSignIn(
 
   // An app password and a login code come from an earlier sign-in.
   if (body.kind === 'log-in-app') return decision;
-  if (body.kind === 'enter') {
-    const signIn = state.people.personOf(account).loginCodeSignIn;
+  if (body.kind === 'enter' && existing !== undefined) {
+    const { atMs, by } = state.people.personOf(account).loginCodeSignIn ?? oldSignInOf(existing);
+    const signIn: SignIn = { atMs, by: by === 'irc' ? 'password' : by, isInherited: true };
     if (isTooOld(state, signIn)) return refuse('no-pass', '');
     return { result, changes: [...decision.changes, { kind: 'setSignIn', at: source.at, signIn }] };
   }
@@ -113,7 +114,7 @@ function checkPassword(state: ChatState, attempt: Attempt): Verdict {
     : spendCode(state, factor, proof);
 }
 
-/** Under `sso require all`, a password only links its account. An operator's one-time password still works. */
+/** Under `sso require all`, a password only links its account. A one-time password still works. */
 function refuseIfSsoIsForAll(state: ChatState, { kind }: CommandBody): Decision<never> | null {
   if (!isSsoRequiredOfAll(state) || kind === 'vouch' || kind === 'choose-password') return null;
 

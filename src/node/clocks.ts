@@ -7,6 +7,7 @@
 import type { Logger } from 'pino';
 import { durationText } from '../base/duration-text.ts';
 import type { NodeId } from '../base/ordered-log.ts';
+import type { PipeContext } from '../transport/pipe/pipe-context.ts';
 
 /** A node's wall clock and monotonic clock, both in milliseconds. */
 interface OwnClocks {
@@ -90,6 +91,14 @@ export class CommonClock {
   /** The median itself. Unlike `nowMs`, it keeps no error from before the other clocks were known. */
   exactMs(): number {
     return Math.floor(this.#own.monotonicMs() + this.#offset());
+  }
+
+  forPipe(): PipeContext['clock'] {
+    return {
+      nowMs: () => this.#own.monotonicMs(),
+      wallTimeMs: () => this.nowMs(),
+      exactWallTimeMs: () => this.exactMs(),
+    };
   }
 
   /** How many clocks are known, this node's own included. */

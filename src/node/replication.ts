@@ -326,11 +326,7 @@ export class Replication {
       views: this.machine,
       options,
       output: this.pipe,
-      clock: {
-        nowMs: () => performance.now(),
-        wallTimeMs: () => this.clock.nowMs(),
-        exactWallTimeMs: () => this.clock.exactMs(),
-      },
+      clock: this.clock.forPipe(),
       nodes: reachableNodes(nodes.map(memberAddresses), nodes),
       files,
       sso: this.ssoAndMail.logins,

@@ -49,7 +49,10 @@ export const reset = defineOperatorCommand('reset', {
       else if (factor !== undefined) factorChanges.push(forgetFailures(factor));
 
       const stored = state.people.personOf(account.index);
-      const hasLostFactor = removesFactor && (dropsFactor || stored.hasLostFactor);
+      // Replacing a one-time password that was never used continues the same recovery.
+      const continuesRecovery =
+        stored.hasLostFactor && (removesFactor || stored.oneTimePasswordUntilMs !== null);
+      const hasLostFactor = continuesRecovery || (removesFactor && dropsFactor);
       const before = releasedFromSso(state, revokesAll ? withoutAddressAndLink(stored) : stored);
       // The operator has verified the user, which counts as a fresh single sign-on.
       const ssoLoginMs = before.ssoIdentity === '' ? 0 : state.atMs;

@@ -4,26 +4,20 @@
  * table of what each way ends. `logins.ts` explains sessions and devices.
  */
 
-import type { ClientKey } from '../ids.ts';
+import { DAY_MS } from '../../base/units.ts';
+import type { AccountIndex, ClientKey } from '../ids.ts';
 import type { Change } from '../state/changes/change.ts';
 import type { ChatState } from '../state/chat-state.ts';
-import { deadlineOf, deadlineOfClient } from '../state/login-lifetime.ts';
+import { deadlineOf, hasLifetime, loginDaysOf, type LoginHolder } from '../state/login-lifetime.ts';
 import { nameKey, type Person } from '../state/people.ts';
-import {
-  sameConnection,
-  type Account,
-  type Client,
-  type Connection,
-  type LoggedOutBecause,
-} from '../state/records.ts';
+import { sameConnection, type Account, type LoggedOutBecause } from '../state/records.ts';
 import { requiresFactor, type FactorPolicy } from '../state/second-factors.ts';
-import { NO_PASSWORD } from '../state/settings-and-hooks.ts';
+import type { Subscription } from '../state/settings-and-hooks.ts';
 import type { SignIn } from '../state/sign-ins.ts';
 import { VERSION_WITH } from '../version-table.ts';
 import type { CommandSource } from './command.ts';
-
-/** What holds a login: a client, or a connection without one. */
-type Holder = Readonly<Client> | Readonly<Connection>;
+import { oldSignInOf } from './logins.ts';
+import { isLinked } from '../state/sso-links.ts';
 
 /**
  * Ends an account's logins and all that they have left behind. Only the login that sent the command, and
@@ -37,7 +31,7 @@ export function endLogins(
   spared: readonly ClientKey[] = [],
 ): readonly Change[] {
   const { index } = account;
-  const continues = (it: Holder): boolean =>
+  const continues = (it: LoginHolder): boolean =>
     'key' in it
       ? it.key === except?.client?.key || spared.includes(it.key)
       : sameConnection(except?.at ?? null, it.ref);
@@ -92,7 +86,7 @@ export function endClientLogin(
 
 /**
  * If the user lacks a second factor that the policy requires, ends all that a password has opened. App
- * passwords, and what comes from a single sign-on, continue.
+ * passwords, and what comes from a linked sign-on, continue.
  */
 export function endLoginsWithoutFactor(
   state: ChatState,
@@ -103,49 +97,56 @@ export function endLoginsWithoutFactor(
   if (account === undefined || !requiresFactor(policy, person) || state.secondFactors.has(account.index))
     return [];
 
-  // A sign-in from before version 11 is unknown, so it counts as one by password, if the account has any.
-  const isByPassword = (signIn: SignIn | null): boolean =>
-    signIn === null ? account.passwordHash !== NO_PASSWORD : signIn.by !== 'sso';
+  const ends = (signIn: SignIn | null): boolean =>
+    (signIn ?? oldSignInOf(account)).by !== 'sso' || !isLinked(state, person);
 
-  const changes = endLoginsWhere(
-    state,
-    account,
-    'second-factor',
-    (it) => it.app === '' && isByPassword(it.signIn),
+  const changes = endLoginsWhere(state, account, 'second-factor', (it) => it.app === '' && ends(it.signIn));
+  changes.push(
+    ...state.subscriptionsOf
+      .of(account.index)
+      .filter((it) => ends(it.signIn))
+      .map(dropSubscription),
   );
-  for (const { address, signIn } of state.subscriptionsOf.of(account.index))
-    if (isByPassword(signIn)) changes.push({ kind: 'dropSubscription', address });
-  if (person.loginCode !== null && isByPassword(person.loginCodeSignIn))
+  if (person.loginCode !== null && ends(person.loginCodeSignIn))
     changes.push({ kind: 'dropLoginCode', account: account.index });
   return changes;
 }
 
-/** The most logins, and subscriptions, that one command expires. Their connections must be notified too. */
-const MAX_EXPIRED = 1_000;
+/** The most accounts in one batch, because their connections must be notified too. */
+const MAX_ACCOUNTS = 200;
 
 /** Ends the next batch of logins and push subscriptions that `loginDays` no longer allows at this time. */
 export function endOldLogins(state: ChatState, atMs: number): readonly Change[] {
-  const clients: ClientKey[] = [];
-  for (const client of state.clients.values())
-    if (deadlineOfClient(state, client) <= atMs) clients.push(client.key);
+  // Nothing ends before the oldest possible sign-in does. The scan below then needs only one comparison.
+  if (deadlineOf(state, null) > atMs) return [];
+  const cutoffMs = atMs - loginDaysOf(state) * DAY_MS;
+  const isOld = ({ signIn }: { readonly signIn: SignIn | null }): boolean => (signIn?.atMs ?? 0) <= cutoffMs;
+  const hasExpired = (holder: LoginHolder): boolean => isOld(holder) && hasLifetime(holder);
 
-  const addresses: string[] = [];
-  for (const { address, signIn } of state.subscriptions.values())
-    if (deadlineOf(state, signIn) <= atMs) addresses.push(address);
+  const affected = new Set<AccountIndex>();
+  for (const table of [state.clients, ...Array.from(state.nodes.values(), (it) => it.connections)])
+    for (const holder of table.values())
+      if (holder.account !== null && hasExpired(holder)) affected.add(holder.account);
+  for (const subscription of state.subscriptions.values())
+    if (isOld(subscription)) affected.add(subscription.account);
 
   // The order within the tables differs between replicas.
-  const batchOf = <Key extends string>(keys: Key[]): Key[] => keys.sort().slice(0, MAX_EXPIRED);
-  return [
-    ...batchOf(clients).flatMap((key) => endClientLogin(state, key, 'too-old')),
-    ...batchOf(addresses).map((address): Change => ({ kind: 'dropSubscription', address })),
-  ];
+  const batch = [...affected].sort((a, b) => a - b).slice(0, MAX_ACCOUNTS);
+  return batch
+    .flatMap((index) => state.accounts.get(index) ?? [])
+    .flatMap((account) => [
+      ...endLoginsWhere(state, account, 'too-old', hasExpired),
+      ...state.subscriptionsOf.of(account.index).filter(isOld).map(dropSubscription),
+    ]);
 }
+
+const dropSubscription = ({ address }: Subscription): Change => ({ kind: 'dropSubscription', address });
 
 function endLoginsWhere(
   state: ChatState,
   { index, session, devices }: Readonly<Account>,
   because: LoggedOutBecause,
-  ends: (holder: Holder) => boolean,
+  ends: (holder: LoginHolder) => boolean,
 ): Change[] {
   const changes: Change[] = [];
   if (session !== null) {

@@ -23,6 +23,7 @@ import { oldestClients } from '../state/presence.ts';
 import { maxClientsOfAccount, maxUnboundClients } from './client-space.ts';
 import { factorPolicyOf } from '../state/second-factors.ts';
 import type { SignIn } from '../state/sign-ins.ts';
+import { NO_PASSWORD } from '../state/settings-and-hooks.ts';
 
 /**
  * The changes that log the connection, or its client, in as this account, which may be about to be created.
@@ -149,11 +150,16 @@ export const mayUse = (
  * The refusal if the account has no password, and a ban or a setting shuts it out; otherwise null. Those are
  * normally enforced at login, but such an account can be used without one.
  */
-export function refuseIfOpenAndShutOut(state: ChatState, account: Readonly<Account>): Decision<never> | null {
+export function refuseIfOpenAndShutOut(
+  state: ChatState,
+  source: CommandSource,
+  account: Readonly<Account>,
+): Decision<never> | null {
   if (account.passwordHash !== null) return null;
 
   const { ban } = state.people.personOf(account.index);
-  return ban === null ? refuseOpenAccount(state) : refuse('banned', ban);
+  if (ban !== null) return refuse('banned', ban);
+  return source.login === account.index ? null : refuseOpenAccount(state);
 }
 
 /** The name of the app password with which the caller logged in; '' if none. */
@@ -179,6 +185,13 @@ export function recordAppPassword(
  */
 export const refuseIfAppPassword = (source: CommandSource): Decision<never> | null =>
   appPasswordOf(source) === '' ? null : refuse('only-logs-in', appPasswordOf(source));
+
+/** Stands in for a sign-in from before version 11. That used a password, unless the account has none. */
+export const oldSignInOf = ({ passwordHash }: Readonly<Account>): SignIn => ({
+  atMs: 0,
+  by: passwordHash === NO_PASSWORD ? 'sso' : 'password',
+  isInherited: false,
+});
 
 /** The sign-in from which the caller's login comes. */
 export const signInOf = ({ client, connection }: CommandSource): SignIn | null =>

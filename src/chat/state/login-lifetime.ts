@@ -3,7 +3,7 @@
 import { DAY_MS } from '../../base/units.ts';
 import { VERSION_WITH } from '../version-table.ts';
 import type { ChatState } from './chat-state.ts';
-import type { Client } from './records.ts';
+import type { Client, Connection } from './records.ts';
 import { SHARED } from './settings-and-hooks.ts';
 import type { SignIn } from './sign-ins.ts';
 
@@ -29,10 +29,17 @@ export function deadlineOf(state: ChatState, signIn: SignIn | null): number {
 export const isTooOld = (state: ChatState, signIn: SignIn | null): boolean =>
   deadlineOf(state, signIn) <= state.atMs;
 
-/** The cluster time at which a client's login ends. A connection without a client has no deadline. */
-export function deadlineOfClient(state: ChatState, client: Readonly<Client> | undefined): number {
-  if (client === undefined || client.account === null) return Infinity;
+/** What holds a login: a client, or a connection without one. */
+export type LoginHolder = Readonly<Client> | Readonly<Connection>;
 
-  const isExempt = client.app !== '' || client.signIn?.by === 'irc';
-  return isExempt ? Infinity : deadlineOf(state, client.signIn);
+/** Whether `loginDays` applies to the login. It spares those that show a password at each connection. */
+export function hasLifetime(holder: LoginHolder): boolean {
+  const { account, app, signIn } = holder;
+  if (account === null || app !== '') return false;
+
+  return 'key' in holder ? signIn?.by !== 'irc' : signIn?.isInherited === true;
 }
+
+/** The cluster time at which a login ends. It can be infinite. */
+export const deadlineOfLogin = (state: ChatState, holder: LoginHolder | undefined): number =>
+  holder !== undefined && hasLifetime(holder) ? deadlineOf(state, holder.signIn) : Infinity;

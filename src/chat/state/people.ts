@@ -146,8 +146,8 @@ export const Person = record(
     /** The sign-in that `loginCode` passes on. It means nothing without that. */
     loginCodeSignIn: storedSignIn,
     /**
-     * Set from an operator's removal of the second factor until the next enrolment or reset. Meanwhile the
-     * email address opens nothing, because the lost phone may read the user's mail.
+     * Set from an operator's removal of the second factor until an enrolment or a later reset. Meanwhile
+     * the email address opens nothing, because the lost phone may read the user's mail.
      */
     hasLostFactor: addedWithDefault(false, flag),
   },

@@ -282,6 +282,7 @@ export const REFUSALS = {
     'denied',
     'an app password needs a sign-in within the last {limit} minutes: sign in again',
   ],
+  'sign-in-too-old': ['denied', 'this login is too old to be passed on: sign in again'],
 } as const satisfies Readonly<Record<string, readonly [ReplyCode, string, string?]>>;
 
 export type Refusal = keyof typeof REFUSALS;

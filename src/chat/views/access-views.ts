@@ -71,16 +71,16 @@ export class AccessViews {
     return endOldLogins(this.#state, this.#clusterTimeAt(wallTimeMs)).length > 0;
   }
 
-  /** The refusal of the account's right password, if an app password would still log in; otherwise null. */
+  /** The refusal of the account's right password without a code; null if that logs in. */
   refusalOfPassword(index: AccountIndex): Decision<never>['result'] | null {
     const state = this.#state;
     const account = state.accounts.get(index);
-    if (account === undefined || refuseIfLockedOut(state, account) !== null) return null;
-    if (account.passwordHash === null) return refuseOpenAccount(state)?.result ?? null;
+    if (account === undefined) return null;
 
     const refusal =
       refuseIfSsoRequired(state, state.people.personOf(index)) ??
-      refuseUnlinkedPassword(state) ??
+      refuseIfLockedOut(state, account) ??
+      (account.passwordHash === null ? refuseOpenAccount(state) : refuseUnlinkedPassword(state)) ??
       refuseWithoutCode(state, index, account.name);
     return refusal?.result ?? null;
   }

@@ -19,7 +19,7 @@ import type { InFlightEntry } from '../state/containers/message-lists.ts';
 import { currentClient } from '../state/presence.ts';
 import { messagesInFlight, type InFlight } from './message-reader.ts';
 import type { Greeting } from './pings.ts';
-import { deadlineOfClient } from '../state/login-lifetime.ts';
+import { deadlineOfLogin } from '../state/login-lifetime.ts';
 
 /** The entry point to all read-only views of the chat state. */
 export interface ChatViews {
@@ -148,7 +148,7 @@ export class ConnectionView {
 
   /** The cluster time at which `loginDays` ends its login. It can be infinite. */
   get loginDeadlineMs(): number {
-    return deadlineOfClient(this.#state, currentClient(this.#state, this.#connection));
+    return deadlineOfLogin(this.#state, currentClient(this.#state, this.#connection) ?? this.#connection);
   }
 
   /** The account whose mailbox the client read with the command of this number, if its result is stored. */

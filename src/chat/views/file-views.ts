@@ -18,7 +18,7 @@ import { signingKeyOf } from '../state/signing-keys.ts';
 import { VERSION_WITH } from '../version-table.ts';
 import { creatorOf } from './hook-view.ts';
 import { SpaceRefusals } from './space-refusals.ts';
-import { deadlineOfClient } from '../state/login-lifetime.ts';
+import { deadlineOfLogin } from '../state/login-lifetime.ts';
 
 /**
  * Read-only access to the metadata of files. Their bytes are on the node's disk. A file's ID opens it for
@@ -130,7 +130,7 @@ export class FileViews {
 
     const { session, devices } = found;
     const keys = session?.kind === 'client' ? [session.client, ...devices] : devices;
-    return keys.filter((key) => deadlineOfClient(this.#state, clients.get(key)) > atMs);
+    return keys.filter((key) => deadlineOfLogin(this.#state, clients.get(key)) > atMs);
   }
 
   /** Whether the file's message is in a room that has lost its last member, and is kept for operators. */

@@ -2,7 +2,6 @@
 
 import { beforeEach, expect, it } from 'vitest';
 import { DAY_MS } from '../../../src/base/units.ts';
-import { NO_PASSWORD } from '../../../src/chat/state/settings-and-hooks.ts';
 import { NEXT, NEXT_RULES } from '../../support/next-rules.ts';
 import { create, type Chat, type TestConnection } from '../harness.ts';
 import { NODE, inspectedChat } from '../inspected-chat.ts';
@@ -10,12 +9,12 @@ import { copyOf } from '../snapshot/snapshot-helpers.ts';
 
 let chat: Chat;
 beforeEach(() => {
-  ({ chat } = inspectedChat({ accounts: 2_000 }, 10));
+  ({ chat } = inspectedChat({ accounts: 300 }, 10));
 });
 
-function signUp(name: string, passwordHash = 'hash'): TestConnection {
+function signUp(name: string, body = create(name, 'hash')): TestConnection {
   const connection = chat.connectClient(name);
-  chat.doNumbered(connection, 1, create(name, passwordHash));
+  chat.doNumbered(connection, 1, body);
   return connection;
 }
 
@@ -31,13 +30,21 @@ function upgradeAndSet(name: string, value: string): void {
 const isLoggedIn = (connection: TestConnection) => chat.view(connection)!.account !== null;
 
 it('a required factor ends it, unless only single sign-on opens its account', () => {
-  const logins = [signUp('ann'), signUp('ben', NO_PASSWORD)];
+  const provider = { issuer: 'https://login.example', client: 'c', secret: 's', name: '', only: '', days: 1 };
+  chat.do(NODE, {
+    kind: 'operate',
+    operator: 'root',
+    command: { kind: 'login', login: 'on', mail: 'verified', ...provider },
+  });
+  const signOn = { kind: 'vouch', company: 'b', mail: '', name: 'ben', displayName: '' } as const;
+  const logins = [signUp('ann'), signUp('ben', signOn)];
+
   upgradeAndSet('secondFactor', '"all"');
   expect(logins.map(isLoggedIn)).toEqual([false, true]);
 });
 
 it('loginDays ends such logins in batches, which a restored replica chooses alike', () => {
-  const logins = Array.from({ length: 1_010 }, (_, i) => signUp(`u${i}x`));
+  const logins = Array.from({ length: 210 }, (_, i) => signUp(`u${i}x`));
   chat.advanceTime(9 * DAY_MS);
   upgradeAndSet('loginDays', '1');
   expect(chat.doNumbered(logins[0]!, 2, { kind: 'app', name: 'bot', key: 'k' })).toMatchObject({
@@ -53,5 +60,5 @@ it('loginDays ends such logins in batches, which a restored replica chooses alik
     expect(replica.machine.stateHash()).toBe(chat.machine.stateHash());
     return logins.filter(isLoggedIn).length;
   });
-  expect(left).toEqual([1_010, 10, 0]);
+  expect(left).toEqual([210, 10, 0]);
 });

@@ -27,7 +27,7 @@ function decideDeleteAccount(
   // account without a password, unless it is banned.
   if (!mayUse(source, account)) return changeNothing({ kind: 'login-first' });
   const hasPassword = account.passwordHash !== null;
-  const refusal = hasPassword ? refuseIfAppPassword(source) : refuseIfOpenAndShutOut(state, account);
+  const refusal = hasPassword ? refuseIfAppPassword(source) : refuseIfOpenAndShutOut(state, source, account);
   if (refusal !== null) return refusal;
 
   if (hasUnreadMessages(source, account)) return changeNothing({ kind: 'mailbox-not-empty' });

@@ -19,7 +19,7 @@ function decideCollect(state: ChatState, source: CommandSource, { id }: Collect)
   if (account === undefined) return changeNothing({ kind: 'no-account', id });
   if (!mayUse(source, account)) return changeNothing({ kind: 'login-first' });
 
-  return refuseIfOpenAndShutOut(state, account) ?? collectMailbox(state, source, account);
+  return refuseIfOpenAndShutOut(state, source, account) ?? collectMailbox(state, source, account);
 }
 
 /** Returns the messages, and takes them out of the mailbox. */

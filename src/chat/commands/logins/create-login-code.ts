@@ -1,19 +1,15 @@
 import { MINUTE_MS } from '../../../base/units.ts';
-import { defineCommand, done } from '../../rules/command.ts';
+import { defineCommand, done, refuse } from '../../rules/command.ts';
 import { refuseIfAppPassword, signInOf } from '../../rules/logins.ts';
 import { digest } from '../../schema/field.ts';
 import { fault } from '../../schema/line.ts';
 import { VERSION_WITH } from '../../version-table.ts';
-import type { SignIn } from '../../state/sign-ins.ts';
+import { isTooOld } from '../../state/login-lifetime.ts';
 
 /** Long enough for another device, or another page of the same browser, to log in. */
 const CODE_VALID_MS = MINUTE_MS;
 /** The shortest code that a client may choose. */
 const MIN_CHARACTERS = 16;
-
-/** The code's user keeps its login, even if the maker presents a password at each connection. */
-const inherited = (signIn: SignIn | null): SignIn | null =>
-  signIn && { atMs: signIn.atMs, by: signIn.by === 'sso' ? 'sso' : 'password', isInherited: true };
 
 /**
  * Creates a one-time login code, with which another device can log in (see `enter`). It replaces the
@@ -25,18 +21,18 @@ export const createLoginCode = defineCommand('make-pass', {
   fields: { key: digest },
   sender: 'account',
   sinceVersion: VERSION_WITH.people,
-  decide: (state, account, { key }, source) =>
-    refuseIfAppPassword(source) ??
-    done('pass-made', { subject: account.name }, [
-      {
-        kind: 'setPerson',
-        person: {
-          ...state.people.personOf(account.index),
-          loginCode: { key, untilMs: state.atMs + CODE_VALID_MS },
-          loginCodeSignIn: inherited(signInOf(source)),
-        },
-      },
-    ]),
+  decide(state, account, { key }, source) {
+    const refusal = refuseIfAppPassword(source);
+    if (refusal !== null) return refusal;
+
+    // A connection without `hello` outlasts `loginDays`, but the code would not work.
+    const loginCodeSignIn = signInOf(source);
+    if (isTooOld(state, loginCodeSignIn)) return refuse('sign-in-too-old', '');
+
+    const loginCode = { key, untilMs: state.atMs + CODE_VALID_MS };
+    const person = { ...state.people.personOf(account.index), loginCode, loginCodeSignIn };
+    return done('pass-made', { subject: account.name }, [{ kind: 'setPerson', person }]);
+  },
 
   syntax: 'pass|code',
   holdsSecret: true,

@@ -99,9 +99,9 @@ export class PasswordRequests {
         : { kind: 'register', invitation: invitationKeyOf(code), name, passwordHash, ...factor },
     );
 
-    // A sign-up with a required second factor takes several attempts, which count as one.
+    // A sign-up with a second factor takes several attempts. Each costs a hash, so it counts a tenth.
     const isUnfinished = result.kind === 'refused' && ['must-enrol', 'wrong-code'].includes(result.why);
-    if (isUnfinished) quota?.accounts.take(-1);
+    if (isUnfinished) quota?.accounts.take(-0.9);
     return result;
   }
 

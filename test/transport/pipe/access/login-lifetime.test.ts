@@ -67,6 +67,15 @@ describe('loginDays', () => {
     ]);
   });
 
+  it('ends a plain connection that used a login code, and lets an older one create none', () => {
+    chat.set('loginDays', 1);
+    phone.must(`pass|${LOGIN_CODE}`);
+    const [byCode, byPassword] = [chat.caller('nc').must(ENTER), chat.caller('nc').must('1|ben|secret')];
+
+    chat.waitWithUpkeep(DAY_MS);
+    expect([byCode.isLoggedIn, byPassword.ask(`pass|${LOGIN_CODE}`)]).toEqual([false, 'sign-in-too-old']);
+  });
+
   it('makes open pages fetch their deadline', () => {
     expect(endOf(phone)).toBeNaN();
     chat.set('loginDays', 1);
@@ -87,7 +96,9 @@ describe('creating an app password', () => {
     ['loginDays', () => chat.set('loginDays', 30)],
     ['a factor', () => chat.enrol(phone)],
   ])('with %s', (_name, turnOn) => {
-    beforeEach(() => void turnOn());
+    beforeEach(() => {
+      turnOn();
+    });
 
     it.each(['device', 'nc'] as const)('needs a sign-in of that %s within ten minutes', (kind) => {
       const caller = chat.caller(kind).must(`otp|${chat.code()}|${ANN}`);

@@ -202,7 +202,7 @@ describe('a lost factor', () => {
   it('leaves the account closed to its mailbox until the next enrolment', async () => {
     chat.enrol();
     chat.reset({ removesFactor: true });
-    chat.reset({ removesFactor: true });
+    chat.reset();
     chat.caller().must('0|ann123|once|secret');
 
     // A node that lags may still send a link.

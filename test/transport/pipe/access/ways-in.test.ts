@@ -4,6 +4,7 @@
  */
 
 import { describe, expect, it } from 'vitest';
+import { DAY_MS } from '../../../../src/base/units.ts';
 import { LOGGED_COMMANDS, type CommandBody } from '../../../../src/chat/commands/index.ts';
 import { SEED } from '../../../support/authenticator.ts';
 import { APP_PASSWORD } from '../administered-chat.ts';
@@ -134,6 +135,17 @@ describe('with a second factor', () => {
     expect(thief.reply).toContain('app password');
     expect([irssi.isLoggedIn, thief.isLoggedIn]).toEqual([true, false]);
   });
+
+  it('IRC with a password does not take it after a single sign-on has expired either', () => {
+    const chat = new GuardedChat();
+    chat.enrol().must(`otp|${chat.code()}|vouch|ann|new`, `app|irssi|${APP_PASSWORD}`);
+    chat.caller('irc').must(`attach|ann123|pc|${APP_PASSWORD}`);
+    chat.wait(31 * DAY_MS);
+    chat.caller();
+
+    const thief = chat.caller('irc');
+    expect([thief.ask('attach|ann123|pc|secret'), thief.isLoggedIn]).toEqual(['rests', false]);
+  });
 });
 
 const SIGN_UPS: readonly WayIn[] = [
@@ -159,6 +171,14 @@ describe('without a required factor', () => {
     );
   });
 
+  it('a sign-on that an operator has unlinked ends', () => {
+    const chat = new GuardedChat();
+    const own = chat.caller().must('vouch|ann|new');
+    chat.operate({ kind: 'unlink-sso', name: 'ann', all: false });
+    chat.set('secondFactor', 'all');
+    expect(own.isLoggedIn).toBe(false);
+  });
+
   it('a single sign-on works, and so do the tabs and the push that it had opened', () => {
     const chat = new GuardedChat();
     chat.caller().must('vouch|ann|new', `pass|${LOGIN_CODE}`);
@@ -175,8 +195,9 @@ it.each([
   ['sso-only', (chat: GuardedChat) => chat.operate({ kind: 'require-sso', required: 'all' })],
 ])('an account without a password gets %s, also where it needed no login', (reason, requireIt) => {
   const chat = new GuardedChat();
-  chat.caller().must('1|ben');
+  chat.caller().must('1|ben', `app|bot|${APP_PASSWORD}`);
   requireIt(chat);
+  chat.caller().must(`0|ben123|${APP_PASSWORD}`, '4|ben123');
 
   for (const line of ['0|ben123', '4|ben123', '5|ben123', '1|cleo'])
     expect(chat.attempt(line), line).toBe(reason);
