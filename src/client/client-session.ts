@@ -10,6 +10,7 @@ import { idInReply } from './requests.ts';
 import {
   Outbox,
   changesLogin,
+  isSignInForm,
   loginEffect,
   needsConfirmedReplies,
   readsMailbox,
@@ -514,10 +515,14 @@ export class ClientSession {
     return inDoubt ? 'login-in-doubt' : 'done';
   }
 
-  /** Reports each unanswered command with the code `kept`, which means that it is saved for the next run. */
+  /** Reports the commands that are saved for the next run with the code `kept`, and gives up the others. */
   #reportSavedCommands(): void {
     const text = 'No reply yet. The command is saved, and will be retried at the next start.';
-    for (const command of this.#outbox.numbered) this.#replyToUser(command, 'kept', text);
+    for (const command of this.#outbox.numbered)
+      if (isSignInForm(command.line)) this.#replyToUser(command, ...giveUpReply(command));
+      else this.#replyToUser(command, 'kept', text);
+
+    this.giveUpUnsent(({ line }) => isSignInForm(line));
     for (const command of this.#outbox.waiting) this.#emitReply(command, null, 'kept', [], text);
   }
 

@@ -33,6 +33,7 @@ import {
 } from './client-shell.ts';
 import { replaceFile } from '../disk/durable-files.ts';
 import type { OptionNames } from '../raft/library/warnings.ts';
+import { isSignInForm } from './outbox.ts';
 import { formatSavedState, parseSavedState, type SavedState } from './saved-state.ts';
 
 /** Options of `createClient`. */
@@ -364,7 +365,16 @@ export function readStateFile(path: string): SavedState | null {
  */
 export function writeStateFile(path: string, state: SavedState): void {
   // The file holds a secret and perhaps passwords, so only its owner may read it.
-  withStateFileErrors(path, 'written', () => replaceFile(path, formatSavedState(state)));
+  withStateFileErrors(path, 'written', () => replaceFile(path, formatSavedState(withoutSignInForms(state))));
+}
+
+function withoutSignInForms(state: SavedState): SavedState {
+  const unanswered = state.unanswered.filter(({ line }) => !isSignInForm(line));
+  const waiting = state.waiting.filter((line) => !isSignInForm(line));
+
+  // The next run cannot learn whether a sent login succeeded, and so whose messages it would acknowledge.
+  const isLoginInDoubt = unanswered.length < state.unanswered.length;
+  return { ...state, unanswered, waiting, ...(isLoginInDoubt && { login: null, shown: [] }) };
 }
 
 function withStateFileErrors<T>(path: string, what: 'read' | 'written', work: () => T): T {

@@ -73,15 +73,22 @@ export function changesLogin(line: string): boolean {
   return loginEffect(line).kind !== 'none';
 }
 
+/**
+ * Whether a line is one of the protocol's `SIGN_IN_FORMS`. These are never stored, because one has the seed
+ * of a second factor, and the codes and tickets in all of them expire within minutes.
+ */
+export const isSignInForm = (line: string): boolean => /^\s*(?:enrol|link|otp|unenrol)\s*\|/i.test(line);
+
 /** Matches a line with a secret. A test compares this list with the commands that declare `holdsSecret`. */
 const WITH_SECRET =
-  /^\s*(?:0|1|admin\s*\|\s*invite(?:-team)?|app|enrol|enter|hello|hook|invitation|link|otp|pass|password|push|register|sign-out|unenrol|verify|vouch)\s*(?:\||$)/i;
+  /^\s*(?:0|1|admin\s*\|\s*invite(?:-team)?|app|enter|hello|hook|invitation|pass|password|push|register|sign-out|verify|vouch)\s*(?:\||$)/i;
 
 /**
  * Whether a command may contain a password, a secret code or a client ID. Such lines are left out where
  * others could read them.
  */
-export const holdsPassword = (line: string): boolean => changesLogin(line) || WITH_SECRET.test(line);
+export const holdsPassword = (line: string): boolean =>
+  changesLogin(line) || isSignInForm(line) || WITH_SECRET.test(line);
 
 /**
  * Whether the client must confirm its received replies with a `hello` before this command. Messages returned

@@ -11,9 +11,10 @@ import { slashCommandsOf } from '../../../src/chat/rules/slash-command.ts';
 import { commandWordOf } from '../../../src/chat/schema/line.ts';
 import { NEWEST } from '../../../src/chat/version-table.ts';
 import { helpFor as pipeHelpFor, parseLine } from '../../../src/chat/protocol/requests.ts';
+import { SIGN_IN_FORMS } from '../../../src/chat/protocol/sign-in-forms.ts';
 import { LINE_KINDS } from '../../../src/chat/state/messages/message-codec.ts';
 import { REFUSALS } from '../../../src/chat/state/result.ts';
-import { changesLogin, holdsPassword } from '../../../src/client/outbox.ts';
+import { changesLogin, holdsPassword, isSignInForm } from '../../../src/client/outbox.ts';
 import type { LineKind } from '../../../src/client/server-line.ts';
 import { SLASH_WORDS, helpFor } from '../../../src/client/terminal/slash-commands.ts';
 import { readTypedLine } from '../../../src/client/terminal/typed-line.ts';
@@ -50,6 +51,13 @@ describe.each(COMMANDS.map(({ protocol }) => protocol))(
     });
   },
 );
+
+describe.each(Object.keys(SIGN_IN_FORMS))('the sign-in form %s', (word) => {
+  it('is a secret to the client, even if its fields are invalid', () => {
+    for (const line of [`${word}|x`, ` ${word.toUpperCase()} | x`])
+      expect([isSignInForm(line), holdsPassword(line)]).toEqual([true, true]);
+  });
+});
 
 describe('command declarations', () => {
   const codes = LOGGED_COMMANDS.map(({ code }) => code);
