@@ -14,6 +14,8 @@ export interface ChatOutput {
   printError(text: string): void;
   /** Asks for a password without echo; null if the user cancels. */
   askPassword(prompt: string): Promise<string | null>;
+  /** Asks for the code of a second factor; null if the user cancels. A script cannot be asked. */
+  askCode?(prompt: string): Promise<string | null>;
   /**
    * Returns the style (colours and display names) for messages by these authors. Without this method,
    * messages are shown plain.

@@ -8,6 +8,7 @@ import { PassThrough } from 'node:stream';
 import { StringDecoder } from 'node:string_decoder';
 import { createInterface, type Interface } from 'node:readline';
 import type { ReadStream, WriteStream } from 'node:tty';
+import { isSignInForm } from '../outbox.ts';
 import { lastWord } from './slash-commands.ts';
 
 const CLEAR_BELOW = '\u001b[J';
@@ -135,6 +136,8 @@ export class Keyboard {
   #prompt: string;
   /** The prompt that is shown during password entry. */
   #passwordPrompt: string | null = null;
+  /** The hidden entry that is in progress. */
+  #hiddenEntry: Promise<string | null> | null = null;
   /** Pasted text that waits for Enter. */
   #pendingPaste: string | null = null;
   /** Decodes input, whose chunks may end within a multi-byte character. */
@@ -176,6 +179,9 @@ export class Keyboard {
    * resolves later.
    */
   async askHidden(prompt: string | Promise<string>): Promise<string | null> {
+    // A login may ask for its code while the user types the password of the next one.
+    while (this.#hiddenEntry !== null) await this.#hiddenEntry;
+
     this.#closeReadline();
     let isAnswered = false;
     void Promise.resolve(prompt).then((text) => {
@@ -184,7 +190,9 @@ export class Keyboard {
       this.#output.write(`\r${CLEAR_BELOW}${text}`);
     });
 
-    const answer = await this.#readHidden();
+    this.#hiddenEntry = this.#readHidden();
+    const answer = await this.#hiddenEntry;
+    this.#hiddenEntry = null;
     isAnswered = true;
     this.#passwordPrompt = null;
     this.#output.write('\n');
@@ -215,6 +223,8 @@ export class Keyboard {
       if (this.#readline === readline) readline.prompt();
     });
     readline.on('history', (history: string[]) => {
+      // Readline lets this listener remove the newest line, which is the first.
+      if (isSignInForm((history[0] ?? '').replace(/^\/raw\s/i, ''))) history.shift();
       this.#history = history;
     });
     readline.on('SIGINT', () => this.#onInterrupt(readline));

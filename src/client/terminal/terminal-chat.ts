@@ -17,8 +17,10 @@ import {
   type CommandClientOptions,
 } from '../create-client.ts';
 import { readChange, logoutReasonText } from '../notices.ts';
+import { isSignInForm } from '../outbox.ts';
 import { isConversationLine, type ConversationLine, type PushedMessage } from '../server-line.ts';
 import { ScriptSender, isForScript } from './script-sender.ts';
+import { isCode } from './second-factor.ts';
 import { WELCOME, completions } from './slash-commands.ts';
 import { TypedChat, type LineOutcome } from './typed-chat.ts';
 import type { ChatOutput } from './chat-output.ts';
@@ -94,6 +96,7 @@ class InteractiveChat {
    * it when the line runs.
    */
   #password: string | null = null;
+  #codePromptCount = 0;
   /**
    * The account's own messages, which the cluster echoes to all its devices. While a typed line is pending,
    * they are held until its reply shows whether they were typed here, and so are already on the screen.
@@ -159,9 +162,18 @@ class InteractiveChat {
       printHint: (text) => this.#keyboard.print(dim(text)),
       printError: (text) => this.#keyboard.print(text),
       askPassword: () => Promise.resolve(this.#password),
+      askCode: (prompt) => this.#askCode(prompt),
       styleFor: (authors) =>
         new Promise((resolve) => this.#displayNames.whenKnown(authors, () => resolve(this.#style))),
     };
+  }
+
+  async #askCode(prompt: string): Promise<string | null> {
+    // The user may have quit while the password was being checked.
+    if (this.#quit.signal.aborted) return null;
+
+    this.#codePromptCount += 1;
+    return await this.#keyboard.askHidden(prompt);
   }
 
   /** Creates the client. Each of its events is first printed, if it needs that, and then handled here. */
@@ -223,7 +235,7 @@ class InteractiveChat {
     if (isName) return this.#onName(typed.trim());
 
     const passwordPrompt = passwordPromptFor(typed, { login, isRepeated });
-    if (passwordPrompt === null) return this.#enqueue(() => this.#chat.enter(typed));
+    if (passwordPrompt === null) return this.#enqueueLine(typed);
 
     // Hide input immediately, so that the password cannot be sent as a message.
     const password = await this.#keyboard.askHidden(passwordPrompt);
@@ -233,9 +245,25 @@ class InteractiveChat {
     });
   }
 
+  /** Queues a line. A code that was typed ahead of its prompt is dropped, or it would become a message. */
+  #enqueueLine(typed: string): Promise<LineOutcome> {
+    const promptsBefore = this.#codePromptCount;
+    return this.#enqueue(() => {
+      const isEarlyCode = this.#codePromptCount > promptsBefore && isCode(typed);
+      return isEarlyCode ? Promise.resolve('not-sent') : this.#chat.enter(typed);
+    });
+  }
+
   /** Logs in, or creates the account if there is none. */
   async #onName(name: string): Promise<LineOutcome> {
     if (/^(help|quit|exit|bye)$/i.test(name)) return this.#chat.enter(`/${name}`);
+
+    // The error about an invalid name would quote the line's secrets.
+    if (isSignInForm(name)) {
+      this.#keyboard.print('Type only your name. Prompts for the password and the code follow.');
+      return 'not-sent';
+    }
+
     const nameError = nameFault(name);
     if (nameError !== null) {
       // Derives a valid name from the typed one, or else uses `user`. No name counts as taken.

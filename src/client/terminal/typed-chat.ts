@@ -22,6 +22,7 @@ import { parseFields, readChat, readRoom, type Chat } from '../rooms.ts';
 import { parseConversationLine } from '../server-line.ts';
 import { Coalescer } from './coalescer.ts';
 import { fileToSend, resolveTypedPaths } from './file-to-send.ts';
+import { requestWithCode, signInAdvice } from './second-factor.ts';
 import { escapeTextField, helpFor, isAboutConversations } from './slash-commands.ts';
 import {
   isAnswered,
@@ -494,7 +495,7 @@ export class TypedChat {
       return 'not-sent';
     }
 
-    const reply = await this.#request(typed === '' ? `0|${id}` : `0|${id}|${typed}`);
+    const reply = await this.#requestWithCode(typed === '' ? `0|${id}` : `0|${id}|${typed}`);
     if (isPerson && reply?.code === 'not-found') {
       this.#output.printError(`Wrong password, or there is no account ${name}.`);
       return 'refused';
@@ -573,7 +574,7 @@ export class TypedChat {
   }
 
   async #sendRaw(line: string): Promise<LineOutcome> {
-    const reply = await this.#request(line);
+    const reply = await this.#requestWithCode(line);
     this.#updateLastSent(line, reply);
     return this.#printReply(reply, 'reply');
   }
@@ -587,6 +588,10 @@ export class TypedChat {
 
   #requestEscaped(line: string): Promise<ClientReply | null> {
     return this.#request(this.#client.as === 'device' ? escapeTextField(line) : line);
+  }
+
+  #requestWithCode(line: string): Promise<ClientReply | null> {
+    return requestWithCode(line, (it) => this.#request(it), this.#output);
   }
 
   /** Sends a protocol line. If the client rejects it, prints why and returns null. */
@@ -606,6 +611,10 @@ export class TypedChat {
     if (show !== 'delivery' || reply.code !== 'ok')
       this.#output.print(formatReplyFields(reply, context) ?? this.#formatText(reply));
     else if (this.#shouldShowDelivery(reply)) this.#printDelivery(formatDelivery(reply, this.conversations));
+
+    const advice = signInAdvice(reply, this.#ownName);
+    if (advice !== null) this.#output.printHint(advice);
+
     if (!isAnswered(reply)) return 'unanswered';
     return reply.code === 'ok' ? 'answered' : 'refused';
   }

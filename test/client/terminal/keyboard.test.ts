@@ -47,3 +47,22 @@ it('reads a non-ASCII password that arrives one byte at a time', async () => {
   expect(await answer).toBe('grüße今日');
   keyboard.close();
 });
+
+it('gives two overlapping hidden prompts one line each', async () => {
+  const { entered, keyboard, send } = terminal();
+  const answers = Promise.all([keyboard.askHidden('Password: '), keyboard.askHidden('Code: ')]);
+  for (const line of ['sesame\r', '123456\r', 'hello\r']) await send(line, 100);
+  expect([await answers, entered]).toEqual([['sesame', '123456'], ['hello']]);
+  keyboard.close();
+});
+
+it.each(['/raw enrol|SEED|123456|0|ann123', 'otp|123456|0|ann123'])(
+  'omits %s from the history',
+  async (line) => {
+    const { entered, keyboard, send } = terminal();
+    // ESC[A is the arrow key that recalls the previous line.
+    await send(`hello\r${line}\r\u001b[A\r`, 100);
+    expect(entered).toEqual(['hello', line, 'hello']);
+    keyboard.close();
+  },
+);
