@@ -1,5 +1,6 @@
-# For a version tag, builds the files of .ci/release. Once all tests have passed, attaches them to a draft
-# release, which a maintainer publishes. This workflow passes actionlint, but has not run on GitHub.
+# For a version tag, builds the files of .ci/release. Once all tests have passed, attests them, and attaches
+# them to a draft release, which a maintainer publishes. This workflow passes actionlint, but has not run on
+# GitHub.
 name: Release
 
 on:
@@ -58,9 +59,28 @@ jobs:
           path: ${{ runner.temp }}/release
           if-no-files-found: error
 
+  # Only this job may sign as the workflow, so it runs no code of the project or its dependencies.
+  attest:
+    needs: [test, deep, build]
+    runs-on: ubuntu-24.04
+    timeout-minutes: 15
+    permissions:
+      id-token: write
+      attestations: write
+    steps:
+      - uses: actions/download-artifact@3e5f45b2cfb9172054b4087a40e8e0b5a5461e7c # v8.0.1
+        with:
+          name: release
+      - run: sha256sum --check SHA256SUMS
+      - uses: actions/attest-build-provenance@a2bbfa25375fe432b6a289bc6b6cd05ecd0c4c32 # v4.1.0
+        with:
+          subject-path: |
+            conclave*
+            SHA256SUMS
+
   # Only this job may write to the repository, so it runs no code of the project or its dependencies.
   draft:
-    needs: [test, deep, build]
+    needs: [attest]
     runs-on: ubuntu-24.04
     timeout-minutes: 15
     permissions:
