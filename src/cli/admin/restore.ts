@@ -201,5 +201,6 @@ export function describeReplaced(
  */
 const ACCESS_RIGHTS_REMINDER = [
   'Access rights are as of the backup. Before users connect, repeat any later changes:',
-  '  bans, deleted accounts, password changes, sign-outs, removals from rooms, revoked invitations and webhooks, closed registration, fileAccess.',
+  '  bans, deleted accounts, password changes, sign-outs, removals from rooms, revoked invitations and webhooks, closed registration, fileAccess,',
+  '  added and removed second factors, secondFactor, loginDays, sso require.',
 ];
