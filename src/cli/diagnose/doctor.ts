@@ -6,7 +6,8 @@
 
 import { durationText } from '../../base/duration-text.ts';
 import { DAY_MS, HOUR_MS, MIB } from '../../base/units.ts';
-import type { UnlinkedAccounts, WebhookSummary } from '../../chat/views/people-views.ts';
+import type { WebhookSummary } from '../../chat/views/people-views.ts';
+import type { UnlinkedReport } from '../../transport/http/admin/people-routes.ts';
 import type { ClusterConfig } from '../../config/cluster-config.ts';
 import type { ConfigError } from '../../config/config-error.ts';
 import { loadLeniently } from '../../config/last-valid.ts';
@@ -174,28 +175,29 @@ async function fetchWebhooks(options: ClusterOptions): Promise<readonly WebhookS
   }
 }
 
-/** Fetches the accounts that required single sign-on does not cover; null if the cluster cannot list them. */
+/** Fetches the accounts that are not linked to single sign-on; null if the cluster cannot list them. */
 async function fetchUnlinked(
   { answers }: ClusterAnswers,
   options: ClusterOptions,
-): Promise<UnlinkedAccounts | null> {
+): Promise<UnlinkedReport | null> {
   // `versions.behaviour` is the version of the rules that the cluster uses.
   const isSupported = answers.some(
     (answer) => answer.kind === 'up' && answer.status.versions.behaviour >= VERSION_WITH.administrators,
   );
-  return isSupported ? readAsOperator<UnlinkedAccounts>(options, '/login/unlinked').catch(() => null) : null;
+  return isSupported ? readAsOperator<UnlinkedReport>(options, '/login/unlinked').catch(() => null) : null;
 }
 
 /**
- * Lists the accounts that can log in without single sign-on, although it is required. That is information and
+ * Lists the accounts that are not linked, although single sign-on is required. That is information and
  * not a problem, because guests may have no account at the provider. Pure.
  */
-export function unlinkedNote(unlinked: UnlinkedAccounts | null): readonly string[] {
+export function unlinkedNote(unlinked: UnlinkedReport | null): readonly string[] {
   if (unlinked === null || unlinked.count === 0) return [];
-  const { count, names } = unlinked;
+  const { count, names, mustLink } = unlinked;
+  const effect = mustLink ? 'cannot log in with a password alone' : 'can log in without it';
   const more = count > names.length ? [`${count - names.length} more`] : [];
   return [
-    `Single sign-on is required, but these accounts are not linked to the provider, and can log in without it: ${joinWithAnd([...names, ...more])}. ` +
+    `Single sign-on is required, but these accounts are not linked to the provider, and ${effect}: ${joinWithAnd([...names, ...more])}. ` +
       'To link an account at its next single sign-on: npx --no conclave users set-email NAME ADDRESS',
   ];
 }

@@ -426,6 +426,12 @@ describe('the note about unlinked accounts', () => {
     ]);
   });
 
+  it('says that they can log in, except under sso require all', () => {
+    const unlinked = { count: 1, names: ['ann'] };
+    expect(unlinkedNote(unlinked)[0]).toContain('can log in without it');
+    expect(unlinkedNote({ ...unlinked, mustLink: true })[0]).toContain('cannot log in with a password');
+  });
+
   it('is absent if there are none', () => {
     expect(unlinkedNote({ count: 0, names: [] })).toEqual([]);
   });

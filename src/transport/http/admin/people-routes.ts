@@ -9,7 +9,7 @@ import { z } from 'zod';
 import { runView } from '../../../base/run-view.ts';
 import { emailStatusOf } from '../../../chat/rules/team-invitations.ts';
 import { shownAuditEntry } from '../../../chat/views/audit-entries.ts';
-import type { PeopleViews } from '../../../chat/views/people-views.ts';
+import type { PeopleViews, UnlinkedAccounts } from '../../../chat/views/people-views.ts';
 import type { WaysIn } from '../../../config/file-access.ts';
 import { badRequest } from './admin-bodies.ts';
 import { admits } from './admin-guard.ts';
@@ -51,6 +51,16 @@ export function addPeopleRoutes(
 export const waysIn = async ({ registration, access }: PeopleViews): Promise<WaysIn> => ({
   registration,
   withoutPassword: await runView(access.withoutPassword()),
+});
+
+export interface UnlinkedReport extends UnlinkedAccounts {
+  /** Set under `sso require all`, which refuses the passwords of these accounts too. */
+  readonly mustLink?: true;
+}
+
+const unlinkedReport = async (views: PeopleViews): Promise<UnlinkedReport> => ({
+  ...(await runView(views.unlinkedAccounts())),
+  ...(views.access.isSsoRequiredOfAll && { mustLink: true }),
 });
 
 /** Adds the reads that fit one response. `/journal` is the audit log. */
@@ -113,7 +123,7 @@ function addListRoutes(app: FastifyInstance, requests: PeopleRequests): void {
 /** Adds the reads of the accounts whose single sign-on is missing or has expired, and of one account. */
 function addAccountReads(app: FastifyInstance, requests: PeopleRequests): void {
   app.get('/login/unlinked', admits('operators'), (_request, reply) =>
-    requests.handleRead(reply, (views) => runView(views.unlinkedAccounts())),
+    requests.handleRead(reply, unlinkedReport),
   );
   app.get('/login/expired', admits('operators'), (_request, reply) =>
     requests.handleRead(reply, (views) => runView(views.access.expiredAccounts(Date.now()))),
