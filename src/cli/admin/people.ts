@@ -231,13 +231,18 @@ function accountTable(people: readonly ApiUser[]): readonly string[] {
     person.password,
     `${person.kept}`,
     `${person.unreadByOthers}`,
-    person.banned === null ? (person.role ?? '') : `banned ${visibleText(person.banned)}`.trim(),
+    accountNote(person),
   ]);
   return alignTable(
     ['NAME', 'NOW', 'LOGINS', 'LAST LOGIN', 'PASSWORD', 'KEPT', 'UNREAD', 'NOTE'],
     rows,
     NUMERIC_COLUMNS,
   );
+}
+
+function accountNote({ secondFactor, banned, role = '' }: ApiUser): string {
+  const status = banned === null ? role : `banned ${visibleText(banned)}`.trim();
+  return [secondFactor ? 'second factor' : '', status].filter((note) => note !== '').join('; ');
 }
 
 function print(lines: readonly string[]): void {

@@ -204,6 +204,7 @@ export const toApiUser = (person: PersonSummary) => ({
   logins: person.logins,
   // Only the kind of password, never the password or its hash: `none`, `own` or `to-choose` (one-time).
   password: person.password,
+  secondFactor: person.hasFactor,
   banned: person.ban,
   mail: person.mail === '' ? null : person.mail,
   companyLogin: isoTimeOrNull(person.ssoLoginWallMs),
