@@ -85,7 +85,9 @@ export const reset = defineOperatorCommand('reset', {
   parameters: {
     days: passwordDays,
     revokeAll: {
-      ...optionalFlag('after a break-in: also remove the email address and the link to single sign-on'),
+      ...optionalFlag(
+        'after a break-in: also remove the email address, the link to single sign-on, and any second factor',
+      ),
       sinceVersion: VERSION_WITH.ssoUnlinking,
     },
     removeFactor: {

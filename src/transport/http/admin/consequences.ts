@@ -12,6 +12,7 @@ import { banAdvice } from '../../../chat/text/expired-accounts.ts';
 import { VERSION_WITH } from '../../../chat/version-table.ts';
 import type { PeopleViews, PersonSummary } from '../../../chat/views/people-views.ts';
 import { OPEN_SIGN_UP_WARNING, storedFilesNeedLogin } from '../../../config/file-access.ts';
+import { describeFactorAfterReset, describePromotion } from './login-notes.ts';
 
 type Lines = readonly string[];
 
@@ -31,8 +32,15 @@ export function watchConsequences(command: OperatorCommand, before: PeopleViews)
       return (after) => (command.all ? describeMatching(after) : describeUnlinked(command.name, after));
     case 'address':
       return (after) => describeNewAddress(command.name, after);
-    case 'reset':
-      return (after) => describeOtherWaysIn(command.name, after);
+    case 'reset': {
+      const person = before.byName(command.name);
+      return (after) => [
+        ...describeFactorAfterReset(person, after.byName(command.name)),
+        ...describeOtherWaysIn(command.name, after),
+      ];
+    }
+    case 'grant-admin':
+      return (after) => describePromotion(command.name, after);
     case 'ban':
     case 'delete': {
       const lines = describeInvitations(command.name, before, command.kind);
@@ -204,10 +212,11 @@ function describeOtherWaysIn(nameOrId: string, views: PeopleViews): Lines {
   const person = views.byName(nameOrId);
   if (person === null) return [];
 
-  const { name, mail } = person;
+  const { name, mail, hasFactor, hasLostFactor } = person;
   const isLinked = views.access.isLinked(person);
+  const address = `the email address ${mail}${hasFactor ? ' together with a code' : ''}`;
   const ways = [
-    ...(mail === '' ? [] : [`the email address ${mail}`]),
+    ...(mail === '' || hasLostFactor ? [] : [address]),
     ...(isLinked ? ['its link to single sign-on'] : []),
   ];
   if (ways.length === 0) return [];

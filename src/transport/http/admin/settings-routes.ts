@@ -17,6 +17,7 @@ import { VERSION_WITH } from '../../../chat/version-table.ts';
 import type { AdminSource } from './admin-source.ts';
 import { send, type AdminReply } from './admin-replies.ts';
 import { admits } from './admin-guard.ts';
+import { describeLoginSettings } from './login-notes.ts';
 import { waysIn } from './people-routes.ts';
 import { PeopleRequests } from './people-requests.ts';
 import { waitWhile } from './starting-node.ts';
@@ -93,7 +94,11 @@ function addChangeRoute(app: FastifyInstance, source: AdminSource): void {
     // A result with a `code` is an error reply.
     if ('code' in result) return send(reply, result);
 
-    const notes = await fileAccessNotes(changes, stored, source.people.views());
+    const views = source.people.views();
+    const notes = [
+      ...(await fileAccessNotes(changes, stored, views)),
+      ...(await describeLoginSettings(Object.fromEntries(changes), views)),
+    ];
     return send(reply, { code: 'done', message: confirmation(changes, stored, notes) });
   });
 }

@@ -1,12 +1,14 @@
-/* A real state machine without Raft, behind the operators' routes for accounts. */
+/* A real state machine without Raft, behind the operators' routes for accounts and settings. */
 
 import Fastify from 'fastify';
 import { ChatMachine } from '../../../../src/chat/chat-machine.ts';
 import type { CommandBody } from '../../../../src/chat/commands/index.ts';
 import type { OperatorCommand } from '../../../../src/chat/operator/index.ts';
 import { addPeopleRoutes } from '../../../../src/transport/http/admin/people-routes.ts';
+import { addSettingsRoutes } from '../../../../src/transport/http/admin/settings-routes.ts';
 import { Chat, n1 } from '../../../chat/harness.ts';
 import { NEXT, NEXT_RULES } from '../../../support/next-rules.ts';
+import { adminSourceWith } from './stub-admin-source.ts';
 
 /** The cluster uses version `rules`, and its release supports up to `newestRules`. */
 export function operatedChat(rules = NEXT, newestRules = rules) {
@@ -20,9 +22,9 @@ export function operatedChat(rules = NEXT, newestRules = rules) {
   /** Another operator's commands. Each enters the log just before the routes' next command of that kind. */
   const overtaking = new Map<OperatorCommand['kind'], OperatorCommand>();
   const app = Fastify();
-  addPeopleRoutes(
-    app,
-    {
+  const source = adminSourceWith({
+    sharedSettings: () => ({ stored: {}, nodes: [] }),
+    people: {
       newestRules,
       views: () => chat.machine.people(),
       conversations: () => chat.machine.conversations(),
@@ -32,8 +34,9 @@ export function operatedChat(rules = NEXT, newestRules = rules) {
         done('done', operate(command));
       },
     },
-    { logRequest: () => undefined },
-  );
+  });
+  addPeopleRoutes(app, source.people, source);
+  addSettingsRoutes(app, source);
 
   /** Returns the body of the reply. */
   const request = async (method: 'GET' | 'POST' | 'DELETE', url: string, payload?: object) =>

@@ -1,0 +1,122 @@
+/* What operators are told about second factors, `loginDays` and `sso require all`. */
+
+import { describe, expect, it } from 'vitest';
+import { VERSION_WITH } from '../../../../src/chat/version-table.ts';
+import { n1 } from '../../../chat/harness.ts';
+import { SEED, codeAt } from '../../../support/authenticator.ts';
+import { operatedChat } from './operated-chat.ts';
+
+const PROVIDER = { issuer: 'https://login.example.com', client: 'chat' };
+
+/** ann has a second factor and an address, and ben only a password. */
+function startNode() {
+  const node = operatedChat();
+  const { chat, operate, request } = node;
+  const factor = { use: 'enrol', seed: SEED, code: codeAt(0), wallTimeMs: 0 } as const;
+  chat.do(chat.connect(), { kind: 'create', name: 'ann', passwordHash: 'hash', factor });
+  operate({ kind: 'address', name: 'ann', mail: 'ann@example.com' });
+
+  const post = async (url: string, body = {}): Promise<string> => (await request('POST', url, body)).message;
+  return { ...node, post, ben: chat.createUser('ben', n1, 'hash') };
+}
+
+describe('the reply to settings', () => {
+  it('names the accounts without a factor, except banned ones and the bots of webhooks', async () => {
+    const { chat, post, ben } = startNode();
+    await post('/login', PROVIDER);
+    chat.do(chat.connect(), { kind: 'vouch', company: 'lee', name: 'lee', mail: '', displayName: '' });
+    for (const name of ['guest', 'eve']) chat.createUser(name);
+    await post('/people/eve/ban');
+    chat.do(ben, { kind: 'found', room: '#ops', entry: 'open', shows: 'all' });
+    await post('/webhooks', { room: 'ops', name: 'ci' });
+    expect(chat.names()).toContain('ci-bot');
+
+    expect((await post('/settings', { secondFactor: 'all' })).split('\n').slice(2, -1)).toEqual([
+      expect.stringContaining('The first person to enter it'),
+      'No second factor: ben.',
+      'No second factor, but linked to single sign-on: lee.',
+      'Shut out, because they have no password: guest.',
+      expect.stringContaining('reset-password NAME'),
+      expect.stringContaining('bots and IRC clients'),
+    ]);
+  });
+
+  it('names only the accounts that the setting covers, and at most 20', async () => {
+    const { chat, post } = startNode();
+    for (let n = 1; n <= 21; n += 1) chat.createUser(`user${n}`, n1, 'hash');
+    for (const name of ['ann', 'ben']) await post(`/people/${name}/admin`);
+
+    expect(await post('/settings', { secondFactor: 'administrators' })).toContain('factor: ben.\n');
+    expect(await post('/settings', { secondFactor: 'all' })).toContain('user19 and 2 more');
+  });
+
+  it('says whose logins loginDays ends, and warns of nothing when both are switched off', async () => {
+    const { post } = startNode();
+    expect(await post('/settings', { loginDays: 30 })).toMatch(/30 days after.*\n.* bots /);
+    expect((await post('/settings', { loginDays: 0, secondFactor: null })).split('\n')).toHaveLength(3);
+  });
+});
+
+describe('the reply to grant-admin', () => {
+  it('reports a logout only for a user who lacks a required factor', async () => {
+    const { post, request } = startNode();
+    expect(await post('/people/ben/admin')).not.toContain('logged out');
+    await request('DELETE', '/people/ben/admin');
+
+    await post('/settings', { secondFactor: 'administrators' });
+    expect(await post('/people/ann/admin')).not.toContain('logged out');
+    expect(await post('/people/ben/admin')).toContain('is logged out');
+    expect(await request('GET', '/people/ben')).toMatchObject({ logins: 0 });
+  });
+});
+
+describe('the reply to reset-password', () => {
+  it.each([
+    [{}, /\nThe second factor remains.*\nOther ways .* ann@example.com together with a code\.\n/],
+    [{ removeFactor: true }, /\nRemoved the second factor\.\nThe email address \S+ cannot open.*$/],
+    [{ revokeAll: true }, /\nRemoved the second factor\.$/],
+  ])('says what %j does to the factor and the address', async (flags, reply) => {
+    expect(await startNode().post('/people/ann/password', flags)).toMatch(reply);
+  });
+});
+
+describe("an account's JSON", () => {
+  it('says whether it has a factor, without its seed or other internal fields', async () => {
+    const { request } = startNode();
+    const { people } = await request('GET', '/people');
+    const { records } = await request('POST', '/people/ann/export');
+
+    expect(people).toMatchObject([{ secondFactor: true }, { secondFactor: false }]);
+    expect(records[0]).toMatchObject({ kind: 'account', secondFactor: true });
+    expect(JSON.stringify([people, records])).not.toMatch(new RegExp(`${SEED}|signIn|hasLostFactor`, 'i'));
+  });
+});
+
+describe('GET /login/unlinked', () => {
+  it('says that the accounts must link under sso require all', async () => {
+    const { post, request } = startNode();
+    await post('/login', PROVIDER);
+    await post('/login/required', { required: 'all' });
+
+    expect(await request('GET', '/login/unlinked')).toEqual({
+      count: 2,
+      names: ['ann', 'ben'],
+      mustLink: true,
+    });
+  });
+});
+
+describe('a cluster before version 11', () => {
+  it.each([
+    ['/settings', { secondFactor: 'administrators' }],
+    ['/settings', { loginDays: 30 }],
+    ['/login/required', { required: 'all' }],
+    ['/people/ann/password', { removeFactor: true }],
+  ])('refuses %s %j, and advises an upgrade', async (url, body) => {
+    const { request } = operatedChat(VERSION_WITH.secondFactors - 1, VERSION_WITH.secondFactors);
+    expect(await request('POST', url, body)).toMatchObject({
+      code: 'refused',
+      message: expect.stringContaining('conclave upgrade'),
+    });
+  });
+});
