@@ -281,7 +281,7 @@ export class AccountMail {
     }
 
     // The answer is `sent` in every case, so that it does not reveal whether an account has the address.
-    if (owner === null || !mayHavePassword(owner)) return 'sent';
+    if (owner === null || !this.#canUsePasswordLink(owner)) return 'sent';
     const version = this.#credentialVersionOf(owner.account) ?? undefined;
     this.#sendPasswordLink(this.resets.begin(mail, languages, version), addressKey);
     return 'sent';
@@ -296,7 +296,7 @@ export class AccountMail {
     const site = this.#parts.site();
     const owner = this.#parts.views.people()?.withMail(mail) ?? null;
     const key = owner && this.#parts.key(owner.account);
-    if (key === null || site === null || owner === null || !mayHavePassword(owner))
+    if (key === null || site === null || owner === null || !this.#canUsePasswordLink(owner))
       return this.resets.forget(id);
 
     // A password that has changed since the request means that the user has used another node's link.
@@ -320,6 +320,12 @@ export class AccountMail {
     const text = fillPlaceholders(texts.passwordText, { name: preventAutolink(owner.name), link });
     const email = { to: owner.mail, subject: texts.passwordSubject, text };
     this.#queue({ email, retryAfterMs: PASSWORD_RETRY_AFTER_MS, reset: id }, requester);
+  }
+
+  /** Single sign-on users have no password, and the rules would refuse the link in the other cases. */
+  #canUsePasswordLink({ ssoIdentity, ban, hasLostFactor }: PersonSummary): boolean {
+    if (this.#parts.views.people()?.access.isSsoRequiredOfAll === true) return false;
+    return ssoIdentity === '' && ban === null && !hasLostFactor;
   }
 
   /** Returns the account and address of a confirmation link; null if the link is invalid or expired. */
@@ -530,6 +536,3 @@ const REMINDER_FAILURES = {
 
 const describeFailure = ({ server }: MailServer, error: unknown): string =>
   `${new URL(server).host} reported: ${(error as Error).message}`;
-
-/** Single sign-on users have no password, and a new password would not help a banned user. */
-const mayHavePassword = ({ ssoIdentity, ban }: PersonSummary): boolean => ssoIdentity === '' && ban === null;
