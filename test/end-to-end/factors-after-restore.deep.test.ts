@@ -1,0 +1,62 @@
+/* A restore keeps second factors, and the settings that restrict logins. */
+
+import { rmSync } from 'node:fs';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { SEED, STEP_MS, codeAt } from '../support/authenticator.ts';
+import { Command } from '../support/command.ts';
+import { RealCluster } from '../support/real-cluster.ts';
+
+const PASSWORD = 'correct horse battery';
+
+let cluster: RealCluster;
+let restoreOutput: string;
+
+async function conclave(line: string): Promise<string> {
+  const args = [...line.split(' '), '--config', cluster.config.file];
+  const command = new Command(args, cluster.folder, cluster.nextProgram);
+  expect((await command.ended).code, command.stderr).toBe(0);
+  return command.stdout;
+}
+
+const ask = async (line: string): Promise<string> => (await cluster.connect('n1')).ask(line);
+
+beforeAll(async () => {
+  cluster = await RealCluster.launch({ nodes: 1, nextRules: true });
+  await ask(`enrol|${SEED}|${codeAt(Date.now())}|1|ann|${PASSWORD}`);
+  await ask(`1|ben|${PASSWORD}`);
+  await conclave('settings secondFactor=all loginDays=30');
+  await conclave('sso setup https://localhost:1 --client chat');
+  await conclave('sso require all');
+  await conclave('backup monday');
+
+  await cluster.killAll('SIGTERM');
+  rmSync(cluster.dataDir('n1'), { recursive: true });
+  restoreOutput = await conclave('restore monday');
+  cluster.startAll();
+  await cluster.untilReady();
+}, 180_000);
+
+afterAll(() => cluster?.remove());
+
+describe('conclave restore', () => {
+  it('names factors and the settings in its reminder', () => {
+    expect(restoreOutput).toMatch(/second factors.*secondFactor, loginDays, sso require/);
+  });
+
+  it('keeps secondFactor and loginDays', async () => {
+    expect(await conclave('settings')).toContain('secondFactor=all\nloginDays=30\n');
+  });
+
+  it('keeps a factor, which users list shows', async () => {
+    expect(await conclave('users list')).toMatch(/^ann .* second factor\nben .*\d$/m);
+  });
+
+  it('still demands single sign-on of all accounts, and without that a code', async () => {
+    expect(await ask(`0|ben123|${PASSWORD}`)).toContain('only links its account');
+
+    await conclave('sso require off');
+    expect(await ask(`0|ben123|${PASSWORD}`)).toContain('needs a second factor');
+    expect(await ask(`0|ann123|${PASSWORD}`)).toContain('needs a code');
+    expect(await ask(`otp|${codeAt(Date.now() + STEP_MS)}|0|ann123|${PASSWORD}`)).toContain('logged in');
+  });
+});
