@@ -53,7 +53,7 @@ async function describePolicy(views: PeopleViews): Promise<Lines> {
     policy === 'all' ? ['Users', 'all accounts'] : ['Administrators', "administrators' accounts"];
   return [
     `${users} without a second factor are logged out, except for app passwords and single sign-on.`,
-    'Their password now only sets one up, on the web page. The first person to enter it gets the account, so have them do that soon.',
+    'Their password now only sets one up, on the web page. The first person to enter it chooses the factor, so have them do that soon.',
     ...listNames('No second factor', withPassword),
     ...listNames('No second factor, but linked to single sign-on', linked),
     ...listNames('Shut out, because they have no password', open),
@@ -100,7 +100,7 @@ export function describePromotion(nameOrId: string, views: PeopleViews): Lines {
 
   return [
     `${person.name} lacks the required second factor, and is logged out, except for app passwords and single sign-on.`,
-    'The password now only sets one up, on the web page. The first person to enter it gets the account.',
+    'The password now only sets one up, on the web page. The first person to enter it chooses the factor.',
   ];
 }
 
@@ -110,7 +110,7 @@ export function describeFactorAfterReset(before: PersonSummary | null, after: Pe
 
   if (after.hasFactor)
     return [
-      'The second factor remains, so the one-time password needs its code. If it is lost, repeat the command with --remove-factor.',
+      'The second factor remains, so the one-time password needs its code (with nc, put otp|CODE| first). If it is lost, repeat the command with --remove-factor.',
     ];
 
   const closedAddress = `The email address ${after.mail} cannot open the account until it has a new second factor, or a reset without --remove-factor.`;
