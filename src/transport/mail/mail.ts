@@ -324,8 +324,8 @@ export class AccountMail {
 
   /** Single sign-on users have no password, and the rules would refuse the link in the other cases. */
   #canUsePasswordLink({ ssoIdentity, ban, hasLostFactor }: PersonSummary): boolean {
-    if (this.#parts.views.people()?.access.isSsoRequiredOfAll === true) return false;
-    return ssoIdentity === '' && ban === null && !hasLostFactor;
+    if (ssoIdentity !== '' || ban !== null || hasLostFactor) return false;
+    return this.#parts.views.people()?.access.isSsoRequiredOfAll !== true;
   }
 
   /** Returns the account and address of a confirmation link; null if the link is invalid or expired. */
