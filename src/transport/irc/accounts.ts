@@ -58,6 +58,8 @@ export function* logIn(session: IrcSession, login: Login, sendReply: (reason: st
   if (person === null) {
     yield* waitUntilCaughtUp(session);
     const reply = yield* registration.attach(login);
+    // A denied login may have taken its device already, and that may be logged in by an app password.
+    if (reply.code === 'denied') session.links.renewFirst();
     if (reply.code !== 'ok') return sendReply(loginErrorText(reply));
     sendReply(null);
     return registration.proceed();
@@ -129,6 +131,8 @@ function* replaceGuest(session: IrcSession, guest: Person, login: Flow<ChatReply
     session.formerGuest = null;
     // The newest connection comes first, so this returns to the guest's.
     links.dropFirst();
+    // A denied login may have received the messages of its device, if an app password had logged that in.
+    if (reply.code === 'denied') feed.discardBuffered();
     feed.release();
     return reply;
   }

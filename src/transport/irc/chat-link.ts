@@ -252,6 +252,13 @@ export class ChatLinks {
     this.#links = [this.#open(), ...this.#links];
   }
 
+  /** Replaces the connection that is in use with a new one. */
+  renewFirst(): void {
+    const [first, ...others] = this.#links;
+    first.end();
+    this.#links = [this.#open(), ...others];
+  }
+
   /** Closes the newer connection, and returns to the older one. */
   dropFirst(): void {
     const [first, ...others] = this.#links;
@@ -369,4 +376,7 @@ const LOGOUT_MESSAGES: Readonly<Record<string, string>> = {
   operator: 'you were logged out by an operator',
   lapsed: 'you were logged out: single sign-on has expired; sign in again on the web page',
   'signed-out': 'you were logged out from another device, which also revoked your app passwords',
+  'too-old': 'you were logged out: the login has expired; connect again',
+  'second-factor':
+    'you were logged out: your account needs a second factor now; create an app password on the web page',
 };

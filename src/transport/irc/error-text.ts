@@ -11,6 +11,12 @@ import type { ChatReply } from './chat-link.ts';
 const IRC_TEXTS: Readonly<Partial<Record<Reason, (subject: string) => string>>> = {
   'invitation-needed': () => 'accounts are created by invitation here: sign up on the web page',
   'choose-password': () => 'this password only lets you choose your own: sign in with it on the web page',
+  'code-needed': () =>
+    'this account has a second factor: create an app password on the web page, and log in with that',
+  'needs-password': () =>
+    'everybody here needs a password and a second factor: sign up on the web page, and create an app password',
+  'sso-only': (provider) =>
+    `everybody here must sign in with ${provider} on the web page; IRC clients then need an app password`,
   'no-pass': () => 'this code is not known, used, or more than a minute old',
   'talk-stays': (room) =>
     `nobody can change the group conversation ${room}: start another with /msg ChanServ TALK nick nick`,

@@ -144,6 +144,15 @@ export class Feed {
       this.#session.startJob(this.#flushBuffer());
   }
 
+  /** Drops the buffered lines. After `release`, those that the account may see are read from history. */
+  discardBuffered(): void {
+    if (this.#buffered.length === 0) return;
+
+    this.#buffered = [];
+    this.#bufferedCharacters = 0;
+    this.#overflow = { after: this.#sentUpTo, upTo: this.#session.views.last };
+  }
+
   /** Echoes the line that a command of this connection has added. `NO_MESSAGE` means none. */
   echoOwn(id: number): void {
     const session = this.#session;
