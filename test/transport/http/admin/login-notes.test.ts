@@ -2,6 +2,7 @@
 
 import { describe, expect, it } from 'vitest';
 import { VERSION_WITH } from '../../../../src/chat/version-table.ts';
+import { watchConsequences } from '../../../../src/transport/http/admin/consequences.ts';
 import { n1 } from '../../../chat/harness.ts';
 import { SEED, codeAt } from '../../../support/authenticator.ts';
 import { operatedChat } from './operated-chat.ts';
@@ -72,11 +73,17 @@ describe('the reply to grant-admin', () => {
 
 describe('the reply to reset-password', () => {
   it.each([
-    [{}, /\nThe second factor remains.*\nOther ways .* ann@example.com together with a code\.\n/],
-    [{ removeFactor: true }, /\nRemoved the second factor\.\nThe email address \S+ cannot open.*$/],
-    [{ revokeAll: true }, /\nRemoved the second factor\.$/],
+    [{}, /^The second factor remains.*\nOther ways .* ann@example.com together with a code\.\n/],
+    [{ removesFactor: true }, /^Removed the second factor\.\nThe email address \S+ cannot open.*$/],
+    [{ revokesAll: true }, /^Removed the second factor\.$/],
   ])('says what %j does to the factor and the address', async (flags, reply) => {
-    expect(await startNode().post('/people/ann/password', flags)).toMatch(reply);
+    // This bypasses the route, whose password hash is slow.
+    const { chat, operate } = startNode();
+    const command = { kind: 'reset', name: 'ann', passwordHash: 'other', forMs: 1_000, ...flags } as const;
+    const consequences = watchConsequences(command, chat.machine.people()!);
+    operate(command);
+
+    expect((await consequences(chat.machine.people()!)).join('\n')).toMatch(reply);
   });
 });
 
