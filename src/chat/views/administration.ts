@@ -12,7 +12,7 @@ import { Turn } from '../state/budgets.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { lacksActiveOwner } from '../state/conversation.ts';
 import { wallTimeNow } from '../state/conversation-tables.ts';
-import { isOn } from '../state/login-and-mail.ts';
+import { isOn, isSsoRequiredOfAll } from '../state/login-and-mail.ts';
 import type { AuditEntry, Invitation } from '../state/people.ts';
 import type { Refusal } from '../state/result.ts';
 import { inEachRoom, type Hook } from '../state/settings-and-hooks.ts';
@@ -108,7 +108,8 @@ function accountLine(state: ChatState, index: AccountIndex): string | null {
   // An account without `createdMs` is older than the records of logins. Only its own user could create it
   // then, which logged them in.
   const hasRecords = person.createdMs > 0;
-  const canGetLink = person.mail !== '' && person.ssoIdentity === '' && isOn(state, 'mail');
+  const mayUseLink = person.ssoIdentity === '' && !person.hasLostFactor && !isSsoRequiredOfAll(state);
+  const canGetLink = mayUseLink && person.mail !== '' && isOn(state, 'mail');
   const hasUsesLeft = (state.people.invitations.get(person.usedInvitation)?.uses ?? 0) > 0;
 
   const fields = [

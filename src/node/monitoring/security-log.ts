@@ -51,7 +51,8 @@ export const reportTo =
         const { kind: event, address, name, via, operator, isIrc, details } = report;
         // `account` is the ID, as for a failed login, so that one search finds both.
         const fields = { event, address: address ?? undefined, account: idOfName(name), via, operator };
-        logger.info(
+        // A wrong code came with a right password or link, which may thus have leaked.
+        logger[event === 'wrong-code' ? 'warn' : 'info'](
           { ...fields, ...details, ...(isIrc && { irc: true }), ...extraFields },
           SENTENCES[event](name),
         );

@@ -91,6 +91,9 @@ export class AbandonedGuests {
   #offlineAccountWithoutPassword(name: string): AccountIndex | null {
     const credential = this.#chat.credentialById(idOfName(name));
     if (credential === undefined || credential.passwordHash !== null) return null;
+
+    // While a ban or a setting shuts the account out, its deletion would be refused at every scan.
+    if (this.#chat.people()?.access.refusalOfPassword(credential.account)) return null;
     return this.#chat.conversations()?.isOnline(credential.account) === false ? credential.account : null;
   }
 }

@@ -25,7 +25,7 @@ import type { Change } from '../../state/changes/change.ts';
 import type { ChatState } from '../../state/chat-state.ts';
 import { lacksActiveOwner } from '../../state/conversation.ts';
 import { wallTimeNow } from '../../state/conversation-tables.ts';
-import { isOn } from '../../state/login-and-mail.ts';
+import { isOn, isSsoRequiredOfAll } from '../../state/login-and-mail.ts';
 import { findAccount } from '../../state/people.ts';
 import type { Account } from '../../state/records.ts';
 import { operatorResult } from '../../state/result.ts';
@@ -211,8 +211,9 @@ function recordPasswordLink(state: ChatState, caller: Readonly<Account>, name: s
   const target = findAccount(state, name);
   if (target === undefined) return refuse('no-person', name);
 
-  const { ssoIdentity, mail } = state.people.personOf(target.index);
-  if (ssoIdentity !== '') return refuse('uses-sso', target.name);
+  const { ssoIdentity, mail, hasLostFactor } = state.people.personOf(target.index);
+  if (ssoIdentity !== '' || isSsoRequiredOfAll(state)) return refuse('uses-sso', target.name);
+  if (hasLostFactor) return refuse('lost-factor', '');
   if (!isOn(state, 'mail')) return refuse('no-mail-server', '');
   if (mail === '') return refuse('has-no-address', target.name);
 

@@ -113,7 +113,7 @@ export function describeFactorAfterReset(before: PersonSummary | null, after: Pe
       'The second factor remains, so the one-time password needs its code (with nc, put otp|CODE| first). If it is lost, repeat the command with --remove-factor.',
     ];
 
-  const closedAddress = `The email address ${after.mail} cannot open the account until it has a new second factor, or a reset without --remove-factor.`;
+  const closedAddress = `The email address ${after.mail} cannot open the account until it has a new second factor.`;
   return [
     ...(before.hasFactor ? ['Removed the second factor.'] : []),
     ...(after.hasLostFactor && after.mail !== '' ? [closedAddress] : []),

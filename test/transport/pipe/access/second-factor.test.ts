@@ -3,6 +3,7 @@ import { stepOfCode } from '../../../../src/chat/rules/second-factors.ts';
 import { SEED, STEP_MS } from '../../../support/authenticator.ts';
 import { APP_PASSWORD } from '../administered-chat.ts';
 import { ANN, GuardedChat } from './guarded-chat.ts';
+import { AbandonedGuests, guestId } from '../../../../src/transport/irc/abandoned-guests.ts';
 
 let chat: GuardedChat;
 beforeEach(() => {
@@ -235,4 +236,28 @@ it('version 10 knows none of the new lines and operator commands', () => {
 
   expect(() => chat.reset({ removesFactor: true })).toThrow('unreadable');
   expect(() => chat.operate({ kind: 'require-sso', required: 'all' })).toThrow('unreadable');
+});
+
+it('an administrator cannot send a password link that would be refused', () => {
+  const ben = chat.caller().must('1|ben|secret');
+  chat.operate({ kind: 'grant-admin', name: 'ben' });
+  chat.enrol();
+  chat.reset({ removesFactor: true });
+  expect(ben.ask('admin|password-link|ann')).toBe('lost-factor');
+
+  chat.operate({ kind: 'require-sso', required: 'all' });
+  expect(ben.ask('admin|password-link|ann')).toBe('uses-sso');
+});
+
+it('the leader does not keep trying to delete an IRC guest who is shut out', () => {
+  const { harness } = chat.base;
+  harness.n1.service.nodeCommands.submit({ kind: 'sign-uploads', key: 'key' }, () => undefined);
+  harness.settle();
+  const id = guestId({ chat: chat.machine, newId: () => 'any' }, 'gus');
+  chat.caller('device', id).must('1|gus').connection.drop();
+  const guests = new AbandonedGuests(chat.machine);
+  expect([guests.scan(0), guests.scan(60_000)]).toEqual([[], ['gus']]);
+
+  chat.set('secondFactor', 'all');
+  expect(guests.scan(61_000)).toEqual([]);
 });
