@@ -17,6 +17,7 @@ const PAGE_PACKAGES = [
   'highlight.js',
   'preact',
   'uplot',
+  'uqr',
 ];
 
 const { packagesOf } = (await import(join(ROOT, 'bin/build/packages.js'))) as {

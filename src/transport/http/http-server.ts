@@ -490,6 +490,8 @@ function addPageRoutes(app: FastifyInstance, options: HttpAppOptions): void {
       teamName: people?.teamName ?? '',
       isPasswordOptional: openAccounts === 'everywhere' || (openAccounts === 'loopback' && isLocal),
       isSsoRequired: people?.isSsoRequired === true,
+      isSsoRequiredOfAll: people?.access.isSsoRequiredOfAll === true,
+      loginDays: people?.access.loginDays ?? 0,
     };
   });
 }

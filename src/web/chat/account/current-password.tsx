@@ -13,7 +13,7 @@ import { Field } from '../ui/elements.tsx';
 
 /** Whether required single sign-on refuses the user's password. Only a linked account has an expiry. */
 export const mustUseSso = ({ ownAccount }: ChatState): boolean =>
-  ssoProviderName() !== null && ownAccount.ssoExpiry !== '' && pageSetting('sso') === 'required';
+  ssoProviderName() !== null && ownAccount.ssoExpiry !== '' && pageSetting('sso') !== null;
 
 export const hasUsablePassword = (state: ChatState): boolean =>
   state.ownAccount.password === 'own' && !mustUseSso(state);
@@ -23,7 +23,7 @@ interface CurrentPassword {
   readonly field: JSX.Element | false;
   readonly isBusy: boolean;
   /** Runs the action if the password is right, or if none is needed. */
-  readonly run: (action: () => Promise<Outcome>) => Promise<Outcome>;
+  readonly run: (action: (password: string) => Promise<Outcome>) => Promise<Outcome>;
   /** Like `run`, for a command. */
   readonly send: (line: string) => Promise<Outcome>;
 }
@@ -52,10 +52,10 @@ export function useCurrentPassword({ state, session }: ChatProps): CurrentPasswo
     return { kind: 'refused', why: wrongPassword ?? session.explain(text) };
   };
 
-  const run = async (action: () => Promise<Outcome>): Promise<Outcome> => {
+  const run = async (action: (password: string) => Promise<Outcome>): Promise<Outcome> => {
     setIsBusy(true);
     const refusal = isNeeded ? await refuseWrongPassword() : null;
-    const outcome = refusal ?? (await action());
+    const outcome = refusal ?? (await action(password));
 
     setPassword('');
     setIsBusy(false);

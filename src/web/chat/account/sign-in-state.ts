@@ -11,8 +11,14 @@ import { conversationAddress } from '../model/conversation.ts';
 import { nextAccountName, deriveAccountName } from '../model/names.ts';
 import { useHasLastedLong } from '../navigation/connection-banner.tsx';
 import type { SignInOutcome } from '../session/chat-session.ts';
-import { fetchPageSetting, pageSetting, resetLink, hasSsoTicket } from '../session/page-parameters.ts';
-import { completeSsoLogin } from '../session/sso-login.ts';
+import {
+  fetchPageSetting,
+  pageSetting,
+  resetLink,
+  hasSsoTicket,
+  isSsoRequiredOfAll,
+} from '../session/page-parameters.ts';
+import { completeSsoLogin, forgetSsoPurpose, ssoPurposeName } from '../session/sso-login.ts';
 import { useStore } from '../session/store.ts';
 import type { Tab } from '../session/tab.ts';
 import { confirmAddress } from './address-reminder.tsx';
@@ -24,8 +30,9 @@ import { refuseWeakPassword } from './new-password.ts';
  * - `replace-password`: the user replaces a one-time password from an operator.
  * - `request-reset`: the user requests a password reset link by email.
  * - `reset-password`: the user has opened that link, and sets a new password.
+ * - `link`: the user links their account to the SSO provider.
  */
-export type Mode = 'create' | 'sign-in' | 'replace-password' | 'reset-password' | 'request-reset';
+export type Mode = 'create' | 'sign-in' | 'replace-password' | 'reset-password' | 'request-reset' | 'link';
 
 /** Who may create an account, according to the page that the server sent. */
 type Registration = 'open' | 'invited' | 'closed';
@@ -77,7 +84,7 @@ export function useSignIn(tab: Tab): SignInState {
   const [link] = useState(() => readInvitationLink(location.hash));
   const [typed, setTyped] = useState<Typed>(() => ({
     invitation: link?.code ?? '',
-    name: reset?.name ?? lastAccountName ?? '',
+    name: reset?.name ?? ssoPurposeName('link') ?? lastAccountName ?? '',
     account: '',
     mail: link?.mail ?? '',
     password: '',
@@ -88,7 +95,8 @@ export function useSignIn(tab: Tab): SignInState {
   const [isBusy, setIsBusy] = useState(false);
   // A slow request can be aborted, but none is sent while the page still checks a new password.
   const [isChecking, setIsChecking] = useState(false);
-  const isSlow = useHasLastedLong(isBusy && !isChecking);
+  const isAskingForCode = useStore(session.codes.request) !== null;
+  const isSlow = useHasLastedLong(isBusy && !isChecking && !isAskingForCode);
   const [problem, setProblem] = useState('');
 
   const [registration, setRegistration] = useState(() => asRegistration(pageSetting('registration')));
@@ -120,6 +128,7 @@ export function useSignIn(tab: Tab): SignInState {
     switch (outcome.kind) {
       case 'done':
         resetLink.change(() => null);
+        forgetSsoPurpose();
         return forgetInvitation();
       case 'welcomed':
         forgetInvitation();
@@ -127,7 +136,7 @@ export function useSignIn(tab: Tab): SignInState {
         if (location.hash === '') location.hash = conversationAddress(outcome.room);
         return;
       case 'refused':
-        return setProblem(outcome.why);
+        return outcome.reason === 'must-link' ? setMode('link') : setProblem(outcome.why);
       case 'needs-invitation':
         setRegistration('invited');
         return setProblem(say('invitationNeeded'));
@@ -241,6 +250,8 @@ interface Start {
 }
 
 function firstMode({ lastAccountName }: Tab, { isReset, isInvited, registration }: Start): Mode {
+  if (!isReset && ssoPurposeName('link') !== null) return 'link';
+  if (isSsoRequiredOfAll()) return 'sign-in';
   if (isReset) return 'reset-password';
   if (isInvited) return 'create';
 
@@ -249,6 +260,8 @@ function firstMode({ lastAccountName }: Tab, { isReset, isInvited, registration 
 }
 
 function automaticSignIn(tab: Tab, { isReset, isInvited }: Start): SignInState['automatic'] {
+  // A plain sign-on would create a second account.
+  if (ssoPurposeName('link') !== null) return null;
   if (hasSsoTicket()) return 'sso';
 
   // A link may be meant for another account than that of the other tab.

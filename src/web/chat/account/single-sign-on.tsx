@@ -12,7 +12,13 @@ import { say, locale } from '../i18n/say.ts';
 import type { OwnAccount } from '../model/chat-state.ts';
 import type { ChatProps } from '../session/chat-session.ts';
 import { hasSsoTicket, pageSetting, ssoProviderName } from '../session/page-parameters.ts';
-import { completeSsoLogin, hasSsoPromptFailed, redirectToProvider } from '../session/sso-login.ts';
+import {
+  completeSsoLogin,
+  hasSsoPromptFailed,
+  redirectToProvider,
+  ssoPurposeName,
+  type SsoPurpose,
+} from '../session/sso-login.ts';
 import { FormActions, type StatusMessage } from '../ui/dialog-parts.tsx';
 import { Icon, Problem } from '../ui/elements.tsx';
 import { hasUsablePassword, useCurrentPassword } from './current-password.tsx';
@@ -23,10 +29,11 @@ interface SsoButtonProps {
   readonly variant?: 'plain' | 'primary';
   /** Replaces the default label. */
   readonly label?: string;
+  readonly purpose?: SsoPurpose | undefined;
 }
 
 /** Starts single sign-on. The provider redirects the browser back to this page. */
-export function SsoButton({ provider, variant = 'primary', label }: SsoButtonProps): JSX.Element {
+export function SsoButton({ provider, variant = 'primary', label, purpose }: SsoButtonProps): JSX.Element {
   const [isRedirecting, setIsRedirecting] = useState(false);
   const [skipsPrompt, setSkipsPrompt] = useState(false);
   // The browser may restore the page from its back/forward cache with the old state.
@@ -39,7 +46,7 @@ export function SsoButton({ provider, variant = 'primary', label }: SsoButtonPro
   if (!isSecureContext) return <p class="soft">{say('ssoInsecure', { name: provider })}</p>;
   const startLogin = (): void => {
     setIsRedirecting(true);
-    void redirectToProvider({ skipsPrompt });
+    void redirectToProvider({ skipsPrompt }, purpose);
   };
   return (
     <>
@@ -83,7 +90,12 @@ interface ProviderProps extends ChatProps {
 }
 
 /** Starts a single sign-on that links the account, which gives that identity a lasting way into it. */
-function LinkForm({ state, session, provider }: ProviderProps): JSX.Element {
+export function LinkForm({
+  state,
+  session,
+  provider,
+  purpose,
+}: ProviderProps & Pick<SsoButtonProps, 'purpose'>): JSX.Element {
   const password = useCurrentPassword({ state, session });
   const [problem, setProblem] = useState('');
   const [skipsPrompt, setSkipsPrompt] = useState(false);
@@ -95,7 +107,7 @@ function LinkForm({ state, session, provider }: ProviderProps): JSX.Element {
 
     setProblem('');
     const outcome = await password.run(() =>
-      redirectToProvider({ skipsPrompt }).then(() => ({ kind: 'done' })),
+      redirectToProvider({ skipsPrompt }, purpose).then(() => ({ kind: 'done' })),
     );
     if (outcome.kind === 'refused') setProblem(outcome.why);
   };
@@ -125,9 +137,7 @@ export function SsoSettings({ state, session, provider }: ProviderProps): JSX.El
         <p class="soft">
           {expiry === '' ? say('ssoOffer', { name: provider }) : say('ssoUntil', { name: provider, day })}
         </p>
-        {expiry === '' && pageSetting('sso') === 'required' && (
-          <p class="notice">{say('linkEndsPassword')}</p>
-        )}
+        {expiry === '' && pageSetting('sso') !== null && <p class="notice">{say('linkEndsPassword')}</p>}
         {isSsoLinked && <SsoButton provider={provider} variant="plain" />}
       </div>
       {!isSsoLinked && <LinkForm state={state} session={session} provider={provider} />}
@@ -149,7 +159,9 @@ function isRenewalDue({ lastSsoLogin, ssoExpiry }: OwnAccount): boolean {
 /** The button that renews the single sign-on. For an unlinked account, that would make a new link. */
 function Renewal({ state, session, provider }: ProviderProps): JSX.Element {
   const [isAsking, setIsAsking] = useState(false);
-  const label = say('signInAgain', { name: provider, day: deadlineText(state.ownAccount.ssoExpiry) });
+  const label = isRenewalDue(state.ownAccount)
+    ? say('signInAgain', { name: provider, day: deadlineText(state.ownAccount.ssoExpiry) })
+    : say('signInWith', { name: provider });
 
   if (state.ownAccount.isSsoLinked || !hasUsablePassword(state))
     return <SsoButton provider={provider} label={label} />;
@@ -167,25 +179,27 @@ function Renewal({ state, session, provider }: ProviderProps): JSX.Element {
 /** Reminds a signed-in user to renew the single sign-on before it expires, and shows the outcome. */
 export function SsoReminder({ state, session }: ChatProps): JSX.Element | null {
   const [result, setResult] = useState<StatusMessage | null>(null);
+  const [isTicketExpired, setIsTicketExpired] = useState(false);
   const provider = ssoProviderName();
 
   // A ticket in the address means that the user has just come back from the provider.
   useEffect(() => {
     if (provider === null || !hasSsoTicket()) return;
-    void completeSsoLogin(session).then((outcome) =>
+    const success =
+      ssoPurposeName('unenrol') === null ? say('signedInWith', { name: provider }) : say('factorIsOff');
+    void completeSsoLogin(session).then((outcome) => {
+      setIsTicketExpired(outcome.kind === 'refused' && outcome.reason === 'no-ticket');
       setResult(
-        outcome.kind === 'refused'
-          ? { kind: 'refused', text: outcome.why }
-          : { kind: 'done', text: say('signedInWith', { name: provider }) },
-      ),
-    );
+        outcome.kind === 'refused' ? { kind: 'refused', text: outcome.why } : { kind: 'done', text: success },
+      );
+    });
   }, []);
 
   if (provider === null) return null;
   return (
     <>
       <div role="status">
-        {result !== null && (
+        {result !== null && result.text !== '' && (
           <button class={`notice closes ${result.kind}`} type="button" onClick={() => setResult(null)}>
             {result.text}
             <Icon name="close" />
@@ -193,7 +207,9 @@ export function SsoReminder({ state, session }: ChatProps): JSX.Element | null {
           </button>
         )}
       </div>
-      {isRenewalDue(state.ownAccount) && <Renewal state={state} session={session} provider={provider} />}
+      {(isRenewalDue(state.ownAccount) || (isTicketExpired && result !== null)) && (
+        <Renewal state={state} session={session} provider={provider} />
+      )}
     </>
   );
 }

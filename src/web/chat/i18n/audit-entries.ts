@@ -70,8 +70,9 @@ export function readAuditEntry(line: string, nameAt: NameAt = (account) => accou
   const by = field('role') === 'user' ? shown(name) : official;
 
   const action = auditActionOf(field('action'), subject, isByAdministrator);
+  const variant = action === 'reset' && note.includes('--remove-factor') ? '+factor' : subject;
   // A setting such as `off` can have its own sentence. A newer node may record an unknown action.
-  const key = [`audit:${action}:${subject}`, `audit:${action}`].find(isAuditKey) ?? 'audit:other';
+  const key = [`audit:${action}:${variant}`, `audit:${action}`].find(isAuditKey) ?? 'audit:other';
   const sentence = say(key, {
     by,
     subject: ABOUT_ACCOUNT.has(action) ? shown(subject) : subject,

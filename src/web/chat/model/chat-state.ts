@@ -140,6 +140,10 @@ export interface OwnAccount {
   readonly isSsoLinked: boolean;
   /** `own` if the account has a password, and `none` if it only uses single sign-on. */
   readonly password: 'own' | 'none';
+  readonly hasFactor: boolean;
+  readonly isFactorRequired: boolean;
+  /** When `loginDays` ends this tab's login, as an ISO-8601 time; empty for never. */
+  readonly loginExpiry: string;
 }
 
 export const emptyState: ChatState = {
@@ -158,7 +162,16 @@ export const emptyState: ChatState = {
   teamName: '',
   quietUntil: '',
   quietHours: '',
-  ownAccount: { mail: '', lastSsoLogin: '', ssoExpiry: '', isSsoLinked: false, password: 'own' },
+  ownAccount: {
+    mail: '',
+    lastSsoLogin: '',
+    ssoExpiry: '',
+    isSsoLinked: false,
+    password: 'own',
+    hasFactor: false,
+    isFactorRequired: false,
+    loginExpiry: '',
+  },
   found: null,
   activity: null,
   isLoaded: false,

@@ -11,6 +11,7 @@
  */
 
 import { refusalSentence } from './conversation.ts';
+import { LOGIN_NEEDED } from '../../../chat/text/read-replies.ts';
 import { escapeText, decodeDeviceText } from '../../../chat/text/visible-text.ts';
 import type { ClientReply } from '../../../client/client-types.ts';
 import { readSent } from '../../../client/requests.ts';
@@ -159,9 +160,10 @@ export function refusedBy(
   return { ...message, why: sendFailureText(reply, message.to) ?? explain(reply.text) };
 }
 
-function sendFailureText({ code, line }: ClientReply, to: string): string | null {
+function sendFailureText({ code, line, text }: ClientReply, to: string): string | null {
   // The client's session expired before the reply came, so nobody knows whether the command ran.
   if (code === 'expired') return say('mayHaveArrived');
+  if (text === LOGIN_NEEDED) return say('loginHadEnded');
   if (code === 'not-found' && withoutSeen(line).startsWith('3|'))
     return say('noSuchConversation', { name: to });
   return null;

@@ -9,6 +9,7 @@ import { useEffect, useLayoutEffect, useRef, useState, type Dispatch, type State
 import { Logo } from '../../shared/logo.tsx';
 import { AddressReminder } from '../account/address-reminder.tsx';
 import { NotificationOffer } from '../account/notification-offer.tsx';
+import { ExpiryReminder } from '../account/sign-in-again.tsx';
 import { SsoReminder } from '../account/single-sign-on.tsx';
 import { AdministrationDialog } from '../administration/administration-dialog.tsx';
 import { useSpaceWarning } from '../administration/near-limits.tsx';
@@ -181,6 +182,7 @@ export function Sidebar(props: SidebarProps): JSX.Element {
             )}
             <NotificationOffer tab={tab} account={me} />
             <SsoReminder state={listedState} session={tab.session} />
+            <ExpiryReminder state={listedState} session={tab.session} />
             <AddressReminder state={listedState} />
             <Invitations state={listedState} />
             <ConversationSections

@@ -252,6 +252,9 @@ export class ListLoader {
       ssoExpiry: field('lapses'),
       isSsoLinked: field('lapses') !== '' && field('linked') !== 'no',
       password,
+      hasFactor: field('factor') === 'on',
+      isFactorRequired: field('factor-required') === 'yes',
+      loginExpiry: field('ends'),
     } as const;
     this.#set({ quietUntil: field('quiet'), quietHours: field('hours'), ownAccount });
   }

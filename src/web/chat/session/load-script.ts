@@ -27,6 +27,20 @@ export async function loadScript<Loaded>(
   return load(script.address);
 }
 
+/** An import from a silent node would never end. */
+const IMPORT_TIMEOUT_MS = 30_000;
+let importCount = 0;
+
+/** Resolves with a module's exports, or with null if it cannot be had now. */
+export const importScript = <Module>(script: Script): Promise<Module | null> =>
+  loadScript(script, (address) => {
+    // A browser remembers a failed import by its URL, so each attempt has its own fragment.
+    importCount += 1;
+    const imported = (import(`${address}#${importCount}`) as Promise<Module>).catch(() => null);
+    const timedOut = new Promise<null>((resolve) => setTimeout(resolve, IMPORT_TIMEOUT_MS, null));
+    return Promise.race([imported, timedOut]);
+  });
+
 /** Puts a script into the browser's own cache, without running it. */
 export function prefetchScript({ address }: Script): void {
   fetch(address, { priority: 'low' })

@@ -13,6 +13,8 @@ const LOGOUT_REASONS = {
   password: 'passwordChanged',
   operator: 'operatorSignedOut',
   'signed-out': 'signedOutElsewhere',
+  'too-old': 'loginExpired',
+  'second-factor': 'factorNeededNow',
   // Only the page itself gives this reason.
   copied: 'loginCopied',
 } as const;

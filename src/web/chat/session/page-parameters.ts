@@ -9,7 +9,16 @@ import { browserStorage } from './device-storage.ts';
 import { Store } from './store.ts';
 
 type SettingName =
-  'registration' | 'invitations' | 'company' | 'mail' | 'restart' | 'team' | 'password' | 'sso' | 'cluster';
+  | 'registration'
+  | 'invitations'
+  | 'company'
+  | 'mail'
+  | 'restart'
+  | 'team'
+  | 'password'
+  | 'sso'
+  | 'cluster'
+  | 'login-days';
 
 /**
  * Reads a setting that the server put into a `<meta>` element of the page, or null if it is absent. `company`
@@ -38,6 +47,9 @@ export async function fetchPageSetting(name: SettingName): Promise<string | null
 
 /** The display name of the single sign-on provider; null if there is none. */
 export const ssoProviderName = (): string | null => pageSetting('company');
+
+/** Whether a password only links its account to the provider, and nobody can sign up with one. */
+export const isSsoRequiredOfAll = (): boolean => pageSetting('sso') === 'all';
 
 /** A password reset link from an email. Its login ticket serves as a one-time password. */
 export interface ResetLink {

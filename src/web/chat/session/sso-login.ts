@@ -7,6 +7,7 @@ import { newSecretCode } from '../../../client/saved-state.ts';
 import type { ChatSession, SignInOutcome } from './chat-session.ts';
 import { browserStorage } from './device-storage.ts';
 import { saveLink, takeSsoTicket } from './page-parameters.ts';
+import { Store } from './store.ts';
 
 /**
  * Storage key for a random code that ties a single sign-on to this tab. The login ticket that the browser
@@ -20,6 +21,26 @@ const CODE_KEY = 'conclave.company-code';
  */
 const PROMPT_KEY = 'conclave.ask-who';
 const TRIED = 'tried';
+
+/** Storage key for the purpose of this tab's last single sign-on, as `KIND|NAME`. */
+const PURPOSE_KEY = 'conclave.sso-purpose';
+
+/** What follows a single sign-on: linking the account `name`, creating the app password `name`, or `unenrol`. */
+export interface SsoPurpose {
+  readonly kind: 'link' | 'app' | 'unenrol';
+  readonly name: string;
+}
+
+/** The name that the last single sign-on was begun with; null if it had no purpose of this kind. */
+export function ssoPurposeName(kind: SsoPurpose['kind']): string | null {
+  const stored = browserStorage('sessionStorage').getItem(PURPOSE_KEY) ?? '';
+  return stored.startsWith(`${kind}|`) ? stored.slice(kind.length + 1) : null;
+}
+
+export const forgetSsoPurpose = (): void => browserStorage('sessionStorage').removeItem(PURPOSE_KEY);
+
+/** The name of the app password for which the user has just signed in again; null if there is none. */
+export const pendingAppName = new Store<string | null>(null);
 
 /** Whether a single sign-on with a prompt has begun, and has not succeeded. */
 export const hasSsoPromptFailed = (): boolean => browserStorage('localStorage').getItem(PROMPT_KEY) === TRIED;
@@ -35,9 +56,14 @@ export function forceSsoPrompt(isWanted: boolean): void {
  * Redirects to the login route with the SHA-256 hash of a new code, in base64url. The code itself stays in
  * this tab.
  */
-export async function redirectToProvider({ skipsPrompt }: { readonly skipsPrompt: boolean }): Promise<void> {
+export async function redirectToProvider(
+  { skipsPrompt }: { readonly skipsPrompt: boolean },
+  purpose?: SsoPurpose,
+): Promise<void> {
   const code = newSecretCode();
   sessionStorage.setItem(CODE_KEY, code);
+  if (purpose === undefined) forgetSsoPurpose();
+  else sessionStorage.setItem(PURPOSE_KEY, `${purpose.kind}|${purpose.name}`);
   saveLink();
 
   const hash = new Uint8Array(await crypto.subtle.digest('SHA-256', new TextEncoder().encode(code)));
@@ -55,13 +81,27 @@ export async function redirectToProvider({ skipsPrompt }: { readonly skipsPrompt
 }
 
 /**
- * Completes single sign-on. The `vouch` command logs in with the ticket that the browser returned with, and
- * this tab's code. If either is missing, it sends `none`, which the server refuses.
+ * Returns `TICKET|CODE`, only once: the ticket that the browser returned with, and this tab's code. A missing
+ * one is `none`, which the server refuses.
  */
-export async function completeSsoLogin(session: ChatSession): Promise<SignInOutcome> {
+export function takeSsoProof(): string {
   const code = sessionStorage.getItem(CODE_KEY) ?? 'none';
   sessionStorage.removeItem(CODE_KEY);
-  const outcome = await session.loginWith(`vouch|${takeSsoTicket() ?? 'none'}|${code}`);
-  if (outcome.kind !== 'refused') forceSsoPrompt(false);
+  return `${takeSsoTicket() ?? 'none'}|${code}`;
+}
+
+/** Completes single sign-on with the command `vouch`. */
+export async function completeSsoLogin(session: ChatSession): Promise<SignInOutcome> {
+  const { account } = session.state.value;
+  const appName = ssoPurposeName('app');
+  const unenrols = account !== null && ssoPurposeName('unenrol') !== null;
+  forgetSsoPurpose();
+
+  const line = `vouch|${takeSsoProof()}`;
+  const outcome = await (unenrols ? session.signInAgain(line, 'unenrol') : session.loginWith(line));
+  if (outcome.kind === 'refused') return outcome;
+
+  forceSsoPrompt(false);
+  if (account?.id === session.state.value.account?.id) pendingAppName.change(() => appName);
   return outcome;
 }

@@ -12,6 +12,7 @@ import type { ClientReply } from '../../../client/client-types.ts';
 import type { Account } from '../../../client/requests.ts';
 import type { SavedState } from '../../../client/saved-state.ts';
 import { keyOf } from '../model/conversation.ts';
+import type { Attempt } from './code-prompt.ts';
 import { hasWorkLeft, isSuccessor, successorOf, type Device, type DeviceStorage } from './device-storage.ts';
 import type { OneOffClient } from './one-off-client.ts';
 import type { PageClient } from './page-client.ts';
@@ -30,8 +31,15 @@ interface ActingTab {
   readonly account: Account;
 }
 
-/** Sends a command that ends the account's other logins, and gives its other devices successors. */
-export async function endOtherLogins(tab: ActingTab, line: string): Promise<ClientReply> {
+/**
+ * Sends a command that ends the account's other logins, and gives its other devices successors. A `repeated`
+ * attempt uses the new client ID that the first one has taken.
+ */
+export async function endOtherLogins(
+  tab: ActingTab,
+  line: string,
+  attempt: Attempt = 'first',
+): Promise<ClientReply> {
   const { devices, own, client, account } = tab;
   const isOtherLogin = ({ name, saved }: Device): boolean =>
     name !== own && !isSuccessor(name) && (saved?.login ?? null) !== null;
@@ -52,7 +60,7 @@ export async function endOtherLogins(tab: ActingTab, line: string): Promise<Clie
   addEventListener('beforeunload', askBeforeClosing);
 
   try {
-    const reply = await requestDespiteIntruder(client, line);
+    const reply = await (attempt === 'first' ? requestDespiteIntruder(client, line) : client.request(line));
     const successors = reply.code === 'ok' ? await logInSuccessors(tab, others) : null;
 
     for (const name of others) {

@@ -217,6 +217,7 @@ interface FieldProps {
   readonly type?: 'text' | 'password' | 'email';
   /** The hint for password managers. */
   readonly autocomplete: string;
+  readonly inputMode?: 'numeric';
   readonly required?: boolean;
   readonly maxLength?: number;
 }

@@ -1,0 +1,105 @@
+/* The dialog that asks for a code from an authenticator app, and first sets that app up if need be. */
+
+import type { JSX } from 'preact';
+import { useEffect, useState } from 'preact/hooks';
+import { say } from '../i18n/say.ts';
+import type { ChatSession } from '../session/chat-session.ts';
+import type { CodeRequest } from '../session/code-prompt.ts';
+import { importScript, type Script } from '../session/load-script.ts';
+import { useStore } from '../session/store.ts';
+import { Copyable, FormActions } from '../ui/dialog-parts.tsx';
+import { Dialog, Field, Problem } from '../ui/elements.tsx';
+import type * as QrEncoder from './qr-encoder.ts';
+
+/** `bin/build/web.js` defines this constant. */
+declare const QR_ENCODER: Script;
+
+/** The white margin that the QR standard requires, in modules. */
+const QUIET_ZONE = 4;
+const SUBMIT_LABELS = { otp: 'signIn', enrol: 'turnOn', unenrol: 'turnOff' } as const;
+
+export function CodeDialog({ session }: { readonly session: ChatSession }): JSX.Element | null {
+  const request = useStore(session.codes.request);
+  if (request === null) return null;
+
+  const isEnrolling = request.use === 'enrol';
+  return (
+    <Dialog title={say(isEnrolling ? 'setUpFactor' : 'secondFactor')} onClose={() => session.codes.close()}>
+      {isEnrolling && <Enrolment {...request} issuer={session.state.value.teamName || location.hostname} />}
+      <CodeForm {...request} />
+    </Dialog>
+  );
+}
+
+function CodeForm({ use, problem, answer }: CodeRequest): JSX.Element {
+  const [typed, setTyped] = useState('');
+  const [isMalformed, setIsMalformed] = useState(false);
+
+  const submit = (event: Event): void => {
+    event.preventDefault();
+    if (answer === undefined) return;
+
+    // Apps show a code as `123 456`.
+    const code = typed.replaceAll(/\s/g, '');
+    const isCode = /^\d{6}$/.test(code);
+    setIsMalformed(!isCode);
+    if (!isCode) return;
+
+    setTyped('');
+    answer(code);
+  };
+
+  return (
+    <form class="stack" onSubmit={submit}>
+      <Field
+        label={say('factorCode')}
+        autocomplete="one-time-code"
+        inputMode="numeric"
+        value={typed}
+        onInput={setTyped}
+      />
+      <Problem text={isMalformed ? say('codeRule') : problem} />
+      <p class="soft">{say('lostPhone')}</p>
+      <FormActions label={say(SUBMIT_LABELS[use])} isBusy={answer === undefined} />
+    </form>
+  );
+}
+
+/** Offers the seed in three forms: to scan, to open in an app on this device, and to copy. */
+function Enrolment({ name, seed, issuer }: CodeRequest & { readonly issuer: string }): JSX.Element {
+  // Apps split the label at its first colon, even an encoded one.
+  const label = encodeURIComponent(issuer.replaceAll(':', ''));
+  const uri = `otpauth://totp/${label}:${encodeURIComponent(name)}?secret=${seed}&issuer=${label}`;
+
+  return (
+    <>
+      <div class="enrolment">
+        <QrCode text={uri} />
+        <div>
+          <p>{say('scanHelp')}</p>
+          <a href={uri}>{say('openAuthenticator')}</a>
+          <p class="soft">{say('factorEndsLogins')}</p>
+        </div>
+      </div>
+      <div class="field-form seed">
+        <Copyable label={say('factorKey')} text={seed} />
+      </div>
+    </>
+  );
+}
+
+/** It is dark on white in every theme, because many scanners cannot read an inverted code. */
+function QrCode({ text }: { readonly text: string }): JSX.Element {
+  const [encoder, setEncoder] = useState<typeof QrEncoder | 'loading' | null>('loading');
+  useEffect(() => void importScript<typeof QrEncoder>(QR_ENCODER).then(setEncoder), []);
+  if (encoder === null) return <Problem text={say('qrCodeFailed')} />;
+
+  const rows = encoder === 'loading' ? [] : encoder.encode(text, { border: QUIET_ZONE }).data;
+  const squares = rows.flatMap((row, y) => row.map((isDark, x) => (isDark ? `M${x} ${y}h1v1h-1z` : '')));
+  return (
+    <svg role="img" aria-label={say('qrCode')} viewBox={`0 0 ${rows.length} ${rows.length}`}>
+      <rect width="100%" height="100%" fill="#fff" />
+      <path d={squares.join('')} fill="#000" shape-rendering="crispEdges" />
+    </svg>
+  );
+}
