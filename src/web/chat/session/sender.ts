@@ -111,7 +111,11 @@ export class Sender {
   /** Saves the client's state in the browser, and shows its pending commands as `outgoing`. */
   save(saved: SavedState): void {
     const waiting = outgoingOf(saved, this.#conversationById);
-    this.#devices.save(this.#device, this.#session.state.value.account, saved, conversationsById(waiting));
+
+    // After its login has ended, the device must still name the author of its unsent messages.
+    const { account } = this.#session.state.value;
+    const author = account ?? (waiting.length === 0 ? null : this.#devices.read(this.#device).account);
+    this.#devices.save(this.#device, author, saved, conversationsById(waiting));
     this.showOutgoing(this.#device, outgoingOf(saved, this.#conversationById, this.#pendingFileCommands));
   }
 
