@@ -82,7 +82,9 @@ afterEach(async () => {
 afterAll(async () => {
   vi.unstubAllEnvs();
   link?.close();
-  await Promise.all([browser?.close(), provider?.close(), mail?.close(), cluster?.remove()]);
+  provider?.close();
+  mail?.close();
+  await Promise.all([browser?.close(), cluster?.remove()]);
 });
 
 async function conclave(line: string): Promise<string> {

@@ -59,7 +59,7 @@ function CodeForm({ use, problem, answer }: CodeRequest): JSX.Element {
         onInput={setTyped}
       />
       <Problem text={isMalformed ? say('codeRule') : problem} />
-      <p class="soft">{say('lostPhone')}</p>
+      {use !== 'enrol' && <p class="soft">{say('lostPhone')}</p>}
       <FormActions label={say(SUBMIT_LABELS[use])} isBusy={answer === undefined} />
     </form>
   );

@@ -32,11 +32,12 @@ function PasswordSignIn({ state, session, use, onDone }: FormProps & { readonly 
   const submit = async (event: Event): Promise<void> => {
     event.preventDefault();
     if (password.isBusy) return;
-    if (use === 'enrol' && password.field === false) return setProblem(answerText('needs-password') ?? '');
 
     setProblem('');
-    const outcome = await password.run((typed) =>
-      session.signInAgain(`0|${state.account?.id}${typed && `|${typed}`}`, use),
+    const outcome = await password.run(async (typed) =>
+      use === 'enrol' && typed === ''
+        ? { kind: 'refused', why: answerText('needs-password') ?? '' }
+        : session.signInAgain(`0|${state.account?.id}${typed && `|${typed}`}`, use),
     );
     if (outcome.kind === 'done') onDone();
     else setProblem(outcome.why);

@@ -25,7 +25,7 @@ const TRIED = 'tried';
 /** Storage key for the purpose of this tab's last single sign-on, as `KIND|NAME`. */
 const PURPOSE_KEY = 'conclave.sso-purpose';
 
-/** What follows a single sign-on: linking the account `name`, creating the app password `name`, or `unenrol`. */
+/** The command that follows a single sign-on. `name` is the account to link, or the new app password. */
 export interface SsoPurpose {
   readonly kind: 'link' | 'app' | 'unenrol';
   readonly name: string;

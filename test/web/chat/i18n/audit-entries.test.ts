@@ -41,3 +41,10 @@ it('an entry shows the names of the administrator and of the user, and lists the
 it('an operator without a key has no name in the audit log', () => {
   expect(sentenceOf('unban', 'eve', 'operator', LOCAL_OPERATOR_NAME)).toBe('An operator reactivated eve.');
 });
+
+it.each([
+  ['action=require-sso;subject=all|', 'required single sign-on for all accounts.'],
+  ['action=reset;subject=ann|--revoke-all --remove-factor', 'of ann, and removed the second factor.'],
+])('the entry %s has a sentence of its own', (entry, sentence) => {
+  expect(readAuditEntry(`1|role=operator;by=root;${entry}`).sentence).toContain(sentence);
+});
