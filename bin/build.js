@@ -51,7 +51,11 @@ function removeStaleFiles(files) {
   for (const entry of readdirSync(dist, { recursive: true, withFileTypes: true })) {
     const file = join(entry.parentPath, entry.name);
     const isStale = entry.isFile() && file !== currentFile(root) && !files.has(relativePath(file));
-    if (isStale && Date.now() - statSync(file).mtimeMs >= KEPT_MS) rmSync(file, { force: true });
+    if (!isStale) continue;
+
+    // Another build may have renamed its temporary file since the listing.
+    const stats = statSync(file, { throwIfNoEntry: false });
+    if (stats !== undefined && Date.now() - stats.mtimeMs >= KEPT_MS) rmSync(file, { force: true });
   }
 }
 
