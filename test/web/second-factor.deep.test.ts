@@ -241,10 +241,6 @@ describe('the second factor in the settings', () => {
     );
     await expectAccessible();
 
-    // A key that was scanned stays valid if the dialog is closed.
-    await page.keyboard.press('Escape');
-    await button('Set up').waitFor();
-    await enter('Current password', PASSWORD);
     await enterWrongCode();
     await expectPush(() => enterCode(seed, 0));
     await untilText('Your second factor is on');
@@ -363,6 +359,22 @@ describe('a required second factor', () => {
     await openSection('Second factor');
     await untilText('Your account must have a second factor');
     expect(await button('Turn off').count()).toBe(0);
+  });
+
+  it('gets a new seed after another user of the tab has begun a sign-up with that name', async () => {
+    await duringTest('settings secondFactor=all', 'settings secondFactor=optional');
+    name += 'b';
+    await page.getByLabel('Name').fill(name);
+    await enter('Password', NEW_PASSWORD);
+    const seen = await page.getByLabel('Setup key').inputValue();
+    await page.keyboard.press('Escape');
+    await untilText('Try again to set one up');
+
+    await enter('Password', PASSWORD);
+    await enterCode(seen, 0);
+    await untilText('If your app has an earlier key');
+    expect(await enrolInDialog()).not.toBe(seen);
+    await accountButton().waitFor();
   });
 
   it('keeps the draft and the unsent messages of an offline tab and a closed one', async () => {

@@ -68,6 +68,7 @@ export const texts: Language['texts'] = {
   codeRule: 'Ein Code hat 6 Ziffern.',
   lostPhone: 'Wenn du dein Handy verlierst, kann ein Betreiber deinen zweiten Faktor entfernen.',
   scanHelp: 'Scanne den QR-Code mit einer Authenticator-App oder gib dort den Schlüssel ein.',
+  wrongSetupCode: 'Der Code ist falsch. Wenn deine App einen früheren Schlüssel hat, ersetze ihn durch diesen.',
   openAuthenticator: 'App auf diesem Gerät öffnen',
   factorKey: 'Einrichtungsschlüssel',
   qrCode: 'QR-Code',

@@ -71,6 +71,7 @@ export const texts = {
   codeRule: 'A code has 6 digits.',
   lostPhone: 'If you lose your phone, ask an operator to remove your second factor.',
   scanHelp: 'Scan the QR code with an authenticator app, or enter the key there.',
+  wrongSetupCode: 'Wrong code. If your app has an earlier key, replace it with this one.',
   openAuthenticator: 'Open an app on this device',
   factorKey: 'Setup key',
   qrCode: 'QR code',

@@ -68,6 +68,7 @@ export const texts: Language['texts'] = {
   codeRule: 'Un código tiene 6 dígitos.',
   lostPhone: 'Si pierdes el teléfono, pide a un operador que quite tu segundo factor.',
   scanHelp: 'Escanea el código QR con una aplicación de autenticación o introduce en ella la clave.',
+  wrongSetupCode: 'Código incorrecto. Si tu aplicación tiene una clave anterior, sustitúyela por esta.',
   openAuthenticator: 'Abrir una aplicación en este dispositivo',
   factorKey: 'Clave de configuración',
   qrCode: 'Código QR',

@@ -68,6 +68,7 @@ export const texts: Language['texts'] = {
   codeRule: 'Un code comporte 6 chiffres.',
   lostPhone: 'Si vous perdez votre téléphone, demandez à un opérateur de retirer votre second facteur.',
   scanHelp: 'Scannez le code QR avec une application d’authentification, ou saisissez-y la clé.',
+  wrongSetupCode: 'Code incorrect. Si votre application a une ancienne clé, remplacez-la par celle-ci.',
   openAuthenticator: 'Ouvrir une application sur cet appareil',
   factorKey: 'Clé de configuration',
   qrCode: 'Code QR',

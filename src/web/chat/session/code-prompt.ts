@@ -5,6 +5,7 @@
 
 import { refusalIn } from '../../../chat/text/refusals.ts';
 import type { ClientReply } from '../../../client/client-types.ts';
+import { say } from '../i18n/say.ts';
 import { refusalSentence } from '../model/conversation.ts';
 import { Store } from './store.ts';
 
@@ -38,8 +39,6 @@ const newSeed = (): string =>
 export class CodePrompt {
   /** What the dialog asks for; null while it is closed. */
   readonly request = new Store<CodeRequest | null>(null);
-  /** The seeds of unfinished enrolments, by account. The user may have scanned one, and closed the dialog. */
-  readonly #seeds = new Map<string, string>();
 
   /** Sends a line that signs in, and asks for a code if the cluster wants one. Returns the last reply. */
   async complete(line: string, send: SendAttempt): Promise<ClientReply> {
@@ -53,8 +52,8 @@ export class CodePrompt {
 
   /** Sends the line with each code that the user enters. Returns the final reply; null if they give up. */
   async ask(use: CodeUse, name: string, line: string, send: SendAttempt): Promise<ClientReply | null> {
-    const seed = use === 'enrol' ? (this.#seeds.get(name) ?? newSeed()) : '';
-    if (use === 'enrol') this.#seeds.set(name, seed);
+    // A seed is never shown twice, because another user of this tab may have seen it.
+    const seed = use === 'enrol' ? newSeed() : '';
     const prefix = use === 'enrol' ? `enrol|${seed}` : use;
 
     for (let problem = ''; ;) {
@@ -67,15 +66,17 @@ export class CodePrompt {
       const pending = { ...asked, problem: '' };
       this.request.change(() => pending);
       const reply = await send(`${prefix}|${code}|${line}`, problem === '' ? 'first' : 'repeated');
-      if (reply.code === 'ok') this.#seeds.clear();
 
       const wasClosed = this.request.value !== pending;
       if (wasClosed) return reply;
-      if (!CODE_REFUSALS.has(refusalIn(reply.text)?.reason)) {
+
+      const reason = refusalIn(reply.text)?.reason;
+      if (!CODE_REFUSALS.has(reason)) {
         this.close();
         return reply;
       }
-      problem = refusalSentence(reply.text);
+      problem =
+        use === 'enrol' && reason === 'wrong-code' ? say('wrongSetupCode') : refusalSentence(reply.text);
     }
   }
 
