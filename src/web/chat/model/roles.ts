@@ -35,5 +35,7 @@ export function explainRefusal(state: ChatState, text: string): string {
   const names = administratorNames(state.people);
   if (names !== '' && reason === 'invitations-by-operators') return say('askToInvite', { names });
   if (names !== '' && reason === 'too-many-invitations') return say('askToRevoke', { names, limit });
+  // A signed-in user gets this refusal only for a password link to another account.
+  if (reason === 'lost-factor') return say('noLinkAfterLostFactor');
   return refusalSentence(text, (name) => conversationName(state, name));
 }

@@ -23,6 +23,13 @@ it('a password that is refused for single sign-on points to the button of the pr
   );
 });
 
+it.each([
+  ['lost-factor', 'only an operator can reset its password'],
+  ['sign-in-too-old', 'Your session has expired'],
+] as const)('the refusal %s is worded for a signed-in user', (reason, text) => {
+  expect(explainRefusal(emptyState, refusal(reason))).toContain(text);
+});
+
 it.each(['not-an-operator', 'banned-there', 'operators-write'] as const)(
   "the refusal %s calls a room's operators moderators",
   (reason) => {
