@@ -466,6 +466,39 @@ describe('loginDays', () => {
       expect(await composer().inputValue()).toBe('a draft');
     },
   );
+
+  it.each(['password', 'provider'])('renews the other tabs too, after a sign-in by %s', async (way) => {
+    await duringTest('settings loginDays=1', 'settings loginDays=0');
+    await conclave(`users set-email ${name} ${name}@example.com`);
+    await (way === 'password' ? signIn() : button(SSO).click());
+    await accountButton().waitFor();
+    const tab = await newTab();
+    await accountButton(tab).waitFor();
+    const closed = await newTab();
+    await accountButton(closed).waitFor();
+    await closed.goto('about:blank');
+
+    let endsMs = 0;
+    tab.on('websocket', (socket) =>
+      socket.on('framereceived', ({ payload }) => {
+        endsMs = Date.parse(/ends=([\w:.-]+)/.exec(String(payload))?.[1] ?? '') || endsMs;
+      }),
+    );
+    await page.clock.install({ time: Date.now() + 20 * HOUR_MS });
+    for (const it of [page, tab]) await it.reload();
+    await until('the deadline is loaded', () => endsMs > 0);
+    await tab.goto(`${site}/#${name}`);
+    await composer(tab).fill('a draft');
+    const [oldEndsMs, oldIds] = [endsMs, await clientIdsOf({ page })];
+
+    await reminder().click();
+    await (way === 'password' ? enter('Current password', PASSWORD) : button(SSO).click());
+    await until('the other tab has a later deadline', () => endsMs > oldEndsMs + 500);
+    await composer(tab).press('Enter');
+    await tab.locator('.message[data-id]', { hasText: 'a draft' }).waitFor();
+    expect(oldIds).toHaveLength(3);
+    for (const id of oldIds) expect(await hasLogin(cluster, id)).toBe(false);
+  });
 });
 
 // A new tab shares the login by a login code, which does not count as a sign-in.

@@ -1,5 +1,6 @@
 /*
- * Keeps this browser's other tabs signed in when one tab ends all other logins of its account.
+ * Keeps this browser's other tabs signed in when one tab ends all other logins of its account, or renews
+ * its own.
  *
  * No client ID is spared, because somebody may have copied it. Instead, that tab logs in a new client for
  * each other device, and saves it as the device's "successor". The device's own tab then switches to it.
@@ -40,13 +41,8 @@ export async function endOtherLogins(
   line: string,
   attempt: Attempt = 'first',
 ): Promise<ClientReply> {
-  const { devices, own, client, account } = tab;
-  const isOtherLogin = ({ name, saved }: Device): boolean =>
-    name !== own && !isSuccessor(name) && (saved?.login ?? null) !== null;
-  const others = devices
-    .of(account)
-    .filter(isOtherLogin)
-    .map(({ name }) => name);
+  const { devices, client, account } = tab;
+  const others = otherLogins(tab).map(({ name }) => name);
 
   // A frozen tab may still have a successor from an earlier time, which stays valid if the command fails.
   const earlier = (name: string): SavedState | null => devices.read(successorOf(name)).saved;
@@ -74,6 +70,27 @@ export async function endOtherLogins(
     removeEventListener('beforeunload', askBeforeClosing);
   }
 }
+
+/** Gives the account's other devices successors, which inherit the deadline of this tab's login. */
+export async function renewOtherLogins(tab: ActingTab): Promise<void> {
+  const { devices, client, account } = tab;
+  const others = otherLogins(tab).filter(({ name }) => !expectsSuccessor(devices, name, account.id));
+  const successors = await logInSuccessors(
+    tab,
+    others.map(({ name }) => name),
+  );
+  for (const [name, saved] of successors) if (saved !== null) devices.saveSuccessor(name, account, saved);
+
+  // A later sign-out could not end the login of a device that has been removed.
+  for (const { name, saved } of others)
+    if (saved !== null && devices.read(name).saved === null)
+      await client.request(`sign-out|clients|${saved.clientId}`);
+}
+
+const otherLogins = ({ devices, own, account }: ActingTab): readonly Device[] =>
+  devices
+    .of(account)
+    .filter(({ name, saved }) => name !== own && !isSuccessor(name) && (saved?.login ?? null) !== null);
 
 const askBeforeClosing = (event: Event): void => event.preventDefault();
 
