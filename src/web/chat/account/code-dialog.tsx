@@ -25,6 +25,7 @@ export function CodeDialog({ session }: { readonly session: ChatSession }): JSX.
   const isEnrolling = request.use === 'enrol';
   return (
     <Dialog title={say(isEnrolling ? 'setUpFactor' : 'secondFactor')} onClose={() => session.codes.close()}>
+      {isEnrolling && session.state.value.account === null && <p>{say('factorIsRequired')}</p>}
       {isEnrolling && <Enrolment {...request} issuer={session.state.value.teamName || location.hostname} />}
       <CodeForm {...request} />
     </Dialog>

@@ -73,6 +73,7 @@ export const texts: Language['texts'] = {
   factorKey: 'Einrichtungsschlüssel',
   qrCode: 'QR-Code',
   qrCodeFailed: 'Der QR-Code konnte nicht geladen werden. Nutze den Schlüssel.',
+  factorIsRequired: 'Dieses Konto braucht einen zweiten Faktor.',
   factorIsOn: 'Dein zweiter Faktor ist an. Dein Passwort gilt nur mit einem Code aus deiner Authenticator-App.',
   factorIsOff: 'Dein zweiter Faktor ist aus. Mit ihm brauchst du zum Passwort einen Code aus einer Authenticator-App.',
   factorEndsLogins: 'Das Einschalten meldet deine anderen Geräte ab und widerruft deine App-Passwörter.',

@@ -76,6 +76,7 @@ export const texts = {
   factorKey: 'Setup key',
   qrCode: 'QR code',
   qrCodeFailed: 'The QR code could not be loaded. Use the key instead.',
+  factorIsRequired: 'This account must have a second factor.',
   factorIsOn: 'Your second factor is on. Your password works only with a code from your authenticator app.',
   factorIsOff: 'Your second factor is off. With one, your password also needs a code from an authenticator app.',
   factorEndsLogins: 'Turning it on signs out your other devices, and revokes your app passwords.',

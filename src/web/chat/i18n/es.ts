@@ -73,6 +73,7 @@ export const texts: Language['texts'] = {
   factorKey: 'Clave de configuración',
   qrCode: 'Código QR',
   qrCodeFailed: 'No se pudo cargar el código QR. Usa la clave.',
+  factorIsRequired: 'Esta cuenta debe tener un segundo factor.',
   factorIsOn: 'Tu segundo factor está activado. Tu contraseña solo funciona con un código de tu aplicación de autenticación.',
   factorIsOff: 'Tu segundo factor está desactivado. Con él, tu contraseña necesita además un código de una aplicación de autenticación.',
   factorEndsLogins: 'Al activarlo, se cierra la sesión en tus otros dispositivos y se revocan tus contraseñas de aplicación.',

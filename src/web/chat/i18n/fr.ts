@@ -73,6 +73,7 @@ export const texts: Language['texts'] = {
   factorKey: 'Clé de configuration',
   qrCode: 'Code QR',
   qrCodeFailed: 'Le code QR n’a pas pu être chargé. Utilisez la clé.',
+  factorIsRequired: 'Ce compte doit avoir un second facteur.',
   factorIsOn: 'Votre second facteur est activé. Votre mot de passe ne fonctionne qu’avec un code de votre application d’authentification.',
   factorIsOff: 'Votre second facteur est désactivé. Il ajoute à votre mot de passe un code d’une application d’authentification.',
   factorEndsLogins: 'L’activer déconnecte vos autres appareils et révoque vos mots de passe d’application.',

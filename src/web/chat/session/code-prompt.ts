@@ -3,6 +3,7 @@
  * so the page repeats the refused line with a prefix. Lines, seeds and codes stay in this tab's memory.
  */
 
+import { MINUTE_MS } from '../../../base/units.ts';
 import { refusalIn } from '../../../chat/text/refusals.ts';
 import type { ClientReply } from '../../../client/client-types.ts';
 import { say } from '../i18n/say.ts';
@@ -30,6 +31,8 @@ export interface CodeRequest {
 const CODE_REFUSALS: ReadonlySet<string | undefined> = new Set(['wrong-code', 'code-used', 'codes-delayed']);
 const BASE32 = 'ABCDEFGHIJKLMNOPQRSTUVWXYZ234567';
 const SEED_LENGTH = 32;
+/** An open dialog holds the password, so a passer-by could finish an enrolment with their own phone. */
+const MAX_WAIT_MS = 15 * MINUTE_MS;
 
 const newSeed = (): string =>
   Array.from(crypto.getRandomValues(new Uint8Array(SEED_LENGTH)), (it) => BASE32[it % BASE32.length]).join(
@@ -58,9 +61,11 @@ export class CodePrompt {
 
     for (let problem = ''; ;) {
       const asked = { use, name, seed, problem };
+      const timeout = setTimeout(() => this.close(), MAX_WAIT_MS);
       const code = await new Promise<string | null>((answer) => {
         this.request.change(() => ({ ...asked, answer }));
       });
+      clearTimeout(timeout);
       if (code === null) return null;
 
       const pending = { ...asked, problem: '' };
