@@ -210,6 +210,9 @@ export const VERSIONS = [
       'loginLifetimes', // The setting `loginDays`.
       'ssoForAll', // `sso require all`, and linking an account by its password.
       'logoutsVoidLinks', // Whatever ends all logins of an account voids its emailed links too.
+      'sections', // A user sorts conversations into named sections of the sidebar.
+      'later', // Saved messages, reminders and scheduled posts.
+      'userGroups', // A name such as `@oncall` mentions several users.
     ],
   },
 ] as const satisfies readonly Row[];
