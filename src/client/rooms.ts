@@ -111,6 +111,8 @@ export interface Chat {
   readonly unreadFrom: number;
   /** Starred conversations are listed first. */
   readonly isStarred: boolean;
+  /** Its section in the account's sidebar. Needs version 11 of the rules. */
+  readonly section?: string;
   /** The others have received what the account wrote, up to this message. */
   readonly receivedUpTo: number;
   /** Who may write there. `nobody`: an archived room. */
@@ -209,6 +211,7 @@ export function readChat(fields: string): Chat {
     readUpTo: Number(attribute('read')),
     unreadFrom: Number(attribute('marked')),
     isStarred: attribute('star') === 'yes',
+    ...optional('section', decodeURIComponent(attribute('section'))),
     receivedUpTo: Number(attribute('received')),
     writes: writersOf(attribute('writes')),
     talk: participantsIn(attributes),

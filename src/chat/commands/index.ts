@@ -104,6 +104,7 @@ import { welcome } from './accounts/welcome.ts';
 import { who } from './people/who.ts';
 import { purgeStep } from './administration/purge-step.ts';
 import { expireLogins } from './logins/expire-logins.ts';
+import { section } from './notifications/section.ts';
 
 /**
  * Everything that users and clients can send, in the order of `help`. Commands go through the log, and
@@ -185,6 +186,7 @@ export const PROTOCOL_REQUESTS = [
   people,
   notify,
   star,
+  section,
   unread,
   welcome,
   push,

@@ -147,6 +147,8 @@ export class ChatState {
    * records are not declared as owned.
    */
   readonly levels = this.tables.of(Level, (it) => levelKey(it.conversation, it.account));
+  /** Those of an account's `levels` that name a section. */
+  readonly sectionsOf = this.levels.indexedBy((it) => (it.section === '' ? null : it.account));
   /** Webhooks, by their bot accounts. The next two index them by first room and by their code's digest. */
   readonly hooks = this.tables.ownedByAccount(Hook);
   readonly hooksIn = this.hooks.indexedBy((it) => it.room);

@@ -400,8 +400,8 @@ export function firstReadable(
 export const LEVELS = ['all', 'mentions', 'none'] as const;
 
 /**
- * An account's notification level and star for a conversation. The record is stored only if one of them
- * differs from its default.
+ * An account's notification level, star and section for a conversation. The record is stored only if one of
+ * them differs from its default.
  */
 export type Level = ValueOf<typeof Level>;
 export const Level = record(
@@ -413,6 +413,8 @@ export const Level = record(
     level: word(...LEVELS),
     /** The conversation is starred, and shown at the top of the account's list. */
     star: addedWithDefault(false, flag),
+    /** The name of its section in the account's sidebar; empty: none. */
+    section: addedWithDefault('', text),
   },
 );
 
@@ -423,9 +425,14 @@ export const levelKey = (conversation: ConversationIndex, account: AccountIndex)
 const defaultLevel = (it: Readonly<Conversation>): Level['level'] =>
   it.kind === 'room' && it.groupAccounts === null ? 'mentions' : 'all';
 
-/** Whether the account has starred the conversation. */
-export const isStarred = ({ levels }: ChatState, conversation: ConversationIndex, account: AccountIndex) =>
-  levels.size > 0 && levels.get(levelKey(conversation, account))?.star === true;
+/** The account's record for a conversation, or one with the defaults. */
+export const preferencesOf = (
+  { levels }: ChatState,
+  it: Readonly<Conversation>,
+  account: AccountIndex,
+): Level =>
+  levels.get(levelKey(it.index, account)) ??
+  Level.create({ conversation: it.index, account, level: defaultLevel(it) });
 
 /** The account's notification level in a conversation. */
 export const levelOf = (
@@ -440,13 +447,13 @@ export const levelOf = (
 export function setLevel(state: ChatState, { level }: { level: Level }): void {
   const conversation = state.conversations.table.get(level.conversation);
   if (conversation === undefined) return;
-  if (level.level === defaultLevel(conversation) && !level.star)
+  if (level.level === defaultLevel(conversation) && !level.star && level.section === '')
     dropNotificationLevel(state, level.conversation, level.account);
   else state.levels.set(level);
   state.pendingChanges.listChanged(level.account);
 }
 
-/** Removes the account's level and star, because it has left the conversation or chosen the default. */
+/** Removes the account's `Level`, because it has left the conversation or chosen the default. */
 export function dropNotificationLevel(
   { levels }: ChatState,
   conversation: ConversationIndex,

@@ -283,6 +283,7 @@ export const REFUSALS = {
     'an app password needs a sign-in within the last {limit} minutes: sign in again',
   ],
   'sign-in-too-old': ['denied', 'this login is too old to be passed on: sign in again'],
+  'too-many-in-sections': ['full', 'your sections have {limit} conversations: remove one first'],
 } as const satisfies Readonly<Record<string, readonly [ReplyCode, string, string?]>>;
 
 export type Refusal = keyof typeof REFUSALS;

@@ -215,8 +215,8 @@ export const nameFault = (
   return null;
 };
 
-/** The maximum number of characters in each profile field. */
-const MAX_LENGTHS = { name: 64, status: 100, away: 100 } as const;
+/** The maximum number of characters in each profile field, and in the name of a section. */
+const MAX_LENGTHS = { name: 64, status: 100, away: 100, section: 32 } as const;
 type ProfileText = keyof typeof MAX_LENGTHS;
 
 /** Normalizes a text to NFC, trims it, and collapses its whitespace. */
@@ -234,7 +234,8 @@ export function profileFault(field: ProfileText, text: string): string | null {
 
   // A name is checked more strictly. It must show more than combining marks, and may not even have the
   // invisible characters that are harmless. A text has a forbidden character if escaping changes it.
-  const isBlankName = field === 'name' && text !== '' && /^\p{M}*$/u.test(visibleForm(text));
+  const isBlankName =
+    (field === 'name' || field === 'section') && text !== '' && /^\p{M}*$/u.test(visibleForm(text));
   const escape = field === 'name' ? visibleText : safeLine;
   if (isBlankName || escape(text) !== text) return refusalText('profile-invisible', { subject: field });
 

@@ -84,6 +84,8 @@ export interface ChatSummary {
   readonly notifications: { readonly notify: Level['level']; readonly mentions: number } | null;
   /** Whether the account has starred the conversation. */
   readonly isStarred: boolean;
+  /** Its section in the account's sidebar. */
+  readonly section?: string;
   /** Who may write there. */
   readonly writes: RoomWriters;
   /**

@@ -136,7 +136,8 @@ export function chatLine(chat: ChatSummary, reader: 'program' | 'person'): strin
     markFields(chat) +
     writersField(chat) +
     participantsField(chat) +
-    displayField(chat);
+    displayField(chat) +
+    fieldIf('section', chat.section && encodeURIComponent(chat.section));
   return `${chat.name}|${newest};${progress}${optional}`;
 }
 

@@ -7,7 +7,7 @@
  */
 
 import type { Pausing } from '../../base/cold-store.ts';
-import { isStarred, levelOf, marksIn, otherSide, type Marks, type Pair } from '../state/conversation.ts';
+import { levelOf, preferencesOf, marksIn, otherSide, type Marks, type Pair } from '../state/conversation.ts';
 import { nameFor } from '../state/conversation-tables.ts';
 import type { Refusal } from '../state/result.ts';
 import type { ChatMarks, ChatSummary, Page, PageQuery } from './conversation-types.ts';
@@ -111,6 +111,7 @@ function summarize(
   const conversation = reader.accessTo(index)?.conversation;
   if (conversation === undefined) return null;
 
+  const { star, section } = preferencesOf(state, conversation, account);
   // `metadataFrom` is unset until the cluster supports notification levels.
   const hasLevels = state.conversations.metadataFrom !== NO_MESSAGE;
   const notifications = hasLevels ? { notify: levelOf(state, conversation, account), mentions } : null;
@@ -124,7 +125,8 @@ function summarize(
     unreadFrom: marks.unreadFrom,
     unread: texts,
     notifications,
-    isStarred: isStarred(state, conversation.index, account),
+    isStarred: star,
+    ...(section !== '' && { section }),
     writes: conversation.kind === 'room' ? conversation.writes : 'all',
     talk: conversation.kind === 'room' ? participantsIn(state, conversation, account) : null,
     receivedUpTo: received,

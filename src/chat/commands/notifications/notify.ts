@@ -1,14 +1,13 @@
 /*
- * A user's two preferences for a conversation: its notification level (`notify`) and its star (`star`). One
- * record holds both, so each command writes the other value back. `findConversation` returns a string if it
- * refuses.
+ * Two of a user's preferences for a conversation: its notification level (`notify`) and its star (`star`).
+ * `findConversation` returns a string if it refuses.
  */
 
 import { defineCommand, done, refuse } from '../../rules/command.ts';
 import { flag, text, word } from '../../schema/field.ts';
 import { fault, isFault, lineReader } from '../../schema/line.ts';
 import { findConversation } from '../../state/conversation-tables.ts';
-import { LEVELS, isStarred, levelOf } from '../../state/conversation.ts';
+import { LEVELS, preferencesOf } from '../../state/conversation.ts';
 import { VERSION_WITH } from '../../version-table.ts';
 
 /** The stored outcome word for each notification level. */
@@ -26,9 +25,8 @@ export const notify = defineCommand('notify', {
     const target = findConversation(state, caller.index, conversationName);
     if (typeof target === 'string') return refuse(target, conversationName);
 
-    const star = isStarred(state, target.index, caller.index);
     return done(OUTCOMES[level], { subject: target.kind === 'room' ? target.name : conversationName }, [
-      { kind: 'setLevel', level: { conversation: target.index, account: caller.index, level, star } },
+      { kind: 'setLevel', level: { ...preferencesOf(state, target, caller.index), level } },
     ]);
   },
 
@@ -78,16 +76,10 @@ export const star = defineCommand('star', {
     const target = findConversation(state, caller.index, conversationName);
     if (typeof target === 'string') return refuse(target, conversationName);
 
-    const level = levelOf(state, target, caller.index);
     return done(
       wantsStar ? 'starred' : 'unstarred',
       { subject: target.kind === 'room' ? target.name : conversationName },
-      [
-        {
-          kind: 'setLevel',
-          level: { conversation: target.index, account: caller.index, level, star: wantsStar },
-        },
-      ],
+      [{ kind: 'setLevel', level: { ...preferencesOf(state, target, caller.index), star: wantsStar } }],
     );
   },
 
