@@ -59,6 +59,7 @@ import { SpaceRefusals, refusingLimit } from './views/space-refusals.ts';
 import { isPing, type Greeting } from './views/pings.ts';
 import { currentClient, markReadersDirty } from './state/presence.ts';
 import { accountWithId } from './state/people.ts';
+import { pauseScheduledPosts } from './state/later.ts';
 
 interface ChatMachineOptions {
   /** Every version of the rules, oldest first. */
@@ -224,12 +225,13 @@ export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
   }
 
   /**
-   * Turns off push notifications, webhooks, single sign-on and email until an operator turns them on again. A
-   * restored backup needs this, because the restore may be a rehearsal. Call it only on a state outside any
-   * cluster.
+   * Turns off push notifications, webhooks and email until an operator turns them on again, and pauses
+   * scheduled posts. A restored backup needs this, because the restore may be a rehearsal. Call it only on a
+   * state outside any cluster.
    */
   suspendIntegrations(): void {
     suspendIntegrations(this.#state);
+    pauseScheduledPosts(this.#state);
   }
 
   /**

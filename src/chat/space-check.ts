@@ -39,6 +39,7 @@ const EXEMPT: ReadonlySet<CommandBody['kind']> = new Set([
   'delete',
   'unreact',
   'unpin',
+  'later-drop',
   'unhook',
   'unapp',
   'unpush',
@@ -82,6 +83,7 @@ export function senderOf(state: ChatState, source: CommandSource, body: CommandB
 
 /** Who pays for a command. Null for an operator command, and for a node's upkeep. */
 export function payerOf(state: ChatState, source: CommandSource, body: CommandBody): Payer | null {
+  if (body.kind === 'fire') return body.account;
   if (body.kind === 'post' || body.kind === 'edit-post') {
     const bot = senderOf(state, source, body);
     return bot === null ? null : payerOfSender(state, bot);

@@ -118,7 +118,10 @@ export type Notice =
   | { readonly kind: 'reload-all' }
   /** The account was deleted. Lines above the ID `upTo` are by a later holder of its name. */
   | { readonly kind: 'deleted'; readonly name: string; readonly upTo: number }
-  | { readonly kind: 'activity' | 'nodes' | 'replaced' | 'shutdown' | 'team'; readonly text: string };
+  | {
+      readonly kind: 'activity' | 'later' | 'nodes' | 'replaced' | 'shutdown' | 'team';
+      readonly text: string;
+    };
 
 /** Parses any notice; null for one that a newer node has added. */
 export function readNotice(name: string, text: string): Notice | null {
@@ -136,6 +139,7 @@ export function readNotice(name: string, text: string): Notice | null {
     case 'deleted':
       return { kind: name, name: first, upTo: Number(second) };
     case 'activity':
+    case 'later':
     case 'nodes':
     case 'replaced':
     case 'shutdown':

@@ -100,6 +100,8 @@ export interface Person {
   readonly away: string;
   readonly isOnline: boolean;
   readonly isBot: boolean;
+  /** Present for the account that sends reminders. Needs version 11 of the rules. */
+  readonly isBuiltIn?: true;
   /** Present if the account is banned from the whole chat, and so cannot log in. */
   readonly isDeactivated?: true;
   /** Present if they are an administrator. Needs version 7 of the rules. */
@@ -119,6 +121,7 @@ export function readPerson(fields: string): Person {
     away,
     isOnline: attribute('online') === 'yes',
     isBot: attribute('bot') === 'yes',
+    ...(attribute('builtin') === 'yes' && { isBuiltIn: true }),
     ...(attribute('deactivated') === 'yes' && { isDeactivated: true }),
     ...(attribute('admin') === 'yes' && { isAdministrator: true }),
     ...(attribute('paused') === 'yes' && { isPaused: true }),

@@ -369,11 +369,11 @@ class RecordWriter {
 
   /** A user's record. Former users, banned users and webhooks are marked as deactivated. */
   #user({ username, name, person }: User, email: string, memberships: readonly object[]): object {
-    const isDeactivated = person === null || person.isBanned || person.isWebhook;
+    const isDeactivated = person === null || person.isBanned || person.isPostingBot;
     const channels = [{ name: DEFAULT_CHANNEL, roles: 'channel_user' }, ...memberships];
     const conclaveProps = {
       ...(name !== username && { name }),
-      ...(person?.isWebhook === true && { bot: true }),
+      ...(person?.isPostingBot === true && { bot: true }),
     };
 
     const user = {

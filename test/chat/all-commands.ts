@@ -20,6 +20,7 @@ import { KEYS, postMakers } from './post-makers.ts';
 import type { Step } from './random-log.ts';
 import { blocking } from './views/blocking-views.ts';
 import { cleanupMakers, drawPurgeStep } from './cleanup-makers.ts';
+import { laterMakers } from './later-makers.ts';
 
 type Random = ReturnType<typeof seededRandom>;
 type Fields<Union extends { readonly kind: string }, Kind> = Omit<
@@ -291,6 +292,7 @@ export class AllCommands {
     const inRoom = () => ({ ...room(), ...named() });
     const hook = () => ({ ...room(), name: pick('disk', 'build') });
     return {
+      ...laterMakers(this.#chat, pick, draws),
       create: () => ({ ...named(), passwordHash: pick(null, null, 'hash') }),
       register: () => ({ invitation: this.#key(), ...named(), passwordHash: pick(null, 'hash') }),
       login: this.#login,

@@ -94,6 +94,7 @@ export class AllQueries {
       quota: () => 'quota',
       'file-key': () => 'file-key',
       apps: () => 'apps',
+      later: () => 'later',
       administration: () =>
         line(
           'administration',

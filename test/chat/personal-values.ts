@@ -88,6 +88,7 @@ function homesIn(state: ChatState): readonly Home[] {
     const picture = state.pictures.get(index)?.file;
     add('picture', picture?.checksum, index, picture?.id);
     for (const { key, name } of state.appsOf.of(index)) add('app password', key, index, name.toLowerCase());
+    for (const { text, number } of state.laterOf.of(index)) add('later', text, index, number);
     for (const { auth, address } of state.subscriptionsOf.of(index))
       add('subscription', auth, index, address);
   }
@@ -153,6 +154,9 @@ function endedBy(body: CommandBody, caller: number | undefined, state: ChatState
     case 'app':
     case 'unapp':
       return (it) => it.account === caller && it.id === body.name.toLowerCase();
+    case 'later-change':
+    case 'later-drop':
+      return (it) => ofAccount(caller, 'later')(it) && it.id === body.number;
     case 'unpush':
       return (it) => it.account === caller && it.id === body.address;
     case 'push':

@@ -49,6 +49,17 @@ const SECOND_FACTORS: Theme = {
 
 const THEMES: readonly Theme[] = [
   SECOND_FACTORS,
+  {
+    schedule: 4,
+    remind: 3,
+    save: 1,
+    fire: 6,
+    'later-change': 2,
+    'later-drop': 1,
+    section: 2,
+    leave: 1,
+    'operate delete': 1,
+  },
   { 'operate invite-team': 2, register: 4, 'operate revoke': 2, 'invitation-email': 2, 'operate delete': 2 },
   { 'operate invite': 4, 'operate address': 4, 'set-mail': 2, register: 1, 'operate delete': 2 },
   { 'operate grant-admin': 3, administer: 6, 'operate settings': 3, invitation: 2, 'operate unban': 1 },

@@ -105,6 +105,10 @@ import { who } from './people/who.ts';
 import { purgeStep } from './administration/purge-step.ts';
 import { expireLogins } from './logins/expire-logins.ts';
 import { section } from './notifications/section.ts';
+import { remind, save, schedule } from './later/add-item.ts';
+import { changeLater, dropLater } from './later/change-item.ts';
+import { fire } from './later/fire.ts';
+import { later } from './later/later.ts';
 
 /**
  * Everything that users and clients can send, in the order of `help`. Commands go through the log, and
@@ -177,6 +181,12 @@ export const PROTOCOL_REQUESTS = [
   pin,
   unpin,
   pins,
+  save,
+  remind,
+  schedule,
+  later,
+  changeLater,
+  dropLater,
   block,
   unblock,
   blocked,
@@ -226,6 +236,7 @@ const INTERNAL = [
   clock,
   trim,
   depart,
+  fire,
   configure,
   runOperatorCommand,
   limitFiles,

@@ -14,6 +14,7 @@ import { idOfName } from '../text/account-ids.ts';
 import type { OwnedRooms, PeopleViews } from '../views/people-views.ts';
 import type { Account } from '../state/records.ts';
 import { VERSION_WITH } from '../version-table.ts';
+import { isBuiltIn } from '../state/posting-bots.ts';
 
 /** The outcome of a successful operator command. It is recorded in the audit log. */
 export interface OperatorOutcome {
@@ -241,6 +242,8 @@ export const withAccount =
   (state: ChatState, command: Body, source: CommandSource): OperatorOutcome | Decision<never> => {
     const account = findAccount(state, command.name);
     if (account === undefined) return refuse('no-person', command.name);
+    if (isBuiltIn(state, account.index)) return refuse('built-in-account', account.name);
+
     // A refusal keeps its `result`, by which the caller recognizes it. The added `subject` is then ignored.
     return { subject: account.name, ...decide(state, account, command, source) };
   };

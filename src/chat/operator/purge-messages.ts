@@ -9,6 +9,7 @@ import { operatorResult } from '../state/result.ts';
 import { VERSION_WITH } from '../version-table.ts';
 import { findAccount } from '../state/people.ts';
 import { messageCount } from './delete-messages.ts';
+import { isBuiltIn } from '../state/posting-bots.ts';
 
 /**
  * The operator command to purge an account's messages. Its stored kind is `unsay`. It
@@ -65,13 +66,14 @@ export const purgeAll = defineOperatorCommand('purge', {
   decide(state, { name, sinceMs, accounts }) {
     if (accounts === 0) return refuse('no-person', name);
 
-    const note = sinceMs === 0 ? '' : `since ${isoTime(sinceMs)}`;
     const account = findAccount(state, name);
-    return {
-      subject: account?.name ?? name,
-      note,
-      changes: sinceMs === 0 ? purgeResults(state, account) : [],
-    };
+    const subject = account?.name ?? name;
+    if (account !== undefined && isBuiltIn(state, account.index)) return refuse('built-in-account', subject);
+    if (sinceMs !== 0) return { subject, note: `since ${isoTime(sinceMs)}`, changes: [] };
+
+    const items = account === undefined ? [] : state.laterOf.of(account.index);
+    const drops = items.map((item) => ({ kind: 'dropLaterItem', item }) as const);
+    return { subject, note: '', changes: [...purgeResults(state, account), ...drops] };
   },
 
   method: 'POST',

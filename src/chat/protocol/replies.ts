@@ -389,7 +389,8 @@ export function historyNotice({ limits, whenFull }: ConversationViews): string {
 export const statusNotices = (account: AccountIndex, views: ConversationViews): string =>
   views.rules < VERSION_WITH.reportedVersion
     ? ''
-    : `!rules|${views.rules}\n${teamNotice(views.teamName)}${activityMarksNotice(views.activityMarks(account))}`;
+    : `!rules|${views.rules}\n${teamNotice(views.teamName)}${activityMarksNotice(views.activityMarks(account))}` +
+      (views.hasLaterItems(account) ? LATER_NOTICE : '');
 /** A `!rules` that no `!team` follows means that the team has no name. */
 const teamNotice = (name: string): string => (name === '' ? '' : `!team|${name}\n`);
 /**
@@ -402,6 +403,8 @@ export function activityMarksNotice({ readUpTo, opened, muted, followed }: Activ
 }
 /** Reports to a device that its list of conversations may have changed, and should be fetched again. */
 export const CHANGED_NOTICE = '!changed|\n';
+/** Reports to a device that it should fetch `later`. It follows `!rules` unless that list is empty. */
+export const LATER_NOTICE = '!later|\n';
 /** Reports to a device how far its account has read a conversation, and how far others have received it. */
 export const marksNotices = ({ name, readUpTo, receivedUpTo }: ChatMarks): string =>
   `!read|${name}|${readUpTo}\n!received|${name}|${receivedUpTo}\n`;

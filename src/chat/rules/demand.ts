@@ -45,6 +45,8 @@ export function demandOf(state: ChatState, changes: readonly Change[]): Demand {
     } else if (change.kind === 'rewrite') {
       if (state.messages.isWaiting(change.message)) memoryBytes += bytesOfLine(change);
       else historyBytes += bytesOfLine(change);
+    } else if (change.kind === 'setLaterItem') {
+      memoryBytes += bytesOfLine(change.item);
     } else if (change.kind === 'setMetadata') {
       const { file, message } = change.metadata;
       if (file !== null && message >= state.nextMessage) fileBytes += file.bytes;

@@ -15,6 +15,8 @@ import type { Account } from '../state/records.ts';
 import { needsTrimming } from '../state/retention.ts';
 import { VERSION_WITH } from '../version-table.ts';
 import { refusesWhenFull } from '../state/when-full.ts';
+import { isBuiltIn } from '../state/posting-bots.ts';
+import { MAX_NOTE_BYTES } from '../text/later.ts';
 
 /**
  * The fraction by which the state may exceed its limit, so that commands that free space can still store
@@ -131,14 +133,18 @@ export function checkUnreadQuota(
   // The next quota shrinks as the chat fills, so under `refuse` a flood would use up everybody's.
   if (refusesWhenFull(state)) return null;
 
+  // The built-in account has this quota for each recipient. Otherwise one user could stop all reminders.
+  const [unreadInAll, unreadBytes] = isBuiltIn(state, sender)
+    ? [unread, unread * MAX_NOTE_BYTES]
+    : [people.unreadBySender.messagesOf(sender), people.unreadBySender.bytesOf(sender)];
+
   // History counts as free space here, because it is removed when space is needed.
   const { history } = conversations;
-  const unreadInAll = people.unreadBySender.messagesOf(sender);
   const leftMessages = limits.storedMessages - (messages.live - history.messages);
   const leftBytes = limits.stateBytes - (state.bytes - history.bytes);
   const isStoreUsedUp =
     isUsedUp(unreadInAll, quota(leftMessages, limits.storedMessages, STORE_FACTOR)) ||
-    isUsedUp(people.unreadBySender.bytesOf(sender), quota(leftBytes, limits.stateBytes, STORE_FACTOR));
+    isUsedUp(unreadBytes, quota(leftBytes, limits.stateBytes, STORE_FACTOR));
   return isStoreUsedUp ? refuse('unread-in-all', '', unreadInAll) : null;
 }
 

@@ -24,6 +24,7 @@ import { maxClientsOfAccount, maxUnboundClients } from './client-space.ts';
 import { factorPolicyOf } from '../state/second-factors.ts';
 import type { SignIn } from '../state/sign-ins.ts';
 import { NO_PASSWORD } from '../state/settings-and-hooks.ts';
+import { refuseHookBot } from './rooms.ts';
 
 /**
  * The changes that log the connection, or its client, in as this account, which may be about to be created.
@@ -72,8 +73,8 @@ export function refuseIfLockedOut(
   state: ChatState,
   { index, name }: Readonly<Account>,
 ): Decision<never> | null {
-  const isWebhookBot = state.hooks.has(index);
-  if (isWebhookBot) return refuse('only-posts', name);
+  const botRefusal = refuseHookBot(state, { index, name });
+  if (botRefusal !== null) return botRefusal;
 
   const person = state.people.personOf(index);
   if (person.ban !== null) return refuse('banned', person.ban);

@@ -47,3 +47,15 @@ export const displayNameFor = (state: ChatState, displayName: string): string =>
 
 /** `@all` mentions everyone, so no new account can have this name from version 4 of the rules on. */
 export const isMentionAllName = (name: string): boolean => nameKey(name) === 'all';
+
+const MAX_NAME_LENGTH = 32;
+
+/** Returns the first free name among `ann`, `ann2`, `ann3` and so on. */
+export function freeName(state: ChatState, preferred: string): string {
+  let name = preferred;
+  for (let number = 2; isTaken(state, name) || isMentionAllName(name); number += 1) {
+    const suffix = String(number);
+    name = preferred.slice(0, MAX_NAME_LENGTH - suffix.length) + suffix;
+  }
+  return name;
+}

@@ -38,6 +38,7 @@ import { VERSION_WITH } from '../version-table.ts';
 import { GROUPS_PER_ROOM } from './limits.ts';
 import { isWorthKeeping, type Leaver } from './abandoned-rooms.ts';
 import { refusesWhenFull } from '../state/when-full.ts';
+import { isBuiltIn, isPostingBot } from '../state/posting-bots.ts';
 
 type ReadonlyAccount = Readonly<Account>;
 
@@ -226,12 +227,14 @@ export function removeMember(
   ];
 }
 
-/**
- * Returns a refusal for a webhook's bot, which cannot receive messages, invitations or ownership. Returns
- * null for all other accounts.
- */
-export const refuseHookBot = (state: ChatState, { index, name }: ReadonlyAccount): Decision<never> | null =>
-  state.hooks.has(index) ? refuse('only-posts', name) : null;
+/** The refusal for an account that `isPostingBot`; null for all others. */
+export function refuseHookBot(
+  state: ChatState,
+  { index, name }: Pick<Account, 'index' | 'name'>,
+): Decision<never> | null {
+  if (!isPostingBot(state, index)) return null;
+  return refuse(isBuiltIn(state, index) ? 'built-in-account' : 'only-posts', name);
+}
 
 /**
  * Whether the account is banned ("deactivated"), and so is skipped, for example as a room's next owner.

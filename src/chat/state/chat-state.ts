@@ -73,6 +73,7 @@ import type { ColdStore } from '../../base/cold-store.ts';
 import { asBytes } from '../bytes/byte-writer.ts';
 import { VERSION_WITH } from '../version-table.ts';
 import { SecondFactor } from './second-factors.ts';
+import { LaterItem, NEVER, laterKey } from './later.ts';
 
 /** The limits before the cluster is created, which allow nothing. */
 const NO_LIMITS: ChatLimits = {
@@ -171,6 +172,10 @@ export class ChatState {
   readonly pictures = this.tables.ownedByAccount(Picture);
   readonly picturesByFile = this.pictures.indexedBy((it) => it.file.id);
   readonly leftRooms = this.tables.ownedByAccount(LeftRooms);
+  readonly later = this.tables.of(LaterItem, (it) => laterKey(it));
+  readonly laterOf = this.later.indexedByOwner((it) => it.account);
+  /** A period in which no timer of `later` is due. A hint, not part of the state. */
+  timersIdle = NEVER;
   readonly spentUploads = new SpentUploads(this.tables);
   readonly pendingPosts = new PendingPosts(this.tables);
   /** What each user has taken of the last eighth of a limit. */

@@ -150,6 +150,8 @@ export const Person = record(
      * the email address opens nothing, because the lost phone may read the user's mail.
      */
     hasLostFactor: addedWithDefault(false, flag),
+    /** How many items the user has ever added to Later. */
+    laterItemsEver: addedWithDefault(0, whole),
   },
 );
 
@@ -201,6 +203,8 @@ export const PeopleScalars = record(
     /** How many invitations, and how many audit entries, were ever created. */
     invitationsEver: whole,
     auditEntryCount: whole,
+    /** The account that sends reminders; 0: no timer has needed it yet. */
+    builtInAccount: addedWithDefault<AccountIndex | 0>(0, accountOrNone),
   },
 );
 
@@ -335,6 +339,7 @@ export class PeopleTables implements PeopleScalars {
   registration: Registration = 'open';
   invitationsEver = 0;
   auditEntryCount = 0;
+  builtInAccount: AccountIndex | 0 = 0;
   readonly persons;
   /** People by their single sign-on identity, if they have one. */
   readonly bySsoIdentity;

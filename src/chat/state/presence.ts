@@ -247,6 +247,8 @@ export interface ChangeSet {
    * room has changed.
    */
   readonly listChanged: ReadonlySet<AccountIndex>;
+  /** Accounts whose items of Later have changed. */
+  readonly later: ReadonlySet<AccountIndex>;
   /** Messages whose reactions have changed. */
   readonly reactions: ReadonlySet<MessageId>;
   /** Conversations whose pinned messages have changed. */
@@ -276,6 +278,7 @@ interface MutableChangeSet extends ChangeSet {
   readonly presence: Set<AccountIndex>;
   readonly marks: Map<AccountIndex, Set<ConversationIndex>>;
   readonly listChanged: Set<AccountIndex>;
+  readonly later: Set<AccountIndex>;
   readonly reactions: Set<MessageId>;
   readonly pins: Set<ConversationIndex>;
   readonly staleLines: Map<ConversationIndex, StaleLines>;
@@ -291,6 +294,7 @@ export const emptyChangeSet = (): MutableChangeSet => ({
   presence: new Set(),
   marks: new Map(),
   listChanged: new Set(),
+  later: new Set(),
   reactions: new Set(),
   pins: new Set(),
   staleLines: new Map(),
@@ -325,6 +329,10 @@ export class PendingChanges {
 
   listChanged(account: AccountIndex): void {
     for (const it of this.#pending.values()) it.listChanged.add(account);
+  }
+
+  later(account: AccountIndex): void {
+    for (const it of this.#pending.values()) it.later.add(account);
   }
 
   reactions(message: MessageId): void {

@@ -35,6 +35,9 @@ function formatterFor(timeZone: string): Intl.DateTimeFormat | null {
   }
 }
 
+/** Whether this runtime knows the time zone. */
+export const isTimeZone = (name: string): boolean => formatterFor(name) !== null;
+
 function parseQuietHours(text: string): QuietHours | null {
   const [, fromHour, fromMinute, toHour, toMinute, zone] = HOURS.exec(text) ?? [];
   const clock = zone === undefined ? null : formatterFor(zone);

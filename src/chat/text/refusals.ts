@@ -284,6 +284,17 @@ export const REFUSALS = {
   ],
   'sign-in-too-old': ['denied', 'this login is too old to be passed on: sign in again'],
   'too-many-in-sections': ['full', 'your sections have {limit} conversations: remove one first'],
+  'later-full': ['full', 'you have {limit} items in Later: remove one first'],
+  'too-many-scheduled': ['full', 'you have {limit} scheduled posts: remove one from Later first'],
+  'no-later-item': ['not-found', 'Later has no item {subject}; it may have been sent or removed'],
+  'needs-text': ['invalid', 'this item of Later needs a text'],
+  'note-too-long': ['invalid', 'a note can have at most {limit} bytes'],
+  'needs-time': ['invalid', 'this item of Later needs a time, such as 2027-03-01T09:00Z'],
+  'time-passed': ['invalid', 'that time has passed: choose a later one'],
+  'time-too-far': ['invalid', 'that time is over {limit} days ahead: choose an earlier one'],
+  'unknown-time-zone': ['invalid', 'that time zone is unknown: use a name such as Europe/Berlin'],
+  'only-posts-repeat': ['invalid', 'a reminder cannot repeat: schedule a post instead'],
+  'built-in-account': ['denied', '{subject} is built in: it only sends reminders'],
 } as const satisfies Readonly<Record<string, readonly [ReplyCode, string, string?]>>;
 
 export type Refusal = keyof typeof REFUSALS;

@@ -23,6 +23,7 @@ import {
 } from '../rules/logins.ts';
 import { refuseWithoutCode } from '../rules/second-factors.ts';
 import { loginDaysOf } from '../state/login-lifetime.ts';
+import { isPostingBot } from '../state/posting-bots.ts';
 
 const MAX_NAMED = 100;
 const MAX_WITHOUT_PASSWORD = 10;
@@ -115,6 +116,10 @@ export class AccessViews {
     return new Set(signUps.map(({ subject }) => Number(subject)));
   }
 
+  isPostingBot(account: AccountIndex): boolean {
+    return isPostingBot(this.#state, account);
+  }
+
   isWebhookBot(account: AccountIndex): boolean {
     return this.#state.hooks.has(account);
   }
@@ -127,7 +132,7 @@ export class AccessViews {
     for (let index = 1; index < this.#state.nextAccount && names.length < MAX_WITHOUT_PASSWORD; index += 1) {
       while (turn.isOver()) yield;
       const account = accounts.get(accountIndex(index));
-      if (account?.passwordHash !== null || this.isWebhookBot(account.index)) continue;
+      if (account?.passwordHash !== null || this.isPostingBot(account.index)) continue;
       if (people.personOf(account.index).ban === null) names.push(account.name);
     }
     return names;

@@ -24,6 +24,7 @@ import { mapInSteps, sortInSteps } from './in-steps.ts';
 import { usageReport, type SenderUsage } from './limit-usage.ts';
 import { hookSummary } from './room-views.ts';
 import { SpaceRefusals } from './space-refusals.ts';
+import { isPostingBot } from '../state/posting-bots.ts';
 
 export const ADMINISTRATION_LISTS = [
   'people',
@@ -99,10 +100,10 @@ function* accountLines(state: ChatState): Pausing<readonly string[]> {
   return lines;
 }
 
-/** `ann|bot=no;created=TIME;login=never;address=none|Anna Müller`; null if deleted, or a webhook's bot. */
+/** `ann|bot=no;created=TIME;login=never;address=none|Anna Müller`; null if deleted, or a posting bot. */
 function accountLine(state: ChatState, index: AccountIndex): string | null {
   const account = state.accounts.get(index);
-  if (account === undefined || state.hooks.has(index)) return null;
+  if (account === undefined || isPostingBot(state, index)) return null;
   const person = state.people.personOf(index);
 
   // An account without `createdMs` is older than the records of logins. Only its own user could create it

@@ -11,7 +11,7 @@ import type { ChatState } from '../state/chat-state.ts';
 import { fileLimits } from '../state/message-metadata.ts';
 import { teamNameOf } from '../state/team-name.ts';
 import type { WhenFull } from '../state/when-full.ts';
-import { findConversation, isRoomVisible } from '../state/conversation-tables.ts';
+import { findConversation, isRoomVisible, nameFor } from '../state/conversation-tables.ts';
 import type { AppPassword } from '../state/people.ts';
 import { activityMarksOf, type ActivityMarks } from '../state/activity-marks-and-pictures.ts';
 import { unreceivedBy, type ChangeSet } from '../state/presence.ts';
@@ -85,6 +85,7 @@ import {
   type HookSummary,
 } from './conversation-types.ts';
 import { isText, type LineHead } from '../state/messages/message-codec.ts';
+import { dueTimers, laterItemsOf, type DueTimer, type LaterSummary } from './later-views.ts';
 
 /**
  * Read-only access to the current conversations, for the code that serves connections. It is a facade: most
@@ -257,6 +258,27 @@ export class ConversationViews {
     scope?: ReadScope,
   ): Pausing<Page | Refusal> {
     return pageOf(this.#reader(account, scope), conversation, query, scanBudget);
+  }
+
+  /** The account's saved messages, reminders and scheduled posts. */
+  later(account: AccountIndex): readonly LaterSummary[] {
+    return laterItemsOf(this.#state, account);
+  }
+
+  hasLaterItems(account: AccountIndex): boolean {
+    return this.#state.laterOf.count(account) > 0;
+  }
+
+  dueTimers(nowMs: number, limit: number): readonly DueTimer[] {
+    return dueTimers(this.#state, nowMs, limit);
+  }
+
+  /** The account's conversations that are in a section of its sidebar. */
+  sections(account: AccountIndex): readonly { readonly conversation: string; readonly name: string }[] {
+    return this.#state.sectionsOf.of(account).flatMap(({ conversation, section: name }) => {
+      const found = this.#state.conversations.table.get(conversation);
+      return found === undefined ? [] : { conversation: nameFor(this.#state, account, found), name };
+    });
   }
 
   /** The conversations that the account takes part in, as the state has them now. */

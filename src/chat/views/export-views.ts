@@ -41,6 +41,7 @@ import { roomEventIn, type RoomEvent } from '../text/room-events.ts';
 import { VERSION_WITH } from '../version-table.ts';
 import { refusesWhenFull } from '../state/when-full.ts';
 import { numberedRoomName } from '../text/numbered-room-name.ts';
+import { isPostingBot } from '../state/posting-bots.ts';
 
 /** An account in an export. */
 export interface PersonForExport {
@@ -48,7 +49,7 @@ export interface PersonForExport {
   readonly name: string;
   readonly displayName: string;
   readonly isBot: boolean;
-  readonly isWebhook: boolean;
+  readonly isPostingBot: boolean;
   readonly isBanned: boolean;
   /**
    * The email address that an operator or an import set. Empty if there is none, or if the user entered it.
@@ -199,10 +200,10 @@ export class ExportViews {
   }
 
   *people(): Generator<PersonForExport> {
-    const { accounts, people, hooks } = this.#state;
+    const { accounts, people } = this.#state;
     for (const { index, name } of accounts.values()) {
       const { displayName, isBot, ban, mail, isMailFromOperator } = people.personOf(index);
-      const rights = { isWebhook: hooks.has(index), isBanned: ban !== null };
+      const rights = { isPostingBot: isPostingBot(this.#state, index), isBanned: ban !== null };
       yield {
         account: index,
         name,

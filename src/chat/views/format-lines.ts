@@ -269,6 +269,7 @@ function profileForProgram(profile: PublicProfile, own: PrivateProfile): string 
   const { quietUntilMs, quietHours, mail, ssoLoginMs, loginsExpireMs, password } = own;
 
   const fields = [`online=${yesOrNo(profile.isOnline)}`, `bot=${yesOrNo(profile.isBot)}`];
+  if (profile.isBuiltIn === true) fields.push('builtin=yes');
   if (profile.isAdministrator === true) fields.push('admin=yes');
   if (profile.isDeactivated === true) fields.push('deactivated=yes');
   if (profile.isPaused === true) fields.push('paused=yes');

@@ -64,6 +64,7 @@ import { isImposedBy } from '../rules/full-purges.ts';
 import { logOut } from '../rules/end-logins.ts';
 import { clampTime } from '../state/clamp-time.ts';
 import { isFactorRequired } from '../state/second-factors.ts';
+import { isBuiltIn, isPostingBot } from '../state/posting-bots.ts';
 
 /** A webhook, for an operator. */
 export interface WebhookSummary extends HookSummary {
@@ -410,7 +411,7 @@ export class PeopleViews {
    * required. Yields about every millisecond.
    */
   *unlinkedAccounts(): Pausing<UnlinkedAccounts> {
-    const { accounts, people, hooks } = this.#state;
+    const { accounts, people } = this.#state;
     const names: string[] = [];
     let count = 0;
 
@@ -424,7 +425,7 @@ export class PeopleViews {
 
       // `isBot` proves nothing, because any user can set it and keep a password.
       const { ssoIdentity, ban } = people.personOf(account.index);
-      if (ssoIdentity !== '' || hooks.has(account.index) || ban !== null) continue;
+      if (ssoIdentity !== '' || isPostingBot(this.#state, account.index) || ban !== null) continue;
       count += 1;
       if (count <= MAX_NAMED) names.push(account.name);
     }
@@ -495,6 +496,8 @@ export interface PublicProfile {
   readonly isBot: boolean;
   readonly isOnline: boolean;
   readonly isAdministrator?: true;
+  /** Set for the account that sends reminders. */
+  readonly isBuiltIn?: true;
   /** Set if the account is banned. */
   readonly isDeactivated?: true;
   /** Whether their notifications are paused now. It depends on a node's clock, so the query adds it. */
@@ -617,6 +620,7 @@ function publicProfileOf(state: ChatState, { index, name }: Readonly<Account>): 
     isBot,
     isOnline: state.presence.online.has(index),
     ...(isAdministrator && { isAdministrator }),
+    ...(isBuiltIn(state, index) && { isBuiltIn: true }),
     ...(ban !== null && { isDeactivated: true }),
   };
 }

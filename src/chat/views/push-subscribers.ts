@@ -8,6 +8,8 @@ import { MIB } from '../../base/units.ts';
 import { NO_MESSAGE, type AccountIndex, type ConversationIndex, type MessageId } from '../ids.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import type { Room } from '../state/conversation.ts';
+import { isBuiltIn } from '../state/posting-bots.ts';
+import { accountOfShare } from '../state/shares.ts';
 
 /** A cheap preselection of the accounts whose browsers may need a push notification about a message. */
 export function pushCandidates(
@@ -34,18 +36,20 @@ export function pushCandidates(
  * whose shares a message uses.
  */
 export interface PushSource {
-  /** The message's author. For a webhook that a user made, it is that user. */
+  /** The message's author. For a webhook that a user made, it is that user, and for a reminder its owner. */
   readonly sender: AccountIndex;
   readonly conversation: ConversationIndex;
 }
 
-export function pushSource({ messages, hooks }: ChatState, id: MessageId): PushSource | null {
-  const head = messages.lineHead(id);
+export function pushSource(state: ChatState, id: MessageId): PushSource | null {
+  const head = state.messages.lineHead(id);
   if (head === undefined) return null;
+  if (isBuiltIn(state, head.sender))
+    return { sender: accountOfShare(head.share), conversation: head.conversation };
 
   // `maker` is the user who created the sending webhook. It is 0 for an ordinary sender and for an operator's
   // webhook, which both use their own share.
-  const maker = hooks.get(head.sender)?.maker ?? 0;
+  const maker = state.hooks.get(head.sender)?.maker ?? 0;
   return { sender: maker === 0 ? head.sender : maker, conversation: head.conversation };
 }
 

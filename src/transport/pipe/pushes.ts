@@ -16,6 +16,7 @@
 import { NO_MESSAGE, type AccountIndex, type ConversationIndex, type MessageId } from '../../chat/ids.ts';
 import {
   CHANGED_NOTICE,
+  LATER_NOTICE,
   FORGOTTEN_NOTICE,
   RELOAD_ALL_NOTICE,
   REPLACED_NOTICE,
@@ -562,6 +563,7 @@ function* noticesFor(account: AccountIndex, changes: ChangeSet, views: Conversat
     yield '';
   }
   if (hasListChanged) yield CHANGED_NOTICE;
+  if (changes.later.has(account)) yield LATER_NOTICE;
 
   if (changes.everything) yield RELOAD_ALL_NOTICE;
   for (const stale of changes.staleLines.values()) {

@@ -18,6 +18,8 @@ import { HOUR_MS } from '../../base/units.ts';
 import type { CommandBody } from '../../chat/commands/index.ts';
 import type { ChatViews } from '../../chat/views/chat-views.ts';
 import type { PipeContext } from './pipe-context.ts';
+import { VERSION_WITH } from '../../chat/version-table.ts';
+import { fireCommands } from './timers.ts';
 
 /**
  * When the leader checks whether a command is due.
@@ -29,7 +31,8 @@ import type { PipeContext } from './pipe-context.ts';
 type Occasion = 'every-tick' | 'every-second' | 'with-upkeep';
 
 interface RecurringCommand {
-  readonly body: CommandBody;
+  /** The command, or a function that returns a batch of them, which may be empty. */
+  readonly body: CommandBody | ((views: ChatViews, clock: PipeContext['clock']) => readonly CommandBody[]);
   readonly occasion: Occasion;
   /** Whether the command is of any use in this state. It is asked on every occasion, so keep it cheap. */
   readonly isActive: (views: ChatViews) => boolean;
@@ -39,7 +42,9 @@ interface RecurringCommand {
   readonly hasWork?: (views: ChatViews, clock: PipeContext['clock']) => boolean;
   /** Submit it even without work if the log has not accepted it from this node for this long. */
   readonly atLeastEveryMs?: number;
-  /** A shorter pause, which replaces `pauseMs` once the outcome of a submission is known, whatever it is. */
+  /** The pause after a submission, in place of `pauseMs`. It bounds the wait for the outcome. */
+  readonly maxWaitMs?: number;
+  /** A shorter pause, which begins once the outcome of a submission is known, whatever it is. */
   readonly nextBatchAfterMs?: number;
   /** Whether to report this node's wall clock first, unless that is done already. */
   readonly needsClock?: boolean;
@@ -94,6 +99,16 @@ const RECURRING_COMMANDS: readonly RecurringCommand[] = [
     nextBatchAfterMs: 1_000,
     needsClock: true,
   },
+
+  // Fires reminders and scheduled posts. Timers that are not due cause no command.
+  {
+    body: fireCommands,
+    occasion: 'every-second',
+    isActive: (views) => views.rulesVersion >= VERSION_WITH.later,
+    maxWaitMs: 5_000,
+    nextBatchAfterMs: 0,
+    needsClock: true,
+  },
 ];
 
 interface SchedulerParts {
@@ -146,7 +161,7 @@ export class RecurringCommands {
   }
 
   #check(schedule: Schedule, nowMs: number): void {
-    const { pauseMs, hasWork, atLeastEveryMs } = schedule.command;
+    const { body, pauseMs, hasWork, atLeastEveryMs } = schedule.command;
     const { views, clock } = this.#parts.context;
 
     if (nowMs - schedule.pause.startMs < schedule.pause.lengthMs) return;
@@ -157,20 +172,30 @@ export class RecurringCommands {
     const isDue = isOverdue || hasWork === undefined || hasWork(views, clock);
     if (!isDue) return;
 
+    const batch = typeof body === 'function' ? body(views, clock) : [body];
+    if (batch.length === 0) return;
+
     // After a refusal the interval keeps running, so an overdue command is tried again at the next check.
-    if (this.#submit(schedule) === 'accepted') schedule.intervalStartMs = nowMs;
+    if (this.#submit(schedule, batch) === 'accepted') schedule.intervalStartMs = nowMs;
   }
 
-  #submit(schedule: Schedule): 'accepted' | 'refused' {
-    const { body, needsClock = false, nextBatchAfterMs } = schedule.command;
+  #submit(schedule: Schedule, batch: readonly CommandBody[]): 'accepted' | 'refused' {
+    const { needsClock = false, maxWaitMs, nextBatchAfterMs } = schedule.command;
     const planNextBatch = (): void => {
       if (nextBatchAfterMs !== undefined) this.#pause(schedule, nextBatchAfterMs);
     };
 
     if (needsClock) this.#parts.reportClock();
-    const answer = this.#parts.submit(body, planNextBatch);
-    if (answer === 'refused') planNextBatch();
-    return answer;
+    if (maxWaitMs !== undefined) this.#pause(schedule, maxWaitMs);
+
+    // Outcomes arrive in order, so the last one ends the wait.
+    for (const body of batch) {
+      const onOutcome = body === batch.at(-1) ? planNextBatch : (): void => {};
+      if (this.#parts.submit(body, onOutcome) === 'accepted') continue;
+      planNextBatch();
+      return 'refused';
+    }
+    return 'accepted';
   }
 
   #pause(schedule: Schedule, lengthMs: number): void {

@@ -72,6 +72,7 @@ import {
 } from './failure-reasons.ts';
 import { reach } from './beats.ts';
 import { InDoubt } from './in-doubt.ts';
+import { withNodeFields } from './node-fields.ts';
 
 const SAY_HELLO_AGAIN = nothingDone('say hello again first, it was not answered with ok');
 
@@ -316,17 +317,6 @@ export class RequestRunner {
         this.#runHandler(pending, greet(this.#service, pending, request));
         return;
 
-      // An emoji has several encodings. The command must use the one that the message's reactions have.
-      case 'react':
-      case 'unreact': {
-        const { node, views } = this.#service.context;
-        const account = views.connection(node, connection.number)?.account?.index ?? null;
-        const emoji = views.conversations()?.storedEmoji(account, request.message, request.emoji);
-        this.#startRoomFeed(connection);
-        this.submit(connection, pending, { ...request, emoji: emoji ?? request.emoji });
-        return;
-      }
-
       case 'bye':
       case 'irc':
         this.#bye(connection, pending);
@@ -347,15 +337,13 @@ export class RequestRunner {
       case 'invalid':
         return;
 
-      // All other requests are commands as they are. Only a device's escapes are decoded, and the parts that
-      // the cluster's rules lack are left out.
-      default:
+      // All other requests are submitted at once. A device's escapes are decoded, and the parts that the
+      // cluster's rules lack are left out.
+      default: {
         if (isAboutConversations(request)) this.#startRoomFeed(connection);
-        this.submit(
-          connection,
-          pending,
-          downgraded(rulesVersion, connection.isDevice ? withPlainText(request) : request),
-        );
+        const command = downgraded(rulesVersion, connection.isDevice ? withPlainText(request) : request);
+        this.submit(connection, pending, withNodeFields(this.#service.context, connection, command));
+      }
     }
   }
 

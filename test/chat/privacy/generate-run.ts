@@ -499,7 +499,7 @@ class Script {
     for (let left = 2; left > 0; left -= 1) {
       const edit = this.#draw(author, 'edit');
       if (this.#dice.oneIn(2)) this.#command(author, edit);
-      if ('message' in edit) react(edit.message);
+      if (edit.kind === 'edit') react(edit.message);
     }
 
     const commands = this.#steps.filter((step) => step.kind === 'command');

@@ -100,6 +100,7 @@ const notificationLevel = {
   account: ANN,
   level: 'none' as const,
   star: true,
+  section: '',
 };
 const app = { account: ANN, name: 'irssi', key: KEY, createdMs: 3_000 };
 const client = { ...Client.create({ key: clientKey(KEY) }), app: 'irssi' };

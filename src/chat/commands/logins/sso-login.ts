@@ -22,7 +22,7 @@ import {
 } from '../../rules/logins.ts';
 import {
   displayNameFor,
-  isMentionAllName,
+  freeName,
   newPerson,
   refuseNewAccount,
   signUpChanges,
@@ -38,7 +38,7 @@ import { added, codecOf } from '../../schema/group.ts';
 import { fault, firstField } from '../../schema/line.ts';
 import type { ChatState } from '../../state/chat-state.ts';
 import { isSsoExpired, providerOf } from '../../state/login-and-mail.ts';
-import { accountWithId, isTaken, mailKey, type Person } from '../../state/people.ts';
+import { accountWithId, mailKey, type Person } from '../../state/people.ts';
 import type { Account } from '../../state/records.ts';
 import { NO_PASSWORD } from '../../state/settings-and-hooks.ts';
 import type { Change } from '../../state/changes/change.ts';
@@ -49,6 +49,7 @@ import { endLogins, logOut } from '../../rules/end-logins.ts';
 import { FACTOR_EXTENSION, factorProof } from '../../rules/second-factors.ts';
 import { refusalText } from '../../text/refusals.ts';
 import { decideLogin, type Login } from './login.ts';
+import { refuseHookBot } from '../../rules/rooms.ts';
 
 /** The account that the line `link` names, and the node's check of its password. Commands are not hashed. */
 const ownerField = { ...codecOf('owner', { id: text, proof: loginProof }), hash: nothing };
@@ -174,7 +175,8 @@ function logInAs(
   { company: ssoIdentity, mail }: VerifiedIdentity,
 ): Decision<never> {
   const { index, name, passwordHash } = account;
-  if (state.hooks.has(index)) return refuse('only-posts', name);
+  const botRefusal = refuseHookBot(state, { index, name });
+  if (botRefusal !== null) return botRefusal;
   const person = state.people.personOf(index);
   if (person.ban !== null) return refuse('banned', person.ban);
 
@@ -225,18 +227,6 @@ function createForIdentity(
     result: { kind: 'created', name: account.name },
     changes: signUpChanges(state, source, account, withReportedMail(state, person, mail)),
   };
-}
-
-const MAX_NAME_LENGTH = 32;
-
-/** Returns the first free name among `ann`, `ann2`, `ann3` and so on. */
-function freeName(state: ChatState, preferred: string): string {
-  let name = preferred;
-  for (let number = 2; isTaken(state, name) || isMentionAllName(name); number += 1) {
-    const suffix = String(number);
-    name = preferred.slice(0, MAX_NAME_LENGTH - suffix.length) + suffix;
-  }
-  return name;
 }
 
 /** The maximum number of accounts in one command, because their connections must be notified too. */

@@ -70,7 +70,7 @@ export function sendDirect(
   text: Send['text'],
   clockUpdate: ClockUpdate = null,
 ): Decision<never> {
-  // The recipient must accept messages from the sender. A webhook's bot accepts none.
+  // The recipient must accept messages from the sender. A posting bot accepts none.
   const botRefusal = refuseHookBot(state, recipient);
   if (botRefusal !== null) return botRefusal;
   if (isBlocked(state, recipient.index, sender.index)) return refuse('blocked-by', recipient.name);
@@ -92,7 +92,7 @@ export function sendDirect(
 }
 
 /** Adds a message to a room's history, from which its members receive it. */
-function sendToRoom(
+export function sendToRoom(
   state: ChatState,
   sender: Readonly<Account>,
   roomName: string,

@@ -91,6 +91,8 @@ import { unpin, trim } from '../retention.ts';
 import type { ChatState } from '../chat-state.ts';
 import { endAbandonedRoom, restoreRoom } from './abandoned-rooms.ts';
 import { dropSecondFactor, setSecondFactor } from '../second-factors.ts';
+import { dropLaterItem, setLaterItem } from '../later.ts';
+import { setBuiltInAccount } from '../posting-bots.ts';
 
 /**
  * The functions that modify the state. A change is a call to one of them, written as data: `kind` is the
@@ -189,6 +191,9 @@ const CHANGES = {
   setLaterParts,
   setPins,
   setLevel,
+  setLaterItem,
+  dropLaterItem,
+  setBuiltInAccount,
   setClock,
   setPicture,
   unpin,

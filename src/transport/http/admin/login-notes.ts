@@ -76,7 +76,7 @@ function* namesWithoutFactor(
     while (turn.isOver()) yield;
     const person = views.at(index);
     if (person === null || !lacksFactor(policy, person)) continue;
-    if (person.ban !== null || views.access.isWebhookBot(person.account)) continue;
+    if (person.ban !== null || views.access.isPostingBot(person.account)) continue;
 
     if (person.password === 'none') open.push(person.name);
     else if (views.access.isLinked(person)) linked.push(person.name);

@@ -165,6 +165,8 @@ function* accountRecords(
     { kind: 'account', ...toApiUser(person), ...ownSettings(person) },
     { kind: 'blocked', names: yield* conversations.blocked(person.account) },
     ...rooms,
+    ...conversations.sections(person.account).map((it) => ({ kind: 'section', ...it })),
+    ...conversations.later(person.account).map(({ kind: type, ...it }) => ({ kind: 'later', type, ...it })),
   ];
 }
 

@@ -1,0 +1,140 @@
+/*
+ * Fires one timer of Later. One entry of the log stores the message and updates the item, so an occurrence is
+ * never half done. The command names the occurrence, and does nothing unless the item still waits for it.
+ * A second leader's copy is thus harmless, and the log decides a race with a change or a cancellation.
+ */
+
+import { changeNothing, defineInternalCommand, type Decision } from '../../rules/command.ts';
+import { withTrim } from '../../rules/limits.ts';
+import { USUAL_BOUNDS, refusalOfChanges } from '../../rules/space.ts';
+import { account, whole } from '../../schema/field.ts';
+import type { Change } from '../../state/changes/change.ts';
+import type { ChatState } from '../../state/chat-state.ts';
+import {
+  MAX_DELAY_MS,
+  NO_TIME,
+  currentNameOf,
+  idlePeriodOf,
+  isIn,
+  laterKey,
+  type LaterItem,
+  type PostTarget,
+} from '../../state/later.ts';
+import type { Account } from '../../state/records.ts';
+import type { Refusal } from '../../state/result.ts';
+import { refusesWhenFull } from '../../state/when-full.ts';
+import type { BuiltInMessage, FailureReason } from '../../text/later.ts';
+import { VERSION_WITH } from '../../version-table.ts';
+import { sendAsAuthor, sendAsBuiltIn } from './delivery.ts';
+import { timing } from './timing.ts';
+
+const NOTHING = changeNothing({ kind: 'noted' });
+
+export const fire = defineInternalCommand('fire', {
+  code: 113,
+  // `timing` has the item's values as the leader saw them. `nextMs` is the next occurrence of a repeat.
+  fields: { account, number: whole, timing, nextMs: whole },
+  sender: 'node',
+  sinceVersion: VERSION_WITH.later,
+  decide(state, _node, body) {
+    const { nowMs, dueMs, repeat } = body.timing;
+    const item = state.later.get(laterKey(body));
+    const owner = state.accounts.get(body.account);
+    if (item === undefined || owner === undefined) return NOTHING;
+    if (item.dueMs !== dueMs || item.repeat !== repeat || isIn(idlePeriodOf(item), nowMs)) return NOTHING;
+
+    const firing = { state, owner, item, nowMs, nextMs: body.nextMs };
+    return withTrim(state, item.target === null ? remind(firing) : post(firing, item.target));
+  },
+});
+
+interface Firing {
+  readonly state: ChatState;
+  readonly owner: Readonly<Account>;
+  readonly item: LaterItem;
+  readonly nowMs: number;
+  readonly nextMs: number;
+}
+
+/** Sends a reminder. It stays in the list until its owner drops it. */
+function remind(firing: Firing): Decision<never> {
+  const { state, owner, item } = firing;
+
+  const sent = attempt(
+    firing,
+    sendAsBuiltIn(state, owner, { kind: 'reminder', message: item.message, note: item.text }),
+  );
+  if (typeof sent !== 'string') return withItem(sent, { ...item, status: 'reminded' });
+  return withItem(NOTHING, { ...item, status: 'failed', failure: { reason: sent, dueMs: item.dueMs } });
+}
+
+function post(firing: Firing, target: PostTarget): Decision<never> {
+  const { state, owner, item, nowMs, nextMs } = firing;
+  const { dueMs, repeat } = item;
+  const to = currentNameOf(state, owner.index, target) ?? target.name;
+
+  if (item.status === 'restored')
+    return withItem(tellOwner(firing, { kind: 'paused', to }), { ...item, status: 'paused' });
+
+  if (repeat !== '') {
+    if (nextMs === NO_TIME) return fail(firing, to, 'time-zone');
+
+    // Two cases only move the timer. A wrong clock has put it far ahead, and was corrected. Or this
+    // occurrence is posted already, and such a correction or a change by the owner has returned to it.
+    if (nowMs < dueMs || dueMs === item.postedMs) return withItem(NOTHING, { ...item, dueMs: nextMs });
+  }
+
+  const sent = attempt(firing, sendAsAuthor(state, owner, target, item.text));
+  if (typeof sent === 'string') return fail(firing, to, sent);
+  if (nowMs - dueMs > MAX_DELAY_MS) return fail(firing, to, 'missed');
+
+  if (repeat === '') return withChange(sent, { kind: 'dropLaterItem', item });
+  return withItem(sent, { ...item, dueMs: nextMs, postedMs: dueMs });
+}
+
+/** Records that a post has failed. A repeat goes on if the reason passes without its owner. */
+function fail(firing: Firing, to: string, reason: FailureReason): Decision<never> {
+  const { item, nextMs } = firing;
+  const failed = { ...item, failure: { reason, dueMs: item.dueMs } };
+  const goesOn = item.repeat !== '' && (reason === 'missed' || reason === 'full');
+
+  const told = tellOwner(firing, { kind: 'failed', to, reason });
+  return withItem(told, goesOn ? { ...failed, dueMs: nextMs } : { ...failed, status: 'failed' });
+}
+
+/** Sends the message if that is possible. The item in Later has the same facts. */
+function tellOwner(firing: Firing, message: BuiltInMessage): Decision<never> {
+  const sent = attempt(firing, sendAsBuiltIn(firing.state, firing.owner, message));
+  return typeof sent === 'string' ? NOTHING : sent;
+}
+
+/** All other refusals of a message are about space. */
+const REASONS: Partial<Record<Refusal, FailureReason>> = {
+  'not-a-member': 'not-a-member',
+  'nobody-writes': 'archived',
+  'operators-write': 'read-only',
+  'no-person': 'no-recipient',
+  'blocked-by': 'blocked',
+};
+
+/** Returns the decision to store a message, or why it cannot be stored. */
+function attempt({ state, owner }: Firing, decision: Decision<never>): Decision<never> | FailureReason {
+  const { result, changes } = decision;
+  if (state.people.personOf(owner.index).ban !== null) return 'banned';
+  if (result.kind === 'refused') return REASONS[result.why] ?? 'full';
+  if (changes.length === 0) return 'full';
+
+  // `space-check.ts` would discard the item's update together with the message, and the timer would fire for
+  // ever. So space is checked here.
+  const isFull =
+    refusesWhenFull(state) && refusalOfChanges(state, changes, USUAL_BOUNDS, owner.index) !== null;
+  return isFull ? 'full' : decision;
+}
+
+const withChange = ({ result, changes }: Decision<never>, change: Change): Decision<never> => ({
+  result,
+  changes: [...changes, change],
+});
+
+const withItem = (decision: Decision<never>, item: LaterItem): Decision<never> =>
+  withChange(decision, { kind: 'setLaterItem', item });

@@ -1,0 +1,21 @@
+/*
+ * A "posting bot" is an account that only posts: a webhook's bot, or the built-in account, which sends
+ * reminders. It cannot log in, and accepts no messages, invitations or rights.
+ */
+
+import type { AccountIndex } from '../ids.ts';
+import type { ChatState } from './chat-state.ts';
+
+export const isBuiltIn = ({ people }: ChatState, account: AccountIndex): boolean =>
+  account === people.builtInAccount && account !== 0;
+
+export const isPostingBot = (state: ChatState, account: AccountIndex): boolean =>
+  state.hooks.has(account) || isBuiltIn(state, account);
+
+export function setBuiltInAccount(
+  { people, pendingChanges }: ChatState,
+  { account }: { account: AccountIndex },
+): void {
+  people.builtInAccount = account;
+  pendingChanges.profile(account, ['isBot']);
+}

@@ -1,0 +1,67 @@
+/*
+ * Computes the times in the commands of Later (`chat/state/later.ts`). The rules cannot, because clocks and
+ * time zone data differ between replicas.
+ */
+
+import { DateTime, IANAZone } from 'luxon';
+import type { CommandBody } from '../../chat/commands/index.ts';
+import type { Timing, When } from '../../chat/commands/later/timing.ts';
+import { MAX_DELAY_MS, NO_TIME } from '../../chat/state/later.ts';
+import { WEEKDAYS, parseRepeat } from '../../chat/text/later.ts';
+import { isTimeZone } from '../../chat/text/quiet-hours.ts';
+import type { ChatViews } from '../../chat/views/chat-views.ts';
+import type { PipeContext } from './pipe-context.ts';
+
+type Clock = PipeContext['clock'];
+
+/** The most timers that the leader fires at once, which is once a second. */
+const MAX_BATCH = 250;
+
+const nowOf = (clock: Clock): number => clock.exactWallTimeMs?.() ?? clock.wallTimeMs();
+
+/**
+ * The first occurrence of a repeat after a time, or `NO_TIME` if this node cannot evaluate the repeat. Each
+ * chosen day has one. If daylight saving skips 02:30, it is at 03:30. If 02:30 comes twice, it is the first.
+ */
+export function nextOccurrence(repeatText: string, afterMs: number): number {
+  const repeat = parseRepeat(repeatText);
+  if (repeat === null || !isTimeZone(repeat.zone)) return NO_TIME;
+
+  // The library caches each spelling of a zone for ever.
+  const zone = IANAZone.create(repeat.zone.toLowerCase());
+  const weekdays = repeat.days.map((it) => WEEKDAYS.indexOf(it) + 1);
+  const today = DateTime.fromMillis(afterMs, { zone }).setZone('utc', { keepLocalTime: true });
+
+  // Start with yesterday, because a skipped time can move past midnight.
+  for (let days = -1; days <= WEEKDAYS.length; days += 1) {
+    const date = today.plus({ days });
+    if (!weekdays.includes(date.weekday)) continue;
+
+    const instants = DateTime.fromISO(`${date.toISODate()}T${repeat.time}`, { zone }).getPossibleOffsets();
+    const dueMs = Math.min(...instants.map((it) => it.toMillis()));
+    if (dueMs > afterMs) return dueMs;
+  }
+  return NO_TIME;
+}
+
+export function timingOf(when: When, clock: Clock): Timing {
+  const nowMs = nowOf(clock);
+  if (when.kind === 'repeat')
+    return { nowMs, dueMs: nextOccurrence(when.repeat, nowMs), repeat: when.repeat };
+  if (when.kind === 'once') return { nowMs, dueMs: when.dueMs, repeat: '' };
+  return { nowMs, dueMs: when.kind === 'now' ? nowMs : NO_TIME, repeat: '' };
+}
+
+/** The commands that fire the timers that are due now. */
+export function fireCommands(views: ChatViews, clock: Clock): readonly CommandBody[] {
+  const nowMs = nowOf(clock);
+  const timers = views.conversations()?.dueTimers(nowMs, MAX_BATCH) ?? [];
+
+  return timers.map(({ account, number, dueMs, repeat }) => {
+    // After an outage, a repeat skips the occurrences that are too late. One that a wrong clock has put far
+    // ahead starts again from now.
+    const afterMs = dueMs > nowMs ? nowMs : Math.max(dueMs, nowMs - MAX_DELAY_MS);
+    const nextMs = nextOccurrence(repeat, afterMs);
+    return { kind: 'fire', account, number, timing: { nowMs, dueMs, repeat }, nextMs };
+  });
+}
