@@ -852,6 +852,15 @@ export const texts: Language['texts'] = {
   '{name} can mean several conversations.': '{name} kann mehrere Unterhaltungen meinen.',
   '{name} (former user)': '{name} (ehemaliges Konto)',
   'Write a direct message': 'Direktnachricht schreiben',
+  // Sections of the sidebar
+  moveToSection: 'In Abschnitt verschieben…',
+  sectionsHelp: 'Abschnitte ordnen deine Seitenleiste auf allen deinen Geräten. Nur du siehst sie.',
+  favouriteStays: 'Diese Unterhaltung erscheint in ihrem Abschnitt, sobald sie kein Favorit mehr ist.',
+  newSection: 'Neuer Abschnitt',
+  leaveSection: 'Aus {name} entfernen',
+  editSection: '{name} umbenennen oder entfernen',
+  removeSection: 'Abschnitt entfernen',
+  confirmRemoveSection: 'Seine Unterhaltungen stehen dann wieder unter Räume und Personen.',
 };
 
 /** A node's refusals, by reason, and the names of the emoji groups. */
@@ -993,6 +1002,7 @@ export const answers: Language['answers'] = {
   'sso-only': 'Hier müssen sich alle mit {subject} anmelden.',
   'sign-in-again': 'Um ein App-Passwort zu erstellen, melde dich zuerst neu an.',
   'sign-in-too-old': 'Deine Sitzung ist abgelaufen. Melde dich neu an.',
+  'too-many-in-sections': 'Deine Abschnitte enthalten {limit} Unterhaltungen. Entferne zuerst eine.',
   'Smileys & Emotion': 'Smileys und Gefühle',
   'People & Body': 'Menschen und Körper',
   'Animals & Nature': 'Tiere und Natur',

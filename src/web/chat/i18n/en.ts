@@ -827,6 +827,15 @@ export const texts = {
   'audit:unlink-sso:*': '{by} unlinked all accounts from single sign-on.',
   'audit:unsay': '{by} deleted messages from {subject}.',
   'audit:welcome': '{by} changed the rooms that new accounts join.',
+  // Sections of the sidebar
+  moveToSection: 'Move to section…',
+  sectionsHelp: 'Sections sort your sidebar on all your devices. Only you see them.',
+  favouriteStays: 'This conversation appears in its section once it is no longer a favourite.',
+  newSection: 'New section',
+  leaveSection: 'Remove from {name}',
+  editSection: 'Rename or remove {name}',
+  removeSection: 'Remove section',
+  confirmRemoveSection: 'Its conversations return to Rooms and People.',
 } as const;
 
 /**
@@ -971,6 +980,7 @@ export const answers = {
   'sso-only': 'Everybody here must sign in with {subject}.',
   'sign-in-again': 'To create an app password, sign in again first.',
   'sign-in-too-old': 'Your session has expired. Sign in again.',
+  'too-many-in-sections': 'Your sections have {limit} conversations. Remove one first.',
   'Smileys & Emotion': 'Smileys and emotions',
   'People & Body': 'People and body',
   'Animals & Nature': 'Animals and nature',

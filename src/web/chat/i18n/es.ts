@@ -852,6 +852,15 @@ export const texts: Language['texts'] = {
   '{name} can mean several conversations.': '{name} puede referirse a varias conversaciones.',
   '{name} (former user)': '{name} (cuenta antigua)',
   'Write a direct message': 'Escribir un mensaje directo',
+  // Sections of the sidebar
+  moveToSection: 'Mover a una sección…',
+  sectionsHelp: 'Las secciones ordenan tu barra lateral en todos tus dispositivos. Solo tú las ves.',
+  favouriteStays: 'Esta conversación aparecerá en su sección cuando deje de ser favorita.',
+  newSection: 'Nueva sección',
+  leaveSection: 'Quitar de {name}',
+  editSection: 'Renombrar o quitar {name}',
+  removeSection: 'Quitar la sección',
+  confirmRemoveSection: 'Sus conversaciones vuelven a Salas y Personas.',
 };
 
 /** A node's refusals, by reason, and the names of the emoji groups. */
@@ -993,6 +1002,7 @@ export const answers: Language['answers'] = {
   'sso-only': 'Aquí todos deben iniciar sesión con {subject}.',
   'sign-in-again': 'Para crear una contraseña de aplicación, vuelve a iniciar sesión primero.',
   'sign-in-too-old': 'Tu sesión ha caducado. Vuelve a iniciar sesión.',
+  'too-many-in-sections': 'Tus secciones tienen {limit} conversaciones. Quita una primero.',
   'Smileys & Emotion': 'Caras y emociones',
   'People & Body': 'Personas y cuerpo',
   'Animals & Nature': 'Animales y naturaleza',

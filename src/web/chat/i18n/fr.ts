@@ -852,6 +852,15 @@ export const texts: Language['texts'] = {
   '{name} can mean several conversations.': '{name} peut désigner plusieurs conversations.',
   '{name} (former user)': '{name} (ancien compte)',
   'Write a direct message': 'Écrire un message privé',
+  // Sections of the sidebar
+  moveToSection: 'Déplacer vers une section…',
+  sectionsHelp: 'Les sections organisent votre barre latérale sur tous vos appareils. Personne d’autre ne les voit.',
+  favouriteStays: 'Cette conversation apparaîtra dans sa section quand elle ne sera plus dans les favoris.',
+  newSection: 'Nouvelle section',
+  leaveSection: 'Retirer de {name}',
+  editSection: 'Renommer ou retirer {name}',
+  removeSection: 'Retirer la section',
+  confirmRemoveSection: 'Ses conversations retournent dans Salons et Personnes.',
 };
 
 /** A node's refusals, by reason, and the names of the emoji groups. */
@@ -993,6 +1002,7 @@ export const answers: Language['answers'] = {
   'sso-only': 'Ici, tout le monde doit se connecter avec {subject}.',
   'sign-in-again': 'Pour créer un mot de passe d’application, reconnectez-vous d’abord.',
   'sign-in-too-old': 'Votre session a expiré. Reconnectez-vous.',
+  'too-many-in-sections': 'Vos sections contiennent {limit} conversations. Retirez-en une d’abord.',
   'Smileys & Emotion': 'Smileys et émotions',
   'People & Body': 'Personnes et corps',
   'Animals & Nature': 'Animaux et nature',

@@ -303,7 +303,7 @@ export function withChats(state: ChatState, chats: readonly Chat[], stateAtReque
       // stands for a marking as unread (`unreadFrom`).
       const readUpTo = local.hasUncertainMark || local.unreadFrom > 0 ? chat.readUpTo : local.readUpTo;
       const merged = withHiddenCounted(state, local, withChat({ ...local, last, readUpTo }, chat, me));
-      return [key, { ...merged, isPreview: undefined, hasUncertainMark: undefined }];
+      return [key, { ...merged, section: chat.section, isPreview: undefined, hasUncertainMark: undefined }];
     }),
   );
 
@@ -566,6 +566,8 @@ export function withCommandApplied(state: ChatState, command: string): ChatState
         ...conversation,
         isStarred: options[0] === 'yes',
       }));
+    case 'section':
+      return withConversation(state, name, (it) => ({ ...it, section: options.join('|') || undefined }));
     case 'block':
       return withBlocked(state, new Map(state.blocked).set(key, name));
     case 'unblock':

@@ -39,6 +39,8 @@ export interface Conversation {
   readonly unreadFrom: number;
   /** Whether it is a favourite, shown at the top of the list. */
   readonly isStarred: boolean;
+  /** The user's own section of the sidebar that lists it, if any. */
+  readonly section?: string | undefined;
   /** The last of the account's messages that the others have received. */
   readonly receivedUpTo: number;
   /** The loaded lines, oldest page first. They reach the newest line without a gap. */
@@ -176,13 +178,14 @@ export const loadedLine = (state: ChatState, name: string, id: number): Conversa
 
 /**
  * Whether a direct conversation is fully loaded, and has lines but no message, such as only invitations. It
- * is false for a favourite, which must stay in the list.
+ * is false for a favourite and for one in a section, which must stay in the list.
  */
 const hasOnlyEvents = (conversation: Conversation): boolean =>
   !isRoom(conversation.name) &&
   conversation.last > 0 &&
   conversation.older === 'nothing' &&
   !conversation.isStarred &&
+  conversation.section === undefined &&
   newestIn(conversation) === undefined;
 
 /**

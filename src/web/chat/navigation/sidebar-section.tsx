@@ -5,25 +5,29 @@ import { useState } from 'preact/hooks';
 import { browserStorage } from '../session/device-storage.ts';
 import { Icon } from '../ui/elements.tsx';
 
-/** The browser stores under these names whether a section is collapsed. */
-const SECTIONS = ['Rooms', 'People', 'Archived'] as const;
 const COLLAPSED_KEY = 'conclave.folded.';
 
-export type Section = (typeof SECTIONS)[number];
+/** The browser stores under these names whether a section is collapsed. `own.` precedes a user's name for one. */
+export type Section = 'Rooms' | 'People' | 'Archived' | `own.${string}`;
 
-/** Returns the collapsed sections, and a function that collapses or expands one. */
-export function useCollapsed(): readonly [ReadonlySet<Section>, (section: Section) => void] {
-  const wasCollapsed = (section: Section): boolean => {
-    const stored = browserStorage('localStorage').getItem(COLLAPSED_KEY + section);
-    return stored === null ? section === 'Archived' : stored === 'yes';
+/** Returns a test for whether a section is collapsed, and a function that collapses or expands one. */
+export function useCollapsed(): readonly [(section: Section) => boolean, (section: Section) => void] {
+  // Each section is read once, so that another tab does not fold the sections of this one.
+  const [known, setKnown] = useState(() => new Map<Section, boolean>());
+  const isCollapsed = (section: Section): boolean => {
+    if (!known.has(section)) {
+      const stored = browserStorage('localStorage').getItem(COLLAPSED_KEY + section);
+      known.set(section, stored === null ? section === 'Archived' : stored === 'yes');
+    }
+    return known.get(section) === true;
   };
-  const [collapsed, setCollapsed] = useState(() => new Set(SECTIONS.filter(wasCollapsed)));
 
   const toggle = (section: Section): void => {
-    browserStorage('localStorage').setItem(COLLAPSED_KEY + section, collapsed.has(section) ? 'no' : 'yes');
-    setCollapsed(new Set(SECTIONS.filter((it) => collapsed.has(it) !== (it === section))));
+    const collapses = !isCollapsed(section);
+    browserStorage('localStorage').setItem(COLLAPSED_KEY + section, collapses ? 'yes' : 'no');
+    setKnown(new Map(known).set(section, collapses));
   };
-  return [collapsed, toggle];
+  return [isCollapsed, toggle];
 }
 
 export interface ConversationListProps {
@@ -43,7 +47,7 @@ export function ConversationList(props: ConversationListProps): JSX.Element {
         <h2>
           <button class="fold" type="button" aria-expanded={!isCollapsed} onClick={onToggle}>
             <Icon name="fold" />
-            {title}
+            <bdi>{title}</bdi>
           </button>
         </h2>
         {children}

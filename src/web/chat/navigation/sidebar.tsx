@@ -1,7 +1,7 @@
 /*
- * The sidebar, with the search field and the conversations in sections: Favourites, Rooms, People and
- * Archived. A narrow screen has the section Unread above them. `open` is the name of the open conversation.
- * A room in which `nobody` writes is archived.
+ * The sidebar, with the search field and the conversations in sections: Favourites, the user's own, Rooms,
+ * People and Archived. A narrow screen has the section Unread above them. `open` is the name of the open
+ * conversation. A room in which `nobody` writes is archived.
  */
 
 import type { JSX } from 'preact';
@@ -42,6 +42,7 @@ import { Directory, Suggestions } from './directory.tsx';
 import { Invitations } from './invitations.tsx';
 import { NewMessageDialog } from './new-message.tsx';
 import { SearchDialog } from './search-dialog.tsx';
+import { EditSectionDialog } from './section-dialogs.tsx';
 import { useSidebarActions } from './sidebar-actions.ts';
 import { PersonLink, RoomLink, additionText, type RoomLinkProps } from './sidebar-links.tsx';
 import { byUrgency, sectionsOf } from './sidebar-order.ts';
@@ -61,7 +62,15 @@ const SUGGEST_BELOW = 4;
 const STEADY_MS = 1_500;
 
 type SidebarDialog =
-  'new-room' | 'new-message' | 'rooms' | 'people' | 'search' | 'switcher' | 'shortcuts' | 'administration';
+  | 'new-room'
+  | 'new-message'
+  | 'rooms'
+  | 'people'
+  | 'search'
+  | 'switcher'
+  | 'shortcuts'
+  | 'administration'
+  | { readonly section: string };
 
 interface SidebarProps {
   readonly state: ChatState;
@@ -221,6 +230,7 @@ interface OpenDialogProps extends SidebarProps {
 function OpenDialog(props: OpenDialogProps): JSX.Element {
   const { state, tab, open, drafts, query, onSearch, dialog, setDialog, visited, startSearch } = props;
   const common = { state, session: tab.session, onClose: () => setDialog(null) };
+  if (typeof dialog === 'object') return <EditSectionDialog {...common} section={dialog.section} />;
 
   switch (dialog) {
     case 'search':
@@ -281,8 +291,8 @@ function ConversationSections(props: ConversationSectionsProps): JSX.Element {
   const conversations = listedWith(state, namesIn(listedUnsent));
   const unread = hasUnreadSection ? conversations.filter((one) => isUnread(state, one)).sort(byUrgency) : [];
   const others = conversations.filter((one) => !unread.includes(one));
-  const { starred, rooms, people, archived } = sectionsOf(state, others);
-  const [collapsed, toggle] = useCollapsed();
+  const { starred, own, rooms, people, archived } = sectionsOf(state, others);
+  const [isCollapsed, toggle] = useCollapsed();
 
   // A row that stays put follows its room to a new name.
   const nameOf = ({ name }: Conversation): string => currentName(current, name);
@@ -292,17 +302,18 @@ function ConversationSections(props: ConversationSectionsProps): JSX.Element {
 
   // A collapsed section shows only the conversations that need a row.
   const shownOf = (section: Section, all: readonly Conversation[]): readonly Conversation[] =>
-    collapsed.has(section) ? all.filter((it) => needsRow(it, state, listedUnsent)) : all;
-  const rows = {
-    Rooms: shownOf('Rooms', rooms),
-    People: shownOf('People', people),
-    Archived: shownOf('Archived', archived),
-  };
+    isCollapsed(section) ? all.filter((it) => needsRow(it, state, listedUnsent)) : all;
+  const rows = new Map<Section, readonly Conversation[]>([
+    ['Rooms', shownOf('Rooms', rooms)],
+    ['People', shownOf('People', people)],
+    ['Archived', shownOf('Archived', archived)],
+  ]);
+  for (const [name, all] of own) rows.set(`own.${name}`, shownOf(`own.${name}`, all));
 
   // While the rows stay put, a conversation that would get one waits below them.
   const keysOf = (all: readonly Conversation[]) => new Set(all.map((it) => keyOf(nameOf(it))));
   const listed = keysOf(conversations);
-  const withRow = keysOf([...unread, ...starred, ...Object.values(rows).flat()]);
+  const withRow = keysOf([...unread, ...starred, ...[...rows.values()].flat()]);
   const arrivals = listedConversations(current).filter(
     (it) => !withRow.has(keyOf(it.name)) && (!listed.has(keyOf(it.name)) || isUnread(current, it)),
   );
@@ -340,9 +351,9 @@ function ConversationSections(props: ConversationSectionsProps): JSX.Element {
   };
 
   const sectionProps = (section: Section): Omit<ConversationListProps, 'title'> => ({
-    isCollapsed: collapsed.has(section),
+    isCollapsed: isCollapsed(section),
     onToggle: () => toggle(section),
-    rows: rows[section].map(renderLink),
+    rows: rows.get(section)?.map(renderLink) ?? [],
   });
 
   return (
@@ -359,6 +370,15 @@ function ConversationSections(props: ConversationSectionsProps): JSX.Element {
           <ul>{starred.map(renderLink)}</ul>
         </>
       )}
+      {Array.from(own.keys(), (name) => (
+        <ConversationList key={name} title={name} {...sectionProps(`own.${name}`)}>
+          <IconButton
+            icon="more"
+            label={say('editSection', { name })}
+            onClick={() => onDialog({ section: name })}
+          />
+        </ConversationList>
+      ))}
       <ConversationList title={say('rooms')} {...sectionProps('Rooms')}>
         <IconButton icon="list" label={say('allRooms')} onClick={() => onDialog('rooms')} />
         <IconButton icon="plus" label={say('newRoom')} onClick={() => onDialog('new-room')} />

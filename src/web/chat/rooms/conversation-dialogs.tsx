@@ -10,6 +10,7 @@ import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { escapeText } from '../../../chat/text/visible-text.ts';
 import type { NotifyLevel, Room } from '../../../client/rooms.ts';
+import { Button } from '../../shared/controls.tsx';
 import { say } from '../i18n/say.ts';
 import { aboutPerson } from '../messages/author.tsx';
 import type { ChatState } from '../model/chat-state.ts';
@@ -19,6 +20,7 @@ import { isRoomOperator, maySetTopic } from '../model/membership.ts';
 import { roomTitle, shownName, conversationName } from '../model/names.ts';
 import { isDeactivated } from '../model/roles.ts';
 import { NewMessageDialog } from '../navigation/new-message.tsx';
+import { MoveToSectionDialog } from '../navigation/section-dialogs.tsx';
 import type { ChatSession } from '../session/chat-session.ts';
 import { useCopy } from '../ui/clipboard.ts';
 import {
@@ -52,6 +54,8 @@ interface RoomDialogProps {
 export function RoomDialog(props: RoomDialogProps): JSX.Element {
   const { room, conversation, state, session, section, onClose } = props;
   const [isAdding, setIsAdding] = useState(false);
+  const [isMoving, setIsMoving] = useState(false);
+  if (isMoving) return <MoveToSectionDialog {...{ conversation, state, session, onClose }} />;
 
   // Adding people to a group conversation starts a new one, without its deactivated participants.
   if (isAdding) {
@@ -69,6 +73,7 @@ export function RoomDialog(props: RoomDialogProps): JSX.Element {
           conversation={conversation}
           session={session}
           state={state}
+          onMove={() => setIsMoving(true)}
           onClose={onClose}
         />
       ),
@@ -103,6 +108,8 @@ interface RoomAboutProps {
   readonly conversation: Conversation;
   readonly session: ChatSession;
   readonly state: ChatState;
+  /** Opens the choice of a section. */
+  readonly onMove: () => void;
   readonly onClose: () => void;
 }
 
@@ -110,7 +117,7 @@ interface RoomAboutProps {
  * The About tab, with the room's topic and link, the user's preferences for the room, and the button for
  * leaving it.
  */
-function RoomAbout({ room, conversation, session, state, onClose }: RoomAboutProps): JSX.Element {
+function RoomAbout({ room, conversation, session, state, onMove, onClose }: RoomAboutProps): JSX.Element {
   const { name, topic } = room;
   const [problem, setProblem] = useState('');
   const leave = async (): Promise<void> => {
@@ -127,6 +134,7 @@ function RoomAbout({ room, conversation, session, state, onClose }: RoomAboutPro
   const controls = (
     <>
       {supports(state, 'favourites') && <StarChoice conversation={conversation} session={session} />}
+      {supports(state, 'sections') && <Button onClick={onMove}>{say('moveToSection')}</Button>}
       {supports(state, 'notificationLevels') && (
         <NotifyChoice conversation={conversation} session={session} />
       )}
@@ -283,6 +291,9 @@ interface PersonDialogProps {
 export function PersonDialog({ conversation, state, session, onClose }: PersonDialogProps): JSX.Element {
   const { name } = conversation;
   const [problem, setProblem] = useState('');
+  const [isMoving, setIsMoving] = useState(false);
+  if (isMoving) return <MoveToSectionDialog {...{ conversation, state, session, onClose }} />;
+
   const isBlocked = state.blocked.has(keyOf(name));
   const person = state.people.get(keyOf(name));
   const shown = shownName(state.people, name);
@@ -305,6 +316,9 @@ export function PersonDialog({ conversation, state, session, onClose }: PersonDi
         </p>
       )}
       {supports(state, 'favourites') && <StarChoice conversation={conversation} session={session} />}
+      {supports(state, 'sections') && (
+        <Button onClick={() => setIsMoving(true)}>{say('moveToSection')}</Button>
+      )}
       {supports(state, 'notificationLevels') && (
         <NotifyChoice conversation={conversation} session={session} />
       )}
