@@ -2,10 +2,11 @@ import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { fieldReader } from '../../../client/rooms.ts';
 import { Button } from '../../shared/controls.tsx';
+import { InviteColleague } from '../account/invite-colleague.tsx';
 import { formatDateTime } from '../i18n/dates.ts';
 import { say } from '../i18n/say.ts';
 import { shownName } from '../model/names.ts';
-import { pageSetting } from '../session/page-parameters.ts';
+import { isSsoRequiredOfAll, pageSetting } from '../session/page-parameters.ts';
 import type { Account } from './accounts.ts';
 import { Invite } from './invite.tsx';
 import { FollowUp, List, RevocableRow, useList, type Entry, type TabProps } from './parts.tsx';
@@ -33,7 +34,11 @@ export function Invitations(tab: TabProps): JSX.Element {
 
   return (
     <>
-      <Invite {...tab} onChange={reload} />
+      {isSsoRequiredOfAll() ? (
+        <InviteColleague session={tab.session} hasAdministrators={false} />
+      ) : (
+        <Invite {...tab} onChange={reload} />
+      )}
       {canSendEmail() && unsent > 0 && (
         <p class="notice">
           {say('emailsNotSent', { n: unsent })} <Button onClick={reload}>{say('checkAgain')}</Button>
