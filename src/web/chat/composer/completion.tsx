@@ -13,7 +13,7 @@ import type { ChatState } from '../model/chat-state.ts';
 import { isDirectOrGroup, isRoom, keyOf } from '../model/conversation.ts';
 import { findNames, type Mentionable } from '../model/names.ts';
 import { activePeople, isDeactivated } from '../model/roles.ts';
-import { SLASH_COMMANDS } from '../model/slash-commands.ts';
+import { isAvailable, SLASH_COMMANDS } from '../model/slash-commands.ts';
 import type { ChatSession } from '../session/chat-session.ts';
 import { expectsReplies, waitForLists, type Wait } from '../session/waits.ts';
 import { useAsyncEffect, usePeopleSearch } from '../ui/async-effect.ts';
@@ -263,7 +263,8 @@ function useChoices(
   const findChoices = (): readonly Choice[] => {
     if (typedWord === null) return [];
     const { word } = typedWord;
-    if (kind === 'command') return commandChoices(word.toLowerCase(), conversation);
+    if (kind === 'command')
+      return commandChoices(word.toLowerCase(), conversation, session.state.value.rules);
     if (kind === 'person') return personChoices(session.state.value, conversation, mentionables, typedWord);
     if (kind === 'room') return findNames(rooms, word, MAX_SHOWN).map((room) => roomChoice(room, title));
     return findEmoji(emoji, word, MAX_SHOWN).map(emojiChoice);
@@ -378,13 +379,15 @@ const personChoice = ({ name, displayName }: Mentionable): Choice => ({
  * Returns the slash commands that start with the word. An exact match comes first, under the alias that was
  * typed.
  */
-const commandChoices = (word: string, conversation: string): readonly Choice[] =>
-  SLASH_COMMANDS.flatMap((command): Choice | [] => {
-    const names: readonly string[] = command.names;
-    const name = names.find((alias) => alias === word) ?? names.find((alias) => alias.startsWith(word));
-    if (name === undefined || ('needsRoom' in command && !isRoom(conversation))) return [];
-    return { text: `/${name}`, picture: null, name: `/${name}`, hint: say(command.help), names: [name] };
-  }).sort((a, b) => Number(b.text === `/${word}`) - Number(a.text === `/${word}`));
+const commandChoices = (word: string, conversation: string, rules: number): readonly Choice[] =>
+  SLASH_COMMANDS.filter((it) => isAvailable(it, rules))
+    .flatMap((command): Choice | [] => {
+      const names: readonly string[] = command.names;
+      const name = names.find((alias) => alias === word) ?? names.find((alias) => alias.startsWith(word));
+      if (name === undefined || ('needsRoom' in command && !isRoom(conversation))) return [];
+      return { text: `/${name}`, picture: null, name: `/${name}`, hint: say(command.help), names: [name] };
+    })
+    .sort((a, b) => Number(b.text === `/${word}`) - Number(a.text === `/${word}`));
 
 /** The option for a room. It inserts the room's unique name, because a display name can be ambiguous. */
 const roomChoice = ({ name, displayName }: Mentionable, title: (room: string) => string): Choice => ({

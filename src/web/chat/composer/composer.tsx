@@ -14,14 +14,14 @@
 
 import type { ComponentChildren, JSX, RefObject } from 'preact';
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
-import { escapeText } from '../../../chat/text/visible-text.ts';
 import { contentOf } from '../../../chat/text/whole-message.ts';
-import { defaultLimits } from '../../../client/client-types.ts';
 import { FileButton, pasteFiles, type FileField } from '../files/file-field.tsx';
 import { say } from '../i18n/say.ts';
+import { useSendLater } from '../later/send-later.tsx';
 import { Quote } from '../messages/message.tsx';
 import { withStaleMentionsRestored, type ShownMentions } from '../model/edited-mentions.ts';
 import type { Mentionable } from '../model/names.ts';
+import { bytesLeftAfter } from '../model/text-limit.ts';
 import { resolveMentions, type ResolvedText } from '../model/typed-mentions.ts';
 import { isFocusInOtherPanel } from '../navigation/focus-keeper.ts';
 import { keyLabel } from '../navigation/switcher.tsx';
@@ -57,11 +57,6 @@ import { hasSlackMarkup, pasteLink, typeInto } from './text-editing.ts';
 import { useTypedEmoji } from './typed-emoji.ts';
 import { hasCommandKey } from '../ui/shortcut-key.ts';
 
-/** Bytes of a command besides its text: the command name, the longest conversation name, and a file ID. */
-const OVERHEAD_BYTES = 96;
-const MAX_BYTES = defaultLimits.maxCommandBytes - OVERHEAD_BYTES;
-/** The extra bytes to reserve if files are attached: nine more file IDs, each of 32 digits and a comma. */
-const FILES_BYTES = 9 * (32 + 1);
 /** The remaining space is shown once fewer than this many bytes are left. */
 const COUNTER_BELOW_BYTES = 1_000;
 
@@ -71,7 +66,7 @@ export const SENT_EVENT = 'messagesent';
 type Field = RefObject<HTMLTextAreaElement | null>;
 type FieldKeyEvent = KeyboardEvent & { readonly currentTarget: HTMLTextAreaElement };
 
-interface ComposerProps extends TargetProps {
+export interface ComposerProps extends TargetProps {
   /** The key under which the draft is stored. It names the conversation, or one of its threads. */
   readonly draftKey: string;
   /** The room to which mentioned people can be invited; null if there is none. */
@@ -92,6 +87,8 @@ interface ComposerProps extends TargetProps {
    */
   readonly onEditPrevious: (event: KeyboardEvent) => void;
   readonly panel?: Panel;
+  /** Set if the first message will create the conversation. */
+  readonly isNew?: true;
   /** Shown below the field. */
   readonly children?: ComponentChildren;
 }
@@ -130,6 +127,8 @@ export function Composer(props: ComposerProps): JSX.Element {
   useFieldFocus(props, field);
   useLayoutEffect(() => fitHeight(field.current), [text]);
 
+  const later = useSendLater({ ...props, text, onText: changeText, emojiList });
+
   // `commands.submit` runs a slash command, and passes any other text to `post`.
   const { post, sent } = usePosting(props, {
     field,
@@ -145,6 +144,7 @@ export function Composer(props: ComposerProps): JSX.Element {
     conversation,
     session,
     onPost: post,
+    onRemind: later.remind,
     onPostTo: (to, words) => sendTyped(session, drafts, to, words, { emojiList }),
     onType: (typed) => {
       changeText(typed);
@@ -176,7 +176,7 @@ export function Composer(props: ComposerProps): JSX.Element {
       editPrevious: text === '' || isUnchangedEdit ? props.onEditPrevious : null,
     });
 
-  return (
+  const form = (
     <form
       class="composer"
       onSubmit={(event) => {
@@ -185,6 +185,7 @@ export function Composer(props: ComposerProps): JSX.Element {
       }}
     >
       {room !== null && sent !== null && <NotNotified room={room} sent={sent} session={session} />}
+      {later.hints}
       {commands.statusLine}
       {question.renderLine(commands.submit)}
       <TargetLines {...props} files={files} text={text} />
@@ -228,6 +229,7 @@ export function Composer(props: ComposerProps): JSX.Element {
           <Icon name="send" />
           <span class="for-readers">{say('send')}</span>
         </button>
+        {later.button}
         {formatting.bar}
       </div>
       {props.children}
@@ -235,6 +237,12 @@ export function Composer(props: ComposerProps): JSX.Element {
         <ByteCounter bytesLeft={bytesLeft} text={text} files={files} onClear={() => changeText('')} />
       )}
     </form>
+  );
+  return (
+    <>
+      {form}
+      {later.dialog}
+    </>
   );
 }
 
@@ -363,12 +371,6 @@ function hasContent(text: string, { editedLine }: TargetProps, hasAttachedFiles:
   // An edit can be saved only while its message exists.
   const line = existingLine(editedLine);
   return line !== null && (hasText || contentOf(line).files.length > 0);
-}
-
-/** Returns how many more bytes fit into the message. It is negative if the text is too long. */
-function bytesLeftAfter(text: string, hasFiles: boolean): number {
-  const textBytes = new TextEncoder().encode(escapeText(text)).length;
-  return MAX_BYTES - (hasFiles ? FILES_BYTES : 0) - textBytes;
 }
 
 interface KeyActions {

@@ -37,6 +37,8 @@ interface SlashCommandsProps {
   readonly onPost: (text: string) => void;
   /** Sends a message to another conversation. */
   readonly onPostTo: (conversation: string, text: string) => void;
+  /** Opens the dialog for a new reminder. */
+  readonly onRemind: (note: string) => void;
   /** Replaces the text in the field. */
   readonly onType: (text: string) => void;
   /** Puts a text back into the draft, above anything typed since. */
@@ -95,6 +97,7 @@ export function useSlashCommands(props: SlashCommandsProps): {
     const command = isEdit ? null : readSlashCommand(text, conversation, session.state.value);
     if (command === null) return post(text);
     if (command.kind === 'post') return post(command.text);
+    if (command.kind === 'remind') return props.onRemind(command.note);
 
     // An error is shown at once, unless the command names people. `runCommand` then loads their profiles and
     // parses it again, which may succeed. The same goes for a room's name before the rooms are loaded.

@@ -8,7 +8,7 @@ import type { ChatState } from '../model/chat-state.ts';
 import { isRoom, keyOf, groupMembersOf, type Conversation } from '../model/conversation.ts';
 import { supports } from '../model/features.ts';
 import { displayName, groupInitials, conversationName } from '../model/names.ts';
-import { isDeactivated } from '../model/roles.ts';
+import { isBuiltIn, isDeactivated } from '../model/roles.ts';
 import { sidebarActions } from '../navigation/sidebar-actions.ts';
 import { BackLink } from '../navigation/unsent-signs.tsx';
 import { NotifyChoice } from '../rooms/conversation-dialogs.tsx';
@@ -149,6 +149,7 @@ function subtitleOf(name: string, { account, rooms, people, online, blocked }: C
   if (formerNameIn(name) !== null) return say('formerAccount');
   if (isDeactivated(people, name)) return say('deactivated');
   if (blocked.has(key)) return say('youBlocked');
+  if (isBuiltIn(people, name)) return say('reminders');
 
   const { away = '', status = '' } = people.get(key) ?? {};
   const presence = say(online.has(key) ? 'online' : 'offlineDeliveredLater');

@@ -24,6 +24,7 @@ import { useFiles, type FileField } from '../files/file-field.tsx';
 import { Gallery } from '../files/gallery.tsx';
 import { sendingFiles } from '../files/sending-files.tsx';
 import { say } from '../i18n/say.ts';
+import { BuiltInNotice } from '../later/message-parts.tsx';
 import { isTo, pendingEdits, unconfirmedIn, type ChatState } from '../model/chat-state.ts';
 import {
   hasComments,
@@ -43,6 +44,7 @@ import { isMemberOf, isRoomOperator } from '../model/membership.ts';
 import { conversationName } from '../model/names.ts';
 import { waitingCommands, withPendingReactions } from '../model/pending.ts';
 import { newestShown, type VisibleRange } from '../model/reading.ts';
+import { isBuiltIn } from '../model/roles.ts';
 import { threadDraftKey } from '../model/threads.ts';
 import { JoinRoom, ReadOnlyNotice } from '../navigation/join-room.tsx';
 import { UnsentOutOfSight } from '../navigation/unsent-signs.tsx';
@@ -133,7 +135,8 @@ export function ConversationView(props: ConversationViewProps): JSX.Element {
   // After leaving the conversation, it opens with the newest lines again.
   useEffect(() => () => session.history.showNewest(name), [session.history, name]);
 
-  const files = useFiles(conversation.name, session, supports(state, 'files') && !isNonMember, setProblem);
+  const takesFiles = supports(state, 'files') && !isNonMember && !isBuiltIn(state.people, name);
+  const files = useFiles(conversation.name, session, takesFiles, setProblem);
   const refusals = refusalsIn(view, thread, target);
 
   const joinPrompt = isNonMember ? (
@@ -162,6 +165,7 @@ export function ConversationView(props: ConversationViewProps): JSX.Element {
   /** Returns the composer, or what replaces it for a user who cannot write here. */
   const renderFooter = (): JSX.Element => {
     if (joinPrompt !== null) return joinPrompt;
+    if (isBuiltIn(state.people, name)) return <BuiltInNotice />;
     if (readOnlyRoom !== null)
       return <ReadOnlyNotice room={readOnlyRoom} draft={drafts.typedIn(conversation.name)} />;
     return <ConversationComposer view={view} target={target} targetProps={targetProps} files={files} />;

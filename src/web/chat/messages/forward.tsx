@@ -8,7 +8,7 @@ import { keyOf, listedConversations, conversationAddress } from '../model/conver
 import { MAX_COMMENT, forwardedTexts } from '../model/forward.ts';
 import { findNames, groupInitials, conversationName } from '../model/names.ts';
 import type { WholeLine } from '../model/rows.ts';
-import { activePeople } from '../model/roles.ts';
+import { isBuiltIn, activePeople } from '../model/roles.ts';
 import { useMatches } from '../navigation/matches.ts';
 import { useMoves } from '../navigation/open-conversation.ts';
 import type { ChatSession } from '../session/chat-session.ts';
@@ -116,7 +116,7 @@ function findTargets(state: ChatState, word: string): readonly string[] {
     [...listedConversations(state), ...activePeople(state.people)].map(({ name }) => [keyOf(name), name]),
   );
   const targets = [...names]
-    .filter(([key]) => state.rooms.get(key)?.mayWrite !== false)
+    .filter(([key]) => state.rooms.get(key)?.mayWrite !== false && !isBuiltIn(state.people, key))
     .map(([, name]) => ({ name, displayName: conversationName(state, name).replace(/^#/, '') }));
   return findNames(targets, word, MAX_SHOWN).map(({ name }) => name);
 }

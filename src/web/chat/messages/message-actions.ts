@@ -10,6 +10,8 @@ export interface MessageActions {
   readonly mayReact: boolean;
   /** The profiles of the authors. */
   readonly people: ChatState['people'];
+  /** The messages that are in Later. */
+  readonly savedIds: ReadonlySet<number>;
   readonly onAuthor: (line: ConversationLine, anchor: Element) => void;
   readonly onMenu: (line: ConversationLine, anchor: Element) => void;
   /** Starts a reply; null if the user may not write here. */
@@ -25,6 +27,7 @@ const noop = (): void => undefined;
 export const MessageActionsContext = createContext<MessageActions>({
   mayReact: false,
   people: new Map(),
+  savedIds: new Set(),
   onAuthor: noop,
   onMenu: noop,
   onReply: noop,

@@ -51,6 +51,8 @@ interface MessageMenuProps {
   readonly follow: FollowAction | null;
   readonly onEdit: (() => void) | null;
   readonly onForward: () => void;
+  /** Null if the message cannot be added to Later. */
+  readonly onRemind: (() => void) | null;
   readonly onDelete: () => void;
   readonly session: ChatSession;
   /** Marks the message as unread; null if the cluster does not support that. */
@@ -65,7 +67,7 @@ export function MessageMenu(props: MessageMenuProps): JSX.Element {
   const { line, anchor, isMine, mayDelete, me, recentEmoji, reactions, pin, onReact, onPickEmoji } = props;
   const { onReply, onThread, onEdit, onForward, onDelete, onUnread, onCommand, session, onClose } = props;
   const hasRepliesAndReactions = supports(session.state.value, 'repliesAndReactions');
-  const { follow } = props;
+  const { follow, onRemind } = props;
   const { origin } = location;
   const [notice, setNotice] = useState('');
 
@@ -85,6 +87,12 @@ export function MessageMenu(props: MessageMenuProps): JSX.Element {
       session.send({ to: me, text, about: 0 });
     setNotice(say('savedToNotes'));
     setTimeout(onClose, CONFIRMATION_MS);
+  };
+
+  const laterItems = session.state.value.later.filter(({ message }) => message === line.id);
+  const toggleSaved = (): void => {
+    if (laterItems.length === 0) onCommand(`save|${line.id}`);
+    for (const { number } of laterItems) onCommand(`later-drop|${number}`);
   };
 
   /** Returns a click handler that closes the menu and then runs the action. */
@@ -142,7 +150,19 @@ export function MessageMenu(props: MessageMenuProps): JSX.Element {
               onClick={() => copy(say('linkCopied'), origin + messageAddress(line.id))}
             />
             <Item icon="forward" label={say('forward')} onClick={onForward} />
-            <Item icon="bookmark" label={say('saveToNotes')} onClick={saveToNotes} />
+            {!supports(session.state.value, 'later') && (
+              <Item icon="bookmark" label={say('saveToNotes')} onClick={saveToNotes} />
+            )}
+          </>
+        )}
+        {onRemind !== null && (
+          <>
+            <Item
+              icon="bookmark"
+              label={say(laterItems.length > 0 ? 'removeFromLater' : 'saveForLater')}
+              onClick={closeAndRun(toggleSaved)}
+            />
+            <Item icon="clock" label={say('remindMe')} onClick={onRemind} />
           </>
         )}
         {pin !== null && (

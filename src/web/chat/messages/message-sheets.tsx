@@ -9,11 +9,13 @@ import { useMemo, useRef, useState } from 'preact/hooks';
 import { partsOf } from '../../../chat/text/whole-message.ts';
 import type { ConversationLine } from '../../../client/server-line.ts';
 import { EmojiPicker } from '../composer/emoji.tsx';
+import { ReminderDialog } from '../later/timer-dialog.tsx';
 import type { ChatState } from '../model/chat-state.ts';
 import { hasReacted, keyOf, type Conversation, isDirectOrGroup } from '../model/conversation.ts';
 import { supports } from '../model/features.ts';
 import { isRoomOperator, mayPreview } from '../model/membership.ts';
 import { outgoingCommand } from '../model/outgoing.ts';
+import { isBuiltIn } from '../model/roles.ts';
 import { loadedMessage, type WholeLine } from '../model/rows.ts';
 import type { ChatSession, Outcome } from '../session/chat-session.ts';
 import type { RecentEmoji } from '../session/recent-emoji.ts';
@@ -39,10 +41,14 @@ interface MessageSheetsProps {
 
 /** The open popup, with its message and the element beside which it appears. */
 interface Sheet {
-  readonly kind: 'menu' | 'emoji' | 'forward' | 'author';
+  readonly kind: 'menu' | 'emoji' | 'forward' | 'remind' | 'author';
   readonly line: ConversationLine;
   readonly anchor: Element;
 }
+
+/** A direct conversation has no room. The user may write in it, unless it is with the built-in account. */
+const mayWriteIn = ({ rooms, people }: ChatState, { name }: Conversation): boolean =>
+  rooms.get(keyOf(name))?.mayWrite ?? !isBuiltIn(people, name);
 
 /** Returns the actions that message rows can trigger, and the sheet to render if one is open. */
 export function useMessageSheets(props: MessageSheetsProps): {
@@ -72,14 +78,15 @@ export function useMessageSheets(props: MessageSheetsProps): {
     (): MessageActions => ({
       mayReact,
       people: state.people,
+      savedIds: new Set(state.later.map(({ message }) => message)),
       onAuthor: (line, anchor) => setOpen({ kind: 'author', line, anchor }),
       onMenu: (line, anchor) => setOpen({ kind: 'menu', line, anchor }),
       onPickEmoji: (line, anchor) => setOpen({ kind: 'emoji', line, anchor }),
       onReact: react,
-      onReply: state.rooms.get(keyOf(conversation.name))?.mayWrite === false ? null : onReply,
+      onReply: mayWriteIn(state, conversation) ? onReply : null,
       onThread: onThread ?? (() => undefined),
     }),
-    [mayReact, conversation.name, me, onReply, onThread, state.rooms, state.people],
+    [mayReact, conversation.name, me, onReply, onThread, state.rooms, state.people, state.later],
   );
   if (open === null) return { actions, sheet: null };
 
@@ -95,6 +102,8 @@ export function useMessageSheets(props: MessageSheetsProps): {
         return <AuthorCard name={line.from} anchor={anchor} state={state} onClose={onClose} />;
       case 'forward':
         return <ForwardDialog line={line} state={state} session={session} onClose={onClose} />;
+      case 'remind':
+        return <ReminderDialog line={line} session={session} onClose={onClose} />;
       case 'emoji': {
         const onPick = (emoji: string): void => {
           onClose();
@@ -141,8 +150,7 @@ function MenuSheet(props: MenuSheetProps): JSX.Element {
   const isMine = keyOf(line.from) === keyOf(me);
   const isPreview = mayPreview(state, conversation.name);
 
-  // A direct conversation has no `room`, and the user may always write in it.
-  const mayWrite = room?.mayWrite ?? true;
+  const mayWrite = mayWriteIn(state, conversation);
   const mayDelete = (isMine && !isPreview) || (supports(state, 'deletionByOperators') && isOperator);
   const mayPin = supports(state, 'pins') && (isDirectOrGroup(state, conversation.name) || isOperator);
   const mayMarkUnread = supports(state, 'markAsUnread') && line.isComment !== true && !isPreview;
@@ -171,6 +179,7 @@ function MenuSheet(props: MenuSheetProps): JSX.Element {
       follow={follow}
       onEdit={mayWrite ? () => onEdit(line) : null}
       onForward={() => onOpen('forward')}
+      onRemind={supports(state, 'later') && !isPreview ? () => onOpen('remind') : null}
       onDelete={() => deleteMessage(session, line)}
       session={session}
       onUnread={mayMarkUnread ? () => runCommand(`unread|${line.id}`) : null}

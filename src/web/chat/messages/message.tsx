@@ -16,6 +16,7 @@ import { useEmojiCodes } from '../composer/emoji.tsx';
 import { FileTiles } from '../files/files.tsx';
 import { formatDateTime, formatTime } from '../i18n/dates.ts';
 import { formatList, say } from '../i18n/say.ts';
+import { BuiltInText, SavedMark } from '../later/message-parts.tsx';
 import type { ChatState } from '../model/chat-state.ts';
 import { hasReacted, isRoom, isText, keyOf, lineAddress, type Conversation } from '../model/conversation.ts';
 import { plainTextWithNames } from '../model/mentions.ts';
@@ -70,7 +71,7 @@ export const Message = (props: MessageProps): JSX.Element => (
 function MessageContent(props: MessageProps): JSX.Element {
   const { line, author, position, state, quoted, repeatsQuote, reactions } = props;
   const [isHovered, setIsHovered] = useState(false);
-  const { shown } = useContext(NamesContext);
+  const { shown, isBuiltIn } = useContext(NamesContext);
   const textOf = useEmojiCodes([line]);
   const waiting = useContext(WaitingCommandsContext);
 
@@ -92,6 +93,7 @@ function MessageContent(props: MessageProps): JSX.Element {
           {line.text === '' ? say('deletedMessage') : say('deletedBy', { name: shown(line.text) })}
         </p>
       );
+    if (isBuiltIn(line.from)) return <BuiltInText line={line} />;
 
     const text = hasSeveralFiles ? contentOf(line).caption : shownText({ ...line, text: textOf(line) });
     return text === '' ? null : <Text text={text} from={line.from} />;
@@ -117,6 +119,7 @@ function MessageContent(props: MessageProps): JSX.Element {
         {isReply && !repeatsQuote && <Quote line={quoted} />}
         {renderText()}
         {(line.kind === 'edited' || line.isEdited) && <span class="edited">{say('edited')}</span>}
+        {!isDeleted && <SavedMark id={line.id} />}
         {hasSeveralFiles && <FileTiles lines={parts} />}
         {isChanging && <MessageState name="sending" />}
         {author === 'me' && !isDeleted && !isChanging && <Marks line={line} state={state} />}

@@ -79,6 +79,7 @@ export function NewGroupView(props: NewGroupViewProps): JSX.Element {
         conversation={draftKey}
         draftKey={draftKey}
         room={null}
+        isNew
         session={session}
         label={say('messageTo', { name: title })}
         drafts={drafts}

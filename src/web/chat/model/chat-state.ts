@@ -12,6 +12,7 @@
  */
 
 import { roomEventIn } from '../../../chat/text/room-events.ts';
+import type { LaterItem } from '../../../client/later.ts';
 import type { Reaction } from '../../../client/messages.ts';
 import type { Person } from '../../../client/people.ts';
 import type { Account } from '../../../client/requests.ts';
@@ -109,6 +110,8 @@ export interface ChatState {
    * The user's mentions and thread replies; null if not loaded yet, or if the cluster does not support them.
    */
   readonly activity: Activity | null;
+  /** The user's saved messages, reminders and scheduled posts. */
+  readonly later: readonly LaterItem[];
   /** The list of conversations has been loaded. */
   readonly isLoaded: boolean;
   /** The user's messages, edits, deletions and reactions that the cluster has not confirmed yet. */
@@ -174,6 +177,7 @@ export const emptyState: ChatState = {
   },
   found: null,
   activity: null,
+  later: [],
   isLoaded: false,
   outgoing: [],
   ownPosts: [],
@@ -567,7 +571,7 @@ export function withCommandApplied(state: ChatState, command: string): ChatState
         isStarred: options[0] === 'yes',
       }));
     case 'section':
-      return withConversation(state, name, (it) => ({ ...it, section: options.join('|') || undefined }));
+      return withConversation(state, name, (it) => ({ ...it, section: options[0] || undefined }));
     case 'block':
       return withBlocked(state, new Map(state.blocked).set(key, name));
     case 'unblock':

@@ -278,6 +278,9 @@ const LIST_ROUTE: Route = { conversation: null, line: null };
 export const ACTIVITY: Route = { conversation: null, line: null };
 /** The URL hash of Activity. It cannot collide with a conversation, because no name contains a slash. */
 export const ACTIVITY_ADDRESS = '#/activity';
+/** The route that shows Later. It too differs from `LIST_ROUTE` only by identity. */
+export const LATER: Route = { conversation: null, line: null };
+export const LATER_ADDRESS = '#/later';
 
 /** Returns the URL hash of a conversation: `#ann`, `#%23lobby`. */
 export const conversationAddress = (name: string): string => `#${encodeURIComponent(name)}`;
@@ -300,6 +303,7 @@ export const messageAddress = (id: number): string => `/#/${id}`;
  */
 export function parseRoute(hash: string): Route {
   if (hash === ACTIVITY_ADDRESS) return ACTIVITY;
+  if (hash === LATER_ADDRESS) return LATER;
   const newGroup = NEW_GROUP_ADDRESS.exec(hash)?.[1]?.split(',');
   if (newGroup !== undefined) return { conversation: null, line: null, newGroup };
 
@@ -362,10 +366,14 @@ export function lacksPreview(conversation: Conversation): boolean {
 }
 
 /** Returns the conversation's preview text for the sidebar. */
-export function previewOf(conversation: Conversation, shown = (name: string): string => name): string {
+export function previewOf(
+  conversation: Conversation,
+  shown = (name: string): string => name,
+  textOf = (line: ConversationLine): string => line.text,
+): string {
   const line = newestIn(conversation);
   if (line === undefined) return '';
-  return line.kind === 'deleted' ? say('deletedMessage') : plainTextWithNames(line.text, shown);
+  return line.kind === 'deleted' ? say('deletedMessage') : plainTextWithNames(textOf(line), shown);
 }
 
 /** Returns the time of the newest message. Later events, such as invitations and edits, do not count. */

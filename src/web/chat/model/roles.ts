@@ -12,9 +12,13 @@ type People = ChatState['people'];
 export const isDeactivated = (people: People, name: string): boolean =>
   people.get(keyOf(name))?.isDeactivated === true;
 
+/** Whether this is the account that sends reminders. Nobody can write to it. */
+export const isBuiltIn = (people: People, name: string): boolean =>
+  people.get(keyOf(name))?.isBuiltIn === true;
+
 /** The people who may be suggested. */
 export const activePeople = (people: People): readonly Person[] =>
-  [...people.values()].filter((person) => person.isDeactivated !== true);
+  [...people.values()].filter((person) => person.isDeactivated !== true && person.isBuiltIn !== true);
 
 export const isAdministrator = ({ people, account }: ChatState): boolean =>
   people.get(keyOf(account?.name ?? ''))?.isAdministrator === true;

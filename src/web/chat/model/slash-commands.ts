@@ -12,6 +12,7 @@ import {
 import { escapeText } from '../../../chat/text/visible-text.ts';
 import { emptyState } from './chat-state.ts';
 import { isRoom, keyOf } from './conversation.ts';
+import { supports, type Feature } from './features.ts';
 import { knownNames, type KnownNames } from './names.ts';
 
 /** What the page does for a typed command. */
@@ -24,6 +25,7 @@ export type Effect =
   /** Adds people to the room, as its list of people does. */
   | { readonly kind: 'add'; readonly names: readonly string[] }
   | { readonly kind: 'search'; readonly words: string }
+  | { readonly kind: 'remind'; readonly note: string }
   | { readonly kind: 'leave' | 'help' };
 
 interface SlashCommand {
@@ -32,6 +34,8 @@ interface SlashCommand {
   /** The translation key of its description, which includes its arguments. */
   readonly help: `slash${string}`;
   readonly needsRoom?: true;
+  /** The command is unknown until the cluster supports this. */
+  readonly feature?: Feature;
   /**
    * For a command that names people: how many of its first words are searched for among the profiles before
    * it runs, because the page may not have loaded those people.
@@ -117,6 +121,7 @@ export const SLASH_COMMANDS = [
   { names: ['shrug'], help: 'slashShrug', read: (rest) => ({ kind: 'post', text: `${rest} ${SHRUG}`.trim() }) },
   { names: ['msg', 'dm', 'query', 'open'], help: 'slashMsg', nameWords: 1, read: parseMessage },
   { names: ['search'], help: 'slashSearch', read: (rest) => ({ kind: 'search', words: inOneLine(rest) }) },
+  { names: ['remind'], help: 'slashRemind', feature: 'later', read: (note) => ({ kind: 'remind', note }) },
   { names: ['join', 'j'], help: 'slashJoin', read: parseJoin },
   { names: ['leave', 'part'], help: 'slashLeave', needsRoom: true, read: (rest) => withoutArguments(rest, { kind: 'leave' }) },
   { names: ['invite'], help: 'slashInvite', needsRoom: true, nameWords: MAX_NAMES, read: parseInvite },
@@ -132,6 +137,9 @@ export const SLASH_COMMANDS = [
 ] as const satisfies readonly SlashCommand[];
 
 type KnownCommand = (typeof SLASH_COMMANDS)[number];
+
+export const isAvailable = ({ feature }: SlashCommand, rules: number): boolean =>
+  feature === undefined || supports({ rules }, feature);
 
 /** Why a command cannot run. Its text stays in the field. */
 export type CommandError =
@@ -163,11 +171,12 @@ export function personWordsIn(text: string): readonly string[] {
 export function readSlashCommand(
   text: string,
   conversation: string,
-  known: KnownNames = emptyState,
+  known: KnownNames & { readonly rules?: number } = emptyState,
 ): Effect | CommandError | AmbiguousName | null {
   const [start, slashes, name = ''] = COMMAND_START.exec(text) ?? [];
   if (start === undefined) return null;
-  const command = commandNamed(name);
+  const named = commandNamed(name);
+  const command = named !== undefined && isAvailable(named, known.rules ?? 0) ? named : undefined;
 
   if (slashes === '//') {
     if (command === undefined) return null;

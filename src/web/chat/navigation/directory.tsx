@@ -78,7 +78,7 @@ export function Directory({ kind, state, session, onClose }: DirectoryProps): JS
 function personEntries(state: ChatState, query: string, onOpen: () => void): readonly JSX.Element[] {
   // Someone who is online is listed even if their profile is not loaded.
   const known = new Map([...state.online].map(([key, name]) => [key, { name, displayName: '' }]));
-  for (const [key, person] of state.people) known.set(key, person);
+  for (const [key, person] of state.people) if (person.isBuiltIn !== true) known.set(key, person);
   known.delete(keyOf(state.account?.name ?? ''));
 
   // People who are online come first, and deactivated accounts last.

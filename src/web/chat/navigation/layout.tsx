@@ -9,11 +9,13 @@ import { PendingAppPassword } from '../account/account-settings.tsx';
 import { SettingsDialog } from '../account/settings-dialog.tsx';
 import { Portrait } from '../files/files.tsx';
 import { say } from '../i18n/say.ts';
+import { LaterView } from '../later/later-view.tsx';
 import { ConversationView } from '../messages/conversation-view.tsx';
 import { NewGroupView } from '../messages/new-group-view.tsx';
 import { unreadTotals, type ChatState, type UnreadTotals } from '../model/chat-state.ts';
 import {
   ACTIVITY,
+  LATER,
   keyOf,
   lineAddress,
   listedConversations,
@@ -22,6 +24,7 @@ import {
   type Route,
   isRoom,
 } from '../model/conversation.ts';
+import { supports } from '../model/features.ts';
 import { conversationName } from '../model/names.ts';
 import { NOTHING_VISIBLE, type VisibleRange } from '../model/reading.ts';
 import { nextStatusEnd, withoutEndedStatuses } from '../model/schedules.ts';
@@ -65,7 +68,8 @@ export function Layout({ tab, state }: LayoutProps): JSX.Element {
   const { name: openName, key: viewKey } = useOpenConversation(route, session);
   useUnreportedMoves(openName, session, drafts);
   const showsActivity = route === ACTIVITY;
-  const showsList = isListRoute(route);
+  const showsLater = route === LATER && supports(state, 'later');
+  const showsList = isListRoute(route) || (route === LATER && !showsLater);
   const search = useSearch(route, showsList);
   // The text to show while a link with only a message ID is resolved; null for any other route. The link
   // waits during a search, because its conversation would take the focus.
@@ -93,13 +97,20 @@ export function Layout({ tab, state }: LayoutProps): JSX.Element {
   );
 
   const shownConversation = onScreen === null ? null : conversationName(state, onScreen);
+  const listTitle = say(showsLater ? 'later' : 'activity');
   useUnreadBadge(
     unreadTotals(state),
-    tabTitle(state, showsActivity && !search.isShown ? say('activity') : shownConversation),
+    tabTitle(state, (showsActivity || showsLater) && !search.isShown ? listTitle : shownConversation),
   );
 
   const renderMainPanel = (): JSX.Element => {
     if (showsActivity) return <ActivityView state={state} session={session} />;
+    if (showsLater)
+      return (
+        <NamesContext.Provider value={names}>
+          <LaterView state={state} session={session} />
+        </NamesContext.Provider>
+      );
 
     if (route.newGroup !== undefined)
       return (
@@ -159,6 +170,7 @@ export function Layout({ tab, state }: LayoutProps): JSX.Element {
         open={onScreen}
         showsList={showsList && !search.isShown}
         showsActivity={showsActivity && !search.isShown}
+        showsLater={showsLater && !search.isShown}
         drafts={drafts}
         query={search.query}
         onSearch={search.show}
@@ -204,6 +216,7 @@ export function Layout({ tab, state }: LayoutProps): JSX.Element {
 /** Whether a route leads to the list of conversations, because it names nothing else. */
 const isListRoute = (route: Route): boolean =>
   route !== ACTIVITY &&
+  route !== LATER &&
   route.conversation === null &&
   route.line === null &&
   route.displayName === undefined &&

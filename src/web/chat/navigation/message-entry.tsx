@@ -12,7 +12,7 @@ interface MessageEntryProps {
   /** The formatted time of the message. */
   readonly time: string;
   readonly class: string;
-  readonly onOpen: (event: MouseEvent) => void;
+  readonly onOpen?: (event: MouseEvent) => void;
   readonly children: ComponentChildren;
 }
 

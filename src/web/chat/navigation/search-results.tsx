@@ -14,6 +14,7 @@ import { useEmojiCodes } from '../composer/emoji.tsx';
 import { formatDateTime } from '../i18n/dates.ts';
 import { say } from '../i18n/say.ts';
 import { useWholeTexts } from '../messages/whole-texts.ts';
+import { localText } from '../model/built-in-messages.ts';
 import type { ChatState } from '../model/chat-state.ts';
 import { isRoom, keyOf } from '../model/conversation.ts';
 import { plainTextWithNames } from '../model/mentions.ts';
@@ -173,7 +174,10 @@ export function SearchResults(props: SearchResultsProps): JSX.Element {
                 onOpen={onOpenMessage}
               >
                 <span class="preview" dir="auto">
-                  <HighlightedText text={plainTextWithNames(textWithEmoji(line), shown)} query={query} />
+                  <HighlightedText
+                    text={plainTextWithNames(localText(state, { ...line, text: textWithEmoji(line) }), shown)}
+                    query={query}
+                  />
                 </span>
               </MessageEntry>
             </li>

@@ -3,6 +3,7 @@
 import type { JSX } from 'preact';
 import { shortTime } from '../i18n/dates.ts';
 import { say } from '../i18n/say.ts';
+import { localText } from '../model/built-in-messages.ts';
 import type { ChatState } from '../model/chat-state.ts';
 import {
   conversationAddress,
@@ -86,6 +87,7 @@ interface PersonLinkProps extends RoomLinkProps {
   readonly letters: string;
   readonly isOnline: boolean;
   readonly people: ChatState['people'];
+  readonly rooms: ChatState['rooms'];
 }
 
 /** A person in the list, with a preview of the last message. */
@@ -96,12 +98,17 @@ export const PersonLink = memo(
     letters,
     isOnline,
     people,
+    rooms,
     isOpen,
     hasDraft,
     unsent,
   }: PersonLinkProps): JSX.Element => {
     const { name } = conversation;
-    const preview = previewOf(conversation, (account) => shownName(people, account));
+    const preview = previewOf(
+      conversation,
+      (account) => shownName(people, account),
+      (line) => localText({ people, rooms }, line),
+    );
     const time = lastMessageTime(conversation);
 
     return (

@@ -14,6 +14,7 @@ import { SsoReminder } from '../account/single-sign-on.tsx';
 import { AdministrationDialog } from '../administration/administration-dialog.tsx';
 import { useSpaceWarning } from '../administration/near-limits.tsx';
 import { say } from '../i18n/say.ts';
+import { LaterEntry } from '../later/later-view.tsx';
 import type { ChatState } from '../model/chat-state.ts';
 import {
   currentName,
@@ -79,6 +80,7 @@ interface SidebarProps {
   /** Whether nothing is open in the main panel. */
   readonly showsList: boolean;
   readonly showsActivity: boolean;
+  readonly showsLater: boolean;
   readonly drafts: Drafts;
   /** The text of the search field. */
   readonly query: string;
@@ -89,7 +91,7 @@ interface SidebarProps {
 
 /** The list of conversations, with the search. On a wide screen, new messages do not move the rooms. */
 export function Sidebar(props: SidebarProps): JSX.Element {
-  const { state, tab, open, showsActivity, query, onSearch, onAccount } = props;
+  const { state, tab, open, showsActivity, showsLater, query, onSearch, onAccount } = props;
   const me = state.account?.name ?? '';
   const visited = useVisited(open);
 
@@ -108,7 +110,7 @@ export function Sidebar(props: SidebarProps): JSX.Element {
 
   const searchField = useRef<HTMLInputElement>(null);
   useLayoutEffect(() => {
-    if (open === null && !showsActivity && hasKeyboard()) searchField.current?.focus();
+    if (open === null && !showsActivity && !showsLater && hasKeyboard()) searchField.current?.focus();
   }, []);
 
   // The administration dialog closes if the user loses that role.
@@ -164,6 +166,7 @@ export function Sidebar(props: SidebarProps): JSX.Element {
           </div>
           <div class="above">
             <ActivityEntry state={state} isOpen={showsActivity} />
+            {supports(state, 'later') && <LaterEntry items={state.later} isOpen={showsLater} />}
             {isAdministrator(listedState) && (
               <button class="entry room" type="button" onClick={() => setDialog('administration')}>
                 <span class="sign">
@@ -337,6 +340,7 @@ function ConversationSections(props: ConversationSectionsProps): JSX.Element {
             letters={groupInitials(named, name)}
             isOnline={current.online.has(keyOf(name))}
             people={current.people}
+            rooms={current.rooms}
           />
         ) : (
           <RoomLink

@@ -10,6 +10,7 @@ import { firstGraphemes } from '../../../chat/text/letters.ts';
 import { roomEventIn } from '../../../chat/text/room-events.ts';
 import type { ConversationLine } from '../../../client/server-line.ts';
 import { say } from '../i18n/say.ts';
+import { localText } from '../model/built-in-messages.ts';
 import type { ChatState } from '../model/chat-state.ts';
 import {
   isDirectOrGroup,
@@ -168,9 +169,9 @@ function deservesNotice(state: ChatState, line: ConversationLine, view: OpenView
   return !wasReadElsewhere && isWanted(state, line);
 }
 
-function fullSentence({ people }: ChatState, line: ConversationLine): Sentence {
-  const shown = (name: string): string => shownName(people, name);
-  const text = firstGraphemes(plainTextWithNames(line.text, shown), MAX_CHARACTERS);
+function fullSentence(state: ChatState, line: ConversationLine): Sentence {
+  const shown = (name: string): string => shownName(state.people, name);
+  const text = firstGraphemes(plainTextWithNames(localText(state, line), shown), MAX_CHARACTERS);
   const key = line.isComment === true ? 'someoneReplied' : 'someoneSaid';
   return { text: say(key, { name: shown(line.from), text }), quotes: line };
 }

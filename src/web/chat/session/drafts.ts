@@ -86,6 +86,13 @@ export class Drafts {
     this.#write(conversation, this.#heldPrefix(conversation) + text);
   }
 
+  /** Empties a draft whose text the cluster has stored, unless the user has changed it meanwhile. */
+  clearIfUnchanged(conversation: string, text: string): void {
+    if (this.of(conversation).trimEnd() !== text.trimEnd()) return;
+    this.save(conversation, '');
+    this.revision.change((times) => times + 1);
+  }
+
   /**
    * Holds a text until it can be sent. It is stored in front of the draft, so that a reload puts it
    * back into the composer.

@@ -18,7 +18,8 @@ export async function findPeople(session: ChatSession, typed: string): Promise<r
   if (supports(session.state.value, 'profiles')) {
     await session.people.find(searchText);
     // Searching the cached profiles also matches names that were typed without accents.
-    return findNames([...session.state.value.people.values()], searchText, MAX_NAMES);
+    const people = [...session.state.value.people.values()].filter((it) => it.isBuiltIn !== true);
+    return findNames(people, searchText, MAX_NAMES);
   }
 
   // An older cluster has only account names, which it finds by a regular expression. `(?i)` ignores case.

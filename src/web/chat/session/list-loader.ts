@@ -2,6 +2,7 @@
 
 import type { ClientReply } from '../../../client/client-types.ts';
 import { fieldReader, readChat, readRoom } from '../../../client/rooms.ts';
+import { mayBeBuiltIn } from '../model/built-in-messages.ts';
 import { withBlocked, withChats, withRooms, type ChatState } from '../model/chat-state.ts';
 import {
   isDirectOrGroup,
@@ -276,6 +277,12 @@ export class ListLoader {
         this.#history.loadOlder(name, older === 'unknown' ? PREVIEW_LINES : MAX_LINES),
       );
     }
+
+    // The first pages of a large chat's profiles may lack the built-in account.
+    const lastLines = previewedConversations(this.#state.value).flatMap(
+      ({ pages }) => pages.at(-1)?.lines.at(-1) ?? [],
+    );
+    void this.#people.ensure(lastLines.filter(mayBeBuiltIn).map(({ from }) => from));
   }
 
   #set(change: Partial<ChatState>): void {

@@ -4,10 +4,12 @@
  */
 
 import { createContext } from 'preact';
+import type { ConversationLine } from '../../../client/server-line.ts';
+import { localText } from '../model/built-in-messages.ts';
 import type { ChatState } from '../model/chat-state.ts';
 import { keyOf } from '../model/conversation.ts';
 import { roomTitle, shownName, type Mentionable } from '../model/names.ts';
-import { accountLabel } from '../model/roles.ts';
+import { isBuiltIn, accountLabel } from '../model/roles.ts';
 import { roomLinker, type RoomLinker } from '../model/room-links.ts';
 import { pauseText } from '../model/schedules.ts';
 
@@ -19,6 +21,9 @@ export interface Names {
   readonly shown: (name: string) => string;
   readonly isPerson: (name: string) => boolean;
   readonly isBot: (name: string) => boolean;
+  readonly isBuiltIn: (name: string) => boolean;
+  /** A line's text, which is translated if the built-in account has sent it. */
+  readonly localText: (line: ConversationLine) => string;
   /** "Deactivated" or "Administrator"; empty for other accounts. */
   readonly label: (name: string) => string;
   /** The text that says that an account has paused its notifications; empty if it has not. */
@@ -40,6 +45,8 @@ export const namesOf = ({ account, people, online, conversations, rooms }: ChatS
   shown: (name) => shownName(people, name),
   isPerson: (name) => people.has(keyOf(name)) || online.has(keyOf(name)) || conversations.has(keyOf(name)),
   isBot: (name) => people.get(keyOf(name))?.isBot === true,
+  isBuiltIn: (name) => isBuiltIn(people, name),
+  localText: (line) => localText({ people, rooms }, line),
   label: (name) => accountLabel(people.get(keyOf(name))),
   pause: (name) => pauseText(people.get(keyOf(name))),
   isRoom: (name) => rooms.has(keyOf(name)),
@@ -56,6 +63,8 @@ export const NamesContext = createContext<Names>({
   shown: (name) => name,
   isPerson: () => false,
   isBot: () => false,
+  isBuiltIn: () => false,
+  localText: ({ text }) => text,
   label: () => '',
   pause: () => '',
   isRoom: () => false,

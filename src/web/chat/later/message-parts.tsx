@@ -1,0 +1,53 @@
+/* What Later adds to the messages of a conversation. */
+
+import type { JSX } from 'preact';
+import { useContext } from 'preact/hooks';
+import { builtInMessageIn } from '../../../chat/text/later.ts';
+import type { ConversationLine } from '../../../client/server-line.ts';
+import { say } from '../i18n/say.ts';
+import { MessageActionsContext } from '../messages/message-actions.ts';
+import { RawText, Text } from '../messages/text.tsx';
+import { LATER_ADDRESS, lineAddress } from '../model/conversation.ts';
+import { Icon } from '../ui/elements.tsx';
+import { NamesContext } from '../ui/names-context.ts';
+
+export const LaterLink = (): JSX.Element => <a href={LATER_ADDRESS}>{say('openLater')}</a>;
+
+/** Marks a message that is in Later. */
+export function SavedMark({ id }: { readonly id: number }): JSX.Element | null {
+  if (!useContext(MessageActionsContext).savedIds.has(id)) return null;
+  return (
+    <span class="edited saved-mark" role="img" title={say('savedForLater')}>
+      <Icon name="bookmark" />
+    </span>
+  );
+}
+
+/** A message of the built-in account, with links to what it is about. */
+export function BuiltInText({ line }: { readonly line: ConversationLine }): JSX.Element {
+  const text = useContext(NamesContext).localText(line);
+  const parsed = builtInMessageIn(line.text);
+  const isReminder = parsed?.kind === 'reminder';
+
+  // The user's note may have markup, but the display name of a recipient must stay text.
+  return (
+    <>
+      {isReminder ? <Text text={text} /> : <RawText text={text} />}
+      <p class="actions">
+        {isReminder && parsed.message > 0 && (
+          <a href={lineAddress('', parsed.message)}>{say('showMessage')}</a>
+        )}
+        <LaterLink />
+      </p>
+    </>
+  );
+}
+
+/** Replaces the composer in the conversation with the built-in account. */
+export const BuiltInNotice = (): JSX.Element => (
+  <div class="read-only soft">
+    <p>
+      {say('builtInHelp')} <LaterLink />
+    </p>
+  </div>
+);

@@ -1,0 +1,124 @@
+/* What Later adds to a composer: _Send later_, `/remind`, and the note about scheduled posts. */
+
+import type { ComponentChildren } from 'preact';
+import { useEffect, useState } from 'preact/hooks';
+import { escapeText } from '../../../chat/text/visible-text.ts';
+import { expiryText } from '../account/schedules.tsx';
+import type { ComposerProps } from '../composer/composer.tsx';
+import { say } from '../i18n/say.ts';
+import { isTo } from '../model/chat-state.ts';
+import { supports } from '../model/features.ts';
+import type { When } from '../model/later.ts';
+import { conversationName } from '../model/names.ts';
+import type { Wait } from '../session/waits.ts';
+import { useDebouncedEffect } from '../ui/async-effect.ts';
+import { IconButton } from '../ui/elements.tsx';
+import { LaterLink } from './message-parts.tsx';
+import { ReminderDialog, TimerDialog } from './timer-dialog.tsx';
+
+const CONFIRMATION_MS = 8_000;
+
+interface SendLaterProps extends ComposerProps {
+  readonly text: string;
+  readonly onText: (text: string) => void;
+  /** Set while the text has emoji codes that wait for their list. */
+  readonly emojiList: Wait;
+}
+
+interface SendLater {
+  readonly button: ComponentChildren;
+  /** The lines above the field. */
+  readonly hints: ComponentChildren;
+  /** It has a form, so it must be rendered outside of the composer's. */
+  readonly dialog: ComponentChildren;
+  readonly remind: (note: string) => void;
+}
+
+type OpenDialog =
+  | { readonly kind: 'post'; readonly choice: When['choice'] }
+  | { readonly kind: 'reminder'; readonly note: string };
+
+export function useSendLater(props: SendLaterProps): SendLater {
+  const { conversation, draftKey, session, drafts, text, onText } = props;
+  const state = session.state.value;
+  const [open, setOpen] = useState<OpenDialog | null>(null);
+  const [hasSetReminder, setHasSetReminder] = useState(false);
+  useDebouncedEffect([hasSetReminder], CONFIRMATION_MS, async () => setHasSetReminder(false));
+
+  const isInThread = props.panel === 'thread';
+  const isOffered = supports(state, 'later') && props.editing === null && props.isNew !== true;
+  const isPossible = !isInThread && props.replyId === 0 && props.files?.hasFiles !== true;
+  const [explains, setExplains] = useState(false);
+  useEffect(() => setExplains(false), [isPossible, text === '']);
+
+  const start = async (): Promise<void> => {
+    if (!isPossible) return setExplains(true);
+    await props.emojiList;
+    setOpen({ kind: 'post', choice: 'tomorrowAt' });
+  };
+  const repeatNote = (note: string): void => {
+    onText(note);
+    setOpen({ kind: 'post', choice: 'repeatWeekly' });
+  };
+
+  const onStored = (): void => {
+    drafts.clearIfUnchanged(draftKey, text);
+    setHasSetReminder(open?.kind === 'reminder');
+  };
+  const common = { session, onStored, onClose: () => setOpen(null) };
+
+  const renderDialog = (): ComponentChildren => {
+    if (open === null) return null;
+    if (open.kind === 'reminder')
+      return (
+        <ReminderDialog
+          {...common}
+          note={open.note}
+          onRepeat={isOffered && isPossible ? repeatNote : undefined}
+        />
+      );
+
+    return (
+      <TimerDialog
+        {...common}
+        {...open}
+        title={say('sendLaterTo', { name: conversationName(state, conversation) })}
+        text={text}
+        needsText
+        onText={onText}
+        commandFor={(when, words) => `schedule|${conversation}|${when}|${escapeText(words)}`}
+      />
+    );
+  };
+
+  const posts = state.later.filter(
+    (it) => it.status === 'waiting' && !it.isGone && isTo(it, conversation, state),
+  );
+  const [next] = posts.map(({ due }) => due).sort();
+  const hints = (
+    <>
+      {next !== undefined && !isInThread && (
+        <p class="hint">
+          {say('scheduledHere', { n: posts.length, time: expiryText(next) })} <LaterLink />
+        </p>
+      )}
+      {hasSetReminder && (
+        <p class="hint">
+          {say('reminderIsSet')} <LaterLink />
+        </p>
+      )}
+      {explains && (
+        <p class="hint" role="alert">
+          {say('cannotSchedule')}
+        </p>
+      )}
+    </>
+  );
+
+  return {
+    button: isOffered && <IconButton icon="clock" label={say('sendLater')} onClick={() => void start()} />,
+    hints,
+    dialog: renderDialog(),
+    remind: (note) => setOpen({ kind: 'reminder', note }),
+  };
+}

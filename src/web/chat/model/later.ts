@@ -1,0 +1,126 @@
+/* Later is the user's list of saved messages, reminders and scheduled posts. A timer is one of the last two. */
+
+import { MAX_NOTE_BYTES, WEEKDAYS, formatRepeat, type Repeat } from '../../../chat/text/later.ts';
+import { escapeText } from '../../../chat/text/visible-text.ts';
+import type { LaterItem } from '../../../client/later.ts';
+import type { ConversationLine } from '../../../client/server-line.ts';
+import type { ChatState } from './chat-state.ts';
+import { isRoom, isText, keyOf } from './conversation.ts';
+import { isMemberOf } from './membership.ts';
+import { readSlashCommand } from './slash-commands.ts';
+import { bytesLeftAfter } from './text-limit.ts';
+import { afterMinutes, browserZone, fieldValueOf, nextMondayAt, tomorrowAt } from './times.ts';
+
+export const needsAttention = ({ status, failure }: LaterItem): boolean =>
+  failure !== null || (status !== 'waiting' && status !== 'saved');
+
+/** The translation keys of the list's headings, in their order. */
+const HEADINGS = {
+  attention: 'needsAttention',
+  reminder: 'reminders',
+  post: 'scheduledMessages',
+  saved: 'savedForLater',
+} as const;
+type Heading = (typeof HEADINGS)[keyof typeof HEADINGS];
+
+/** Groups the items under their headings. The next timer comes first, and so does the last saved message. */
+export function groupLater(
+  items: readonly LaterItem[],
+): readonly (readonly [Heading, readonly LaterItem[]])[] {
+  const sorted = items.toSorted((a, b) => a.due.localeCompare(b.due) || b.number - a.number);
+  return Object.entries(HEADINGS).flatMap(([kind, heading]) => {
+    const group = sorted.filter((it) => (needsAttention(it) ? 'attention' : it.kind) === kind);
+    return group.length === 0 ? [] : [[heading, group] as const];
+  });
+}
+
+/** Returns a saved message as it is now. It is loaded as a quote, which the session keeps current. */
+export function savedLine(
+  { quoted, rooms, blocked, isLoaded }: ChatState,
+  id: number,
+): ConversationLine | 'loading' | 'hidden' {
+  const line = quoted.get(id);
+  if (line === undefined || !isLoaded) return 'loading';
+  if (line === null || !isText(line)) return 'hidden';
+  if (!isRoom(line.conversation)) return line;
+
+  // A quote may be from an open room that the user has left, whose edits and deletions are not pushed.
+  return isMemberOf(rooms.get(keyOf(line.conversation))) && !blocked.has(keyOf(line.from)) ? line : 'hidden';
+}
+
+export const changeCommand = (item: LaterItem, when: string, text = item.text): string =>
+  `later-change|${item.number}|${when}|${escapeText(text)}`;
+
+/** The changes of a timer that need no dialog, each with its label and the time to send. */
+export function quickChanges(
+  item: LaterItem,
+  nowMs: number,
+): readonly (readonly [label: 'resume' | 'dismiss' | 'tryAgain' | 'sendNow', when: string])[] {
+  const { kind, status, due, repeat, isGone } = item;
+  if (isGone) return [];
+
+  // Sending a repeat now would end it. Storing it again resumes it, and clears its failure.
+  if (repeat !== null)
+    return needsAttention(item) ? [[status === 'waiting' ? 'dismiss' : 'resume', formatRepeat(repeat)]] : [];
+
+  if (status === 'failed') return [['tryAgain', 'now']];
+  if (kind !== 'post') return [];
+
+  const sendNow = ['sendNow', 'now'] as const;
+  return status === 'paused' && Date.parse(due) > nowMs ? [['resume', due], sendNow] : [sendNow];
+}
+
+/** The suggested times, by translation key. */
+export const PRESETS = {
+  in20Minutes: afterMinutes(20),
+  in1Hour: afterMinutes(60),
+  tomorrowAt: tomorrowAt(9),
+  mondayAt: nextMondayAt(9),
+} as const;
+
+/** The fields in which the user chooses a time. */
+export interface When {
+  readonly choice: keyof typeof PRESETS | 'customTime' | 'repeatWeekly';
+  /** The value of a `datetime-local` field. */
+  readonly custom: string;
+  readonly repeat: Repeat;
+}
+
+/** Fills the fields from an item, or with the defaults. A stored repeat keeps its time zone. */
+export const initialWhen = (choice: When['choice'], item?: LaterItem): When => ({
+  choice,
+  custom: fieldValueOf(item?.due ? new Date(item.due) : PRESETS.tomorrowAt(new Date())),
+  repeat: item?.repeat ?? { days: WEEKDAYS.slice(0, 5), time: '09:00', zone: browserZone() },
+});
+
+/** Returns the chosen time as the protocol writes it; null if a field is incomplete. */
+export function formatWhen(
+  { choice, custom, repeat }: When,
+  item?: LaterItem,
+  now = new Date(),
+): string | null {
+  if (choice === 'repeatWeekly')
+    return repeat.days.length > 0 && repeat.time !== '' ? formatRepeat(repeat) : null;
+  if (choice !== 'customTime') return PRESETS[choice](now).toISOString();
+
+  // The field has no seconds. Another time would restart the timer, even of a reminder that has been sent.
+  if (item?.due && custom === fieldValueOf(new Date(item.due))) return item.due;
+  return Number.isNaN(Date.parse(custom)) ? null : new Date(custom).toISOString();
+}
+
+/**
+ * Returns the message that a typed text posts, as with `/shrug`; null if it is any other command.
+ * @param stored the text before an edit. If that merely looks like a command, so does the new one.
+ */
+export function postedText(state: ChatState, typed: string, stored = ''): string | null {
+  const read = (text: string): string | null => {
+    const command = readSlashCommand(text, '', state);
+    if (command === null) return text;
+    return command.kind === 'post' ? command.text : null;
+  };
+  return read(stored) === stored ? read(typed) : typed;
+}
+
+/** By how many bytes the text of a timer is too long; at most 0 if it fits. */
+export const excessBytes = (kind: LaterItem['kind'], text: string): number =>
+  kind === 'post' ? -bytesLeftAfter(text, false) : new TextEncoder().encode(text).length - MAX_NOTE_BYTES;
