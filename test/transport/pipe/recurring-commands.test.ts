@@ -6,6 +6,7 @@
 import { describe, expect, it } from 'vitest';
 import { nodeId } from '../../../src/base/ordered-log.ts';
 import { RecurringCommands } from '../../../src/transport/pipe/recurring-commands.ts';
+import { VERSION_WITH } from '../../../src/chat/version-table.ts';
 
 const SECOND_MS = 1_000;
 const MINUTE_MS = 60 * SECOND_MS;
@@ -18,7 +19,8 @@ class FakeNode {
   nowMs = 0;
   leader = nodeId('n1');
   logAnswer: 'accepted' | 'refused' = 'accepted';
-  readonly conversations = { hasDepartures: false, needsTrimming: false };
+  dueTimers: readonly object[] = [];
+  readonly conversations = { hasDepartures: false, needsTrimming: false, dueTimers: () => this.dueTimers };
   readonly people = {
     provider: null as object | null,
     hasExpiredSsoLogins: false,
@@ -33,7 +35,11 @@ class FakeNode {
     const context = {
       node: nodeId('n1'),
       log: { leader: () => this.leader },
-      views: { conversations: () => this.conversations, people: () => this.people },
+      views: {
+        rulesVersion: VERSION_WITH.later,
+        conversations: () => this.conversations,
+        people: () => this.people,
+      },
       clock: { nowMs: () => this.nowMs, wallTimeMs: () => this.nowMs },
     };
     this.scheduler = new RecurringCommands({
@@ -175,5 +181,22 @@ describe('expire-logins', () => {
     node.people.access.loginDays = 1;
     const isSubmittedAfter = (ms: number) => node.submitsAfter(ms, 'every-second').includes('expire-logins');
     expect([HOUR_MS - 1, 9 * SECOND_MS, SECOND_MS].map(isSubmittedAfter)).toEqual([false, false, true]);
+  });
+});
+
+describe('fire', () => {
+  it('is submitted for each due timer, and again only after the outcome or five seconds', () => {
+    const node = new FakeNode();
+    node.scheduler.startIntervals();
+    expect(node.submitsAfter(0, 'every-second')).toEqual([]);
+
+    node.dueTimers = [1, 2].map((number) => ({ account: 1, number, dueMs: 1, repeat: '' }));
+    const batch = ['clock', 'fire', 'fire'];
+    expect(node.submitsAfter(SECOND_MS, 'every-second')).toEqual(batch);
+    expect(node.submitsAfter(4 * SECOND_MS, 'every-second')).toEqual([]);
+    expect(node.submitsAfter(SECOND_MS, 'every-second')).toEqual(batch);
+
+    node.finishSubmission();
+    expect(node.submitsAfter(SECOND_MS, 'every-second')).toEqual(batch);
   });
 });

@@ -22,7 +22,9 @@ export function parseWhen(typed: string): When | Fault {
   const repeat = parseRepeat(typed);
   if (repeat !== null) return { kind: 'repeat', repeat: formatRepeat(repeat) };
 
-  const dueMs = parseUtcTime(typed);
+  // The day is checked by itself, because February 31 with a time would become a day in March.
+  const [day = ''] = typed.split(/t/i, 1);
+  const dueMs = parseUtcTime(day) === null ? null : parseUtcTime(typed);
   if (dueMs !== null) return { kind: 'once', dueMs: Math.max(dueMs, NO_TIME + 1) };
   return fault(
     `"${quoteInput(typed)}" is neither a time like 2027-03-01T09:00Z nor a repeat like mon,thu 09:00 Europe/Berlin`,

@@ -50,12 +50,17 @@ export class Caller {
 /** A chat with email, push and single sign-on, whose time a test moves. ann has a password and an address. */
 export class GuardedChat {
   readonly events: string[] = [];
+  /** How far the wall clocks of all nodes are ahead. */
+  clockErrorMs = 0;
   readonly #chat: AdministeredChat;
   #passedMs = 0;
   #clients = 0;
 
   constructor(version = NEXT) {
-    const clock = { nowMs: () => this.#passedMs, wallTimeMs: () => START_MS + this.#passedMs };
+    const clock = {
+      nowMs: () => this.#passedMs,
+      wallTimeMs: () => START_MS + this.#passedMs + this.clockErrorMs,
+    };
     // A ticket is the user's name at the provider. With the code `old`, its first minute is over.
     const verifyLoginTicket = (name: string, code: string, extraMs = 0) =>
       code === 'old' && extraMs === 0

@@ -1,0 +1,215 @@
+import fc from 'fast-check';
+import { describe, expect, it } from 'vitest';
+import { DAY_MS, HOUR_MS } from '../../../../src/base/units.ts';
+import { withoutYielding } from '../../../../src/base/work.ts';
+import { MAX_LATER_ITEMS } from '../../../../src/chat/commands/later/store-item.ts';
+import { builtInMessageIn, builtInText } from '../../../../src/chat/text/later.ts';
+import { exportPage } from '../../../../src/transport/http/admin/person-export.ts';
+import { ANN } from '../access/guarded-chat.ts';
+import { DAILY, LaterChat, NINE, TEN, rowsOf } from './later-chat.ts';
+
+function chatWithReminder(): LaterChat {
+  const chat = new LaterChat();
+  chat.ann.must(`remind|${NINE}||call Bob`);
+  return chat;
+}
+
+describe('a saved message', () => {
+  it('is listed once, without its text, and can be removed after access has ended', () => {
+    const chat = new LaterChat();
+    const message = chat.write('a secret');
+    chat.ann.must(`save|${message}`, `save|${message}`);
+    chat.bob.must('remove|#ops|ann');
+
+    expect(rowsOf(chat.ann, 'later')).toEqual([`1|kind=saved;status=saved;message=${message}|`]);
+    for (const line of [`show|${message}`, `save|${message}`, `remind|${NINE}|${message}|`])
+      expect(chat.ann.ask(line)).toBe('no-message');
+    chat.ann.must('later-drop|1');
+  });
+
+  it('becomes a reminder and a saved message again, as one item', () => {
+    const chat = new LaterChat();
+    const message = chat.write('hello');
+    chat.ann.must(`save|${message}`, `remind|${NINE}|${message}|`);
+    expect(chat.items()).toMatchObject([{ number: 1, kind: 'reminder', message }]);
+
+    chat.ann.must('later-change|1||');
+    chat.waitWithUpkeep(HOUR_MS);
+    expect(chat.items()).toMatchObject([{ number: 1, kind: 'saved', due: '' }]);
+  });
+});
+
+describe('a reminder', () => {
+  it('arrives as an unread direct message that quotes nothing, however late', () => {
+    const chat = new LaterChat();
+    const message = chat.write('a secret');
+    chat.ann.must(`remind|${NINE}|${message}|reply`);
+
+    chat.waitWithUpkeep(9 * DAY_MS);
+
+    expect(chat.textsBy('RemindServ')).toEqual([`Reminder about message ${message}: reply`]);
+    expect(chat.chatOf('RemindServ')?.unread).toBe(1);
+    expect(chat.items()).toMatchObject([{ status: 'reminded' }]);
+  });
+
+  it('comes once more after a snooze, but not after a new note', () => {
+    const chat = chatWithReminder();
+    chat.waitWithUpkeep(HOUR_MS);
+    chat.ann.must(`later-change|1|${NINE}|edited`);
+    chat.waitWithUpkeep(1_000);
+    chat.ann.must(`later-change|1|${TEN}|snoozed`);
+    chat.waitWithUpkeep(HOUR_MS);
+    chat.waitWithUpkeep(HOUR_MS);
+
+    expect(chat.textsBy('RemindServ')).toEqual(['Reminder: call Bob', 'Reminder: snoozed']);
+  });
+
+  it('fails visibly if its owner has blocked the built-in account', () => {
+    const chat = chatWithReminder();
+    chat.ann.must('block|RemindServ');
+    chat.waitWithUpkeep(HOUR_MS);
+    expect(chat.items()).toMatchObject([
+      { status: 'failed', failure: { reason: 'blocked' }, text: 'call Bob' },
+    ]);
+  });
+
+  it("is not stopped by another user's unread reminders", () => {
+    const chat = new LaterChat();
+    chat.submit({
+      kind: 'limit-chat',
+      accounts: null,
+      mailboxMessages: null,
+      memoryMB: null,
+      storedMessages: 200,
+    });
+    chat.bob.must(...Array.from({ length: 60 }, () => `remind|${NINE}||flood`));
+    chat.ann.must(`remind|${TEN}||call Bob`);
+
+    chat.waitWithUpkeep(2 * HOUR_MS);
+
+    expect(chat.items(chat.bob).at(-1)?.failure?.reason).toBe('full');
+    expect(chat.items()).toMatchObject([{ status: 'reminded' }]);
+  });
+
+  it.each([
+    ['without a message or a note', `remind|${NINE}||`, 'needs-text'],
+    ['with a note in place of the message', `remind|${NINE}|call Bob`, 'invalid'],
+    ['with a long note', `remind|${NINE}||${'ü'.repeat(501)}`, 'note-too-long'],
+    ['with a repeat', `remind|${DAILY}||a`, 'only-posts-repeat'],
+  ])('is refused %s', (_, line, reason) => {
+    expect(new LaterChat().ann.ask(line)).toBe(reason);
+  });
+
+  it('can be parsed from its message, whatever its note is', () => {
+    const notes = fc.oneof(fc.string({ unit: 'binary' }), fc.constant(' about message 7:\nx'));
+    fc.assert(
+      fc.property(fc.nat(3), notes, (message, note) => {
+        const reminder = { kind: 'reminder', message, note } as const;
+        expect(builtInMessageIn(builtInText(reminder))).toEqual(reminder);
+      }),
+    );
+  });
+});
+
+describe('Later', () => {
+  it('is announced to devices on a change, and at login only if it has items', () => {
+    const chat = new LaterChat();
+    const logIn = () => chat.caller().connection.send(`#1|${ANN}`);
+    expect(logIn()).not.toContain('!later|');
+
+    chat.caller('nc').must(ANN, `remind|${NINE}||a`);
+    expect(chat.ann.connection.read()).toContain('!later|');
+    expect(logIn()).toContain('!later|');
+  });
+
+  it('shows a note as one line of text in nc', () => {
+    const chat = new LaterChat();
+    chat.ann.must(`remind|${NINE}||a\\nb`);
+    expect(chat.base.list('ann', 'later')).toEqual([
+      `[item 1, reminder, ${NINE}, waiting] a / b`,
+      '[1 item]',
+    ]);
+  });
+
+  it('refuses a further item at the limit, and drops none', () => {
+    const chat = new LaterChat();
+    for (let count = 0; count < MAX_LATER_ITEMS; count += 1) chat.ann.must(`remind|${NINE}||a`);
+    expect(chat.ann.ask(`save|${chat.write('hello')}`)).toBe('later-full');
+
+    chat.waitWithUpkeep(HOUR_MS);
+    expect(chat.textsBy('RemindServ')).toHaveLength(MAX_LATER_ITEMS);
+  });
+
+  it("is in the user's export, like their sections", () => {
+    const { ann, machine } = chatWithReminder();
+    ann.must('section|#ops|Sales');
+
+    const { records } = withoutYielding(
+      exportPage(machine.people()!.byName('ann')!, machine.conversations()!, [], 0),
+    );
+
+    expect(records).toContainEqual({ kind: 'section', conversation: '#ops', name: 'Sales' });
+    expect(records).toContainEqual({
+      kind: 'later',
+      type: 'reminder',
+      number: 1,
+      status: 'waiting',
+      due: NINE,
+      text: 'call Bob',
+    });
+  });
+
+  it.each(['delete', 'purge'] as const)("is emptied by an operator's %s", (kind) => {
+    const chat = chatWithReminder();
+    chat.operate({ kind, name: 'ann', sinceMs: 0, accounts: 1 });
+    expect(chat.machine.conversations()!.later(1 as never)).toEqual([]);
+  });
+});
+
+describe('the built-in account', () => {
+  it('is created with the first timer, under a free name', () => {
+    const chat = new LaterChat();
+    chat.operate({ kind: 'add', name: 'remindserv', passwordHash: 'hash', forMs: 1e9 });
+    chat.ann.must(`save|${chat.write('hello')}`);
+    expect(chat.machine.counts().accounts).toBe(3);
+
+    chat.ann.must(`remind|${NINE}||a`, `schedule|#ops|${NINE}|b`);
+    expect(rowsOf(chat.ann, 'people|remind')).toEqual([
+      'remindserv|online=no;bot=no|||',
+      'RemindServ2|online=no;bot=yes;builtin=yes|||',
+    ]);
+  });
+
+  it('accepts no messages, invitations or logins', () => {
+    const chat = chatWithReminder();
+    const lines = [
+      '3|X|a',
+      'notice|X|a',
+      `schedule|X|${NINE}|a`,
+      'invite|#ops|X',
+      'add|#ops|X',
+      'talk|ann,X',
+    ];
+    for (const line of lines)
+      expect(chat.bob.ask(line.replace('X', 'RemindServ')), line).toBe('built-in-account');
+    for (const line of ['0|RemindServ123', '0|RemindServ123|secret', '4|RemindServ123', '5|RemindServ123'])
+      expect(chat.attempt(line), line).not.toBe('ok');
+  });
+
+  it.each(['ban', 'delete', 'purge', 'reset', 'grant-admin', 'address'])(
+    "refuses an operator's %s",
+    (kind) => {
+      const fields = {
+        note: '',
+        sinceMs: 0,
+        accounts: 1,
+        passwordHash: 'hash',
+        forMs: 1e9,
+        mail: 'x@example.com',
+      };
+      expect(chatWithReminder().base.operate({ kind, name: 'RemindServ', ...fields } as never)).toBe(
+        'built-in-account',
+      );
+    },
+  );
+});

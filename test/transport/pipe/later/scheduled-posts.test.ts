@@ -1,0 +1,248 @@
+import { describe, expect, it } from 'vitest';
+import { DAY_MS, HOUR_MS, MINUTE_MS } from '../../../../src/base/units.ts';
+import { MAX_SCHEDULED_POSTS } from '../../../../src/chat/commands/later/store-item.ts';
+import { builtInMessageIn } from '../../../../src/chat/text/later.ts';
+import { fireCommands } from '../../../../src/transport/pipe/timers.ts';
+import { ANN } from '../access/guarded-chat.ts';
+import { DAILY, LaterChat, NINE, TEN } from './later-chat.ts';
+
+function chatWithPost(when = NINE, to = '#ops'): LaterChat {
+  const chat = new LaterChat();
+  chat.ann.must(`schedule|${to}|${when}|hello`);
+  return chat;
+}
+
+/** The command that a leader would submit at 09:00. */
+const fireAtNine = ({ machine }: LaterChat) =>
+  fireCommands(machine, { nowMs: () => 0, wallTimeMs: () => Date.parse(NINE) })[0]!;
+
+describe('a scheduled post', () => {
+  it.each(['#ops', 'bob'])("to %s is stored in its author's name when it is due, and hidden before", (to) => {
+    const chat = new LaterChat();
+    chat.bob.connection.read();
+    chat.ann.must(`schedule|${to}|${NINE}|a|b\\nc`);
+
+    chat.waitWithUpkeep(HOUR_MS - 1);
+    expect(chat.items()).toMatchObject([{ kind: 'post', status: 'waiting', to, due: NINE, text: 'a|b\nc' }]);
+    expect([chat.bob.connection.read(), chat.items(chat.bob), chat.textsBy('ann')]).toEqual([[], [], []]);
+    expect(chat.bob.ask('later-drop|1')).toBe('no-later-item');
+
+    chat.waitWithUpkeep(1);
+    expect(chat.textsBy('ann')).toEqual(['a|b\nc']);
+    expect(chat.items()).toEqual([]);
+  });
+
+  it.each([
+    ['#ops', '#ops'],
+    ['bob', 'ann'],
+  ])('to %s reads nothing, and is unread for others', (to, back) => {
+    const chat = chatWithPost(NINE, to);
+    chat.bob.must(`3|${back}|@ann look`, `3|${back}|please`);
+
+    chat.waitWithUpkeep(HOUR_MS);
+
+    expect(chat.chatOf(to)).toMatchObject({ unread: 2, mentions: 1 });
+    expect(chat.chatOf(back, chat.bob)?.unread).toBe(1);
+  });
+
+  it.each([NINE, DAILY])('for %s is stored once if two leaders fire it', (when) => {
+    const chat = chatWithPost(when);
+    const command = fireAtNine(chat);
+    chat.submit(command);
+    chat.submit(command);
+    expect(chat.textsBy('ann')).toEqual(['hello']);
+  });
+
+  it.each([
+    ['later-drop|1', []],
+    [`later-change|1|${TEN}|hello`, []],
+    [`later-change|1|${NINE}|new`, ['new']],
+  ])('obeys %s before the timer, and refuses it afterwards', (line, texts) => {
+    const early = chatWithPost();
+    const command = fireAtNine(early);
+    early.ann.must(line);
+    early.submit(command);
+    expect(early.textsBy('ann')).toEqual(texts);
+
+    const late = chatWithPost();
+    late.submit(command);
+    late.ann.must(`schedule|#ops|${NINE}|another`);
+    expect(late.ann.ask(line)).toBe('no-later-item');
+  });
+
+  it('outlasts the login, follows a renamed room, and keeps its order', () => {
+    const chat = chatWithPost();
+    const texts = [...'abcdefghijk'];
+    chat.ann.must(...texts.map((it) => `schedule|#ops|${NINE}|${it}`));
+    chat.bob.must('room|#ops|name|#work');
+    chat.operate({ kind: 'log-out', name: 'ann' });
+
+    chat.waitWithUpkeep(HOUR_MS);
+    expect(chat.textsBy('ann')).toEqual(['hello', ...texts]);
+  });
+
+  it.each([
+    ['not-a-member', '#ops', ['remove|#ops|ann', 'room|#ops|name|#secret']],
+    ['not-a-member', '#ops', ['remove|#ops|ann', 'leave|#ops']],
+    ['archived', '#ops', ['room|#ops|writes|nobody']],
+    ['read-only', '#ops', ['room|#ops|writes|operators']],
+    ['blocked', 'bob', ['block|ann']],
+    ['no-recipient', 'bob', ['5|bob123', '1|bob|secret']],
+  ])('fails as %s to %s after %j, keeps its text, and stops repeating', (reason, to, linesOfBob) => {
+    const chat = chatWithPost(DAILY, to);
+    chat.bob.must(...linesOfBob);
+
+    chat.waitWithUpkeep(HOUR_MS);
+    chat.waitWithUpkeep(DAY_MS);
+
+    expect(chat.items()).toMatchObject([
+      { status: 'failed', to, failure: { reason, due: NINE }, text: 'hello' },
+    ]);
+    expect(chat.textsBy('RemindServ').map(builtInMessageIn)).toEqual([{ kind: 'failed', to, reason }]);
+    expect(chat.textsBy('ann')).toEqual([]);
+  });
+
+  it('fails while its author is banned, and can be sent afterwards', () => {
+    const chat = chatWithPost();
+    chat.operate({ kind: 'ban', name: 'ann', note: '' });
+    chat.waitWithUpkeep(HOUR_MS);
+    chat.operate({ kind: 'unban', name: 'ann' });
+    chat.waitWithUpkeep(MINUTE_MS);
+
+    chat.ann = chat.caller().must(ANN);
+    expect(chat.items()).toMatchObject([{ status: 'failed', failure: { reason: 'banned' } }]);
+    expect([...chat.textsBy('ann'), ...chat.textsBy('RemindServ')]).toEqual([]);
+
+    chat.ann.must('later-change|1|now|again');
+    chat.waitWithUpkeep(1_000);
+    expect(chat.textsBy('ann')).toEqual(['again']);
+  });
+
+  it.each([
+    [HOUR_MS, ['hello'], []],
+    [HOUR_MS + 1, [], ['missed']],
+  ])('that is %d ms late stores %j', (lateMs, texts, reasons) => {
+    const chat = chatWithPost();
+    chat.waitWithUpkeep(HOUR_MS + lateMs);
+    expect(chat.textsBy('ann')).toEqual(texts);
+    expect(chat.items().map(({ failure }) => failure?.reason)).toEqual(reasons);
+  });
+
+  it('is paused by a restore, which its author learns once, until they resume it', () => {
+    const chat = chatWithPost(DAILY);
+    chat.machine.suspendIntegrations();
+    chat.waitWithUpkeep(1_000);
+    chat.waitWithUpkeep(HOUR_MS);
+    expect(chat.items()).toMatchObject([{ status: 'paused' }]);
+    expect(chat.textsBy('RemindServ').map(builtInMessageIn)).toEqual([{ kind: 'paused', to: '#ops' }]);
+
+    chat.ann.must(`later-change|1|${DAILY}|resumed`);
+    chat.waitWithUpkeep(DAY_MS);
+    expect(chat.textsBy('ann')).toEqual(['resumed']);
+  });
+
+  it.each([
+    ['schedule|#ops|2027-01-15T07:58Z|a', 'time-passed'],
+    ['schedule|#ops|1960-01-01|a', 'time-passed'],
+    ['schedule|#ops|2028-02-01|a', 'time-too-far'],
+    ['schedule|#ops|2027-02-31T09:00Z|a', 'invalid'],
+    ['schedule|#ops||a', 'needs-time'],
+    ['schedule|#ops|mon 09:00 Mars/Olympus|a', 'unknown-time-zone'],
+    ['schedule|#ops|mon,xyz 09:00 UTC|a', 'invalid'],
+    [`schedule|#secret|${NINE}|a`, 'no-room'],
+    [`schedule|nobody|${NINE}|a`, 'no-person'],
+    [`later-change|1|${NINE}|`, 'needs-text'],
+    [`later-change|1|${NINE}`, 'invalid'],
+    ['later-change|1||a', 'needs-time'],
+  ])('refuses %s as %s', (line, reason) => {
+    const chat = chatWithPost();
+    chat.bob.must('create|#secret|invited');
+    expect(chat.ann.ask(line)).toBe(reason);
+  });
+
+  it('is refused at the limit, where the others can still be changed', () => {
+    const { ann } = chatWithPost();
+    for (let count = 1; count < MAX_SCHEDULED_POSTS; count += 1) ann.must(`schedule|#ops|${NINE}|a`);
+    expect(ann.ask(`schedule|#ops|${NINE}|a`)).toBe('too-many-scheduled');
+    ann.must(`later-change|1|${TEN}|b`, `remind|${TEN}||c`);
+  });
+});
+
+describe('a repeating post', () => {
+  it('never catches up after an outage, reports the miss, and goes on', () => {
+    const chat = chatWithPost(DAILY);
+    chat.wait(3 * DAY_MS + HOUR_MS + 10 * MINUTE_MS);
+    for (let second = 0; second < 5; second += 1) chat.waitWithUpkeep(1_000);
+
+    expect(chat.textsBy('ann')).toEqual(['hello']);
+    expect(chat.textsBy('RemindServ')).toHaveLength(1);
+    expect(chat.items()).toMatchObject([
+      { status: 'waiting', due: '2027-01-19T09:00:00.000Z', failure: { reason: 'missed', due: NINE } },
+    ]);
+  });
+
+  it('does not come twice if a change names the occurrence that was just posted', () => {
+    const chat = chatWithPost(DAILY);
+    chat.submit(fireAtNine(chat));
+    chat.ann.must('later-change|1|fri 09:00 UTC|hello');
+
+    chat.waitWithUpkeep(HOUR_MS);
+    expect(chat.textsBy('ann')).toEqual(['hello']);
+    expect(chat.items()[0]?.due).toBe('2027-01-22T09:00:00.000Z');
+  });
+
+  it('does not skip an occurrence that is due while its text changes', () => {
+    const chat = chatWithPost(DAILY);
+    chat.wait(HOUR_MS + 500);
+    chat.ann.must(`later-change|1|${DAILY}|new`);
+    chat.waitWithUpkeep(500);
+    expect(chat.textsBy('ann')).toEqual(['new']);
+  });
+
+  it.each([400, -400])('goes on after all clocks were off by %d days', (days) => {
+    const chat = chatWithPost(DAILY);
+    chat.clockErrorMs = days * DAY_MS;
+    chat.waitWithUpkeep(1_000);
+    chat.clockErrorMs = 0;
+    chat.waitWithUpkeep(1_000);
+    expect(chat.items()[0]?.due).toBe(NINE);
+
+    chat.waitWithUpkeep(HOUR_MS);
+    expect(chat.textsBy('ann')).toEqual(['hello']);
+  });
+
+  it('fails visibly if the leader does not know its time zone', () => {
+    const chat = chatWithPost(DAILY);
+    chat.submit({ ...fireAtNine(chat), nextMs: 0 });
+    expect(chat.items()).toMatchObject([{ status: 'failed', failure: { reason: 'time-zone' } }]);
+  });
+});
+
+describe('timers in a full chat', () => {
+  it("fail once for a user who has used their allowance, and spare others' timers", () => {
+    const chat = chatWithPost();
+    chat.ann.must(`schedule|#ops|${DAILY}|daily`, `remind|${NINE}||of ann`);
+    chat.bob.must(...Array.from({ length: 12 }, () => `remind|${NINE}||of bob`));
+    chat.submit({ kind: 'when-full', mode: 'refuse' });
+    chat.submit({
+      kind: 'limit-chat',
+      accounts: null,
+      mailboxMessages: null,
+      memoryMB: null,
+      storedMessages: 320,
+    });
+    for (let count = 0; count < 320; count += 1) chat.ann.ask('3|#ops|flood');
+
+    chat.waitWithUpkeep(HOUR_MS);
+
+    expect(chat.items().map(({ status, failure }) => `${status} ${failure?.reason}`)).toEqual([
+      'failed full',
+      'waiting full',
+      'failed full',
+    ]);
+    // bob pays for his reminders, and his allowance is ten lines.
+    expect(chat.textsBy('RemindServ')).toEqual(Array(10).fill('Reminder: of bob'));
+    expect(fireAtNine(chat)).toBeUndefined();
+    chat.ann.must('later-drop|1');
+  });
+});
