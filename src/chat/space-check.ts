@@ -68,6 +68,7 @@ function isExempt(source: CommandSource, body: CommandBody): boolean {
   if (isFromNode(source)) return !STORING_FOR_NODES.has(body.kind);
   if (body.kind === 'administer') return !STORING_FOR_ADMINISTRATORS.has(body.action.kind);
   if (body.kind === 'picture') return body.file === null;
+  if (body.kind === 'user-group') return !body.isMember;
   return EXEMPT.has(body.kind);
 }
 

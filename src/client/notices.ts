@@ -116,6 +116,8 @@ export type Notice =
   | { readonly kind: 'reload'; readonly conversation: string; readonly first: number; readonly last: number }
   /** Any notice may have been missed. */
   | { readonly kind: 'reload-all' }
+  /** The user groups may have changed. After `rules`, it comes only if there are any. */
+  | { readonly kind: 'user-groups' }
   /** The account was deleted. Lines above the ID `upTo` are by a later holder of its name. */
   | { readonly kind: 'deleted'; readonly name: string; readonly upTo: number }
   | { readonly kind: 'activity' | 'nodes' | 'replaced' | 'shutdown' | 'team'; readonly text: string };
@@ -133,6 +135,8 @@ export function readNotice(name: string, text: string): Notice | null {
     case 'reload':
       if (first === '') return { kind: 'reload-all' };
       return { kind: name, conversation: first, first: Number(second), last: Number(third) };
+    case 'user-groups':
+      return { kind: name };
     case 'deleted':
       return { kind: name, name: first, upTo: Number(second) };
     case 'activity':

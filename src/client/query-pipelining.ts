@@ -19,7 +19,7 @@ import {
 
 /** Matches a query. `2` lists accounts. A test compares this list with the server's. */
 const QUERY =
-  /^(?:2|activity|administration|apps|attachment|blocked|chats|file-key|find|history|hooks|members|outsiders|people|pins|preview|push-key|quota|reactions|rooms|search|show|thread|threads|upload|who)(?:\||$)/;
+  /^(?:2|activity|administration|apps|attachment|blocked|chats|file-key|find|history|hooks|members|outsiders|people|pins|preview|push-key|quota|reactions|rooms|search|show|thread|threads|upload|user-groups|who)(?:\||$)/;
 
 /** `3` sends a message. */
 const MESSAGE = /^(?:seen\|\d+\|)?(?:3|reply|comment)\|/;

@@ -18,6 +18,7 @@ import { n1, n2, type Chat, type TestConnection } from './harness.ts';
 import { messageMakers } from './message-makers.ts';
 import { KEYS, postMakers } from './post-makers.ts';
 import type { Step } from './random-log.ts';
+import { userGroupMakers } from './user-group-makers.ts';
 import { blocking } from './views/blocking-views.ts';
 import { cleanupMakers, drawPurgeStep } from './cleanup-makers.ts';
 
@@ -387,6 +388,7 @@ export class AllCommands {
 
       block: named,
       unblock: named,
+      ...userGroupMakers(this.#random, this.#name),
       profile: () => ({
         part: pick('name', 'status', 'away', 'bot', 'quiet', 'until', 'hours'),
         words: pick('', 'ann', 'Anna', 'yes', `${START_MS}`),

@@ -146,6 +146,7 @@ export class AllQueries {
       },
       pins: () => line('pins', conversation()),
       blocked: () => 'blocked',
+      'user-groups': () => 'user-groups',
       who: () => line('who', this.#pick('', '', 'on', 'off')),
       people: () =>
         line(

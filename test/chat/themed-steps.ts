@@ -49,6 +49,14 @@ const SECOND_FACTORS: Theme = {
 
 const THEMES: readonly Theme[] = [
   SECOND_FACTORS,
+  {
+    'user-group': 12,
+    'operate grant-admin': 1,
+    'operate ban': 1,
+    'operate unban': 1,
+    'operate purge': 1,
+    'operate delete': 1,
+  },
   { 'operate invite-team': 2, register: 4, 'operate revoke': 2, 'invitation-email': 2, 'operate delete': 2 },
   { 'operate invite': 4, 'operate address': 4, 'set-mail': 2, register: 1, 'operate delete': 2 },
   { 'operate grant-admin': 3, administer: 6, 'operate settings': 3, invitation: 2, 'operate unban': 1 },

@@ -101,6 +101,7 @@ import { quota } from './files/quota.ts';
 import { upload } from './files/upload.ts';
 import { expireSsoLogins, ssoLogin } from './logins/sso-login.ts';
 import { welcome } from './accounts/welcome.ts';
+import { userGroup, userGroups } from './people/user-groups.ts';
 import { who } from './people/who.ts';
 import { purgeStep } from './administration/purge-step.ts';
 import { expireLogins } from './logins/expire-logins.ts';
@@ -179,6 +180,8 @@ export const PROTOCOL_REQUESTS = [
   block,
   unblock,
   blocked,
+  userGroup,
+  userGroups,
   who,
   profile,
   picture,

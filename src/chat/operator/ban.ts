@@ -10,10 +10,11 @@ import {
   webhookReminder,
 } from './operator-command.ts';
 import { endLogins } from '../rules/end-logins.ts';
+import { leaveAllUserGroups } from '../rules/user-groups.ts';
 
 /**
- * Bans an account, ends its logins, and revokes any role as an administrator. `note` is the reason, which the
- * user sees.
+ * Bans an account, ends its logins, removes it from its user groups, and revokes any role as an
+ * administrator. `note` is the reason, which the user sees.
  */
 export const ban = defineOperatorCommand('ban', {
   fields: { name: text, note: text },
@@ -34,6 +35,7 @@ export const ban = defineOperatorCommand('ban', {
         { kind: 'setPerson', person },
         ...revokedInvitations,
         ...revokeInvitationsFor(state, person),
+        ...leaveAllUserGroups(state, account.index),
         ...endLogins(state, account, 'operator', null),
       ],
       note,

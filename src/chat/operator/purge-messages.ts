@@ -9,6 +9,7 @@ import { operatorResult } from '../state/result.ts';
 import { VERSION_WITH } from '../version-table.ts';
 import { findAccount } from '../state/people.ts';
 import { messageCount } from './delete-messages.ts';
+import { leaveAllUserGroups } from '../rules/user-groups.ts';
 
 /**
  * The operator command to purge an account's messages. Its stored kind is `unsay`. It
@@ -55,9 +56,9 @@ export const purgeMessages = defineOperatorCommand('unsay', {
 });
 
 /**
- * The operator command for a full purge (`rules/full-purges.ts`). It writes the audit entry, and frees the
- * results of clients. The node then submits the steps. The account may be deleted, so the node looks it up,
- * and passes in `accounts` how many it has found.
+ * The operator command for a full purge (`rules/full-purges.ts`). It writes the audit entry, frees the
+ * results of clients, and removes the account from its user groups. The node then submits the steps. The
+ * account may be deleted, so the node looks it up, and passes in `accounts` how many it has found.
  */
 export const purgeAll = defineOperatorCommand('purge', {
   sinceVersion: VERSION_WITH.fullPurges,
@@ -67,10 +68,11 @@ export const purgeAll = defineOperatorCommand('purge', {
 
     const note = sinceMs === 0 ? '' : `since ${isoTime(sinceMs)}`;
     const account = findAccount(state, name);
+    const removals = account === undefined ? [] : leaveAllUserGroups(state, account.index);
     return {
       subject: account?.name ?? name,
       note,
-      changes: sinceMs === 0 ? purgeResults(state, account) : [],
+      changes: sinceMs === 0 ? [...removals, ...purgeResults(state, account)] : [],
     };
   },
 

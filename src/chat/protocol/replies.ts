@@ -389,7 +389,10 @@ export function historyNotice({ limits, whenFull }: ConversationViews): string {
 export const statusNotices = (account: AccountIndex, views: ConversationViews): string =>
   views.rules < VERSION_WITH.reportedVersion
     ? ''
-    : `!rules|${views.rules}\n${teamNotice(views.teamName)}${activityMarksNotice(views.activityMarks(account))}`;
+    : `!rules|${views.rules}\n${teamNotice(views.teamName)}${activityMarksNotice(views.activityMarks(account))}` +
+      (views.hasUserGroups ? USER_GROUPS_NOTICE : '');
+/** Asks a device to fetch the user groups again. A `!rules` that it does not follow means there are none. */
+export const USER_GROUPS_NOTICE = '!user-groups|\n';
 /** A `!rules` that no `!team` follows means that the team has no name. */
 const teamNotice = (name: string): string => (name === '' ? '' : `!team|${name}\n`);
 /**

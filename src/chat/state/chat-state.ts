@@ -47,7 +47,7 @@ import {
   type FrozenConversations,
 } from './conversation-tables.ts';
 import { PendingChanges, Presence } from './presence.ts';
-import { AppPassword, PeopleScalars, PeopleTables, appKey } from './people.ts';
+import { AppPassword, PeopleScalars, PeopleTables, appKey, nameKey } from './people.ts';
 import { StoredTables, type FrozenTable } from './containers/stored-tables.ts';
 import {
   ChunkedList,
@@ -58,6 +58,7 @@ import {
 } from './containers/copy-on-write.ts';
 import { FileIndex, MessageMetadata, Pins, newReactionCache } from './message-metadata.ts';
 import { ActivityMarks, Picture } from './activity-marks-and-pictures.ts';
+import { UserGroupMember, userGroupMemberKey } from './user-groups.ts';
 import { LeftRooms } from './left-rooms.ts';
 import { MAX_EXEMPT_FACTOR } from './retention.ts';
 import { NewWebhooks } from './new-webhooks.ts';
@@ -168,6 +169,10 @@ export class ChatState {
   readonly activityMarks = this.tables.ownedByAccount(ActivityMarks);
   readonly pictures = this.tables.ownedByAccount(Picture);
   readonly picturesByFile = this.pictures.indexedBy((it) => it.file.id);
+  /** The members of user groups. The next two index them by account, and by the `nameKey` of the name. */
+  readonly userGroupMembers = this.tables.of(UserGroupMember, userGroupMemberKey);
+  readonly userGroupsByAccount = this.userGroupMembers.indexedByOwner((it) => it.account);
+  readonly userGroupsByName = this.userGroupMembers.indexedBy((it) => nameKey(it.name));
   readonly leftRooms = this.tables.ownedByAccount(LeftRooms);
   readonly spentUploads = new SpentUploads(this.tables);
   readonly pendingPosts = new PendingPosts(this.tables);

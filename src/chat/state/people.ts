@@ -299,6 +299,8 @@ export const AuditEntry = record(
     administrator: added(account),
     /** Set for a sign-up. `by` is then the new account, and `subject` the invitation's number. */
     isSignUp: added(flag),
+    /** Set if `add` or `revoke` is about a member of the user group that `note` names. */
+    isUserGroup: added(flag),
   },
 );
 
@@ -532,8 +534,12 @@ export function findAccount(state: ChatState, nameOrId: string): Readonly<Accoun
   return account;
 }
 
-/** Whether the name, or its ID, is taken. */
+export const isUserGroup = (state: ChatState, name: string): boolean =>
+  state.userGroupsByName.count(nameKey(name)) > 0;
+
+/** Whether an account or a user group has taken the name, or its ID. */
 export function isTaken(state: ChatState, name: string): boolean {
+  if (isUserGroup(state, name) || isUserGroup(state, idOfName(name))) return true;
   return findAccount(state, name) !== undefined || state.accountByNameKey.has(nameKey(idOfName(name)));
 }
 

@@ -267,6 +267,8 @@ export interface ChangeSet {
   readonly activityMarks: ReadonlySet<AccountIndex>;
   /** The history limits or the version of the rules have changed. */
   readonly history: boolean;
+  /** A user group has gained or lost a member. */
+  readonly userGroups: boolean;
   /** The state was restored from a snapshot, so anything may have changed. */
   readonly everything: boolean;
 }
@@ -285,6 +287,7 @@ interface MutableChangeSet extends ChangeSet {
   readonly profiles: Map<AccountIndex, Set<string>>;
   readonly activityMarks: Set<AccountIndex>;
   history: boolean;
+  userGroups: boolean;
 }
 
 export const emptyChangeSet = (): MutableChangeSet => ({
@@ -300,6 +303,7 @@ export const emptyChangeSet = (): MutableChangeSet => ({
   profiles: new Map(),
   activityMarks: new Set(),
   history: false,
+  userGroups: false,
   everything: false,
 });
 
@@ -368,6 +372,10 @@ export class PendingChanges {
 
   historyLimits(): void {
     for (const it of this.#pending.values()) it.history = true;
+  }
+
+  userGroups(): void {
+    for (const it of this.#pending.values()) it.userGroups = true;
   }
 
   /**

@@ -163,17 +163,38 @@ export function* mentionedNames(text: string): Iterable<string> {
   }
 }
 
-/** Returns a test for whether a text mentions this account, by `@name`, or by `@all` unless it is a bot. */
-export function mentionMatcher(account: string, isBot = false): (text: string) => boolean {
-  const names = [account.toLowerCase(), ...(isBot ? [] : ['all'])];
-  return (text) => {
+/** A user group, as one account sees it. */
+interface UserGroupMembership {
+  readonly name: string;
+  /** Only messages above this ID mention the account. Missing if it is no member. */
+  readonly since?: number;
+}
+
+/** Whether a message mentions an account. Without the message's ID, no user group counts. */
+export type MentionMatcher = (text: string, id?: number) => boolean;
+
+/**
+ * Returns a test for whether a message mentions this account: by `@name`, by `@all` unless it is a bot, or by
+ * a user group that it had joined before. For an edited text, pass the ID of the message, not of the edit.
+ */
+export function mentionMatcher(
+  account: string,
+  isBot = false,
+  userGroups: readonly UserGroupMembership[] = [],
+): MentionMatcher {
+  return (text, id = 0) => {
     if (!text.includes('@')) return false;
+
+    const names = [account.toLowerCase(), ...(isBot ? [] : ['all'])];
+    for (const { name, since = Infinity } of userGroups) if (id > since) names.push(name.toLowerCase());
+
     let isProse: ((offset: number) => boolean) | undefined;
     for (const found of text.matchAll(MENTIONS)) {
       const { start, name, typed } = toMention(found);
       // `@ann.` mentions both `ann` and `ann.`, so a name must cover `name`, and may extend into the rest of
       // `typed`.
-      if (!names.some((own) => own.length >= name.length && typed.toLowerCase().startsWith(own))) continue;
+      const lowered = typed.toLowerCase();
+      if (!names.some((own) => own.length >= name.length && lowered.startsWith(own))) continue;
       isProse ??= proseCursor(text);
       if (isProse(start)) return true;
     }

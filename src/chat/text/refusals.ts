@@ -283,6 +283,14 @@ export const REFUSALS = {
     'an app password needs a sign-in within the last {limit} minutes: sign in again',
   ],
   'sign-in-too-old': ['denied', 'this login is too old to be passed on: sign in again'],
+  'user-group-name': [
+    'invalid',
+    'a user group cannot be named {subject}: avoid all, here, channel, everyone, and a final . or -',
+  ],
+  'too-many-user-groups': ['full', 'there are already {limit} user groups, the limit of this server'],
+  'user-group-full': ['full', 'the user group @{subject} already has {limit} members, the limit'],
+  /** `subject`: the account. */
+  'in-too-many-user-groups': ['full', '{subject} is already in {limit} user groups, the limit'],
 } as const satisfies Readonly<Record<string, readonly [ReplyCode, string, string?]>>;
 
 export type Refusal = keyof typeof REFUSALS;

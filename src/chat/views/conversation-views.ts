@@ -70,6 +70,7 @@ import { mapInSteps, sortInSteps } from './in-steps.ts';
 import { MessageReader, type AttachedFile, readWithoutBlocking, type ReadScope } from './message-reader.ts';
 import { withUnreadMentions } from './unread-mentions.ts';
 import { UnreadTexts } from './unread-texts.ts';
+import { userGroupsFor, type UserGroupSummary } from './user-groups.ts';
 import {
   type Line,
   type Page,
@@ -541,6 +542,14 @@ export class ConversationViews {
     return mapInSteps(blocksOf(this.#state, account), ({ blocked, upTo }) =>
       upTo === null ? this.accountName(blocked) : null,
     );
+  }
+
+  get hasUserGroups(): boolean {
+    return this.#state.userGroupMembers.size > 0;
+  }
+
+  userGroups(account: AccountIndex): Pausing<readonly UserGroupSummary[]> {
+    return userGroupsFor(this.#state, account);
   }
 
   get onlineCount(): number {

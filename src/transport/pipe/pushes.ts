@@ -19,6 +19,7 @@ import {
   FORGOTTEN_NOTICE,
   RELOAD_ALL_NOTICE,
   REPLACED_NOTICE,
+  USER_GROUPS_NOTICE,
   activityMarksNotice,
   clientLoggedOutNotice,
   clientPushLine,
@@ -550,6 +551,7 @@ function* noticesFor(account: AccountIndex, changes: ChangeSet, views: Conversat
   if (changes.history) yield historyNotice(views);
   if (changes.history || changes.everything) yield statusNotices(account, views);
   else if (changes.activityMarks.has(account)) yield activityMarksNotice(views.activityMarks(account));
+  if (changes.userGroups) yield USER_GROUPS_NOTICE;
 
   let hasListChanged = changes.everything || changes.listChanged.has(account);
   for (const [room, senders] of changes.roomEvents) {

@@ -106,6 +106,7 @@ const CONVERSATION_VIEWS = {
   reactions: 'in a query',
   pins: 'in a query',
   blocked: 'in a query',
+  userGroups: 'in a query',
   online: 'in a query',
 } satisfies Record<Methods<ConversationViews>, Entry>;
 

@@ -63,6 +63,7 @@ export const QUERY_WEIGHTS: Weights<QueryKind> = {
   'file-key': 1,
   attachment: 2,
   blocked: 1,
+  'user-groups': 1,
   who: 1,
   people: 1,
   'push-key': 1,

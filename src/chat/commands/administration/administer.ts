@@ -50,9 +50,7 @@ export const administer = defineCommand('administer', {
   sender: 'account',
   sinceVersion: VERSION_WITH.administrators,
   decide(state, caller, { action }, source) {
-    if (!state.people.personOf(caller.index).isAdministrator) return refuse('not-an-administrator', '');
-    const refusal =
-      refuseIfAppPassword(source) ?? refuseOverDailyLimit(state, caller) ?? refuseAction(state, action);
+    const refusal = refuseAsAdministrator(state, caller, source) ?? refuseAction(state, action);
     if (refusal !== null) return refusal;
 
     const decision = decideAction(state, caller, action, source);
@@ -96,6 +94,16 @@ export const administer = defineCommand('administer', {
   },
   scope: 'account',
 });
+
+/** The refusal if the caller may not act as an administrator now; null if they may. */
+export function refuseAsAdministrator(
+  state: ChatState,
+  caller: Readonly<Account>,
+  source: CommandSource,
+): Decision<never> | null {
+  if (!state.people.personOf(caller.index).isAdministrator) return refuse('not-an-administrator', '');
+  return refuseIfAppPassword(source) ?? refuseOverDailyLimit(state, caller);
+}
 
 function refuseOverDailyLimit(state: ChatState, { index }: Readonly<Account>): Decision<never> | null {
   const sinceMs = wallTimeNow(state) - DAY_MS;

@@ -98,6 +98,7 @@ export function deleteAccount(
   leavePairs(state, index);
 
   if (state.rules >= VERSION_WITH.forgottenDetails) state.people.forgetNotesAbout(current);
+  if (state.userGroupsByAccount.count(index) > 0) state.pendingChanges.userGroups();
 
   // The picture goes first, because only `setPicture` tells the nodes to delete its file.
   setPicture(state, { account: index, file: null });

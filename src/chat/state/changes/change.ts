@@ -83,6 +83,7 @@ import { countNewWebhook } from '../new-webhooks.ts';
 import { rememberPost } from '../pending-posts.ts';
 import { setLaterParts } from '../post-parts.ts';
 import { spendUploads } from '../spent-uploads.ts';
+import { joinUserGroup, leaveUserGroup } from '../user-groups.ts';
 import { addLeftRoom } from '../left-rooms.ts';
 import { setLevel } from '../conversation.ts';
 import { setClock } from '../conversation-tables.ts';
@@ -155,6 +156,8 @@ const CHANGES = {
   addRoom,
   setMembership,
   addLeftRoom,
+  joinUserGroup,
+  leaveUserGroup,
   endAbandonedRoom,
   restoreRoom,
   openPair,
