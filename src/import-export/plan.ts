@@ -115,7 +115,7 @@ export const originOf = (
  */
 export function planFor(
   archive: Pick<Archive, 'origin' | 'replacementIds' | 'people' | 'unlistedNames' | 'rooms'>,
-  facts: Pick<ImportFacts, 'people' | 'rooms' | 'takesUpdates'>,
+  facts: Pick<ImportFacts, 'people' | 'rooms' | 'takesUpdates' | 'userGroups'>,
   choices: Choices,
 ): Plan {
   // Who gets an account, and who of them may own a room.
@@ -131,7 +131,7 @@ export function planFor(
 
   const { people, ambiguousNames, mailChanges } = planPeople(
     archive,
-    facts.people,
+    facts,
     choices.samePersonNames ?? [],
     admitted,
   );
@@ -302,6 +302,11 @@ class NamesInUse<Known extends { readonly name: string; readonly origin: string 
     return `${this.#prefix}${name}`;
   }
 
+  /** Marks a name as taken by something that is neither an account nor a room. */
+  exclude(name: string): void {
+    this.#taken.add(name.toLowerCase());
+  }
+
   /** Releases a name. */
   release({ name }: Known): void {
     this.#taken.delete(name.toLowerCase());
@@ -314,11 +319,12 @@ class NamesInUse<Known extends { readonly name: string; readonly origin: string 
  */
 function planPeople(
   archive: Pick<Archive, 'origin' | 'replacementIds' | 'people'>,
-  known: readonly KnownPerson[],
+  { people: known, userGroups = [] }: Pick<ImportFacts, 'people' | 'userGroups'>,
   samePersonNames: readonly string[],
   admitted: ReadonlySet<string>,
 ): Pick<Plan, 'people' | 'ambiguousNames' | 'mailChanges'> {
   const namesInUse = new NamesInUse(known, '', archive.origin);
+  for (const name of userGroups) namesInUse.exclude(name);
   const confirmedNames = new Set(samePersonNames.map((name) => name.toLowerCase()));
 
   // People whose ID was imported before with another email address. They count as other people until the

@@ -38,6 +38,7 @@ function isPersonal(part: Readonly<Record<string, unknown>>, field: string, valu
     case 'checksum':
     case 'passwordHash':
     case 'auth':
+    case 'userGroup':
     case 'secret':
     case 'password':
       return true;
@@ -88,6 +89,7 @@ function homesIn(state: ChatState): readonly Home[] {
     const picture = state.pictures.get(index)?.file;
     add('picture', picture?.checksum, index, picture?.id);
     for (const { key, name } of state.appsOf.of(index)) add('app password', key, index, name.toLowerCase());
+    for (const { name } of state.userGroupsByAccount.of(index)) add('user group', name, index);
     for (const { auth, address } of state.subscriptionsOf.of(index))
       add('subscription', auth, index, address);
   }
@@ -102,8 +104,8 @@ function homesIn(state: ChatState): readonly Home[] {
   // Exempt: an expired invitation, or a used-up one with `recipients`, stays until the next `trim`.
   for (const { mail, recipients, note, uses, inviter, number } of state.people.invitations.values())
     if (uses > 0 || mail === undefined) add('invitee', [mail, recipients, note].join(), inviter, number);
-  for (const { what, note, number } of state.people.auditLog.values())
-    if (what === 'invite') add('audit note', note, 0, number);
+  for (const { what, note, number, isUserGroup } of state.people.auditLog.values())
+    if (what === 'invite' || isUserGroup === true) add('audit note', note, 0, number);
   for (const name of ['login.secret', 'mail.password']) add(name, state.settings.get(name)?.value, 0);
 
   return homes;
@@ -200,7 +202,9 @@ function endedByOperator(command: OperatorCommand, state: ChatState): Selection 
         ...(command.revokesAll ? ['address', 'invitee'] : []),
       );
     case 'ban':
-      return ofAccount(account, 'invitee', ...OF_LOGINS);
+      return ofAccount(account, 'invitee', 'user group', ...OF_LOGINS);
+    case 'purge':
+      return command.sinceMs === 0 ? ofAccount(account, 'user group') : NOTHING;
     case 'unban':
       return ofAccount(account, 'ban reason');
     case 'address':

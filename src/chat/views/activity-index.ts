@@ -25,6 +25,7 @@ import type { ChatState } from '../state/chat-state.ts';
 import { Column, PairIndex, type MemoryMeter } from '../state/containers/columns.ts';
 import { isCrossed, isText, type LineHead, type TextOrigin } from '../state/messages/message-codec.ts';
 import { nameKey } from '../state/people.ts';
+import { userGroupsOf } from '../state/user-groups.ts';
 import { mentionedNames } from '../text/mentions.ts';
 import { loadWithParents, type MessageReader } from './message-reader.ts';
 
@@ -32,7 +33,7 @@ import { loadWithParents, type MessageReader } from './message-reader.ts';
  * An index begins this many lines before the newest one, which bounds its memory and the time to build it.
  */
 const INDEXED_LINES = 1_000_000;
-/** An index is rebuilt above this size. A line takes 44 to 116 bytes, so `INDEXED_LINES` always fit. */
+/** An index is rebuilt above this size. A line takes 40 to 112 bytes, so `INDEXED_LINES` always fit. */
 const MAX_BYTES = 124 * MIB;
 /** The most that one batch of lines adds: a chunk of each column, and all buckets. */
 const BATCH_BYTES = 4 * MIB;
@@ -201,7 +202,8 @@ function idsAfter({ messages }: ChatState, after: number): readonly MessageId[] 
  *
  * The mentioned names are a Bloom filter of 64 bits, so callers must check each candidate's text. Rights are
  * checked during a scan, because people who join a room later may read its earlier lines. Followed threads
- * are looked up then too, so following changes nothing in the index.
+ * are looked up then too, so following changes nothing in the index. The filter is made of the names as
+ * typed, so it does not depend on which accounts and user groups existed when a row was added.
  */
 export class ActivityIndex {
   /** All lines up to this ID are indexed. */
@@ -218,13 +220,11 @@ export class ActivityIndex {
   /** The row of the previous text in the same room. It lets a scan visit one room only. */
   readonly #previousInRoom = new Column(this.memory);
   /**
-   * The two 32-bit halves of the filter of mentioned accounts. An account sets `bitsOf(account)` in the low
-   * half, and `bitsOf(~account)` in the high one. `@all` sets every bit.
+   * The two 32-bit halves of the filter of mentioned names. A name sets `bitsOf(hash)` in the low half, and
+   * `bitsOf(~hash)` in the high one. `@all` sets every bit.
    */
   readonly #namesLow = new Column(this.memory);
   readonly #namesHigh = new Column(this.memory);
-  /** `#namesLow` combined with the writers of the row's thread. It lets a scan skip most rows in one test. */
-  readonly #scanFilter = new Column(this.memory);
   /** For a reply: its thread, the row of the previous reply there, and the author of its parent. */
   readonly #threadOfRow = new Column(this.memory);
   readonly #previousReplies = new Column(this.memory);
@@ -272,7 +272,7 @@ export class ActivityIndex {
     const isOwnEntry = this.#readableMatches(reader, isOwnThread);
     if (marks.followed === undefined) return this.#scan(this.#rowBelow(below), 0, null, isOwnEntry);
 
-    // The filter of a row knows only its thread's writers, so followed threads need a test of their own.
+    // The filter of a thread knows only its writers, so followed threads need a test of their own.
     const isFollowedEntry = (row: number): boolean => {
       if (!this.#isReplyInFollowedThread(marks, row)) return false;
       const id = messageId(this.#ids.get(row));
@@ -325,7 +325,7 @@ export class ActivityIndex {
     const row = this.#rowOf(id);
     if (this.#isReplyInOwnThread(account, row)) return 'answer';
     if (this.#isReplyInFollowedThread(activityMarksOf(state, account), row)) return 'answer';
-    return this.#mayMention(account, row) ? 'naming' : 'no';
+    return this.#mayMention(namesOf(state, account), row) ? 'naming' : 'no';
   }
 
   /** The first message of a reply's thread; 0 for any other line. */
@@ -370,13 +370,16 @@ export class ActivityIndex {
     reader: MessageReader,
     isReplyToReader: (row: number) => boolean,
   ): (row: number) => boolean {
+    const names = namesOf(reader.state, reader.account);
     const bits = bitsOf(reader.account);
+    const mayBeInOwnThread = (row: number): boolean =>
+      hasAll(this.#writerBits.get(this.#threadOfRow.get(row)), bits);
+
     return (row) => {
       const id = messageId(this.#ids.get(row));
       return (
         reader.mayRead(id, this.#originOf(row)) &&
-        hasAll(this.#scanFilter.get(row), bits) &&
-        (this.#mayMention(reader.account, row) || isReplyToReader(row)) &&
+        (this.#mayMention(names, row) || (mayBeInOwnThread(row) && isReplyToReader(row))) &&
         reader.isStored(id)
       );
     };
@@ -389,11 +392,13 @@ export class ActivityIndex {
     };
   }
 
-  /** Whether a row may mention the account. */
-  #mayMention(account: AccountIndex, row: number): boolean {
-    return (
-      hasAll(this.#namesLow.get(row), bitsOf(account)) && hasAll(this.#namesHigh.get(row), bitsOf(~account))
-    );
+  /** Whether a row may mention one of these names. */
+  #mayMention(names: readonly NameBits[], row: number): boolean {
+    const low = this.#namesLow.get(row);
+    if (low === 0) return false;
+
+    const high = this.#namesHigh.get(row);
+    return names.some((it) => hasAll(low, it.low) && hasAll(high, it.high) && this.#ids.get(row) > it.since);
   }
 
   /** Whether a row is a reply in a thread that the account had written in. */
@@ -484,17 +489,38 @@ export class ActivityIndex {
     let low = 0;
     let high = 0;
     for (const name of mentionedNames(text)) {
-      const mentioned = name === 'all' ? name : state.accountByNameKey.get(nameKey(name));
-      if (mentioned === undefined) continue;
+      const hash = hashOf(name);
       // -1 has all bits set.
-      low |= mentioned === 'all' ? -1 : bitsOf(mentioned);
-      high |= mentioned === 'all' ? -1 : bitsOf(~mentioned);
+      low |= name === 'all' ? -1 : bitsOf(hash);
+      high |= name === 'all' ? -1 : bitsOf(~hash);
     }
 
     this.#namesLow.set(row, low);
     this.#namesHigh.set(row, high);
-    this.#scanFilter.set(row, low | this.#writerBits.get(this.#threadOfRow.get(row)));
   }
+}
+
+/** A name's bits in the two halves of a row's filter. It counts only in messages above the ID `since`. */
+interface NameBits {
+  readonly low: number;
+  readonly high: number;
+  readonly since: number;
+}
+
+/** The names that mention an account: its own, and those of its user groups. */
+function namesOf(state: ChatState, account: AccountIndex): readonly NameBits[] {
+  const own = { name: state.accounts.get(account)?.name ?? '', since: NO_MESSAGE };
+  return [own, ...userGroupsOf(state, account)].map(({ name, since }) => {
+    const hash = hashOf(nameKey(name));
+    return { low: bitsOf(hash), high: bitsOf(~hash), since };
+  });
+}
+
+/** The FNV-1a hash of a name in lower case. */
+function hashOf(name: string): number {
+  let hash = 0x811c_9dc5;
+  for (let at = 0; at < name.length; at += 1) hash = Math.imul(hash ^ name.charCodeAt(at), 0x0100_0193);
+  return hash;
 }
 
 const hasAll = (filter: number, bits: number): boolean => (filter & bits) === bits;

@@ -12,11 +12,12 @@ import { activityMarksOf } from '../state/activity-marks-and-pictures.ts';
 import { SCAN_COMPLETE, budgets } from '../state/budgets.ts';
 import { memberOf } from '../state/conversation.ts';
 import { FLAG } from '../state/messages/message-codec.ts';
-import { mentionMatcher } from '../text/mentions.ts';
+import type { MentionMatcher } from '../text/mentions.ts';
 import type { ReadEntries, ReceivedMessage } from '../text/unread.ts';
 import type { ActivityIndex, ActivityIndexer } from './activity-index.ts';
 import type { Line } from './conversation-types.ts';
 import type { MessageReader } from './message-reader.ts';
+import { mentionMatcherFor } from './unread-texts.ts';
 
 /** Towards the limit of a scan, this many characters of visible text count as one more line. */
 const CHARACTERS_PER_LINE = 200;
@@ -167,16 +168,12 @@ class CandidateChecker {
   scannedLines = 0;
   readonly #reader: MessageReader;
   readonly #index: ActivityIndex;
-  readonly #isMentioned: (text: string) => boolean;
+  readonly #isMentioned: MentionMatcher;
 
   constructor(reader: MessageReader, index: ActivityIndex) {
-    const { state, account } = reader;
     this.#reader = reader;
     this.#index = index;
-    this.#isMentioned = mentionMatcher(
-      state.accounts.get(account)?.name ?? '',
-      state.people.personOf(account).isBot,
-    );
+    this.#isMentioned = mentionMatcherFor(reader);
   }
 
   #isMuted(thread: MessageIdOrNone): boolean {
@@ -202,7 +199,7 @@ class CandidateChecker {
     if (entry === undefined) return [];
 
     const isUnmutedReply = relevance === 'answer' && !this.#isMuted(entry.thread);
-    if (!isUnmutedReply && !this.#isMentioned(entry.text)) return [];
+    if (!isUnmutedReply && !this.#isMentioned(entry.text, id)) return [];
 
     return [isSettled(this.#reader, this.#index, id) ? { ...entry, isSettled: true } : entry];
   }

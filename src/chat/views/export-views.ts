@@ -82,6 +82,8 @@ export interface ImportFacts {
   readonly refusesWhenFull?: true;
   /** Present while the lines and files of deleted conversations still take space. */
   readonly isDeleting?: true;
+  /** The names of the user groups in lower case, if there are any. No account can get one of them. */
+  readonly userGroups?: readonly string[];
   readonly people: readonly KnownPerson[];
   readonly rooms: readonly KnownRoom[];
   /** The URL of the chat page. It does not come from the state. */
@@ -323,7 +325,7 @@ export class ExportViews {
 
   /** Like `facts`, but without the accounts and rooms, of which there may be many. */
   importLimits(): Omit<ImportFacts, 'people' | 'rooms'> {
-    const { limits, conversations } = this.#state;
+    const { limits, conversations, userGroupsByName } = this.#state;
     const { historyLines, historyDays, rooms, roomMembers } = conversations.limits;
     const { storedMessages, stateBytes, accounts } = limits;
     const { file, inAll: files, ofSender: filesOfSender } = fileLimits(this.#state);
@@ -335,6 +337,7 @@ export class ExportViews {
       ...(this.supportsOldNames && { takesOldNames: true }),
       ...(refusesWhenFull(this.#state) && { refusesWhenFull: true }),
       ...(conversations.ended.length > 0 && { isDeleting: true }),
+      ...(userGroupsByName.size > 0 && { userGroups: userGroupsByName.fields().toSorted() }),
       history: conversations.history.messages,
       fileBytes: this.#state.files.bytes,
       limits: {

@@ -1,6 +1,7 @@
 /*
- * Resolves Slack's references in a webhook's post: `<@U…>` to an imported user, and `<#C…>` to a room. The
- * names are for the post's readers. The response to its sender must not contain them.
+ * Resolves Slack's references in a webhook's post: `<@U…>` to an imported user, `<#C…>` to a room, and
+ * `<!subteam^…>` to a user group. The names are for the post's readers. The response to its sender must not
+ * contain them.
  *
  * An imported user or room has an `origin`, which holds its workspace and its ID in Slack.
  */
@@ -8,6 +9,7 @@
 import type { ChatState } from '../state/chat-state.ts';
 import type { Room } from '../state/conversation.ts';
 import { workspaceOf } from '../state/origins.ts';
+import { isUserGroup } from '../state/people.ts';
 import { servesRoom, type Hook } from '../state/settings-and-hooks.ts';
 import type { SlackNames } from '../text/slack/dialects.ts';
 import { roomIndexIn, roomsOfHook, theOnly } from './hook-rooms.ts';
@@ -35,6 +37,8 @@ export function hookNames(state: ChatState, hook: Hook): SlackNames {
       const person = choose(people.bySlackId.of(id));
       return person && accounts.get(person.account)?.name;
     },
+
+    userGroup: (name) => (isUserGroup(state, name) ? name : undefined),
 
     room(id) {
       // The private rooms of others are dropped before the choice, so that they cannot make an ID ambiguous.

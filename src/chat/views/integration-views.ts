@@ -23,7 +23,7 @@ import { findConversation, nameFor } from '../state/conversation-tables.ts';
 import { plainText } from '../text/markup.ts';
 import { endOfQuietHours } from '../text/quiet-hours.ts';
 import { FLAG, isCrossed, isText } from '../state/messages/message-codec.ts';
-import { HERE, mentionMatcher, withoutHere } from '../text/mentions.ts';
+import { HERE, withoutHere } from '../text/mentions.ts';
 import type { Line } from './conversation-types.ts';
 import { findAccount } from '../state/people.ts';
 import { laterPartsOf } from '../state/post-parts.ts';
@@ -31,7 +31,7 @@ import { activityMarksOf } from '../state/activity-marks-and-pictures.ts';
 import { safeLines } from '../text/visible-text.ts';
 import { isUnread } from '../text/unread.ts';
 import { NO_ACTIVITY_MATCH, asReceived, readEntriesOf, type ActivityMatch } from './activity.ts';
-import { isMention } from './unread-texts.ts';
+import { isMention, mentionMatcherFor } from './unread-texts.ts';
 import { hookView, type HookView } from './hook-view.ts';
 import { MessageReader } from './message-reader.ts';
 import { roomTitleFor } from './room-views.ts';
@@ -226,20 +226,15 @@ const MAX_DEPTH = 100;
 function levelForLine(
   reader: MessageReader,
   conversation: Readonly<Conversation>,
-  { about, text, flags = 0 }: Line,
+  { id, about, text, flags = 0 }: Line,
 ): Level['level'] {
   const { state, account } = reader;
   const level = levelOf(state, conversation, account);
   if (level === 'none' || (flags & FLAG.continued) !== 0) return 'none';
 
   // In a muted thread, only a mention in the text notifies. Being replied to does not.
-  if (isInMutedThread(reader, about)) {
-    const isMentionedIn = mentionMatcher(
-      state.accounts.get(account)?.name ?? '',
-      state.people.personOf(account).isBot,
-    );
-    return isMentionedIn(withoutHere(text)) ? 'mentions' : 'none';
-  }
+  if (isInMutedThread(reader, about))
+    return mentionMatcherFor(reader)(withoutHere(text), id) ? 'mentions' : 'none';
 
   const isComment = (flags & FLAG.thread) !== 0;
   return isComment ? 'mentions' : level;

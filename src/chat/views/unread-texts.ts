@@ -18,7 +18,8 @@ import type { Access, MessageReader } from './message-reader.ts';
 import type { Line } from './conversation-types.ts';
 import { budgets } from '../state/budgets.ts';
 import { activityMarksOf } from '../state/activity-marks-and-pictures.ts';
-import { mentionMatcher, withoutHere } from '../text/mentions.ts';
+import { mentionMatcher, withoutHere, type MentionMatcher } from '../text/mentions.ts';
+import { userGroupsOf } from '../state/user-groups.ts';
 
 /**
  * The size of the cache. It fits about 30,000 counts without unread texts. Evicted ones are counted again.
@@ -52,6 +53,8 @@ interface CountInputs {
   readonly name: string;
   /** `@all` does not include bots. */
   readonly isBot: boolean;
+  /** The account's user groups, each with its `since`, as one text that is easy to compare. */
+  readonly userGroups: string;
   /** Whether mentions are counted. Clusters before version 4 of the rules do not count them. */
   readonly hasMentions: boolean;
   /** The account's muted threads. */
@@ -103,9 +106,13 @@ interface CacheEntry {
   running: RunningCount | undefined;
 }
 
-/** Estimates an entry's memory: a fixed part, its two lists of IDs, and a suspended scan. */
+/** Estimates an entry's memory: a fixed part, its two lists of IDs, its user groups, and a suspended scan. */
 const bytesOf = ({ count, running }: CacheEntry): number =>
-  1_000 + 12 * (count?.texts.length ?? 0) + 8 * (count?.inputs.muted.length ?? 0) + (running?.bytes ?? 0);
+  1_000 +
+  12 * (count?.texts.length ?? 0) +
+  8 * (count?.inputs.muted.length ?? 0) +
+  (count?.inputs.userGroups.length ?? 0) +
+  (running?.bytes ?? 0);
 
 /**
  * Counts each account's unread texts. Counts are cached, so only new lines are scanned, however many older
@@ -210,6 +217,9 @@ const inputsOf = (
   readsFrom,
   name: state.accounts.get(account)?.name ?? '',
   isBot: state.people.personOf(account).isBot,
+  userGroups: userGroupsOf(state, account)
+    .map(({ name, since }) => `${name} ${since}`)
+    .join(),
   hasMentions: state.conversations.metadataFrom !== NO_MESSAGE,
   muted: activityMarksOf(state, account).muted,
 });
@@ -223,6 +233,7 @@ const isSameInputs = (one: CountInputs, other: CountInputs): boolean =>
   one.readsFrom === other.readsFrom &&
   one.name === other.name &&
   one.isBot === other.isBot &&
+  one.userGroups === other.userGroups &&
   one.muted === other.muted &&
   one.hasMentions === other.hasMentions;
 
@@ -385,19 +396,25 @@ function* linesBelow(
   }
 }
 
+/** Returns the test for mentions of the reader's account, with the user groups that it is in now. */
+export const mentionMatcherFor = ({ state, account }: MessageReader): MentionMatcher =>
+  mentionMatcher(
+    state.accounts.get(account)?.name ?? '',
+    state.people.personOf(account).isBot,
+    userGroupsOf(state, account),
+  );
+
 /**
- * Whether a text mentions the account by name or `@all`, or replies to one of its messages.
+ * Whether a text mentions the account by name, user group or `@all`, or replies to one of its messages.
  * @param ignoresHere whether to leave out `@here`, as emails and push notifications do.
  */
 export function isMention(
   reader: MessageReader,
-  line: Pick<Line, 'about' | 'text'>,
+  line: Pick<Line, 'id' | 'about' | 'text'>,
   ignoresHere = false,
 ): boolean {
   const { state, account } = reader;
-  const { accounts, people } = state;
-  const name = accounts.get(account)?.name;
-  if (name === undefined) return false;
+  if (state.accounts.get(account) === undefined) return false;
 
   const { muted } = activityMarksOf(state, account);
   const parentLine = line.about === NO_MESSAGE ? undefined : reader.link(line.about);
@@ -406,6 +423,6 @@ export function isMention(
   if (parentLine?.sender === account && !muted.some((id) => id === line.about || id === parentLine.about))
     return true;
 
-  const mentionsAccount = mentionMatcher(name, people.personOf(account).isBot);
-  return mentionsAccount(ignoresHere ? withoutHere(line.text) : line.text);
+  if (!line.text.includes('@')) return false;
+  return mentionMatcherFor(reader)(ignoresHere ? withoutHere(line.text) : line.text, line.id);
 }

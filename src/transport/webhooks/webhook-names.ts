@@ -16,7 +16,9 @@ export async function convertWithNames<Converted>(
   // Most messages refer to nobody, and need not wait.
   let hasReferences = false;
   const noteReference = (): undefined => void (hasReferences = true);
-  const withoutNames = await inTurns(convert({ person: noteReference, room: noteReference }));
+  const withoutNames = await inTurns(
+    convert({ person: noteReference, room: noteReference, userGroup: noteReference }),
+  );
   if (!hasReferences) return withoutNames;
 
   // Even a name that this node knows can be outdated: the account may be deleted, or the room private by now.

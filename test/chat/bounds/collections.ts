@@ -11,6 +11,7 @@ import { mayHaveLeft } from '../../../src/chat/state/left-rooms.ts';
 import { isPinned } from '../../../src/chat/state/message-metadata.ts';
 import { appKey, findAccount } from '../../../src/chat/state/people.ts';
 import { SHARED, servesRoom } from '../../../src/chat/state/settings-and-hooks.ts';
+import { userGroupsOf } from '../../../src/chat/state/user-groups.ts';
 import { FileViews } from '../../../src/chat/views/file-views.ts';
 import { backupAuditEntry } from '../../../src/transport/http/admin/audit-notes.ts';
 import { send } from '../harness.ts';
@@ -87,6 +88,27 @@ const auditEntries = (kind: 'action' | 'sign-up' | 'backup'): Collection => ({
   },
 });
 
+/** Memberships in user groups. `namesFor` turns an item's name into a user and a user group. */
+const userGroupMembers = (
+  max: number,
+  namesFor: (item: string) => readonly [string, string],
+): Collection => ({
+  max,
+  whenFull: 'refuses',
+  allowsRepeats: true,
+  open: (chat) => (item) => {
+    const [name, userGroup] = namesFor(item);
+    return {
+      add: () => chat.do(name, { kind: 'user-group', userGroup, name, isMember: true }),
+      remove: () => chat.do(name, { kind: 'user-group', userGroup, name, isMember: false }),
+      isStored() {
+        const user = findAccount(chat.state, name);
+        return user !== undefined && userGroupsOf(chat.state, user.index).some((it) => it.name === userGroup);
+      },
+    };
+  },
+});
+
 export const COLLECTIONS: Readonly<Record<string, Collection>> = {
   'pins of a conversation': {
     max: 20,
@@ -139,6 +161,10 @@ export const COLLECTIONS: Readonly<Record<string, Collection>> = {
       };
     },
   },
+
+  'user groups': userGroupMembers(100, (item) => [item, `of-${item}`]),
+  'members of a user group': userGroupMembers(50, (item) => [item, 'oncall']),
+  'user groups of an account': userGroupMembers(20, (item) => ['ann', item]),
 
   'muted threads': {
     max: 200,

@@ -6,6 +6,8 @@ import { replaceEmojiCodes } from '../emoji-codes.ts';
 export interface SlackNames {
   person(id: string): string | undefined;
   room(id: string): string | undefined;
+  /** Finds a user group of this chat by its name. An import looks up none. */
+  userGroup?(name: string): string | undefined;
   /** Without it, emoji names such as `:tada:` stay as they are. */
   emoji?(name: string): string | undefined;
 }

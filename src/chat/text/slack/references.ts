@@ -90,10 +90,14 @@ export function roomSpan(id: string, label: string, { names }: Reading): Span {
     : { kind: 'name', text: `#${known}` };
 }
 
-/** The chat has no user groups. In a post, an account with the group's name can stand in for it. */
-export function groupSpan(id: string, label: string, { hasTypedMentions }: Reading): Span {
-  const handle = label.replace(/^@/, '');
-  return typed(`@${handle || id}`, hasTypedMentions && /^@./.test(label));
+/** The chat does not know Slack's IDs of user groups. It needs the name, as the label or in the ID's place. */
+export function groupSpan(id: string, label: string, { hasTypedMentions, names }: Reading): Span {
+  const handle = label.replace(/^@/, '') || id;
+  const known = NAME.test(handle) ? names.userGroup?.(handle) : undefined;
+  if (known !== undefined) return { kind: 'name', text: `@${known}` };
+
+  // In a post, an account with that name can stand in for the user group.
+  return typed(`@${handle}`, hasTypedMentions && /^@./.test(label));
 }
 
 /** The mention for a keyword such as `channel`; undefined for any other word. */

@@ -159,11 +159,13 @@ function* accountRecords(
     if (room?.role === 'owner' || room?.role === 'member') rooms.push({ kind: 'room', ...room });
   }
   for (const name of yield* conversations.leftRooms(person.account)) rooms.push({ kind: 'left-room', name });
+  const userGroups = (yield* conversations.userGroups(person.account)).filter((it) => it.since !== undefined);
   yield;
 
   return [
     { kind: 'account', ...toApiUser(person), ...ownSettings(person) },
     { kind: 'blocked', names: yield* conversations.blocked(person.account) },
+    ...userGroups.map(({ name, since }) => ({ kind: 'user-group', name, since })),
     ...rooms,
   ];
 }
