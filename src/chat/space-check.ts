@@ -70,6 +70,7 @@ function isExempt(source: CommandSource, body: CommandBody): boolean {
   if (body.kind === 'administer') return !STORING_FOR_ADMINISTRATORS.has(body.action.kind);
   if (body.kind === 'picture') return body.file === null;
   if (body.kind === 'section') return body.name === '';
+  if (body.kind === 'user-group') return !body.isMember;
   return EXEMPT.has(body.kind);
 }
 

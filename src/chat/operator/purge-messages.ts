@@ -10,6 +10,7 @@ import { VERSION_WITH } from '../version-table.ts';
 import { findAccount } from '../state/people.ts';
 import { messageCount } from './delete-messages.ts';
 import { isBuiltIn } from '../state/posting-bots.ts';
+import { leaveAllUserGroups } from '../rules/user-groups.ts';
 
 /**
  * The operator command to purge an account's messages. Its stored kind is `unsay`. It
@@ -56,9 +57,9 @@ export const purgeMessages = defineOperatorCommand('unsay', {
 });
 
 /**
- * The operator command for a full purge (`rules/full-purges.ts`). It writes the audit entry, and frees the
- * results of clients. The node then submits the steps. The account may be deleted, so the node looks it up,
- * and passes in `accounts` how many it has found.
+ * The operator command for a full purge (`rules/full-purges.ts`). It writes the audit entry, frees the
+ * results of clients, and removes the account from its user groups. The node then submits the steps. The
+ * account may be deleted, so the node looks it up, and passes in `accounts` how many it has found.
  */
 export const purgeAll = defineOperatorCommand('purge', {
   sinceVersion: VERSION_WITH.fullPurges,
@@ -73,7 +74,8 @@ export const purgeAll = defineOperatorCommand('purge', {
 
     const items = account === undefined ? [] : state.laterOf.of(account.index);
     const drops = items.map((item) => ({ kind: 'dropLaterItem', item }) as const);
-    return { subject, note: '', changes: [...purgeResults(state, account), ...drops] };
+    const removals = account === undefined ? [] : leaveAllUserGroups(state, account.index);
+    return { subject, note: '', changes: [...removals, ...purgeResults(state, account), ...drops] };
   },
 
   method: 'POST',

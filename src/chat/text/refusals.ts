@@ -295,6 +295,14 @@ export const REFUSALS = {
   'unknown-time-zone': ['invalid', 'that time zone is unknown: use a name such as Europe/Berlin'],
   'only-posts-repeat': ['invalid', 'a reminder cannot repeat: schedule a post instead'],
   'built-in-account': ['denied', '{subject} is built in: it only sends reminders'],
+  'user-group-name': [
+    'invalid',
+    'a user group cannot be named {subject}: avoid all, here, channel, everyone, and a final . or -',
+  ],
+  'too-many-user-groups': ['full', 'there are already {limit} user groups, the limit of this server'],
+  'user-group-full': ['full', 'the user group @{subject} already has {limit} members, the limit'],
+  /** `subject`: the account. */
+  'in-too-many-user-groups': ['full', '{subject} is already in {limit} user groups, the limit'],
 } as const satisfies Readonly<Record<string, readonly [ReplyCode, string, string?]>>;
 
 export type Refusal = keyof typeof REFUSALS;

@@ -20,6 +20,7 @@ import {
   FORGOTTEN_NOTICE,
   RELOAD_ALL_NOTICE,
   REPLACED_NOTICE,
+  USER_GROUPS_NOTICE,
   activityMarksNotice,
   clientLoggedOutNotice,
   clientPushLine,
@@ -551,6 +552,7 @@ function* noticesFor(account: AccountIndex, changes: ChangeSet, views: Conversat
   if (changes.history) yield historyNotice(views);
   if (changes.history || changes.everything) yield statusNotices(account, views);
   else if (changes.activityMarks.has(account)) yield activityMarksNotice(views.activityMarks(account));
+  if (changes.userGroups) yield USER_GROUPS_NOTICE;
 
   let hasListChanged = changes.everything || changes.listChanged.has(account);
   for (const [room, senders] of changes.roomEvents) {
