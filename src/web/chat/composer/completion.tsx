@@ -8,12 +8,14 @@ import { useContext, useEffect, useLayoutEffect, useRef, useState } from 'preact
 import { ALL_ALIASES } from '../../../chat/text/all-mentions.ts';
 import { MENTION_START } from '../../../chat/text/mentions.ts';
 import { foldForSearch } from '../../../chat/text/search-terms.ts';
+import type { UserGroup } from '../../../client/user-groups.ts';
 import { say } from '../i18n/say.ts';
 import type { ChatState } from '../model/chat-state.ts';
 import { isDirectOrGroup, isRoom, keyOf } from '../model/conversation.ts';
 import { findNames, type Mentionable } from '../model/names.ts';
 import { activePeople, isDeactivated } from '../model/roles.ts';
 import { isAvailable, SLASH_COMMANDS } from '../model/slash-commands.ts';
+import { userGroupNamed } from '../model/user-groups.ts';
 import type { ChatSession } from '../session/chat-session.ts';
 import { expectsReplies, waitForLists, type Wait } from '../session/waits.ts';
 import { useAsyncEffect, usePeopleSearch } from '../ui/async-effect.ts';
@@ -281,8 +283,8 @@ const emojiChoice = ({ emoji, names, label }: Emoji): Choice => ({
 });
 
 /**
- * Lists the members whose name begins with the typed word, then other such people, and then `@all` and its
- * aliases. Only if there are none, it lists those who have the word inside their name.
+ * Lists the members whose name begins with the typed word, then other such people, user groups, and `@all`
+ * with its aliases. Only if there are none, it lists those who have the word inside their name.
  */
 export function personChoices(
   state: ChatState,
@@ -294,6 +296,7 @@ export function personChoices(
   // An account's name followed by a space, as the list inserts it, is a finished mention and needs no list.
   const first = wordBeforeSpace(typedWord);
   if (state.people.get(keyOf(first))?.name === first) return [];
+  if (userGroupNamed(state.userGroups, first) !== undefined) return [];
 
   const note = say(isDirectOrGroup(state, conversation) ? 'notInConversation' : 'notInRoom');
   const isEveryone = ({ name }: Mentionable): boolean =>
@@ -304,6 +307,7 @@ export function personChoices(
   const people = [
     ...found.filter((one) => !isEveryone(one)).map(personChoice),
     ...findOutsiders(state, conversation, members, word).map((one) => ({ ...personChoice(one), note })),
+    ...state.userGroups.filter(({ name }) => keyOf(name).includes(keyOf(word))).map(userGroupChoice),
   ];
   // The options that notify everyone get no `names`, so they are never preselected, and Enter cannot notify a
   // whole room by accident.
@@ -373,6 +377,14 @@ const personChoice = ({ name, displayName }: Mentionable): Choice => ({
   name: displayName === '' ? name : displayName,
   hint: displayName === '' ? '' : name,
   names: [name, displayName],
+});
+
+const userGroupChoice = ({ name, members }: UserGroup): Choice => ({
+  text: `@${name}`,
+  picture: <Avatar name={name} letters="@" />,
+  name,
+  hint: `${say('userGroup')} · ${say('members', { n: members.length })}`,
+  names: [name],
 });
 
 /**

@@ -107,7 +107,8 @@ export function useComposerTarget(
     edit: (line) => {
       if (line.id !== editing?.id) pauseEdit();
       const { caption } = contentOf(withPendingEdits(session.state.value, line));
-      setEditing({ id: line.id, line, ...withShownMentions(caption, session.state.value.people) });
+      const { people, userGroups } = session.state.value;
+      setEditing({ id: line.id, line, ...withShownMentions(caption, people, userGroups) });
     },
     resumeEdit: (edit) => {
       if (edit === pausedEdit) setPausedEdit(null);

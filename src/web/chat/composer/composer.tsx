@@ -45,6 +45,7 @@ import { existingLine, type TargetProps } from './composer-target.ts';
 import { EmojiPicker } from './emoji.tsx';
 import { formatByShortcut, useFormatBar, type Panel } from './format-bar.tsx';
 import {
+  AbsentMembers,
   NotNotified,
   sendTyped,
   useNameQuestion,
@@ -186,6 +187,9 @@ export function Composer(props: ComposerProps): JSX.Element {
     >
       {room !== null && sent !== null && <NotNotified room={room} sent={sent} session={session} />}
       {later.hints}
+      {room === null && sent !== null && props.isNew !== true && (
+        <AbsentMembers {...{ conversation, sent, session }} />
+      )}
       {commands.statusLine}
       {question.renderLine(commands.submit)}
       <TargetLines {...props} files={files} text={text} />
@@ -278,9 +282,8 @@ function mentionsInEdit({ draftKey, drafts, editing }: ComposerProps): ShownMent
 /** Returns a text in which the mentions that an edit began with still mean the same people. */
 function restoreMentions(text: string, props: ComposerProps): string {
   const mentions = mentionsInEdit(props);
-  return mentions.length === 0
-    ? text
-    : withStaleMentionsRestored(text, mentions, props.session.state.value.people);
+  const { people, userGroups } = props.session.state.value;
+  return mentions.length === 0 ? text : withStaleMentionsRestored(text, mentions, people, userGroups);
 }
 
 /** Focuses the field when a conversation opens, and when an edit or a reply begins. */
@@ -351,7 +354,8 @@ function usePosting(props: ComposerProps, typing: Typing): Posting {
 
   const post = (typed: string): void => {
     const message = restoreMentions(typed, props);
-    const { ambiguous } = resolveMentions(message, session.state.value.people, choices);
+    const { people, userGroups } = session.state.value;
+    const { ambiguous } = resolveMentions(message, people, choices, userGroups);
     if (ambiguous !== null) question.askAbout(fieldText);
     else if (editing !== null) saveEdit(message);
     else sendMessage(message);

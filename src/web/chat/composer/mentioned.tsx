@@ -7,11 +7,12 @@ import type { JSX } from 'preact';
 import { useContext, useState } from 'preact/hooks';
 import { mentions, mentionedNames } from '../../../chat/text/mentions.ts';
 import { say, formatList } from '../i18n/say.ts';
-import { keyOf } from '../model/conversation.ts';
+import { groupMembersOf, keyOf } from '../model/conversation.ts';
 import { supports } from '../model/features.ts';
 import { displayName } from '../model/names.ts';
 import { isDeactivated } from '../model/roles.ts';
 import { resolveMentions, wordsToSearch, type ResolvedText } from '../model/typed-mentions.ts';
+import { membersMentionedIn } from '../model/user-groups.ts';
 import { addOrInvite } from '../rooms/add-people.ts';
 import { sentenceOf } from '../rooms/person-field.tsx';
 import type { ChatSession } from '../session/chat-session.ts';
@@ -44,7 +45,8 @@ export function withResolvedNames(
 ): void {
   const finish = (): void => {
     const expanded = emojiList === null ? text : expandEmojiCodes(text, cachedEmoji() ?? []);
-    onResolved(resolveMentions(expanded, session.state.value.people, choices));
+    const { people, userGroups } = session.state.value;
+    onResolved(resolveMentions(expanded, people, choices, userGroups));
   };
 
   const words = session.people.isComplete ? [] : wordsToSearch(text, session.state.value.people);
@@ -115,10 +117,10 @@ export function useNameQuestion(text: string, session: ChatSession): NameQuestio
   );
 
   // The question and its answers hold only for the text that was asked about.
-  const { people } = session.state.value;
+  const { people, userGroups } = session.state.value;
   const isAsked = question?.text === text;
   const choices = isAsked ? question.choices : [];
-  const ambiguous = isAsked ? resolveMentions(text, people, choices).ambiguous : null;
+  const ambiguous = isAsked ? resolveMentions(text, people, choices, userGroups).ambiguous : null;
 
   const renderLine = (onChosen: () => void): JSX.Element | null => {
     if (ambiguous === null) return null;
@@ -235,6 +237,25 @@ export function NotNotified({ room, sent, session }: NotNotifiedProps): JSX.Elem
   );
 }
 
+interface AbsentMembersProps extends Omit<NotNotifiedProps, 'room'> {
+  readonly conversation: string;
+}
+
+/** Names the members of mentioned user groups who are not in a direct or group conversation. */
+export function AbsentMembers({ conversation, sent, session }: AbsentMembersProps): JSX.Element | null {
+  const { me, shown } = useContext(NamesContext);
+  const state = session.state.value;
+  const present = new Set([me, ...(groupMembersOf(state, conversation) ?? [conversation])].map(keyOf));
+  const absent = membersMentionedIn(state.userGroups, sent.text).filter((name) => !present.has(name));
+  if (absent.length === 0) return null;
+
+  return (
+    <p class="hint" role="status">
+      {say('notInThisConversation', { n: absent.length, names: formatList(absent.map(shown)) })}
+    </p>
+  );
+}
+
 /** Finds the names in a message that reached nobody, by comparing them with the room's members. */
 async function missedIn(
   { text, unknown }: ResolvedText,
@@ -252,9 +273,12 @@ async function missedIn(
 
   // A name that is no member's belongs to an absent person only if it has a profile.
   const others = mentioned.filter((name) => name !== 'all' && !members.has(name));
-  await session.people.ensure(others.slice(0, MAX_NAMES));
+  const inUserGroups = membersMentionedIn(session.state.value.userGroups, text).filter(
+    (name) => !members.has(name),
+  );
+  await session.people.ensure([...others, ...inUserGroups].slice(0, MAX_NAMES));
   const { people } = session.state.value;
-  const absent = others.filter((name) => people.has(name));
+  const absent = [...new Set([...others.filter((name) => people.has(name)), ...inUserGroups])];
 
   const listed = absent.length === 0 ? [] : await session.outsiders(room);
   const isInvited = (name: string): boolean =>

@@ -43,6 +43,8 @@ const ABOUT_ACCOUNT: ReadonlySet<string> = new Set([
   'unban',
   'unlink-sso',
   'unsay',
+  'user-group-add',
+  'user-group-remove',
 ]);
 
 /** Returns the name to show for the account that had this name at this time. */

@@ -925,6 +925,19 @@ export const texts: Language['texts'] = {
   'failure:no-recipient': 'Dieses Konto wurde gelöscht.',
   'failure:blocked': 'Der Absender war blockiert.',
   'failure:time-zone': 'Der Server kennt diese Zeitzone nicht.',
+  // User groups
+  userGroup: 'Benutzergruppe',
+  userGroups: 'Benutzergruppen',
+  userGroupsHelp: 'Erwähne eine Benutzergruppe wie @oncall, um ihre Mitglieder in diesem Gespräch zu benachrichtigen. Alle können beitreten. Sie endet, wenn das letzte Mitglied geht.',
+  newUserGroup: 'Neue Benutzergruppe',
+  createAndJoin: 'Anlegen und beitreten',
+  joinUserGroup: 'Beitreten',
+  userGroupNameRule: 'Verwende bis zu 32 Buchstaben (a–z), Ziffern und Bindestriche, wie in team-vertrieb.',
+  userGroupExists: 'Diese Benutzergruppe gibt es schon.',
+  mentionedUserGroup: '{name} hat @{userGroup} in {room} erwähnt',
+  notInThisConversation: { one: '{names} ist nicht in diesem Gespräch und wurde nicht benachrichtigt.', other: '{names} sind nicht in diesem Gespräch und wurden nicht benachrichtigt.' },
+  'audit:user-group-add': '{by} hat {subject} zur Benutzergruppe @{note} hinzugefügt.',
+  'audit:user-group-remove': '{by} hat {subject} aus der Benutzergruppe @{note} entfernt.',
 };
 
 /** A node's refusals, by reason, and the names of the emoji groups. */
@@ -1078,6 +1091,10 @@ export const answers: Language['answers'] = {
   'unknown-time-zone': 'Der Server kennt diese Zeitzone nicht.',
   'only-posts-repeat': 'Eine Erinnerung lässt sich nicht wiederholen. Plane stattdessen eine Nachricht.',
   'built-in-account': '{subject} sendet nur Erinnerungen.',
+  'user-group-name': 'Eine Benutzergruppe kann nicht {subject} heißen. Wähle einen anderen Namen.',
+  'too-many-user-groups': 'Es kann höchstens {limit} Benutzergruppen geben.',
+  'user-group-full': 'Eine Benutzergruppe kann höchstens {limit} Mitglieder haben.',
+  'in-too-many-user-groups': '{subject} kann in höchstens {limit} Benutzergruppen sein.',
   'Smileys & Emotion': 'Smileys und Gefühle',
   'People & Body': 'Menschen und Körper',
   'Animals & Nature': 'Tiere und Natur',

@@ -900,6 +900,19 @@ export const texts = {
   'failure:no-recipient': 'That account was deleted.',
   'failure:blocked': 'The sender was blocked.',
   'failure:time-zone': 'The server doesn’t know this time zone.',
+  // User groups
+  userGroup: 'User group',
+  userGroups: 'User groups',
+  userGroupsHelp: 'Mention a user group, such as @oncall, to notify its members in that conversation. Anybody can join one. It ends when its last member leaves.',
+  newUserGroup: 'New user group',
+  createAndJoin: 'Create and join',
+  joinUserGroup: 'Join',
+  userGroupNameRule: 'Use up to 32 letters (a–z), digits and hyphens, as in sales-team.',
+  userGroupExists: 'This user group already exists.',
+  mentionedUserGroup: '{name} mentioned @{userGroup} in {room}',
+  notInThisConversation: { one: '{names} isn’t in this conversation, and wasn’t notified.', other: '{names} aren’t in this conversation, and weren’t notified.' },
+  'audit:user-group-add': '{by} added {subject} to the user group @{note}.',
+  'audit:user-group-remove': '{by} removed {subject} from the user group @{note}.',
 } as const;
 
 /**
@@ -1056,6 +1069,10 @@ export const answers = {
   'unknown-time-zone': 'The server doesn’t know this time zone.',
   'only-posts-repeat': 'A reminder can’t repeat. Schedule a message instead.',
   'built-in-account': '{subject} only sends reminders.',
+  'user-group-name': 'A user group can’t be named {subject}. Choose another name.',
+  'too-many-user-groups': 'There can be at most {limit} user groups.',
+  'user-group-full': 'A user group can have at most {limit} members.',
+  'in-too-many-user-groups': '{subject} can be in at most {limit} user groups.',
   'Smileys & Emotion': 'Smileys and emotions',
   'People & Body': 'People and body',
   'Animals & Nature': 'Animals and nature',

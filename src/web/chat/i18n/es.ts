@@ -925,6 +925,19 @@ export const texts: Language['texts'] = {
   'failure:no-recipient': 'Esa cuenta se eliminó.',
   'failure:blocked': 'El remitente estaba bloqueado.',
   'failure:time-zone': 'El servidor no conoce esta zona horaria.',
+  // User groups
+  userGroup: 'Grupo de usuarios',
+  userGroups: 'Grupos de usuarios',
+  userGroupsHelp: 'Menciona un grupo de usuarios, como @oncall, para avisar a sus miembros en esa conversación. Cualquiera puede unirse. Desaparece cuando sale su último miembro.',
+  newUserGroup: 'Nuevo grupo de usuarios',
+  createAndJoin: 'Crear y unirse',
+  joinUserGroup: 'Unirse',
+  userGroupNameRule: 'Usa hasta 32 letras (a–z), cifras y guiones, como en equipo-ventas.',
+  userGroupExists: 'Este grupo de usuarios ya existe.',
+  mentionedUserGroup: '{name} ha mencionado a @{userGroup} en {room}',
+  notInThisConversation: { one: '{names} no está en esta conversación y no ha recibido ningún aviso.', other: '{names} no están en esta conversación y no han recibido ningún aviso.' },
+  'audit:user-group-add': '{by} ha añadido a {subject} al grupo de usuarios @{note}.',
+  'audit:user-group-remove': '{by} ha quitado a {subject} del grupo de usuarios @{note}.',
 };
 
 /** A node's refusals, by reason, and the names of the emoji groups. */
@@ -1078,6 +1091,10 @@ export const answers: Language['answers'] = {
   'unknown-time-zone': 'El servidor no conoce esta zona horaria.',
   'only-posts-repeat': 'Un recordatorio no se puede repetir. Programa un mensaje.',
   'built-in-account': '{subject} solo envía recordatorios.',
+  'user-group-name': 'Un grupo de usuarios no puede llamarse {subject}. Elige otro nombre.',
+  'too-many-user-groups': 'Puede haber como máximo {limit} grupos de usuarios.',
+  'user-group-full': 'Un grupo de usuarios puede tener como máximo {limit} miembros.',
+  'in-too-many-user-groups': '{subject} puede estar en {limit} grupos de usuarios como máximo.',
   'Smileys & Emotion': 'Caras y emociones',
   'People & Body': 'Personas y cuerpo',
   'Animals & Nature': 'Animales y naturaleza',

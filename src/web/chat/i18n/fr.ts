@@ -925,6 +925,19 @@ export const texts: Language['texts'] = {
   'failure:no-recipient': 'Ce compte a été supprimé.',
   'failure:blocked': 'L’expéditeur était bloqué.',
   'failure:time-zone': 'Le serveur ne connaît pas ce fuseau horaire.',
+  // User groups
+  userGroup: 'Groupe d’utilisateurs',
+  userGroups: 'Groupes d’utilisateurs',
+  userGroupsHelp: 'Mentionnez un groupe d’utilisateurs, comme @oncall, pour notifier ses membres dans la conversation. Tout le monde peut le rejoindre. Il disparaît avec son dernier membre.',
+  newUserGroup: 'Nouveau groupe d’utilisateurs',
+  createAndJoin: 'Créer et rejoindre',
+  joinUserGroup: 'Rejoindre',
+  userGroupNameRule: 'Utilisez jusqu’à 32 lettres (a–z), chiffres et tirets, comme dans service-ventes.',
+  userGroupExists: 'Ce groupe d’utilisateurs existe déjà.',
+  mentionedUserGroup: '{name} a mentionné @{userGroup} dans {room}',
+  notInThisConversation: { one: '{names} n’est pas dans cette conversation et n’a pas reçu de notification.', other: '{names} ne sont pas dans cette conversation et n’ont pas reçu de notification.' },
+  'audit:user-group-add': '{by} a ajouté {subject} au groupe d’utilisateurs @{note}.',
+  'audit:user-group-remove': '{by} a retiré {subject} du groupe d’utilisateurs @{note}.',
 };
 
 /** A node's refusals, by reason, and the names of the emoji groups. */
@@ -1078,6 +1091,10 @@ export const answers: Language['answers'] = {
   'unknown-time-zone': 'Le serveur ne connaît pas ce fuseau horaire.',
   'only-posts-repeat': 'Un rappel ne peut pas se répéter. Programmez plutôt un message.',
   'built-in-account': '{subject} n’envoie que des rappels.',
+  'user-group-name': 'Un groupe d’utilisateurs ne peut pas s’appeler {subject}. Choisissez un autre nom.',
+  'too-many-user-groups': 'Il peut y avoir au plus {limit} groupes d’utilisateurs.',
+  'user-group-full': 'Un groupe d’utilisateurs peut avoir au plus {limit} membres.',
+  'in-too-many-user-groups': '{subject} peut être dans au plus {limit} groupes d’utilisateurs.',
   'Smileys & Emotion': 'Smileys et émotions',
   'People & Body': 'Personnes et corps',
   'Animals & Nature': 'Animaux et nature',

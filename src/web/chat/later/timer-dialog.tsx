@@ -71,7 +71,7 @@ export function TimerDialog(props: TimerDialogProps): JSX.Element {
 
   const state = session.state.value;
   const isPost = kind === 'post';
-  const typed = withStaleMentionsRestored(text, mentions, state.people);
+  const typed = withStaleMentionsRestored(text, mentions, state.people, state.userGroups);
   const question = useNameQuestion(typed, session);
 
   const store = async (): Promise<void> => {
@@ -182,7 +182,7 @@ interface ChangeDialogProps extends CommonProps {
 export function ChangeDialog({ action, ...props }: ChangeDialogProps): JSX.Element {
   const { item, session } = props;
   const state = session.state.value;
-  const [shown] = useState(() => withShownMentions(item.text, state.people));
+  const [shown] = useState(() => withShownMentions(item.text, state.people, state.userGroups));
   const [text, setText, discardDraft] = useDraftText(
     `later ${state.account?.name} ${item.number} ${item.text}`,
     shown.text,

@@ -272,7 +272,7 @@ function Tiles(content: RowContent): JSX.Element {
       <div class={isReply ? 'body reply' : 'body'}>
         {position === 'first' && <MessageHeader line={first} isShown />}
         {isReply && !repeatsQuote && <Quote line={quotedBy(first, shared.quoted)} />}
-        {caption !== '' && <Text text={caption} from={first.from} />}
+        {caption !== '' && <Text text={caption} from={first.from} id={first.id} />}
         <ol>{renderMessages(content)}</ol>
       </div>
     </li>

@@ -96,7 +96,7 @@ function MessageContent(props: MessageProps): JSX.Element {
     if (isBuiltIn(line.from)) return <BuiltInText line={line} />;
 
     const text = hasSeveralFiles ? contentOf(line).caption : shownText({ ...line, text: textOf(line) });
-    return text === '' ? null : <Text text={text} from={line.from} />;
+    return text === '' ? null : <Text text={text} from={line.from} id={line.id} />;
   };
 
   const isReply = line.about > 0 && !isDeleted && position !== 'tile';

@@ -53,7 +53,7 @@ function PinnedList({ pins, onUnpin, onClose }: PinnedProps & { readonly onClose
               <strong>{shown(line.from)}</strong>{' '}
               <time dateTime={line.time}>{formatDateTime(line.time)}</time>
             </p>
-            <Text text={line.text} from={line.from} />
+            <Text text={line.text} from={line.from} id={line.id} />
             <p class="actions">
               <a href={lineAddress(line.conversation, line.id)} onClick={onClose}>
                 {say('showInConversation')}

@@ -6,17 +6,20 @@
  * as `force--`, and a mention at the start would decide the direction of the message.
  */
 
-import { Component, type ComponentChildren, type JSX } from 'preact';
-import { useContext, useMemo } from 'preact/hooks';
+import { Component, createContext, type ComponentChildren, type JSX } from 'preact';
+import { useContext, useMemo, useState } from 'preact/hooks';
 import { parseAllFiles } from '../../../chat/text/file-address.ts';
 import { countOnlyEmoji } from '../../../chat/text/letters.ts';
 import { withoutLiteralMarks } from '../../../chat/text/literal-mark.ts';
 import { HERE } from '../../../chat/text/mentions.ts';
 import type { Markup } from '../../../chat/text/inline-markup.ts';
 import { ME, markup } from '../../../chat/text/markup.ts';
+import type { UserGroup } from '../../../client/user-groups.ts';
 import { CodeBlock } from '../code/code-block.tsx';
 import { FileView } from '../files/files.tsx';
+import { formatList, say } from '../i18n/say.ts';
 import { keyOf, parseRoute, conversationAddress } from '../model/conversation.ts';
+import { userGroupNamed, wasMemberAt } from '../model/user-groups.ts';
 import { clusterLinkHash } from '../session/connection.ts';
 import { NamesContext } from '../ui/names-context.ts';
 
@@ -27,12 +30,18 @@ interface TextProps {
   readonly text: string;
   /** The author's account, whose name begins a `/me` message. The default is the user. */
   readonly from?: string | undefined;
+  /** The ID of the stored message. A user group mentions only those who had joined before it. */
+  readonly id?: number;
 }
 
+const MessageIdContext = createContext(Infinity);
+
 /** A message's text with its markup. If rendering fails, the raw text is shown. */
-export const Text = ({ text, from }: TextProps): JSX.Element => (
+export const Text = ({ text, from, id = Infinity }: TextProps): JSX.Element => (
   <ErrorBoundary value={text} fallback={<RawText text={text} />}>
-    <FormattedText text={text} from={from} />
+    <MessageIdContext.Provider value={id}>
+      <FormattedText text={text} from={from} />
+    </MessageIdContext.Provider>
   </ErrorBoundary>
 );
 
@@ -251,7 +260,7 @@ function linkAttributes(url: string): {
 
 /** Renders `@ann` or `#lobby` as a mention or link, if that account or room exists. */
 function Name({ name }: { readonly name: string }): JSX.Element {
-  const { me, shown, isPerson, isRoom, title } = useContext(NamesContext);
+  const { me, shown, isPerson, isRoom, title, userGroups } = useContext(NamesContext);
   if (name.startsWith('#'))
     return isRoom(name) ? (
       <a dir="auto" href={conversationAddress(name)}>
@@ -270,11 +279,36 @@ function Name({ name }: { readonly name: string }): JSX.Element {
       </mark>
     );
 
+  const userGroup = userGroupNamed(userGroups, person);
+  if (userGroup !== undefined) return <UserGroupMention userGroup={userGroup} />;
+
   if (!isPerson(person)) return <bdi>{name}</bdi>;
   return (
     <a class="mention" dir="auto" translate={false} href={conversationAddress(person)} title={person}>
       @{shown(person)}
     </a>
+  );
+}
+
+/** The mention of a user group. A click shows its members. */
+function UserGroupMention({ userGroup }: { readonly userGroup: UserGroup }): JSX.Element {
+  const { shown } = useContext(NamesContext);
+  const [isOpen, setIsOpen] = useState(false);
+  const Mention = wasMemberAt(userGroup, useContext(MessageIdContext)) ? 'mark' : 'span';
+
+  return (
+    <bdi translate={false}>
+      <button
+        class="as-link user-group"
+        type="button"
+        title={say('userGroup')}
+        aria-expanded={isOpen}
+        onClick={() => setIsOpen(!isOpen)}
+      >
+        <Mention class="mention">@{userGroup.name}</Mention>
+      </button>
+      {isOpen && <span class="soft"> ({formatList(userGroup.members.map(shown))})</span>}
+    </bdi>
   );
 }
 

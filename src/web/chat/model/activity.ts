@@ -6,7 +6,7 @@
  * message.
  */
 
-import { mentions } from '../../../chat/text/mentions.ts';
+import { mentionMatcher } from '../../../chat/text/mentions.ts';
 import { MAX_READ_ENTRIES, NOTHING_READ, isUnread, type ReadEntries } from '../../../chat/text/unread.ts';
 import { parseConversationLine, type ConversationLine } from '../../../client/server-line.ts';
 import type { ChatState } from './chat-state.ts';
@@ -62,10 +62,10 @@ export function entriesOf(state: ChatState): readonly Entry[] {
   const { activity, conversations, isLoaded } = state;
   if (activity === null) return [];
 
-  return activity.lines.filter(({ conversation, thread, text }) => {
+  return activity.lines.filter(({ id, conversation, thread, text }) => {
     const room = conversations.get(keyOf(conversation));
     if (isLoaded && (room === undefined || room.isPreview)) return false;
-    return !activity.muted.includes(thread) || mentionsUser(state, text);
+    return !activity.muted.includes(thread) || mentionsUser(state, text, id);
   });
 }
 
@@ -159,7 +159,7 @@ export function mayAffectActivity(state: ChatState, line: ConversationLine, isPu
   // An edit may add a mention to a message, or remove it.
   if (line.kind === 'edit') {
     const isListed = state.activity?.lines.some(({ id }) => id === line.about) ?? false;
-    return mentionsUser(state, line.text) !== isListed;
+    return mentionsUser(state, line.text, line.about) !== isListed;
   }
 
   // A new reply or mention may be an entry.
@@ -209,11 +209,16 @@ export interface Group {
  * Groups the replies of each thread into one row, at the position of the newest. A mention keeps its own row,
  * so that replies cannot bury it. With `me` null, mentions are grouped like other replies.
  */
-export function groupsOf(newestFirst: readonly Entry[], me: string | null): readonly Group[] {
+export function groupsOf(
+  newestFirst: readonly Entry[],
+  me: string | null,
+  userGroups: ChatState['userGroups'] = [],
+): readonly Group[] {
   const groups = new Map<number, Group & { readonly lines: Entry[] }>();
   for (const line of newestFirst) {
     // An entry outside any thread can only be a mention.
-    const isMention = line.thread === 0 || (me !== null && mentions(line.text, me));
+    const isMention =
+      line.thread === 0 || (me !== null && mentionMatcher(me, false, userGroups)(line.text, line.id));
     const kind = isMention ? 'mention' : 'replies';
     // A negative key keeps a mention apart from the thread that it starts.
     const key = kind === 'mention' ? -line.id : line.thread;

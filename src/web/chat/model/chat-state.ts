@@ -18,6 +18,7 @@ import type { Person } from '../../../client/people.ts';
 import type { Account } from '../../../client/requests.ts';
 import type { Chat, NotifyLevel, Room } from '../../../client/rooms.ts';
 import type { ConversationLine } from '../../../client/server-line.ts';
+import type { UserGroup } from '../../../client/user-groups.ts';
 import { newActivity, withMentionCounts, type Activity } from './activity.ts';
 import {
   MAX_COUNTED,
@@ -112,6 +113,8 @@ export interface ChatState {
   readonly activity: Activity | null;
   /** The user's saved messages, reminders and scheduled posts. */
   readonly later: readonly LaterItem[];
+  /** All user groups of the chat, sorted by name. */
+  readonly userGroups: readonly UserGroup[];
   /** The list of conversations has been loaded. */
   readonly isLoaded: boolean;
   /** The user's messages, edits, deletions and reactions that the cluster has not confirmed yet. */
@@ -178,6 +181,7 @@ export const emptyState: ChatState = {
   found: null,
   activity: null,
   later: [],
+  userGroups: [],
   isLoaded: false,
   outgoing: [],
   ownPosts: [],

@@ -206,10 +206,10 @@ function newestFirst(a: Conversation, b: Conversation): number {
   return b.last - a.last || (keyOf(a.name) < keyOf(b.name) ? -1 : 1);
 }
 
-/** Whether a text mentions the account by its name, or by `@all` unless it is a bot. */
-export function mentionsUser({ account, people }: ChatState, text: string): boolean {
+/** Whether a message mentions the account by its name, by a user group, or by `@all` unless it is a bot. */
+export function mentionsUser({ account, people, userGroups }: ChatState, text: string, id: number): boolean {
   const me = account?.name ?? '';
-  return mentionMatcher(me, people.get(keyOf(me))?.isBot === true)(text);
+  return mentionMatcher(me, people.get(keyOf(me))?.isBot === true, userGroups)(text, id);
 }
 
 /**
@@ -219,7 +219,7 @@ export function mentionsUser({ account, people }: ChatState, text: string): bool
 export function isForMe(state: ChatState, line: ConversationLine): boolean {
   const me = state.account?.name ?? '';
   if (!isText(line) || keyOf(line.from) === keyOf(me)) return false;
-  if (mentionsUser(state, line.text)) return true;
+  if (mentionsUser(state, line.text, line.id)) return true;
 
   if (line.about === 0 || isInMutedThread(state, line)) return false;
   if (state.activity?.lines.some(({ id }) => id === line.id) === true) return true;
@@ -329,7 +329,7 @@ export function parseRoute(hash: string): Route {
  * that the user typed.
  */
 const HAS_NAMED_SUBJECT =
-  /^(no-(member|place|conversation)|not-(a-member|invited|the-owner|an-operator)|member-already|blocked-by|owns-the-room|banned-(there|from)|room-full|too-many-hooks|operators-write|nobody-writes|only-posts|unread-by|mailbox-full|in-too-many-talks|is-administrator|(is|not)-deactivated|banned-by-operator|has-no-address|uses-sso)$/;
+  /^(no-(member|place|conversation)|not-(a-member|invited|the-owner|an-operator)|member-already|blocked-by|owns-the-room|banned-(there|from)|room-full|too-many-hooks|operators-write|nobody-writes|only-posts|unread-by|mailbox-full|in-too-many-(talks|user-groups)|is-administrator|(is|not)-deactivated|banned-by-operator|has-no-address|uses-sso)$/;
 
 /**
  * Translates a node's refusal into the user's language. For an unknown reason, it returns the node's own text

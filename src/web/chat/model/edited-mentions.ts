@@ -19,9 +19,10 @@ export type ShownMentions = readonly (readonly [shown: string, stored: string])[
 export function withShownMentions(
   stored: string,
   people: People,
+  userGroups: ChatState['userGroups'] = [],
 ): { readonly text: string; readonly mentions: ShownMentions } {
   const isSavedAs = (typed: string, wanted: string): boolean => {
-    const { text, ambiguous } = resolveMentions(typed, people);
+    const { text, ambiguous } = resolveMentions(typed, people, [], userGroups);
     return ambiguous === null && keyOf(text) === keyOf(wanted);
   };
 
@@ -38,7 +39,7 @@ export function withShownMentions(
   });
 
   // A display name can also change how the rest is read, as one with a backtick does.
-  const isSafe = isSavedAs(text, resolveMentions(stored, people).text);
+  const isSafe = isSavedAs(text, resolveMentions(stored, people, [], userGroups).text);
   return isSafe ? { text, mentions: [...mentions] } : { text: stored, mentions: [] };
 }
 
@@ -55,7 +56,12 @@ function spellingsOf(mention: string, people: People): readonly string[] {
  * Puts back the stored form of each mention whose display name no longer means the same person. That happens
  * if somebody is renamed during the edit, or if the page was reloaded and lacks their profile.
  */
-export function withStaleMentionsRestored(text: string, mentions: ShownMentions, people: People): string {
+export function withStaleMentionsRestored(
+  text: string,
+  mentions: ShownMentions,
+  people: People,
+  userGroups: ChatState['userGroups'] = [],
+): string {
   const longestFirst = mentions.toSorted(([a], [b]) => b.length - a.length);
 
   return replaceCandidates(text, (candidate) => {
@@ -65,7 +71,7 @@ export function withStaleMentionsRestored(text: string, mentions: ShownMentions,
     if (mention === undefined) return candidate;
 
     const [shown, stored] = mention;
-    const isStale = keyOf(resolveMentions(shown, people).text) !== keyOf(stored);
+    const isStale = keyOf(resolveMentions(shown, people, [], userGroups).text) !== keyOf(stored);
     return isStale ? stored + candidate.slice(shown.length) : candidate;
   });
 }

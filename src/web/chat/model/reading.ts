@@ -75,7 +75,7 @@ export function canMarkLate(state: ChatState, conversation: Conversation, upTo: 
   );
   // Checking for `@` also catches `@here`, which is no mention but is listed in Activity.
   const isPlain = (line: ConversationLine): boolean =>
-    isText(line) && line.about === 0 && !line.text.includes('@') && !mentionsUser(state, line.text);
+    isText(line) && line.about === 0 && !line.text.includes('@') && !mentionsUser(state, line.text, line.id);
   return lines.length > 0 && lines.every(isPlain);
 }
 

@@ -11,6 +11,7 @@ import { namePrefixes, type NamePrefix } from '../../../chat/text/names.ts';
 import type { ChatState } from './chat-state.ts';
 import { keyOf } from './conversation.ts';
 import { displayName, resolverFor } from './names.ts';
+import { userGroupNamed } from './user-groups.ts';
 
 type People = ChatState['people'];
 
@@ -88,8 +89,14 @@ function candidatesIn(typed: string, people: People): ReadonlyMap<string, number
 /**
  * Replaces display names, as in `@Ben Okafor`, with account names, and `@channel` and `@here` with `@all`.
  * @param choices the accounts that the user has chosen for the ambiguous names, in their order.
+ * @param userGroups their names stay as they are, even if somebody has one as a display name.
  */
-export function resolveMentions(text: string, people: People, choices: readonly string[] = []): ResolvedText {
+export function resolveMentions(
+  text: string,
+  people: People,
+  choices: readonly string[] = [],
+  userGroups: ChatState['userGroups'] = [],
+): ResolvedText {
   if (!text.includes('@')) return { text, unknown: [], ambiguous: null };
 
   const unusedChoices = choices.values();
@@ -99,6 +106,7 @@ export function resolveMentions(text: string, people: People, choices: readonly 
   const resolved = replaceCandidates(text, (typed) => {
     const accountKey = keyOf(mentionAt(typed, 0)?.name ?? '');
     if (accountKey === 'all' || ALL_ALIASES.has(accountKey)) return typed;
+    if (userGroupNamed(userGroups, accountKey) !== undefined) return typed;
 
     // A word that is nobody's name is reported as unknown.
     const candidates = candidatesIn(typed, people);

@@ -72,8 +72,8 @@ function useGroups(
 
     // Given the user's name, each mention gets its own row. The list of threads has only one row for each
     // thread.
-    return groupsOf(sorted, showsThreads ? null : me);
-  }, [showsThreads, threads.lines, activity?.lines, activity?.muted, me]);
+    return groupsOf(sorted, showsThreads ? null : me, state.userGroups);
+  }, [showsThreads, threads.lines, activity?.lines, activity?.muted, me, state.userGroups]);
 
   useEffect(() => {
     void session.people.ensure(groups.flatMap(({ lines }) => lines.map(({ from }) => from)));

@@ -19,6 +19,7 @@ import { ACTIVITY_ADDRESS, keyOf, lineAddress, conversationAddress } from '../mo
 import { supports } from '../model/features.ts';
 import { plainTextWithNames } from '../model/mentions.ts';
 import { shownName, conversationName } from '../model/names.ts';
+import { userGroupsIn, wasMemberAt } from '../model/user-groups.ts';
 import type { ChatProps } from '../session/chat-session.ts';
 import { Icon, IconButton } from '../ui/elements.tsx';
 import { Loading, LoadMore } from '../ui/loading.tsx';
@@ -230,6 +231,9 @@ function headlineOf({ kind, newest, lines }: Group, state: ChatState): Component
 
   if (kind === 'mention') {
     const isByName = mentions(newest.text, me, { all: false });
+    const userGroup = userGroupsIn(state.userGroups, newest.text).find((it) => wasMemberAt(it, newest.id));
+    if (!isByName && userGroup !== undefined)
+      return sayWith('mentionedUserGroup', { name, room, userGroup: userGroup.name });
     return sayWith(isByName ? 'mentionedYou' : 'mentionedAll', { name, room });
   }
   if (authors.length === 0) return say('youRepliedIn', { room });

@@ -21,13 +21,16 @@ import {
   conversationAddress,
   type Conversation,
 } from '../model/conversation.ts';
+import { supports } from '../model/features.ts';
 import { displayName, findNames, groupInitials, roomTitle, conversationName } from '../model/names.ts';
 import { accountLabel, administratorNames, isDeactivated } from '../model/roles.ts';
 import { listedMemberCount } from '../rooms/webhook-bots.ts';
 import type { ChatSession } from '../session/chat-session.ts';
 import { Lock, PausedSign } from '../ui/badges.tsx';
+import { Sections } from '../ui/dialog-parts.tsx';
 import { Avatar, Dialog, InputField } from '../ui/elements.tsx';
 import { Loading } from '../ui/loading.tsx';
+import { UserGroups } from './user-groups.tsx';
 
 export const DEBOUNCE_MS = 200;
 const MAX_SHOWN = 200;
@@ -60,8 +63,8 @@ export function Directory({ kind, state, session, onClose }: DirectoryProps): JS
   const entries =
     kind === 'people' ? personEntries(state, query, onClose) : roomEntries(state, query, onClose);
 
-  return (
-    <Dialog title={say(kind)} onClose={onClose}>
+  const list = (
+    <>
       <InputField label={label} type="search" autocapitalize="none" value={query} onText={setQuery} />
       <ul class="directory">{entries}</ul>
       {entries.length === 0 && (
@@ -71,6 +74,16 @@ export function Directory({ kind, state, session, onClose }: DirectoryProps): JS
       )}
       {administrators !== '' && <p class="soft">{say('administratorsAre', { names: administrators })}</p>}
       {kind === 'people' && <InviteColleague session={session} hasAdministrators={administrators !== ''} />}
+    </>
+  );
+  const sections = [
+    { title: say('people'), content: list },
+    { title: say('userGroups'), content: <UserGroups state={state} session={session} /> },
+  ];
+
+  return (
+    <Dialog title={say(kind)} onClose={onClose}>
+      {kind === 'people' && supports(state, 'userGroups') ? <Sections sections={sections} /> : list}
     </Dialog>
   );
 }

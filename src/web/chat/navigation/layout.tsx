@@ -75,7 +75,10 @@ export function Layout({ tab, state }: LayoutProps): JSX.Element {
   // waits during a search, because its conversation would take the focus.
   const linkStatus = useMessageLink(route, session, state.account !== null && !search.isShown);
 
-  const names = useMemo(() => namesOf(state), [state.account, state.people, state.online, state.rooms]);
+  const names = useMemo(
+    () => namesOf(state),
+    [state.account, state.people, state.online, state.rooms, state.userGroups],
+  );
   const portrait = useCallback(
     (account: string) => {
       const id = state.people.get(keyOf(account))?.picture;

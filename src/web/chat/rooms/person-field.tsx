@@ -237,7 +237,7 @@ interface PersonFormProps extends Pick<PersonFieldProps, 'label' | 'session' | '
   /** Called with the account name of each person. */
   readonly onSubmit: (name: string) => Promise<PersonOutcome>;
   /** Called after all names have been processed. */
-  readonly onDone: () => void;
+  readonly onDone?: () => void;
 }
 
 /**
@@ -288,7 +288,7 @@ export function PersonForm(props: PersonFormProps): JSX.Element {
 
     const isPlainSuccess = outcomes.length === 0 && remaining.length === 0;
     setResults(isPlainSuccess ? [{ kind: 'done', text: say('done') }] : outcomes);
-    onDone();
+    onDone?.();
   };
 
   /** Replaces the name that is being typed. In a list, a comma follows, ready for the next name. */

@@ -176,10 +176,10 @@ function fullSentence(state: ChatState, line: ConversationLine): Sentence {
   return { text: say(key, { name: shown(line.from), text }), quotes: line };
 }
 
-function shortSentence(state: ChatState, { from, conversation, text, about }: ConversationLine): string {
+function shortSentence(state: ChatState, { id, from, conversation, text, about }: ConversationLine): string {
   if (!isDirectOrGroup(state, conversation)) {
     const names = { name: shownName(state.people, from), room: conversationName(state, conversation) };
-    if (mentionsUser(state, text)) return say('mentionedYou', names);
+    if (mentionsUser(state, text, id)) return say('mentionedYou', names);
     if (about > 0) return say('repliedIn', { ...names, n: 1 });
   }
   return say('messageFrom', { name: titleOf(state, from, conversation) });

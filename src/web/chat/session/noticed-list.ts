@@ -6,7 +6,7 @@ import { QueuedTask } from './scheduling.ts';
  * Keeps a list of the state current that has a notice of its own. A node sends that notice after each change,
  * and after `!rules` unless the list is empty. So a page whose list is empty never requests it.
  */
-export class NoticedList<Field extends 'later'> {
+export class NoticedList<Field extends 'later' | 'userGroups'> {
   readonly #task: QueuedTask;
   readonly #isEmpty: () => boolean;
   /** Whether the notice has come since the last `!rules`. */

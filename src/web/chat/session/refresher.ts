@@ -13,6 +13,7 @@ import type { ChatState } from '../model/chat-state.ts';
 import { isRoom, isText, keyOf, lineInHistory, type Conversation } from '../model/conversation.ts';
 import { withGap } from '../model/history.ts';
 import { ALL_IDS, NO_IDS, firstLoadedIn, isWithin, type IdRange } from '../model/reloading.ts';
+import { membershipsKey } from '../model/user-groups.ts';
 import type { ChatSession } from './chat-session.ts';
 import { previewedConversations } from './list-loader.ts';
 import { inBatches, paced } from './scheduling.ts';
@@ -139,7 +140,7 @@ export class Refresher {
     if (event?.kind === 'renamed') for (const it of [event.from, name]) this.markConversation(it);
   }
 
-  /** Finds the changes of the state after which the user may read other lines or reactions. */
+  /** Finds the changes of the state after which the user has other lines, reactions or mentions. */
   #onRightsChange(before: ChatState, now: ChatState): void {
     // `@all` does not mention bots.
     const isBot = ({ people, account }: ChatState) => people.get(keyOf(account?.name ?? ''))?.isBot === true;
@@ -147,6 +148,15 @@ export class Refresher {
       this.markEverything();
       this.#stale.activityFrom = 0;
       this.#stale.hasCounts = true;
+    }
+
+    if (
+      now.userGroups !== before.userGroups &&
+      membershipsKey(now.userGroups) !== membershipsKey(before.userGroups)
+    ) {
+      this.#stale.activityFrom = 0;
+      this.#stale.hasCounts = true;
+      this.#scheduleRound();
     }
 
     if (now.conversations === before.conversations) return;

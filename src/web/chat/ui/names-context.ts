@@ -35,12 +35,13 @@ export interface Names {
   readonly linkRooms: RoomLinker;
   /** All rooms that the user can see, without the `#`. */
   readonly rooms: readonly Mentionable[];
+  readonly userGroups: ChatState['userGroups'];
 }
 
 /**
  * Builds the lookups from the page's state. A room's `talk` field is null unless it is a group conversation.
  */
-export const namesOf = ({ account, people, online, conversations, rooms }: ChatState): Names => ({
+export const namesOf = ({ account, people, online, conversations, rooms, userGroups }: ChatState): Names => ({
   me: account?.name ?? '',
   shown: (name) => shownName(people, name),
   isPerson: (name) => people.has(keyOf(name)) || online.has(keyOf(name)) || conversations.has(keyOf(name)),
@@ -52,6 +53,7 @@ export const namesOf = ({ account, people, online, conversations, rooms }: ChatS
   isRoom: (name) => rooms.has(keyOf(name)),
   title: (name) => roomTitle(rooms.get(keyOf(name)) ?? { name }, rooms),
   linkRooms: roomLinker(rooms),
+  userGroups,
   rooms: [...rooms.values()].flatMap(({ name, displayName = '', talk: groupMembers }) =>
     groupMembers === null ? { name: name.slice(1), displayName } : [],
   ),
@@ -71,4 +73,5 @@ export const NamesContext = createContext<Names>({
   title: (name) => name,
   linkRooms: (parts) => parts,
   rooms: [],
+  userGroups: [],
 });

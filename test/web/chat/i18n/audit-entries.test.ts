@@ -9,7 +9,7 @@ const sentenceOf = (action: string, subject: string, role = 'operator', by = 'an
   ).sentence;
 
 it('every kind of audit entry has its own sentence', () => {
-  const kinds = [...AUDIT_KINDS, 'backup', 'limits', 'sign-up'];
+  const kinds = [...AUDIT_KINDS, 'backup', 'limits', 'sign-up', 'user-group-add', 'user-group-remove'];
   expect(kinds.filter((kind) => sentenceOf(kind, 'x').includes('ran the command'))).toEqual([]);
 });
 
