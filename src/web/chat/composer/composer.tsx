@@ -228,12 +228,12 @@ export function Composer(props: ComposerProps): JSX.Element {
           />
           {formatting.toggle}
           <EmojiButton recentEmoji={recentEmoji} onPick={(emoji) => replaceSelection(field.current, emoji)} />
+          {later.button}
         </div>
         <button class="send" type="submit" disabled={!isSendable} title={say('send')}>
           <Icon name="send" />
           <span class="for-readers">{say('send')}</span>
         </button>
-        {later.button}
         {formatting.bar}
       </div>
       {props.children}

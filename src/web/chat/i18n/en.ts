@@ -910,7 +910,7 @@ export const texts = {
   userGroupNameRule: 'Use up to 32 letters (a–z), digits and hyphens, as in sales-team.',
   userGroupExists: 'This user group already exists.',
   mentionedUserGroup: '{name} mentioned @{userGroup} in {room}',
-  notInThisConversation: { one: '{names} isn’t in this conversation, and wasn’t notified.', other: '{names} aren’t in this conversation, and weren’t notified.' },
+  notInThisConversation: { one: '{names} is not in this conversation, and was not notified.', other: '{names} are not in this conversation, and were not notified.' },
   'audit:user-group-add': '{by} added {subject} to the user group @{note}.',
   'audit:user-group-remove': '{by} removed {subject} from the user group @{note}.',
 } as const;

@@ -9,14 +9,14 @@ import { RawText } from '../messages/text.tsx';
 import { LATER_ADDRESS, isRoom } from '../model/conversation.ts';
 import { groupLater, needsAttention } from '../model/later.ts';
 import { BackLink } from '../navigation/unsent-signs.tsx';
-import type { ChatProps, ChatSession } from '../session/chat-session.ts';
+import type { ChatProps } from '../session/chat-session.ts';
 import { inBatches } from '../session/scheduling.ts';
 import { useAsyncEffect, useIsMounted } from '../ui/async-effect.ts';
 import { oncePerDoubleClick } from '../ui/dialog-parts.tsx';
 import { Dialog, Icon, Problem } from '../ui/elements.tsx';
 import { Loading } from '../ui/loading.tsx';
 import { LaterRow, type ItemDialog } from './later-row.tsx';
-import { ChangeDialog, ReminderDialog } from './timer-dialog.tsx';
+import { ChangeDialog, ReminderDialog, type CommonProps } from './timer-dialog.tsx';
 
 interface LaterEntryProps {
   readonly items: readonly LaterItem[];
@@ -25,7 +25,7 @@ interface LaterEntryProps {
 
 /** The sidebar's link. It has no count, which would include messages that are gone. */
 export const LaterEntry = ({ items, isOpen }: LaterEntryProps): JSX.Element => (
-  <a class="entry room" href={`./${LATER_ADDRESS}`} aria-current={isOpen ? 'page' : undefined}>
+  <a class="entry room later-entry" href={`./${LATER_ADDRESS}`} aria-current={isOpen ? 'page' : undefined}>
     <span class="sign">
       <Icon name="bookmark" />
     </span>
@@ -48,7 +48,13 @@ export function LaterView({ state, session }: ChatProps): JSX.Element {
 
   const renderDialog = (): JSX.Element | null => {
     if (dialog === null) return null;
-    const common = { session, onClose: () => setDialog(null) };
+
+    // The dialog returns, because it may have the only copy of a text.
+    const onLateRefusal = (why: string): void => {
+      setProblem(why);
+      setDialog((now) => now ?? dialog);
+    };
+    const common = { session, onLateRefusal, onClose: () => setDialog(null) };
     if (dialog === 'new') return <ReminderDialog {...common} />;
 
     const { action, item } = dialog;
@@ -113,19 +119,17 @@ function useLoading({ state, session }: ChatProps): boolean {
   return isLoaded;
 }
 
-interface DeleteDialogProps {
+interface DeleteDialogProps extends CommonProps {
   readonly item: LaterItem;
-  readonly session: ChatSession;
-  readonly onClose: () => void;
 }
 
 /** Asks before a scheduled post is deleted, because its text exists nowhere else. */
-function DeleteDialog({ item, session, onClose }: DeleteDialogProps): JSX.Element {
+function DeleteDialog({ item, session, onLateRefusal, onClose }: DeleteDialogProps): JSX.Element {
   const [problem, setProblem] = useState('');
   const isMounted = useIsMounted();
   const drop = async (): Promise<void> => {
     const outcome = await session.command(`later-drop|${item.number}`);
-    if (outcome.kind === 'refused') setProblem(outcome.why);
+    if (outcome.kind === 'refused') (isMounted() ? setProblem : onLateRefusal)(outcome.why);
     else if (isMounted()) onClose();
   };
 

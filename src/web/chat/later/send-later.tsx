@@ -48,11 +48,11 @@ export function useSendLater(props: SendLaterProps): SendLater {
   const isInThread = props.panel === 'thread';
   const isOffered = supports(state, 'later') && props.editing === null && props.isNew !== true;
   const isPossible = !isInThread && props.replyId === 0 && props.files?.hasFiles !== true;
-  const [explains, setExplains] = useState(false);
-  useEffect(() => setExplains(false), [isPossible, text === '']);
+  const [problem, setProblem] = useState('');
+  useEffect(() => setProblem(''), [isPossible, text === '']);
 
   const start = async (): Promise<void> => {
-    if (!isPossible) return setExplains(true);
+    if (!isPossible) return setProblem(say('cannotSchedule'));
     await props.emojiList;
     setOpen({ kind: 'post', choice: 'tomorrowAt' });
   };
@@ -64,8 +64,10 @@ export function useSendLater(props: SendLaterProps): SendLater {
   const onStored = (): void => {
     drafts.clearIfUnchanged(draftKey, text);
     setHasSetReminder(open?.kind === 'reminder');
+    // The user may have opened the dialog again while the command was waiting.
+    setOpen((now) => (now?.kind === open?.kind ? null : now));
   };
-  const common = { session, onStored, onClose: () => setOpen(null) };
+  const common = { session, onStored, onLateRefusal: setProblem, onClose: () => setOpen(null) };
 
   const renderDialog = (): ComponentChildren => {
     if (open === null) return null;
@@ -107,9 +109,9 @@ export function useSendLater(props: SendLaterProps): SendLater {
           {say('reminderIsSet')} <LaterLink />
         </p>
       )}
-      {explains && (
+      {problem !== '' && (
         <p class="hint" role="alert">
-          {say('cannotSchedule')}
+          {problem}
         </p>
       )}
     </>

@@ -33,8 +33,10 @@ import { Dialog, Problem, isHardwareKey, isImeKey } from '../ui/elements.tsx';
 import { hasCommandKey } from '../ui/shortcut-key.ts';
 import { WhenFields } from './when-fields.tsx';
 
-interface CommonProps {
+export interface CommonProps {
   readonly session: ChatSession;
+  /** Shows a refusal that arrives after the dialog was closed, as it can during an outage. */
+  readonly onLateRefusal: (why: string) => void;
   readonly onClose: () => void;
 }
 
@@ -88,7 +90,7 @@ export function TimerDialog(props: TimerDialogProps): JSX.Element {
     if (excess > 0) return setProblem(say('tooLong', { n: excess }));
 
     const outcome = await session.command(commandFor(time, resolved.text));
-    if (outcome.kind === 'refused') return setProblem(outcome.why);
+    if (outcome.kind === 'refused') return (isMounted() ? setProblem : props.onLateRefusal)(outcome.why);
 
     props.onStored?.();
     if (isMounted()) onClose();
@@ -110,7 +112,7 @@ export function TimerDialog(props: TimerDialogProps): JSX.Element {
 
   // In a post, Enter begins a new line, because the user has yet to choose the time.
   const onKeyDown = (event: KeyboardEvent): void => {
-    if (event.key !== 'Enter' || isImeKey(event)) return;
+    if (event.key !== 'Enter' || event.repeat || isImeKey(event)) return;
     if (hasCommandKey(event) || (!isPost && !event.shiftKey && isHardwareKey(event))) submit(event);
   };
 

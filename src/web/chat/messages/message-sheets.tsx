@@ -103,7 +103,14 @@ export function useMessageSheets(props: MessageSheetsProps): {
       case 'forward':
         return <ForwardDialog line={line} state={state} session={session} onClose={onClose} />;
       case 'remind':
-        return <ReminderDialog line={line} session={session} onClose={onClose} />;
+        return (
+          <ReminderDialog
+            line={line}
+            session={session}
+            onLateRefusal={(why) => props.onOutcome({ kind: 'refused', why })}
+            onClose={onClose}
+          />
+        );
       case 'emoji': {
         const onPick = (emoji: string): void => {
           onClose();
