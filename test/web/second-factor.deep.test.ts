@@ -435,6 +435,12 @@ describe('sso require all', () => {
     await button(SSO).click();
     await openSection('Second factor');
     await untilText('Your second factor is on');
+
+    // A colleague needs the provider, and no invitation.
+    await page.keyboard.press('Escape');
+    await button('All people').click();
+    await button('Invite a colleague').click();
+    await page.getByLabel('Colleagues open this link and sign in with').waitFor();
   });
 });
 

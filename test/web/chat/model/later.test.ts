@@ -1,0 +1,106 @@
+import { afterEach, describe, expect, it, vi } from 'vitest';
+import { builtInText } from '../../../../src/chat/text/later.ts';
+import { readLaterItem } from '../../../../src/client/later.ts';
+import { readPerson } from '../../../../src/client/people.ts';
+import { localText } from '../../../../src/web/chat/model/built-in-messages.ts';
+import { emptyState } from '../../../../src/web/chat/model/chat-state.ts';
+import {
+  excessBytes,
+  formatWhen,
+  groupLater,
+  initialWhen,
+  postedText,
+  quickChanges,
+} from '../../../../src/web/chat/model/later.ts';
+import { readSlashCommand } from '../../../../src/web/chat/model/slash-commands.ts';
+
+const DUE = '2027-03-01T09:00:17.000Z';
+const REPEAT = 'mon,thu 09:00 Asia/Tokyo';
+const post = (attributes: string) => readLaterItem(`1|kind=post;to=#ops;due=${DUE};${attributes}|hello`);
+
+afterEach(() => vi.unstubAllEnvs());
+
+describe('the list of Later', () => {
+  it('begins with what needs attention, which includes a repeat that has failed once', () => {
+    const [waiting, missed] = [post('status=waiting'), post(`status=waiting;repeat=${REPEAT};reason=missed`)];
+    expect(groupLater([waiting, missed])).toEqual([
+      ['needsAttention', [missed]],
+      ['scheduledMessages', [waiting]],
+    ]);
+  });
+
+  it.each([
+    ['status=waiting', { sendNow: 'now' }],
+    ['status=paused', { resume: DUE, sendNow: 'now' }],
+    ['status=failed;reason=full', { tryAgain: 'now' }],
+    ['status=failed;gone=yes', {}],
+    [`status=waiting;repeat=${REPEAT}`, {}],
+    [`status=waiting;repeat=${REPEAT};reason=missed`, { dismiss: REPEAT }],
+    [`status=failed;repeat=${REPEAT}`, { resume: REPEAT }],
+  ])('offers for a post with %s: %j', (attributes, changes) => {
+    expect(Object.fromEntries(quickChanges(post(attributes), 0))).toEqual(changes);
+  });
+
+  it('does not offer to resume a post whose time has passed', () => {
+    expect(quickChanges(post('status=paused'), Date.parse(DUE) + 1)).toEqual([['sendNow', 'now']]);
+  });
+});
+
+describe('the time of a timer', () => {
+  it('is nine in the morning, local time, across a change to daylight saving', () => {
+    vi.stubEnv('TZ', 'Europe/Berlin');
+    const saturday = new Date('2027-03-27T12:00Z');
+    expect(formatWhen(initialWhen('tomorrowAt'), undefined, saturday)).toBe('2027-03-28T07:00:00.000Z');
+    expect(formatWhen(initialWhen('mondayAt'), undefined, saturday)).toBe('2027-03-29T07:00:00.000Z');
+    expect(formatWhen(initialWhen('repeatWeekly'))).toBe('mon,tue,wed,thu,fri 09:00 Europe/Berlin');
+  });
+
+  it('keeps its seconds and its time zone in an edit', () => {
+    const item = post(`status=waiting;repeat=${REPEAT}`);
+    expect(formatWhen(initialWhen('customTime', item), item)).toBe(DUE);
+    expect(formatWhen(initialWhen('repeatWeekly', item), item)).toBe(REPEAT);
+  });
+
+  it('is incomplete without a date, or without a weekday', () => {
+    const when = initialWhen('repeatWeekly');
+    expect(formatWhen({ ...when, choice: 'customTime', custom: '' })).toBeNull();
+    expect(formatWhen({ ...when, repeat: { ...when.repeat, days: [] } })).toBeNull();
+  });
+});
+
+describe('the text of a timer', () => {
+  it.each([
+    ['/me waves', '', '/me waves'],
+    ['//join #a', '', '/join #a'],
+    ['/msg ben a secret', '', null],
+    ['/msg ben a secret', 'hello', null],
+    ['/join #b', '/join #a', '/join #b'],
+  ])('%j in place of %j posts %j', (typed, stored, posted) => {
+    expect(postedText(emptyState, typed, stored)).toBe(posted);
+  });
+
+  it('is limited in bytes', () => {
+    expect(excessBytes('reminder', 'é'.repeat(501))).toBe(2);
+    expect(excessBytes('post', 'é'.repeat(501))).toBeLessThan(0);
+  });
+});
+
+it('/remind takes all its words as the note, and is unknown before version 11', () => {
+  const read = (rules: number) => readSlashCommand('/remind me at 5', 'ben', { ...emptyState, rules });
+  expect(read(11)).toEqual({ kind: 'remind', note: 'me at 5' });
+  expect(read(10)).toEqual({ kind: 'unknown', name: 'remind' });
+});
+
+it('only the messages of the built-in account are translated, whatever its name', () => {
+  const people = new Map([
+    ['remindserv', readPerson('RemindServ|bot=yes')],
+    ['remindserv2', readPerson('RemindServ2|bot=yes;builtin=yes')],
+  ]);
+  const text = builtInText({ kind: 'failed', to: '#ops', reason: 'archived' });
+  const textFrom = (from: string) => localText({ ...emptyState, people }, { from, text });
+
+  expect(textFrom('RemindServ')).toBe(text);
+  expect(textFrom('RemindServ2')).toBe(
+    'Your scheduled message to #ops was not sent. That room was archived.',
+  );
+});

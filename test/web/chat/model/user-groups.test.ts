@@ -1,0 +1,39 @@
+import { describe, expect, it } from 'vitest';
+import { readPerson } from '../../../../src/client/people.ts';
+import { readUserGroup } from '../../../../src/client/user-groups.ts';
+import { partialWordAt, personChoices } from '../../../../src/web/chat/composer/completion.tsx';
+import { emptyState } from '../../../../src/web/chat/model/chat-state.ts';
+import { mentionsUser } from '../../../../src/web/chat/model/conversation.ts';
+import { withShownMentions } from '../../../../src/web/chat/model/edited-mentions.ts';
+import { resolveMentions } from '../../../../src/web/chat/model/typed-mentions.ts';
+import { membersMentionedIn } from '../../../../src/web/chat/model/user-groups.ts';
+
+const eve = { ...readPerson('eve|'), displayName: 'Oncall' };
+const people = new Map([['eve', eve]]);
+const userGroups = ['devs||Ben', 'oncall|since=17|ann,Ben'].map(readUserGroup);
+const state = { ...emptyState, account: { name: 'ann', id: 'ann123' }, people, userGroups };
+
+describe('the mention of a user group', () => {
+  it('is sent as typed, even if it is also a display name', () => {
+    const text = '@Oncall and @devs, help';
+    expect(resolveMentions(text, people, [], userGroups)).toEqual({ text, ambiguous: null, unknown: [] });
+  });
+
+  it('does not replace the mention of a person with that display name in an edit', () => {
+    expect(withShownMentions('@eve hi', people, userGroups).text).toBe('@eve hi');
+  });
+
+  it('concerns only members who had joined before the message', () => {
+    expect([17, 18].map((id) => mentionsUser(state, '@oncall', id))).toEqual([false, true]);
+    expect(mentionsUser(state, '@devs', 18)).toBe(false);
+  });
+
+  it('is not found in code or in the name of a package', () => {
+    expect(membersMentionedIn(userGroups, '@devs: `@oncall` needs @oncall/ui')).toEqual(['ben']);
+  });
+
+  it('is completed after people', () => {
+    const choices = personChoices(state, '#ops', [eve], partialWordAt('@on', 3)!);
+    expect(choices.map(({ text }) => text)).toEqual(['@eve', '@oncall']);
+  });
+});
