@@ -90,7 +90,7 @@ export function roomSpan(id: string, label: string, { names }: Reading): Span {
     : { kind: 'name', text: `#${known}` };
 }
 
-/** The chat does not know Slack's IDs of user groups. It needs the name, as the label or in the ID's place. */
+/** The chat knows no Slack ID of a user group. It needs the name, as the label or in the ID's place. */
 export function groupSpan(id: string, label: string, { hasTypedMentions, names }: Reading): Span {
   const handle = label.replace(/^@/, '') || id;
   const known = NAME.test(handle) ? names.userGroup?.(handle) : undefined;
