@@ -7,7 +7,7 @@ import {
   addMember,
   findRoom,
   refuseDeactivated,
-  refuseHookBot,
+  refusePostingBot,
   refuseIfTooManyRooms,
   roomLine,
 } from '../rules/rooms.ts';
@@ -71,7 +71,9 @@ function refuseOwner(state: ChatState, owner: Readonly<Account>, room: string): 
   const { rooms, limits } = state.conversations;
   if (rooms >= limits.rooms) return refuse('too-many-rooms', room, limits.rooms);
   return (
-    refuseHookBot(state, owner) ?? refuseDeactivated(state, owner) ?? refuseIfTooManyRooms(state, owner, room)
+    refusePostingBot(state, owner) ??
+    refuseDeactivated(state, owner) ??
+    refuseIfTooManyRooms(state, owner, room)
   );
 }
 

@@ -4,7 +4,7 @@
  */
 
 import { changeNothing, refuse } from '../rules/command.ts';
-import { refuseHookBot } from '../rules/rooms.ts';
+import { refusePostingBot } from '../rules/rooms.ts';
 import { text } from '../schema/field.ts';
 import { operatorResult } from '../state/result.ts';
 import { NO_PASSWORD } from '../state/settings-and-hooks.ts';
@@ -22,7 +22,7 @@ export const grantAdmin = defineOperatorCommand('grant-admin', {
     const { index, name, passwordHash } = account;
     const person = state.people.personOf(index);
 
-    const botRefusal = refuseHookBot(state, account);
+    const botRefusal = refusePostingBot(state, account);
     if (botRefusal !== null) return botRefusal;
     if (person.ban !== null) return refuse('is-deactivated', name);
 

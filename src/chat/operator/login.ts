@@ -10,7 +10,7 @@
 
 import { NO_MESSAGE } from '../ids.ts';
 import { refuse } from '../rules/command.ts';
-import { refuseHookBot } from '../rules/rooms.ts';
+import { refusePostingBot } from '../rules/rooms.ts';
 import { text, whole, word } from '../schema/field.ts';
 import { SSO_REQUIRED, switchService, isOn } from '../state/login-and-mail.ts';
 import { asciiAddress, isMailAddress } from '../text/mail-addresses.ts';
@@ -231,7 +231,7 @@ export const address = defineOperatorCommand('address', {
   fields: { name: text, mail: text },
   decide: withAccount((state, account, { mail }) => {
     const { index } = account;
-    const botRefusal = refuseHookBot(state, account);
+    const botRefusal = refusePostingBot(state, account);
     if (botRefusal !== null) return botRefusal;
     if (mail !== '' && !isMailAddress(mail)) return refuse('no-mail-address', mail);
     const others = mail === '' ? [] : state.people.byMail.of(mailKey(mail));

@@ -1,5 +1,5 @@
 import { DAY_MS } from '../../base/units.ts';
-import { refuseHookBot } from '../rules/rooms.ts';
+import { refusePostingBot } from '../rules/rooms.ts';
 import { flag, text, whole } from '../schema/field.ts';
 import { added } from '../schema/group.ts';
 import type { ChatState } from '../state/chat-state.ts';
@@ -38,7 +38,7 @@ export const reset = defineOperatorCommand('reset', {
   },
   decide: withAccount(
     (state, account, { passwordHash, forMs, revokesAll = false, removesFactor = false }) => {
-      const botRefusal = refuseHookBot(state, account);
+      const botRefusal = refusePostingBot(state, account);
       if (botRefusal !== null) return botRefusal;
 
       // After a break-in, the factor may be the intruder's.

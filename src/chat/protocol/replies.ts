@@ -386,12 +386,14 @@ export function historyNotice({ limits, whenFull }: ConversationViews): string {
  * Reports the version of the rules, the team's name and the state of Activity (see below) to a device, from
  * version 6 on. Sent at login, and when the device may have missed a change.
  */
-export const statusNotices = (account: AccountIndex, views: ConversationViews): string =>
-  views.rules < VERSION_WITH.reportedVersion
-    ? ''
-    : `!rules|${views.rules}\n${teamNotice(views.teamName)}${activityMarksNotice(views.activityMarks(account))}` +
-      (views.hasLaterItems(account) ? LATER_NOTICE : '') +
-      (views.hasUserGroups ? USER_GROUPS_NOTICE : '');
+export function statusNotices(account: AccountIndex, views: ConversationViews): string {
+  if (views.rules < VERSION_WITH.reportedVersion) return '';
+
+  const marks = activityMarksNotice(views.activityMarks(account));
+  const later = views.hasLaterItems(account) ? LATER_NOTICE : '';
+  const userGroups = views.hasUserGroups ? USER_GROUPS_NOTICE : '';
+  return `!rules|${views.rules}\n${teamNotice(views.teamName)}${marks}${later}${userGroups}`;
+}
 /** Asks a device to fetch the user groups again. A `!rules` that it does not follow means there are none. */
 export const USER_GROUPS_NOTICE = '!user-groups|\n';
 /** A `!rules` that no `!team` follows means that the team has no name. */

@@ -24,7 +24,7 @@ import { maxClientsOfAccount, maxUnboundClients } from './client-space.ts';
 import { factorPolicyOf } from '../state/second-factors.ts';
 import type { SignIn } from '../state/sign-ins.ts';
 import { NO_PASSWORD } from '../state/settings-and-hooks.ts';
-import { refuseHookBot } from './rooms.ts';
+import { refusePostingBot } from './rooms.ts';
 
 /**
  * The changes that log the connection, or its client, in as this account, which may be about to be created.
@@ -73,7 +73,7 @@ export function refuseIfLockedOut(
   state: ChatState,
   { index, name }: Readonly<Account>,
 ): Decision<never> | null {
-  const botRefusal = refuseHookBot(state, { index, name });
+  const botRefusal = refusePostingBot(state, { index, name });
   if (botRefusal !== null) return botRefusal;
 
   const person = state.people.personOf(index);

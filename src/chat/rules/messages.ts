@@ -6,7 +6,7 @@ import type { ChatState } from '../state/chat-state.ts';
 import { findAccount } from '../state/people.ts';
 import type { Account } from '../state/records.ts';
 import { done, isRefusal, refuse, type Decision } from './command.ts';
-import { refuseHookBot, roomLine, roomToWriteIn } from './rooms.ts';
+import { refusePostingBot, roomLine, roomToWriteIn } from './rooms.ts';
 import { NO_MESSAGE } from '../ids.ts';
 
 /**
@@ -32,7 +32,7 @@ export function addLineTo<const Action extends string>(
 
   const person = findAccount(state, to);
   if (person === undefined) return refuse('no-person', to);
-  const botRefusal = refuseHookBot(state, person);
+  const botRefusal = refusePostingBot(state, person);
   if (botRefusal !== null) return botRefusal;
   if (isBlocked(state, person.index, caller.index)) return refuse('blocked-by', person.name);
 

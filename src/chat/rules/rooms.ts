@@ -228,7 +228,7 @@ export function removeMember(
 }
 
 /** The refusal for an account that `isPostingBot`; null for all others. */
-export function refuseHookBot(
+export function refusePostingBot(
   state: ChatState,
   { index, name }: Pick<Account, 'index' | 'name'>,
 ): Decision<never> | null {
@@ -258,7 +258,7 @@ export function refuseAsOwner(
 ): Decision<never> | null {
   if (memberOf(room, account.index) === null) return refuse('no-member', account.name);
   if (state.people.personOf(account.index).ban !== null) return refuse('is-deactivated', account.name);
-  return refuseHookBot(state, account);
+  return refusePostingBot(state, account);
 }
 
 /**
@@ -396,7 +396,7 @@ export function memberForOwner(
   const person = findAccount(state, name);
   if (person === undefined) return refuse('no-person', name);
   if (memberOf(room, person.index) === null) return refuse('no-member', person.name);
-  return refuseHookBot(state, person) ?? refuseDeactivated(state, person) ?? { room, person };
+  return refusePostingBot(state, person) ?? refuseDeactivated(state, person) ?? { room, person };
 }
 
 /** The refusal if the account cannot be in another room, or in another group conversation; null if it can. */

@@ -17,7 +17,7 @@ import {
 } from '../../rules/command.ts';
 import { refuseIfFull } from '../../rules/limits.ts';
 import { refuseIfAppPassword } from '../../rules/logins.ts';
-import { findRoom, refuseHookBot } from '../../rules/rooms.ts';
+import { findRoom, refusePostingBot } from '../../rules/rooms.ts';
 import { MAX_USER_INVITATIONS, inviteAll, type invitees } from '../../rules/team-invitations.ts';
 import type { ValueOf } from '../../schema/field.ts';
 import { isFault } from '../../schema/line.ts';
@@ -155,7 +155,7 @@ function refuseUnlessActiveUser(state: ChatState, name: string): Decision<never>
   if (isRefusal(target)) return target;
 
   if (state.people.personOf(target.index).ban !== null) return refuse('is-deactivated', target.name);
-  return refuseHookBot(state, target);
+  return refusePostingBot(state, target);
 }
 
 /** An administrator may lift only a ban that an administrator imposed. */

@@ -49,7 +49,7 @@ import { endLogins, logOut } from '../../rules/end-logins.ts';
 import { FACTOR_EXTENSION, factorProof } from '../../rules/second-factors.ts';
 import { refusalText } from '../../text/refusals.ts';
 import { decideLogin, type Login } from './login.ts';
-import { refuseHookBot } from '../../rules/rooms.ts';
+import { refusePostingBot } from '../../rules/rooms.ts';
 
 /** The account that the line `link` names, and the node's check of its password. Commands are not hashed. */
 const ownerField = { ...codecOf('owner', { id: text, proof: loginProof }), hash: nothing };
@@ -175,7 +175,7 @@ function logInAs(
   { company: ssoIdentity, mail }: VerifiedIdentity,
 ): Decision<never> {
   const { index, name, passwordHash } = account;
-  const botRefusal = refuseHookBot(state, { index, name });
+  const botRefusal = refusePostingBot(state, { index, name });
   if (botRefusal !== null) return botRefusal;
   const person = state.people.personOf(index);
   if (person.ban !== null) return refuse('banned', person.ban);

@@ -13,7 +13,7 @@ import {
   type CommandSource,
 } from '../../rules/command.ts';
 import { SEEN_EXTENSION, readingOnlySeen, seenLine, type Seen } from '../../rules/crossed-posts.ts';
-import { refuseHookBot, roomLine, roomToWriteIn } from '../../rules/rooms.ts';
+import { refusePostingBot, roomLine, roomToWriteIn } from '../../rules/rooms.ts';
 import { refuseIfNoSpaceForLine, checkUnreadQuota, refuseIfMailboxFull } from '../../rules/limits.ts';
 import type { TextInPlace } from '../../bytes/byte-writer.ts';
 import {
@@ -71,7 +71,7 @@ export function sendDirect(
   clockUpdate: ClockUpdate = null,
 ): Decision<never> {
   // The recipient must accept messages from the sender. A posting bot accepts none.
-  const botRefusal = refuseHookBot(state, recipient);
+  const botRefusal = refusePostingBot(state, recipient);
   if (botRefusal !== null) return botRefusal;
   if (isBlocked(state, recipient.index, sender.index)) return refuse('blocked-by', recipient.name);
 

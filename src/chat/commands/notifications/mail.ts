@@ -14,7 +14,7 @@ import {
   NO_APP_PASSWORD,
   recordLogin,
 } from '../../rules/logins.ts';
-import { refuseHookBot } from '../../rules/rooms.ts';
+import { refusePostingBot } from '../../rules/rooms.ts';
 import { account as accountField, messageOrNone, text, whole } from '../../schema/field.ts';
 import { fault } from '../../schema/line.ts';
 import { mailKey } from '../../state/people.ts';
@@ -150,7 +150,7 @@ export const renewPassword = defineInternalCommand('renew-password', {
     const account = state.accounts.get(index);
     if (account === undefined || account.credentialVersion !== credentialVersion)
       return refuse('link-used', '');
-    const botRefusal = refuseHookBot(state, account);
+    const botRefusal = refusePostingBot(state, account);
     if (botRefusal !== null) return botRefusal;
 
     const person = state.people.personOf(index);

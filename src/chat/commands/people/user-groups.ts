@@ -3,7 +3,7 @@
 import { auditChange } from '../../rules/audit.ts';
 import { defineCommand, done, refuse, type Decision } from '../../rules/command.ts';
 import { refuseIfFull } from '../../rules/limits.ts';
-import { refuseDeactivated, refuseHookBot } from '../../rules/rooms.ts';
+import { refuseDeactivated, refusePostingBot } from '../../rules/rooms.ts';
 import { flag, text } from '../../schema/field.ts';
 import { fault } from '../../schema/line.ts';
 import type { Change } from '../../state/changes/change.ts';
@@ -80,7 +80,7 @@ export const userGroup = defineCommand('user-group', {
 function refuseJoining(state: ChatState, user: Readonly<Account>, name: string): Decision<never> | null {
   const members = state.userGroupsByName.count(nameKey(name));
   const refusal =
-    refuseHookBot(state, user) ??
+    refusePostingBot(state, user) ??
     refuseDeactivated(state, user) ??
     (members === 0 ? refuseNewUserGroup(state, name) : null);
   if (refusal !== null) return refusal;

@@ -3,7 +3,7 @@ import {
   doneInRoom,
   makeSpaceForOutsider,
   refuseDeactivated,
-  refuseHookBot,
+  refusePostingBot,
   roomOfMember,
 } from '../../rules/rooms.ts';
 import { text } from '../../schema/field.ts';
@@ -69,7 +69,7 @@ export function findInvitee(
   if (invitee === undefined) return refuse('no-person', name);
   const membership = membershipIn(state, room, invitee.index);
   if (membership?.kind === 'member') return refuse('member-already', invitee.name);
-  const refusal = refuseHookBot(state, invitee) ?? refuseDeactivated(state, invitee);
+  const refusal = refusePostingBot(state, invitee) ?? refuseDeactivated(state, invitee);
   if (refusal !== null) return refusal;
   if (membership?.kind === 'banned') return refuse('banned-there', invitee.name);
   if (isBlocked(state, invitee.index, caller.index)) return refuse('blocked-by', invitee.name);

@@ -13,7 +13,7 @@ import {
   refuseUnprivileged,
   refuseRemoval,
   makeSpaceForOutsider,
-  refuseHookBot,
+  refusePostingBot,
   removeMember,
   roomLine,
   roomOfMember,
@@ -182,7 +182,7 @@ function setRank(
   requested: MemberRank,
 ): Decision<'made-operator' | 'made-speaker' | 'made-member'> {
   if (membership === null) return refuse('no-member', target.name);
-  const botRefusal = refuseHookBot(state, target);
+  const botRefusal = refusePostingBot(state, target);
   if (botRefusal !== null) return botRefusal;
   if (room.owner === target.index) return refuse('owns-the-room', target.name);
 

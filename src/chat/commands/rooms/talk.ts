@@ -8,7 +8,7 @@ import { defineCommand, isRefusal, refuse, type Decision } from '../../rules/com
 import {
   doneInRoom,
   isPassedOver,
-  refuseHookBot,
+  refusePostingBot,
   roomLine,
   addMember,
   refuseIfTooManyRooms,
@@ -74,7 +74,7 @@ function findParticipants(
   for (const name of names) {
     const person = findAccount(state, name);
     if (person === undefined) return refuse('no-person', name);
-    const botRefusal = refuseHookBot(state, person);
+    const botRefusal = refusePostingBot(state, person);
     if (botRefusal !== null) return botRefusal;
     people.set(person.index, person);
   }
