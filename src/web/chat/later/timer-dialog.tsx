@@ -63,7 +63,7 @@ interface TimerDialogProps extends CommonProps {
  */
 const pending = new Store<readonly string[]>([]);
 
-/** Asks for a text and a time. The text is prepared like that of a sent message, and stays after a refusal. */
+/** Asks for a text and a time. The text is prepared like a sent message, and stays after a refusal. */
 export function TimerDialog(props: TimerDialogProps): JSX.Element {
   const { title, kind, item, mentions = [], text, session, onText, commandFor, onClose } = props;
   const [when, setWhen] = useState(() => initialWhen(props.choice, item));

@@ -1,4 +1,4 @@
-/* Later is the user's list of saved messages, reminders and scheduled posts. A timer is one of the last two. */
+/* Later lists a user's saved messages, reminders and scheduled posts. A timer is one of the last two. */
 
 import { MAX_NOTE_BYTES, WEEKDAYS, formatRepeat, type Repeat } from '../../../chat/text/later.ts';
 import { escapeText } from '../../../chat/text/visible-text.ts';

@@ -7,7 +7,7 @@ import { Icon } from '../ui/elements.tsx';
 
 const COLLAPSED_KEY = 'conclave.folded.';
 
-/** The browser stores under these names whether a section is collapsed. `own.` precedes a user's name for one. */
+/** The browser stores under these names whether a section is collapsed. `own.` marks the user's own. */
 export type Section = 'Rooms' | 'People' | 'Archived' | `own.${string}`;
 
 /** Returns a test for whether a section is collapsed, and a function that collapses or expands one. */

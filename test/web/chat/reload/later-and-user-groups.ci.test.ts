@@ -100,7 +100,7 @@ describe('Later', () => {
   it.each(['deletion', 'expiry', 'leaving', 'removal', 'blocking'] as const)(
     'hides a saved message after %s, and can still remove it',
     async (cause) => {
-      const { cluster, browser, page, message, command, apply } = await setUp();
+      const { browser, page, message, command, apply } = await setUp();
       const shown = async () => {
         void page.session.annotations.loadQuote({ kind: 'text', about: message, conversation: '' });
         await rest(browser);
@@ -111,12 +111,7 @@ describe('Later', () => {
 
       await {
         deletion: () => apply('ben', { kind: 'erase', message }),
-        expiry: () =>
-          apply('', {
-            kind: 'operate',
-            operator: 'root',
-            command: { kind: 'delete-messages', beforeMs: START_MS + cluster.chat.nowMs, found: 1 },
-          }),
+        expiry: () => apply('', { kind: 'delete-before', beforeMs: DUE_MS, messages: [message], mail: [] }),
         leaving: () => command('leave|#hall'),
         removal: () => apply('ben', { kind: 'remove', room: '#hall', name: 'ann' }),
         blocking: () => command('block|ben'),
