@@ -76,6 +76,7 @@ function outcomeOf(eventLog: EventLog, plan: Plan): Outcome {
       lost: world.hosts.filter(({ health }) => health.lost !== null || health.isForeign).length,
       voters: world.operator.voterIds.length,
       ...checker.census.counts,
+      ...checker.reference.chat?.state.timers?.counts,
       ...checker.reference.chat?.state.cleanup?.counts,
       ...(plan.outside === true ? checker.reference.importAndEmail.counts : {}),
       ...checker.reference.accountRecords.counts,
@@ -106,6 +107,7 @@ function simulate(world: World): void {
     world.operator.limitHistory();
     new AccountOperator(world).begin();
   }
+  if (world.plan.timers === true) world.calendar.speedUp();
   if (world.plan.refuses === true) new CleanupOperator(world).begin();
   if (world.plan.outside === true) {
     world.importer.begin();

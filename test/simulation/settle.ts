@@ -1,3 +1,4 @@
+import { HOUR_MS } from '../../src/base/units.ts';
 import type { ClusterMember } from '../../src/raft/driver/members-payload.ts';
 import { expectRefusals } from './clients/refusal-probe.ts';
 import { readAllMailboxesLines } from './clients/workload.ts';
@@ -141,6 +142,8 @@ function checkRecovery(world: World): void {
     membersThatRun(world).every(({ process }) => (process?.node.pressure ?? 0) === 0),
   );
 
+  if (world.hasTimers) expectTimersFire(world);
+
   // Check this before sending more commands: missed messages must arrive without a further command.
   const certain = world.clients.filter(({ kind }) => kind === 'certain');
   expectEventually(world, 'Liveness: What Came Is Shown', () =>
@@ -197,6 +200,14 @@ function checkRecovery(world: World): void {
   // Let the last pushes arrive. Then each `certain` client must have all the messages for its account.
   world.runUntil(() => false, 300);
   for (const { who, account } of certain) world.shownOracle.settle(who, account);
+}
+
+/** Waits until only the repeats of the next day are left. */
+function expectTimersFire(world: World): void {
+  const untilMs = world.calendar.nowMs + HOUR_MS;
+  expectEventually(world, 'Liveness: No Timer Stays Due', () =>
+    world.model.timers!.all.every(({ status, dueMs }) => status !== 'waiting' || dueMs > untilMs),
+  );
 }
 
 /**

@@ -15,6 +15,9 @@
  * - `full chats`: a small chat has `whenFull=refuse`, and must store exactly the model's lines after each
  *   command. An operator purges accounts, and restores or deletes abandoned rooms. The model has no
  *   reactions, and takes refusals for space from the real chat.
+ * - `timers`: devices set reminders and schedule posts, under all kinds of faults.
+ * - `timer races`: two leaders fire the same timer, and cancellations and changes come before or after a
+ *   `fire` in the log.
  *
  * In some runs, one file of a node stalls while its other files work, so that operations overtake each other.
  * The fault holds back reads, writes, or both. Blocking calls never stall.
@@ -85,6 +88,18 @@ const SITUATIONS_OF_THEME: Readonly<Record<string, readonly string[]>> = {
     'purgedLines',
     'purgedWebhooks',
     'purgedRooms',
+  ],
+  timers: ['scheduledPosts'],
+  'timer races': [
+    'reminders',
+    'repeatedPosts',
+    'missedPosts',
+    'refusedPosts',
+    'duplicateFires',
+    'firesAfterDrop',
+    'firesAfterChange',
+    'lateDrops',
+    'lateChanges',
   ],
 };
 

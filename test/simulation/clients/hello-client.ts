@@ -17,6 +17,7 @@ import type { ClientSocket } from '../world/sockets.ts';
 import type { World } from '../world/world.ts';
 import { abandoningLines } from './abandoning-workload.ts';
 import { administrationLine } from './administration-workload.ts';
+import { timerLine } from './timer-workload.ts';
 import { floodLine, floodPost } from './webhook-flood.ts';
 import { richPost, WebhookSender, webhookLine } from './webhook-workload.ts';
 import {
@@ -208,6 +209,8 @@ export class HelloClient {
     if (this.kind === 'device' && this.#world.hasVersion4 && this.#stream.chance(0.05)) this.#post();
 
     // The special workloads of the plan come first, as far as the version of the rules allows them.
+    if (this.kind === 'device' && this.#world.hasTimers && this.#stream.chance(0.8))
+      return this.#send(timerLine(this.#stream, this.#world, this.account), null);
     if (
       this.kind === 'device' &&
       plan.refuses === true &&

@@ -156,8 +156,11 @@ function withTheme(drawn: Plan, theme: Theme, dice: Dice): Plan {
     spares: theme.spares ?? plan.spares,
     people: theme.people ?? plan.people,
     ...(theme.devices === undefined ? {} : { devices: stream.pick(theme.devices), everyday: true as const }),
-    ...(theme.devices !== undefined && theme.guided === undefined && { outside: true }),
-    ...(theme.devices !== undefined && !theme.refuses && drawLateUpgrade(dice.of('version 6'), plan.forMs)),
+    ...(theme.devices !== undefined && theme.guided === undefined && !plan.timers && { outside: true }),
+    ...(theme.devices !== undefined &&
+      !theme.refuses &&
+      !plan.timers &&
+      drawLateUpgrade(dice.of('version 6'), plan.forMs)),
     ...(theme.devices !== undefined && { signOuts: true }),
     ...(theme.retention && { retention: true }),
     ...(theme.refuses && { refuses: true }),

@@ -358,6 +358,8 @@ export interface Plan {
   readonly everyday?: true;
   /** Whether the users of shared accounts sign out clients, under version 10. */
   readonly signOuts?: true;
+  /** Whether devices set, change and cancel timers, under version 11. Days then pass quickly. */
+  readonly timers?: true;
   /** Whether an operator imports another chat and undoes that, and users get emails about missed messages. */
   readonly outside?: true;
   /** Whether shared accounts join rooms. Once deleted, they leave one room per command. */

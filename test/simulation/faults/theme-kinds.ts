@@ -56,6 +56,13 @@ export const cutOff = kind('leader', 3, (s) => ({
   forMs: s.between(150, 500),
 }));
 
+/** The leader's last commands reach the log only after those of its successor. */
+export const brieflyIsolated = kind('leader', 5, (s) => ({
+  kind: 'leader',
+  suffers: 'isolation',
+  forMs: s.between(80, 200),
+}));
+
 /** A leadership transfer to a specific node, which may be down. */
 export const handedToOne = kind('transfer', 6, (s, ids) => ({
   kind: 'transfer',

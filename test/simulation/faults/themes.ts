@@ -9,6 +9,7 @@ import {
   always,
   backlog,
   backWithLess,
+  brieflyIsolated,
   comeback,
   cutInBatch,
   cutOff,
@@ -69,7 +70,10 @@ export interface Theme {
   readonly gate?: GateSettings;
   /** Overrides of the plan. */
   readonly plan?: Partial<
-    Pick<Plan, 'forMs' | 'certainClients' | 'wildClients' | 'raisesLate' | 'spreadsDraws'>
+    Pick<
+      Plan,
+      'forMs' | 'certainClients' | 'wildClients' | 'raisesLate' | 'spreadsDraws' | 'timers' | 'steps'
+    >
   >;
   /** Choices for the mean time between the commands of one client. */
   readonly thinkMs: readonly number[];
@@ -131,6 +135,18 @@ const GUIDED: Omit<Theme, 'name'> = {
   people: 1,
   devices: [1],
   inRuns: 0.01,
+};
+
+/** These themes run only by name. */
+const TIMERS: Omit<Theme, 'name' | 'kinds'> = {
+  weather: { duplicate: 0.05 },
+  snapshots: (stream) => ({ ...seldom(stream), chunkBytes: 2_000 }),
+  plan: { timers: true, forMs: 2_500, certainClients: 0, wildClients: 1 },
+  thinkMs: [25],
+  people: 0,
+  devices: [6],
+  storedMessages: [1_000_000],
+  inRuns: 0,
 };
 
 export const THEMES: readonly Theme[] = [
@@ -486,6 +502,15 @@ export const THEMES: readonly Theme[] = [
     inRuns: 0.01,
   },
   ...DRIVER_THEMES,
+  { name: 'timers', ...TIMERS, kinds: KINDS },
+  {
+    name: 'timer races',
+    ...TIMERS,
+    nodes: 3,
+    kinds: [brieflyIsolated],
+    // A repeat needs several days, however many events they take.
+    plan: { ...TIMERS.plan, forMs: 900, steps: null },
+  },
 ];
 
 /** Throws an error that lists the themes if the name is unknown. */

@@ -49,7 +49,10 @@ export class Checker {
 
   constructor(world: World) {
     this.#world = world;
-    this.reference = new ReferenceLog(world.nextRelease === NEXT_RELEASE ? 'made-up' : 'rooms');
+    this.reference = new ReferenceLog(
+      world.nextRelease === NEXT_RELEASE ? 'made-up' : 'rooms',
+      () => world.calendar.nowMs,
+    );
     const limits = { ...world.settings.raft, segmentBytes: world.settings.segmentBytes };
     this.history = new History(world.allIds, limits, (entry) => {
       if (entry.kind === 'version') this.#assertReadByAll(entry);

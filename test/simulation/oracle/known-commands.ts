@@ -32,6 +32,7 @@ const SINCE_VERSION = {
   ...introducedIn(8, ['add', 'edit-post']),
   ...introducedIn(9, ['purge-step']),
   ...introducedIn(10, ['sign-out']),
+  ...introducedIn(11, ['save', 'schedule', 'remind', 'later-change', 'later-drop', 'fire']),
 };
 type Known = Extract<CommandBody, { readonly kind: keyof typeof SINCE_VERSION }>;
 
@@ -50,6 +51,7 @@ const NODE_COMMANDS = [
   'revoke-imported',
   'rest',
   'depart',
+  'fire',
 ] as const;
 export type NodeCommandBody = Extract<Known, { readonly kind: (typeof NODE_COMMANDS)[number] }>;
 

@@ -40,9 +40,11 @@ import {
 import { ReferenceState, type RefAccount, type RefClient, type RefConnection } from './reference-state.ts';
 import { ReferenceConversations } from './reference-conversations.ts';
 import { sendInVersion1, sendMessage, applyHousekeeping } from './reference-send.ts';
+import { ReferenceTimers, STALE_FIRE, type TimerCommand } from './reference-timers.ts';
 
 /** Commands that require a login. */
 type AccountCommand =
+  | TimerCommand
   | Parameters<typeof changePassword>[3]
   | Parameters<typeof executeRanks>[3]
   | Parameters<typeof executeMessageCommand>[3]
@@ -118,8 +120,9 @@ export class ReferenceChat {
       case 10: // Sign-outs, and open rooms that outlive their last member's account.
         conversations.hasVersion10 = true;
         return;
-      case 11: // Crossed posts.
+      case 11: // Crossed posts, and timers.
         conversations.hasVersion11 = true;
+        state.timers = new ReferenceTimers(state, conversations);
         return;
       default:
         throw new Error(`The reference model lacks version ${version}. Add it here and to versionOf.`);
@@ -157,7 +160,8 @@ export class ReferenceChat {
       noteReaders(this.state, conversations, id);
 
     // A node command that is refused or repeated does not trigger trimming.
-    const isCarriedOut = result.kind === 'done' && result.action !== 'repeated';
+    const isCarriedOut =
+      body.kind === 'fire' ? result !== STALE_FIRE : result.kind === 'done' && result.action !== 'repeated';
     if (shouldTrim && (!isNodeCommand(body) || isCarriedOut)) conversations.trim();
     return result;
   }
@@ -192,6 +196,8 @@ export class ReferenceChat {
         return undoImport(conversations, body);
       case 'depart':
         return depart(conversations);
+      case 'fire':
+        return state.timers!.fire(body, machineResult);
       case 'rest':
         return expireSsoLogins(state, machineResult);
       default:
@@ -459,6 +465,12 @@ export class ReferenceChat {
         const result = applyOperatorCommand(state, conversations, operation, success, 'administrator');
         return result === success ? machineResult : result;
       }
+      case 'save':
+      case 'schedule':
+      case 'remind':
+      case 'later-change':
+      case 'later-drop':
+        return state.timers!.execute(sender, body, machineResult);
       case 'app':
       case 'unapp':
         return changeApps(state, sender, body, machineResult);

@@ -265,7 +265,9 @@ export class ReferenceConversations {
 
     const id = (this.#state.messages.length + 1) as MessageId;
     const isCaused = this.hasVersion8 && causedBy !== undefined && causedBy !== line.sender;
-    const share = isCaused ? -causedBy : this.hooks.shareOf(line.sender);
+    const isBuiltIn = line.sender === this.#state.timers?.builtIn?.index;
+    const usualShare = isBuiltIn ? -waitsFor : this.hooks.shareOf(line.sender);
+    const share = isCaused ? -causedBy : usualShare;
     const added = { ...line, id, conversation, wallTimeMs: atMs, share };
     const { from, wallTimeMs, text } = added;
     this.#state.messages.push({ id, from, wallTimeMs, text, account: waitsFor });

@@ -18,6 +18,7 @@ import { firstTextOf } from './reference-reply.ts';
 import { sameResult } from './same-result.ts';
 import { checkRoles } from './reference-administrators.ts';
 import { AccountRecordChecks } from './account-record-checks.ts';
+import { TimerChecks } from './timer-checks.ts';
 
 /** One item that every replica must apply, in log order. */
 export type Executed =
@@ -95,6 +96,7 @@ export class ReferenceLog {
   readonly #sessions = new Map<string, RefNodeSession>();
   readonly importAndEmail: ImportAndEmailChecks;
   readonly accountRecords: AccountRecordChecks;
+  readonly #timerChecks: TimerChecks;
   readonly #second: 'rooms' | 'made-up';
   readonly #machine: ChatMachine;
 
@@ -102,11 +104,12 @@ export class ReferenceLog {
    * `second`: whether version 2 of the rules is the real one with rooms, or a made-up one that tests
    * upgrades.
    */
-  constructor(second: 'rooms' | 'made-up') {
+  constructor(second: 'rooms' | 'made-up', trueTimeMs: () => number) {
     this.#second = second;
     this.#machine = new ChatMachine(second === 'rooms' ? RELEASE_WITH_ROOMS : NEXT_RELEASE);
     this.importAndEmail = new ImportAndEmailChecks(this.#machine);
     this.accountRecords = new AccountRecordChecks(this.#machine);
+    this.#timerChecks = new TimerChecks(this.#machine, trueTimeMs);
   }
 
   take(entry: Entry): void {
@@ -231,6 +234,10 @@ export class ReferenceLog {
     if (model) model.omitsLines = model.refuses && this.#machine.nextMessageId === nextMessageId;
     if (isSpaceRefusal(machineResult)) this.spaceRefusals += 1;
 
+    const timers = this.chat?.state.timers;
+    if (timers && command?.body.kind === 'fire')
+      this.#timerChecks.checkFire(timers, command.body, this.#machine.nextMessageId - nextMessageId);
+
     const expected = this.#applyToModel(node, command, clusterTimeMs, machineResult);
     checkResult?.(machineResult);
     if (this.chat !== null) this.importAndEmail.afterCommand(this.chat.state);
@@ -242,6 +249,7 @@ export class ReferenceLog {
         `entry ${index}: ${JSON.stringify(command?.body)} of ${node} came to ${JSON.stringify(machineResult)}, and the model says ${JSON.stringify(expected)}`,
       );
     if (model?.refuses === true) checkNothingIsLost(model, this.#machine);
+    if (timers && command !== null && 'timing' in command.body) this.#timerChecks.checkLists(timers);
     return expected;
   }
 

@@ -55,6 +55,8 @@ export function sendDirect(
 ): ChatResult {
   const { name, index } = recipient;
   if (conversations.hooks.has(index)) return { kind: 'refused', why: 'only-posts', subject: name, limit: 0 };
+  if (recipient === state.timers?.builtIn)
+    return { kind: 'refused', why: 'built-in-account', subject: name, limit: 0 };
   if (isBlockedBy(conversations, index, sender.index))
     return { kind: 'refused', why: 'blocked-by', subject: name, limit: 0 };
   const limit = state.limits.mailboxMessages;

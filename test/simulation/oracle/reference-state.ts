@@ -3,6 +3,7 @@ import type { ChatResult, Message } from '../../../src/chat/state/result.ts';
 import type { ReferenceQuotas } from './reference-accounts.ts';
 import type { ReferenceCleanup } from './reference-cleanup.ts';
 import type { ReferenceConversations } from './reference-conversations.ts';
+import type { ReferenceTimers } from './reference-timers.ts';
 
 /**
  * An account in the reference model. The model uses plain objects in plain maps: nothing is hashed, frozen or
@@ -101,6 +102,8 @@ export class ReferenceState {
   quotas: ReferenceQuotas | null = null;
   /** Full purges and abandoned rooms; null before version 9 of the rules. */
   cleanup: ReferenceCleanup | null = null;
+  /** Reminders and scheduled posts; null before version 11 of the rules. */
+  timers: ReferenceTimers | null = null;
   /** Whether single sign-on is enabled, and for how many days a login is valid. */
   provider = { isOn: false, days: Infinity };
   /** Whether accounts that use single sign-on may not log in with a password. */
@@ -170,6 +173,7 @@ export class ReferenceState {
   removeAccount(index: number): void {
     for (const client of this.clients.values()) if (client.boundTo === index) client.boundTo = null;
     this.accounts.delete(index);
+    for (const timer of this.timers?.of(index) ?? []) timer.status = 'cancelled';
     this.conversations?.blocks.delete(index);
     this.conversations?.hooks.forget(index);
   }

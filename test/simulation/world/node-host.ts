@@ -165,7 +165,7 @@ export class NodeHost {
         schedule: () => this.#planTurn(),
         scheduleLater: () => this.#planLaterTurn(),
         nowMs: () => this.clock.read(),
-        wallTimeMs: () => 1_800_000_000_000 + Math.floor(world.nowUs / MS) + world.clockErrorMs,
+        wallTimeMs: () => world.calendar.nowMs + world.clockErrorMs,
       });
     } catch (error) {
       if (error instanceof BrokenInvariant) throw error;

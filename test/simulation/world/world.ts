@@ -12,6 +12,7 @@ import { HelloOracle } from '../oracle/hello-oracle.ts';
 import { ShownOracle } from '../oracle/shown-oracle.ts';
 import type { EventLog, RunEvent } from '../report/event-log.ts';
 import type { NodeId } from '../../../src/base/ordered-log.ts';
+import { Calendar } from './calendar.ts';
 import { Dice } from './dice.ts';
 import { EventQueue } from './event-queue.ts';
 import type { Release } from '../../../src/node/release.ts';
@@ -53,6 +54,7 @@ export class World {
   readonly importer: Importer;
   readonly faults: FaultRunner;
   readonly directLoad = new DirectLoad(this);
+  readonly calendar = new Calendar(this);
   readonly texts = new Texts();
   nowUs = 0;
   events = 0;
@@ -184,6 +186,11 @@ export class World {
   /** Whether the run uses `sign-out`, which came with version 10. */
   get hasSignOuts(): boolean {
     return this.plan.signOuts === true && this.checker.reference.behaviour > 9;
+  }
+
+  /** Whether the run uses reminders and scheduled posts, which came with version 11. */
+  get hasTimers(): boolean {
+    return this.plan.timers === true && this.checker.reference.behaviour > 10;
   }
 
   /** In runs with retention and version 9, all wall clocks are an hour ahead for a third of the time. */
