@@ -116,3 +116,11 @@ describe('simulated node with a stalled file', () => {
     },
   );
 });
+
+describe('simulated cluster with timers', () => {
+  it('holds all invariants while posts repeat, fail, and race with changes', () => {
+    const outcomes = ['reminders', 'repeatedPosts', 'missedPosts', 'refusedPosts'];
+    const situations = [...outcomes, 'firesAfterChange', 'lateChanges', 'installed'];
+    expectThemeReaches('timer races', situations, { minRuns: 3, steps: null });
+  });
+});

@@ -90,17 +90,7 @@ const SITUATIONS_OF_THEME: Readonly<Record<string, readonly string[]>> = {
     'purgedRooms',
   ],
   timers: ['scheduledPosts'],
-  'timer races': [
-    'reminders',
-    'repeatedPosts',
-    'missedPosts',
-    'refusedPosts',
-    'duplicateFires',
-    'firesAfterDrop',
-    'firesAfterChange',
-    'lateDrops',
-    'lateChanges',
-  ],
+  'timer races': ['duplicateFires', 'firesAfterDrop', 'lateDrops'],
 };
 
 describe('simulated cluster with the faults of one theme', () => {

@@ -28,7 +28,8 @@ export function timerLine(stream: Stream, { model, texts, calendar }: World, acc
   if (roll < 0.6) return `schedule|${to}|${stream.pick(REPEATS)}|${texts.next()}`;
   if (roll < 0.8) return `remind|${iso(soonMs)}|${stream.pick(['', message])}|${texts.next()}`;
   if (roll < 0.9) return `${stream.pick(['create', 'join'])}|${room}`;
-  if (roll < 0.95) return `save|${message}`;
+  if (roll < 0.94) return `save|${message}`;
+  if (roll < 0.97) return `user-group|oncall|${account}|${stream.pick(['yes', 'no'])}`;
   return `section|${to}|${stream.pick(['Sales', ''])}`;
 }
 

@@ -509,7 +509,7 @@ export const THEMES: readonly Theme[] = [
     nodes: 3,
     kinds: [brieflyIsolated],
     // A repeat needs several days, however many events they take.
-    plan: { ...TIMERS.plan, forMs: 900, steps: null },
+    plan: { ...TIMERS.plan, forMs: 700, steps: null },
   },
 ];
 

@@ -4,7 +4,7 @@ import type { World } from './world.ts';
 
 /** The wall clocks start at 08:00 UTC on a day in January. */
 const START_MS = 1_800_000_000_000;
-const SHORT_DAY_MS = 300;
+const SHORT_DAY_MS = 240;
 const CHECK_EVERY_MS = 15;
 
 /** The true wall-clock time. It can be sped up, because the faults of a run last only about two seconds. */
