@@ -257,7 +257,7 @@ class Script {
     const body = mapPieces(playable, (piece) =>
       piece.file === null ? piece : withFile(piece.text, drawFile(this.#dice, (this.#files += 1))),
     );
-    if ('message' in body) this.#referenced.push(body.message);
+    if ('message' in body && body.message !== 0) this.#referenced.push(body.message);
     this.#add({ kind: 'command', by, body, id: this.#chat.lastId + 1, isInBurst });
   }
 

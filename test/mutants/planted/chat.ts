@@ -33,9 +33,9 @@ export const chatBugs: readonly Mutant[] = [
     origin: shippedBy('Conclave', '0.6.0'),
     breaks: "Activity's index keeps a list for each room and mentioned account, which no bound counts.",
     file: 'src/chat/views/activity-index.ts',
-    find: '      if (mentioned === undefined) continue;\n',
+    find: '      const hash = hashOf(name);\n',
     replace:
-      '      if (mentioned === undefined) continue;\n\n      const lists: Map<string, number[]> = ((this as any).lists ??= new Map());\n      const key = [this.#rooms.get(row), mentioned].join();\n      lists.set(key, [...(lists.get(key) ?? []), row]);\n',
+      '      const hash = hashOf(name);\n\n      const lists: Map<string, number[]> = ((this as any).lists ??= new Map());\n      const key = [this.#rooms.get(row), name].join();\n      lists.set(key, [...(lists.get(key) ?? []), row]);\n',
     heldBy: 'test/chat/caches/real-heap.ci.test.ts',
   },
   {
@@ -44,9 +44,9 @@ export const chatBugs: readonly Mutant[] = [
     breaks:
       "Activity's index has an entry for each room and mentioned account, so hidden mentions decide when it is full.",
     file: 'src/chat/views/activity-index.ts',
-    find: '      if (mentioned === undefined) continue;\n',
+    find: '      const hash = hashOf(name);\n',
     replace:
-      '      if (mentioned === undefined) continue;\n\n      ((this as any).pairs ??= new PairIndex(this.memory)).add(this.#rooms.get(row), Number(mentioned) || 0);\n',
+      '      const hash = hashOf(name);\n\n      ((this as any).pairs ??= new PairIndex(this.memory)).add(this.#rooms.get(row), hash >>> 1);\n',
     heldBy: 'test/chat/caches/cache-bounds.ci.test.ts',
   },
   {
@@ -56,7 +56,7 @@ export const chatBugs: readonly Mutant[] = [
     file: 'src/chat/views/activity-index.ts',
     find: "    if (kind === 'edit' || kind === 'deletion') return this.#indexNames(",
     replace:
-      "    for (let row = kind === 'edit' ? this.#rowOf(messageId(about)) : 0; row > 0 && row <= this.#rowCount; row++)\n      this.#scanFilter.set(row, this.#scanFilter.get(row));\n    if (kind === 'edit' || kind === 'deletion') return this.#indexNames(",
+      "    for (let row = kind === 'edit' ? this.#rowOf(messageId(about)) : 0; row > 0 && row <= this.#rowCount; row++)\n      this.#namesLow.set(row, this.#namesLow.get(row));\n    if (kind === 'edit' || kind === 'deletion') return this.#indexNames(",
     heldBy: 'test/chat/fairness/fairness.ci.test.ts',
   },
   {

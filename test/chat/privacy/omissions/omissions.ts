@@ -271,7 +271,8 @@ const isFromWebhook = ({ kind }: Applied['body']): boolean => kind === 'post' ||
 /** Whether the command can change the accounts, the webhooks, the limits or the audit log. */
 function hasPublicEffect({ sender, body }: Applied): boolean {
   if (sender === null) return !isFromWebhook(body) && body.kind !== 'bring';
-  return ['hook', 'unhook', 'administer', 'delete'].includes(body.kind);
+  // The first timer creates the built-in account.
+  return ['hook', 'unhook', 'administer', 'delete', 'remind', 'schedule'].includes(body.kind);
 }
 
 /**
