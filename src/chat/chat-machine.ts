@@ -225,12 +225,15 @@ export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
   }
 
   /**
-   * Turns off push notifications, webhooks and email until an operator turns them on again, and pauses
-   * scheduled posts. A restored backup needs this, because the restore may be a rehearsal. Call it only on a
-   * state outside any cluster.
+   * Turns off push notifications, webhooks and email until an operator turns them on again. A restored backup
+   * needs this, because the restore may be a rehearsal. Call it only on a state outside any cluster.
    */
   suspendIntegrations(): void {
     suspendIntegrations(this.#state);
+  }
+
+  /** Call it only on a state outside any cluster. */
+  pauseScheduledPosts(): void {
     pauseScheduledPosts(this.#state);
   }
 

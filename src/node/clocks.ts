@@ -98,6 +98,7 @@ export class CommonClock {
       nowMs: () => this.#own.monotonicMs(),
       wallTimeMs: () => this.nowMs(),
       exactWallTimeMs: () => this.exactMs(),
+      isDisputed: () => 2 * this.errors.length >= this.knownCount,
     };
   }
 

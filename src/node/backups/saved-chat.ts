@@ -173,6 +173,7 @@ export async function readBackup(file: string, shownAs = file): Promise<SavedCha
  * - The sessions of clients are expired. Otherwise a client could resend a command that had already run
  *   there.
  * - Push subscriptions are dropped. Otherwise a device that was signed out there would get messages again.
+ * - Scheduled posts are paused. Otherwise those that were sent or cancelled there would be posted.
  * - Later accounts get a new signing key. Otherwise the tokens of accounts created there would act for them.
  * - Message numbers jump beyond any that the old cluster can have assigned. Otherwise a device that has seen
  *   those numbers would mistake new messages for old ones.
@@ -186,6 +187,7 @@ export async function createClusterFrom(
   machine.revokeFirstInvitation();
   machine.expireClients();
   machine.dropSubscriptions();
+  machine.pauseScheduledPosts();
   machine.saltLaterAccounts(randomUUID());
   const savedId = machine.nextMessageId;
   machine.skipMessageNumbers(firstMessageId(savedId, atMs, Date.now()) - savedId);

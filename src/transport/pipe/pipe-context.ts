@@ -23,6 +23,8 @@ export interface PipeClock {
   wallTimeMs(): number;
   /** The same clock, but it also goes back at once. The default is `wallTimeMs`. */
   exactWallTimeMs?(): number;
+  /** Whether no majority of the known clocks agrees with this one, as when two differ. */
+  isDisputed?(): boolean;
 }
 
 /** The node's single sign-on service. */

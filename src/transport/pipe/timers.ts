@@ -16,6 +16,8 @@ type Clock = PipeContext['clock'];
 
 /** The most timers that the leader fires at once, which is once a second. */
 const MAX_BATCH = 250;
+/** Each different repeat takes up to a millisecond, in which the leader sends no heartbeat. */
+const MAX_REPEATS_IN_BATCH = 50;
 
 const nowOf = (clock: Clock): number => clock.exactWallTimeMs?.() ?? clock.wallTimeMs();
 
@@ -57,11 +59,21 @@ export function fireCommands(views: ChatViews, clock: Clock): readonly CommandBo
   const nowMs = nowOf(clock);
   const timers = views.conversations()?.dueTimers(nowMs, MAX_BATCH) ?? [];
 
-  return timers.map(({ account, number, dueMs, repeat }) => {
-    // After an outage, a repeat skips the occurrences that are too late. One that a wrong clock has put far
-    // ahead starts again from now.
-    const afterMs = dueMs > nowMs ? nowMs : Math.max(dueMs, nowMs - MAX_DELAY_MS);
-    const nextMs = nextOccurrence(repeat, afterMs);
-    return { kind: 'fire', account, number, timing: { nowMs, dueMs, repeat }, nextMs };
-  });
+  const commands: CommandBody[] = [];
+  const nextTimes = new Map<string, number>();
+  for (const { account, number, dueMs, repeat } of timers) {
+    // A repeat that is far ahead starts again from now, unless it may be this clock that is wrong. After an
+    // outage, a repeat skips the occurrences that are too late.
+    const isAhead = dueMs > nowMs;
+    if (isAhead && clock.isDisputed?.() === true) break;
+    const afterMs = isAhead ? nowMs : Math.max(dueMs, nowMs - MAX_DELAY_MS);
+
+    const key = repeat && `${repeat} ${afterMs}`;
+    const nextMs = nextTimes.get(key) ?? nextOccurrence(repeat, afterMs);
+    nextTimes.set(key, nextMs);
+
+    commands.push({ kind: 'fire', account, number, timing: { nowMs, dueMs, repeat }, nextMs });
+    if (nextTimes.size > MAX_REPEATS_IN_BATCH) break;
+  }
+  return commands;
 }

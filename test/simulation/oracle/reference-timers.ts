@@ -100,8 +100,9 @@ export class ReferenceTimers {
     const isSameTime = (timing.repeat || timing.dueMs) === (timer.repeat || timer.dueMs);
     if (isSameTime && timer.status !== 'failed') return;
 
+    const staysDue = timer.status === 'waiting' && timer.dueMs <= timing.nowMs && timing.repeat !== '';
     timer.status = timing.dueMs === 0 ? 'saved' : 'waiting';
-    timer.dueMs = timing.dueMs;
+    if (!staysDue) timer.dueMs = timing.dueMs;
     timer.repeat = timing.repeat;
     this.builtIn ??= this.#state.addAccount('RemindServ', 'no password');
   }

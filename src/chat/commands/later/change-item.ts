@@ -27,7 +27,12 @@ export const changeLater = defineCommand('later-change', {
     // A new text alone leaves the timer as it is. Restarting it could skip or repeat an occurrence.
     if (keepsTimer(item, body.timing)) return storeItem(state, caller, item);
 
-    const hasTime = body.timing.dueMs !== NO_TIME || body.timing.repeat !== '';
+    // Another repeat begins after the occurrence that is due, which would otherwise vanish without a trace.
+    const { nowMs, dueMs, repeat } = body.timing;
+    const isDue = item.status === 'waiting' && item.target !== null && item.dueMs <= nowMs;
+    if (isDue && repeat !== '' && dueMs !== NO_TIME) return storeItem(state, caller, { ...item, repeat });
+
+    const hasTime = dueMs !== NO_TIME || repeat !== '';
     if (hasTime || item.message === NO_MESSAGE) return startTimer(state, caller, item, body.timing);
     return storeItem(state, caller, { ...item, status: 'saved', dueMs: NO_TIME });
   },

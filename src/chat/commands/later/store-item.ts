@@ -4,7 +4,7 @@ import { NO_MESSAGE } from '../../ids.ts';
 import { done, isRefusal, refuse, withSharedReply, type Decision } from '../../rules/command.ts';
 import { refuseIfFull } from '../../rules/limits.ts';
 import type { ChatState } from '../../state/chat-state.ts';
-import { laterKey, type LaterItem } from '../../state/later.ts';
+import { NO_TIME, laterKey, type LaterItem } from '../../state/later.ts';
 import type { Account } from '../../state/records.ts';
 import { MAX_NOTE_BYTES } from '../../text/later.ts';
 import { isoTime } from '../../text/search-terms.ts';
@@ -24,6 +24,9 @@ export function startTimer(
 ): Decision<never> {
   const { dueMs, repeat } = timing;
   if (repeat !== '' && item.target === null) return refuse('only-posts-repeat', '');
+
+  // A user who ends a repeat may name the occurrence that was just posted.
+  if (repeat === '' && dueMs !== NO_TIME && dueMs === item.postedMs) return refuse('time-passed', '');
 
   return refuseTiming(timing) ?? storeItem(state, owner, { ...item, status: 'waiting', dueMs, repeat });
 }

@@ -5,6 +5,8 @@ import { builtInMessageIn } from '../../../../src/chat/text/later.ts';
 import { fireCommands } from '../../../../src/transport/pipe/timers.ts';
 import { ANN } from '../access/guarded-chat.ts';
 import { DAILY, LaterChat, NINE, TEN } from './later-chat.ts';
+import { nodeId } from '../../../../src/base/ordered-log.ts';
+import { CommonClock } from '../../../../src/node/clocks.ts';
 
 function chatWithPost(when = NINE, to = '#ops'): LaterChat {
   const chat = new LaterChat();
@@ -130,7 +132,7 @@ describe('a scheduled post', () => {
 
   it('is paused by a restore, which its author learns once, until they resume it', () => {
     const chat = chatWithPost(DAILY);
-    chat.machine.suspendIntegrations();
+    chat.machine.pauseScheduledPosts();
     chat.waitWithUpkeep(1_000);
     chat.waitWithUpkeep(HOUR_MS);
     expect(chat.items()).toMatchObject([{ status: 'paused' }]);
@@ -191,12 +193,29 @@ describe('a repeating post', () => {
     expect(chat.items()[0]?.due).toBe('2027-01-22T09:00:00.000Z');
   });
 
-  it('does not skip an occurrence that is due while its text changes', () => {
+  it.each([DAILY, 'mon,fri 09:00 UTC'])('does not skip a due occurrence while it changes to %s', (repeat) => {
     const chat = chatWithPost(DAILY);
     chat.wait(HOUR_MS + 500);
-    chat.ann.must(`later-change|1|${DAILY}|new`);
+    chat.ann.must(`later-change|1|${repeat}|new`);
     chat.waitWithUpkeep(500);
     expect(chat.textsBy('ann')).toEqual(['new']);
+  });
+
+  it('cannot become a single post for the time at which it was just posted', () => {
+    const chat = chatWithPost(DAILY);
+    chat.waitWithUpkeep(HOUR_MS);
+    expect(chat.ann.ask(`later-change|1|${NINE}|hello`)).toBe('time-passed');
+  });
+
+  it('is set back only if most known clocks agree', () => {
+    const { machine } = chatWithPost(DAILY);
+    const monthAgoMs = Date.parse(NINE) - 30 * DAY_MS;
+    const clock = new CommonClock(nodeId('n1'), { wallMs: () => monthAgoMs, monotonicMs: () => 0 }, () => 0);
+
+    clock.recordReading(nodeId('n2'), Date.parse(NINE), 'greeting');
+    expect(fireCommands(machine, clock.forPipe())).toEqual([]);
+    clock.recordReading(nodeId('n3'), monthAgoMs, 'greeting');
+    expect(fireCommands(machine, clock.forPipe())).toHaveLength(1);
   });
 
   it.each([400, -400])('goes on after all clocks were off by %d days', (days) => {
