@@ -18,7 +18,7 @@ import type { ChatMachine } from '../../src/chat/chat-machine.ts';
 import { encodeCommand } from '../../src/chat/command-codec.ts';
 import type { CommandBody } from '../../src/chat/commands/index.ts';
 import { ChatState, recomputeBytes } from '../../src/chat/state/chat-state.ts';
-import { AuditEntry, Invitation } from '../../src/chat/state/people.ts';
+import { AuditEntry, Invitation, Person } from '../../src/chat/state/people.ts';
 import { Setting } from '../../src/chat/state/settings-and-hooks.ts';
 import { SPENT_FOR_MS } from '../../src/chat/state/spent-uploads.ts';
 import { connectionNumber } from '../../src/chat/ids.ts';
@@ -111,15 +111,17 @@ function recordKinds(machine: ChatMachine): readonly number[] {
     .tables.flatMap((table) => Array.from(table.writeItems(writer), () => writer.view()[0] ?? 0));
 }
 
-/** Counts the data that is left in the state. */
+/** Counts the data that is left in the state, apart from the built-in account and its `Person`. */
 function remainingData(machine: ChatMachine) {
-  const { conversations } = machine.freeze();
+  const { conversations, people } = machine.freeze();
   const { accounts, messages } = machine.counts();
+  const builtIn = people.builtInAccount === 0 ? 0 : 1;
+  const records = recordKinds(machine).filter((kind) => !GLOBAL_RECORD_KINDS.includes(kind));
   return {
-    accounts,
+    accounts: accounts - builtIn,
     messages,
     conversations: [...conversations.table.values()].length,
-    records: recordKinds(machine).filter((kind) => !GLOBAL_RECORD_KINDS.includes(kind)),
+    records: records.toSpliced(records.indexOf(Person.item), builtIn),
   };
 }
 

@@ -35,6 +35,7 @@ import { SnapshotError } from './snapshot-format.ts';
 import { countAsUnread } from '../state/changes/lines.ts';
 import { avalanche } from '../schema/state-hash.ts';
 import { nameKey } from '../state/people.ts';
+import { isBuiltIn } from '../state/posting-bots.ts';
 
 /** Restores conversations, and the lists of their lines. */
 export class ConversationBuilder {
@@ -165,6 +166,16 @@ export class ConversationBuilder {
       yield;
     }
 
+    // Direct conversations precede the item that names the built-in account, so its own are checked again.
+    const { builtInAccount } = state.people;
+    for (const index of builtInAccount === 0 ? [] : conversations.of(builtInAccount).slice()) {
+      const pair = conversations.table.get(index);
+      if (pair === undefined || isReadable(state, pair)) continue;
+      conversations.unindex(pair);
+      this.#index(pair);
+      yield;
+    }
+
     yield* this.#deriveMetadata();
     conversations.ended = conversations.ended.toSorted((a, b) => a - b);
 
@@ -218,7 +229,9 @@ export class ConversationBuilder {
 /** Whether anyone can still read the conversation. */
 function isReadable(state: ChatState, it: Readonly<Conversation>): boolean {
   if (it.kind === 'room') return it.members > 0 || isBeingImported(it);
-  return [it.first, it.second].some(({ account }) => state.accounts.get(account) !== undefined);
+  return [it.first, it.second].some(
+    ({ account }) => state.accounts.get(account) !== undefined && !isBuiltIn(state, account),
+  );
 }
 
 /**

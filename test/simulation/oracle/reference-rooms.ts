@@ -93,7 +93,7 @@ export function endPairs(state: ReferenceState, conversations: ReferenceConversa
     if (
       it.kind === 'pair' &&
       it.status === 'living' &&
-      ![...it.people.keys()].some((a) => state.accounts.has(a))
+      ![...it.people.keys()].some((a) => state.accounts.has(a) && a !== state.timers?.builtIn?.index)
     )
       conversations.end(it);
 }

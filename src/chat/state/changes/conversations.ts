@@ -49,6 +49,7 @@ import type { ConnectionRef } from '../records.ts';
 import { markDevicesDirty, markReaderDirty } from '../presence.ts';
 import { abandonRoom } from './abandoned-rooms.ts';
 import { refusesWhenFull } from '../when-full.ts';
+import { isBuiltIn } from '../posting-bots.ts';
 
 /**
  * Adds a direct message to the conversation, and sends it to the recipient. It counts against the sender's
@@ -274,14 +275,16 @@ export function setBlocks(
   isBlocked(state, account, account);
 }
 
-/** Ends the deleted account's direct conversations where the other account is deleted, too. */
+/** Ends the deleted account's direct conversations where the other account is deleted too, or built in. */
 export function leavePairs(state: ChatState, account: AccountIndex): void {
   for (const index of state.conversations.of(account).filter((it) => state.conversations.isPair(it))) {
     const conversation = state.conversations.table.get(index);
     if (conversation?.kind !== 'pair') continue;
     dropNotificationLevel(state, index, account);
     const other = otherSide(conversation, account).account;
-    if (other === account || state.accounts.get(other) === undefined) endConversation(state, index);
+    const hasNoReader =
+      other === account || state.accounts.get(other) === undefined || isBuiltIn(state, other);
+    if (hasNoReader) endConversation(state, index);
     else state.pendingChanges.listChanged(other);
   }
 }

@@ -7,6 +7,9 @@ import { builtInMessageIn, builtInText } from '../../../../src/chat/text/later.t
 import { exportPage } from '../../../../src/transport/http/admin/person-export.ts';
 import { ANN } from '../access/guarded-chat.ts';
 import { DAILY, LaterChat, NINE, TEN, rowsOf } from './later-chat.ts';
+import { ChatMachine } from '../../../../src/chat/chat-machine.ts';
+import { drainSnapshot } from '../../../chat/snapshot/snapshot-helpers.ts';
+import { NEXT_RULES } from '../../../support/next-rules.ts';
 
 function chatWithReminder(): LaterChat {
   const chat = new LaterChat();
@@ -178,6 +181,25 @@ describe('the built-in account', () => {
       'remindserv|online=no;bot=no|||',
       'RemindServ2|online=no;bot=yes;builtin=yes|||',
     ]);
+  });
+
+  it('keeps no reminders of a deleted account, also on a node that loads a snapshot meanwhile', () => {
+    const chat = chatWithReminder();
+    chat.waitWithUpkeep(HOUR_MS);
+    chat.ann.must(`6|${chat.machine.nextMessageId - 1}`);
+    chat.operate({ kind: 'delete', name: 'ann' });
+
+    const replica = new ChatMachine({ rules: NEXT_RULES });
+    const restore = replica.beginRestore();
+    for (const piece of drainSnapshot(chat.machine.takeSnapshot())) restore.add(piece);
+    restore.finish();
+    expect(replica.stateHash()).toBe(chat.machine.stateHash());
+    expect(replica.exportViews().pairs()).toEqual([]);
+
+    const snapshotText = () => Buffer.concat(drainSnapshot(chat.machine.takeSnapshot())).toString();
+    expect(snapshotText()).toContain('call Bob');
+    chat.waitWithUpkeep(1_000);
+    expect(snapshotText()).not.toContain('call Bob');
   });
 
   it('accepts no messages, invitations or logins', () => {
