@@ -43,6 +43,7 @@ export function pipeLineOf(stage: Stage, body: CommandBody): string {
 
 function fieldsOf(value: unknown, field = ''): readonly string[] {
   if (value === undefined || field === 'wallTimeMs') return [];
+  if (field === 'timing') return ['now'];
   if (field === 'key') return [CODE];
   if (typeof value === 'boolean') return [value ? 'yes' : 'no'];
   if (typeof value === 'string' || typeof value === 'number') return [`${value}`];
