@@ -11,6 +11,7 @@ import {
 } from './operator-command.ts';
 import { endLogins } from '../rules/end-logins.ts';
 import { leaveAllUserGroups } from '../rules/user-groups.ts';
+import { stopScheduledPosts } from '../rules/stop-posts.ts';
 
 /**
  * Bans an account, ends its logins, removes it from its user groups, and revokes any role as an
@@ -35,6 +36,7 @@ export const ban = defineOperatorCommand('ban', {
         { kind: 'setPerson', person },
         ...revokedInvitations,
         ...revokeInvitationsFor(state, person),
+        ...stopScheduledPosts(state, account.index, 'banned'),
         ...leaveAllUserGroups(state, account.index),
         ...endLogins(state, account, 'operator', null),
       ],

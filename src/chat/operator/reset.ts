@@ -19,6 +19,7 @@ import { clampTime } from '../state/clamp-time.ts';
 import { endLogins } from '../rules/end-logins.ts';
 import { forgetFailures } from '../rules/second-factors.ts';
 import type { Change } from '../state/changes/change.ts';
+import { stopScheduledPosts } from '../rules/stop-posts.ts';
 
 const ALL_REVOKED =
   'Nothing else opens the account. It now has no email address, link to single sign-on, or open invitation.';
@@ -70,6 +71,7 @@ export const reset = defineOperatorCommand('reset', {
           ...factorChanges,
           ...endLogins(state, account, 'operator', null),
           ...(revokesAll ? revokeInvitationsBy(state, account.index) : []),
+          ...(revokesAll ? stopScheduledPosts(state, account.index, 'reset') : []),
         ],
         note: [...(revokesAll ? ['--revoke-all'] : []), ...(dropsFactor ? ['--remove-factor'] : [])].join(
           ' ',

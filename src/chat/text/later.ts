@@ -42,6 +42,7 @@ export const FAILURES = {
   'no-recipient': 'that account was deleted',
   blocked: 'the sender is blocked',
   'time-zone': 'its time zone is unknown',
+  reset: 'an operator has reset your account',
 } as const;
 export type FailureReason = keyof typeof FAILURES;
 export const FAILURE_REASONS = Object.keys(FAILURES) as readonly FailureReason[];

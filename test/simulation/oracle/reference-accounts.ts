@@ -104,6 +104,8 @@ export function applyOperatorCommand(
   const { index } = account;
   const refusal = changeRights(conversations, account, command, by);
   if (refusal !== null) return refusal;
+  if (command.kind === 'ban') state.timers?.stopPosts(index, 'banned');
+  if (command.kind === 'reset' && command.revokesAll === true) state.timers?.stopPosts(index, 'reset');
   switch (command.kind) {
     case 'unlink-sso':
       account.isUnlinked = true;

@@ -80,6 +80,14 @@ export class ReferenceTimers {
     return machineResult;
   }
 
+  stopPosts(account: number, reason: FailureReason): void {
+    for (const timer of this.of(account)) {
+      if (timer.target === null || timer.status !== 'waiting') continue;
+      timer.status = 'failed';
+      timer.failure = { reason, dueMs: timer.dueMs };
+    }
+  }
+
   /** Adds an item, unless the number is that of a saved message. */
   #add(owner: RefAccount, number: number, body: Of<'save' | 'schedule' | 'remind'>): void {
     if (this.find(owner.index, number) === undefined) {

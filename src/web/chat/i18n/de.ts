@@ -918,6 +918,7 @@ export const texts: Language['texts'] = {
   postWasPaused: 'Deine geplante Nachricht an {name} ist pausiert.',
   'failure:missed': 'Der Chat war über eine Stunde nicht verfügbar.',
   'failure:full': 'Der Chat oder das Postfach war voll.',
+  'failure:reset': 'Das Konto wurde zurückgesetzt. Diese Nachricht könnte von jemand anderem stammen.',
   'failure:banned': 'Dein Konto war deaktiviert.',
   'failure:not-a-member': 'Du warst nicht mehr in diesem Raum.',
   'failure:archived': 'Dieser Raum war archiviert.',

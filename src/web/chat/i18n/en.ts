@@ -893,6 +893,7 @@ export const texts = {
   postWasPaused: 'Your scheduled message to {name} is paused.',
   'failure:missed': 'The chat was unavailable for over an hour.',
   'failure:full': 'The chat or the mailbox was full.',
+  'failure:reset': 'Your account was reset. Check that you wrote this.',
   'failure:banned': 'Your account was deactivated.',
   'failure:not-a-member': 'You were no longer in that room.',
   'failure:archived': 'That room was archived.',

@@ -918,6 +918,7 @@ export const texts: Language['texts'] = {
   postWasPaused: 'Tu mensaje programado para {name} está en pausa.',
   'failure:missed': 'El chat no estuvo disponible durante más de una hora.',
   'failure:full': 'El chat o el buzón estaba lleno.',
+  'failure:reset': 'La cuenta se restableció. Puede que otra persona haya escrito este mensaje.',
   'failure:banned': 'Tu cuenta estaba desactivada.',
   'failure:not-a-member': 'Ya no estabas en esa sala.',
   'failure:archived': 'Esa sala estaba archivada.',

@@ -918,6 +918,7 @@ export const texts: Language['texts'] = {
   postWasPaused: 'Votre message programmé pour {name} est en pause.',
   'failure:missed': 'Le chat a été indisponible plus d’une heure.',
   'failure:full': 'Le chat ou la boîte de réception était plein.',
+  'failure:reset': 'Le compte a été réinitialisé. Quelqu’un d’autre a peut-être écrit ce message.',
   'failure:banned': 'Votre compte était désactivé.',
   'failure:not-a-member': 'Vous n’étiez plus dans ce salon.',
   'failure:archived': 'Ce salon était archivé.',

@@ -67,6 +67,14 @@ describe('a reminder', () => {
     expect(chat.textsBy('RemindServ')).toEqual(['Reminder: call Bob', 'Reminder: snoozed']);
   });
 
+  it('is not sent to a banned user', () => {
+    const chat = chatWithReminder();
+    chat.operate({ kind: 'ban', name: 'ann', note: '' });
+    chat.waitWithUpkeep(HOUR_MS);
+    expect(chat.textsBy('RemindServ')).toEqual([]);
+    expect(chat.machine.conversations()!.later(1 as never)).toMatchObject([{ reason: 'banned' }]);
+  });
+
   it('fails visibly if its owner has blocked the built-in account', () => {
     const chat = chatWithReminder();
     chat.ann.must('block|RemindServ');

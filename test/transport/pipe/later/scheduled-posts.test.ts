@@ -104,12 +104,24 @@ describe('a scheduled post', () => {
     expect(chat.textsBy('ann')).toEqual([]);
   });
 
-  it('fails while its author is banned, and can be sent afterwards', () => {
+  it('is stopped by a reset after a break-in, but not by an ordinary one', () => {
+    const chat = chatWithPost(DAILY);
+    chat.reset();
+    chat.waitWithUpkeep(HOUR_MS);
+    chat.reset({ revokesAll: true });
+    chat.waitWithUpkeep(DAY_MS);
+
+    expect(chat.textsBy('ann')).toEqual(['hello']);
+    expect(chat.machine.conversations()!.later(1 as never)).toMatchObject([
+      { status: 'failed', reason: 'reset' },
+    ]);
+  });
+
+  it('is stopped even by a ban that is lifted in time, and can be sent afterwards', () => {
     const chat = chatWithPost();
     chat.operate({ kind: 'ban', name: 'ann', note: '' });
-    chat.waitWithUpkeep(HOUR_MS);
     chat.operate({ kind: 'unban', name: 'ann' });
-    chat.waitWithUpkeep(MINUTE_MS);
+    chat.waitWithUpkeep(HOUR_MS);
 
     chat.ann = chat.caller().must(ANN);
     expect(chat.items()).toMatchObject([{ status: 'failed', failure: { reason: 'banned' } }]);

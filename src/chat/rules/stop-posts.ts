@@ -1,0 +1,17 @@
+import type { AccountIndex } from '../ids.ts';
+import type { Change } from '../state/changes/change.ts';
+import type { ChatState } from '../state/chat-state.ts';
+
+/** The changes that fail an account's waiting posts at once, because an intruder may have scheduled them. */
+export const stopScheduledPosts = (
+  state: ChatState,
+  account: AccountIndex,
+  reason: 'banned' | 'reset',
+): readonly Change[] =>
+  state.laterOf
+    .of(account)
+    .filter(({ target, status }) => target !== null && status === 'waiting')
+    .map((it) => ({
+      kind: 'setLaterItem',
+      item: { ...it, status: 'failed', failure: { reason, dueMs: it.dueMs } },
+    }));
