@@ -115,7 +115,7 @@ export const originOf = (
  */
 export function planFor(
   archive: Pick<Archive, 'origin' | 'replacementIds' | 'people' | 'unlistedNames' | 'rooms'>,
-  facts: Pick<ImportFacts, 'people' | 'rooms' | 'takesUpdates' | 'userGroups'>,
+  facts: Pick<ImportFacts, 'people' | 'rooms' | 'takesUpdates' | 'reservedNames'>,
   choices: Choices,
 ): Plan {
   // Who gets an account, and who of them may own a room.
@@ -302,7 +302,7 @@ class NamesInUse<Known extends { readonly name: string; readonly origin: string 
     return `${this.#prefix}${name}`;
   }
 
-  /** Marks a name as taken by something that is neither an account nor a room. */
+  /** Marks a name as taken by something that an import cannot use. */
   exclude(name: string): void {
     this.#taken.add(name.toLowerCase());
   }
@@ -319,12 +319,12 @@ class NamesInUse<Known extends { readonly name: string; readonly origin: string 
  */
 function planPeople(
   archive: Pick<Archive, 'origin' | 'replacementIds' | 'people'>,
-  { people: known, userGroups = [] }: Pick<ImportFacts, 'people' | 'userGroups'>,
+  { people: known, reservedNames = [] }: Pick<ImportFacts, 'people' | 'reservedNames'>,
   samePersonNames: readonly string[],
   admitted: ReadonlySet<string>,
 ): Pick<Plan, 'people' | 'ambiguousNames' | 'mailChanges'> {
   const namesInUse = new NamesInUse(known, '', archive.origin);
-  for (const name of userGroups) namesInUse.exclude(name);
+  for (const name of reservedNames) namesInUse.exclude(name);
   const confirmedNames = new Set(samePersonNames.map((name) => name.toLowerCase()));
 
   // People whose ID was imported before with another email address. They count as other people until the

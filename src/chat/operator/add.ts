@@ -1,10 +1,11 @@
 import { DAY_MS } from '../../base/units.ts';
 import { refuseNewAccount } from '../rules/new-accounts.ts';
 import { text, whole } from '../schema/field.ts';
-import { Person } from '../state/people.ts';
+import { Person, isUserGroup } from '../state/people.ts';
 import { wallTimeNow } from '../state/conversation-tables.ts';
 import { passwordInstructions, newName, defineOperatorCommand, passwordDays } from './operator-command.ts';
 import { clampTime } from '../state/clamp-time.ts';
+import { refuse } from '../rules/command.ts';
 
 /**
  * The operator command that creates an account with a one-time password. The user has `forMs` to replace it
@@ -13,6 +14,7 @@ import { clampTime } from '../state/clamp-time.ts';
 export const add = defineOperatorCommand('add', {
   fields: { name: text, passwordHash: text, forMs: whole },
   decide(state, { name, passwordHash, forMs }) {
+    if (isUserGroup(state, name)) return refuse('name-of-user-group', name);
     const refusal = refuseNewAccount(state, name);
     if (refusal !== null) return refusal;
 

@@ -86,9 +86,12 @@ export const purgeAll = defineOperatorCommand('purge', {
   returnsCount: true,
   timeoutMs: 600_000,
   toFields: ({ name, since }) => ({ name, sinceMs: since, accounts: 0 }),
-  formatReply: ({ subject, count }, { since }) =>
+  formatReply: ({ subject, count, rules }, { since }) =>
     `Deleted ${messageCount(count)} from ${subject} and from any webhooks that they created. ` +
     (since === 0
       ? 'Their reactions, events and unused rooms are deleted too, and so are those webhooks.'
-      : 'Their reactions and events in that period are deleted too.'),
+      : 'Their reactions and events in that period are deleted too.') +
+    (since === 0 && rules >= VERSION_WITH.later
+      ? ' Their Later is empty, and they are in no user group.'
+      : ''),
 });

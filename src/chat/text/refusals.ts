@@ -303,6 +303,10 @@ export const REFUSALS = {
   'user-group-full': ['full', 'the user group @{subject} already has {limit} members, the limit'],
   /** `subject`: the account. */
   'in-too-many-user-groups': ['full', '{subject} is already in {limit} user groups, the limit'],
+  'name-of-user-group': [
+    'taken',
+    'a user group is named {subject}: choose another name, or remove its members',
+  ],
 } as const satisfies Readonly<Record<string, readonly [ReplyCode, string, string?]>>;
 
 export type Refusal = keyof typeof REFUSALS;

@@ -23,7 +23,7 @@ import {
 } from '../rules/logins.ts';
 import { refuseWithoutCode } from '../rules/second-factors.ts';
 import { loginDaysOf } from '../state/login-lifetime.ts';
-import { isPostingBot } from '../state/posting-bots.ts';
+import { isBuiltIn, isPostingBot } from '../state/posting-bots.ts';
 
 const MAX_NAMED = 100;
 const MAX_WITHOUT_PASSWORD = 10;
@@ -114,6 +114,10 @@ export class AccessViews {
       return person === undefined || person.ban !== null || person.createdMs > atMs;
     });
     return new Set(signUps.map(({ subject }) => Number(subject)));
+  }
+
+  isBuiltIn(account: AccountIndex): boolean {
+    return isBuiltIn(this.#state, account);
   }
 
   isPostingBot(account: AccountIndex): boolean {

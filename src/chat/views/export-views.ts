@@ -83,8 +83,8 @@ export interface ImportFacts {
   readonly refusesWhenFull?: true;
   /** Present while the lines and files of deleted conversations still take space. */
   readonly isDeleting?: true;
-  /** The names of the user groups in lower case, if there are any. No account can get one of them. */
-  readonly userGroups?: readonly string[];
+  /** The names of the user groups and of the built-in account, if any. No imported user can get one. */
+  readonly reservedNames?: readonly string[];
   readonly people: readonly KnownPerson[];
   readonly rooms: readonly KnownRoom[];
   /** The URL of the chat page. It does not come from the state. */
@@ -330,6 +330,11 @@ export class ExportViews {
     const { historyLines, historyDays, rooms, roomMembers } = conversations.limits;
     const { storedMessages, stateBytes, accounts } = limits;
     const { file, inAll: files, ofSender: filesOfSender } = fileLimits(this.#state);
+    const builtIn = this.#state.accounts.get(accountIndex(this.#state.people.builtInAccount));
+    const reservedNames = userGroupsByName
+      .fields()
+      .concat(builtIn?.name ?? [])
+      .sort();
 
     return {
       takes: this.supportsImports,
@@ -338,7 +343,7 @@ export class ExportViews {
       ...(this.supportsOldNames && { takesOldNames: true }),
       ...(refusesWhenFull(this.#state) && { refusesWhenFull: true }),
       ...(conversations.ended.length > 0 && { isDeleting: true }),
-      ...(userGroupsByName.size > 0 && { userGroups: userGroupsByName.fields().toSorted() }),
+      ...(reservedNames.length > 0 && { reservedNames }),
       history: conversations.history.messages,
       fileBytes: this.#state.files.bytes,
       limits: {
@@ -358,13 +363,13 @@ export class ExportViews {
   }
 
   /**
-   * Yields each account, or undefined for a deleted one. The caller may pause between items, while the state
-   * changes.
+   * Yields each account, or undefined for a deleted one and the built-in one. The caller may pause between
+   * items, while the state changes.
    */
   *knownPeople(): Generator<KnownPerson | undefined> {
     const { accounts, people } = this.#state;
     for (let index = 1; index < this.#state.nextAccount; index += 1) {
-      const account = accounts.get(accountIndex(index));
+      const account = index === people.builtInAccount ? undefined : accounts.get(accountIndex(index));
       const { origin, mail, ban } = people.personOf(accountIndex(index));
       yield account && { account: account.index, name: account.name, origin, mail, isBanned: ban !== null };
     }

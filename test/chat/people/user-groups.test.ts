@@ -139,7 +139,7 @@ describe('the name of a user group', () => {
 
     expect(['OnCall', 'ops'].map(signUp)).toEqual(['name-taken', 'name-taken']);
     expect(users.asOperator({ kind: 'add', name: 'oncall', passwordHash: 'hash', forMs: 1 })).toBe(
-      'name-taken',
+      'name-of-user-group',
     );
     expect(users.type('ann', 'hook|#hall|ci|another-code-of-letters')).toContain('another name');
   });

@@ -22,6 +22,7 @@ import type { AdminSource } from './admin-source.ts';
 import { describeInvitations } from './consequences.ts';
 import { bodySchema } from './operator-command-routes.ts';
 import { PeopleRequests, RULES_TOO_OLD } from './people-requests.ts';
+import { VERSION_WITH } from '../../../chat/version-table.ts';
 
 /** The body has the command, and that command's own options. */
 const CommandBody = z.looseObject({
@@ -80,6 +81,7 @@ async function dryRun(
   if (authors.length > 1) return refusalOf(refuseSeveralAuthors(authors));
   const target = command === 'purge' ? authors[0] : (views.byName(typedName) ?? undefined);
   if (target === undefined) return refusalOf(refused('no-person', typedName));
+  if (views.access.isBuiltIn(target.account)) return refusalOf(refused('built-in-account', target.name));
 
   const room = typedRoom === '' ? '' : withRoomPrefix(typedRoom);
   if (room !== '' && !views.hasRoom(room)) return refusalOf(refused('no-room', room));
@@ -88,6 +90,9 @@ async function dryRun(
   const preview = await runView(views.previewDeletion(query));
   const lines = [
     ...describeMessages(views, query, target.name, preview),
+    ...(command === 'purge' && sinceMs === 0 && views.rules >= VERSION_WITH.later
+      ? ['Would empty their Later, and remove them from all user groups.']
+      : []),
     ...describeRooms(target.name, preview.rooms),
     // `users delete --with-messages` begins with a ban.
     ...(command === 'delete'

@@ -210,6 +210,14 @@ describe('the built-in account', () => {
     expect(snapshotText()).not.toContain('call Bob');
   });
 
+  it('is not offered to an import, for which its name is reserved', () => {
+    const facts = chatWithReminder().machine.exportViews().facts();
+    expect(facts).toMatchObject({
+      people: [{ name: 'ann' }, { name: 'bob' }],
+      reservedNames: ['RemindServ'],
+    });
+  });
+
   it('accepts no messages, invitations or logins', () => {
     const chat = chatWithReminder();
     const lines = [
