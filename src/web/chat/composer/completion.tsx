@@ -296,7 +296,7 @@ export function personChoices(
   // An account's name followed by a space, as the list inserts it, is a finished mention and needs no list.
   const first = wordBeforeSpace(typedWord);
   if (state.people.get(keyOf(first))?.name === first) return [];
-  if (userGroupNamed(state.userGroups, first) !== undefined) return [];
+  if (userGroupNamed(state.userGroups, first)?.name === first) return [];
 
   const note = say(isDirectOrGroup(state, conversation) ? 'notInConversation' : 'notInRoom');
   const isEveryone = ({ name }: Mentionable): boolean =>

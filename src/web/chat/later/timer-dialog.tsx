@@ -153,7 +153,13 @@ interface ReminderDialogProps extends CommonProps, Pick<TimerDialogProps, 'onSto
 
 /** Sets a new reminder. */
 export function ReminderDialog({ line, note = '', onRepeat, ...props }: ReminderDialogProps): JSX.Element {
-  const [text, setText] = useState(note);
+  const { account } = props.session.state.value;
+  const [text, setText, discardDraft] = useDraftText(`reminder ${account?.name} ${line?.id} ${note}`, note);
+  const onStored = (): void => {
+    discardDraft();
+    props.onStored?.();
+  };
+
   return (
     <TimerDialog
       {...props}
@@ -162,6 +168,7 @@ export function ReminderDialog({ line, note = '', onRepeat, ...props }: Reminder
       choice="in1Hour"
       text={text}
       needsText={line === undefined}
+      onStored={onStored}
       onText={setText}
       commandFor={(when, words) => `remind|${when}|${line?.id ?? ''}|${escapeText(words)}`}
     >

@@ -106,10 +106,13 @@ export function resolveMentions(
   const resolved = replaceCandidates(text, (typed) => {
     const accountKey = keyOf(mentionAt(typed, 0)?.name ?? '');
     if (accountKey === 'all' || ALL_ALIASES.has(accountKey)) return typed;
-    if (userGroupNamed(userGroups, accountKey) !== undefined) return typed;
+
+    // The longer name wins, so that a user group `ben` cannot take the mentions of `@Ben Okafor`.
+    const candidates = candidatesIn(typed, people);
+    const hasLongerName = [...candidates.values()].some((end) => end > `@${accountKey}`.length);
+    if (!hasLongerName && userGroupNamed(userGroups, accountKey) !== undefined) return typed;
 
     // A word that is nobody's name is reported as unknown.
-    const candidates = candidatesIn(typed, people);
     const names = [...candidates.keys()];
     if (names.length === 0) {
       const word = WORD.exec(typed)?.[1];

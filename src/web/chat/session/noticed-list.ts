@@ -1,6 +1,9 @@
 import type { ChatState } from '../model/chat-state.ts';
 import type { ChatSession } from './chat-session.ts';
-import { QueuedTask } from './scheduling.ts';
+import { QueuedTask, paced } from './scheduling.ts';
+
+/** The least time between the loads after two notices. Any user can cause notices about user groups. */
+const PAUSE_MS = 250;
 
 /**
  * Keeps a list of the state current that has a notice of its own. A node sends that notice after each change,
@@ -8,6 +11,7 @@ import { QueuedTask } from './scheduling.ts';
  */
 export class NoticedList<Field extends 'later' | 'userGroups'> {
   readonly #task: QueuedTask;
+  readonly #loadSoon = paced(PAUSE_MS, () => this.load());
   readonly #isEmpty: () => boolean;
   /** Whether the notice has come since the last `!rules`. */
   #wasNoticed = false;
@@ -41,7 +45,7 @@ export class NoticedList<Field extends 'later' | 'userGroups'> {
 
   onNotice(): void {
     this.#wasNoticed = true;
-    void this.load();
+    this.#loadSoon();
   }
 
   /** Handles `!rules`. The last entry may have been removed while the page was disconnected. */

@@ -19,6 +19,11 @@ describe('the mention of a user group', () => {
     expect(resolveMentions(text, people, [], userGroups)).toEqual({ text, ambiguous: null, unknown: [] });
   });
 
+  it('yields to a longer display name', () => {
+    const desk = new Map([['eve', { ...eve, displayName: 'Oncall Desk' }]]);
+    expect(resolveMentions('@Oncall Desk or @oncall', desk, [], userGroups).text).toBe('@eve or @oncall');
+  });
+
   it('does not replace the mention of a person with that display name in an edit', () => {
     expect(withShownMentions('@eve hi', people, userGroups).text).toBe('@eve hi');
   });
