@@ -139,7 +139,7 @@ describe('the name of a user group', () => {
 
     expect(['OnCall', 'ops'].map(signUp)).toEqual(['name-taken', 'name-taken']);
     expect(users.asOperator({ kind: 'add', name: 'oncall', passwordHash: 'hash', forMs: 1 })).toBe(
-      'name-of-user-group',
+      '[a user group is named oncall: choose another name, or remove its members]',
     );
     expect(users.type('ann', 'hook|#hall|ci|another-code-of-letters')).toContain('another name');
   });

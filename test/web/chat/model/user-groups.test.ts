@@ -25,7 +25,9 @@ describe('the mention of a user group', () => {
   });
 
   it('does not replace the mention of a person with that display name in an edit', () => {
-    expect(withShownMentions('@eve hi', people, userGroups).text).toBe('@eve hi');
+    const { text } = withShownMentions('@eve hi', people, userGroups);
+    expect(text).toBe('@Oncall (eve) hi');
+    expect(resolveMentions(text, people, [], userGroups).text).toBe('@eve hi');
   });
 
   it('concerns only members who had joined before the message', () => {
