@@ -260,7 +260,11 @@ describe('Later (needs Chromium)', () => {
     await page.keyboard.press('Escape');
 
     await run(terminal, `schedule|tom${count}|mon 09:00 UTC|weekly`);
-    terminal.write(`schedule|${room}|${inMs(3_000)}|third\nleave|${room}\n`);
+    // On a slow machine, the post may be sent before Mia has left. She then starts again.
+    await until('Mia has left before her post is sent', async () => {
+      await run(terminal, `join|${room}`, `schedule|${room}|${inMs(1_000)}|third`, `leave|${room}`);
+      return (await query('later')).includes('|third');
+    });
     await item('third').getByText('You were no longer in that room.').waitFor();
     expect(await item('third').getByRole('button').allInnerTexts()).toEqual(['Copy text', 'Delete']);
     await expectAccessible();
