@@ -121,12 +121,12 @@ describe('sections (needs Chromium)', () => {
     await closed();
     await button('__proto__').waitFor({ state: 'detached' });
     expect(await button('Rooms').evaluateAll((all) => all.map((it) => it.ariaExpanded))).toEqual([
-      'true',
+      'false',
       'true',
     ]);
     await button('Rooms').first().press('Enter');
     expect(await button('Rooms').evaluateAll((all) => all.map((it) => it.ariaExpanded))).toEqual([
-      'false',
+      'true',
       'true',
     ]);
 

@@ -11,6 +11,7 @@ import { useIsMounted } from '../ui/async-effect.ts';
 import { ConfirmButton, FormActions } from '../ui/dialog-parts.tsx';
 import { Dialog, InputField, Problem } from '../ui/elements.tsx';
 import { sectionNamed, sectionNames } from './sidebar-order.ts';
+import { copyCollapsed } from './sidebar-section.tsx';
 
 const MAX_NAME_LENGTH = 32;
 
@@ -96,7 +97,9 @@ export function EditSectionDialog(props: SectionDialogProps & { readonly section
   const submit = (event: Event): void => {
     event.preventDefault();
     const others = sectionNames(state).filter((name) => name !== section);
-    move(sectionNamed(typed, others));
+    const name = sectionNamed(typed, others);
+    if (!others.includes(name)) copyCollapsed(`own.${section}`, `own.${name}`);
+    move(name);
   };
 
   return (

@@ -10,10 +10,24 @@ const COLLAPSED_KEY = 'conclave.folded.';
 /** The browser stores under these names whether a section is collapsed. `own.` marks the user's own. */
 export type Section = 'Rooms' | 'People' | 'Archived' | `own.${string}`;
 
+/** Gives a section's new name the state of its old one, before the sidebar shows it. */
+export function copyCollapsed(from: Section, to: Section): void {
+  const storage = browserStorage('localStorage');
+  storage.setItem(COLLAPSED_KEY + to, storage.getItem(COLLAPSED_KEY + from) ?? 'no');
+}
+
 /** Returns a test for whether a section is collapsed, and a function that collapses or expands one. */
-export function useCollapsed(): readonly [(section: Section) => boolean, (section: Section) => void] {
+export function useCollapsed(
+  ownNames: readonly string[],
+): readonly [(section: Section) => boolean, (section: Section) => void] {
   // Each section is read once, so that another tab does not fold the sections of this one.
   const [known, setKnown] = useState(() => new Map<Section, boolean>());
+
+  // A name that is gone may return as the new name of another section.
+  const own = new Set(ownNames.map((name) => `own.${name}`));
+  for (const section of known.keys())
+    if (section.startsWith('own.') && !own.has(section)) known.delete(section);
+
   const isCollapsed = (section: Section): boolean => {
     if (!known.has(section)) {
       const stored = browserStorage('localStorage').getItem(COLLAPSED_KEY + section);

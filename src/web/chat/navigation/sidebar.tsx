@@ -295,7 +295,7 @@ function ConversationSections(props: ConversationSectionsProps): JSX.Element {
   const unread = hasUnreadSection ? conversations.filter((one) => isUnread(state, one)).sort(byUrgency) : [];
   const others = conversations.filter((one) => !unread.includes(one));
   const { starred, own, rooms, people, archived } = sectionsOf(state, others);
-  const [isCollapsed, toggle] = useCollapsed();
+  const [isCollapsed, toggle] = useCollapsed([...own.keys()]);
 
   // A row that stays put follows its room to a new name.
   const nameOf = ({ name }: Conversation): string => currentName(current, name);
