@@ -311,6 +311,11 @@ describe('user groups (needs Chromium)', () => {
     expect(await query(`members|${room}`)).not.toContain('zoe');
     await expectAccessible();
 
+    await button('Send later').click();
+    await dialog().getByRole('textbox', { name: 'Message' }).fill('@oncall stand-up');
+    await dialog().getByText('zoe is not in this conversation, and won’t be notified.').waitFor();
+    await page.keyboard.press('Escape');
+
     await mia.openConversation(`tom${count}`);
     await mia.send('@oncall hello');
     await page.getByText('zoe is not in this conversation').waitFor();

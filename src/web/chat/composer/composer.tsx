@@ -188,7 +188,7 @@ export function Composer(props: ComposerProps): JSX.Element {
       {room !== null && sent !== null && <NotNotified room={room} sent={sent} session={session} />}
       {later.hints}
       {room === null && sent !== null && props.isNew !== true && (
-        <AbsentMembers {...{ conversation, sent, session }} />
+        <AbsentMembers {...{ conversation, session }} text={sent.text} sentence="notInThisConversation" />
       )}
       {commands.statusLine}
       {question.renderLine(commands.submit)}

@@ -7,7 +7,7 @@ import type { JSX } from 'preact';
 import { useContext, useState } from 'preact/hooks';
 import { mentions, mentionedNames } from '../../../chat/text/mentions.ts';
 import { say, formatList } from '../i18n/say.ts';
-import { groupMembersOf, keyOf } from '../model/conversation.ts';
+import { groupMembersOf, isDirectOrGroup, keyOf } from '../model/conversation.ts';
 import { supports } from '../model/features.ts';
 import { displayName } from '../model/names.ts';
 import { isDeactivated } from '../model/roles.ts';
@@ -237,21 +237,42 @@ export function NotNotified({ room, sent, session }: NotNotifiedProps): JSX.Elem
   );
 }
 
-interface AbsentMembersProps extends Omit<NotNotifiedProps, 'room'> {
+interface AbsentMembersProps {
   readonly conversation: string;
+  readonly text: string;
+  /** The translation key, for a sent message or for a scheduled one. */
+  readonly sentence: 'notInThisConversation' | 'willNotBeNotified';
+  readonly session: ChatSession;
 }
 
-/** Names the members of mentioned user groups who are not in a direct or group conversation. */
-export function AbsentMembers({ conversation, sent, session }: AbsentMembersProps): JSX.Element | null {
+/** Names the members of mentioned user groups who are not in a conversation. */
+export function AbsentMembers({
+  conversation,
+  text,
+  sentence,
+  session,
+}: AbsentMembersProps): JSX.Element | null {
   const { me, shown } = useContext(NamesContext);
   const state = session.state.value;
-  const present = new Set([me, ...(groupMembersOf(state, conversation) ?? [conversation])].map(keyOf));
-  const absent = membersMentionedIn(state.userGroups, sent.text).filter((name) => !present.has(name));
-  if (absent.length === 0) return null;
+  const mentioned = membersMentionedIn(state.userGroups, text);
+
+  // A room's members take a request. The list is empty until the reply, and after a failure.
+  const [roomMembers, setRoomMembers] = useState<readonly string[]>([]);
+  const isInRoom = !isDirectOrGroup(state, conversation);
+  const needsMembers = isInRoom && mentioned.length > 0;
+  useAsyncEffect([conversation, needsMembers], async (isCurrent) => {
+    const members = needsMembers ? await session.members(conversation) : [];
+    if (isCurrent()) setRoomMembers(members.map(({ name }) => name));
+  });
+
+  const names = isInRoom ? roomMembers : [me, ...(groupMembersOf(state, conversation) ?? [conversation])];
+  const present = new Set(names.map(keyOf));
+  const absent = mentioned.filter((name) => !present.has(name));
+  if (present.size === 0 || absent.length === 0) return null;
 
   return (
     <p class="hint" role="status">
-      {say('notInThisConversation', { n: absent.length, names: formatList(absent.map(shown)) })}
+      {say(sentence, { n: absent.length, names: formatList(absent.map(shown)) })}
     </p>
   );
 }

@@ -936,6 +936,7 @@ export const texts: Language['texts'] = {
   userGroupNameRule: 'Verwende bis zu 32 Buchstaben (a–z), Ziffern und Bindestriche, wie in team-vertrieb.',
   userGroupExists: 'Diese Benutzergruppe gibt es schon.',
   mentionedUserGroup: '{name} hat @{userGroup} in {room} erwähnt',
+  willNotBeNotified: { one: '{names} ist nicht in diesem Gespräch und wird nicht benachrichtigt.', other: '{names} sind nicht in diesem Gespräch und werden nicht benachrichtigt.' },
   notInThisConversation: { one: '{names} ist nicht in diesem Gespräch und wurde nicht benachrichtigt.', other: '{names} sind nicht in diesem Gespräch und wurden nicht benachrichtigt.' },
   'audit:user-group-add': '{by} hat {subject} zur Benutzergruppe @{note} hinzugefügt.',
   'audit:user-group-remove': '{by} hat {subject} aus der Benutzergruppe @{note} entfernt.',

@@ -911,6 +911,7 @@ export const texts = {
   userGroupNameRule: 'Use up to 32 letters (a–z), digits and hyphens, as in sales-team.',
   userGroupExists: 'This user group already exists.',
   mentionedUserGroup: '{name} mentioned @{userGroup} in {room}',
+  willNotBeNotified: { one: '{names} is not in this conversation, and won’t be notified.', other: '{names} are not in this conversation, and won’t be notified.' },
   notInThisConversation: { one: '{names} is not in this conversation, and was not notified.', other: '{names} are not in this conversation, and were not notified.' },
   'audit:user-group-add': '{by} added {subject} to the user group @{note}.',
   'audit:user-group-remove': '{by} removed {subject} from the user group @{note}.',

@@ -936,6 +936,7 @@ export const texts: Language['texts'] = {
   userGroupNameRule: 'Usa hasta 32 letras (a–z), cifras y guiones, como en equipo-ventas.',
   userGroupExists: 'Este grupo de usuarios ya existe.',
   mentionedUserGroup: '{name} ha mencionado a @{userGroup} en {room}',
+  willNotBeNotified: { one: '{names} no está en esta conversación y no recibirá ningún aviso.', other: '{names} no están en esta conversación y no recibirán ningún aviso.' },
   notInThisConversation: { one: '{names} no está en esta conversación y no ha recibido ningún aviso.', other: '{names} no están en esta conversación y no han recibido ningún aviso.' },
   'audit:user-group-add': '{by} ha añadido a {subject} al grupo de usuarios @{note}.',
   'audit:user-group-remove': '{by} ha quitado a {subject} del grupo de usuarios @{note}.',

@@ -936,6 +936,7 @@ export const texts: Language['texts'] = {
   userGroupNameRule: 'Utilisez jusqu’à 32 lettres (a–z), chiffres et tirets, comme dans service-ventes.',
   userGroupExists: 'Ce groupe d’utilisateurs existe déjà.',
   mentionedUserGroup: '{name} a mentionné @{userGroup} dans {room}',
+  willNotBeNotified: { one: '{names} n’est pas dans cette conversation et ne recevra pas de notification.', other: '{names} ne sont pas dans cette conversation et ne recevront pas de notification.' },
   notInThisConversation: { one: '{names} n’est pas dans cette conversation et n’a pas reçu de notification.', other: '{names} ne sont pas dans cette conversation et n’ont pas reçu de notification.' },
   'audit:user-group-add': '{by} a ajouté {subject} au groupe d’utilisateurs @{note}.',
   'audit:user-group-remove': '{by} a retiré {subject} du groupe d’utilisateurs @{note}.',

@@ -85,6 +85,7 @@ export function useSendLater(props: SendLaterProps): SendLater {
         {...common}
         {...open}
         title={say('sendLaterTo', { name: conversationName(state, conversation) })}
+        to={conversation}
         text={text}
         needsText
         onText={onText}

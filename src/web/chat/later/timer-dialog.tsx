@@ -5,7 +5,7 @@ import { useState } from 'preact/hooks';
 import { escapeText } from '../../../chat/text/visible-text.ts';
 import type { LaterItem } from '../../../client/later.ts';
 import type { ConversationLine } from '../../../client/server-line.ts';
-import { useNameQuestion, withResolvedNames } from '../composer/mentioned.tsx';
+import { AbsentMembers, useNameQuestion, withResolvedNames } from '../composer/mentioned.tsx';
 import { useTypedEmoji } from '../composer/typed-emoji.ts';
 import { say } from '../i18n/say.ts';
 import { Quote } from '../messages/message.tsx';
@@ -43,6 +43,8 @@ export interface CommonProps {
 interface TimerDialogProps extends CommonProps {
   readonly title: string;
   readonly kind: LaterItem['kind'];
+  /** The conversation of a post. */
+  readonly to?: string;
   /** The item that is being changed, and the mentions with which its text was shown. */
   readonly item?: LaterItem;
   readonly mentions?: ShownMentions;
@@ -65,7 +67,7 @@ const pending = new Store<readonly string[]>([]);
 
 /** Asks for a text and a time. The text is prepared like a sent message, and stays after a refusal. */
 export function TimerDialog(props: TimerDialogProps): JSX.Element {
-  const { title, kind, item, mentions = [], text, session, onText, commandFor, onClose } = props;
+  const { title, kind, to = '', item, mentions = [], text, session, onText, commandFor, onClose } = props;
   const [when, setWhen] = useState(() => initialWhen(props.choice, item));
   const [problem, setProblem] = useState('');
   const typedEmoji = useTypedEmoji();
@@ -134,6 +136,9 @@ export function TimerDialog(props: TimerDialogProps): JSX.Element {
             }}
           />
         </label>
+        {isPost && (
+          <AbsentMembers conversation={to} text={typed} sentence="willNotBeNotified" session={session} />
+        )}
         <WhenFields when={when} mayRepeat={isPost} onChange={setWhen} />
         {question.renderLine(submit)}
         <Problem text={problem} />
@@ -205,6 +210,7 @@ export function ChangeDialog({ action, ...props }: ChangeDialogProps): JSX.Eleme
         item.kind === 'post' ? say('sendLaterTo', { name: conversationName(state, item.to) }) : say(action)
       }
       kind={item.kind}
+      to={item.to}
       mentions={shown.mentions}
       choice={action === 'edit' ? storedChoice : 'in1Hour'}
       text={text}
