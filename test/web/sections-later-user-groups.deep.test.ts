@@ -152,11 +152,11 @@ describe('Later (needs Chromium)', () => {
     await button('Remind me').press('Enter');
     await enter('read it');
     await item('read it', phone).waitFor();
-    await mia.send('/remind water the plants');
-    await dialog().waitFor();
+    await mia.send('/remind me to water the plants tomorrow');
+    expect(await dialog().locator('textarea').inputValue()).toBe('water the plants');
     await expectAccessible();
     await page.keyboard.press('Enter');
-    await page.getByText('Your reminder is set.').waitFor();
+    await page.getByText(/Your reminder is set for .* 9:00/).waitFor();
     await until('the draft is cleared', async () => (await composer().inputValue()) === '');
 
     await run(terminal, 'later-change|1|now|read it');

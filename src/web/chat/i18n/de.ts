@@ -878,7 +878,7 @@ export const texts: Language['texts'] = {
   reminderNote: 'Notiz',
   reminderHelp: 'Nur du bekommst diese Erinnerung, zur unten gewählten Zeit. Um einen Raum zu erinnern, plane dort eine Nachricht.',
   scheduleRepeat: 'Hier eine wiederkehrende Nachricht planen',
-  reminderIsSet: 'Deine Erinnerung ist gespeichert.',
+  reminderIsSet: 'Deine Erinnerung ist für {time} geplant.',
   slashRemind: 'Notiz – Eine Erinnerung anlegen',
   markDone: 'Erledigt',
   snooze: 'Erneut erinnern',

@@ -853,7 +853,7 @@ export const texts = {
   reminderNote: 'Note',
   reminderHelp: 'Only you get this reminder, at the time you choose below. To remind a room, schedule a message there.',
   scheduleRepeat: 'Schedule a repeating message here',
-  reminderIsSet: 'Your reminder is set.',
+  reminderIsSet: 'Your reminder is set for {time}.',
   slashRemind: 'note – Set a reminder',
   markDone: 'Done',
   snooze: 'Snooze',

@@ -878,7 +878,7 @@ export const texts: Language['texts'] = {
   reminderNote: 'Nota',
   reminderHelp: 'Solo tú recibes este recordatorio, a la hora que elijas abajo. Para avisar a una sala, programa un mensaje en ella.',
   scheduleRepeat: 'Programar aquí un mensaje periódico',
-  reminderIsSet: 'Tu recordatorio está guardado.',
+  reminderIsSet: 'Tu recordatorio está programado: {time}.',
   slashRemind: 'nota – Crear un recordatorio',
   markDone: 'Hecho',
   snooze: 'Posponer',

@@ -878,7 +878,7 @@ export const texts: Language['texts'] = {
   reminderNote: 'Note',
   reminderHelp: 'Ce rappel n’est envoyé qu’à vous, à l’heure choisie ci-dessous. Pour un rappel dans un salon, programmez-y un message.',
   scheduleRepeat: 'Programmer un message récurrent ici',
-  reminderIsSet: 'Votre rappel est enregistré.',
+  reminderIsSet: 'Votre rappel est programmé pour {time}.',
   slashRemind: 'note – Créer un rappel',
   markDone: 'Terminé',
   snooze: 'Reporter',

@@ -8,7 +8,7 @@ import type { ComposerProps } from '../composer/composer.tsx';
 import { say } from '../i18n/say.ts';
 import { isTo } from '../model/chat-state.ts';
 import { supports } from '../model/features.ts';
-import type { When } from '../model/later.ts';
+import { readReminder, type When } from '../model/later.ts';
 import { conversationName } from '../model/names.ts';
 import type { Wait } from '../session/waits.ts';
 import { useDebouncedEffect } from '../ui/async-effect.ts';
@@ -31,19 +31,19 @@ interface SendLater {
   readonly hints: ComponentChildren;
   /** It has a form, so it must be rendered outside of the composer's. */
   readonly dialog: ComponentChildren;
-  readonly remind: (note: string) => void;
+  readonly remind: (words: string) => void;
 }
 
 type OpenDialog =
   | { readonly kind: 'post'; readonly choice: When['choice'] }
-  | { readonly kind: 'reminder'; readonly note: string };
+  | { readonly kind: 'reminder'; readonly choice: When['choice']; readonly note: string };
 
 export function useSendLater(props: SendLaterProps): SendLater {
   const { conversation, draftKey, session, drafts, text, onText } = props;
   const state = session.state.value;
   const [open, setOpen] = useState<OpenDialog | null>(null);
-  const [hasSetReminder, setHasSetReminder] = useState(false);
-  useDebouncedEffect([hasSetReminder], CONFIRMATION_MS, async () => setHasSetReminder(false));
+  const [reminderTime, setReminderTime] = useState<string | null>(null);
+  useDebouncedEffect([reminderTime], CONFIRMATION_MS, async () => setReminderTime(null));
 
   const isInThread = props.panel === 'thread';
   const isOffered = supports(state, 'later') && props.editing === null && props.isNew !== true;
@@ -61,9 +61,9 @@ export function useSendLater(props: SendLaterProps): SendLater {
     setOpen({ kind: 'post', choice: 'repeatWeekly' });
   };
 
-  const onStored = (): void => {
+  const onStored = (when: string): void => {
     drafts.clearIfUnchanged(draftKey, text);
-    setHasSetReminder(open?.kind === 'reminder');
+    setReminderTime(open?.kind === 'reminder' ? when : null);
     // The user may have opened the dialog again while the command was waiting.
     setOpen((now) => (now?.kind === open?.kind ? null : now));
   };
@@ -76,6 +76,7 @@ export function useSendLater(props: SendLaterProps): SendLater {
         <ReminderDialog
           {...common}
           note={open.note}
+          choice={open.choice}
           onRepeat={isOffered && isPossible ? repeatNote : undefined}
         />
       );
@@ -105,9 +106,9 @@ export function useSendLater(props: SendLaterProps): SendLater {
           {say('scheduledHere', { n: posts.length, time: expiryText(next) })} <LaterLink />
         </p>
       )}
-      {hasSetReminder && (
+      {reminderTime !== null && (
         <p class="hint">
-          {say('reminderIsSet')} <LaterLink />
+          {say('reminderIsSet', { time: expiryText(reminderTime) })} <LaterLink />
         </p>
       )}
       {problem !== '' && (
@@ -122,6 +123,6 @@ export function useSendLater(props: SendLaterProps): SendLater {
     button: isOffered && <IconButton icon="clock" label={say('sendLater')} onClick={() => void start()} />,
     hints,
     dialog: renderDialog(),
-    remind: (note) => setOpen({ kind: 'reminder', note }),
+    remind: (words) => setOpen({ kind: 'reminder', ...readReminder(words) }),
   };
 }

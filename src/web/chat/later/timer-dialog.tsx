@@ -54,7 +54,7 @@ interface TimerDialogProps extends CommonProps {
   readonly onText: (text: string) => void;
   readonly commandFor: (when: string, text: string) => string;
   /** Called once the cluster has stored the timer, even if the dialog is closed by then. */
-  readonly onStored?: (() => void) | undefined;
+  readonly onStored?: ((when: string) => void) | undefined;
   /** Shown above the fields. */
   readonly children?: ComponentChildren;
 }
@@ -94,7 +94,7 @@ export function TimerDialog(props: TimerDialogProps): JSX.Element {
     const outcome = await session.command(commandFor(time, resolved.text));
     if (outcome.kind === 'refused') return (isMounted() ? setProblem : props.onLateRefusal)(outcome.why);
 
-    props.onStored?.();
+    props.onStored?.(time);
     if (isMounted()) onClose();
     // The dialog has a log of its own, which goes with it.
     setTimeout(() => announce(say('savedNow')));
@@ -152,6 +152,7 @@ interface ReminderDialogProps extends CommonProps, Pick<TimerDialogProps, 'onSto
   /** The message that the reminder is about. */
   readonly line?: ConversationLine;
   readonly note?: string;
+  readonly choice?: When['choice'];
   /** Schedules the note as a repeating post instead. */
   readonly onRepeat?: ((note: string) => void) | undefined;
 }
@@ -170,7 +171,7 @@ export function ReminderDialog({ line, note = '', onRepeat, ...props }: Reminder
       {...props}
       title={say('newReminder')}
       kind="reminder"
-      choice="in1Hour"
+      choice={props.choice ?? 'in1Hour'}
       text={text}
       needsText={line === undefined}
       onStored={onStored}

@@ -78,6 +78,21 @@ export const PRESETS = {
   mondayAt: nextMondayAt(9),
 } as const;
 
+/** The last words of `/remind` that mean exactly a suggested time. They are English, like the command. */
+const PRESET_ENDINGS = [
+  ['in20Minutes', /(?:^| )in 20 min(?:ute)?s?$/i],
+  ['in1Hour', /(?:^| )in (?:1|an|one) hour$/i],
+  ['tomorrowAt', /(?:^| )(?<!after )tomorrow$/i],
+  ['mondayAt', /(?:^| )(?:on|next) monday$/i],
+] as const;
+
+/** Fills the reminder's dialog from the words after `/remind`. Any other time stays in the note. */
+export function readReminder(words: string): { readonly note: string; readonly choice: When['choice'] } {
+  const note = words.trim().replace(/^me(?: to)?(?: |$)/i, '');
+  const [choice, ending] = PRESET_ENDINGS.find(([, it]) => it.test(note)) ?? ['in1Hour', ''];
+  return { note: note.replace(ending, ''), choice };
+}
+
 /** The fields in which the user chooses a time. */
 export interface When {
   readonly choice: keyof typeof PRESETS | 'customTime' | 'repeatWeekly';

@@ -11,6 +11,7 @@ import {
   initialWhen,
   postedText,
   quickChanges,
+  readReminder,
 } from '../../../../src/web/chat/model/later.ts';
 import { readSlashCommand } from '../../../../src/web/chat/model/slash-commands.ts';
 
@@ -89,6 +90,16 @@ it('/remind takes all its words as the note, and is unknown before version 11', 
   const read = (rules: number) => readSlashCommand('/remind me at 5', 'ben', { ...emptyState, rules });
   expect(read(11)).toEqual({ kind: 'remind', note: 'me at 5' });
   expect(read(10)).toEqual({ kind: 'unknown', name: 'remind' });
+});
+
+it.each([
+  ['me to call Bob tomorrow', 'call Bob', 'tomorrowAt'],
+  ['me today’s report on Monday', 'today’s report', 'mondayAt'],
+  ['me in 20 minutes', '', 'in20Minutes'],
+  ['meet Bob the day after tomorrow', 'meet Bob the day after tomorrow', 'in1Hour'],
+  ['me to leave at 5', 'leave at 5', 'in1Hour'],
+])('/remind %s suggests the note "%s" and the time %s', (words, note, choice) => {
+  expect(readReminder(words)).toEqual({ note, choice });
 });
 
 it('only the messages of the built-in account are translated, whatever its name', () => {
