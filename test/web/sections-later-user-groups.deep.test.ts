@@ -214,6 +214,7 @@ describe('Later (needs Chromium)', () => {
     await page.getByText('A message is scheduled for').waitFor();
     await closed();
     await until('the draft is cleared', async () => (await composer().inputValue()) === '');
+    await page.locator('.composer textarea:focus').waitFor();
 
     await onPhone.openConversation(room);
     await phone.getByText('Eine Nachricht ist für').waitFor();

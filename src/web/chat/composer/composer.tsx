@@ -128,7 +128,7 @@ export function Composer(props: ComposerProps): JSX.Element {
   useFieldFocus(props, field);
   useLayoutEffect(() => fitHeight(field.current), [text]);
 
-  const later = useSendLater({ ...props, text, onText: changeText, emojiList });
+  const later = useSendLater({ ...props, field, text, onText: changeText, emojiList });
 
   // `commands.submit` runs a slash command, and passes any other text to `post`.
   const { post, sent } = usePosting(props, {

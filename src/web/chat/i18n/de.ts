@@ -158,7 +158,7 @@ export const texts: Language['texts'] = {
   newest: 'Neueste',
   newMany: 'Über {n} neue',
   newSome: { one: '{n} neue', other: '{n} neue' },
-  historyBegins: 'Hier beginnen die gespeicherten Nachrichten.',
+  historyBegins: 'Hier beginnt der Nachrichtenverlauf.',
   unknownAccount: 'Niemand heißt so.',
   inviteOthersHint: 'Sonst ist noch niemand hier. Schick anderen die Adresse dieser Seite: {address}',
   editFailed: 'Die Nachricht wurde nicht geändert. {why}',

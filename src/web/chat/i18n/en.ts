@@ -163,7 +163,7 @@ export const texts = {
   newest: 'Newest',
   newMany: '{n}+ new',
   newSome: { one: '{n} new', other: '{n} new' },
-  historyBegins: 'The saved messages begin here.',
+  historyBegins: 'The message history begins here.',
   unknownAccount: 'No one has this name.',
   inviteOthersHint: 'No one else is here yet. Share this link to invite people: {address}',
   editFailed: 'The message was not edited. {why}',

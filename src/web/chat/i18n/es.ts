@@ -158,7 +158,7 @@ export const texts: Language['texts'] = {
   newest: 'Los últimos',
   newMany: 'Más de {n} nuevos',
   newSome: { one: '{n} nuevo', other: '{n} nuevos' },
-  historyBegins: 'Aquí empiezan los mensajes guardados.',
+  historyBegins: 'Aquí empieza el historial de mensajes.',
   unknownAccount: 'Nadie se llama así.',
   inviteOthersHint: 'Todavía no hay nadie más. Envía a otros la dirección de esta página: {address}',
   editFailed: 'El mensaje no se ha cambiado. {why}',

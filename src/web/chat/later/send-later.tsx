@@ -1,6 +1,6 @@
 /* What Later adds to a composer: _Send later_, `/remind`, and the note about scheduled posts. */
 
-import type { ComponentChildren } from 'preact';
+import type { ComponentChildren, RefObject } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import { escapeText } from '../../../chat/text/visible-text.ts';
 import { expiryText } from '../account/schedules.tsx';
@@ -12,13 +12,14 @@ import { readReminder, type When } from '../model/later.ts';
 import { conversationName } from '../model/names.ts';
 import type { Wait } from '../session/waits.ts';
 import { useDebouncedEffect } from '../ui/async-effect.ts';
-import { IconButton } from '../ui/elements.tsx';
+import { IconButton, hasKeyboard } from '../ui/elements.tsx';
 import { LaterLink } from './message-parts.tsx';
 import { ReminderDialog, TimerDialog } from './timer-dialog.tsx';
 
 const CONFIRMATION_MS = 8_000;
 
 interface SendLaterProps extends ComposerProps {
+  readonly field: RefObject<HTMLTextAreaElement | null>;
   readonly text: string;
   readonly onText: (text: string) => void;
   /** Set while the text has emoji codes that wait for their list. */
@@ -54,6 +55,9 @@ export function useSendLater(props: SendLaterProps): SendLater {
   const start = async (): Promise<void> => {
     if (!isPossible) return setProblem(say('cannotSchedule'));
     await props.emojiList;
+
+    // The dialog returns the focus to where it was, and the user's next step is to type.
+    if (hasKeyboard()) props.field.current?.focus();
     setOpen({ kind: 'post', choice: 'tomorrowAt' });
   };
   const repeatNote = (note: string): void => {

@@ -1,4 +1,5 @@
 import type { JSX } from 'preact';
+import { useLayoutEffect, useRef } from 'preact/hooks';
 import { WEEKDAYS, type Repeat, type Weekday } from '../../../chat/text/later.ts';
 import { timeText } from '../account/schedules.tsx';
 import { formatTime } from '../i18n/dates.ts';
@@ -27,6 +28,14 @@ export function WhenFields({ when, mayRepeat, onChange }: WhenFieldsProps): JSX.
     onChange({ ...when, repeat: { ...repeat, ...change } });
   const toggle = (day: Weekday): void =>
     changeRepeat({ days: WEEKDAYS.filter((it) => repeat.days.includes(it) !== (it === day)) });
+
+  // On a phone, the fields that a choice adds push the dialog's button off the screen.
+  const previous = useRef(choice);
+  useLayoutEffect(() => {
+    if (choice !== previous.current && !(choice in PRESETS))
+      document.querySelector('.timer .form-actions')?.scrollIntoView({ block: 'nearest' });
+    previous.current = choice;
+  }, [choice]);
 
   const options = (Object.keys(PRESETS) as (keyof typeof PRESETS)[]).map((key): [When['choice'], string] => [
     key,

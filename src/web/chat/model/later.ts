@@ -27,7 +27,9 @@ type Heading = (typeof HEADINGS)[keyof typeof HEADINGS];
 export function groupLater(
   items: readonly LaterItem[],
 ): readonly (readonly [Heading, readonly LaterItem[]])[] {
-  const sorted = items.toSorted((a, b) => a.due.localeCompare(b.due) || b.number - a.number);
+  const sorted = items.toSorted(
+    (a, b) => a.due.localeCompare(b.due) || (a.kind === 'saved' ? b.number - a.number : a.number - b.number),
+  );
   return Object.entries(HEADINGS).flatMap(([kind, heading]) => {
     const group = sorted.filter((it) => (needsAttention(it) ? 'attention' : it.kind) === kind);
     return group.length === 0 ? [] : [[heading, group] as const];

@@ -30,6 +30,11 @@ describe('the list of Later', () => {
     ]);
   });
 
+  it('has posts with the same time in the order in which they were scheduled', () => {
+    const posts = [1, 2].map((number) => ({ ...post('status=waiting'), number }));
+    expect(groupLater(posts)).toEqual([['scheduledMessages', posts]]);
+  });
+
   it.each([
     ['status=waiting', { sendNow: 'now' }],
     ['status=paused', { resume: DUE, sendNow: 'now' }],
