@@ -164,6 +164,7 @@ describe('Later (needs Chromium)', () => {
     await expectAccessible(phone);
     await phone.goBack();
     await phone.locator('nav a.unread', { hasText: 'Erinnerung: read it' }).tap();
+    await phone.locator('.quote', { hasText: 'the plan, revised' }).waitFor();
     await phone.getByText('Dieses Konto sendet deine Erinnerungen').waitFor();
     await expectAccessible(phone);
     await phone.getByRole('link', { name: 'Nachricht anzeigen' }).tap();

@@ -26,6 +26,7 @@ export function SavedMark({ id }: { readonly id: number }): JSX.Element | null {
 /** A message of the built-in account, with links to what it is about. */
 export function BuiltInText({ line }: { readonly line: ConversationLine }): JSX.Element {
   const text = useContext(NamesContext).localText(line);
+  const { savedIds, renderSaved } = useContext(MessageActionsContext);
   const parsed = builtInMessageIn(line.text);
   const isReminder = parsed?.kind === 'reminder';
 
@@ -33,6 +34,7 @@ export function BuiltInText({ line }: { readonly line: ConversationLine }): JSX.
   return (
     <>
       {isReminder ? <Text text={text} /> : <RawText text={text} />}
+      {isReminder && parsed.message > 0 && savedIds.has(parsed.message) && renderSaved(parsed.message)}
       <p class="actions">
         {isReminder && parsed.message > 0 && (
           <a href={lineAddress('', parsed.message)}>{say('showMessage')}</a>

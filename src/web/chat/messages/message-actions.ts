@@ -1,6 +1,6 @@
 /* The context through which the rows of messages reach their conversation's popups and commands. */
 
-import { createContext } from 'preact';
+import { createContext, type JSX } from 'preact';
 import type { ConversationLine } from '../../../client/server-line.ts';
 import type { ChatState } from '../model/chat-state.ts';
 
@@ -12,6 +12,8 @@ export interface MessageActions {
   readonly people: ChatState['people'];
   /** The messages that are in Later. */
   readonly savedIds: ReadonlySet<number>;
+  /** Quotes one of them, from any conversation. */
+  readonly renderSaved: (id: number) => JSX.Element | null;
   readonly onAuthor: (line: ConversationLine, anchor: Element) => void;
   readonly onMenu: (line: ConversationLine, anchor: Element) => void;
   /** Starts a reply; null if the user may not write here. */
@@ -28,6 +30,7 @@ export const MessageActionsContext = createContext<MessageActions>({
   mayReact: false,
   people: new Map(),
   savedIds: new Set(),
+  renderSaved: () => null,
   onAuthor: noop,
   onMenu: noop,
   onReply: noop,

@@ -9,6 +9,7 @@ import { useMemo, useRef, useState } from 'preact/hooks';
 import { partsOf } from '../../../chat/text/whole-message.ts';
 import type { ConversationLine } from '../../../client/server-line.ts';
 import { EmojiPicker } from '../composer/emoji.tsx';
+import { SavedQuote } from '../later/saved-quote.tsx';
 import { ReminderDialog } from '../later/timer-dialog.tsx';
 import type { ChatState } from '../model/chat-state.ts';
 import { hasReacted, keyOf, type Conversation, isDirectOrGroup } from '../model/conversation.ts';
@@ -79,6 +80,7 @@ export function useMessageSheets(props: MessageSheetsProps): {
       mayReact,
       people: state.people,
       savedIds: new Set(state.later.map(({ message }) => message)),
+      renderSaved: (id) => <SavedQuote id={id} session={session} />,
       onAuthor: (line, anchor) => setOpen({ kind: 'author', line, anchor }),
       onMenu: (line, anchor) => setOpen({ kind: 'menu', line, anchor }),
       onPickEmoji: (line, anchor) => setOpen({ kind: 'emoji', line, anchor }),
