@@ -161,9 +161,9 @@ interface ReminderDialogProps extends CommonProps, Pick<TimerDialogProps, 'onSto
 export function ReminderDialog({ line, note = '', onRepeat, ...props }: ReminderDialogProps): JSX.Element {
   const { account } = props.session.state.value;
   const [text, setText, discardDraft] = useDraftText(`reminder ${account?.name} ${line?.id} ${note}`, note);
-  const onStored = (): void => {
+  const onStored = (when: string): void => {
     discardDraft();
-    props.onStored?.();
+    props.onStored?.(when);
   };
 
   return (
