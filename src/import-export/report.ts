@@ -335,9 +335,10 @@ function* accountAndRoomExcesses(
   const { limits, people, rooms, takes: supportsImports } = facts;
 
   const newAccounts = plan.people.filter(({ status }) => status === 'new').length;
-  if (people.length + newAccounts > limits.accounts) {
-    const problem = `The import adds ${countWithNoun(newAccounts, 'account')}, but the cluster has space for ${formatCount(limits.accounts - people.length)}.`;
-    const needed = people.length + newAccounts;
+  const accounts = people.length + (facts.hasBuiltInAccount ? 1 : 0);
+  if (accounts + newAccounts > limits.accounts) {
+    const problem = `The import adds ${countWithNoun(newAccounts, 'account')}, but the cluster has space for ${formatCount(limits.accounts - accounts)}.`;
+    const needed = accounts + newAccounts;
     yield excess(problem, 'accounts', { current: limits.accounts, needed }, supportsImports);
   }
 

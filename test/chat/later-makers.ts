@@ -37,9 +37,14 @@ export function laterMakers(
     fire() {
       const guess = { account: accountIndex(1), number: 1, dueMs: NOW_MS, repeat: '' };
       const timers = chat.machine.conversations()?.dueTimers(2 * NOW_MS, 9) ?? [];
-      const { dueMs, repeat, ...item } = pick(guess, ...timers, ...timers);
+      const { dueMs, repeat, ...item } = pick<typeof guess>(guess, ...timers, ...timers);
       const nowMs = dueMs + pick(0, 0, 0, -1, 2 * HOUR_MS);
-      return { ...item, timing: { nowMs, dueMs, repeat }, nextMs: dueMs + 24 * HOUR_MS };
+      return {
+        account: item.account,
+        number: item.number,
+        timing: { nowMs, dueMs, repeat },
+        nextMs: dueMs + 24 * HOUR_MS,
+      };
     },
   };
 }

@@ -85,6 +85,8 @@ export interface ImportFacts {
   readonly isDeleting?: true;
   /** The names of the user groups and of the built-in account, if any. No imported user can get one. */
   readonly reservedNames?: readonly string[];
+  /** That account is not in `people`, but counts against the limit of accounts. */
+  readonly hasBuiltInAccount?: true;
   readonly people: readonly KnownPerson[];
   readonly rooms: readonly KnownRoom[];
   /** The URL of the chat page. It does not come from the state. */
@@ -344,6 +346,7 @@ export class ExportViews {
       ...(refusesWhenFull(this.#state) && { refusesWhenFull: true }),
       ...(conversations.ended.length > 0 && { isDeleting: true }),
       ...(reservedNames.length > 0 && { reservedNames }),
+      ...(builtIn !== undefined && { hasBuiltInAccount: true }),
       history: conversations.history.messages,
       fileBytes: this.#state.files.bytes,
       limits: {

@@ -57,7 +57,7 @@ function summaryOf(state: ChatState, item: LaterItem): LaterSummary {
   return { ...summary, kind: 'post', to: name ?? target.name, ...(name === null && { gone: true }) };
 }
 
-export type DueTimer = Pick<LaterItem, 'account' | 'number' | 'dueMs' | 'repeat'>;
+export type DueTimer = Pick<LaterItem, 'account' | 'number' | 'status' | 'dueMs' | 'repeat'>;
 
 /** The first `limit` timers that are due. It scans the items only if one may be. */
 export function dueTimers(state: ChatState, nowMs: number, limit: number): readonly DueTimer[] {
@@ -75,5 +75,5 @@ export function dueTimers(state: ChatState, nowMs: number, limit: number): reado
   due.sort((a, b) => a.dueMs - b.dueMs || a.number - b.number || a.account - b.account);
   return due
     .slice(0, limit)
-    .map(({ account, number, dueMs, repeat }) => ({ account, number, dueMs, repeat }));
+    .map(({ account, number, status, dueMs, repeat }) => ({ account, number, status, dueMs, repeat }));
 }

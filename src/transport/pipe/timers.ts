@@ -61,11 +61,11 @@ export function fireCommands(views: ChatViews, clock: Clock): readonly CommandBo
 
   const commands: CommandBody[] = [];
   const nextTimes = new Map<string, number>();
-  for (const { account, number, dueMs, repeat } of timers) {
+  for (const { account, number, status, dueMs, repeat } of timers) {
     // A repeat that is far ahead starts again from now, unless it may be this clock that is wrong. After an
     // outage, a repeat skips the occurrences that are too late.
     const isAhead = dueMs > nowMs;
-    if (isAhead && clock.isDisputed?.() === true) break;
+    if (isAhead && status === 'waiting' && clock.isDisputed?.() === true) continue;
     const afterMs = isAhead ? nowMs : Math.max(dueMs, nowMs - MAX_DELAY_MS);
 
     const key = repeat && `${repeat} ${afterMs}`;

@@ -74,7 +74,7 @@ describe('a scheduled post', () => {
 
   it('outlasts the login, follows a renamed room, and keeps its order', () => {
     const chat = chatWithPost();
-    const texts = [...'abcdefghijk'];
+    const texts = Array.from({ length: 11 }, (_, at) => `post ${at}`);
     chat.ann.must(...texts.map((it) => `schedule|#ops|${NINE}|${it}`));
     chat.bob.must('room|#ops|name|#work');
     chat.operate({ kind: 'log-out', name: 'ann' });
@@ -226,6 +226,12 @@ describe('a repeating post', () => {
 
     clock.recordReading(nodeId('n2'), Date.parse(NINE), 'greeting');
     expect(fireCommands(machine, clock.forPipe())).toEqual([]);
+
+    // The notice about a paused post does not depend on the time.
+    const restored = chatWithPost(DAILY).machine;
+    restored.pauseScheduledPosts();
+    expect(fireCommands(restored, clock.forPipe())).toHaveLength(1);
+
     clock.recordReading(nodeId('n3'), monthAgoMs, 'greeting');
     expect(fireCommands(machine, clock.forPipe())).toHaveLength(1);
   });
