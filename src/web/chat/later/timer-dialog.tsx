@@ -165,6 +165,10 @@ export function ReminderDialog({ line, note = '', onRepeat, ...props }: Reminder
     discardDraft();
     props.onStored?.(when);
   };
+  const repeatInstead = (): void => {
+    discardDraft();
+    onRepeat?.(text);
+  };
 
   return (
     <TimerDialog
@@ -180,7 +184,7 @@ export function ReminderDialog({ line, note = '', onRepeat, ...props }: Reminder
     >
       {line === undefined ? <p class="soft">{say('reminderHelp')}</p> : <Quote line={line} />}
       {onRepeat !== undefined && (
-        <button class="as-link" type="button" onClick={() => onRepeat(text)}>
+        <button class="as-link" type="button" onClick={repeatInstead}>
           {say('scheduleRepeat')}
         </button>
       )}

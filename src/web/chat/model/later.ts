@@ -65,11 +65,12 @@ export function quickChanges(
   if (repeat !== null)
     return needsAttention(item) ? [[status === 'waiting' ? 'dismiss' : 'resume', formatRepeat(repeat)]] : [];
 
-  if (status === 'failed') return [['tryAgain', 'now']];
-  if (kind !== 'post') return [];
-
+  // A restore or a ban stops a post before it is due.
   const sendNow = ['sendNow', 'now'] as const;
-  return status === 'paused' && Date.parse(due) > nowMs ? [['resume', due], sendNow] : [sendNow];
+  if (kind === 'post' && status !== 'waiting' && Date.parse(due) > nowMs) return [['resume', due], sendNow];
+
+  if (status === 'failed') return [['tryAgain', 'now']];
+  return kind === 'post' ? [sendNow] : [];
 }
 
 /** The suggested times, by translation key. */

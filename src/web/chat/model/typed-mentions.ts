@@ -107,10 +107,14 @@ export function resolveMentions(
     const accountKey = keyOf(mentionAt(typed, 0)?.name ?? '');
     if (accountKey === 'all' || ALL_ALIASES.has(accountKey)) return typed;
 
-    // The longer name wins, so that a user group `ben` cannot take the mentions of `@Ben Okafor`.
-    const candidates = candidatesIn(typed, people);
-    const hasLongerName = [...candidates.values()].some((end) => end > `@${accountKey}`.length);
-    if (!hasLongerName && userGroupNamed(userGroups, accountKey) !== undefined) return typed;
+    // With a user group `ben`, `@Ben Okafor` is ambiguous. Otherwise either could take the other's mentions.
+    const candidates = new Map(candidatesIn(typed, people));
+    const userGroup = userGroupNamed(userGroups, accountKey);
+    if (userGroup !== undefined) {
+      const wordEnd = `@${accountKey}`.length;
+      if ([...candidates.values()].every((end) => end <= wordEnd)) return typed;
+      candidates.set(userGroup.name, wordEnd);
+    }
 
     // A word that is nobody's name is reported as unknown.
     const names = [...candidates.keys()];

@@ -38,7 +38,7 @@ describe('the list of Later', () => {
   it.each([
     ['status=waiting', { sendNow: 'now' }],
     ['status=paused', { resume: DUE, sendNow: 'now' }],
-    ['status=failed;reason=full', { tryAgain: 'now' }],
+    ['status=failed;reason=banned', { resume: DUE, sendNow: 'now' }],
     ['status=failed;gone=yes', {}],
     [`status=waiting;repeat=${REPEAT}`, {}],
     [`status=waiting;repeat=${REPEAT};reason=missed`, { dismiss: REPEAT }],
@@ -49,6 +49,7 @@ describe('the list of Later', () => {
 
   it('does not offer to resume a post whose time has passed', () => {
     expect(quickChanges(post('status=paused'), Date.parse(DUE) + 1)).toEqual([['sendNow', 'now']]);
+    expect(quickChanges(post('status=failed'), Date.parse(DUE) + 1)).toEqual([['tryAgain', 'now']]);
   });
 });
 

@@ -19,14 +19,16 @@ describe('the mention of a user group', () => {
     expect(resolveMentions(text, people, [], userGroups)).toEqual({ text, ambiguous: null, unknown: [] });
   });
 
-  it('yields to a longer display name', () => {
+  it('is ambiguous at the start of a longer display name', () => {
     const desk = new Map([['eve', { ...eve, displayName: 'Oncall Desk' }]]);
-    expect(resolveMentions('@Oncall Desk or @oncall', desk, [], userGroups).text).toBe('@eve or @oncall');
+    const resolve = (...choices: string[]) => resolveMentions('@Oncall Desk, hi', desk, choices, userGroups);
+    expect(resolve().ambiguous?.names).toEqual(['eve', 'oncall']);
+    expect([resolve('eve').text, resolve('oncall').text]).toEqual(['@eve, hi', '@Oncall Desk, hi']);
   });
 
   it('does not replace the mention of a person with that display name in an edit', () => {
     const { text } = withShownMentions('@eve hi', people, userGroups);
-    expect(text).toBe('@Oncall (eve) hi');
+    expect(text).toBe('@eve hi');
     expect(resolveMentions(text, people, [], userGroups).text).toBe('@eve hi');
   });
 
