@@ -216,6 +216,32 @@ describe.each(Object.entries(ENDINGS))('%s', (_name, endOthers) => {
     await expectUseless(copied);
   });
 
+  it('keeps a tab signed in that gets the logout before its storage has the successor', async () => {
+    const user = await createUser();
+    const lagging = await openTab(user);
+
+    // Successors are hidden until the logout, which is the first lookup that no storage event causes.
+    await lagging.page.evaluate(() => {
+      const getItem = localStorage.getItem.bind(localStorage);
+      let isLagging = true;
+      Storage.prototype.getItem = (key) => {
+        if (!isLagging || !key.endsWith('.next')) return getItem(key);
+        if (globalThis.event?.type !== 'storage') setTimeout(() => (isLagging = false));
+        return null;
+      };
+    });
+
+    // The other tab closes first, or a signed-out tab would get a new login from it.
+    const thaw = await freeze(lagging);
+    await endOthers(user);
+    await user.page.goto('about:blank');
+    await post(user, 'meanwhile');
+    await thaw();
+
+    const outcome = lagging.page.getByText(/^meanwhile$|^New account$/).first();
+    expect(await outcome.textContent()).toBe('meanwhile');
+  });
+
   it.each(['stays open', 'is closed'])(
     'stores the unanswered messages of a tab that %s once',
     async (fate) => {

@@ -33,6 +33,10 @@ const MAX_LOGIN_ATTEMPTS = 3;
 const FAR_NUMBER = 2 ** 40;
 /** How often a program checks whether its cluster supports devices by now. */
 const REPLACE_PROGRAM_EVERY_MS = 5_000;
+/** How long a tab waits for its copy of the storage to show another tab's writes. */
+const STORAGE_LAG_MS = 1_000;
+/** The logouts that a command of another tab can cause. */
+const REASONS_WITH_SUCCESSOR: ReadonlySet<string> = new Set(['password', 'signed-out', 'second-factor']);
 
 const LOGGED_OUT = { kind: 'notice', name: 'logged-out', text: '' } as const;
 
@@ -226,6 +230,26 @@ export class PageClient {
     if (this.#devices.read(successorOf(this.#device)).saved !== null) this.#onLoginEnded();
   };
 
+  /**
+   * Holds back a logout that another tab may have caused. Each tab has a copy of the storage, and a busy or
+   * frozen one can get the logout before its copy has the promise of a successor.
+   */
+  #awaitLatePromise(reason: string): void {
+    const login = this.#saved?.login ?? null;
+    if (this.#onLoginEnded() !== null || login === null || !REASONS_WITH_SUCCESSOR.has(reason)) return;
+    if (!this.#devices.all().some(({ name, saved }) => name !== this.#device && saved?.login === login))
+      return;
+
+    const move: Move = { login, postponed: [], ending: null, isOldIdRetired: true };
+    this.#move = move;
+    this.#shell.giveUpUnsent();
+    setTimeout(() => {
+      if (this.#move !== move || this.#isStopped) return;
+      if (expectsSuccessor(this.#devices, this.#device, login)) void this.#moveToSuccessor(move);
+      else this.#giveUpMove();
+    }, STORAGE_LAG_MS);
+  }
+
   async #moveToSuccessor(move: Move): Promise<void> {
     move.isOldIdRetired = true;
     this.#shell.giveUpUnsent();
@@ -361,6 +385,7 @@ export class PageClient {
     }
 
     const endsLogin = event.kind === 'expired' || (event.kind === 'notice' && event.name === 'logged-out');
+    if (event.kind === 'notice' && endsLogin) this.#awaitLatePromise(event.text);
     const move = endsLogin ? this.#onLoginEnded() : null;
     if (move === null) this.#events.onEvent(event);
     else move.ending ??= event;
