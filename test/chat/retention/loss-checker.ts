@@ -98,8 +98,10 @@ export class LossChecker {
 
   /** A direct conversation ends with both accounts, and a room with its last member if it has one author. */
   #hasEndedRightly({ head, sides }: Known): boolean {
-    const { accounts, conversations } = this.#state;
-    if (sides !== null) return sides.every((it) => accounts.get(it) === undefined);
+    const { accounts, conversations, people } = this.#state;
+    // The built-in account is never deleted, so a user's reminders go with that user.
+    if (sides !== null)
+      return sides.every((it) => accounts.get(it) === undefined || it === people.builtInAccount);
 
     const room = conversations.table.get(head.conversation);
     if (room?.kind === 'room' && room.members > 0) return false;
