@@ -12,6 +12,10 @@ export const isBuiltIn = ({ people }: ChatState, account: AccountIndex): boolean
 export const isPostingBot = (state: ChatState, account: AccountIndex): boolean =>
   state.hooks.has(account) || isBuiltIn(state, account);
 
+/** Whether the account's direct conversations stay after the other side is deleted. */
+export const keepsPairs = (state: ChatState, account: AccountIndex): boolean =>
+  state.accounts.get(account) !== undefined && !isBuiltIn(state, account);
+
 export function setBuiltInAccount(
   { people, pendingChanges }: ChatState,
   { account }: { account: AccountIndex },
