@@ -2,7 +2,7 @@ import type { AccountIndex } from '../ids.ts';
 import type { Change } from '../state/changes/change.ts';
 import type { ChatState } from '../state/chat-state.ts';
 
-/** The changes that fail an account's waiting posts at once, because an intruder may have scheduled them. */
+/** The changes that fail an account's posts at once, because an intruder may have scheduled them. */
 export const stopScheduledPosts = (
   state: ChatState,
   account: AccountIndex,
@@ -10,7 +10,7 @@ export const stopScheduledPosts = (
 ): readonly Change[] =>
   state.laterOf
     .of(account)
-    .filter(({ target, status }) => target !== null && status === 'waiting')
+    .filter(({ target, status }) => target !== null && status !== 'failed')
     .map((it) => ({
       kind: 'setLaterItem',
       item: { ...it, status: 'failed', failure: { reason, dueMs: it.dueMs } },

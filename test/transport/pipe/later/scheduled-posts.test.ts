@@ -104,6 +104,13 @@ describe('a scheduled post', () => {
     expect(chat.textsBy('ann')).toEqual([]);
   });
 
+  it('is marked as suspect by a reset after a break-in, even if a restore has paused it', () => {
+    const chat = chatWithPost();
+    chat.machine.pauseScheduledPosts();
+    chat.reset({ revokesAll: true });
+    expect(chat.machine.conversations()!.later(1 as never)).toMatchObject([{ reason: 'reset' }]);
+  });
+
   it('is stopped by a reset after a break-in, but not by an ordinary one', () => {
     const chat = chatWithPost(DAILY);
     chat.reset();
