@@ -98,8 +98,8 @@ export function EditSectionDialog(props: SectionDialogProps & { readonly section
     event.preventDefault();
     const others = sectionNames(state).filter((name) => name !== section);
     const name = sectionNamed(typed, others);
-    if (!others.includes(name)) copyCollapsed(`own.${section}`, `own.${name}`);
     move(name);
+    if (!others.includes(name)) copyCollapsed(`own.${section}`, `own.${name}`);
   };
 
   return (
