@@ -92,6 +92,6 @@ export const purgeAll = defineOperatorCommand('purge', {
       ? 'Their reactions, events and unused rooms are deleted too, and so are those webhooks.'
       : 'Their reactions and events in that period are deleted too.') +
     (since === 0 && rules >= VERSION_WITH.later
-      ? ' Their Later is empty, and they are in no user group.'
+      ? ' Deleted their saved messages, reminders, scheduled posts and memberships of user groups.'
       : ''),
 });

@@ -58,7 +58,7 @@ export function builtInText(it: BuiltInMessage): string {
   if (it.kind === 'failed')
     return `Your scheduled message to ${it.to} was not sent, because ${FAILURES[it.reason]}. Its text is in Later.`;
   if (it.kind === 'paused')
-    return `Your scheduled message to ${it.to} is paused, because the chat was restored from a backup. Resume it in Later.`;
+    return `Your scheduled message to ${it.to} is paused, because the chat was restored from earlier data. Resume it in Later.`;
 
   const heading = it.message === 0 ? 'Reminder' : `Reminder about message ${it.message}`;
   return it.note === '' ? heading : `${heading}: ${it.note}`;

@@ -91,7 +91,7 @@ async function dryRun(
   const lines = [
     ...describeMessages(views, query, target.name, preview),
     ...(command === 'purge' && sinceMs === 0 && views.rules >= VERSION_WITH.later
-      ? ['Would empty their Later, and remove them from all user groups.']
+      ? ['Would delete their saved messages, reminders, scheduled posts and memberships of user groups.']
       : []),
     ...describeRooms(target.name, preview.rooms),
     // `users delete --with-messages` begins with a ban.
