@@ -908,7 +908,7 @@ export const texts: Language['texts'] = {
   postTo: 'An {name}',
   notSentAt: 'Am {time} nicht gesendet.',
   postIsPaused: 'Pausiert.',
-  chatWasRestored: 'Der Chat wurde aus einer Sicherung wiederhergestellt.',
+  chatWasRestored: 'Der Chat wurde aus älteren Daten wiederhergestellt.',
   targetIsGone: 'Du kannst in diesem Gespräch nicht mehr schreiben.',
   builtInHelp: 'Dieses Konto sendet deine Erinnerungen und liest keine Antworten.',
   reminderOfMessage: 'Erinnerung an eine Nachricht',

@@ -883,7 +883,7 @@ export const texts = {
   postTo: 'To {name}',
   notSentAt: 'Not sent on {time}.',
   postIsPaused: 'Paused.',
-  chatWasRestored: 'The chat was restored from a backup.',
+  chatWasRestored: 'The chat was restored from earlier data.',
   targetIsGone: 'You can no longer write in that conversation.',
   builtInHelp: 'This account sends your reminders, and reads no replies.',
   reminderOfMessage: 'Reminder about a message',

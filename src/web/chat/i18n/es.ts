@@ -908,7 +908,7 @@ export const texts: Language['texts'] = {
   postTo: 'Para {name}',
   notSentAt: 'No se envió el {time}.',
   postIsPaused: 'En pausa.',
-  chatWasRestored: 'El chat se restauró desde una copia de seguridad.',
+  chatWasRestored: 'El chat se restauró a partir de datos anteriores.',
   targetIsGone: 'Ya no puedes escribir en esa conversación.',
   builtInHelp: 'Esta cuenta envía tus recordatorios y no lee respuestas.',
   reminderOfMessage: 'Recordatorio de un mensaje',

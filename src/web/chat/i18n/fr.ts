@@ -908,7 +908,7 @@ export const texts: Language['texts'] = {
   postTo: 'À {name}',
   notSentAt: 'Non envoyé le {time}.',
   postIsPaused: 'En pause.',
-  chatWasRestored: 'Le chat a été restauré depuis une sauvegarde.',
+  chatWasRestored: 'Le chat a été restauré à partir de données antérieures.',
   targetIsGone: 'Vous ne pouvez plus écrire dans cette conversation.',
   builtInHelp: 'Ce compte envoie vos rappels et ne lit pas les réponses.',
   reminderOfMessage: 'Rappel d’un message',
