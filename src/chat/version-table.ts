@@ -203,7 +203,7 @@ export const VERSIONS = [
   {
     version: 11,
     snapshotFormat: 13,
-    isReleased: false,
+    isReleased: true,
     features: [
       'crossedPosts', // A message says what its author had seen, and reads no more than that.
       'secondFactors', // Codes from an authenticator app.
