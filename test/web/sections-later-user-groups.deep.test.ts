@@ -34,10 +34,7 @@ let page: Page;
 let phone: Page;
 
 beforeAll(async () => {
-  [cluster, browser] = await Promise.all([
-    RealCluster.launch({ nodes: 1, nextRules: true }),
-    startChromium(),
-  ]);
+  [cluster, browser] = await Promise.all([RealCluster.launch({ nodes: 1 }), startChromium()]);
 });
 beforeEach(async () => {
   count += 1;

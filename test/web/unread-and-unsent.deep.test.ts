@@ -206,11 +206,10 @@ describe('unread and unsent messages on a bad link (needs Chromium)', () => {
 
   it('shows no sign and no badge while two people write on a good link', async () => {
     // After two seconds, the sign is correct. A stalled disk may take that long, so that timer never fires.
-    // A post's check gives the view one second to report its lines, which is too little on a busy machine.
     await page.evaluate(() => {
       const realSetTimeout = setTimeout;
       const startTimer = (callback: () => void, ms?: number) =>
-        ms === 2_000 ? 0 : realSetTimeout(callback, ms === 1_000 ? 8_000 : ms);
+        ms === 2_000 ? 0 : realSetTimeout(callback, ms);
       Object.assign(globalThis, { setTimeout: startTimer });
     });
     await page.evaluate(() =>
@@ -223,9 +222,7 @@ describe('unread and unsent messages on a bad link (needs Chromium)', () => {
       await untilStored(`ping ${text}`);
     }
 
-    const isChecked = (): boolean =>
-      !Object.keys(localStorage).some((key) => key.startsWith('conclave.posts.'));
-    await until('the posts are checked', () => page.evaluate(isChecked));
+    await page.locator('.message', { hasText: 'pong three' }).waitFor();
     expect(await page.locator('body[data-flashed]').count()).toBe(0);
   });
 

@@ -37,7 +37,6 @@ import {
 import { notifiedCount, applyChange, unreadIn, withGap, withLine } from './history.ts';
 import { withLinesMoved } from './line-copies.ts';
 import { isNewMessage, type Outgoing, type Refused } from './outgoing.ts';
-import { withHiddenCounted, type OwnPost } from './own-posts.ts';
 
 /** A room, with its previous address if the page has seen the rename or looked that address up. */
 type KnownRoom = Room & { readonly formerName?: string | undefined };
@@ -119,8 +118,6 @@ export interface ChatState {
   readonly isLoaded: boolean;
   /** The user's messages, edits, deletions and reactions that the cluster has not confirmed yet. */
   readonly outgoing: readonly Outgoing[];
-  /** The user's posts that may hide unseen messages, in the order of sending. */
-  readonly ownPosts: readonly OwnPost[];
   /** Deletions and reactions, such as `react|17|👍`. Unlike `outgoing`, it has each until its effect shows. */
   readonly pendingCommands: readonly string[];
   /** The user's messages that the cluster has rejected. */
@@ -184,7 +181,6 @@ export const emptyState: ChatState = {
   userGroups: [],
   isLoaded: false,
   outgoing: [],
-  ownPosts: [],
   pendingCommands: [],
   refused: [],
   pushedEarly: new Set(),
@@ -227,13 +223,7 @@ export function withNewLine(
     const unread = unreadAfter(conversation, line, { isMine, where });
     const mentions = conversation.mentions + (isMention && unread > conversation.unread ? 1 : 0);
     const unpushed = conversation.unpushed?.filter((id) => id > line.id);
-    const changed = {
-      ...withLine(conversation, line),
-      unread,
-      mentions: Math.min(mentions, unread),
-      unpushed,
-    };
-    return isMine ? withHiddenCounted(state, conversation, changed) : changed;
+    return { ...withLine(conversation, line), unread, mentions: Math.min(mentions, unread), unpushed };
   });
 }
 
@@ -310,7 +300,7 @@ export function withChats(state: ChatState, chats: readonly Chat[], stateAtReque
       // `withChat` keeps the higher read mark. So the local one is dropped if it is uncertain, or if it only
       // stands for a marking as unread (`unreadFrom`).
       const readUpTo = local.hasUncertainMark || local.unreadFrom > 0 ? chat.readUpTo : local.readUpTo;
-      const merged = withHiddenCounted(state, local, withChat({ ...local, last, readUpTo }, chat, me));
+      const merged = withChat({ ...local, last, readUpTo }, chat, me);
       return [key, { ...merged, section: chat.section, isPreview: undefined, hasUncertainMark: undefined }];
     }),
   );

@@ -6,10 +6,8 @@
 import { DAY_MS } from '../../../base/units.ts';
 import type { SavedState } from '../../../client/saved-state.ts';
 import { refusedBy, outgoingOf, type Outgoing, type Refused } from '../model/outgoing.ts';
-import type { OwnPost } from '../model/own-posts.ts';
 import { hasWorkLeft, isFree, type Device, type DeviceStorage } from './device-storage.ts';
 import { PageClient } from './page-client.ts';
-import { postsAfter } from './post-checker.ts';
 import type { Request } from './sender.ts';
 
 /** Time allowed for sending a closed tab's messages. It outlasts any journey without a network. */
@@ -25,8 +23,6 @@ export interface Heir {
     request?: Request,
   ) => void;
   readonly onRefused: (account: string, message: Refused) => void;
-  /** Offers confirmed posts for checking. Returns false if this account is not signed in. */
-  readonly onPosts: (account: string, posts: readonly OwnPost[]) => boolean;
 }
 
 /**
@@ -43,16 +39,7 @@ export function deliverAbandoned(devices: DeviceStorage, open: ReadonlySet<strin
 
 async function deliver(devices: DeviceStorage, { name }: Device, heir: Heir): Promise<void> {
   const device = devices.claim(name);
-  const { account, outgoing, ownPosts, conversationById } = device;
-
-  // A post that this tab cannot check stays in the device, until a tab of its author finds it.
-  let posts = ownPosts;
-  const handOverPosts = (): void => {
-    const confirmed = posts.filter(({ id }) => id > 0);
-    if (heir.onPosts(account?.name ?? '', confirmed)) posts = posts.filter(({ id }) => id === 0);
-    devices.savePosts(name, posts);
-  };
-  handOverPosts();
+  const { account, outgoing, conversationById } = device;
   if (outgoing.length === 0) return devices.release(name, Date.now());
 
   const save = (state: SavedState): void => {
@@ -67,9 +54,6 @@ async function deliver(devices: DeviceStorage, { name }: Device, heir: Heir): Pr
       if (event.kind !== 'reply' || account === null) return;
       const refused = refusedBy(event.reply, conversationById);
       if (refused !== null) heir.onRefused(account.name, refused);
-
-      posts = postsAfter(posts, event.reply);
-      handOverPosts();
     },
   });
 

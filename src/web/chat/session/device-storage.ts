@@ -9,7 +9,6 @@ import { ClientError, type Account } from '../../../client/requests.ts';
 import { parseSavedState, type SavedState } from '../../../client/saved-state.ts';
 import { say } from '../i18n/say.ts';
 import { outgoingOf, type Outgoing, type ConversationsById } from '../model/outgoing.ts';
-import type { OwnPost } from '../model/own-posts.ts';
 
 /** The part of the browser's storage that is used. */
 export type BrowserStorage = Pick<Storage, 'getItem' | 'setItem' | 'removeItem' | 'key' | 'length'>;
@@ -27,8 +26,6 @@ export interface Device {
   readonly outgoing: readonly Outgoing[];
   /** The conversations of the messages that its pending commands reply to or change. */
   readonly conversationById: ConversationsById;
-  /** Its posts that may hide unseen messages. */
-  readonly ownPosts: readonly OwnPost[];
   /**
    * The tab that claimed the device last, and when that tab released it. `leftAtMs` is null if the tab may
    * still be open.
@@ -48,6 +45,7 @@ interface StoredDevice {
 
 const DEVICE_KEY = 'conclave.device.';
 const HOLDER_KEY = 'conclave.holder.';
+/** Only release 1.0 writes it. It can hold the text of messages, so it is removed with its device. */
 const POSTS_KEY = 'conclave.posts.';
 const RULES_KEY = 'conclave.rules';
 
@@ -82,18 +80,12 @@ export class DeviceStorage {
     const { account = null, state = '', places: conversationById = {} } = stored;
     const saved = parseSavedState(state) ?? null;
 
-    // A post is saved just before its command. Without that command, it would never be confirmed.
-    const { posts = [] } = this.#json<{ posts: readonly OwnPost[] }>(POSTS_KEY + name);
-    const isPending = ({ line }: OwnPost): boolean =>
-      saved !== null && (saved.waiting.includes(line) || saved.unanswered.some((it) => it.line === line));
-
     return {
       name,
       account,
       saved,
       outgoing: saved === null ? [] : outgoingOf(saved, conversationById),
       conversationById,
-      ownPosts: posts.filter((post) => post.id > 0 || isPending(post)),
       holder: this.#holderOf(name),
       promisedUntilMs: stored.promisedUntilMs,
     };
@@ -140,16 +132,6 @@ export class DeviceStorage {
       this.#storage.setItem(DEVICE_KEY + successorOf(name), JSON.stringify(successor));
     } catch {
       // The storage is full, so that tab asks for a sign-in.
-    }
-  }
-
-  savePosts(name: string, posts: readonly OwnPost[]): void {
-    if (!this.holds(name)) return;
-    try {
-      if (posts.length === 0) this.#storage.removeItem(POSTS_KEY + name);
-      else this.#storage.setItem(POSTS_KEY + name, JSON.stringify({ posts }));
-    } catch {
-      // The storage is full, so the posts are checked only if the page stays open.
     }
   }
 
@@ -207,8 +189,8 @@ export class DeviceStorage {
 export const isFree = ({ holder }: Device, openTabs: ReadonlySet<string>): boolean =>
   holder === null || holder.leftAtMs !== null || !openTabs.has(holder.tab);
 
-/** Whether a device has messages to send, or posts to check. */
-export const hasWorkLeft = ({ outgoing, ownPosts }: Device): boolean => outgoing.length + ownPosts.length > 0;
+/** Whether a device has messages to send. */
+export const hasWorkLeft = ({ outgoing }: Device): boolean => outgoing.length > 0;
 
 /** Whether the open tabs must be polled, because a tab that crashed has not released its device. */
 export const hasHeldDevice = (devices: readonly Device[]): boolean =>

@@ -112,11 +112,6 @@ export class HistoryLoader {
     return othersMessagesAfter(conversation, lastReadId(conversation, me), me)[0]?.id ?? 0;
   }
 
-  /** Returns the lines before this one, without adding them to the conversation; null after a refusal. */
-  linesBefore(name: string, id: number): Promise<HistoryRange | null> {
-    return this.#fetchRange(name, 'before', id, MAX_LINES);
-  }
-
   /** Loads the lines before the newest pages, or the newest lines if none are loaded. */
   async #extendNewestBack(name: string, count: number): Promise<void> {
     const { pages, older } = this.#conversation(name);

@@ -21,7 +21,6 @@ import { withConversation, type ChatState } from '../model/chat-state.ts';
 import { isForMe, isRoom, keyOf, loadedLine, type Conversation } from '../model/conversation.ts';
 import { supports } from '../model/features.ts';
 import { unreadLines, withRead } from '../model/history.ts';
-import { mayHideBefore } from '../model/own-posts.ts';
 import { canMarkLate, hasUnreadBefore, othersMessagesAfter, type VisibleRange } from '../model/reading.ts';
 import type { Store } from './store.ts';
 
@@ -66,12 +65,9 @@ export class ReadMarks {
   readonly #queuedCommands = new Map<string, MarkCommand | null>();
   /**
    * The key of the open conversation, if it was already marked as unread when the user opened it. Only then
-   * does seeing its lines clear that marking, or if the marking is for a message that was never read. One
-   * that the user marks while it is open stays unread.
+   * does seeing its lines clear that marking. One that the user marks while it is open stays unread.
    */
   #reopened: string | null = null;
-  /** Whether the user has marked a message as unread in this tab since opening the conversation. */
-  #hasUserMarked = false;
   /** There is at most one, because the user watches one conversation at a time. */
   #held: HeldMark | null = null;
   /** The marks that are no longer held, until the cluster has confirmed them, by conversation. */
@@ -92,30 +88,17 @@ export class ReadMarks {
     this.#state = state;
     this.#request = request;
     this.#loadCounts = loadCounts;
-
-    let before = state.value;
-    state.listen(() => {
-      this.#onMarking(before);
-      before = state.value;
-      this.#onStateChange();
-    });
-  }
-
-  /** Aborts when the connection is lost, after which the page may miss the marks of other devices. */
-  get upToDate(): AbortSignal {
-    return this.#upToDate.signal;
+    state.listen(() => this.#onStateChange());
   }
 
   /** Records which conversation the user has opened. */
   setOpen(conversation: Conversation): void {
     this.#reopened = conversation.unreadFrom > 0 ? keyOf(conversation.name) : null;
-    this.#hasUserMarked = false;
   }
 
   /** Call it before the user marks a message as unread. Neither the screen nor a late mark may undo that. */
   beforeUnread(): void {
     this.#reopened = null;
-    this.#hasUserMarked = true;
 
     const name = this.#conversation(this.shown ?? '')?.name ?? '';
     this.#movedMarkings.delete(name);
@@ -138,7 +121,6 @@ export class ReadMarks {
     if (staysUnread || last <= conversation.readUpTo || hasUnreadBefore(conversation, from, this.#me)) return;
 
     if (conversation.unreadFrom === 0) {
-      if (mayHideBefore(this.#state.value, conversation, from)) return;
       if (canMarkLate(this.#state.value, conversation, last)) return this.#holdMark(conversation, last);
       return this.#moveMark(conversation, { line: `read|${name}|${last}`, upTo: last });
     }
@@ -159,20 +141,6 @@ export class ReadMarks {
 
     const line = to === 0 ? `read|${name}|${upTo}|seen` : `unread|${to}`;
     this.#moveMark(conversation, { line, upTo }, to);
-  }
-
-  /**
-   * Marks a conversation as unread from a message that the user has not seen. Seeing it clears the marking.
-   * A lost connection withdraws the command, because another device may read the message meanwhile.
-   */
-  keepUnread(conversation: Conversation, id: number): Promise<ClientReply> {
-    const { name } = conversation;
-    // A `read` behind this command would clear the marking.
-    if (this.#queuedCommands.has(name)) this.#queuedCommands.set(name, null);
-
-    this.#showMark(conversation, id - 1, id);
-    this.recount(name, 'after-check');
-    return this.#request(`unread|${id}`, this.upToDate);
   }
 
   /** Marks the whole conversation as read, unless it is already. */
@@ -272,7 +240,7 @@ export class ReadMarks {
     if (this.#held?.name === name) this.#release();
 
     this.#showMark(conversation, command.upTo, unreadFrom);
-    if (this.upToDate.aborted && !command.isExplicit) this.#lateMarks.set(name, command.upTo);
+    if (this.#upToDate.signal.aborted && !command.isExplicit) this.#lateMarks.set(name, command.upTo);
     else this.#enqueue(name, command);
   }
 
@@ -303,14 +271,6 @@ export class ReadMarks {
       ),
     );
     this.recount(name);
-  }
-
-  /** Notices that this or another page has kept an unseen message of the open conversation unread. */
-  #onMarking(before: ChatState): void {
-    const key = keyOf(this.shown ?? '');
-    const [old, now] = [before.conversations.get(key), this.#conversation(key)];
-    const wasNeverRead = old?.unreadFrom === 0 && (now?.unreadFrom ?? 0) > old.readUpTo;
-    if (wasNeverRead && !this.#hasUserMarked) this.#reopened = key;
   }
 
   #onStateChange(): void {
@@ -365,7 +325,7 @@ export class ReadMarks {
       this.#queuedCommands.set(name, null);
 
       // A mark that a lost connection holds up becomes a late one.
-      const signal = command.isExplicit ? undefined : this.upToDate;
+      const signal = command.isExplicit ? undefined : this.#upToDate.signal;
       replyText = (await this.#request(command.line, signal)).text;
       if (signal?.aborted === true) void this.#sendLate(name, command.upTo);
 

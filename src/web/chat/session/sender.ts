@@ -63,11 +63,10 @@ export class Sender {
   /** The newest line of a conversation that a message may count as read, if the user presses Enter now. */
   seenUpTo(name: string): number {
     const { state, marks } = this.#session;
-    const conversation = state.value.conversations.get(keyOf(name));
-    if (keyOf(marks.shown ?? '') === keyOf(name)) return newestShown(conversation);
 
     // The user who forwards to another conversation has seen only its badge.
-    return this.#supportsSeen ? 0 : (conversation?.last ?? 0);
+    if (keyOf(marks.shown ?? '') !== keyOf(name)) return 0;
+    return newestShown(state.value.conversations.get(keyOf(name)));
   }
 
   send(message: Outgoing, seenUpTo = this.seenUpTo(message.to)): void {
@@ -97,7 +96,6 @@ export class Sender {
 
     const reply = await this.#session.request(line);
     this.#pendingFileCommands.delete(line);
-    this.#session.posts.onReply(reply);
     if (reply.code !== 'ok') return reply;
     if (replyTo !== null) void followAgain(this.#session, replyTo.to, replyTo.id);
 
@@ -162,8 +160,7 @@ export class Sender {
 
   /** Handles the final reply to a message. */
   onReply(reply: ClientReply): void {
-    const { state, posts, explain } = this.#session;
-    posts.onReply(reply);
+    const { state, explain } = this.#session;
     const refused = refusedBy(reply, this.#conversationById, explain);
     if (refused !== null) return this.refuse(refused);
 
@@ -183,15 +180,10 @@ export class Sender {
     });
   }
 
-  /** A page that was loaded offline goes by the version that an earlier page has learned. */
-  get #supportsSeen(): boolean {
-    return supports({ rules: this.#session.state.value.rules || this.#devices.rules }, 'crossedPosts');
-  }
-
-  /** Keeps the command of a new message from reading the lines after `seenUpTo`. */
+  /** Keeps the command of a new message from reading the lines after `seenUpTo`, if the rules can. */
   #withSeen(line: string, seenUpTo: number): string {
-    if (this.#supportsSeen) return `seen|${seenUpTo}|${line}`;
-    this.#session.posts.beforeSending(line, seenUpTo);
-    return line;
+    // A page that was loaded offline goes by the version that an earlier page has learned.
+    const rules = this.#session.state.value.rules || this.#devices.rules;
+    return supports({ rules }, 'crossedPosts') ? `seen|${seenUpTo}|${line}` : line;
   }
 }

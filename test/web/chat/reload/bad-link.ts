@@ -77,7 +77,6 @@ class Episode {
   readonly #displayed = new Set<number>();
   #readElsewhereUpTo = 0;
   #slowestRoundTripMs = 0;
-  #hasLinkReturned = false;
   #hasLinkBroken = false;
 
   constructor(world: World, dice: Dice, name: string) {
@@ -146,9 +145,7 @@ class Episode {
     'the user leaves': () => this.#world.page.screen.go({ kind: 'list' }),
     'the user returns': () => this.#open(),
     'time passes': () => this.#world.browser.pass(this.#dice.pick(400, 1_100, 3_000, 20_000)),
-    // Exempt before version 11: reading elsewhere while the page's `unread` is under way, which undoes that.
-    'another device reads': () =>
-      void ((this.#hasLinkReturned && !this.#hasCrossedPosts) || this.#readElsewhere()),
+    'another device reads': () => this.#readElsewhere(),
 
     'the link fails': () => {
       const network = this.#dice.pick('down', 'silent', 'stalled');
@@ -158,7 +155,6 @@ class Episode {
     },
     'the link works for a moment': async () => {
       const { browser } = this.#world;
-      this.#hasLinkReturned = true;
       await this.#world.reconnect();
       for (let trips = 1 + this.#dice.below(4); trips > 0; trips -= 1) {
         browser.send(this.#dice.pick('fully', 'briefly'));
@@ -197,11 +193,9 @@ class Episode {
     while (session.files.of(to).some(({ state }) => state.kind === 'being-prepared'))
       await this.#world.browser.runTasks();
 
-    // From another conversation, the user forwards. Before version 11, that reads what the badge counts.
-    const { last = 0 } = page.state.conversations.get(keyOf(to)) ?? {};
-    const forwardReads = this.#hasCrossedPosts ? 0 : last;
+    // From another conversation, the user forwards.
     const others = loadedLines(page).filter(({ from }) => from !== this.#user);
-    const loadedUpTo = page.conversation === null ? forwardReads : (others.at(-1)?.id ?? 0);
+    const loadedUpTo = page.conversation === null ? 0 : (others.at(-1)?.id ?? 0);
 
     this.#slowestRoundTripMs = Math.max(this.#slowestRoundTripMs, session.roundTripMs);
     const isOnLaptop = page === this.#laptop;
@@ -279,7 +273,10 @@ class Episode {
     expect(unread, 'unread texts, without those that were read').toBeLessThanOrEqual(notReadElsewhere.length);
 
     // Posting reads what the page had loaded at the user's Enter. Unread texts have no read one behind them.
-    const skippedUpTo = this.#loadedAtEnter(({ isReply }) => !isReply);
+    // Exempt before version 11: all texts before a post.
+    const posts = lines.filter(({ from, about }) => from === this.#user && about === 0);
+    const lastPost = posts.at(-1)?.id ?? 0;
+    const skippedUpTo = this.#hasCrossedPosts ? this.#loadedAtEnter(({ isReply }) => !isReply) : lastPost;
     const screens = [this.#displayed, page.screen.displayed, this.#laptop?.screen.displayed];
     const wasSeen = (id: number): boolean => browser.hasFocus && screens.some((it) => it?.has(id));
     const firstUnseen = notReadElsewhere.find(({ id }) => id > skippedUpTo && !wasSeen(id))?.id ?? Infinity;
@@ -288,13 +285,11 @@ class Episode {
       expected,
     );
 
-    const posts = lines.filter(({ from, about }) => from === this.#user && about === 0);
     const later = posts.filter(({ id }) => id > firstUnseen);
     if (later.some(({ file }) => file)) this.#world.note('an unseen text precedes a file');
     if (['laptop', 'phone'].every((device) => later.some(({ text }) => text.includes(device))))
       this.#world.note('an unseen text precedes a post of each device');
 
-    const lastPost = posts.at(-1)?.id ?? 0;
     if (firstUnseen < lastPost)
       this.#world.note(
         `an unseen text precedes a post, after a ${this.#hasLinkBroken ? 'broken' : 'silent'} link`,

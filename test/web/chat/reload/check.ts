@@ -165,8 +165,8 @@ export class Check {
 
   /** At rest, nothing is waiting any more, so only refused messages are marked. */
   #checkUnsent(): void {
-    const { outgoing, ownPosts, refused, renamed } = this.#page.state;
-    expect([...outgoing, ...ownPosts], 'messages that are still being sent or checked').toEqual([]);
+    const { outgoing, refused, renamed } = this.#page.state;
+    expect(outgoing, 'messages that are still being sent').toEqual([]);
 
     const marked = namesIn(this.#page.session.unsent.shown.value).map((name) => `unsent in ${name}`);
     const { sent } = this.#page.session.files;

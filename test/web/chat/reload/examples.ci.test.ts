@@ -60,7 +60,6 @@ it('a page that was loaded offline posts without reading', async () => {
 
   const reloaded = await Page.load(page.storages);
   reloaded.session.send({ to: 'ben', text: 'on the train', about: 0 });
-  expect(reloaded.state.ownPosts).toEqual([]);
   browser.setNetwork('up');
   await rest(browser);
   expect([unread(), reloaded.state.outgoing]).toEqual([2, []]);

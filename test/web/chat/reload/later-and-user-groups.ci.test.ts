@@ -131,7 +131,7 @@ describe('Later', () => {
 
     expect(hall()).toMatchObject({ unread: 2, mentions: 1 });
     expect(newActivity(page.state)).toHaveLength(1);
-    expect(page.state).toMatchObject({ later: [], outgoing: [], ownPosts: [] });
+    expect(page.state).toMatchObject({ later: [], outgoing: [] });
   });
 
   it('shows a reminder as unread, from an account that is not suggested', async () => {

@@ -3,7 +3,6 @@
 import type { CommandBody } from '../../../../src/chat/commands/index.ts';
 import { messageId } from '../../../../src/chat/ids.ts';
 import { budgets } from '../../../../src/chat/state/budgets.ts';
-import { RULES } from '../../../../src/chat/versions.ts';
 import type { Line } from '../../../../src/chat/views/conversation-types.ts';
 import { isRoom } from '../../../../src/web/chat/model/conversation.ts';
 import { Dice } from '../../../chat/privacy/dice.ts';
@@ -45,7 +44,7 @@ const NEW_PASSWORD = 'another long password';
 /** Plays a plan, and adds what it has reached to `reached`. Throws if a comparison fails. */
 export async function play(plan: Plan, reached: Set<string>): Promise<void> {
   const dice = new Dice(plan.seed);
-  const cluster = new Cluster(dice.oneIn(5) ? RULES : NEXT_RULES);
+  const cluster = new Cluster(dice.oneIn(5) ? NEXT_RULES.slice(0, -1) : NEXT_RULES);
   const browser = new Browser(cluster, dice);
   const log: string[] = [];
 

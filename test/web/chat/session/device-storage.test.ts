@@ -88,18 +88,36 @@ describe('DeviceStorage', () => {
     expect(chooseDevice(storage.all(), noOpenTabs, null)?.name).toBe('d1');
   });
 
+  it('opens a device that release 1.0 saved with an unchecked post, and removes all of it', () => {
+    const storage = new MemoryStorage();
+    const line = '3|ben|on the train';
+    const state = JSON.stringify({ ...saved, unanswered: [{ number: 8, line }], waiting: [] });
+    const posts = [{ line, to: 'ben', seenUpTo: 4, id: 0 }];
+    storage.setItem('conclave.device.d1', JSON.stringify({ account: ann, state, places: {} }));
+    storage.setItem('conclave.holder.d1', JSON.stringify({ tab: 'tab-1', leftAtMs: 1_000 }));
+    storage.setItem('conclave.posts.d1', JSON.stringify({ posts }));
+
+    const devices = new DeviceStorage(storage, 'tab-2');
+    expect(chooseDevice(devices.all(), noOpenTabs, null)).toMatchObject({
+      account: ann,
+      saved: { login: 'ann123', nextNumber: 9 },
+      outgoing: [{ to: 'ben', text: 'on the train' }],
+    });
+
+    devices.remove('d1');
+    expect(storage.length).toBe(0);
+  });
+
   it('tolerates corrupt entries in the storage', () => {
     const storage = new MemoryStorage();
     storage.setItem('conclave.device.d1', '{"state":');
     storage.setItem('conclave.holder.d1', 'null');
-    storage.setItem('conclave.posts.d1', '[');
     expect(new DeviceStorage(storage, 'tab-1').all()).toEqual([
       {
         name: 'd1',
         account: null,
         saved: null,
         outgoing: [],
-        ownPosts: [],
         conversationById: {},
         holder: null,
       },

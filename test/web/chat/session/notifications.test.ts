@@ -112,13 +112,10 @@ it('a notification links to its message, follows edits, and closes on deletion',
   expect(await browser.texts()).toEqual(['ben in #den: text 2']);
 });
 
-it("the user's late post suppresses no notification of a message that it hides", async () => {
+it("the user's crossed post suppresses no notification of an earlier message", async () => {
   const browser = await browserWithNotifications();
-  const ownPosts = [{ line: '3|#den|text 2', to: '#den', seenUpTo: 0, id: 0 }];
-  browser.state.change((state) => ({ ...state, ownPosts }));
-
   const notified = browser.receive(line(1));
-  browser.state.change((state) => withNewLine(state, line(2, { from: 'Ann' }), 'elsewhere'));
+  browser.state.change((state) => withNewLine(state, line(2, { from: 'Ann', isCrossed: true }), 'elsewhere'));
   await notified;
   expect(await browser.texts()).toEqual(['ben in #den: text 1']);
 });
