@@ -78,6 +78,16 @@ describe('a cluster on version 7 (needs Chromium)', () => {
     await mia.page.getByText('You invited carla to').waitFor();
   });
 
+  it('saves a message to the notes, because there is no Later', async () => {
+    await mia.openConversation('#general');
+    await mia.page.locator('.message[data-id]', { hasText: 'are you there?' }).press('Enter');
+    await button('Save to your notes').click();
+    await mia.page.getByRole('dialog').waitFor({ state: 'detached' });
+
+    await mia.openConversation('mia');
+    await mia.page.locator('.message[data-id] blockquote', { hasText: 'are you there?' }).waitFor();
+  });
+
   it('invites several users to a room at once, and keeps an unknown name in the field', async () => {
     await button('New room').click();
     await mia.page.keyboard.type('loft');

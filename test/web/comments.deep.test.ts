@@ -300,10 +300,8 @@ describe('comments and messages with several files (needs Chromium)', () => {
     await thread.waitFor({ state: 'detached' });
     await message.getByRole('button', { name: /^1 reply/ }).waitFor();
 
-    // The notes are the user's conversation with themselves.
-    await chooseFromMenu(message, 'Save to your notes');
-    await page.getByRole('dialog').waitFor({ state: 'detached' });
-    await user.openConversation(name);
+    await chooseFromMenu(message, 'Forward');
+    await user.forwardToNotes();
     for (const part of ['.picture', 'a.file']) await main.locator(`.message[data-id] ${part}`).waitFor();
 
     await user.openConversation(room);

@@ -255,7 +255,7 @@ describe('composer of the chat page (needs Chromium)', () => {
     expect(jon.errors).toEqual([]);
   });
 
-  it('sends @devs and @devs/ui as typed beside a room #devs, and saves and forwards the message', async () => {
+  it('sends @devs and @devs/ui as typed beside a room #devs, and forwards the message', async () => {
     const others = await cluster.connect('n1');
     for (const line of ['1|lea', 'create|#devs']) await others.ask(line);
     const kim = await signUp('kim');
@@ -269,9 +269,10 @@ describe('composer of the chat page (needs Chromium)', () => {
 
     // Enter opens the message's menu.
     await message.press('Enter');
-    await page.getByRole('button', { name: 'Save to your notes' }).click();
-    await page.getByRole('dialog').waitFor({ state: 'detached' });
+    await page.getByRole('button', { name: 'Forward' }).click();
+    await kim.forwardToNotes();
 
+    await kim.openConversation('#general');
     await message.press('Enter');
     await page.getByRole('button', { name: 'Forward' }).click();
     await page.getByLabel('To a room or a person').fill('dev');

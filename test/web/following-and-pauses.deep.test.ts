@@ -125,7 +125,7 @@ describe('threads, pauses and deleted files (needs Chromium)', () => {
     await header.waitFor({ state: 'detached' });
   });
 
-  it('a saved message says that its files were deleted with the original, on an open page', async () => {
+  it('a forwarded message says that its files were deleted with the original, on an open page', async () => {
     const { ann, page, choose } = await setUpRoom();
     const files = ['a.bin', 'b.bin'].map((name) => ({
       name,
@@ -138,9 +138,8 @@ describe('threads, pauses and deleted files (needs Chromium)', () => {
     await sent.locator('a.file').nth(1).waitFor();
     const id = (await sent.getAttribute('data-id')) ?? '';
 
-    await choose(id, 'Save to your notes');
-    await page.getByRole('dialog').waitFor({ state: 'detached' });
-    await ann.openConversation(ann.name);
+    await choose(id, 'Forward');
+    await ann.forwardToNotes();
     await page.locator('a.file').nth(1).waitFor();
 
     // Another tab deletes the original.

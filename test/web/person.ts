@@ -90,6 +90,15 @@ export class Person {
     else await this.page.keyboard.press('Enter');
   }
 
+  /** Sends the open dialog _Forward_ to the user's notes, which are their conversation with themselves. */
+  async forwardToNotes(): Promise<void> {
+    const dialog = this.page.getByRole('dialog', { name: 'Forward' });
+    await dialog.getByLabel('To a room or a person').fill(this.name);
+    await dialog.locator('.targets label', { hasText: this.name }).first().click();
+    await dialog.getByRole('button', { name: 'Forward', exact: true }).click();
+    await this.page.locator(`[data-conversation="${this.name}" i]`).waitFor();
+  }
+
   /** The rendered messages, oldest first, as `text` or `text (state)`. */
   async messages(): Promise<readonly string[]> {
     return this.page.locator('.message').evaluateAll((rows) =>
