@@ -189,19 +189,26 @@ export function disagreementWith(
   // replacement. So advise adding only as many unlisted members as fit beside the listed ones.
   const unlisted = members.filter((member) => !isAmong(configured, member));
   const freeEntries = Math.max(0, MAX_NODES - (members.length - unlisted.length));
+  const nonMembers = configured.filter((node) => !isAmong(members, node)).map(({ id }) => id);
   const corrections = [
     ...unlisted.slice(0, freeEntries).map(additionText),
-    ...configured.filter((node) => !isAmong(members, node)).map(({ id }) => `remove ${id}`),
+    ...nonMembers.map((id) => `remove ${id}`),
     ...configured.flatMap((node) => addressMismatches(node, reportedAddresses)),
   ];
   if (corrections.length === 0) return null;
+
+  // A listed node that is not a member may be a new one, rather than a removed one.
+  const howToAdd =
+    nonMembers.length === 0
+      ? ''
+      : ` To add ${joinWithAnd(nonMembers)} to the cluster instead, use conclave members add.`;
 
   // A differing address may also be intended. The node then moves there at its next start.
   const mismatched = configured
     .filter((node) => addressMismatches(node, reportedAddresses).length > 0)
     .map(({ id }) => id);
   const thoseNodes = mismatched.length === 1 ? 'that node' : 'those nodes';
-  const alternative =
+  const howToMove =
     mismatched.length === 0
       ? ''
       : ` To move ${joinWithAnd(mismatched)} to the addresses in the file instead, restart ${thoseNodes}.`;
@@ -211,7 +218,7 @@ export function disagreementWith(
     ? `Correct it now, because ${self} could start a second, empty chat if it loses its disk while the others are down.`
     : 'Not urgent: the node works without this change.';
 
-  return `${config.file} is out of date: ${corrections.join('; ')}. ${urgency}${alternative}`;
+  return `${config.file} is out of date: ${corrections.join('; ')}. ${urgency}${howToAdd}${howToMove}`;
 }
 
 /** The advice for a node that was removed. */

@@ -44,7 +44,7 @@ describe('disagreementWith', () => {
       memberAddresses(node(4)),
     ];
     expect(warningFor(changed)).toBe(
-      '/x/c.json is out of date: add n4 (127.0.0.1:7004); remove n3; n2.client is 127.0.0.1:9999, not 127.0.0.1:6662. Not urgent: the node works without this change. To move n2 to the addresses in the file instead, restart that node.',
+      '/x/c.json is out of date: add n4 (127.0.0.1:7004); remove n3; n2.client is 127.0.0.1:9999, not 127.0.0.1:6662. Not urgent: the node works without this change. To add n3 to the cluster instead, use conclave members add. To move n2 to the addresses in the file instead, restart that node.',
     );
   });
 
