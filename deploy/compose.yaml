@@ -11,8 +11,10 @@ x-node: &node # The service `secret` builds this image.
     driver: json-file
     options: { max-size: 20m, max-file: '5' }
   environment: ['CONCLAVE_SIGN_UP=${CONCLAVE_SIGN_UP:-}']
+  # A node reserves 1,024 open files, and accepts one client for each of the rest. A container does not
+  # start if this exceeds what the host permits.
   ulimits:
-    nofile: 65536
+    nofile: 20000
   depends_on:
     secret:
       condition: service_completed_successfully

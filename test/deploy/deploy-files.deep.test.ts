@@ -12,6 +12,7 @@ import { validate } from 'dockerfile-utils';
 import { describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
 import { loadConfig } from '../../src/config/load-config.ts';
+import { connectionBounds } from '../../src/node/monitoring/process-and-disk.ts';
 
 const deployPath = (name: string): string => fileURLToPath(new URL(`../../deploy/${name}`, import.meta.url));
 const read = (name: string): string => readFileSync(deployPath(name), 'utf8');
@@ -27,6 +28,7 @@ interface ComposeService {
   readonly volumes: readonly string[];
   readonly ports: readonly string[];
   readonly restart: string;
+  readonly ulimits?: { readonly nofile: number };
 }
 
 const hasSystemd = spawnSync('systemd-analyze', ['--version']).status === 0;
@@ -93,6 +95,20 @@ describe('container files', () => {
       },
     );
     expect([status, stderr]).toEqual([0, '']);
+  });
+
+  it('ask for at most 20,000 open files, which allow as many clients as the guide says', () => {
+    const { services } = parse(read('compose.yaml'), { merge: true }) as Compose;
+    const { nodes, limits } = loadConfig(deployPath('cluster.config.json'));
+    const guide = read('../docs/guides/containers.md');
+
+    for (const { ulimits } of Object.values(services))
+      expect(ulimits?.nofile ?? 0).toBeLessThanOrEqual(20_000);
+
+    for (const { id } of nodes) {
+      const { clients } = connectionBounds(limits.connections, services[id]?.ulimits?.nofile ?? null);
+      expect(guide).toContain(`allows ${clients.toLocaleString('en-US')} clients`);
+    }
   });
 
   it('start each configured node with its own host name and volume', () => {
