@@ -223,6 +223,10 @@ export class ClientMachine {
     if (this.#options.flags === true)
       this.#networkEffects.push({ kind: 'write', attempt, text: 'flags|on\n' });
 
+    const { login, isLoginUncertain } = this.#session.shown;
+    if (this.#options.expectsAccount === true && login !== null && !isLoginUncertain)
+      this.#networkEffects.push({ kind: 'write', attempt, text: `expect|${login}\n` });
+
     this.#sendHello(attempt, this.#session.confirmReplies());
   }
 

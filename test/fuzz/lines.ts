@@ -122,7 +122,15 @@ const DETAILS: Readonly<Record<string, readonly Details[]>> = {
 };
 
 /** The requests about the connection itself have no declaration. */
-const UNDECLARED = ['help', 'queue|on', 'flags|on', 'beats|off', 'reach|n2', 'credit|1000|all'];
+const UNDECLARED = [
+  'help',
+  'queue|on',
+  'flags|on',
+  'expect|ann123',
+  'beats|off',
+  'reach|n2',
+  'credit|1000|all',
+];
 
 const QUERY_WORDS = new Set(QUERIES.map(({ protocol }) => commandWordOf(protocol.syntax)));
 

@@ -46,6 +46,8 @@ export type Request =
   | { readonly kind: 'credit'; readonly lines: number; readonly all: boolean }
   /** Requests that history lines include their flags field. */
   | { readonly kind: 'flags' }
+  /** Names the account as which the client of the next `hello` should be logged in. */
+  | { readonly kind: 'expect'; readonly id: string }
   /** Starts or ends the beats, by which a client notices that its node has gone silent. */
   | { readonly kind: 'beats'; readonly isOn: boolean }
   /** Checks whether another node responds to this one. */
@@ -242,6 +244,8 @@ const parseConnectionCommand = (word: string, rest: string | null): Request => {
       return rest?.trim() === 'on' ? { kind: 'queue' } : invalid('queue is written queue|on');
     case 'flags':
       return rest?.trim() === 'on' ? { kind: 'flags' } : noCommand(word);
+    case 'expect':
+      return rest === null ? noCommand(word) : { kind: 'expect', id: rest.trim() };
     case 'beats': {
       const value = rest?.trim();
       return value === 'on' || value === 'off' ? { kind: 'beats', isOn: value === 'on' } : noCommand(word);

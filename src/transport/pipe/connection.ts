@@ -138,6 +138,8 @@ export class Connection {
   wantsAllLines = false;
   /** Whether lines are sent with flags in their kind field. Older clients would skip such lines. */
   wantsFlags = false;
+  /** The account ID that `expect` has named, in lower case. */
+  expectedId: string | null = null;
   /**
    * Room lines after this message ID are pushed to a plain connection. Null until its first command about
    * rooms.

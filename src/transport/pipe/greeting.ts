@@ -1,7 +1,23 @@
+import { oneLine, type Reply } from '../../chat/protocol/replies.ts';
 import type { Request } from '../../chat/protocol/requests.ts';
-import type { PendingRequest, Steps } from './connection.ts';
+import { idOfName } from '../../chat/text/account-ids.ts';
+import type { Connection, PendingRequest, Steps } from './connection.ts';
 import type { PipeService } from './pipe-service.ts';
 import { clientKeyOf } from './secret-hashes.ts';
+
+/** No account ID is this long. */
+const MAX_ID_LENGTH = 100;
+
+/**
+ * Handles `expect`. Somebody with a copy of a client ID can log it in to their own account, and would then
+ * read what the real client sends. That takes the client from its connection, so one check at the next
+ * handshake is enough.
+ */
+export function expectAccount(connection: Connection, id: string): Reply {
+  // Copy the ID, because a slice of the text would keep the whole input chunk in memory.
+  connection.expectedId = Buffer.from(id.slice(0, MAX_ID_LENGTH).toLowerCase()).toString();
+  return oneLine('ok', '[hello checks the account]');
+}
 
 /**
  * Handles `hello`, with which a client identifies itself, confirms replies, or checks its node. One that
@@ -27,5 +43,11 @@ export function* greet(
 
   // A `hello` has no command number.
   const kind = as === 'device' ? 'hello-device' : 'hello';
-  return yield* runner.submitAndWait(pending, { kind, client, floor }, null);
+  const result = yield* runner.submitAndWait(pending, { kind, client, floor }, null);
+  if (result.kind !== 'hello' || connection.expectedId === null || connection.role.kind === 'client')
+    return result;
+
+  const account = context.views.connection(context.node, connection.number)?.account ?? null;
+  const isExpected = account === null || idOfName(account.name).toLowerCase() === connection.expectedId;
+  return isExpected ? result : { kind: 'expired' };
 }

@@ -37,7 +37,7 @@ import {
 } from './secret-hashes.ts';
 import { administer } from './administer.ts';
 import { DeviceLogins } from './device-logins.ts';
-import { greet } from './greeting.ts';
+import { expectAccount, greet } from './greeting.ts';
 import { subscribe } from './push-subscription.ts';
 import { wait, type Connection, type PendingRequest, type Role, type Steps } from './connection.ts';
 import { withFileUrl, sendFile } from './files.ts';
@@ -313,6 +313,9 @@ export class RequestRunner {
         this.#service.answers.answerQuery(connection, pending, request.query);
         return;
 
+      case 'expect':
+        pending.answer(expectAccount(connection, request.id));
+        return;
       case 'hello':
         this.#runHandler(pending, greet(this.#service, pending, request));
         return;

@@ -43,6 +43,7 @@ const NON_COMMAND_TRAITS: Readonly<Record<Exclude<Request['kind'], ParsedCommand
   queue: PIPELINED,
   credit: PIPELINED,
   flags: PIPELINED,
+  expect: PIPELINED,
   beats: PIPELINED,
   reach: ALONE,
   invalid: PIPELINED,

@@ -79,6 +79,7 @@ export const MESSAGE_AND_PROFILE_STEPS: Readonly<Record<string, Step>> = {
   ]),
   'lines with flags': anonymously(1, (_, { name }) => [
     'flags|on',
+    `expect|${name}123`,
     `0|${name}123`,
     'history|#big|before|99999999|100',
     'activity',
