@@ -43,6 +43,7 @@ export const FAILURES = {
   blocked: 'the sender is blocked',
   'time-zone': 'its time zone is unknown',
   reset: 'an operator has reset your account',
+  'sso-expired': 'your single sign-on had expired',
 } as const;
 export type FailureReason = keyof typeof FAILURES;
 export const FAILURE_REASONS = Object.keys(FAILURES) as readonly FailureReason[];

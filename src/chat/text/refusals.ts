@@ -297,7 +297,7 @@ export const REFUSALS = {
   'built-in-account': ['denied', '{subject} is built in: it only sends reminders'],
   'user-group-name': [
     'invalid',
-    'a user group cannot be named {subject}: avoid all, here, channel, everyone, and a final . or -',
+    'a user group cannot be named {subject}: avoid all, here, channel, everyone, RemindServ, and a final . or -',
   ],
   'too-many-user-groups': ['full', 'there are already {limit} user groups, the limit of this server'],
   'user-group-full': ['full', 'the user group @{subject} already has {limit} members, the limit'],

@@ -26,6 +26,9 @@ export function hidePrivateRooms(
   const conversations = views.conversations();
   if (result.kind !== 'refused' || conversations === null) return result;
 
+  // This refusal has the name that the room had when the user scheduled the post.
+  if (request.kind === 'later-change') return result;
+
   // A client that repeats a command gets its stored refusal even after a logout, when it has no account.
   // - Under older rules it counts as `NO_ACCOUNT`, an outsider of every room.
   // - Newer rules have already hidden what the user could not see. `account` then stays undefined, which

@@ -15,7 +15,7 @@ import { builtInText, type BuiltInMessage } from '../../text/later.ts';
 import { NOT_A_REPLY, sendDirect, sendToRoom } from '../messages/send.ts';
 
 /** Sign-up refuses names that end like those of IRC's services, so this one is nearly always free. */
-const BUILT_IN_NAME = 'RemindServ';
+export const BUILT_IN_NAME = 'RemindServ';
 
 /** The changes that create the built-in account unless it exists, or the refusal if there is no space. */
 export function ensureBuiltInAccount(state: ChatState): readonly Change[] | Decision<never> {

@@ -20,6 +20,7 @@ import {
   type LaterItem,
   type PostTarget,
 } from '../../state/later.ts';
+import { isSsoExpired } from '../../state/login-and-mail.ts';
 import type { Account } from '../../state/records.ts';
 import type { Refusal } from '../../state/result.ts';
 import { refusesWhenFull } from '../../state/when-full.ts';
@@ -86,6 +87,9 @@ function post(firing: Firing, target: PostTarget): Decision<never> {
 
   const sent = attempt(firing, sendAsAuthor(state, owner, target, item.text));
   if (typeof sent === 'string') return fail(firing, to, sent);
+
+  // Expiry is how the chat learns that a user has left the provider.
+  if (isSsoExpired(state, state.people.personOf(owner.index))) return fail(firing, to, 'sso-expired');
   if (nowMs - dueMs > MAX_DELAY_MS) return fail(firing, to, 'missed');
 
   if (repeat === '') return withChange(sent, { kind: 'dropLaterItem', item });

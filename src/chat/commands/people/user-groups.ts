@@ -17,6 +17,7 @@ import { VERSION_WITH } from '../../version-table.ts';
 import { defineQuery, listAnswer } from '../../views/query.ts';
 import type { UserGroupSummary } from '../../views/user-groups.ts';
 import { refuseAsAdministrator } from '../administration/administer.ts';
+import { BUILT_IN_NAME } from '../later/delivery.ts';
 
 const MAX_USER_GROUPS = 100;
 const MAX_MEMBERS = 50;
@@ -94,7 +95,8 @@ function refuseJoining(state: ChatState, user: Readonly<Account>, name: string):
 function refuseNewUserGroup(state: ChatState, name: string): Decision<never> | null {
   // A user group `ann.` would be mentioned by each sentence that ends with `@ann`.
   const key = nameKey(name);
-  const isReserved = key === 'all' || ALL_ALIASES.has(key) || /[.-]$/.test(key);
+  const isReserved =
+    key === 'all' || key === nameKey(BUILT_IN_NAME) || ALL_ALIASES.has(key) || /[.-]$/.test(key);
   if (isReserved || nameFault(name) !== null) return refuse('user-group-name', name);
   if (findAccount(state, name) !== undefined) return refuse('name-of-another', name);
 

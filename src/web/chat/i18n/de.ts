@@ -924,6 +924,7 @@ export const texts: Language['texts'] = {
   'failure:archived': 'Dieser Raum war archiviert.',
   'failure:read-only': 'Du durftest in diesem Raum nicht schreiben.',
   'failure:no-recipient': 'Dieses Konto wurde gelöscht.',
+  'failure:sso-expired': 'Dein Single Sign-on war abgelaufen.',
   'failure:blocked': 'Der Absender war blockiert.',
   'failure:time-zone': 'Der Server kennt diese Zeitzone nicht.',
   // User groups

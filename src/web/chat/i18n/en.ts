@@ -899,6 +899,7 @@ export const texts = {
   'failure:archived': 'That room was archived.',
   'failure:read-only': 'You weren’t allowed to post in that room.',
   'failure:no-recipient': 'That account was deleted.',
+  'failure:sso-expired': 'Your single sign-on had expired.',
   'failure:blocked': 'The sender was blocked.',
   'failure:time-zone': 'The server doesn’t know this time zone.',
   // User groups

@@ -924,6 +924,7 @@ export const texts: Language['texts'] = {
   'failure:archived': 'Esa sala estaba archivada.',
   'failure:read-only': 'No podías escribir en esa sala.',
   'failure:no-recipient': 'Esa cuenta se eliminó.',
+  'failure:sso-expired': 'Tu inicio de sesión único había caducado.',
   'failure:blocked': 'El remitente estaba bloqueado.',
   'failure:time-zone': 'El servidor no conoce esta zona horaria.',
   // User groups

@@ -924,6 +924,7 @@ export const texts: Language['texts'] = {
   'failure:archived': 'Ce salon était archivé.',
   'failure:read-only': 'Vous ne pouviez pas écrire dans ce salon.',
   'failure:no-recipient': 'Ce compte a été supprimé.',
+  'failure:sso-expired': 'Votre authentification unique avait expiré.',
   'failure:blocked': 'L’expéditeur était bloqué.',
   'failure:time-zone': 'Le serveur ne connaît pas ce fuseau horaire.',
   // User groups

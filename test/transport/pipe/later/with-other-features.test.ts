@@ -1,0 +1,32 @@
+import { expect, it } from 'vitest';
+import { DAY_MS, HOUR_MS } from '../../../../src/base/units.ts';
+import { DAILY, LaterChat, NINE, TEN } from './later-chat.ts';
+
+it("a repeating post stops when its author's single sign-on expires, and can be resumed", () => {
+  const chat = new LaterChat();
+  chat.caller().must('vouch|lee|code', 'join|#ops', `schedule|#ops|${DAILY}|hello`);
+  chat.waitWithUpkeep(HOUR_MS);
+  for (let day = 1; day < 33; day += 1) chat.waitWithUpkeep(DAY_MS);
+  expect(chat.textsBy('lee')).toHaveLength(30);
+  expect(chat.textsBy('RemindServ')).toEqual([expect.stringContaining('single sign-on had expired')]);
+
+  const lee = chat.caller().must('vouch|lee|another');
+  expect(chat.items(lee)).toMatchObject([{ status: 'failed', failure: { reason: 'sso-expired' } }]);
+  lee.must(`later-change|1|${DAILY}|hello`);
+  chat.waitWithUpkeep(DAY_MS);
+  expect(chat.textsBy('lee')).toHaveLength(31);
+});
+
+it('a user group cannot take the name of the built-in account before that exists', () => {
+  expect(new LaterChat().ann.ask('user-group|remindSERV|ann|yes')).toBe('user-group-name');
+});
+
+it('changing a post for a private room that its author has left names the room by its old name', () => {
+  const { ann, bob } = new LaterChat();
+  bob.must('create|#hr|invited', 'invite|#hr|ann');
+  ann.must('join|#hr', `schedule|#hr|${NINE}|hello`, 'leave|#hr');
+  bob.must('room|#hr|name|#layoffs');
+
+  expect(ann.ask(`later-change|1|${TEN}|hello`)).toBe('not-a-member');
+  expect(ann.reply).toContain('#hr');
+});
