@@ -5,6 +5,7 @@
 
 import { HERE, replaceMentions } from './mentions.ts';
 
+/** The released rule of `user-group` refuses exactly these names, so a new alias needs a new version. */
 export const ALL_ALIASES: ReadonlySet<string> = new Set(['here', 'channel', 'everyone']);
 
 /**

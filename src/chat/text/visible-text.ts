@@ -204,7 +204,10 @@ const NAME = /^[A-Za-z0-9_.-]{1,32}$/;
 /** Names, in lower case, whose messages (`receiver: hello`) would look like a reply of the server. */
 const RESERVED_NAMES: ReadonlySet<string> = new Set(['receiver']);
 
-/** Returns why a name is invalid, as a text for the user, or null. */
+/**
+ * Returns why a name is invalid, as a text for the user, or null. The released rule of `user-group` calls it,
+ * so the set of valid names changes only with a new version.
+ */
 export const nameFault = (
   name: string,
   refusal: 'bad-name' | 'bad-room-name' = 'bad-name',
