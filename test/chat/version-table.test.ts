@@ -23,6 +23,7 @@ const RELEASED = [
   { version: 8, format: 10 },
   { version: 9, format: 11 },
   { version: 10, format: 12 },
+  { version: 11, format: 13 },
 ];
 
 function chatUnder(version: number): Chat {

@@ -414,6 +414,66 @@ const VERSION_10_COMMANDS: readonly (readonly [CommandBody, string])[] = [
   [{ kind: 'sign-out', whom: 'clients', clients: [clientKey(KEY)] }, `69 010101${KEY}`],
 ];
 
+const factor = { use: 'otp', code: '12', seed: 'AB', wallTimeMs: 5000 } as const;
+/** The fields after `use`. */
+const FACTOR_BYTES = '0231320241428827';
+const owner = { id: 'a', proof: { kind: 'none' } } as const;
+const timing = { nowMs: 5000, dueMs: AT_MS, repeat: 'mon' };
+const TIMING_BYTES = '882780bcb29fc133036d6f6e';
+const VOUCH = { kind: 'vouch', company: KEY, mail: '', name: 'ann', displayName: '' } as const;
+
+/** Added in version 11 of the rules. */
+const VERSION_11_COMMANDS: readonly (readonly [CommandBody, string])[] = [
+  [{ kind: 'expire-logins' }, '6a'],
+  [{ kind: 'section', conversation: '#den', name: 'ops' }, '6b 042364656e036f7073'],
+  [{ kind: 'save', message: messageId(300) }, '6c ac02'],
+  [{ kind: 'remind', timing, message: messageId(300), text: 'hi' }, `6d ${TIMING_BYTES}ac02026869`],
+  [{ kind: 'remind', timing, message: messageId(0), text: 'hi' }, `6d ${TIMING_BYTES}00026869`],
+  [{ kind: 'schedule', to: '#den', timing, text: 'hi' }, `6e 042364656e${TIMING_BYTES}026869`],
+  [{ kind: 'later-change', number: 300, timing, text: 'hi' }, `6f ac02${TIMING_BYTES}026869`],
+  [{ kind: 'later-drop', number: 300 }, '70 ac02'],
+  [{ kind: 'fire', account: accountIndex(42), number: 3, timing, nextMs: 300 }, `71 2a03${TIMING_BYTES}ac02`],
+  [{ kind: 'user-group', userGroup: 'ops', name: 'ann', isMember: true }, '72 036f707303616e6e01'],
+
+  // The prefix `seen`. A 0 is stored too.
+  [{ kind: 'send', to: 'bob', text: 'hi', wallTimeMs: 5000, seenUpTo: 0 }, '04 03626f6288270268690200'],
+  [{ kind: 'reply', message: messageId(42), text: 'hi', seenUpTo: 300 }, '28 2a02686902ac02'],
+  [{ kind: 'comment', message: messageId(42), text: 'hi', seenUpTo: 300 }, '56 2a02686902ac02'],
+  [
+    {
+      kind: 'files',
+      target: { kind: 'reply', message: messageId(42) },
+      parts: [{ text: '', file: CAT }],
+      ticket,
+      seenUpTo: 300,
+    },
+    `57 012a0100${CAT_BYTES}02${TICKET_BYTES}03ac02`,
+  ],
+
+  // The prefixes of a second factor, and `link`.
+  [{ kind: 'login', ...owner, factor }, `02 0161000200${FACTOR_BYTES}`],
+  [{ kind: 'login', ...owner, factor: { ...factor, use: 'enrol' } }, `02 0161000201${FACTOR_BYTES}`],
+  [{ kind: 'login', ...owner, factor: { ...factor, use: 'unenrol' } }, `02 0161000202${FACTOR_BYTES}`],
+  [{ kind: 'create', name: 'a', passwordHash: 'x', factor }, `01 01610101780200${FACTOR_BYTES}`],
+  [
+    { kind: 'register', invitation: KEY, name: 'a', passwordHash: 'x', factor },
+    `1c 01${KEY}01610101780200${FACTOR_BYTES}`,
+  ],
+  [{ kind: 'choose-password', ...owner, passwordHash: 'x', factor }, `1b 01610001780200${FACTOR_BYTES}`],
+  [
+    { kind: 'renew-password', account: accountIndex(42), credentialVersion: 3, passwordHash: 'x', factor },
+    `53 2a0301780200${FACTOR_BYTES}`,
+  ],
+  [{ ...VOUCH, factor }, `4d 01${KEY}0003616e6e000400${FACTOR_BYTES}`],
+  [{ ...VOUCH, owner }, `4d 01${KEY}0003616e6e0003016100`],
+
+  [
+    operate({ kind: 'reset', name: 'ann', passwordHash: 'x', forMs: 5000, removesFactor: true }),
+    '1d 04726f6f740103616e6e017888270301',
+  ],
+  [operate({ kind: 'require-sso', required: 'all' }), '1d 04726f6f741902'],
+];
+
 export const ALL_COMMANDS = [
   ...FIRST_COMMANDS,
   ...VERSION_4_COMMANDS,
@@ -423,4 +483,5 @@ export const ALL_COMMANDS = [
   ...VERSION_8_COMMANDS,
   ...VERSION_9_COMMANDS,
   ...VERSION_10_COMMANDS,
+  ...VERSION_11_COMMANDS,
 ];

@@ -26,6 +26,11 @@ export interface Golden {
   readonly digest: string;
 }
 
+/** A connection that has sent `hello`, and so must number its commands. */
+interface NumberingClient extends TestConnection {
+  nextRequest: number;
+}
+
 function formatResult(result: ChatResult): string {
   if (result.kind === 'refused') return `refused:${result.why}`;
   if (result.kind === 'ordered') return `ordered:${result.count}`;
@@ -40,9 +45,17 @@ export function recorderOf(chat: Chat, beforeStep: (machine: ChatMachine) => Cha
   const steps: string[] = [];
 
   /** Applies a command, and records its name, its result, and the state hash after it. */
-  const step = (connection: TestConnection, body: CommandBody, name: string = body.kind): void => {
+  const step = (
+    connection: TestConnection | NumberingClient,
+    body: CommandBody,
+    name: string = body.kind,
+  ): void => {
     chat.machine = beforeStep(chat.machine);
-    steps.push(`${name} ${formatResult(chat.do(connection, body))} ${chat.machine.stateHash()}`);
+    const result =
+      'nextRequest' in connection
+        ? chat.doNumbered(connection, connection.nextRequest++, body, name)
+        : chat.do(connection, body);
+    steps.push(`${name} ${formatResult(result)} ${chat.machine.stateHash()}`);
   };
   const operate = (command: OperatorCommand): void =>
     step(NODE, { kind: 'operate', operator: 'root', command }, command.kind);
