@@ -3,10 +3,12 @@
  * it is part of released rules, and must not change with it.
  */
 
+import type { CommandBody } from '../../../src/chat/commands/index.ts';
 import { messageId } from '../../../src/chat/ids.ts';
 import { findRoom } from '../../../src/chat/rules/rooms.ts';
 import { activityMarksOf, findFollow } from '../../../src/chat/state/activity-marks-and-pictures.ts';
-import { memberOf } from '../../../src/chat/state/conversation.ts';
+import { memberOf, preferencesOf } from '../../../src/chat/state/conversation.ts';
+import { laterKey } from '../../../src/chat/state/later.ts';
 import { mayHaveLeft } from '../../../src/chat/state/left-rooms.ts';
 import { isPinned } from '../../../src/chat/state/message-metadata.ts';
 import { appKey, findAccount } from '../../../src/chat/state/people.ts';
@@ -109,6 +111,24 @@ const userGroupMembers = (
   },
 });
 
+const timing = { nowMs: DAY_MS, dueMs: DAY_MS, repeat: '' };
+
+/** The item that this command adds to ann's Later. A post can also end by being sent. */
+function laterItem(chat: LargeChat, dice: Dice, body: CommandBody): Item {
+  let number = 0;
+  return {
+    add() {
+      const result = chat.ann(body);
+      if (result.kind === 'done') number = Number(result.subject);
+    },
+    remove: () =>
+      body.kind === 'schedule' && dice.oneIn(2)
+        ? chat.node({ kind: 'fire', account: ANN, number, timing, nextMs: 0 })
+        : chat.ann({ kind: 'later-drop', number }),
+    isStored: () => chat.state.later.has(laterKey({ account: ANN, number })),
+  };
+}
+
 export const COLLECTIONS: Readonly<Record<string, Collection>> = {
   'pins of a conversation': {
     max: 20,
@@ -165,6 +185,59 @@ export const COLLECTIONS: Readonly<Record<string, Collection>> = {
   'user groups': userGroupMembers(100, (item) => [item, `of-${item}`]),
   'members of a user group': userGroupMembers(50, (item) => [item, 'oncall']),
   'user groups of an account': userGroupMembers(20, (item) => ['ann', item]),
+
+  'items of Later': {
+    max: 200,
+    whenFull: 'refuses',
+    open(chat, dice) {
+      // Posts count too, but must stay within their own bound.
+      let posts = 0;
+      return (text) => {
+        if (dice.oneIn(20) && ++posts <= 20)
+          return laterItem(chat, dice, { kind: 'schedule', to: HALL, timing, text });
+
+        const message = chat.write();
+        return laterItem(
+          chat,
+          dice,
+          dice.oneIn(2) ? { kind: 'save', message } : { kind: 'remind', timing, message, text },
+        );
+      };
+    },
+  },
+
+  'scheduled posts': {
+    max: 20,
+    whenFull: 'refuses',
+    open(chat, dice) {
+      // Other items do not count.
+      chat.ann({ kind: 'save', message: chat.write() });
+      return (text) => laterItem(chat, dice, { kind: 'schedule', to: dice.pick(HALL, 'bob'), timing, text });
+    },
+  },
+
+  'conversations in sections': {
+    max: 500,
+    whenFull: 'refuses',
+    allowsRepeats: true,
+    open: (chat, dice) => (item) => {
+      const room = chat.createRoom(`#${item}`);
+      let name = item;
+      return {
+        add() {
+          name = dice.pick('Sales', item);
+          chat.do('bob', { kind: 'join', room });
+          chat.do('bob', { kind: 'section', conversation: room, name });
+        },
+        remove: () =>
+          chat.do(
+            'bob',
+            dice.oneIn(2) ? { kind: 'leave', room } : { kind: 'section', conversation: room, name: '' },
+          ),
+        isStored: () => preferencesOf(chat.state, roomOf(chat, room), BOB).section === name,
+      };
+    },
+  },
 
   'muted threads': {
     max: 200,
