@@ -21,7 +21,7 @@ async function conclave(line: string): Promise<string> {
 const ask = async (line: string): Promise<string> => (await cluster.connect('n1')).ask(line);
 
 beforeAll(async () => {
-  cluster = await RealCluster.launch({ nodes: 1, nextRules: true });
+  cluster = await RealCluster.launch({ nodes: 1 });
   await ask(`enrol|${SEED}|${codeAt(Date.now())}|1|ann|${PASSWORD}`);
   await ask(`1|ben|${PASSWORD}`);
   await conclave('settings secondFactor=all loginDays=30');

@@ -29,7 +29,7 @@ let cluster: RealCluster;
 const pathOf = (name: string): string => join(cluster.folder, name);
 
 beforeAll(async () => {
-  cluster = await RealCluster.prepare({ nextRules: true, irc: true });
+  cluster = await RealCluster.prepare({ irc: true });
   const file = pathOf('cluster.config.json');
   const config = JSON.parse(readFileSync(file, 'utf8')) as object;
   writeFileSync(file, JSON.stringify({ ...config, log: { level: 'trace' } }));

@@ -20,7 +20,7 @@ const LEAD_MS = 3_000;
 let cluster: RealCluster;
 
 beforeAll(async () => {
-  cluster = await RealCluster.launch({ nextRules: true, irc: true, tuned: true });
+  cluster = await RealCluster.launch({ irc: true, tuned: true });
 });
 afterAll(() => cluster?.remove());
 

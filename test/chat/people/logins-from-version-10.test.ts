@@ -2,14 +2,14 @@
 
 import { beforeEach, expect, it } from 'vitest';
 import { DAY_MS } from '../../../src/base/units.ts';
-import { NEXT, NEXT_RULES } from '../../support/next-rules.ts';
-import { create, type Chat, type TestConnection } from '../harness.ts';
-import { NODE, inspectedChat } from '../inspected-chat.ts';
+import { NEWEST } from '../../../src/chat/version-table.ts';
+import { Chat, create, type TestConnection } from '../harness.ts';
+import { NODE } from '../inspected-chat.ts';
 import { copyOf } from '../snapshot/snapshot-helpers.ts';
 
 let chat: Chat;
 beforeEach(() => {
-  ({ chat } = inspectedChat({ accounts: 300 }, 10));
+  chat = new Chat({ accounts: 300 }, { version: 10 });
 });
 
 function signUp(name: string, body = create(name, 'hash')): TestConnection {
@@ -19,7 +19,7 @@ function signUp(name: string, body = create(name, 'hash')): TestConnection {
 }
 
 function upgradeAndSet(name: string, value: string): void {
-  chat.machine.behaviourChanged(NEXT);
+  chat.machine.behaviourChanged(NEWEST);
   chat.do(NODE, {
     kind: 'operate',
     operator: 'root',
@@ -50,7 +50,7 @@ it('loginDays ends such logins in batches, which a restored replica chooses alik
   expect(chat.doNumbered(logins[0]!, 2, { kind: 'app', name: 'bot', key: 'k' })).toMatchObject({
     why: 'sign-in-again',
   });
-  const replica = chat.withMachine(copyOf(chat.machine, NEXT_RULES));
+  const replica = chat.withMachine(copyOf(chat.machine));
 
   const left = [DAY_MS - 100, 100, 0].map((ms) => {
     for (const it of [chat, replica]) {

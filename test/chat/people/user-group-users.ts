@@ -1,11 +1,11 @@
 import { withoutYielding } from '../../../src/base/work.ts';
-import { NEXT } from '../../support/next-rules.ts';
+import { NEWEST } from '../../../src/chat/version-table.ts';
 import { CODE, RefusingUsers } from '../conversations/refusing-users.ts';
 import { blocking } from '../views/blocking-views.ts';
 
 /** Ann, bob and the webhook `disk` are in #hall, and eve is not. Bob is the only member of `@oncall`. */
 export class UserGroupUsers extends RefusingUsers {
-  static override readonly version = NEXT;
+  static override readonly version = NEWEST;
 
   constructor() {
     super();

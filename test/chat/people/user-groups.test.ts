@@ -5,7 +5,7 @@ import { mentions } from '../../../src/chat/text/mentions.ts';
 import { shownAuditEntry } from '../../../src/chat/views/audit-entries.ts';
 import { planFor } from '../../../src/import-export/plan.ts';
 import { exportPage } from '../../../src/transport/http/admin/person-export.ts';
-import { chatWithNextRules, create, send } from '../harness.ts';
+import { Chat, create, send } from '../harness.ts';
 import { NODE } from '../inspected-chat.ts';
 import { UserGroupUsers } from './user-group-users.ts';
 
@@ -94,7 +94,7 @@ describe('members of a user group', () => {
   });
 
   it('can leave in a full chat, but not join', () => {
-    const chat = chatWithNextRules({ stateBytes: 100_000 });
+    const chat = new Chat({ stateBytes: 100_000 });
     const ann = chat.createUser('ann');
     const change = (userGroup: string, isMember: boolean) =>
       chat.do(ann, { kind: 'user-group', userGroup, name: 'ann', isMember });

@@ -9,7 +9,6 @@ import { parseNodeList } from '../../../src/client/nodes.ts';
 import { pipedChat } from '../../../src/client/terminal/terminal-chat.ts';
 import { temporaryFolder } from '../../raft/storage/temporary-folder.ts';
 import { SEED, STEP_MS, codeAt } from '../../support/authenticator.ts';
-import { NEXT } from '../../support/next-rules.ts';
 import { serveChat, type ServedChat } from '../../support/served-chat.ts';
 import { until } from '../../support/until.ts';
 import { fakeTerminal } from './fake-terminal.ts';
@@ -18,7 +17,7 @@ const PROMPT = 'Code from your authenticator app';
 let chat: ServedChat;
 
 beforeAll(async () => {
-  chat = await serveChat(NEXT);
+  chat = await serveChat();
 });
 afterAll(() => chat.stop());
 

@@ -4,14 +4,13 @@ import { beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { DAY_MS } from '../../../src/base/units.ts';
 import { AccessViews } from '../../../src/chat/views/access-views.ts';
 import { SEED, codeAt } from '../../support/authenticator.ts';
-import { NEXT_RULES } from '../../support/next-rules.ts';
 import { APP_PASSWORD, AdministeredChat } from '../pipe/administered-chat.ts';
 import { SimulatedIrcClient } from './simulated-irc-client.ts';
 
 let chat: AdministeredChat;
 
 beforeEach(() => {
-  chat = new AdministeredChat(['ann', 'ben'], NEXT_RULES);
+  chat = new AdministeredChat(['ann', 'ben']);
 });
 
 const greeting = (nick: string): readonly string[] => [`NICK ${nick}`, `USER ${nick} 0 * :${nick}`];

@@ -1,15 +1,15 @@
 import { describe, expect, it } from 'vitest';
 import { VERSION_WITH } from '../../../src/chat/version-table.ts';
+import { NEWEST } from '../../../src/chat/version-table.ts';
 import { readNotice } from '../../../src/client/notices.ts';
 import { readUserGroup } from '../../../src/client/user-groups.ts';
-import { NEXT } from '../../support/next-rules.ts';
 import { Team } from './team.ts';
 
 const NOTICE = '!user-groups|';
 
 describe('user groups in the protocol', () => {
   it('are listed with `since` only for the caller', () => {
-    const team = new Team(NEXT);
+    const team = new Team(NEWEST);
     team.ben.send('user-group|oncall|ben|yes', 'user-group|Devs|ben|yes');
     team.ann.send('user-group|oncall|ann|yes');
 
@@ -25,7 +25,7 @@ describe('user groups in the protocol', () => {
   });
 
   it('are announced at each change, and at login only if there are any', () => {
-    const team = new Team(NEXT);
+    const team = new Team(NEWEST);
     const { device, atLogin } = team.device('cleo');
     expect(atLogin).not.toContain(NOTICE);
 
@@ -39,7 +39,7 @@ describe('user groups in the protocol', () => {
   });
 
   it("add a mention to a member's live Activity, and reload the counts on leaving", () => {
-    const team = new Team(NEXT);
+    const team = new Team(NEWEST);
     team.ben.send('user-group|oncall|ben|yes');
     const { device } = team.device('ben');
     device.send('#2|activity|watch');

@@ -1,8 +1,8 @@
 import type { OperatorCommand } from '../../../../src/chat/operator/index.ts';
 import { refusalIn } from '../../../../src/chat/text/refusals.ts';
+import { RULES } from '../../../../src/chat/versions.ts';
 import { clientKeyOf } from '../../../../src/transport/pipe/secret-hashes.ts';
 import { SEED, STEP_MS, codeAt } from '../../../support/authenticator.ts';
-import { NEXT, NEXT_RULES } from '../../../support/next-rules.ts';
 import { AdministeredChat } from '../administered-chat.ts';
 import type { SimulatedConnection } from '../pipe-harness.ts';
 
@@ -56,7 +56,7 @@ export class GuardedChat {
   #passedMs = 0;
   #clients = 0;
 
-  constructor(version = NEXT) {
+  constructor(version = RULES.length) {
     const clock = {
       nowMs: () => this.#passedMs,
       wallTimeMs: () => START_MS + this.#passedMs + this.clockErrorMs,
@@ -70,7 +70,7 @@ export class GuardedChat {
     const services = { clock, sso: { verifyLoginTicket } };
     this.#chat = new AdministeredChat(
       ['ann'],
-      NEXT_RULES.slice(0, version),
+      RULES.slice(0, version),
       ({ kind }) => this.events.push(kind),
       services,
     );

@@ -9,7 +9,6 @@ import { ANN } from '../access/guarded-chat.ts';
 import { DAILY, LaterChat, NINE, TEN, rowsOf } from './later-chat.ts';
 import { ChatMachine } from '../../../../src/chat/chat-machine.ts';
 import { drainSnapshot } from '../../../chat/snapshot/snapshot-helpers.ts';
-import { NEXT_RULES } from '../../../support/next-rules.ts';
 
 function chatWithReminder(): LaterChat {
   const chat = new LaterChat();
@@ -197,7 +196,7 @@ describe('the built-in account', () => {
     chat.ann.must(`6|${chat.machine.nextMessageId - 1}`);
     chat.operate({ kind: 'delete', name: 'ann' });
 
-    const replica = new ChatMachine({ rules: NEXT_RULES });
+    const replica = new ChatMachine();
     const restore = replica.beginRestore();
     for (const piece of drainSnapshot(chat.machine.takeSnapshot())) restore.add(piece);
     restore.finish();
