@@ -40,7 +40,7 @@ const selfDeleted = (attempt: Attempt): string => victim(1, attempt);
 const deletedByOperator = (attempt: Attempt): string =>
   victim([4, 3, 2][Math.floor(attempt.number / 3)]!, attempt);
 
-/** These run last, because other steps need the victims. */
+/** These run late, because other steps need the victims. */
 export const DELETION_STEPS: Readonly<Record<string, Step>> = Object.fromEntries([
   accountCommand('clear', 2, { mail: 'sent' }),
   ['clearing a full mailbox', accountCommand('clear', 2, { mail: 'kept' })[1]],
@@ -61,7 +61,7 @@ export const DELETION_STEPS: Readonly<Record<string, Step>> = Object.fromEntries
   ],
 ]);
 
-/** This runs last, because it deletes all prepared messages. */
+/** This runs after them, because it deletes all prepared messages. */
 export const DELETION_BY_DATE_STEPS: Readonly<Record<string, Step>> = {
   'POST /messages/delete': {
     async run({ http, device }) {

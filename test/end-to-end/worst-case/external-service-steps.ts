@@ -59,10 +59,10 @@ export const mailTo = ({ servers }: Attempt, address: string): Promise<string> =
   );
 
 /**
- * Logs in through the provider with this email address and very large claims. Resolves with the node's reply
- * to the login ticket.
+ * Logs in at the provider with this email address and very large claims. Resolves with the two fields of
+ * `vouch`.
  */
-async function singleSignOn(attempt: Attempt, email: string): Promise<readonly string[]> {
+export async function loginTicket(attempt: Attempt, email: string): Promise<string> {
   const { provider } = attempt.servers;
   // Paced steps speed up the node's clock, so the cluster's time can be minutes ahead of the provider's.
   provider.tokenLifetimeS = 24 * 3_600;
@@ -82,7 +82,12 @@ async function singleSignOn(attempt: Attempt, email: string): Promise<readonly s
     `${attempt.site}/login/done`,
   );
   const { location = '' } = (await browser.open(callbackUrl)).headers;
-  return attempt.connect().send([`vouch|${location.replace('/#entry=', '')}|${TAB}`]);
+  return `${location.replace('/#entry=', '')}|${TAB}`;
+}
+
+async function singleSignOn(attempt: Attempt, email: string): Promise<readonly string[]> {
+  const ticket = await loginTicket(attempt, email);
+  return attempt.connect().send([`vouch|${ticket}`]);
 }
 
 /** In the order in which they run. */

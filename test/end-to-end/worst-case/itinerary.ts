@@ -5,9 +5,12 @@ import { COUNT_BY_DATE_STEPS, DELETION_BY_DATE_STEPS, DELETION_STEPS } from './d
 import { EXTERNAL_SERVICE_STEPS } from './external-service-steps.ts';
 import { FULL_CHAT_STEPS } from './full-chat-steps.ts';
 import { IMPORT_EXPORT_STEPS } from './import-export-steps.ts';
+import { DUE_TIMER_STEPS, LATER_STEPS } from './later-steps.ts';
 import { MESSAGE_AND_PROFILE_STEPS } from './message-and-profile-steps.ts';
+import { SIGN_IN_STEPS } from './sign-in-steps.ts';
 import { HTTP_STEPS, IRC_STEPS, PIPE_STEPS, type Step } from './steps.ts';
 import { TOKEN_API_STEPS } from './token-api-steps.ts';
+import { USER_GROUP_STEPS } from './user-group-steps.ts';
 
 type TitledStep = readonly [title: string, step: Step];
 
@@ -30,6 +33,8 @@ export const ITINERARY: readonly TitledStep[] = [
   ['IRC login', IRC_LOGIN],
   ...pipeSteps.slice(3),
   ...Object.entries(MESSAGE_AND_PROFILE_STEPS),
+  ...Object.entries(LATER_STEPS),
+  ...Object.entries(USER_GROUP_STEPS),
   ...Object.entries(IMPORT_EXPORT_STEPS),
   ...Object.entries(TOKEN_API_STEPS),
   ...Object.entries(COUNT_BY_DATE_STEPS),
@@ -42,4 +47,6 @@ export const ITINERARY: readonly TitledStep[] = [
   ...Object.entries(ADMINISTRATION_STEPS),
   ...Object.entries(DELETION_STEPS),
   ...Object.entries(DELETION_BY_DATE_STEPS),
+  ...Object.entries(DUE_TIMER_STEPS),
+  ...Object.entries(SIGN_IN_STEPS),
 ];

@@ -45,6 +45,12 @@ export const MESSAGE_AND_PROFILE_STEPS: Readonly<Record<string, Step>> = {
   ),
   preview: asDevice(FEW, () => ['preview|search|nowhere', 'preview|history|#big|before|99999999|100']),
   comment: asDevice(MANY, (at, { reactedTo }) => `comment|${reactedTo[at]}|${longText(at)}`),
+  'crossed posts': asDevice(MANY, (at, { thread, reactedTo }) =>
+    ['3|#big', `reply|${reactedTo[at]}`, `comment|${reactedTo[at]}`].map(
+      (it) => `seen|${thread + at}|${it}|${longText(at)}`,
+    ),
+  ),
+  'unread counts behind crossed posts': asDevice(1, () => ['chats', 'activity', 'threads']),
   files: files(() => '#big'),
   'files in a thread': files(({ thread }) => `comment=${thread}`),
   'activity-read': asDevice(MANY, (at, { thread, number }) => [

@@ -6,6 +6,7 @@
  */
 
 import { randomBytes } from 'node:crypto';
+import { MAX_IN_SECTIONS } from '../../../src/chat/commands/notifications/section.ts';
 import { until } from '../../support/until.ts';
 import type { IrcFlooder, PipeFlooder } from './flooder.ts';
 import type { ExternalServers } from './external-service-steps.ts';
@@ -133,6 +134,7 @@ export const PIPE_STEPS: Readonly<Record<string, Step>> = {
     (at, { round }) => `register|${randomCode()}|invited${round}x${at}|`,
     /^(ok|denied|not-found)/,
   ),
+  'beats and reach': anonymously(MANY, () => ['beats|on', 'reach|n1', 'beats|off']),
   list: asDevice(FEW, () => ['2', `2|${'(.*e?)'.repeat(20)}x`]),
   chats: asDevice(1, () => 'chats'),
   rooms: asDevice(FEW, () => 'rooms'),
@@ -178,6 +180,7 @@ export const PIPE_STEPS: Readonly<Record<string, Step>> = {
   read: asDevice(3 * MANY, (at) => `read|#room${at}|99999999`),
   star: asDevice(3 * MANY, (at) => `star|#room${at}|yes`),
   notify: asDevice(3 * MANY, (at) => `notify|#room${at}|all`),
+  section: asDevice(MAX_IN_SECTIONS, (at) => `section|${person(at)}|${'é'.repeat(29)}${at}`),
   acknowledge: asDevice(MANY, (at, { reactedTo }) => `6|${reactedTo[at]}`),
   block: asDevice(MANY, (at) => [`block|${person(at)}`, `unblock|${person(at)}`]),
   unblock: asDevice(MANY, (at) => [

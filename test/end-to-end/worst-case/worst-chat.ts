@@ -3,13 +3,22 @@
  * huge room, #big.
  */
 
+import { DAY_MS } from '../../../src/base/units.ts';
 import { ChatMachine } from '../../../src/chat/chat-machine.ts';
 import type { CommandBody } from '../../../src/chat/commands/index.ts';
-import { messageId, type AccountIndex, type MessageId } from '../../../src/chat/ids.ts';
+import { MAX_LATER_ITEMS, MAX_SCHEDULED_POSTS } from '../../../src/chat/commands/later/store-item.ts';
+import {
+  NO_MESSAGE,
+  clientKey,
+  messageId,
+  type AccountIndex,
+  type MessageId,
+} from '../../../src/chat/ids.ts';
 import { MAX_CHECKED_LINES } from '../../../src/chat/rules/abandoned-rooms.ts';
 import type { Rules } from '../../../src/chat/versions.ts';
 import type { Change } from '../../../src/chat/state/changes/change.ts';
 import { DEFAULT_CONVERSATION_LIMITS } from '../../../src/chat/state/conversation.ts';
+import { MAX_NOTE_BYTES } from '../../../src/chat/text/later.ts';
 import { nodeDataDir, type ClusterConfig } from '../../../src/config/cluster-config.ts';
 import { memberAddresses } from '../../../src/node/members.ts';
 import { THIS_RELEASE } from '../../../src/node/release.ts';
@@ -19,7 +28,7 @@ import { Applier } from '../../../src/raft/driver/applier.ts';
 import { encodeVersions } from '../../../src/raft/driver/versions.ts';
 import { bootstrapFromState } from '../../../src/raft/runtime/raft-folder.ts';
 import { hookKeyOf } from '../../../src/transport/pipe/secret-hashes.ts';
-import { Chat, n1, n2, type TestConnection } from '../../chat/harness.ts';
+import { Chat, login, n1, n2, type TestConnection } from '../../chat/harness.ts';
 import { withTicket } from '../../support/with-ticket.ts';
 
 export const times = <It>(count: number, make: (at: number) => It): It[] =>
@@ -75,6 +84,15 @@ const LONG_TEXTS = [
   'ß\\n'.repeat(1_900),
 ];
 export const longText = (at: number): string => LONG_TEXTS[at % LONG_TEXTS.length]!;
+
+export const LONGEST_NOTE = '@'.repeat(MAX_NOTE_BYTES);
+
+export const USER_GROUPS = 100;
+const USER_GROUP_MEMBERS = 50;
+/** The actors and victims are in this many user groups, from the first on. No account can be in more. */
+export const OWN_USER_GROUPS = 20;
+/** These names have the greatest length, and differ only at their ends. */
+export const userGroupName = (at: number): string => `${at}x`.padStart(32, 'g');
 
 /** What the steps refer to. The messages are in #big. */
 export interface Landmarks {
@@ -309,6 +327,42 @@ class Builder {
     return { thread, reactedTo, own };
   }
 
+  /** Creates the most and largest user groups. Together they have all members of #big. */
+  userGroups(): void {
+    let next = 0;
+    for (let at = 0; at < USER_GROUPS; at += 1) {
+      const names: string[] = at < OWN_USER_GROUPS ? [...ACTORS, ...VICTIMS] : [];
+      while (names.length < USER_GROUP_MEMBERS) names.push(person(next++ % MEMBERS));
+
+      for (const name of names)
+        this.do(name, { kind: 'user-group', userGroup: userGroupName(at), name, isMember: true });
+    }
+  }
+
+  /** Fills Later for the actors and victims, and adds a timer for each `person`. None is due in the walk. */
+  later(message: MessageId): void {
+    const timing = { nowMs: Date.now(), dueMs: Date.now() + 300 * DAY_MS, repeat: '' };
+    for (const name of [...ACTORS, ...VICTIMS]) {
+      for (let at = 0; at < MAX_SCHEDULED_POSTS; at += 1)
+        this.do(name, { kind: 'schedule', to: '#big', timing, text: longText(at) });
+      for (let at = MAX_SCHEDULED_POSTS; at < MAX_LATER_ITEMS; at += 1)
+        this.do(name, { kind: 'remind', timing, message, text: LONGEST_NOTE });
+    }
+
+    for (const name of times(PEOPLE, person))
+      this.do(name, { kind: 'remind', timing, message: NO_MESSAGE, text: 'tea' });
+  }
+
+  /** Logs in a device for each user who has no direct conversation. The logins outlast `goOffline`. */
+  devices(): void {
+    for (let at = DIRECT_CONVERSATIONS; at < PEOPLE; at += 1) {
+      const connection = this.chat.connect(n2);
+      const client = clientKey(`${at}`.padStart(32, 'd'));
+      this.chat.do(connection, { kind: 'hello-device', client, floor: 1 });
+      this.chat.doNumbered(connection, 1, login(`${person(at)}123`));
+    }
+  }
+
   /**
    * Ends all connections, and fills the mailboxes of the actors and of the victims that an operator deletes.
    */
@@ -331,12 +385,15 @@ class Builder {
 export async function bootstrapWorstChat(config: ClusterConfig): Promise<Landmarks> {
   const builder = new Builder();
   const abandoned = builder.abandonedRooms();
+  builder.userGroups();
   builder.lonelyRooms();
   builder.rooms();
   builder.diaries();
   builder.people();
   builder.lonelyGroups();
   const landmarks = { ...builder.bigRoom(), abandoned };
+  builder.later(landmarks.thread);
+  builder.devices();
   builder.goOffline();
 
   // The chat becomes the first state of a new cluster, which uses the newest format and rules.
