@@ -31,6 +31,8 @@ const ALLOWANCES: Readonly<Record<string, number>> = {
   collect: 1_000_000,
   // One command visits all conversations of the account. The limits on its rooms and on accounts cap it.
   'DELETE /people/:name': 50_000,
+  // One command ends all logins that lack a factor, here 17,000. The limits on accounts and clients cap it.
+  'requiring a second factor of all accounts': 350_000,
 };
 
 /** The speed of the node's clock in a step that mostly waits for it. */
