@@ -79,7 +79,7 @@ export const NEVER: Period = { fromMs: Infinity, untilMs: -Infinity };
 export const isIn = ({ fromMs, untilMs }: Period, timeMs: number): boolean =>
   fromMs <= timeMs && timeMs < untilMs;
 
-export const overlapOf = (a: Period, b: Period): Period => ({
+const overlapOf = (a: Period, b: Period): Period => ({
   fromMs: Math.max(a.fromMs, b.fromMs),
   untilMs: Math.min(a.untilMs, b.untilMs),
 });

@@ -3,15 +3,7 @@
 import { countEntries } from '../../base/work.ts';
 import { NO_MESSAGE, type AccountIndex } from '../ids.ts';
 import type { ChatState } from '../state/chat-state.ts';
-import {
-  ALWAYS,
-  NO_TIME,
-  currentNameOf,
-  idlePeriodOf,
-  isIn,
-  overlapOf,
-  type LaterItem,
-} from '../state/later.ts';
+import { ALWAYS, NO_TIME, currentNameOf, idlePeriodOf, isIn, type LaterItem } from '../state/later.ts';
 import type { FailureReason } from '../text/later.ts';
 import { isoTime } from '../text/search-terms.ts';
 
@@ -63,13 +55,16 @@ export type DueTimer = Pick<LaterItem, 'account' | 'number' | 'status' | 'dueMs'
 export function dueTimers(state: ChatState, nowMs: number, limit: number): readonly DueTimer[] {
   if (isIn(state.timersIdle, nowMs)) return [];
 
+  // Two numbers hold the overlap of all periods, because an object for each item slows the scan severalfold.
   const due: LaterItem[] = [];
-  state.timersIdle = ALWAYS;
+  let { fromMs, untilMs } = ALWAYS;
   for (const item of state.later.values()) {
     const idle = idlePeriodOf(item);
     if (!isIn(idle, nowMs)) due.push(item);
-    state.timersIdle = overlapOf(state.timersIdle, idle);
+    fromMs = Math.max(fromMs, idle.fromMs);
+    untilMs = Math.min(untilMs, idle.untilMs);
   }
+  state.timersIdle = { fromMs, untilMs };
 
   // A user's posts for the same time keep the order in which they were scheduled.
   due.sort((a, b) => a.dueMs - b.dueMs || a.number - b.number || a.account - b.account);
