@@ -179,8 +179,11 @@ export class ReadMarks {
     this.#state.change((state) =>
       withMentionCounts(withConversation(state, name, () => withRead(conversation, id, this.#me))),
     );
-    // If some of the unread messages are not loaded, only the cluster can count them.
-    if (!this.recount(name) && (this.#conversation(name)?.unread ?? 0) > 0) void this.#loadCounts();
+
+    // If some lines after the mark are not loaded, only the cluster can count them. Even a count of 0 may be
+    // wrong, because the page ignores the cluster's count while its own mark is ahead.
+    const hasLaterLines = Math.max(id, conversation.readUpTo) < conversation.last;
+    if (!this.recount(name) && hasLaterLines) void this.#loadCounts();
   }
 
   /** Handles an edit or a deletion of the message `about`, which may change the counts. */

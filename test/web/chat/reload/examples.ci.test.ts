@@ -32,7 +32,7 @@ async function setUp(messageCount: number, version = NEXT) {
   await rest(browser);
 
   const unread = (): number => new Stored(cluster, 'ann').unread().get('ben') ?? 0;
-  return { cluster, browser, page, note, ids, unread };
+  return { cluster, browser, page, note, ids, send, unread };
 }
 
 it('a direct conversation finishes loading if the other account is deleted meanwhile', async () => {
@@ -187,3 +187,25 @@ it.each([10, 11])(
     expect(page.state.refused).toMatchObject([{ text: 'private' }]);
   },
 );
+
+it('a room that was read offline gets a badge for the messages that the node has skipped', async () => {
+  const { cluster, browser, page, send } = await setUp(1);
+  cluster.apply('ben', { kind: 'found', room: '#den', entry: 'open', shows: 'all' });
+  cluster.apply('ann', { kind: 'join', room: '#den' });
+  const last = send('ben', '#den');
+  browser.hasFocus = false;
+  await rest(browser);
+  page.screen.go({ kind: 'conversation', name: '#den', thread: 0 });
+  await rest(browser);
+
+  browser.setNetwork('down');
+  await browser.runTasks();
+  page.session.marks.markRead('#den', { first: 0, from: 0, last, isAtEnd: true });
+  page.screen.go({ kind: 'list' });
+
+  // The page falls so far behind that the node reports a gap.
+  for (let count = 0; count < 40; count += 1) send('ben', '#den');
+  browser.setNetwork('up');
+  await rest(browser);
+  expect(page.state.conversations.get('#den')?.unread).toBe(40);
+});
