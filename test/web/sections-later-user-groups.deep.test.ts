@@ -53,6 +53,7 @@ beforeEach(async () => {
   await mia.untilShown('the plan');
 });
 afterEach(async () => {
+  cluster.signal('n1', 'SIGCONT');
   for (const context of browser.contexts()) await context.close();
   expect([...mia.errors, ...onPhone.errors]).toEqual([]);
 });
@@ -86,7 +87,10 @@ describe('sections (needs Chromium)', () => {
     const rows = (tab = page) => tab.locator('.heading:has-text("__proto__") + ul a');
     await page.locator('main header .icon-more').click();
     await button('Move to section…').press('Enter');
+    cluster.signal('n1', 'SIGSTOP');
     await enter('__proto__');
+    await button('One moment…').waitFor();
+    cluster.signal('n1', 'SIGCONT');
     await rows(phone).waitFor();
 
     await run(terminal, 'create|#zoo', 'create|#all-hands');
@@ -228,6 +232,39 @@ describe('Later (needs Chromium)', () => {
     const list = await query('later');
     expect(list).toContain('mon,tue,wed,thu,fri 10:30 Europe/Berlin');
     expect(list.split(`@tom${count} @all (here) a|b`)).toHaveLength(2);
+  });
+
+  it("sends a closed tab's commands from another tab, which shows a refused text", async () => {
+    await run(terminal, `schedule|${room}|mon 09:00 UTC|obsolete`);
+    await page.getByText('A message is scheduled for').waitFor();
+    const other = await page.context().newPage();
+    await other.goto(page.url());
+    await other.getByText('A message is scheduled for').waitFor();
+
+    cluster.signal('n1', 'SIGSTOP');
+    await composer().fill('too early');
+    await button('Send later').click();
+    await page.getByLabel('Custom time').check();
+    await page.getByLabel('Date and time').fill('2020-01-01T09:00');
+    await button('Schedule').click();
+    await page.keyboard.press('Escape');
+    await openLater();
+    await item('too early').getByText('Not sent yet').waitFor();
+    await button('Delete').click();
+    await button('Delete', dialog()).click();
+    await button('One moment…').waitFor();
+    await page.close();
+    cluster.signal('n1', 'SIGCONT');
+
+    await other.getByText('A message is scheduled for').waitFor({ state: 'detached' });
+    expect(await other.locator('.composer textarea').inputValue()).toBe('');
+    await other.locator('.later-entry .unsent.failed').click();
+    await button('Try again', other).click();
+    await item('too early', other).getByText('That time has passed.').waitFor();
+    await expectAccessible(other);
+    await button('Remove', other).press('Enter');
+    await button('Remove', other.getByRole('group', { name: 'Discard this text?' })).press('Enter');
+    await other.getByText('Nothing here yet.').waitFor();
   });
 
   it('keeps the text of a post that has failed, or whose edit or deletion came too late', async () => {

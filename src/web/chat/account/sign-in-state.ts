@@ -80,6 +80,7 @@ export interface SignInState {
 
 export function useSignIn(tab: Tab): SignInState {
   const { session, lastAccountName, signedInTab } = tab;
+  useStore(tab.storageRevision);
   const reset = useStore(resetLink);
   const [link] = useState(() => readInvitationLink(location.hash));
   const [typed, setTyped] = useState<Typed>(() => ({

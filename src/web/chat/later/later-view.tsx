@@ -8,28 +8,34 @@ import { say } from '../i18n/say.ts';
 import { RawText } from '../messages/text.tsx';
 import { LATER_ADDRESS, isRoom } from '../model/conversation.ts';
 import { groupLater, needsAttention } from '../model/later.ts';
-import { BackLink } from '../navigation/unsent-signs.tsx';
+import { IN_LATER } from '../model/outgoing.ts';
+import { BackLink, UnsentSign } from '../navigation/unsent-signs.tsx';
 import type { ChatProps } from '../session/chat-session.ts';
 import { inBatches } from '../session/scheduling.ts';
+import { useStore } from '../session/store.ts';
+import type { UnsentState } from '../session/unsent.ts';
 import { useAsyncEffect, useIsMounted } from '../ui/async-effect.ts';
 import { oncePerDoubleClick } from '../ui/dialog-parts.tsx';
 import { Dialog, Icon, Problem } from '../ui/elements.tsx';
 import { Loading } from '../ui/loading.tsx';
 import { LaterRow, type ItemDialog } from './later-row.tsx';
 import { ChangeDialog, ReminderDialog, type CommonProps } from './timer-dialog.tsx';
+import { UnsentCommand } from './unsent-commands.tsx';
 
 interface LaterEntryProps {
   readonly items: readonly LaterItem[];
   readonly isOpen: boolean;
+  readonly unsent: UnsentState | undefined;
 }
 
 /** The sidebar's link. It has no count, which would include messages that are gone. */
-export const LaterEntry = ({ items, isOpen }: LaterEntryProps): JSX.Element => (
+export const LaterEntry = ({ items, isOpen, unsent }: LaterEntryProps): JSX.Element => (
   <a class="entry room later-entry" href={`./${LATER_ADDRESS}`} aria-current={isOpen ? 'page' : undefined}>
     <span class="sign">
       <Icon name="bookmark" />
     </span>
     <span class="name">{say('later')}</span>
+    <UnsentSign state={unsent} />
     {items.some(needsAttention) && <span class="attention" role="img" title={say('needsAttention')} />}
   </a>
 );
@@ -39,22 +45,22 @@ export function LaterView({ state, session }: ChatProps): JSX.Element {
   const [dialog, setDialog] = useState<ItemDialog | 'new' | null>(null);
   const [problem, setProblem] = useState('');
   const isLoaded = useLoading({ state, session });
+  const isMounted = useIsMounted();
+
+  // A command that is confirmed quickly must not move the rows.
+  const waiting = useStore(session.unsent.shown).has(LATER_ADDRESS) ? state.outgoing : [];
+  const unsent = [...state.refused, ...waiting].filter(({ to }) => to === IN_LATER);
 
   const run = async (command: string): Promise<void> => {
     setProblem('');
-    const outcome = await session.command(command);
+    const outcome = await session.command(command, isMounted);
     if (outcome.kind === 'refused') setProblem(outcome.why);
   };
 
   const renderDialog = (): JSX.Element | null => {
     if (dialog === null) return null;
 
-    // The dialog returns, because it may have the only copy of a text.
-    const onLateRefusal = (why: string): void => {
-      setProblem(why);
-      setDialog((now) => now ?? dialog);
-    };
-    const common = { session, onLateRefusal, onClose: () => setDialog(null) };
+    const common = { session, onClose: () => setDialog(null) };
     if (dialog === 'new') return <ReminderDialog {...common} />;
 
     const { action, item } = dialog;
@@ -65,7 +71,7 @@ export function LaterView({ state, session }: ChatProps): JSX.Element {
   return (
     <section class="conversation later" aria-label={say('later')}>
       <header>
-        <BackLink session={session} />
+        <BackLink session={session} name={IN_LATER} />
         <div class="who">
           <h2>{say('later')}</h2>
           <p class="soft">{say('laterSubtitle')}</p>
@@ -76,7 +82,16 @@ export function LaterView({ state, session }: ChatProps): JSX.Element {
       </header>
       <Problem text={problem} />
       <div class="activity">
-        {state.later.length === 0 && <p class="soft hint">{isLoaded ? say('laterEmpty') : <Loading />}</p>}
+        {unsent.length > 0 && (
+          <ul>
+            {unsent.map((it, at) => (
+              <UnsentCommand key={`${at} ${it.command}`} unsent={it} state={state} session={session} />
+            ))}
+          </ul>
+        )}
+        {state.later.length + unsent.length === 0 && (
+          <p class="soft hint">{isLoaded ? say('laterEmpty') : <Loading />}</p>
+        )}
         {groupLater(state.later).map(([heading, items]) => (
           <Fragment key={heading}>
             <h3 class="date">{say(heading)}</h3>
@@ -124,12 +139,16 @@ interface DeleteDialogProps extends CommonProps {
 }
 
 /** Asks before a scheduled post is deleted, because its text exists nowhere else. */
-function DeleteDialog({ item, session, onLateRefusal, onClose }: DeleteDialogProps): JSX.Element {
+function DeleteDialog({ item, session, onClose }: DeleteDialogProps): JSX.Element {
   const [problem, setProblem] = useState('');
   const isMounted = useIsMounted();
+
+  const command = `later-drop|${item.number}`;
+  const isBusy = useStore(session.state).outgoing.some((it) => it.command === command);
   const drop = async (): Promise<void> => {
-    const outcome = await session.command(`later-drop|${item.number}`);
-    if (outcome.kind === 'refused') (isMounted() ? setProblem : onLateRefusal)(outcome.why);
+    if (isBusy) return;
+    const outcome = await session.command(command, isMounted);
+    if (outcome.kind === 'refused') setProblem(outcome.why);
     else if (isMounted()) onClose();
   };
 
@@ -138,9 +157,9 @@ function DeleteDialog({ item, session, onLateRefusal, onClose }: DeleteDialogPro
       <RawText text={item.text} />
       <Problem text={problem} />
       <div class="form-actions">
-        <Button onClick={onClose}>{say(problem === '' ? 'keepIt' : 'close')}</Button>
+        <Button onClick={onClose}>{say(problem === '' && !isBusy ? 'keepIt' : 'close')}</Button>
         <Button variant="danger" onClick={oncePerDoubleClick(drop)}>
-          {say('delete')}
+          {say(isBusy ? 'oneMoment' : 'delete')}
         </Button>
       </div>
     </Dialog>

@@ -50,6 +50,7 @@ export function useSendLater(props: SendLaterProps): SendLater {
   const isOffered = supports(state, 'later') && props.editing === null && props.isNew !== true;
   const isPossible = !isInThread && props.replyId === 0 && props.files?.hasFiles !== true;
   const [problem, setProblem] = useState('');
+  const [lateRefusal, setLateRefusal] = useState('');
   useEffect(() => setProblem(''), [isPossible, text === '']);
 
   const start = async (): Promise<void> => {
@@ -65,13 +66,28 @@ export function useSendLater(props: SendLaterProps): SendLater {
     setOpen({ kind: 'post', choice: 'repeatWeekly' });
   };
 
-  const onStored = (when: string): void => {
+  // Later has the text now, as an item or as a refused command.
+  const finish = (): void => {
     drafts.clearIfUnchanged(draftKey, text);
-    setReminderTime(open?.kind === 'reminder' ? when : null);
     // The user may have opened the dialog again while the command was waiting.
     setOpen((now) => (now?.kind === open?.kind ? null : now));
   };
-  const common = { session, onStored, onLateRefusal: setProblem, onClose: () => setOpen(null) };
+  const common = {
+    session,
+    onSending: () => {
+      setLateRefusal('');
+      return drafts.suspend(draftKey, text);
+    },
+    onStored: (when: string) => {
+      finish();
+      setReminderTime(open?.kind === 'reminder' ? when : null);
+    },
+    onLateRefusal: (why: string) => {
+      finish();
+      setLateRefusal(why);
+    },
+    onClose: () => setOpen(null),
+  };
 
   const renderDialog = (): ComponentChildren => {
     if (open === null) return null;
@@ -113,6 +129,11 @@ export function useSendLater(props: SendLaterProps): SendLater {
       {reminderTime !== null && (
         <p class="hint">
           {say('reminderIsSet', { time: expiryText(reminderTime) })} <LaterLink />
+        </p>
+      )}
+      {lateRefusal !== '' && (
+        <p class="hint" role="alert">
+          {say('notSent', { why: lateRefusal })} <LaterLink />
         </p>
       )}
       {problem !== '' && (

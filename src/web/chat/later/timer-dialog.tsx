@@ -35,8 +35,10 @@ import { WhenFields } from './when-fields.tsx';
 
 export interface CommonProps {
   readonly session: ChatSession;
-  /** Shows a refusal that arrives after the dialog was closed, as it can during an outage. */
-  readonly onLateRefusal: (why: string) => void;
+  /** Called if Later lists the refused command, because the dialog was closed or the login has ended. */
+  readonly onLateRefusal?: (why: string) => void;
+  /** Called when the command is sent. The function that it returns is called at the reply. */
+  readonly onSending?: () => () => void;
   readonly onClose: () => void;
 }
 
@@ -91,8 +93,11 @@ export function TimerDialog(props: TimerDialogProps): JSX.Element {
     const excess = excessBytes(kind, resolved.text);
     if (excess > 0) return setProblem(say('tooLong', { n: excess }));
 
-    const outcome = await session.command(commandFor(time, resolved.text));
-    if (outcome.kind === 'refused') return (isMounted() ? setProblem : props.onLateRefusal)(outcome.why);
+    const onReply = props.onSending?.();
+    const outcome = await session.command(commandFor(time, resolved.text), isMounted);
+    onReply?.();
+    if (outcome.kind === 'refused')
+      return (outcome.isInLater ? props.onLateRefusal : setProblem)?.(outcome.why);
 
     props.onStored?.(time);
     if (isMounted()) onClose();

@@ -21,6 +21,7 @@ import { loadedMessage, type WholeLine } from '../model/rows.ts';
 import type { ChatSession, Outcome } from '../session/chat-session.ts';
 import type { RecentEmoji } from '../session/recent-emoji.ts';
 import { deleteMessage, threadRootOf } from '../session/related-lines.ts';
+import { useIsMounted } from '../ui/async-effect.ts';
 import { AuthorCard } from './author.tsx';
 import { useFollowAction } from './follow-thread.ts';
 import { ForwardDialog } from './forward.tsx';
@@ -58,6 +59,7 @@ export function useMessageSheets(props: MessageSheetsProps): {
 } {
   const { conversation, state, session, recentEmoji, onReply, onThread } = props;
   const [open, setOpen] = useState<Sheet | null>(null);
+  const isMounted = useIsMounted();
   const mayReact = supports(state, 'repliesAndReactions') && !mayPreview(state, conversation.name);
   const me = state.account?.name ?? '';
 
@@ -128,6 +130,7 @@ export function useMessageSheets(props: MessageSheetsProps): {
             anchor={anchor}
             me={me}
             onReact={mayReact ? onReact : null}
+            runCommand={(command) => void session.command(command, isMounted).then(props.onOutcome)}
             onOpen={(next) => setOpen({ kind: next, line, anchor })}
             onClose={onClose}
           />
@@ -145,6 +148,7 @@ interface MenuSheetProps extends MessageSheetsProps {
   readonly me: string;
   /** Null if the user may not react here. */
   readonly onReact: ((emoji: string) => void) | null;
+  readonly runCommand: (command: string) => void;
   /** Replaces the menu with another sheet for the same message. */
   readonly onOpen: (kind: Sheet['kind']) => void;
   readonly onClose: () => void;
@@ -153,7 +157,7 @@ interface MenuSheetProps extends MessageSheetsProps {
 /** The menu of a message, with the actions that the user may take. */
 function MenuSheet(props: MenuSheetProps): JSX.Element {
   const { conversation, state, session, recentEmoji, line, anchor, me } = props;
-  const { onReply, onEdit, onThread, onOutcome, onReact, onOpen, onClose } = props;
+  const { onReply, onEdit, onThread, runCommand, onReact, onOpen, onClose } = props;
   const room = state.rooms.get(keyOf(conversation.name));
   const isOperator = isRoomOperator(room);
   const isMine = keyOf(line.from) === keyOf(me);
@@ -165,7 +169,6 @@ function MenuSheet(props: MenuSheetProps): JSX.Element {
   const mayMarkUnread = supports(state, 'markAsUnread') && line.isComment !== true && !isPreview;
 
   const follow = useFollowAction(props, line);
-  const runCommand = (command: string): void => void session.command(command).then(onOutcome);
   const openThread =
     line.about > 0 && onThread !== null
       ? () => void threadRootOf(session, line).then((first) => onThread(first.id))

@@ -173,21 +173,31 @@ function RefusedActions({ message, refusals: { onRetry, onEdit, onDismiss } }: R
           {say('rewrite')}
         </button>
       )}
-      {isCommand ? (
-        <button type="button" onClick={() => onDismiss(message)}>
-          {say('cancel')}
-        </button>
-      ) : (
-        <ConfirmButton
-          variant=""
-          question={say('confirmDiscard')}
-          yes={say('remove')}
-          no={say('keepIt')}
-          onYes={() => onDismiss(message)}
-        >
-          {say('remove')}
-        </ConfirmButton>
-      )}
+      <DiscardButton message={message} onDismiss={onDismiss} />
     </span>
+  );
+}
+
+type DiscardButtonProps = Pick<RefusedProps, 'message'> & Pick<Refusals, 'onDismiss'>;
+
+/** Asks first if something that the user has written would be lost. */
+export function DiscardButton({ message, onDismiss }: DiscardButtonProps): JSX.Element {
+  if (message.command !== undefined && message.text === '')
+    return (
+      <button type="button" onClick={() => onDismiss(message)}>
+        {say('cancel')}
+      </button>
+    );
+
+  return (
+    <ConfirmButton
+      variant=""
+      question={say('confirmDiscard')}
+      yes={say('remove')}
+      no={say('keepIt')}
+      onYes={() => onDismiss(message)}
+    >
+      {say('remove')}
+    </ConfirmButton>
   );
 }

@@ -36,7 +36,7 @@ import {
 } from './conversation.ts';
 import { notifiedCount, applyChange, unreadIn, withGap, withLine } from './history.ts';
 import { withLinesMoved } from './line-copies.ts';
-import { isNewMessage, type Outgoing, type Refused } from './outgoing.ts';
+import { IN_LATER, isNewMessage, type Outgoing, type Refused } from './outgoing.ts';
 
 /** A room, with its previous address if the page has seen the rename or looked that address up. */
 type KnownRoom = Room & { readonly formerName?: string | undefined };
@@ -309,7 +309,7 @@ export function withChats(state: ChatState, chats: readonly Chat[], stateAtReque
     if (!conversations.has(key) && (hasNewLine(key) || conversation.isPreview))
       conversations.set(key, conversation);
   for (const { to } of [...state.outgoing, ...state.refused])
-    if (!conversations.has(keyOf(to))) conversations.set(keyOf(to), newConversation(to));
+    if (to !== IN_LATER && !conversations.has(keyOf(to))) conversations.set(keyOf(to), newConversation(to));
 
   return withMentionCounts({ ...state, conversations, isLoaded: true });
 }

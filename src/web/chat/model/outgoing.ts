@@ -6,6 +6,7 @@
  * - `delete|ID`, `react|ID|EMOJI` and `unreact|ID|EMOJI`
  * - `file|TO|FILE|CAPTION`, and `answer|ID|FILE|CAPTION` for a reply with a file
  * - `files|TARGET|FILES|CAPTION`, where the target is a conversation, `reply=ID` or `comment=ID`
+ * - `schedule|TO|TIME|TEXT`, `remind|TIME|ID|TEXT`, `later-change|N|TIME|TEXT`, `later-drop|N` and `save|ID`
  *
  * From version 11 of the rules on, a new message has the prefix `seen|ID|`, and reads no line after that one.
  */
@@ -32,9 +33,12 @@ export interface Outgoing {
   readonly isComment?: true;
   /** The ID of the message that this text replaces. Absent for a new message. */
   readonly changes?: number;
-  /** The line of a deletion or a reaction, which has no `text`. */
+  /** The line of a deletion or a reaction, which has no `text`, or of a command of Later. */
   readonly command?: string;
 }
+
+/** The `to` of the commands of Later. No conversation can have this name. */
+export const IN_LATER = '/later';
 
 export const isNewMessage = ({ changes, command }: Outgoing): boolean =>
   changes === undefined && command === undefined;
@@ -79,6 +83,9 @@ export function formatSendLine({ to, text, about, changes, isComment, command }:
  */
 const SEND_LINE = /^(3|reply|comment|edit|files?|answer)\|(?:(reply|comment)=)?([^|]*)\|(.*)$/s;
 
+/** Matches a command of Later up to its text. */
+const LATER_PREFIX = /^(?:schedule|remind|save|later-change|later-drop)\|(?:[^|]*\|?){2}/;
+
 const SEEN_PREFIX = /^seen\|\d+\|/;
 const withoutSeen = (line: string): string => line.replace(SEEN_PREFIX, '');
 
@@ -90,6 +97,9 @@ const sendsFiles = (line: string): boolean => /^(?:files?|answer)\|/.test(withou
  * caption, which may be empty.
  */
 export function readSendLine(line: string, conversationById: ConversationsById): Outgoing | undefined {
+  if (LATER_PREFIX.test(line))
+    return { ...outgoingCommand(IN_LATER, line), text: decodeDeviceText(line.replace(LATER_PREFIX, '')) };
+
   const changedIn = conversationById[targetOf(line)];
   if (changedIn !== undefined) return outgoingCommand(changedIn, line);
 

@@ -19,25 +19,31 @@ interface SectionDialogProps extends ChatProps {
   readonly onClose: () => void;
 }
 
-/** Returns the last refusal, and a function that moves the conversations. An empty name means no section. */
+/**
+ * Returns the last refusal, a function that moves the conversations, and whether a move is waiting. An empty
+ * name means no section.
+ */
 function useMove(
   { session, onClose }: SectionDialogProps,
   conversations: readonly Conversation[],
-): readonly [string, (section: string) => void] {
+): readonly [string, (section: string) => void, boolean] {
   const [problem, setProblem] = useState('');
+  const [isBusy, setIsBusy] = useState(false);
   const isMounted = useIsMounted();
 
   const move = async (section: string): Promise<void> => {
+    setIsBusy(true);
     const outcomes: Outcome[] = [];
     await inBatches(conversations, async ({ name }) => {
       outcomes.push(await session.command(`section|${name}|${section}`));
     });
+    setIsBusy(false);
 
     const refusal = outcomes.find((it) => it.kind === 'refused');
     if (refusal !== undefined) setProblem(refusal.why);
     else if (isMounted()) onClose();
   };
-  return [problem, (section) => void move(section)];
+  return [problem, (section) => void move(section), isBusy];
 }
 
 /** Moves a conversation to an existing section, to a new one, or out of its section. */
@@ -46,7 +52,7 @@ export function MoveToSectionDialog(
 ): JSX.Element {
   const { state, conversation, onClose } = props;
   const { section, isStarred } = conversation;
-  const [problem, move] = useMove(props, [conversation]);
+  const [problem, move, isBusy] = useMove(props, [conversation]);
   const [typed, setTyped] = useState('');
   const names = sectionNames(state);
 
@@ -81,7 +87,7 @@ export function MoveToSectionDialog(
           onText={setTyped}
         />
         <Problem text={problem} />
-        <FormActions label={say('create')} disabled={typed.trim() === ''} />
+        <FormActions label={say('create')} disabled={typed.trim() === ''} isBusy={isBusy} />
       </form>
     </Dialog>
   );
@@ -91,7 +97,7 @@ export function MoveToSectionDialog(
 export function EditSectionDialog(props: SectionDialogProps & { readonly section: string }): JSX.Element {
   const { state, section, onClose } = props;
   const conversations = [...state.conversations.values()].filter((it) => it.section === section);
-  const [problem, move] = useMove(props, conversations);
+  const [problem, move, isBusy] = useMove(props, conversations);
   const [typed, setTyped] = useState(section);
 
   const submit = (event: Event): void => {
@@ -121,7 +127,7 @@ export function EditSectionDialog(props: SectionDialogProps & { readonly section
           {say('removeSection')}
         </ConfirmButton>
         <Problem text={problem} />
-        <FormActions disabled={typed.trim() === ''} />
+        <FormActions disabled={typed.trim() === ''} isBusy={isBusy} />
       </form>
     </Dialog>
   );

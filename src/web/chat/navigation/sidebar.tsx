@@ -17,6 +17,7 @@ import { say } from '../i18n/say.ts';
 import { LaterEntry } from '../later/later-view.tsx';
 import type { ChatState } from '../model/chat-state.ts';
 import {
+  LATER_ADDRESS,
   currentName,
   isDirectOrGroup,
   keyOf,
@@ -166,7 +167,9 @@ export function Sidebar(props: SidebarProps): JSX.Element {
           </div>
           <div class="above">
             <ActivityEntry state={state} isOpen={showsActivity} />
-            {supports(state, 'later') && <LaterEntry items={state.later} isOpen={showsLater} />}
+            {supports(state, 'later') && (
+              <LaterEntry items={state.later} isOpen={showsLater} unsent={unsent.get(LATER_ADDRESS)} />
+            )}
             {isAdministrator(listedState) && (
               <button class="entry room" type="button" onClick={() => setDialog('administration')}>
                 <span class="sign">

@@ -22,7 +22,7 @@ export interface Device {
   readonly account: Account | null;
   /** The client's saved state; null before it has connected. */
   readonly saved: SavedState | null;
-  /** Its unsent messages, edits, deletions and reactions. */
+  /** Its unsent messages, edits, deletions, reactions and commands of Later. */
   readonly outgoing: readonly Outgoing[];
   /** The conversations of the messages that its pending commands reply to or change. */
   readonly conversationById: ConversationsById;
@@ -223,11 +223,15 @@ export interface SignedInTab {
   readonly account: Account;
 }
 
-/** Finds an open tab that is signed in; null if there is none. */
-export function findSignedInTab(devices: readonly Device[], open: ReadonlySet<string>): SignedInTab | null {
-  for (const device of devices) {
-    const { account, holder } = device;
-    if (account !== null && holder !== null && !isFree(device, open)) return { tab: holder.tab, account };
+/** Finds a tab that is signed in, and has not released its device; null if there is none. */
+export function findSignedInTab(
+  devices: readonly Device[],
+  ignoredTabs: ReadonlySet<string>,
+): SignedInTab | null {
+  for (const { account, holder, saved } of devices) {
+    // A device with unsent messages keeps its account after the login has ended.
+    if (account === null || (saved?.login ?? null) === null) continue;
+    if (holder?.leftAtMs === null && !ignoredTabs.has(holder.tab)) return { tab: holder.tab, account };
   }
   return null;
 }

@@ -64,6 +64,8 @@ export class Drafts {
   readonly #written = new Map<string, string>();
   /** The held texts, by conversation. */
   readonly #held = new Map<string, HeldTexts>();
+  /** The drafts that `suspend` has removed from the storage, by conversation. */
+  readonly #suspended = new Map<string, string>();
   /** Whether the storage has rejected a value. */
   #isFull = false;
 
@@ -79,11 +81,27 @@ export class Drafts {
     const typed = stored.startsWith(held) ? stored.slice(held.length) : stored;
 
     // A held text is stored with a newline. After a reload, that would leave an empty line in the composer.
-    return typed.replace(/\n$/, '');
+    return typed.replace(/\n$/, '') || (this.#suspended.get(keyOf(conversation)) ?? '');
   }
 
   save(conversation: string, text: string): void {
+    this.#suspended.delete(keyOf(conversation));
     this.#write(conversation, this.#heldPrefix(conversation) + text);
+  }
+
+  /**
+   * Keeps an unchanged draft only in this tab, while a saved command carries its text. After a reload, the
+   * user would otherwise send it a second time.
+   * @returns a function that stores the draft again.
+   */
+  suspend(conversation: string, text: string): () => void {
+    if (this.of(conversation).trimEnd() === text.trimEnd()) {
+      this.save(conversation, '');
+      this.#suspended.set(keyOf(conversation), text);
+    }
+    return () => {
+      if (this.#suspended.has(keyOf(conversation))) this.save(conversation, this.of(conversation));
+    };
   }
 
   /** Empties a draft whose text the cluster has stored, unless the user has changed it meanwhile. */
@@ -215,6 +233,7 @@ export class Drafts {
   forget(): void {
     for (const key of this.#keys()) this.#storage.removeItem(key);
     this.#written.clear();
+    this.#suspended.clear();
   }
 
   #heldPrefix(conversation: string): string {

@@ -3,6 +3,7 @@
  * it, and in `refused` if the cluster does not.
  */
 
+import { LOGIN_NEEDED } from '../../../chat/text/read-replies.ts';
 import type { ClientReply } from '../../../client/client-types.ts';
 import { readSent } from '../../../client/requests.ts';
 import type { SavedState } from '../../../client/saved-state.ts';
@@ -12,6 +13,7 @@ import { withConfirmedLine } from '../model/chat-state.ts';
 import { keyOf, loadedLine } from '../model/conversation.ts';
 import { supports } from '../model/features.ts';
 import {
+  IN_LATER,
   changedId,
   confirmedLine,
   conversationsById,
@@ -142,6 +144,20 @@ export class Sender {
     const { state } = this.#session;
     if (loadedLine(state.value, message.to, targetOf(message.command ?? ''))?.kind === 'deleted') return;
     state.change((now) => ({ ...now, refused: [...now.refused, message] }));
+  }
+
+  /** Keeps a refused command of Later, unless its caller can show the refusal. Returns whether it did. */
+  keepInLater(reply: ClientReply, isShown: () => boolean): boolean {
+    const { state, explain } = this.#session;
+    const refused = refusedBy(reply, {}, explain);
+    if (refused?.to !== IN_LATER) return false;
+
+    // Without a login, the sign-in screen is about to replace the caller.
+    const hasLogin = state.value.account !== null && reply.code !== 'expired' && reply.text !== LOGIN_NEEDED;
+    if (hasLogin && isShown()) return false;
+
+    this.refuse(refused);
+    return true;
   }
 
   /** Removes a refused message that the user has handled. */

@@ -1,6 +1,7 @@
 /* Tracks where the cluster has not stored the user's texts, files, edits, deletions or reactions. */
 
-import { conversationAddress, currentName, keyOf, parseRoute } from '../model/conversation.ts';
+import { LATER_ADDRESS, conversationAddress, currentName, keyOf, parseRoute } from '../model/conversation.ts';
+import { IN_LATER } from '../model/outgoing.ts';
 import type { SentMessage } from './attachments.ts';
 import type { ChatSession } from './chat-session.ts';
 import { Store } from './store.ts';
@@ -17,8 +18,9 @@ export type UnsentState = 'waiting' | 'failed';
  */
 export type UnsentPlaces = ReadonlyMap<string, UnsentState>;
 
-/** The key of a conversation in `UnsentPlaces`. */
-export const placeOf = (name: string): string => conversationAddress(keyOf(name));
+/** The key of a conversation, or of Later, in `UnsentPlaces`. */
+export const placeOf = (name: string): string =>
+  name === IN_LATER ? LATER_ADDRESS : conversationAddress(keyOf(name));
 
 /** The names of the conversations in `UnsentPlaces`. */
 export const namesIn = (places: UnsentPlaces): readonly string[] =>

@@ -2,6 +2,7 @@
 
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { DAY_MS } from '../../../../src/base/units.ts';
+import { MemoryStorage } from '../../../../src/web/chat/session/device-storage.ts';
 import { Drafts } from '../../../../src/web/chat/session/drafts.ts';
 import { Dice } from '../../../chat/privacy/dice.ts';
 import { Browser } from './browser.ts';
@@ -67,3 +68,28 @@ it.each(['stays open', 'is closed', 'is closed between two refusals'] as const)(
     expect(cluster.views.last).toBe(lastMessage);
   },
 );
+
+it("a tab offers another tab's login only while that lasts", async () => {
+  const cluster = new Cluster();
+  const browser = new Browser(cluster, new Dice(1));
+  onTestFinished(() => browser.restore());
+  cluster.apply('ann', { kind: 'send', to: 'ann', text: 'hi', wallTimeMs: 0 });
+  const values = [{ name: 'loginDays', value: '1' }];
+  cluster.apply('', { kind: 'operate', operator: 'root', command: { kind: 'settings', values } });
+
+  const first = await Page.load();
+  const loading = Page.load({ ...first.storages, own: new MemoryStorage() });
+  await rest(browser);
+  void (await loading).session.signIn('ann', '');
+  await rest(browser);
+  const other = first.tab.signedInTab;
+  expect(other?.account.name).toBe('ann');
+
+  const sharing = first.tab.shareLoginOf(other!);
+  cluster.chat.advanceTime(DAY_MS);
+  cluster.apply('', { kind: 'expire-logins' });
+  cluster.endBatch();
+  await rest(browser);
+  expect(first.tab.signedInTab).toBeNull();
+  expect(await sharing).toEqual({ kind: 'refused', why: '' });
+});

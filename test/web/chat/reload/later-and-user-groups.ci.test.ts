@@ -1,12 +1,15 @@
 /* Sections, Later and user groups in a real session. Ann's page shows the list, and Ben owns her room. */
 
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { DAY_MS } from '../../../../src/base/units.ts';
 import type { CommandBody } from '../../../../src/chat/commands/index.ts';
 import { messageId } from '../../../../src/chat/ids.ts';
 import { newActivity } from '../../../../src/web/chat/model/activity.ts';
 import { savedLine } from '../../../../src/web/chat/model/later.ts';
 import { activePeople, isBuiltIn } from '../../../../src/web/chat/model/roles.ts';
 import { ChatSession } from '../../../../src/web/chat/session/chat-session.ts';
+import { MemoryStorage } from '../../../../src/web/chat/session/device-storage.ts';
+import { Drafts } from '../../../../src/web/chat/session/drafts.ts';
 import { Dice } from '../../../chat/privacy/dice.ts';
 import { Browser } from './browser.ts';
 import { Cluster, START_MS } from './cluster.ts';
@@ -142,6 +145,87 @@ describe('Later', () => {
     expect(page.state.conversations.get('remindserv')?.unread).toBe(1);
     expect(isBuiltIn(page.state.people, 'RemindServ')).toBe(true);
     expect(activePeople(page.state.people).map(({ name }) => name)).not.toContain('RemindServ');
+  });
+});
+
+describe('an unconfirmed command of Later', () => {
+  async function setUpOutage() {
+    const all = await setUp();
+    const { browser, page, command, message } = all;
+    for (const text of ['first', 'second']) await command(`schedule|#hall|${DUE}|${text}`);
+
+    browser.setNetwork('down');
+    const lines = [
+      'later-drop|1',
+      `later-change|2|${DUE}|changed`,
+      `schedule|#hall|${DUE}|a|b\\nc`,
+      `remind|${DUE}||call Ben`,
+      `save|${message}`,
+    ];
+    for (const line of lines) void page.session.command(line);
+    await browser.runTasks();
+
+    // A tab that was signed out takes a new device, like one that was open already.
+    const closeTab = () => {
+      page.close();
+      const own = new MemoryStorage();
+      own.setItem('conclave.signed-out', 'yes');
+      return Page.load({ ...page.storages, own });
+    };
+    const signInAfterOutage = async ({ session }: Page) => {
+      browser.setNetwork('up');
+      await rest(browser);
+      void session.signIn('ann', '');
+      await rest(browser);
+    };
+    return { ...all, closeTab, signInAfterOutage };
+  }
+
+  it('counts as unsent, and is sent by another tab once its own has closed', async () => {
+    const { page, closeTab, signInAfterOutage } = await setUpOutage();
+    expect.soft([...page.session.unsent.all]).toEqual([['#/later', 'waiting']]);
+
+    const other = await closeTab();
+    await signInAfterOutage(other);
+    expect(other.state.later.map(({ text }) => text)).toEqual(['changed', 'a|b\nc', 'call Ben', '']);
+    expect(other.state).toMatchObject({ outgoing: [], refused: [] });
+  });
+
+  it.each(['open', 'closed'])('is shown with its text after the login of its %s tab expired', async (tab) => {
+    const { cluster, page, closeTab, signInAfterOutage } = await setUpOutage();
+    const values = [{ name: 'loginDays', value: '1' }];
+    cluster.apply('', { kind: 'operate', operator: 'root', command: { kind: 'settings', values } });
+    cluster.chat.advanceTime(DAY_MS);
+    cluster.apply('', { kind: 'expire-logins' });
+    cluster.endBatch();
+
+    const next = tab === 'open' ? page : await closeTab();
+    await signInAfterOutage(next);
+    expect(next.state.refused).toMatchObject(
+      ['', 'changed', 'a|b\nc', 'call Ben', ''].map((text) => ({ text, why: 'Your session had ended.' })),
+    );
+    expect([...next.session.unsent.all]).toEqual([['#/later', 'failed']]);
+    expect([...next.state.conversations.keys()]).toEqual(['#hall']);
+  });
+
+  it('is kept after a refusal only if its dialog has closed', async () => {
+    const { browser, page } = await setUp();
+    void page.session.command('later-change|1|now|open', () => true);
+    void page.session.command('later-change|1|now|closed', () => false);
+    await rest(browser);
+    expect(page.state.refused).toMatchObject([{ text: 'closed' }]);
+  });
+
+  it('leaves its text as a draft only in its own tab, until the reply', () => {
+    const storage = new MemoryStorage();
+    const drafts = new Drafts(storage, 'ann');
+    const texts = () => [drafts, new Drafts(storage, 'ann')].map((it) => it.of('#hall'));
+    drafts.save('#hall', 'hello');
+
+    const storeAgain = drafts.suspend('#hall', 'hello');
+    expect(texts()).toEqual(['hello', '']);
+    storeAgain();
+    expect(texts()).toEqual(['hello', 'hello']);
   });
 });
 

@@ -17,7 +17,7 @@ export class Page {
   readonly screen = new Screen();
   readonly loadedAtMs = Date.now();
   readonly storages: Storages;
-  readonly #tab: Tab;
+  readonly tab: Tab;
   /** Preact needs a parent, but touches it only to add elements, and these components have none. */
   readonly #root = {} as HTMLElement;
 
@@ -27,13 +27,13 @@ export class Page {
   }
 
   private constructor(tab: Tab, storages: Storages) {
-    this.#tab = tab;
+    this.tab = tab;
     this.storages = storages;
     render(h(App, { tab, screen: this.screen }), this.#root);
   }
 
   get session(): ChatSession {
-    return this.#tab.session;
+    return this.tab.session;
   }
 
   get state(): ChatState {
