@@ -17,6 +17,7 @@ export async function expectStoredData(
     version7,
     version8,
     version9,
+    version11,
   }: Contents,
   connect: () => Dialogue | Promise<Dialogue>,
 ): Promise<void> {
@@ -24,7 +25,7 @@ export async function expectStoredData(
   const [expired] = await (await connect()).askTagged(`#hello|hello|${forgotten}|2`);
   expect(expired).toMatch(/^#hello\|expired\|/);
   if (conversations !== undefined) await expectConversations(conversations, connect);
-  for (const asked of [version6, version7, version8, version9])
+  for (const asked of [version6, version7, version8, version9, version11])
     if (asked !== undefined) await expectReplies(asked, await connect());
   if (operated !== undefined) {
     const { command, reply } = operated.refused;

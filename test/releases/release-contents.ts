@@ -30,6 +30,8 @@ export interface Contents {
   readonly version9?: StoredConversations['asked'];
   /** Absent before version 10. */
   readonly hasVersion10?: true;
+  /** Commands of one connection with their replies. Absent before version 11. */
+  readonly version11?: StoredConversations['asked'];
   /** State hashes, each with the index of the last applied entry. */
   readonly hashes: readonly (readonly [index: number, hash: string])[];
 }

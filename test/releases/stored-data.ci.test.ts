@@ -20,28 +20,37 @@ import { countVersion7Items } from './version-7-items.ts';
 import { countVersion8Items } from './version-8-items.ts';
 import { countVersion9Items } from './version-9-items.ts';
 import { countVersion10Items } from './version-10-items.ts';
+import { countVersion11Items } from './version-11-items.ts';
+
+/** A round appends its number to the names that it creates: `lou1`, `lou2`. */
+const namesAfter =
+  (rounds: number) =>
+  (...names: readonly string[]): string[] =>
+    names.flatMap((name) => Array.from({ length: rounds }, (_, at) => `${name}${at + 1}`));
 
 /**
  * Each release was recorded with a scenario of two rounds of commands, with a snapshot between them. These
  * are the numbers of version 7's items after one round or after both. The scenario of version 8 adds an
  * administrator's action and a file to each round. That of version 9 does so too, after one large file.
+ * That of version 11 adds three such actions and a file, and changes `sso require` from `on` to `all`.
  */
 const version7ItemsAfter = (rounds: number, rules: number): ReturnType<typeof countVersion7Items> => ({
   administrators: 1 + rounds,
   bansByAdministrators: rounds,
   liftedBans: rounds,
-  auditEntriesOfAdministrators: (10 + Number(rules >= 8) + Number(rules >= 9)) * rounds,
+  auditEntriesOfAdministrators:
+    (10 + Number(rules >= 8) + Number(rules >= 9) + 3 * Number(rules >= 11)) * rounds,
   newOwners: 2 * rounds,
   deletionsByDate: rounds,
-  isSsoRequired: true,
-  changesOfRequiredSso: 2 * rounds,
+  isSsoRequired: rules < 11,
+  changesOfRequiredSso: (rules >= 11 ? 3 : 2) * rounds,
   invitationsAfterLiftedBans: rounds,
   invitationsOfRemovedUsers: rounds,
   furtherRoomsOfWebhooks: rounds,
   filesOfWebhooksInThreads: 2 * rounds,
   pinnedFiles: 2 * rounds,
   // Two of these files are from the scenario of version 6.
-  spentUploads: (rules >= 8 ? 7 : 6) * rounds + (rules >= 9 ? 1 + rounds : 0),
+  spentUploads: (6 + Number(rules >= 8) + Number(rules >= 11)) * rounds + (rules >= 9 ? 1 + rounds : 0),
   // The switch to `whenFull=refuse` drops the marks of floods.
   floodTrimmedTo: rules >= 9 ? 0 : expect.any(Number),
 });
@@ -51,9 +60,7 @@ const version7ItemsAfter = (rounds: number, rules: number): ReturnType<typeof co
  * scenarios of other versions the rest. What does not depend on `rounds` is created only once.
  */
 function version8ItemsAfter(rounds: number, rules: number): ReturnType<typeof countVersion8Items> {
-  // A round appends its number to the names that it creates: `lou1`, `lou2`.
-  const ofEachRound = (...names: readonly string[]): string[] =>
-    names.flatMap((name) => Array.from({ length: rounds }, (_, at) => `${name}${at + 1}`));
+  const ofEachRound = namesAfter(rounds);
   const roundsOf9 = rules >= 9 ? rounds : 0;
 
   return {
@@ -79,13 +86,14 @@ function version8ItemsAfter(rounds: number, rules: number): ReturnType<typeof co
     botOfNewestPendingPost: `cd${rounds}-bot`,
     newWebhooks: 1 + 3 * rounds + roundsOf9,
     filesOfWebhookShares: 3 * rounds,
-    // The joins and leaves of users whom another user has added or removed.
+    // The joins and leaves of users whom another user has added or removed, and reminders.
     linesCausedByOthers: [
       'joined guest',
       'joined wayne',
       'left pest',
       ...ofEachRound('joined lou', 'joined ned', 'joined nia', 'joined rex'),
       ...ofEachRound('left rex', 'left vic', 'left wes'),
+      ...Array.from({ length: rules >= 11 ? rounds : 0 }, () => 'text RemindServ'),
     ].sort(),
     webhookFloodMarks: rules >= 9 ? 0 : rounds,
   };
@@ -113,9 +121,46 @@ function version9ItemsAfter(rounds: number, rules: number): ReturnType<typeof co
     ssoGeneration: rounds,
     hasFormerIssuer: true,
     pastIssuers: 1 + rounds,
-    linkedWithProvidersAddress: 1,
+    // The scenario of version 11 links another user.
+    linkedWithProvidersAddress: rules >= 11 ? 2 : 1,
     unlinkedByName: rounds,
     fullResets: rounds,
+  };
+}
+
+/** Version 11's items after one round or after both (`recording/version-11.ts`). */
+function version11ItemsAfter(rounds: number): ReturnType<typeof countVersion11Items> {
+  const ofEachRound = namesAfter(rounds);
+  const laterOfRounds = Array.from({ length: rounds }, () => [
+    'saved, message',
+    'reminded, message, answer this',
+    'waiting, water the 🌱',
+    'waiting, user tom, once',
+    'waiting, room #timers, Europe/Berlin, every week',
+    'failed, user tom, banned, never sent',
+  ]);
+
+  return {
+    secondFactor: rounds === 1 ? 'administrators' : 'optional',
+    usersWithFactor: ofEachRound('fia', 'lin'),
+    usersWithWrongCode: ofEachRound('fia'),
+    usersWithLostFactor: ofEachRound('fin'),
+    hasLogoutForFactor: true,
+    ssoRequired: 'all',
+    loginDays: 100 * rounds,
+    hasLifetimeStart: true,
+    signInMethods: new Set(['password', 'sso'] as const),
+    inheritedSignIns: rounds,
+    usersWithLoginCode: ofEachRound('liv'),
+    usersWithSubscription: ofEachRound('liv'),
+    // A post that a timer sends has this flag too.
+    crossedPosts: 1 + 5 * rounds,
+    sections: ofEachRound('Café '),
+    userGroupMembers: ofEachRound('fia', 'kay'),
+    userGroupAuditEntries: 3 * rounds,
+    later: ['waiting, room #timers, UTC, posted, every day', ...laterOfRounds.flat()].sort(),
+    laterItemsEver: 1 + 8 * rounds,
+    sentReminders: rounds,
   };
 }
 
@@ -125,8 +170,9 @@ describe.each(RELEASES)('data stored by release %s', (version) => {
   const hasVersion8 = contents.version8 !== undefined;
   const hasVersion9 = contents.version9 !== undefined;
   const { hasVersion10 = false } = contents;
+  const hasVersion11 = contents.version11 !== undefined;
   /** The release's version of the rules, if that is at least 7. */
-  const rules = 7 + Number(hasVersion8) + Number(hasVersion9) + Number(hasVersion10);
+  const rules = 7 + Number(hasVersion8) + Number(hasVersion9) + Number(hasVersion10) + Number(hasVersion11);
   const states: OpenedState[] = [];
   let dataDir: string;
 
@@ -210,6 +256,13 @@ describe.each(RELEASES)('data stored by release %s', (version) => {
       expect(countVersion10Items(states[0]!.snapshot)).toEqual({ ...items, fileAccess: '"login"' });
       for (const { machine } of states)
         expect(countVersion10Items(piecesOf(machine))).toEqual({ ...items, fileAccess: '"link"' });
+    });
+
+  if (hasVersion11)
+    it('keeps what version 11 of the rules stores, from a snapshot and from the log', () => {
+      expect(countVersion11Items(states[0]!.snapshot)).toEqual(version11ItemsAfter(1));
+      for (const { machine } of states)
+        expect(countVersion11Items(piecesOf(machine))).toEqual(version11ItemsAfter(2));
     });
 
   it('has readable member lists on the nodes that joined', () => {

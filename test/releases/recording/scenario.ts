@@ -13,6 +13,7 @@ import { Version7Scenario } from './version-7.ts';
 import { Version8Scenario } from './version-8.ts';
 import { Version9Scenario } from './version-9.ts';
 import { stopRequiringFileLogins, storeVersion10 } from './version-10.ts';
+import { Version11Scenario } from './version-11.ts';
 
 /** One password in two Unicode normalization forms, which a release may or may not treat as equal. */
 const COMPOSED = 'Crème brûlée'.normalize('NFC');
@@ -108,16 +109,23 @@ export async function runScenario(
   await program.begin(ann);
   const conversations = await ConversationScenario.begin(cluster);
   const operated = await recordOperatorCommands(cluster);
+  const version11 = await Version11Scenario.begin(cluster);
   const version7 = await Version7Scenario.begin(cluster);
+  await version11?.storeRound();
   const version8 = await Version8Scenario.begin(cluster);
-  const version9 = await Version9Scenario.begin(cluster);
+  const version9 = await Version9Scenario.begin(cluster, version11);
   const version6 = await Version6Scenario.begin(cluster);
   const hasVersion10 = await storeVersion10(cluster);
+  await version11?.setFactorPolicy('administrators');
+
   await cluster.takeSnapshots();
+
+  await version11?.setFactorPolicy('optional');
   if (hasVersion10) await stopRequiringFileLogins(cluster);
   await version9?.stopRefusing();
   await version6?.afterSnapshot();
   await version7?.afterSnapshot();
+  await version11?.storeRound();
   await version8?.afterSnapshot();
   await version9?.afterSnapshot();
   await conversations?.afterSnapshot();
@@ -136,6 +144,7 @@ export async function runScenario(
     ...(version8 === null ? {} : { version8: await version8.recordReplies() }),
     ...(version9 === null ? {} : { version9: await version9.recordReplies() }),
     ...(hasVersion10 ? { hasVersion10 } : {}),
+    ...(version11 === null ? {} : { version11: await version11.recordReplies() }),
     ...(conversations === null ? {} : { talk: await conversations.finalState() }),
   };
 }

@@ -53,8 +53,10 @@ export class Version7Scenario {
   }
 
   /** Call it after the snapshots. Repeats everything, so that the log after them has each command too. */
-  afterSnapshot(): Promise<void> {
-    return this.#storeAll();
+  async afterSnapshot(): Promise<void> {
+    // The scenario of version 11 has logged her out, by requiring a second factor.
+    await expectOk(this.#ada, `0|ada123|${PASSWORD}`);
+    await this.#storeAll();
   }
 
   /** Returns queries and refused commands with their replies. Call it after the last operator command. */

@@ -17,6 +17,7 @@ import { expectOk } from './conversations.ts';
 import type { ScenarioCluster } from './scenario.ts';
 import { sendForId, upload } from './version-6.ts';
 import { PASSWORD } from './version-7.ts';
+import type { Version11Scenario } from './version-11.ts';
 
 /** The limit `filesMB`. One large file takes all of it but the last eighth. */
 const FILES_MB = 2;
@@ -26,15 +27,21 @@ export class Version9Scenario {
   readonly #cluster: ScenarioCluster;
   /** The owner of #depot. */
   readonly #zed: Dialogue;
+  /** It shares this scenario's identity provider. */
+  readonly #version11: Version11Scenario | null;
   readonly #rounds: number[] = [];
 
-  private constructor(cluster: ScenarioCluster, zed: Dialogue) {
+  private constructor(cluster: ScenarioCluster, zed: Dialogue, version11: Version11Scenario | null) {
     this.#cluster = cluster;
     this.#zed = zed;
+    this.#version11 = version11;
   }
 
   /** Runs the part before the snapshots, or returns null for an older release. */
-  static async begin(cluster: ScenarioCluster): Promise<Version9Scenario | null> {
+  static async begin(
+    cluster: ScenarioCluster,
+    version11: Version11Scenario | null,
+  ): Promise<Version9Scenario | null> {
     const limits = await (await fetch(`${cluster.urlOf('n1')}/limits`)).text();
     if (!limits.includes('"whenFull"')) return null;
 
@@ -42,7 +49,7 @@ export class Version9Scenario {
     await expectOk(zed, '1|zed', 'create|#depot');
     await expectOk(zed, `file|#depot|${await upload(zed, Buffer.alloc((7 / 8) * FILES_MB * MIB))}|`);
 
-    const it = new Version9Scenario(cluster, zed);
+    const it = new Version9Scenario(cluster, zed, version11);
     await it.#storeAll();
     return it;
   }
@@ -172,16 +179,21 @@ export class Version9Scenario {
     await this.#operate('/login/secret', { secret: CLIENT.secret });
     await this.#operate('/login/unlink', { all: true });
 
-    for (const name of ['sue', 'sid', 'sal']) await this.#signOn(provider, `${name}${round}`);
+    for (const name of ['sue', 'sid', 'sal']) {
+      const vouch = await this.#signOn(provider, `${name}${round}`);
+      await expectOk(await this.#cluster.connect('n1'), `vouch|${vouch}`, 'bye');
+    }
     await this.#operate('/login/unlink', { name: `sid${round}` });
     await this.#operate(`/people/sal${round}/password`, { revokeAll: true });
+    await this.#version11?.linkByPassword(`lin${round}`, await this.#signOn(provider, `lin${round}`));
 
     // This leaves `sue` linked to a former issuer.
     await this.#operate('/login', { issuer: `${provider.issuer}/moved`, ...CLIENT });
     await this.#operate('/login', { issuer: 'off' });
   }
 
-  async #signOn(provider: ConfigurableProvider, name: string): Promise<void> {
+  /** Returns the arguments of `vouch`. */
+  async #signOn(provider: ConfigurableProvider, name: string): Promise<string> {
     const claims = {
       sub: name,
       preferred_username: name,
@@ -197,7 +209,7 @@ export class Version9Scenario {
     );
     const { headers } = await browser.open(await browser.visit(providerUrl, site));
     const ticket = headers.location?.replace('/#entry=', '');
-    await expectOk(await this.#cluster.connect('n1'), `vouch|${ticket}|${TAB_CODE}`, 'bye');
+    return `${ticket}|${TAB_CODE}`;
   }
 
   /** Adds a member that never starts, and removes it. No node listens at `address`. */
