@@ -13,6 +13,7 @@ import { openCopy } from '../releases/opened-state.ts';
 import { expectOk } from '../releases/recording/conversations.ts';
 import { unpackProgram } from '../releases/stored-release.ts';
 import { WebhookClient, type PostAddress } from '../releases/webhook-client.ts';
+import { SEED, codeAt } from '../support/authenticator.ts';
 import { BIN, Command, type CommandResult } from '../support/command.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 import { until, within } from '../support/until.ts';
@@ -22,6 +23,7 @@ const OLD_RELEASES = [
   ['0.7.1', 7],
   ['0.8.1', 8],
   ['0.9.0', 9],
+  ['1.0.0', 10],
 ] as const;
 const HOOK_CODE = 'the-code-of-the-old-webhook';
 const STRICT_HOOK = 'hook|#ops|cd|the-code-of-the-strict-webhook|strict';
@@ -33,6 +35,21 @@ const COMMANDS_OF_VERSION_9 = [
   'webhooks create ops cron --strict',
   'rooms restore 1 ann',
   'rooms delete 1',
+];
+const COMMANDS_OF_VERSION_11 = [
+  'settings secondFactor=administrators',
+  'settings loginDays=30',
+  'users reset-password bob --remove-factor',
+];
+
+const linesOfVersion11 = (): readonly string[] => [
+  'seen|0|3|#ops|crossed',
+  'section|#ops|Work',
+  'remind|now||call Bob',
+  'schedule|bob|now|hello',
+  'later',
+  'user-group|oncall|ann|yes',
+  `enrol|${SEED}|${codeAt(Date.now())}|1|fay|a long password`,
 ];
 
 describe.each(OLD_RELEASES)('a cluster that release %s created', (release, oldRules) => {
@@ -60,6 +77,14 @@ describe.each(OLD_RELEASES)('a cluster that release %s created', (release, oldRu
     const ann = new Dialogue(await cluster.connect('n1'));
     await expectOk(ann, '0|ann123');
     return ann;
+  }
+
+  async function expectUpgradeNeeded(...lines: readonly string[]): Promise<void> {
+    for (const line of lines)
+      expect(await conclave(...line.split(' ')), line).toMatchObject({
+        code: 1,
+        stderr: expect.stringMatching(/conclave(\.js)? upgrade/),
+      });
   }
 
   const rulesOfNodes = () =>
@@ -105,29 +130,30 @@ describe.each(OLD_RELEASES)('a cluster that release %s created', (release, oldRu
     expect(await rulesOfNodes()).toEqual([oldRules, oldRules]);
   });
 
-  it('refuses the commands of version 10 until `conclave upgrade`, although all nodes support them', async () => {
+  it('refuses the commands of version 11 until `conclave upgrade`, although all nodes support them', async () => {
     await restart(['n2'], BIN);
     earlyPost = await webhook.post('#ops', 'posted before the switch');
 
-    expect(await (await logInAsAnn()).ask('sign-out|others')).toEqual([
-      expect.stringContaining('"sign-out" is no command'),
-    ]);
-    expect(await conclave('settings', 'fileAccess=login')).toMatchObject({
-      code: 1,
-      stderr: expect.stringMatching(/conclave(\.js)? upgrade/),
-    });
+    const ann = await logInAsAnn();
+    for (const line of linesOfVersion11())
+      expect(await ann.ask(line)).toEqual([expect.stringContaining(`"${line.split('|')[0]}" is no command`)]);
+    await expectUpgradeNeeded(...COMMANDS_OF_VERSION_11, 'sso require all');
   });
+
+  if (oldRules < 10)
+    it('refuses the commands of version 10 too', async () => {
+      expect(await (await logInAsAnn()).ask('sign-out|others')).toEqual([
+        expect.stringContaining('"sign-out" is no command'),
+      ]);
+      await expectUpgradeNeeded('settings fileAccess=login');
+    });
 
   if (oldRules < 9)
     it('refuses the commands of version 9 too', async () => {
       expect(await (await logInAsAnn()).ask(STRICT_HOOK)).toEqual([
         expect.stringContaining('cannot be strict yet'),
       ]);
-      for (const line of COMMANDS_OF_VERSION_9)
-        expect(await conclave(...line.split(' ')), line).toMatchObject({
-          code: 1,
-          stderr: expect.stringMatching(/conclave(\.js)? upgrade/),
-        });
+      await expectUpgradeNeeded(...COMMANDS_OF_VERSION_9);
     });
 
   if (oldRules < 8)
@@ -152,6 +178,8 @@ describe.each(OLD_RELEASES)('a cluster that release %s created', (release, oldRu
   it('goes back to that release, which reads the snapshot, log and backup of the current program', async () => {
     // Under version 9, this invitation would store its address in a new field.
     expect(await conclave('invitations', 'create', '--to', 'dan@example.com')).toMatchObject({ code: 0 });
+    // The defaults of newer settings are accepted, so the old release finds names that it does not know.
+    expect(await conclave('settings', 'secondFactor=optional', 'loginDays=0')).toMatchObject({ code: 0 });
     expect(await conclave('backup', 'before.backup')).toMatchObject({ code: 0 });
     expect(await conclave('snapshot')).toMatchObject({ code: 0 });
     const ann = await logInAsAnn();
@@ -178,6 +206,10 @@ describe.each(OLD_RELEASES)('a cluster that release %s created', (release, oldRu
     await expectOk(await logInAsAnn(), STRICT_HOOK);
     await expectOk(await logInAsAnn(), 'sign-out|others');
     expect(await conclave('limits', 'whenFull=refuse')).toMatchObject({ code: 0 });
+
+    await expectOk(await logInAsAnn(), ...linesOfVersion11());
+    for (const line of COMMANDS_OF_VERSION_11)
+      expect(await conclave(...line.split(' ')), line).toMatchObject({ code: 0 });
   });
 
   it('stops that release on the upgraded data with an explanation, and keeps every entry', async () => {
@@ -209,10 +241,11 @@ describe.each(OLD_RELEASES)('a cluster that release %s created', (release, oldRu
     const restored = await oldConclave('restore', 'after.backup', '--data', 'restored');
     expect(restored).toMatchObject({ code: 2, stderr: expect.stringContaining(`version ${NEWEST}`) });
 
-    // The later releases leave an empty data folder behind.
+    // The later releases leave a data folder behind. From 1.0.0 on, a draft there prevents an empty start.
     const dataDir = join(cluster.folder, 'restored');
-    if (oldRules >= 8) expect(readdirSync(dataDir)).toEqual([]);
+    if (oldRules >= 8) expect(readdirSync(dataDir)).toEqual(oldRules >= 10 ? ['n1.restoring-1'] : []);
     else expect(existsSync(dataDir)).toBe(false);
     expect(await conclave('backup', '--verify', 'after.backup')).toMatchObject({ code: 0 });
+    expect(await conclave('restore', 'after.backup', '--data', 'restored')).toMatchObject({ code: 0 });
   });
 });

@@ -29,6 +29,7 @@ import { expectStoredData } from '../releases/expect-stored-data.ts';
 import { openCopy } from '../releases/opened-state.ts';
 import { expectOk } from '../releases/recording/conversations.ts';
 import { GIF, sendForId } from '../releases/recording/version-6.ts';
+import { loginWithCode } from '../releases/recording/version-11.ts';
 import { linesOf, stateOf } from '../releases/snapshot-contents.ts';
 import { contentsOf, unpackData, unpackProgram } from '../releases/stored-release.ts';
 import { WebhookClient } from '../releases/webhook-client.ts';
@@ -59,6 +60,7 @@ export function testUpgradeFrom(version: string): void {
   const hasRooms = contents.talk !== undefined;
   const hasVersion8 = contents.version8 !== undefined;
   const hasVersion9 = contents.version9 !== undefined;
+  const hasVersion11 = contents.version11 !== undefined;
   /** The chat in the stored data, before any node has run on it. */
   let storedChat: ChatState;
   let cluster: RealCluster;
@@ -136,6 +138,9 @@ export function testUpgradeFrom(version: string): void {
     );
     expect(await client.ask('add|#hall|wayne')).toContain(
       hasVersion8 ? 'Please create or login your account first' : '"add" is no command',
+    );
+    expect(await client.ask('later')).toContain(
+      hasVersion11 ? 'Please create or login your account first' : '"later" is no command',
     );
     expect((await cluster.status('n1'))?.whenFull ?? null).toBe(hasVersion9 ? 'refuse' : null);
   }
@@ -312,6 +317,20 @@ export function testUpgradeFrom(version: string): void {
       const history = (await (await logIn('host', 'n1')).ask('history|#hall')).join('\n');
       expect(history).toMatch(/whistling[^]*steam\.gif/);
       expect(history).not.toContain('heating');
+    });
+
+  it('sends the scheduled post of a stored user', async () => {
+    const wayne = await logIn('wayne', 'n3');
+    await expectOk(wayne, 'schedule|#private|now|on time');
+
+    await until('the post is sent', async () =>
+      (await wayne.ask('history|#private')).join().includes('on time'),
+    );
+  });
+
+  if (hasVersion11)
+    it('accepts the code of a stored second factor', async () => {
+      await expectOk(new Dialogue(await cluster.connect('n1')), loginWithCode('otp', 'lin1'));
     });
 
   describe('with a snapshot of the newest rules', () => {
