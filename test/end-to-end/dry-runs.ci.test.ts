@@ -113,7 +113,9 @@ describe.each(['delete-oldest', 'refuse'])('a dry run with whenFull=%s', (whenFu
 
     const advice = `users purge ${name}-ci-bot --dry-run`;
     expect(await conclave('users', 'purge', name, '--dry-run')).toContain(advice);
-    expect(await conclave(...advice.split(' '))).toMatch(/^Would delete 1 message .*\n.*not the last member/);
+    expect(await conclave(...advice.split(' '))).toMatch(
+      /^Would delete 1 message .*\n.*saved messages.*\n.*not the last member/,
+    );
   });
 
   it("of a bot's deletion reports that its webhook stops, which a purge leaves working", async () => {

@@ -6,6 +6,7 @@
 import { PROTOCOL_REQUESTS, QUERIES } from '../../src/chat/commands/index.ts';
 import { commandWordOf } from '../../src/chat/schema/line.ts';
 import { NEWEST } from '../../src/chat/version-table.ts';
+import { SEED } from '../support/authenticator.ts';
 import { TRANSPORTS, type PipeConnection } from './connections.ts';
 import type { Example, Protocol } from './request-fuzzer.ts';
 import type { Scene } from './scene.ts';
@@ -41,6 +42,7 @@ const SAMPLES: Readonly<Record<string, string>> = {
   level: 'mentions',
   rank: 'operator',
   words: 'hello',
+  time: '{tomorrow}',
 };
 
 /** What a syntax does not say. The forms are what follows the command word, and may have placeholders. */
@@ -119,10 +121,21 @@ const DETAILS: Readonly<Record<string, readonly Details[]>> = {
     ...forms('"name"|Anna {newName}', 'status|text', 'quiet|{tomorrow}', 'hours|22:00-07:00 Europe/Berlin'),
     { form: 'until|{tomorrow}', before: ['profile|status|busy'] },
   ],
+
+  'user-group': forms('oncall|{user}|yes', 'oncall|{user}|no'),
+  remind: [DECLARED, { form: 'now||text' }],
+  schedule: [DECLARED, ...forms('name|now|text', 'to|mon,thu 09:00 Europe/Berlin|text')],
+  'later-change': [{ before: ['save|{messageNumber}'] }],
+  'later-drop': [{ before: ['save|{messageNumber}'] }],
+  otp: [{ sender: 'visitor' }],
+  enrol: [{ sender: 'visitor', refusal: /code is wrong/ }],
 };
 
 /** The requests about the connection itself have no declaration. */
 const UNDECLARED = ['help', 'queue|on', 'flags|on', 'beats|off', 'reach|n2', 'credit|1000|all'];
+
+/** Nor have the prefixes of commands. */
+const PREFIXED = ['seen|17|3|to|text', 'otp|123456|0|id|password', `enrol|${SEED}|123456|0|id|password`];
 
 const QUERY_WORDS = new Set(QUERIES.map(({ protocol }) => commandWordOf(protocol.syntax)));
 
@@ -157,6 +170,7 @@ export const LINES: Protocol<readonly string[], Sender> = {
       examplesOf(request.protocol.syntax, !('codec' in request)),
     ),
     ...UNDECLARED.flatMap((syntax) => examplesOf(syntax, true)),
+    ...PREFIXED.flatMap((syntax) => examplesOf(syntax, false)),
   ],
 
   async send(scene, sender, name, fields) {

@@ -13,6 +13,7 @@ export async function readScene(scene: Scene): Promise<void> {
   const lines = await scene.expand([
     'people|@{user}',
     'chats',
+    'later',
     ...(scene.has('room') ? ['history|#{room}'] : []),
   ]);
   await connection.ask(...lines);
@@ -20,7 +21,7 @@ export async function readScene(scene: Scene): Promise<void> {
 }
 
 const LISTS = ['people', 'invitations', 'webhooks', 'rooms', 'audit'].map((list) => `administration|${list}`);
-const QUERIES = [...LISTS, 'rooms', 'people', 'preview|find|hello'];
+const QUERIES = [...LISTS, 'rooms', 'people', 'user-groups', 'preview|find|hello'];
 const PATHS = [
   '/people?max=1000',
   '/rooms?max=1000',

@@ -177,7 +177,7 @@ export const DETAILS: Readonly<Record<string, readonly Details[]>> = {
     { params: { number: '{abandonedNumber}' }, json: { name: '{user}', as: '{newName}' } },
   ],
   'DELETE /abandoned-rooms/:number': [{ params: { number: '{abandonedNumber}' } }],
-  'POST /people/:name/password': [{}, { json: { days: 1, revokeAll: true } }],
+  'POST /people/:name/password': [{}, { json: { days: 1, revokeAll: true, removeFactor: true } }],
   'POST /people/:name/purge': [{ since: '2020-01-01' }, {}].map((json) => ({
     params: { name: '{user}' },
     json,

@@ -1,5 +1,6 @@
 /* The lines of the pipe protocol. Each command and query gets its line from the syntax that it declares. */
 
+import { DAY_MS } from '../../../src/base/units.ts';
 import { PROTOCOL_REQUESTS } from '../../../src/chat/commands/index.ts';
 import { NEWEST } from '../../../src/chat/version-table.ts';
 import type { Context, Group } from '../flood.ts';
@@ -60,8 +61,9 @@ const PLACEHOLDERS: Readonly<Record<string, string | ((context: Context) => stri
   level: 'all',
   rank: 'banned',
   list: 'users',
+  time: () => new Date(Date.now() + DAY_MS).toISOString(),
   ...Object.fromEntries(
-    ['text', 'words', 'caption', 'reason', 'key', 'auth'].map((word) => [word, uniqueWord]),
+    ['text', 'words', 'caption', 'reason', 'key', 'auth', 'oncall'].map((word) => [word, uniqueWord]),
   ),
   // These stand for themselves.
   ...Object.fromEntries(['yes', 'shows', 'all', 'ban', 'history', 'others'].map((word) => [word, word])),
