@@ -200,7 +200,7 @@ it('a room that was read offline gets a badge for the messages that the node has
 
   browser.setNetwork('down');
   await browser.runTasks();
-  page.session.marks.markRead('#den', { first: 0, from: 0, last, isAtEnd: true });
+  page.session.marks.markRead('#den', { first: last, from: last, last, isAtEnd: true });
   page.screen.go({ kind: 'list' });
 
   // The page falls so far behind that the node reports a gap.
