@@ -256,14 +256,14 @@ export const REFUSALS = {
   'several-accounts': ['conflict', '{limit} accounts have had this name, so choose one: {subject}'],
   'code-needed': [
     'denied',
-    'this account needs a code from its authenticator app, as in otp|CODE|0|id|password; IRC clients and bots need an app password',
+    'this account needs a code from its authenticator app, as in otp|CODE|0|id|password; in a browser, reload the page; IRC clients and bots need an app password',
   ],
   'wrong-code': ['denied', 'this code is wrong: enter the one that your authenticator app shows now'],
   'code-used': ['denied', 'this code was used already: wait for the next one'],
   'codes-delayed': ['denied', 'too many wrong codes were entered for this account: try again in {limit} s'],
   'must-enrol': [
     'denied',
-    'the account {subject} needs a second factor: set it up on the web page; IRC clients and bots then need an app password',
+    'the account {subject} needs a second factor: open or reload the web page to set it up; IRC clients and bots then need an app password',
   ],
   'has-factor': ['denied', 'this account has a second factor already: sign in with its code'],
   'factor-required': ['denied', 'this account must keep its second factor: ask an operator to replace it'],
