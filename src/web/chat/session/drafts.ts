@@ -104,6 +104,11 @@ export class Drafts {
     };
   }
 
+  /** Drops the suspended drafts, so that no late reply stores them again. */
+  forgetSuspended(): void {
+    this.#suspended.clear();
+  }
+
   /** Empties a draft whose text the cluster has stored, unless the user has changed it meanwhile. */
   clearIfUnchanged(conversation: string, text: string): void {
     if (this.of(conversation).trimEnd() !== text.trimEnd()) return;
