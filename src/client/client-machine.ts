@@ -212,7 +212,7 @@ export class ClientMachine {
 
     if (this.#usesCredit) {
       // A returning device asks for every line that it missed. A new one lets the node skip old lines.
-      const isNew = this.#options.saved === null && !this.#session.shown.hasLoggedIn;
+      const isNew = this.#options.saved === null && this.#session.shown.lastLogin === null;
       this.#networkEffects.push({
         kind: 'write',
         attempt,
@@ -223,9 +223,10 @@ export class ClientMachine {
     if (this.#options.flags === true)
       this.#networkEffects.push({ kind: 'write', attempt, text: 'flags|on\n' });
 
-    const { login, isLoginUncertain } = this.#session.shown;
-    if (this.#options.expectsAccount === true && login !== null && !isLoginUncertain)
-      this.#networkEffects.push({ kind: 'write', attempt, text: `expect|${login}\n` });
+    // After a logout, the commands that still wait were meant for the same account.
+    const { lastLogin, isLoginUncertain } = this.#session.shown;
+    if (this.#options.expectsAccount === true && lastLogin !== null && !isLoginUncertain)
+      this.#networkEffects.push({ kind: 'write', attempt, text: `expect|${lastLogin}\n` });
 
     this.#sendHello(attempt, this.#session.confirmReplies());
   }

@@ -98,9 +98,9 @@ export class ShownMessages {
     return this.#login;
   }
 
-  /** Whether the client has ever been logged in, even if it is logged out now. */
-  get hasLoggedIn(): boolean {
-    return this.#cursor.login !== null;
+  /** The ID of the account of the latest login, even if that has ended; null before the first. */
+  get lastLogin(): string | null {
+    return this.#cursor.login;
   }
 
   /** Whether an unanswered command may have changed the login. */

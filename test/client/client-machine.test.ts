@@ -160,6 +160,19 @@ describe('ClientMachine failover', () => {
     expect(client.wire?.connection.node).not.toBe(node);
   });
 
+  it('expects the account of its last login in a handshake, even after a logout', () => {
+    const saved = { ...new DrivenClient(new FakeCluster()).machine.savedState(), login: 'ann123' };
+    const client = new DrivenClient(new FakeCluster(), { ...clientOptions(), saved, expectsAccount: true });
+    expect(client.wire?.toNode).toMatch(/^expect\|ann123\nhello\|/);
+
+    const first = client.wire!;
+    first.connection.output = '!logged-out|signed-out\n!shutdown|\n';
+    client.deliverToClient();
+    expect(client.machine.login).toBeNull();
+    expect(client.wire).not.toBe(first);
+    expect(client.wire?.toNode).toMatch(/^expect\|ann123\nhello\|/);
+  });
+
   it('stays connected while the node reports its position in the password queue', () => {
     const client = new DrivenClient(new FakeCluster(), { ...clientOptions(), passwords: 'in-queue' });
     client.deliverToNode();

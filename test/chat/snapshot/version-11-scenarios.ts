@@ -172,7 +172,7 @@ export function playLater(beforeStep = unchanged) {
   chat.do(bob, send('#ops', 'first'));
   step(ann, { kind: 'save', message: lastMessage() });
   chat.do(bob, send('#ops', 'second'));
-  for (const message of [lastMessage(), NO_MESSAGE, NO_MESSAGE])
+  for (const message of [lastMessage(), NO_MESSAGE, NO_MESSAGE] as const)
     step(ann, { kind: 'remind', timing: once, message, text: 'tea' });
   for (const number of [4, 5]) fire(number);
   step(ann, { kind: 'later-change', number: 5, timing: { ...once, dueMs: nextWeekMs }, text: 'coffee' });
