@@ -321,7 +321,7 @@ describe('chat page in Chromium (needs Chromium)', () => {
     await jan.page.getByLabel('Current password').first().fill('my|very own');
     await jan.page.getByLabel('New password').fill('a newer one');
     await jan.page.getByRole('button', { name: 'Save', exact: true }).click();
-    const outcome = jan.page.locator('.passwords [role=status]').filter({ hasText: /./ });
+    const outcome = jan.page.locator('form.passwords [role=status]').filter({ hasText: /./ });
     expect(await outcome.innerText()).toContain('Your password was changed.');
 
     await adminRequest('/people/jan/ban', { reason: 'Too many jokes' });
