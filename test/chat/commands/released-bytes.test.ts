@@ -4,6 +4,7 @@ import { ByteWriter } from '../../../src/chat/bytes/byte-writer.ts';
 import { decodeCommand, encodeCommand } from '../../../src/chat/command-codec.ts';
 import { LOGGED_COMMANDS } from '../../../src/chat/commands/index.ts';
 import { connectionNumber, messageId } from '../../../src/chat/ids.ts';
+import { FAILURE_REASONS } from '../../../src/chat/text/later.ts';
 import { NEWEST } from '../../../src/chat/version-table.ts';
 import { NO_MAIL, REFUSALS, chatResult, type ChatResult } from '../../../src/chat/state/result.ts';
 import { plainly } from '../../support/plain-command.ts';
@@ -112,6 +113,12 @@ describe('released encodings', () => {
     const written = writer.take();
     expect(hex(written)).toBe(bytes.replace(' ', ''));
     expect(chatResult.read(new ByteReader(written))).toEqual(result);
+  });
+
+  it('keep the codes of the reasons for which a timer fails', () => {
+    expect(FAILURE_REASONS.slice(0, 11).join(' ')).toBe(
+      'missed full banned not-a-member archived read-only no-recipient blocked time-zone reset sso-expired',
+    );
   });
 
   it('keep the codes of outcomes and refusals', () => {
