@@ -13,7 +13,7 @@ let restoreOutput: string;
 
 async function conclave(line: string): Promise<string> {
   const args = [...line.split(' '), '--config', cluster.config.file];
-  const command = new Command(args, cluster.folder, cluster.nextProgram);
+  const command = new Command(args, cluster.folder);
   expect((await command.ended).code, command.stderr).toBe(0);
   return command.stdout;
 }

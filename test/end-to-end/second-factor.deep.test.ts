@@ -13,7 +13,7 @@ import { operatorCredentials } from '../../src/cli/api/credentials.ts';
 import { requestHttp } from '../../src/cli/api/query-node.ts';
 import { openFiles, readText } from '../../src/import-export/archive-files.ts';
 import { SEED, STEP_MS } from '../support/authenticator.ts';
-import { Command } from '../support/command.ts';
+import { BIN, Command } from '../support/command.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 import { until } from '../support/until.ts';
 import { IrcClient } from '../transport/irc/irc-harness.ts';
@@ -60,7 +60,7 @@ async function enrol(name: string, id = 'n1') {
 
 /** Runs a command that must succeed, and returns its output. */
 async function conclave(...args: readonly string[]): Promise<string> {
-  const command = new Command(args, cluster.folder, cluster.nextProgram);
+  const command = new Command(args, cluster.folder);
   onTestFinished(() => command.kill());
   expect(await command.ended, command.stderr).toMatchObject({ code: 0 });
   return command.stdout + command.stderr;
@@ -121,7 +121,7 @@ describe('clients of an account with a second factor', () => {
     await enrol('dan');
     const [, oneTime] = /0\|dan123\|([^|]+)\|/.exec(await conclave('users', 'reset-password', 'dan')) ?? [];
 
-    const command = `exec '${process.execPath}' '${cluster.nextProgram}' chat --state dan.json`;
+    const command = `exec '${process.execPath}' '${BIN}' chat --state dan.json`;
     const terminal = spawn('script', ['-qfec', command, 'typescript'], { cwd: cluster.folder });
     onTestFinished(() => void terminal.kill('SIGKILL'));
     let screen = '';
@@ -197,7 +197,7 @@ describe('a seed', () => {
     const eventsEnded = events.body?.pipeThrough(new TextDecoderStream()).pipeTo(collector).catch(String);
 
     // An invalid line, a refused one and a successful one.
-    const script = new Command(['chat', '--state', 'gus.json'], cluster.folder, cluster.nextProgram);
+    const script = new Command(['chat', '--state', 'gus.json'], cluster.folder);
     onTestFinished(() => script.kill());
     for (const typed of ['12', code(HOUR_MS), code(0)])
       script.type(`enrol|${SEED}|${typed}|1|gus|${PASSWORD}`);
@@ -247,7 +247,7 @@ describe.each([
     const source = [
       'const { now } = Date;',
       `Date.now = () => now() + ${aheadMs};`,
-      `await import('${pathToFileURL(cluster.nextProgram ?? '').href}');`,
+      `await import('${pathToFileURL(BIN).href}');`,
     ];
     writeFileSync(program, source.join('\n'));
     await restart('n3', program);

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { DAY_MS, HOUR_MS } from '../../src/base/units.ts';
-import { Command } from '../support/command.ts';
+import { BIN, Command } from '../support/command.ts';
 import type { LineClient } from '../support/line-client.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 import { until } from '../support/until.ts';
@@ -27,7 +27,7 @@ afterAll(() => cluster?.remove());
 const iso = (timeMs: number): string => new Date(timeMs).toISOString();
 
 async function conclave(...args: readonly string[]): Promise<void> {
-  const command = new Command(args, cluster.folder, cluster.nextProgram);
+  const command = new Command(args, cluster.folder);
   onTestFinished(() => command.kill());
   expect(await command.ended, command.stderr).toMatchObject({ code: 0 });
 }
@@ -225,7 +225,7 @@ describe('a leader with a wrong clock', () => {
     const source = [
       'const { now } = Date;',
       `Date.now = () => now() + ${aheadMs};`,
-      `await import('${pathToFileURL(cluster.nextProgram ?? '').href}');`,
+      `await import('${pathToFileURL(BIN).href}');`,
     ];
     writeFileSync(program, source.join('\n'));
     const skipLines = cluster.linesOf('n3').length;

@@ -88,7 +88,7 @@ afterAll(async () => {
 });
 
 async function conclave(line: string): Promise<string> {
-  const command = new Command(line.split(' '), cluster.folder, cluster.nextProgram);
+  const command = new Command(line.split(' '), cluster.folder);
   expect((await within(`${line} ended`, command.ended)).code, command.stderr).toBe(0);
   return command.stdout;
 }
