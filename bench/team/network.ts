@@ -6,11 +6,12 @@ import { WebSocket } from 'ws';
 const ROUND_TRIPS_TO_OPEN = 2;
 /** Matches a line of the reply to a numbered request, such as `#7|ok|end`. */
 const REPLY = /^#\d+\|/m;
+const BEAT = '!beat|\n';
 
 export class Network {
   /** The time of a round trip. A change also applies to open connections. */
   latencyMs = 0;
-  /** When a page last sent or received anything. */
+  /** When a page last sent or received anything but a beat. */
   lastTrafficMs = 0;
   /** When a page last received a reply. */
   lastReplyMs = 0;
@@ -57,8 +58,9 @@ export class DelayedSocket extends EventTarget {
   #deliver(event: Event, roundTrips = 1 / 2): void {
     const network = this.#network;
     this.#toPage.add(roundTrips * network.latencyMs, () => {
-      network.lastTrafficMs = performance.now();
-      if (event instanceof MessageEvent && REPLY.test(event.data)) network.lastReplyMs = performance.now();
+      const text: string = event instanceof MessageEvent ? event.data : '';
+      if (text !== BEAT) network.lastTrafficMs = performance.now();
+      if (REPLY.test(text)) network.lastReplyMs = performance.now();
       this.dispatchEvent(event);
     });
   }
