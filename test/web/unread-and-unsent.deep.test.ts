@@ -184,9 +184,11 @@ describe('unread and unsent messages on a bad link (needs Chromium)', () => {
     link.set('broken');
     await ben.send('on the train');
     await ben.openConversation(devName);
-    await dev.askAll(`3|${room}|wait`);
+    await dev.askAll(`3|${room}|@${ben.name} wait`);
     link.set('open');
-    await other.getByRole('button', { name: 'First new message' }).waitFor();
+    await other.locator('.message[data-id]', { hasText: 'on the train' }).waitFor();
+    await rowOf(room, other).locator('.count').waitFor();
+    await untilUnread(room, 1);
 
     await other.evaluate(() =>
       Object.assign(globalThis, { isFocused: true }).dispatchEvent(new Event('focus')),
