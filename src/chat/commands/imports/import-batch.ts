@@ -51,6 +51,7 @@ import { HISTORY_SHARE, IMPORT_SHARE } from '../../state/retention.ts';
 import { VERSION_WITH } from '../../version-table.ts';
 import { groupName } from '../rooms/talk.ts';
 import { refusesWhenFull } from '../../state/when-full.ts';
+import { isBuiltIn } from '../../state/posting-bots.ts';
 
 /** The owner of a room that has none yet, and the sender of a line whose author has no account. */
 const NO_ACCOUNT = accountIndex(0);
@@ -296,14 +297,18 @@ function createConversation(
   }
 }
 
+/** The built-in account is never deleted, so it would keep a conversation that no user can read. */
+const canTakePart = (state: ChatState, account: AccountIndex): boolean =>
+  state.accounts.get(account) !== undefined && !isBuiltIn(state, account);
+
 /** Creates a direct conversation, unless the two users already have one. */
 function createPair(
-  { conversations, accounts }: ChatState,
+  state: ChatState,
   origin: string,
   { one, other }: SpecOf<'pair'>,
 ): readonly Change[] | Decision<never> {
-  if (accounts.get(one) === undefined || accounts.get(other) === undefined) return refuse('no-person', '');
-  if (conversations.pairOf(one, other) !== undefined) return refuse('room-taken', '');
+  if (!canTakePart(state, one) || !canTakePart(state, other)) return refuse('no-person', '');
+  if (state.conversations.pairOf(one, other) !== undefined) return refuse('room-taken', '');
   return [{ kind: 'openPair', one, other, origin }];
 }
 
@@ -337,17 +342,16 @@ function createRoom(
 
 /** Creates a group conversation, which is stored as a room with `groupAccounts`. */
 function createGroup(
-  { conversations, accounts }: ChatState,
+  state: ChatState,
   origin: string,
   { people, names, topic }: SpecOf<'talk'>,
 ): readonly Change[] | Decision<never> {
+  const { conversations } = state;
   const limit = GROUPS_PER_ROOM * conversations.limits.rooms;
   if (conversations.groupCount >= limit) return refuse('too-many-talks', '', limit);
 
   const name = groupName(names, conversations.next);
-  const groupAccounts = [...new Set(people)]
-    .filter((it) => accounts.get(it) !== undefined)
-    .sort((a, b) => a - b);
+  const groupAccounts = [...new Set(people)].filter((it) => canTakePart(state, it)).sort((a, b) => a - b);
   return [{ kind: 'addRoom', room: { name, topic, origin, ...WHILE_IMPORTING, groupAccounts } }];
 }
 
@@ -459,7 +463,7 @@ function completeRoom(
     room !== undefined && membershipIn(state, room, account) !== undefined;
   const ranks = new Map(members.map((it) => [it.account, it.rank]));
   const newMembers = Array.from(ranks, ([account, rank]) => ({ account, rank })).filter(
-    ({ account }) => state.accounts.get(account) !== undefined && !hasStatus(account),
+    ({ account }) => canTakePart(state, account) && !hasStatus(account),
   );
   const [firstMember] = newMembers;
   if (firstMember === undefined) return [];

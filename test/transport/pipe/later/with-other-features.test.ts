@@ -30,3 +30,24 @@ it('changing a post for a private room that its author has left names the room b
   expect(ann.ask(`later-change|1|${TEN}|hello`)).toBe('not-a-member');
   expect(ann.reply).toContain('#hr');
 });
+
+it.each(['room', 'talk', 'pair'])('an import of a %s leaves out the built-in account', (kind) => {
+  const chat = new LaterChat();
+  chat.ann.must(`remind|${NINE}||tea`);
+  const account = chat.machine.credentialById('RemindServ123')!.account;
+
+  const beginning = { kind, name: '#old', topic: '', aside: '', names: ['fay'] };
+  const settings = { entry: 'open', shows: 'all', writes: 'all', topics: 'all' };
+  chat.submit({
+    kind: 'bring',
+    origin: 'slack C1',
+    beginning: { ...beginning, people: [account], one: account, other: account },
+    after: 0,
+    authors: [],
+    lines: [],
+    opening: { ...settings, members: [{ account, rank: 'member' }] },
+  });
+
+  const imported = [...chat.machine.freeze().conversations.table.values()].filter((it) => it.origin !== '');
+  expect(imported).toMatchObject(kind === 'pair' ? [] : [{ members: 0 }]);
+});
