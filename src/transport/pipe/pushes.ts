@@ -568,7 +568,8 @@ function* noticesFor(account: AccountIndex, changes: ChangeSet, views: Conversat
   if (changes.later.has(account)) yield LATER_NOTICE;
 
   if (changes.everything) yield RELOAD_ALL_NOTICE;
-  for (const stale of changes.staleLines.values()) {
+  // The map's own order depends on lines that the account may not see, such as a hidden link to a file.
+  for (const stale of [...changes.staleLines.values()].sort((a, b) => a.index - b.index)) {
     const range = views.staleRange(account, stale);
     yield range === null ? '' : reloadNotice(range);
   }

@@ -41,6 +41,27 @@ describe('a copy of a message with files', () => {
     expect(text().replaceAll('&gone=yes', '')).toBe(before);
   });
 
+  it('that a block hides does not change the order of the notices', () => {
+    const [without, withHidden] = [false, true].map((hasHiddenCopy) => {
+      const team = new Team();
+      const { device } = team.device('cleo', 'block|ben');
+      const file = team.upload('ann', { clusterMs: team.machine.files()!.ticketClusterMs! });
+      team.ann.send(`files|cleo|${file}|`);
+      const original = team.lastMessageId;
+      const { text } = team.machine.conversations()!.line(team.account('ann'), messageId(original))!;
+
+      team.ben.send(`3|#hall|look ${hasHiddenCopy ? text : ''}`);
+      for (const to of ['cleo', '#hall']) team.ann.send(`3|${to}|look ${text}`);
+      team.ben.send(`3|#hall|look ${hasHiddenCopy ? text : ''}`);
+      device.read();
+      team.ann.send(`delete|${original}`);
+      return device.read().filter((line) => line.startsWith('!reload|'));
+    });
+
+    expect(without).toHaveLength(2);
+    expect(withHidden).toEqual(without);
+  });
+
   it.each(['delete|ID', 'edit|ID|no file'])(
     'is reported as stale after %s, without a word about the conversation of the original',
     (command) => {
