@@ -260,7 +260,7 @@ describe('conclave restore', () => {
     const eve = await connect('n2', '0|eve123');
     expect(await request(eve, 'later')).toEqual([post.replace('waiting', 'paused'), saved, reminder]);
     expect(await request(eve, 'chats')).toContainEqual(expect.stringMatching(/#eve.*section=Sales/));
-    await until('eve is told', async () => (await textsIn(eve, 'RemindServ')).length > 0);
+    await until('eve is told', async () => (await request(eve, 'chats')).join().includes('RemindServ'));
 
     await request(eve, 'later-change|1|now|fresh news');
     await untilWaiting(eve, 1);

@@ -131,8 +131,8 @@ describe('HTTP idle timeout', () => {
       if (url.endsWith('/dry-run') || url.startsWith('/messages/')) continue;
       // Imports are refused at once, because this cluster's version does not support them.
       if (url.startsWith('/import')) continue;
-      // Restart permits, links to the replay and the confirmation of a backup involve no other node.
-      if (url.endsWith('/restart') || url.startsWith('/replay') || url === '/backup/confirm') continue;
+      // Restarts, links to the replay and the confirmation of a backup involve no other node.
+      if (/\/restart(-check)?$/.test(url) || url.startsWith('/replay') || url === '/backup/confirm') continue;
       // Mattermost's other routes are an upload, and the refusal of those that are not supported.
       if (url.startsWith('/api/v4/') && url !== '/api/v4/posts') continue;
 
