@@ -97,7 +97,7 @@ export class HiddenContent {
   /** Adds placeholders to the model's messages, so that it skips the same IDs as the real chat. */
   skipIds(count: number): void {
     const { messages } = this.#model.state;
-    for (let left = count; left > 0; left -= 1)
+    for (let left = count; left > 0; left -= 1) {
       messages.push({
         id: (messages.length + 1) as MessageId,
         from: '',
@@ -105,6 +105,8 @@ export class HiddenContent {
         text: '',
         account: 0,
       });
+      this.#conversations.noteSkipped(messages.length);
+    }
   }
 
   /**

@@ -530,6 +530,11 @@ export class ReferenceConversations {
     return this.stored >= (this.#state.limits.storedMessages * 7) / 8;
   }
 
+  /** A skipped ID expires with the one before it. */
+  noteSkipped(id: number): void {
+    this.#hours.set(id, this.#hours.get(id - 1) ?? Math.floor(this.atMs / HOUR_MS));
+  }
+
   /** The last message that is older than the retention period. */
   #expiredTo(): number {
     const oldest = Math.floor(this.atMs / HOUR_MS) - 24 * this.limits.historyDays;
