@@ -43,10 +43,11 @@ describe('a copy of a message with files', () => {
 
   it('that a block hides does not change the order of the notices', () => {
     const [without, withHidden] = [false, true].map((hasHiddenCopy) => {
-      const team = new Team();
-      const { device } = team.device('cleo', 'block|ben');
+      const team = new Team(11);
+      team.cleo.send('block|ben');
+      const { device } = team.device('cleo');
       const file = team.upload('ann', { clusterMs: team.machine.files()!.ticketClusterMs! });
-      team.ann.send(`files|cleo|${file}|`);
+      team.request(team.ann, `files|cleo|${file}|`);
       const original = team.lastMessageId;
       const { text } = team.machine.conversations()!.line(team.account('ann'), messageId(original))!;
 
