@@ -271,8 +271,7 @@ describe('comments and messages with several files (needs Chromium)', () => {
   });
 
   it('several files and words are one message to edit, save and delete, also in a thread', async () => {
-    const { user, page, name, room, asOther, chatOf, main, thread, chooseFromMenu, reply } =
-      await setUpRoom();
+    const { user, page, room, asOther, chatOf, main, thread, chooseFromMenu, reply } = await setUpRoom();
     const attach = async (where: Locator): Promise<void> => {
       await where.locator('input[type=file]').setInputFiles(FILES);
       await where.locator('.attached li.ready').nth(1).waitFor();
