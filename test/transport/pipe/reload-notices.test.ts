@@ -46,7 +46,7 @@ describe('the notice !reload', () => {
 
     apply(team, deletionOf(first!, direct), deletionOf(second!, last!));
 
-    expect(reloadsOf(device)).toEqual([`!reload|ann|${direct}|${direct}`, `!reload|#hall|${first}|${last}`]);
+    expect(reloadsOf(device)).toEqual([`!reload|#hall|${first}|${last}`, `!reload|ann|${direct}|${direct}`]);
     expect(reloadsOf(team.ben)).toEqual([]);
     expect(team.lastMessageId).toBe(direct);
     expect(team.request(team.ben, `show|${kept}`).at(-1)).toBe('ok|end');
