@@ -153,7 +153,7 @@ export function setMetadata(state: ChatState, { metadata }: { metadata: MessageM
       files.remove(before.message, line.share, before.file);
 
       // Messages that repeat the file's address, such as forwarded ones, must be loaded again by devices.
-      for (const [copy, head] of files.copies.of(before.message)) markStale(state, copy, head);
+      for (const [copy, head] of files.copies.of(before.message)) markStale(state, copy, head, 'copy');
     }
     if (metadata.file !== null) files.add(metadata.message, line.share, metadata.file);
   }

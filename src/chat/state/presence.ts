@@ -350,7 +350,14 @@ export class PendingChanges {
   staleLines(index: ConversationIndex, pair: StaleLines['pair'], line: StaleLine): void {
     for (const { staleLines } of this.#pending.values()) {
       // `first` and `last` bound the conversation's stale lines, and `addStaleLine` widens that range.
-      const stale = staleLines.get(index) ?? { index, pair, first: line.id, last: line.id, lines: [] };
+      const stale = staleLines.get(index) ?? {
+        index,
+        pair,
+        first: Infinity,
+        last: 0,
+        lines: [],
+        copies: new Map(),
+      };
       staleLines.set(index, stale);
       addStaleLine(stale, line);
     }

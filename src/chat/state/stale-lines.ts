@@ -22,6 +22,8 @@ export interface StaleLine {
   /** The message that the line edits or deletes, and otherwise the line itself. */
   readonly subject: MessageId;
   readonly sender: AccountIndex;
+  /** Whether it is stale only because its text links to a deleted file (`file-copies.ts`). */
+  readonly isCopy: boolean;
 }
 
 /** The lines of one conversation that a batch of commands has made stale. */
@@ -34,10 +36,15 @@ export interface StaleLines {
   last: number;
   /** Null if there are more than `MAX_LISTED`. */
   lines: StaleLine[] | null;
+  /**
+   * A room's copies, of which a node knows at most `MAX_COPIES`. They count towards neither the range nor
+   * `MAX_LISTED`, because both would then depend on what hidden messages say.
+   */
+  readonly copies: Map<MessageId, StaleLine>;
 }
 
 /** Records that devices' copies of this line are stale. Call it while the line's conversation exists. */
-export function markStale(state: ChatState, id: MessageId, head: LineHead | undefined): void {
+export function markStale(state: ChatState, id: MessageId, head: LineHead | undefined, cause?: 'copy'): void {
   // While no device is logged in, there is nobody to tell.
   if (head === undefined || state.deviceLogins === 0) return;
 
@@ -46,7 +53,7 @@ export function markStale(state: ChatState, id: MessageId, head: LineHead | unde
   if (conversation === undefined || (conversation.kind === 'room' && conversation.members === 0)) return;
 
   const isChange = (head.kind === 'edit' || head.kind === 'deletion') && head.about !== NO_MESSAGE;
-  const line = { id, subject: isChange ? head.about : id, sender: head.sender };
+  const line = { id, subject: isChange ? head.about : id, sender: head.sender, isCopy: cause === 'copy' };
   state.pendingChanges.staleLines(
     head.conversation,
     conversation.kind === 'pair' ? conversation : null,
@@ -56,6 +63,11 @@ export function markStale(state: ChatState, id: MessageId, head: LineHead | unde
 
 /** Adds a line to those that were collected for its conversation. */
 export function addStaleLine(stale: StaleLines, line: StaleLine): void {
+  if (line.isCopy && stale.pair === null) {
+    stale.copies.set(line.id, line);
+    return;
+  }
+
   stale.first = Math.min(stale.first, line.subject);
   stale.last = Math.max(stale.last, line.id);
 

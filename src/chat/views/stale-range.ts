@@ -26,7 +26,7 @@ export interface StaleRange {
  */
 export function staleRangeFor(reader: MessageReader, stale: StaleLines): StaleRange | null {
   const { state, account } = reader;
-  const { index, pair, first, last, lines } = stale;
+  const { index, pair, first, last, lines, copies } = stale;
 
   // `pair` is set for a direct conversation. Its two users see all of it, and others nothing.
   if (pair !== null) {
@@ -36,15 +36,17 @@ export function staleRangeFor(reader: MessageReader, stale: StaleLines): StaleRa
 
   // In a room, a member may read the lines from the ID `readsFrom` on.
   const access = reader.accessTo(index);
-  if (access === null || last < access.readsFrom) return null;
+  if (access === null) return null;
   const conversation = nameFor(state, account, access.conversation);
 
-  // There were too many stale lines to list, so blocks cannot be checked. The range may then begin or end at
-  // a hidden line, which is harmless, because IDs are not secret.
-  if (lines === null) return { conversation, first: Math.max(first, access.readsFrom), last };
+  const listed = [...(lines ?? []), ...copies.values()].filter(({ id }) => id >= access.readsFrom);
+  countEntries(listed.length);
+  const seen: { subject: number; id: number }[] = listed.filter((line) => couldSee(reader, access, line));
 
-  countEntries(lines.length);
-  const seen = lines.filter((line) => couldSee(reader, access, line));
+  // If there were too many lines to list, then blocks cannot be checked. The range may then begin or end at
+  // a hidden line, which is harmless, because IDs are not secret.
+  if (lines === null && last >= access.readsFrom)
+    seen.push({ subject: Math.max(first, access.readsFrom), id: last });
   if (seen.length === 0) return null;
 
   // The `subject` of an edit or a deletion is the earlier message that it changed, which must be reloaded

@@ -41,7 +41,7 @@ describe('a copy of a message with files', () => {
     expect(text().replaceAll('&gone=yes', '')).toBe(before);
   });
 
-  it('that a block hides does not change the order of the notices', () => {
+  it.each([1, 256, 300])('that a block hides changes no notice, beside %i visible ones', (count) => {
     const [without, withHidden] = [false, true].map((hasHiddenCopy) => {
       const team = new Team(11);
       team.cleo.send('block|ben');
@@ -52,7 +52,7 @@ describe('a copy of a message with files', () => {
       const { text } = team.machine.conversations()!.line(team.account('ann'), messageId(original))!;
 
       team.ben.send(`3|#hall|look ${hasHiddenCopy ? text : ''}`);
-      for (const to of ['cleo', '#hall']) team.ann.send(`3|${to}|look ${text}`);
+      for (const to of ['cleo', ...Array<string>(count).fill('#hall')]) team.ann.send(`3|${to}|look ${text}`);
       team.ben.send(`3|#hall|look ${hasHiddenCopy ? text : ''}`);
       device.read();
       team.ann.send(`delete|${original}`);
