@@ -35,7 +35,7 @@ import { SnapshotError } from './snapshot-format.ts';
 import { countAsUnread } from '../state/changes/lines.ts';
 import { avalanche } from '../schema/state-hash.ts';
 import { nameKey } from '../state/people.ts';
-import { keepsPairs } from '../state/posting-bots.ts';
+import { canTakePart } from '../state/posting-bots.ts';
 
 /** Restores conversations, and the lists of their lines. */
 export class ConversationBuilder {
@@ -229,7 +229,7 @@ export class ConversationBuilder {
 /** Whether anyone can still read the conversation. */
 function isReadable(state: ChatState, it: Readonly<Conversation>): boolean {
   if (it.kind === 'room') return it.members > 0 || isBeingImported(it);
-  return [it.first, it.second].some(({ account }) => keepsPairs(state, account));
+  return [it.first, it.second].some(({ account }) => canTakePart(state, account));
 }
 
 /**

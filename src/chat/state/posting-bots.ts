@@ -12,8 +12,11 @@ export const isBuiltIn = ({ people }: ChatState, account: AccountIndex): boolean
 export const isPostingBot = (state: ChatState, account: AccountIndex): boolean =>
   state.hooks.has(account) || isBuiltIn(state, account);
 
-/** Whether the account's direct conversations stay after the other side is deleted. */
-export const keepsPairs = (state: ChatState, account: AccountIndex): boolean =>
+/**
+ * Whether the account counts as a participant of conversations. The built-in one does not: it is never
+ * deleted, so it would keep a conversation that no user can read.
+ */
+export const canTakePart = (state: ChatState, account: AccountIndex): boolean =>
   state.accounts.get(account) !== undefined && !isBuiltIn(state, account);
 
 export function setBuiltInAccount(

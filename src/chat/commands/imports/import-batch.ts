@@ -51,7 +51,7 @@ import { HISTORY_SHARE, IMPORT_SHARE } from '../../state/retention.ts';
 import { VERSION_WITH } from '../../version-table.ts';
 import { groupName } from '../rooms/talk.ts';
 import { refusesWhenFull } from '../../state/when-full.ts';
-import { isBuiltIn } from '../../state/posting-bots.ts';
+import { canTakePart } from '../../state/posting-bots.ts';
 
 /** The owner of a room that has none yet, and the sender of a line whose author has no account. */
 const NO_ACCOUNT = accountIndex(0);
@@ -297,10 +297,6 @@ function createConversation(
   }
 }
 
-/** The built-in account is never deleted, so it would keep a conversation that no user can read. */
-const canTakePart = (state: ChatState, account: AccountIndex): boolean =>
-  state.accounts.get(account) !== undefined && !isBuiltIn(state, account);
-
 /** Creates a direct conversation, unless the two users already have one. */
 function createPair(
   state: ChatState,
@@ -413,7 +409,8 @@ function toStoredLines(
     if (wallTimeMs > wallTimeNow(state)) break;
 
     const { account: sender = NO_ACCOUNT, name = '' } = authors[authorIndex] ?? {};
-    const senderAccount = state.accounts.get(accountIndex(sender));
+    const author = accountIndex(sender);
+    const senderAccount = canTakePart(state, author) ? state.accounts.get(author) : undefined;
 
     // A file belongs to one message, and is deleted with it.
     const isNew = file !== null && !files.has(file.id) && fileWithId(state, file.id) === null;

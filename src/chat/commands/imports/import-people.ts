@@ -12,6 +12,7 @@ import { MAX_DATE_MS } from '../../text/search-terms.ts';
 import { operatorResult } from '../../state/result.ts';
 import { auditChange } from '../../rules/audit.ts';
 import { VERSION_WITH } from '../../version-table.ts';
+import { isBuiltIn } from '../../state/posting-bots.ts';
 
 const importedUser = group('importedUser', {
   /** The source chat, and the user's ID there. */
@@ -51,7 +52,7 @@ export const importPeople = defineInternalCommand('bring-people', {
 
     for (const user of users) {
       const { origin, account, name } = user;
-      if (importedOrigins.has(origin)) continue;
+      if (importedOrigins.has(origin) || isBuiltIn(state, accountIndex(account))) continue;
       importedOrigins.add(origin);
 
       const existing = accounts.get(accountIndex(account));

@@ -49,7 +49,7 @@ import type { ConnectionRef } from '../records.ts';
 import { markDevicesDirty, markReaderDirty } from '../presence.ts';
 import { abandonRoom } from './abandoned-rooms.ts';
 import { refusesWhenFull } from '../when-full.ts';
-import { keepsPairs } from '../posting-bots.ts';
+import { canTakePart } from '../posting-bots.ts';
 
 /**
  * Adds a direct message to the conversation, and sends it to the recipient. It counts against the sender's
@@ -282,7 +282,7 @@ export function leavePairs(state: ChatState, account: AccountIndex): void {
     if (conversation?.kind !== 'pair') continue;
     dropNotificationLevel(state, index, account);
     const other = otherSide(conversation, account).account;
-    if (other === account || !keepsPairs(state, other)) endConversation(state, index);
+    if (other === account || !canTakePart(state, other)) endConversation(state, index);
     else state.pendingChanges.listChanged(other);
   }
 }

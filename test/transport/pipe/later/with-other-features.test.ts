@@ -43,11 +43,23 @@ it.each(['room', 'talk', 'pair'])('an import of a %s leaves out the built-in acc
     origin: 'slack C1',
     beginning: { ...beginning, people: [account], one: account, other: account },
     after: 0,
-    authors: [],
-    lines: [],
-    opening: { ...settings, members: [{ account, rank: 'member' }] },
+    authors: [{ account, name: 'fay' }],
+    lines: [
+      {
+        by: 0,
+        laterMs: 1,
+        answersBeforeMs: 0,
+        kind: 'text',
+        text: 'hi',
+        reactions: [],
+        file: null,
+        isPinned: false,
+      },
+    ],
+    opening: { ...settings, members: [account, 1].map((it) => ({ account: it, rank: 'member' })) },
   });
 
   const imported = [...chat.machine.freeze().conversations.table.values()].filter((it) => it.origin !== '');
-  expect(imported).toMatchObject(kind === 'pair' ? [] : [{ members: 0 }]);
+  expect(imported).toMatchObject(kind === 'pair' ? [] : [{ members: 1 }]);
+  expect(chat.textsBy('fay')).toEqual(kind === 'pair' ? [] : ['hi']);
 });
