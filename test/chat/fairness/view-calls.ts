@@ -88,7 +88,14 @@ const CONVERSATION_VIEWS = {
   reactionsTo: ({ views, account, id }) => views.reactionsTo(account, id),
   pinnedIn: ({ views, account, index }) => views.pinnedIn(account, index),
   staleRange: ({ views, account, index, id }) =>
-    views.staleRange(account, { index, pair: null, first: id, last: views.last, lines: null }),
+    views.staleRange(account, {
+      index,
+      pair: null,
+      first: id,
+      last: views.last,
+      lines: null,
+      copies: new Map(),
+    }),
   missesEvents: ({ views, account, index, other }) => views.missesEvents(account, index, new Set([other])),
   isMemberOrInvitee: ({ views, account, index }) => views.isMemberOrInvitee(account, index),
   accountName: ({ views, other }) => views.accountName(other),
