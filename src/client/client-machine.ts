@@ -210,9 +210,11 @@ export class ClientMachine {
       untilMs: this.#nowMs + this.#timeouts.silenceMs,
     };
 
+    const { lastLogin, isLoginUncertain } = this.#session.shown;
+    const isNew = this.#options.saved === null && lastLogin === null;
+
     if (this.#usesCredit) {
       // A returning device asks for every line that it missed. A new one lets the node skip old lines.
-      const isNew = this.#options.saved === null && this.#session.shown.lastLogin === null;
       this.#networkEffects.push({
         kind: 'write',
         attempt,
@@ -223,10 +225,10 @@ export class ClientMachine {
     if (this.#options.flags === true)
       this.#networkEffects.push({ kind: 'write', attempt, text: 'flags|on\n' });
 
-    // After a logout, the commands that still wait were meant for the same account.
-    const { lastLogin, isLoginUncertain } = this.#session.shown;
-    if (this.#options.expectsAccount === true && lastLogin !== null && !isLoginUncertain)
-      this.#networkEffects.push({ kind: 'write', attempt, text: `expect|${lastLogin}\n` });
+    // A copy of the client ID may have logged in to another account, which must not get the waiting commands.
+    // A state that was saved after a logout names no account, so the client then expects none.
+    if (!isNew && !isLoginUncertain)
+      this.#networkEffects.push({ kind: 'write', attempt, text: `expect|${lastLogin ?? ''}\n` });
 
     this.#sendHello(attempt, this.#session.confirmReplies());
   }

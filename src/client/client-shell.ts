@@ -72,7 +72,6 @@ export interface ShellOptions {
   readonly catchUp?: ClientMachineOptions['catchUp'];
   readonly pipelining?: ClientMachineOptions['pipelining'];
   readonly flags?: boolean | undefined;
-  readonly expectsAccount?: boolean;
   /** Whether the client requests beats, and so notices a silent node early; see `silence-watch.ts`. */
   readonly beats?: boolean | undefined;
 }
@@ -146,7 +145,6 @@ export class ClientShell {
       catchUp: options.catchUp ?? 'with-gap',
       pipelining: options.pipelining ?? 'all',
       flags: options.flags ?? false,
-      expectsAccount: options.expectsAccount ?? false,
     });
   }
 

@@ -59,8 +59,6 @@ export interface ClientMachineOptions extends ClientLimits {
   readonly catchUp?: 'all' | 'with-gap';
   /** Whether received lines have flags such as `isComment`, which marks a reply that stays in its thread. */
   readonly flags?: boolean;
-  /** Whether the session expires if a copy of the client ID has logged in to another account. */
-  readonly expectsAccount?: boolean;
   /**
    * Which commands are sent without waiting for earlier replies. By default, `all` are, in their order. For
    * `queries`, see query-pipelining.ts. `maxInFlight` then holds back only queries, and those are not saved.

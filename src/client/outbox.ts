@@ -45,7 +45,7 @@ const FACTOR_PREFIX = /^\s*(?:otp\s*|unenrol\s*|enrol\s*\|[^|]*)\|[^|]*\|/i;
 export function loginEffect(line: string): LoginEffect {
   // The second field names the account. Only `register` has the new account's name in the third.
   const [verb = '', account = '', name = ''] = line.replace(FACTOR_PREFIX, '').split('|');
-  switch (verb.trim()) {
+  switch (verb.trim().toLowerCase()) {
     case '1':
       return { kind: 'login', id: idOfName(account.trim()) };
     case 'register':

@@ -4,10 +4,10 @@
  * only direct messages. As a "device", it receives all conversations of its account.
  */
 
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import {
   ClientError,
   createClient,
@@ -17,6 +17,7 @@ import {
   type MessagesOptions,
   type PushedMessage,
 } from '../../src/client/index.ts';
+import { LineClient } from '../support/line-client.ts';
 import { serveChat, type ServedChat } from '../support/served-chat.ts';
 import { within } from '../support/until.ts';
 import { portsForTest } from '../support/ports-for-test.ts';
@@ -317,4 +318,22 @@ it('rejects a multi-line text from a client that is not a device, and suggests t
     code: 'INVALID_COMMAND',
     message: expect.stringContaining("as: 'device'"),
   });
+});
+
+it('a client sends nothing as the account to which a copy of its state file has logged in', async () => {
+  const folder = mkdtempSync(join(tmpdir(), 'conclave-chat-client-'));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const stateFile = join(folder, 'state.json');
+  const [ann, ben] = [await newPerson({ stateFile }), await newPerson()];
+  await ann.client.close();
+
+  // The copy skips some numbers, so that the real client's next one is free.
+  const { clientId, nextNumber } = JSON.parse(readFileSync(stateFile, 'utf8'));
+  const copy = await LineClient.connect({ host: '127.0.0.1', port: chat.port });
+  copy.send(`hello|${clientId}|${nextNumber}\n#${nextNumber + 100}|1|Copier\n#${nextNumber + 101}|bye`);
+  expect((await copy.untilEnd()).join()).toContain('Copier123');
+
+  const resumed = connect({ stateFile });
+  expect(await codeOf(resumed.send(ben.name, 'private'))).toBe('DENIED');
+  expect(resumed.account).toBeNull();
 });

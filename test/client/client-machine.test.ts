@@ -13,6 +13,7 @@
  */
 
 import { describe, expect, it } from 'vitest';
+import { loginEffect } from '../../src/client/outbox.ts';
 import { clientOptions, DrivenClient, threeNodes } from './driven-client.ts';
 import { FakeCluster } from './fake-cluster.ts';
 import { exchange, last, loggedIn } from './logged-in-client.ts';
@@ -122,7 +123,7 @@ describe('ClientMachine failover', () => {
     client.command('3|zoe|two');
     client.cut();
     // The client's ID is "client-0-" and zeros. Its floor is 2, the number of the first unanswered command.
-    expect(client.wire?.toNode).toMatch(/^hello\|client-0-0+\|2\n$/);
+    expect(client.wire?.toNode).toMatch(/^expect\|ann123\nhello\|client-0-0+\|2\n$/);
 
     client.deliverToNode();
     client.deliverToClient();
@@ -162,7 +163,7 @@ describe('ClientMachine failover', () => {
 
   it('expects the account of its last login in a handshake, even after a logout', () => {
     const saved = { ...new DrivenClient(new FakeCluster()).machine.savedState(), login: 'ann123' };
-    const client = new DrivenClient(new FakeCluster(), { ...clientOptions(), saved, expectsAccount: true });
+    const client = new DrivenClient(new FakeCluster(), { ...clientOptions(), saved });
     expect(client.wire?.toNode).toMatch(/^expect\|ann123\nhello\|/);
 
     const first = client.wire!;
@@ -171,6 +172,15 @@ describe('ClientMachine failover', () => {
     expect(client.machine.login).toBeNull();
     expect(client.wire).not.toBe(first);
     expect(client.wire?.toNode).toMatch(/^expect\|ann123\nhello\|/);
+  });
+
+  it('expects no account after a restart that follows a logout', () => {
+    const client = loggedIn();
+    client.wire!.connection.output = '!logged-out|signed-out\n';
+    client.deliverToClient();
+
+    client.restart();
+    expect(client.wire?.toNode).toMatch(/^expect\|\nhello\|/);
   });
 
   it('stays connected while the node reports its position in the password queue', () => {
@@ -419,3 +429,7 @@ function exchangeHello(client: DrivenClient): void {
   client.deliverToNode();
   client.deliverToClient();
 }
+
+it.each(['REGISTER|code|ann|secret', 'Enter|ann123|code'])('the client knows that %s logs in', (line) => {
+  expect(loginEffect(line)).toEqual({ kind: 'login', id: 'ann123' });
+});

@@ -15,6 +15,17 @@ it.each([
   expect(replies).toContain(`#9|${send}|`);
 });
 
+it.each([
+  { state: 'logged out', lines: [ANN, '5|ann123'], hello: 'ok' },
+  { state: 'logged in', lines: [ANN], hello: 'expired' },
+])('after an empty expect, hello gets $hello if the client is $state', ({ lines, hello }) => {
+  const chat = new GuardedChat();
+  const { clientId } = chat.caller().must(...lines);
+
+  const { connection } = chat.caller('nc');
+  expect(connection.send(`expect|\nhello|${clientId}|1|device`).join()).toContain(`!hello|${hello}|`);
+});
+
 it('expect does not keep the client itself from switching accounts later', () => {
   const chat = new GuardedChat();
   const { clientId } = chat.caller().must(ANN);
