@@ -68,6 +68,7 @@ export class Drafts {
   readonly #suspended = new Map<string, string>();
   /** Whether the storage has rejected a value. */
   #isFull = false;
+  #isStoring = true;
 
   constructor(storage: BrowserStorage, account: string) {
     this.#storage = storage;
@@ -102,11 +103,6 @@ export class Drafts {
     return () => {
       if (this.#suspended.has(keyOf(conversation))) this.save(conversation, this.of(conversation));
     };
-  }
-
-  /** Drops the suspended drafts, so that no late reply stores them again. */
-  forgetSuspended(): void {
-    this.#suspended.clear();
   }
 
   /** Empties a draft whose text the cluster has stored, unless the user has changed it meanwhile. */
@@ -234,8 +230,14 @@ export class Drafts {
     return this.#keys().filter((key) => !key.endsWith(REPLY_SUFFIX) && !key.endsWith(REFUSED_SUFFIX)).length;
   }
 
+  /** Ends all writing to the storage at sign-out, because a late reply or upload would put a text back. */
+  stopStoring(): void {
+    this.#isStoring = false;
+  }
+
   /** Deletes all drafts of the account at sign-out. */
   forget(): void {
+    this.stopStoring();
     for (const key of this.#keys()) this.#storage.removeItem(key);
     this.#written.clear();
     this.#suspended.clear();
@@ -263,6 +265,8 @@ export class Drafts {
 
   #write(name: string, text: string): void {
     this.#written.set(keyOf(name), text);
+    if (!this.#isStoring) return;
+
     try {
       if (text === '') this.#storage.removeItem(this.#prefix + keyOf(name));
       else this.#storage.setItem(this.#prefix + keyOf(name), text);

@@ -360,6 +360,25 @@ it('a draft, its reply target and an unfinished edit survive a room rename and a
   expect(storage.length).toBe(0);
 });
 
+it.each(['this tab', 'another tab'])('no late reply stores a text after a sign-out in %s', (tab) => {
+  const storage = new MemoryStorage();
+  const drafts = new Drafts(storage, 'ann');
+  const [sent, refused] = [drafts.hold('ben', 'a caption'), drafts.hold('ben', 'another')];
+  drafts.save('#hall', 'a post');
+  const storeAgain = drafts.suspend('#hall', 'a post');
+
+  if (tab === 'this tab') drafts.forget();
+  else {
+    new Drafts(storage, 'ann').forget();
+    drafts.stopStoring();
+  }
+
+  sent.release();
+  refused.restore('ben');
+  storeAgain();
+  expect(storage.length).toBe(0);
+});
+
 it('a tab keeps its draft when another tab overwrites it, or when storage is full', () => {
   const storage = new MemoryStorage();
   const [here, there] = [new Drafts(storage, 'ann'), new Drafts(storage, 'ann')];
