@@ -63,3 +63,18 @@ it.each(['room', 'talk', 'pair'])('an import of a %s leaves out the built-in acc
   expect(imported).toMatchObject(kind === 'pair' ? [] : [{ members: 1 }]);
   expect(chat.textsBy('fay')).toEqual(kind === 'pair' ? [] : ['hi']);
 });
+
+it('an import does not link a user to the built-in account', () => {
+  const chat = new LaterChat();
+  chat.ann.must(`remind|${NINE}||tea`);
+  const [builtIn, ann] = ['RemindServ123', 'ann123'].map((id) => chat.machine.credentialById(id)!.account);
+
+  // Both entries have one origin, which the skipped entry must not use up.
+  const fay = { origin: 'slack T1 U1', name: 'fay', displayName: '', mail: 'fay@example.org' };
+  const people = [builtIn, ann].map((account) => ({ ...fay, passwordHash: 'hash', forMs: HOUR_MS, account }));
+  chat.submit({ kind: 'bring-people', operator: 'root', from: 'slack T1', people });
+
+  expect(chat.machine.conversations()!.privateProfile(builtIn!).mail).toBe('');
+  const imported = [...chat.machine.exportViews().knownPeople()].filter((it) => it?.origin === fay.origin);
+  expect(imported).toMatchObject([{ account: ann }]);
+});
