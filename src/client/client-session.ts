@@ -510,8 +510,14 @@ export class ClientSession {
     this.#confirmSoon(command);
 
     if (!changesLogin(command.line)) return 'done';
+
+    // A repeated login leaves the client in the same account, whether or not it has run.
+    const effect = loginEffect(command.line);
+    const isRepeated =
+      effect.kind === 'login' && effect.id.toLowerCase() === this.#shown.login?.toLowerCase();
     const inDoubt = code === 'unknown';
-    this.#settleLogin(inDoubt ? { kind: 'changed', login: null } : { kind: 'unchanged' }, nowMs);
+    const isKnown = !inDoubt || isRepeated;
+    this.#settleLogin(isKnown ? { kind: 'unchanged' } : { kind: 'changed', login: null }, nowMs);
     return inDoubt ? 'login-in-doubt' : 'done';
   }
 

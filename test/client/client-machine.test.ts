@@ -174,6 +174,16 @@ describe('ClientMachine failover', () => {
     expect(client.wire?.toNode).toMatch(/^expect\|ann123\nhello\|/);
   });
 
+  it('still expects its account after giving up a repeated login and restarting', () => {
+    const client = loggedIn();
+    client.command('0|ann123', client.nowMs + 1_000);
+    client.tick(1_000);
+    expect(last(client.replies).code).toBe('unknown');
+
+    client.restart();
+    expect(client.wire?.toNode).toMatch(/^expect\|ann123\nhello\|/);
+  });
+
   it('expects no account after a restart that follows a logout', () => {
     const client = loggedIn();
     client.wire!.connection.output = '!logged-out|signed-out\n';
