@@ -22,6 +22,7 @@ export const RELEASES = [
   '0.8.1',
   '0.9.0',
   '1.0.0',
+  '1.1.0',
 ] as const;
 
 /** The last stored release is the current one, so this is the one from which its users upgrade. */
