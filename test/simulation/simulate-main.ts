@@ -150,12 +150,14 @@ async function runMany(seed: number, options: PlanOptions, forMs: number): Promi
     const workers = Array.from({ length: cores }, (_, index) => {
       const workerData: Work = { first: seed + index, step: cores, untilMs: started + forMs, options };
       const worker = new Worker(new URL('./simulate-worker.js', import.meta.url), { workerData });
-      worker.on('error', reject);
+      let current = workerData.first;
+      worker.on('error', (cause) => reject(new Error(`The run of seed ${current} has crashed.`, { cause })));
       worker.on('exit', () => {
         running -= 1;
         if (running === 0) resolve(null);
       });
       worker.on('message', (report: Report) => {
+        current = report.seed + cores;
         total.runs += 1;
         total.events += report.events;
         total.simulatedMs += report.simulatedMs;

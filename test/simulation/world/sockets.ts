@@ -12,6 +12,12 @@ import type { NodeProcess } from './node-process.ts';
 import { MS } from './settings.ts';
 import type { World } from './world.ts';
 
+/**
+ * A real server merges the checks of a socket's arrivals. Here each gets its own answer, up to this many at a
+ * time. An answer may cause two new checks, so without a limit they double while a client reads nothing.
+ */
+const MAX_OPEN_CHECKS = 256;
+
 /** A client's connection callbacks. They are never called synchronously from the client's own calls. */
 export interface SocketEvents {
   connected(): void;
@@ -47,6 +53,8 @@ interface Socket {
   serverEnd: 'waiting' | 'open' | 'ended' | 'gone';
   /** How many of the node's bytes have reached the client. */
   arrivedBytes: number;
+  /** How many calls of `checkArrival` have yet to be answered. */
+  openChecks: number;
   readonly toServer: Lane;
   readonly toClient: Lane;
   reading: 'on' | 'paused';
@@ -93,6 +101,7 @@ export class Sockets {
       clientEnd: 'open',
       serverEnd: 'waiting',
       arrivedBytes: 0,
+      openChecks: 0,
       toServer: { lastArrivalUs: 0, acts: [] },
       toClient: { lastArrivalUs: 0, acts: [] },
       reading: 'on',
@@ -236,7 +245,11 @@ export class Sockets {
 
   /** Reports to the node, 1 to 3 ms later, how many of its bytes have reached the client. */
   #follow(socket: Socket | undefined): void {
-    socket?.host.later(1_000 + socket.fate.below(2_000), (now) => {
+    if (socket === undefined || socket.openChecks >= MAX_OPEN_CHECKS) return;
+
+    socket.openChecks += 1;
+    socket.host.later(1_000 + socket.fate.below(2_000), (now) => {
+      socket.openChecks -= 1;
       if (now === socket.process && socket.serverEnd === 'open')
         now.service.arrived(socket.id, socket.arrivedBytes, 'open');
     });
