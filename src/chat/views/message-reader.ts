@@ -140,7 +140,9 @@ export class MessageReader {
         // A line of the kind `text` was never edited.
         if (this.head(line.id)?.kind === 'text') return [line];
         const current = this.line(line.id);
-        return current === null ? [] : [{ ...line, ...current }];
+        // A deleted notice loses its mark, which `current` then omits.
+        const { isEdited: _earlierMark, ...unmarked } = line;
+        return current === null ? [] : [{ ...unmarked, ...current } as Read];
       }),
     );
   }

@@ -1,9 +1,11 @@
 /* From version 8 of the rules on, a webhook edits the posts that were made with its code. */
 
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
+import { withoutYielding } from '../../../src/base/work.ts';
 import { messageId } from '../../../src/chat/ids.ts';
 import { FLAG } from '../../../src/chat/state/messages/message-codec.ts';
 import { fieldsOf } from '../../../src/chat/views/format-lines.ts';
+import { MessageReader } from '../../../src/chat/views/message-reader.ts';
 import { parseConversationLine } from '../../../src/client/server-line.ts';
 import { NEWEST } from '../../../src/chat/version-table.ts';
 import { PostingChat } from './posting-chat.ts';
@@ -20,6 +22,23 @@ describe("an edit of a webhook's post", () => {
       { id, kind: 'notice', text: 'Deployed', isEdited: true },
       { kind: 'edit', from: 'ci-bot', about: id, text: 'Deployed' },
     ]);
+  });
+
+  it('leaves no mark in a reply that was being read while the post was deleted', () => {
+    const chat = new PostingChat();
+    const id = chat.posted(['Deploying']);
+    chat.edit(id, ['Deployed']);
+
+    // The spy captures the query's reader.
+    const spy = vi.spyOn(MessageReader.prototype, 'refreshed');
+    const earlier = chat.history('bob').slice(-2);
+    const reader = spy.mock.contexts[0] as MessageReader;
+    spy.mockRestore();
+
+    chat.do('ann', { kind: 'erase', message: id });
+    const refreshed = withoutYielding(reader.refreshed(earlier));
+    expect(refreshed).toMatchObject([{ kind: 'deleted' }, { kind: 'edit' }]);
+    expect(refreshed).toEqual(chat.history('bob').slice(-3, -1));
   });
 
   it('replaces all parts, and deletes the surplus ones with their pins', () => {
