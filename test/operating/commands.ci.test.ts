@@ -83,4 +83,19 @@ describe("the operator's commands", () => {
 
     expect(missing, 'no run has reached these situations').toEqual([]);
   });
+
+  it('refuse a restart after a full disk has kept another node from returning', async () => {
+    const round = {
+      command: 'restart',
+      choices: { isEverywhere: true },
+      node: 0,
+      traffic: [],
+      troubles: [{ kind: 'full-disk', node: null, file: 0, damage: 'emptied', spared: 1 }],
+      laterTraffic: [],
+      interruptions: [{ kind: 'traffic', gap: 0, node: 1, traffic: { kind: 'deletion', post: 9 } }],
+    } as const;
+
+    const { failure } = await player.play({ seed: 1_669_378_028, layout: 'aba', rounds: [round] });
+    expect(failure).toBeNull();
+  });
 });

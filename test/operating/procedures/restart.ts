@@ -107,6 +107,13 @@ function restartTask(operator: Operator, node: SiteNode): Task {
   };
 
   // A restart that is held up, or whose command is killed, keeps the others waiting.
-  const ownCause = () => (operator.isDisturbed ? /is restarting|transferred leadership/ : null);
+  // So does a node that a trouble has kept from starting again.
+  const ownCause = (): RegExp | null => {
+    if (!operator.isDisturbed) return null;
+    const isAnotherDown = world.site.members.some((member) => member !== node && !member.isRunning);
+    return isAnotherDown
+      ? /is restarting|transferred leadership|The cluster needs it/
+      : /is restarting|transferred leadership/;
+  };
   return { node, args: argsFor(node), prepare, ownCause };
 }
