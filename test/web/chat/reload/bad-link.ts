@@ -199,7 +199,7 @@ class Episode {
 
     this.#slowestRoundTripMs = Math.max(this.#slowestRoundTripMs, session.roundTripMs);
     const isOnLaptop = page === this.#laptop;
-    const text = `on the ${isOnLaptop ? 'laptop' : 'phone'} ${this.#start} ${this.#written.length}.`;
+    const text = `on the ${isOnLaptop ? 'laptop' : 'phone'} ${Date.now()} ${this.#written.length}.`;
     const about = dice.oneIn(3) ? this.#rootId : 0;
     this.#written.push({ text, isReply: about > 0, isOnLaptop, atMs: Date.now(), loadedUpTo });
 

@@ -11,6 +11,7 @@ import type { Dice } from '../../../chat/privacy/dice.ts';
 import type { SimulatedConnection } from '../../../transport/pipe/pipe-harness.ts';
 import { START_MS, type Cluster } from './cluster.ts';
 import { InTransit } from './in-transit.ts';
+import type { Page } from './page.ts';
 
 const ORIGIN = 'http://localhost:8001';
 /** A page that still has traffic after this many round trips is in a loop. */
@@ -265,6 +266,15 @@ export class Browser {
     ) {
       if (ms > MAX_RETRY_MS) throw new Error('The page does not connect again.');
       await this.pass(RETRY_STEP_MS);
+    }
+  }
+
+  /** Like `waitForSocket`, but for one page, and until its handshake has ended. */
+  async waitForConnection(page: Page): Promise<void> {
+    for (let ms = 0; page.state.connection.kind !== 'connected'; ms += RETRY_STEP_MS) {
+      if (ms > MAX_RETRY_MS) throw new Error('The page does not connect again.');
+      await this.pass(RETRY_STEP_MS);
+      await this.exchange();
     }
   }
 

@@ -12,7 +12,7 @@ import type { ConversationLine } from '../../../../src/client/server-line.ts';
 import { entriesOf, unreadEntries } from '../../../../src/web/chat/model/activity.ts';
 import { isRoom, keyOf, type Conversation } from '../../../../src/web/chat/model/conversation.ts';
 import { isMemberOf } from '../../../../src/web/chat/model/membership.ts';
-import { namesIn } from '../../../../src/web/chat/session/unsent.ts';
+import { placeOf } from '../../../../src/web/chat/session/unsent.ts';
 import type { Browser } from './browser.ts';
 import type { Page } from './page.ts';
 import {
@@ -168,10 +168,12 @@ export class Check {
     const { outgoing, refused, renamed } = this.#page.state;
     expect(outgoing, 'messages that are still being sent').toEqual([]);
 
-    const marked = namesIn(this.#page.session.unsent.shown.value).map((name) => `unsent in ${name}`);
+    const marked = [...this.#page.session.unsent.shown.value.keys()].map((place) => `unsent in ${place}`);
     const { sent } = this.#page.session.files;
     for (const { files } of sent) expect(files[0].state.kind, 'a file that is not stored').toBe('failed');
-    const places = [...refused, ...sent].map(({ to }) => `unsent in ${keyOf(renamed.get(keyOf(to)) ?? to)}`);
+    const places = [...refused, ...sent].map(
+      ({ to }) => `unsent in ${placeOf(renamed.get(keyOf(to)) ?? to)}`,
+    );
     this.#expect('the signs for unsent messages', marked.sort(), [...new Set(places)].sort());
   }
 

@@ -202,6 +202,13 @@ export class World {
     cluster.finishUpkeep();
     await this.reconnect();
     await rest(browser);
+
+    // If the laptop had the socket, the page's attempt may have begun and timed out within the last pause.
+    if (this.page.state.connection.kind === 'alone') {
+      await browser.waitForConnection(this.page);
+      await rest(browser);
+    }
+
     // A message that the page has now received may expire.
     if (cluster.finishUpkeep()) await rest(browser);
     if (this.page.user === '') {
