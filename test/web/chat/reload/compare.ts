@@ -142,10 +142,11 @@ export class Comparison {
     const [open, fresh] = [this.#open, this.#fresh];
     this.#expectStored('the address', open.conversation, name);
 
-    // Exempt: a room's former name, if the page was loaded after the rename. A new device starts at the
-    // account's oldest unreceived message, so it may be pushed the rename, and follow it.
-    if (fresh.conversation !== name && loadedLines(open).length === 0 && this.#stored.isFormerName(name))
-      return;
+    // Exempt: a room's former name at which the open page shows nothing, as after a reload. A new device starts
+    // at the account's oldest unreceived message, so it may be pushed the rename, and follow it.
+    const hasFollowed =
+      this.#stored.isFormerName(name) && !this.#stored.isFormerName(fresh.conversation ?? name);
+    if (hasFollowed && loadedLines(open).length === 0) return;
 
     // Exempt: a room that the user has not joined, and that was opened or renamed after the page had loaded
     // its list of rooms. Nodes tell only members. The page offers to join it, or previews it under its old
