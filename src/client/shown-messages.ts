@@ -248,8 +248,12 @@ export class ShownMessages {
     return { id, covers: read.filter((readId) => readId <= id) };
   }
 
-  /** Called when the cluster accepts the acknowledgement. It will not push these messages again. */
+  /** Called when the cluster accepts the acknowledgement. Forgets the messages that cannot come again. */
   acknowledged({ id: upTo, covers }: Acknowledgement, nowMs: number): void {
+    // A program's acknowledgement has no effect if its message was deleted between two connections. The reply
+    // does not say so. Only a push of that message on this connection proves the effect.
+    if (!this.#isDevice && !this.#acknowledgeable.has(upTo)) return;
+
     for (const id of covers) this.#shown.delete(id);
 
     // A device resumes after `upTo`, so it can forget all IDs up to there, even those that `covers` lacks.

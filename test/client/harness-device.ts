@@ -16,6 +16,8 @@ export class HarnessDevice {
   readonly gaps: { readonly after: number; readonly upTo: number }[] = [];
   saved: SavedState | null = null;
   nowMs = 0;
+  /** While this is set, nothing that it writes reaches a node. */
+  isMuted = false;
   readonly #chat: PipeHarness;
   readonly #options: ClientMachineOptions;
   #machine!: ClientMachine;
@@ -133,7 +135,7 @@ export class HarnessDevice {
           .split('\n')
           .map((line) => line.replace(/^#\d+\|/, '')),
       );
-      this.#link?.connection.sendRaw(effect.text);
+      if (!this.isMuted) this.#link?.connection.sendRaw(effect.text);
     }
 
     if (effect.kind !== 'event') return;

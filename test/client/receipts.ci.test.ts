@@ -43,6 +43,37 @@ function setUp(options: Partial<ClientMachineOptions> = {}, pipeOptions: Partial
   return { chat, ann, bob, write, written, mailbox };
 }
 
+describe.each(['program', 'device'] as const)('a resent acknowledgement of a %s', (as) => {
+  it.each(['when-shown', 'when-read'] as const)(
+    'shows nothing twice if its message was deleted meanwhile, with acknowledge: %s',
+    (acknowledge) => {
+      const { chat, ann, bob, write, written, mailbox } = setUp({ as, acknowledge });
+      write('ann', 3);
+      ann.exchange();
+
+      // The acknowledgement is lost, and the messages return to the mailbox.
+      ann.isMuted = true;
+      ann.read();
+      ann.pass(ackAfterMs);
+      expect(ann.acknowledgements).toBe(1);
+      ann.cut();
+      chat.settle();
+      bob.send(`delete|${mailbox().at(-1)}`);
+      expect(mailbox()).toHaveLength(2);
+
+      ann.isMuted = false;
+      for (let reconnects = 0; reconnects < 2; reconnects += 1) {
+        ann.cut();
+        ann.pass(pingMs);
+        ann.read();
+      }
+      // A device is also told of the deletion, in a line without a text.
+      expect(ann.handled.filter((text) => text !== '')).toEqual(written);
+      expect(mailbox()).toEqual([]);
+    },
+  );
+});
+
 describe('acknowledgements of a device', () => {
   it('wait for any length of time while only a few lines of rooms have arrived', () => {
     const { ann, write } = setUp();
