@@ -52,6 +52,8 @@ export class ShownMessages {
   readonly #acknowledgeable = new Set<number>();
   /** Those of `#acknowledgeable` that are not urgent. */
   readonly #canWait = new Set<number>();
+  /** Those of `#shown` whose acknowledgement under the current login may have had no effect. */
+  readonly #inDoubt = new Set<number>();
   /** Whether the node has skipped lines, and has pushed no line of a room since. */
   #isAfterGap = false;
   #waitingSinceMs: number | null = null;
@@ -151,6 +153,7 @@ export class ShownMessages {
   recordPush(id: number, nowMs: number): 'new' | 'shown-before' {
     const wasShown = this.#shown.has(id);
     this.#shown.add(id);
+    this.#inDoubt.delete(id);
     if (!wasShown && this.#onWithdrawn !== null) this.#unread.add(id);
     this.#forgetOldest();
     if (this.#arrivedWhileUncertain === null) this.#markAcknowledgeable([id], nowMs);
@@ -196,6 +199,7 @@ export class ShownMessages {
       this.#cursor = { login: outcome.login, last: NO_MESSAGE };
     }
     this.#acknowledgedUpTo = NO_MESSAGE;
+    this.#inDoubt.clear();
     this.#clearAcknowledgeable();
 
     // After a switch of accounts, a message may belong to either. Without an earlier login, all messages
@@ -251,10 +255,15 @@ export class ShownMessages {
   /** Called when the cluster accepts the acknowledgement. Forgets the messages that cannot come again. */
   acknowledged({ id: upTo, covers }: Acknowledgement, nowMs: number): void {
     // A program's acknowledgement has no effect if its message was deleted between two connections. The reply
-    // does not say so. Only a push of that message on this connection proves the effect.
-    if (!this.#isDevice && !this.#acknowledgeable.has(upTo)) return;
+    // does not say so, which leaves a doubt unless that message was pushed on this connection.
+    if (!this.#isDevice && !this.#acknowledgeable.has(upTo)) {
+      for (const id of covers) this.#inDoubt.add(id);
+      return;
+    }
 
-    for (const id of covers) this.#shown.delete(id);
+    // The mailbox is pushed before newer messages. So an older one that has not come again never will.
+    for (const id of this.#inDoubt) if (id <= upTo) this.#forget(id);
+    for (const id of covers) this.#forget(id);
 
     // A device resumes after `upTo`, so it can forget all IDs up to there, even those that `covers` lacks.
     // Those are lines that an earlier connection has shown, and that were deleted or skipped since.
@@ -295,6 +304,11 @@ export class ShownMessages {
     return 'some';
   }
 
+  #forget(id: number): void {
+    this.#shown.delete(id);
+    this.#inDoubt.delete(id);
+  }
+
   #forgetReadUpTo(upTo: number): void {
     for (const id of this.#shown) if (id <= upTo && !this.#unread.has(id)) this.#shown.delete(id);
   }
@@ -328,7 +342,7 @@ export class ShownMessages {
     for (const oldest of this.#shown) {
       // An acknowledgement must never pass an unread message.
       if (this.#shown.size <= MAX_REMEMBERED || this.#unread.has(oldest)) return;
-      this.#shown.delete(oldest);
+      this.#forget(oldest);
       this.#acknowledgeable.delete(oldest);
       this.#canWait.delete(oldest);
     }

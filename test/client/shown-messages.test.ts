@@ -136,3 +136,40 @@ describe('ShownMessages with explicit read marks', () => {
     expect([tracker.recordPush(1, 0), tracker.recordPush(2, 0)]).toEqual(['shown-before', 'new']);
   });
 });
+
+describe("ShownMessages after a program's acknowledgement that was answered on a later connection", () => {
+  function afterReconnect(): ShownMessages {
+    const tracker = new ShownMessages([], 'w1');
+    for (const id of [3, 5, 7]) tracker.recordPush(id, 0);
+    const acknowledgement = tracker.acknowledgement()!;
+    tracker.connectionLost();
+    tracker.acknowledged(acknowledgement, 0);
+    return tracker;
+  }
+
+  function receive(tracker: ShownMessages, id: number): string {
+    const novelty = tracker.recordPush(id, 0);
+    tracker.acknowledged(tracker.acknowledgement()!, 0);
+    return novelty;
+  }
+
+  it('skips its messages if they come again', () => {
+    const tracker = afterReconnect();
+    expect([receive(tracker, 3), receive(tracker, 5)]).toEqual(['shown-before', 'shown-before']);
+  });
+
+  it('forgets its messages once a newer one is acknowledged', () => {
+    const tracker = afterReconnect();
+    expect(tracker.remembered).toEqual([3, 5, 7]);
+    receive(tracker, 9);
+    expect(tracker.remembered).toEqual([]);
+  });
+
+  it("keeps its messages while another account's are acknowledged", () => {
+    const tracker = afterReconnect();
+    tracker.loginBecomesUncertain();
+    tracker.loginSettled({ kind: 'changed', login: 'w2' }, 0);
+    receive(tracker, 9);
+    expect(tracker.remembered).toEqual([3, 5, 7]);
+  });
+});
