@@ -142,8 +142,8 @@ export class Comparison {
     const [open, fresh] = [this.#open, this.#fresh];
     this.#expectStored('the address', open.conversation, name);
 
-    // Exempt: a room's former name at which the open page shows nothing, as after a reload. A new device starts
-    // at the account's oldest unreceived message, so it may be pushed the rename, and follow it.
+    // Exempt: a room's former name at which the open page shows nothing, as after a reload. A new device
+    // starts at the account's oldest unreceived message, so it may be pushed the rename, and follow it.
     const hasFollowed =
       this.#stored.isFormerName(name) && !this.#stored.isFormerName(fresh.conversation ?? name);
     if (hasFollowed && loadedLines(open).length === 0) return;
