@@ -93,6 +93,10 @@ export const KEEP_UNREFERENCED_MS = DAY_MS;
 /** How long an upload can be attached to a message. Later, a node may have removed it. */
 export const SENDABLE_FOR_MS = KEEP_UNREFERENCED_MS / 2;
 
+/** Whether a wait goes on. One that is longer than the longest pause began before the clock was set back. */
+const isWaiting = (nowMs: number, untilMs: number): boolean =>
+  nowMs < untilMs && untilMs - nowMs <= REPAIR_PAUSE_MS;
+
 /** Decides which files this node copies, fetches and removes. It receives events, and emits `FileTask`s. */
 export class FileKeeper {
   readonly #self: NodeId;
@@ -125,7 +129,7 @@ export class FileKeeper {
 
   /** Counts the missing files. */
   countMissing(nowMs: number): MissingCounts {
-    for (const [id, untilMs] of this.#recent) if (nowMs >= untilMs) this.#recent.delete(id);
+    for (const [id, untilMs] of this.#recent) if (!isWaiting(nowMs, untilMs)) this.#recent.delete(id);
     const missing = this.#missing.size;
     // In a cluster of one node, a missing file is lost.
     const lost = this.#otherMembers.length === 0 ? missing : this.#lost.size;
@@ -379,7 +383,7 @@ export class FileKeeper {
    */
   tick(nowMs: number, isCurrent: boolean): void {
     for (const [id, replication] of this.#replications) {
-      if (replication.dueAtMs !== null && nowMs >= replication.dueAtMs) this.#settle(id, 'failed');
+      if (replication.dueAtMs !== null && !isWaiting(nowMs, replication.dueAtMs)) this.#settle(id, 'failed');
       else this.#startCopies(id, nowMs);
     }
     if (isCurrent) this.#startFetches(nowMs);
@@ -422,7 +426,7 @@ export class FileKeeper {
     for (const { id: to, role } of this.#otherMembers) {
       // Learners fetch the file once a message refers to it.
       if (role !== 'voter' || replication.stored.has(to) || replication.copying.has(to)) continue;
-      if (nowMs < (replication.failed.get(to)?.notBeforeMs ?? 0)) continue;
+      if (isWaiting(nowMs, replication.failed.get(to)?.notBeforeMs ?? 0)) continue;
       replication.copying.add(to);
       this.#emitTask({ kind: 'copy', id, to });
     }
@@ -447,13 +451,13 @@ export class FileKeeper {
    */
   #startFetches(nowMs: number): void {
     const others = this.#otherMembers;
-    if (others.length === 0 || nowMs < this.#pausedUntilMs) return;
+    if (others.length === 0 || isWaiting(nowMs, this.#pausedUntilMs)) return;
     for (const ids of [this.#urgent, this.#missing.keys()]) {
       for (const id of ids) {
         if (this.#fetching.size >= MAX_CONCURRENT_FETCHES) return;
         const missingFile = this.#missing.get(id);
         if (missingFile === undefined || this.#fetching.has(id) || this.#arriving.has(id)) continue;
-        if (nowMs < missingFile.notBeforeMs) continue;
+        if (isWaiting(nowMs, missingFile.notBeforeMs)) continue;
         const from = others[missingFile.tries % others.length];
         if (from === undefined) continue;
         this.#fetching.set(id, from.id);

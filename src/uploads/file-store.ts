@@ -61,6 +61,9 @@ const CHECKS_IN_PROGRESS = { bytesEach: 128 * 1_024, max: 256, maxPerOwner: 64 }
 /** The calls of `uploadRefusal` that wait for the disk. Each may hold a client's closed connection. */
 const TICKETS_IN_PROGRESS = { bytesEach: 8 * 1_024, max: 1_024, maxPerOwner: 256 };
 
+/** Whether a periodic task is due. It is also due if the clock was set back by a period or more. */
+const isDue = (lastRunMs: number, everyMs: number): boolean => Math.abs(Date.now() - lastRunMs) >= everyMs;
+
 /** What the store holds. `node/monitoring/node-meters.ts` describes each meter. */
 interface FileStoreMeters extends Readonly<Record<'unsent' | 'checks' | 'tickets' | 'deleted', QueueMeter>> {
   readonly inProgress: Omit<ConnectionMeter, 'open'>;
@@ -142,12 +145,12 @@ export class FileStore {
   /** Runs the background checks, unless they ran a moment ago. */
   tickIfDue(): void {
     const isRunning = this.#state === 'open' && this.#ticker !== null;
-    if (isRunning && Date.now() - this.#tickedAtMs >= TICK_MS) this.#tick();
+    if (isRunning && isDue(this.#tickedAtMs, TICK_MS)) this.#tick();
   }
 
   /** Whether files wait to be copied, fetched or verified. Each check then advances that work. */
   get isBusy(): boolean {
-    return this.#keeper.isBusy || Date.now() - this.#scrubbedAtMs >= SCRUB_EVERY_MS;
+    return this.#keeper.isBusy || isDue(this.#scrubbedAtMs, SCRUB_EVERY_MS);
   }
 
   /** The folder in which each file is stored under its ID. */
@@ -510,17 +513,17 @@ export class FileStore {
 
     const isCurrent = this.#options.isCurrent();
     this.#keeper.tick(nowMs, isCurrent);
-    if (isCurrent && nowMs - this.#sweptAtMs >= SWEEP_EVERY_MS) {
+    if (isCurrent && isDue(this.#sweptAtMs, SWEEP_EVERY_MS)) {
       this.#sweptAtMs = nowMs;
       this.#keeper.sweep(nowMs);
     }
 
-    if (nowMs - this.#listedAtMs >= LIST_EVERY_MS) this.#inBackground(this.#rescanFolder());
-    if (nowMs - this.#polledAtMs >= POLL_EVERY_MS) {
+    if (isDue(this.#listedAtMs, LIST_EVERY_MS)) this.#inBackground(this.#rescanFolder());
+    if (isDue(this.#polledAtMs, POLL_EVERY_MS)) {
       this.#polledAtMs = nowMs;
       this.#inBackground(this.#rescanIfReplaced());
     }
-    if (isCurrent && nowMs - this.#scrubbedAtMs >= SCRUB_EVERY_MS) this.#inBackground(this.#scrub(nowMs));
+    if (isCurrent && isDue(this.#scrubbedAtMs, SCRUB_EVERY_MS)) this.#inBackground(this.#scrub(nowMs));
   }
 
   /** Removes the unsent uploads of deleted accounts, and counts the others against their present owners. */
