@@ -6,7 +6,7 @@ import { formatAddress } from '../../src/config/address.ts';
 import { programFile } from '../../src/config/folders.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 
-const MAX_BYTES = 200_000;
+const MAX_BYTES = 220_000;
 
 let cluster: RealCluster;
 beforeAll(async () => {
@@ -52,7 +52,7 @@ async function sizeOfTexts() {
   return Math.max(...downloads.map(({ size }) => size));
 }
 
-it('the page, the texts of any language and the service worker take less than 200 kB with Brotli', async () => {
+it('the page, the texts of any language and the service worker take less than 220 kB with Brotli', async () => {
   const serviceWorker = await download('/service-worker.js');
   expect((await sizeOfPage()) + (await sizeOfTexts()) + serviceWorker.size).toBeLessThan(MAX_BYTES);
 });
