@@ -215,6 +215,15 @@ export const VERSIONS = [
       'userGroups', // A name such as `@oncall` mentions several users.
     ],
   },
+  {
+    version: 12,
+    snapshotFormat: 14,
+    isReleased: false,
+    features: [
+      'threadMarks', // A thread has one read mark, and no overflow of marks reads a mention.
+      'closedConversations', // A user hides a direct or group conversation until its next message.
+    ],
+  },
 ] as const satisfies readonly Row[];
 
 export type Feature = (typeof VERSIONS)[number]['features'][number];

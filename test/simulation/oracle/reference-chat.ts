@@ -124,6 +124,9 @@ export class ReferenceChat {
         conversations.hasVersion11 = true;
         state.timers = new ReferenceTimers(state, conversations);
         return;
+      case 12: // Read marks of threads, and closed conversations. Neither affects delivery.
+        conversations.hasVersion12 = true;
+        return;
       default:
         throw new Error(`The reference model lacks version ${version}. Add it here and to versionOf.`);
     }
