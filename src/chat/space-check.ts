@@ -57,6 +57,7 @@ const URGENT: ReadonlySet<CommandBody['kind']> = new Set([
   'rank',
   'block',
   'activity-read',
+  'thread-read',
 ]);
 
 /** The few commands of nodes, and actions of administrators, that are not exempt. */

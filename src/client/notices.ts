@@ -49,6 +49,10 @@ export type Change =
        * there are any, which needs version 8 of the rules.
        */
       readonly followed?: readonly { readonly message: number; readonly after: number }[] | undefined;
+      /** The first messages of threads, each with the ID up to which it is read. From version 12 on. */
+      readonly threads?: readonly { readonly message: number; readonly upTo: number }[] | undefined;
+      /** Replies up to this ID that appear only in their thread are read too. From version 12 on. */
+      readonly floor?: number | undefined;
     }
   /** This person's notifications are paused now, or no longer. Sent from version 8 of the rules on. */
   | { readonly kind: 'paused'; readonly name: string; readonly isPaused: boolean }
@@ -59,15 +63,16 @@ export type Change =
 
 const idsIn = (field: string): readonly number[] => (field === '' ? [] : field.split(',').map(Number));
 
-/** Parses `17:40`. */
-function readFollow(field: string): { readonly message: number; readonly after: number } {
-  const [message, after] = field.split(':');
-  return { message: Number(message), after: Number(after) };
-}
+/** Parses `17:40,52:60`. */
+const pairsIn = (field: string): readonly (readonly [number, number])[] =>
+  (field === '' ? [] : field.split(',')).map((pair) => {
+    const [first, second] = pair.split(':');
+    return [Number(first), Number(second)];
+  });
 
 /** Parses a notice such as `!pins|#lobby|17,20` into a change; null for other notices. */
 export function readChange(name: string, text: string): Change | null {
-  const [first = '', second = '', third = '', fourth = ''] = text.split('|', 4);
+  const [first = '', second = '', third = '', fourth = '', fifth = '', sixth = ''] = text.split('|', 6);
   switch (name) {
     case 'reactions': {
       // The reactions contain `|` themselves, so take everything after two fields and their separators.
@@ -82,7 +87,11 @@ export function readChange(name: string, text: string): Change | null {
         readUpTo: Number(first),
         opened: idsIn(second),
         muted: idsIn(third),
-        ...(fourth !== '' && { followed: fourth.split(',').map(readFollow) }),
+        ...(fourth !== '' && { followed: pairsIn(fourth).map(([message, after]) => ({ message, after })) }),
+        ...(sixth !== '' && {
+          threads: pairsIn(fifth).map(([message, upTo]) => ({ message, upTo })),
+          floor: Number(sixth),
+        }),
       };
     case 'paused':
       return { kind: name, name: first, isPaused: second === 'yes' };

@@ -19,13 +19,13 @@ import {
 
 /** Matches a query. `2` lists accounts. A test compares this list with the server's. */
 const QUERY =
-  /^(?:2|activity|administration|apps|attachment|blocked|chats|file-key|find|history|hooks|later|members|outsiders|people|pins|preview|push-key|quota|reactions|rooms|search|show|thread|threads|upload|user-groups|who)(?:\||$)/;
+  /^(?:2|activity|activity-unread|administration|apps|attachment|blocked|chats|file-key|find|history|hooks|later|members|outsiders|people|pins|preview|push-key|quota|reactions|rooms|search|show|thread|threads|upload|user-groups|who)(?:\||$)/;
 
 /** `3` sends a message. */
 const MESSAGE = /^(?:seen\|\d+\|)?(?:3|reply|comment)\|/;
-const READ_MARK = /^(?:read|activity-read)\|/;
+const READ_MARK = /^(?:read|activity-read|thread-read)\|/;
 /** The queries that depend on read marks. `rooms` shows which rooms the user has never opened. */
-const SHOWS_READ_MARKS = /^(?:activity|chats|rooms|threads)(?:\||$)/;
+const SHOWS_READ_MARKS = /^(?:activity|activity-unread|chats|rooms|threads)(?:\||$)/;
 
 export const isQuery = (line: string): boolean => QUERY.test(line);
 

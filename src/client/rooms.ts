@@ -113,6 +113,8 @@ export interface Chat {
   readonly isStarred: boolean;
   /** Its section in the account's sidebar. Needs version 11 of the rules. */
   readonly section?: string;
+  /** Set if the account has closed it, and it has had no message since. Needs version 12 of the rules. */
+  readonly isClosed?: true;
   /** The others have received what the account wrote, up to this message. */
   readonly receivedUpTo: number;
   /** Who may write there. `nobody`: an archived room. */
@@ -212,6 +214,7 @@ export function readChat(fields: string): Chat {
     unreadFrom: Number(attribute('marked')),
     isStarred: attribute('star') === 'yes',
     ...optional('section', decodeURIComponent(attribute('section'))),
+    ...(attribute('closed') === 'yes' && { isClosed: true }),
     receivedUpTo: Number(attribute('received')),
     writes: writersOf(attribute('writes')),
     talk: participantsIn(attributes),

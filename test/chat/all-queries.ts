@@ -135,6 +135,7 @@ export class AllQueries {
       preview: () => `preview|${this.next(this.#pick(...PREVIEW_KINDS))}`,
       chats: () => 'chats',
       activity: () => line(this.#pick('activity', 'activity|watch'), cursor()),
+      'activity-unread': () => line('activity-unread', cursor()),
       threads: () => line('threads', cursor()),
       attachment: () => line('attachment', message()),
       show: () => line('show', message()),

@@ -7,8 +7,8 @@ import type { ClientRequest, Command, ProtocolCommand } from '../rules/command.t
 import type { Query } from '../views/query.ts';
 import type { ConnectionNumber } from '../ids.ts';
 import { acknowledge } from './delivery/acknowledge.ts';
-import { activity, threads } from './activity/activity.ts';
-import { activityRead, mute } from './activity/activity-marks.ts';
+import { activity, threads, unreadActivity } from './activity/activity.ts';
+import { activityRead, mute, threadRead } from './activity/activity-marks.ts';
 import { add } from './rooms/add.ts';
 import { administer } from './administration/administer.ts';
 import { administration } from './administration/administration.ts';
@@ -33,6 +33,7 @@ import { enter } from './logins/enter.ts';
 import { endPush } from './notifications/end-push.ts';
 import { deleteMessage } from './messages/delete-message.ts';
 import { files } from './files/files.ts';
+import { close } from './activity/close.ts';
 import { follow } from './activity/follow.ts';
 import { createRoom } from './rooms/create-room.ts';
 import { transferOwnership } from './rooms/transfer-ownership.ts';
@@ -158,8 +159,10 @@ export const PROTOCOL_REQUESTS = [
   preview,
   chats,
   activity,
+  unreadActivity,
   threads,
   activityRead,
+  threadRead,
   mute,
   follow,
   edit,
@@ -200,6 +203,7 @@ export const PROTOCOL_REQUESTS = [
   notify,
   star,
   section,
+  close,
   unread,
   welcome,
   push,

@@ -400,11 +400,18 @@ export const USER_GROUPS_NOTICE = '!user-groups|\n';
 const teamNotice = (name: string): string => (name === '' ? '' : `!team|${name}\n`);
 /**
  * Reports to a device what its account has read in Activity (the list of mentions and replies), and which
- * threads it has muted. A fourth field lists the threads that it follows, if there are any.
+ * threads it has muted. A fourth field lists the threads that it follows. It is left out if it would be empty
+ * and last. From version 12 on, the marks of threads and the floor follow (`text/entry-marks.ts`).
  */
-export function activityMarksNotice({ readUpTo, opened, muted, followed }: ActivityMarks): string {
-  const follows = followed?.map(({ message, after }) => `${message}:${after}`).join();
-  return `!activity-marks|${readUpTo}|${opened.join()}|${muted.join()}${follows ? `|${follows}` : ''}\n`;
+export function activityMarksNotice(marks: ActivityMarks): string {
+  const { readUpTo, opened, muted, followed = [], threads = [], floor } = marks;
+  const fields = [readUpTo, opened.toSorted((a, b) => a - b).join(), muted.join()];
+
+  const follows = followed.map(({ message, after }) => `${message}:${after}`).join();
+  if (floor !== undefined)
+    fields.push(follows, threads.map(({ message, upTo }) => `${message}:${upTo}`).join(), floor);
+  else if (follows !== '') fields.push(follows);
+  return `!activity-marks|${fields.join('|')}\n`;
 }
 /** Reports to a device that its list of conversations may have changed, and should be fetched again. */
 export const CHANGED_NOTICE = '!changed|\n';

@@ -17,6 +17,7 @@ import {
 import { added, group } from '../schema/group.ts';
 import { initially, record } from '../schema/record.ts';
 import type { AccountIndex, ConversationIndex, MessageId, MessageIdOrNone } from '../ids.ts';
+import { readEntriesIn, withMarks, type ReadEntries } from '../text/entry-marks.ts';
 import type { ChatState } from './chat-state.ts';
 import { storedFile, type StoredFile } from './message-metadata.ts';
 
@@ -35,6 +36,9 @@ const follow = withMemoryCost(
 /** A thread that an account follows. */
 export type Follow = ValueOf<typeof follow>;
 
+/** A thread's first message, and the line up to which the account has read the thread. */
+const threadMark = withMemoryCost(50, group('threadMark', { message, upTo: message }));
+
 /**
  * What an account has read in Activity, its list of mentions and thread replies, and which threads it has
  * muted or follows. All of its devices share these marks.
@@ -46,17 +50,26 @@ export const ActivityMarks = record(
   {
     account,
     readUpTo: initially(0, messageOrNone),
-    /** Entries above `readUpTo` that were read one by one, ascending. */
+    /** Entries above `readUpTo` that were read one by one. Ascending, until `floor` is set. */
     opened: messageIdList,
     /** The first messages of muted threads, in the order of muting. */
     muted: messageIdList,
     /** Sorted by `message`, and unset instead of empty. No thread is both muted and followed. */
     followed: added(list(follow)),
+    /** Both are set by the account's first reading under version 12 of the rules (`text/entry-marks.ts`). */
+    threads: added(list(threadMark)),
+    floor: added(messageOrNone),
   },
 );
 
 export const activityMarksOf = ({ activityMarks }: ChatState, account: AccountIndex): ActivityMarks =>
   activityMarks.get(account) ?? ActivityMarks.create({ account });
+
+/** Adds read marks by the rules of version 12. Their IDs must be those of lines. */
+export function withReadMarks(marks: ActivityMarks, read: Partial<ReadEntries>): ActivityMarks {
+  const { upTo, also, threads, floor } = withMarks(readEntriesIn(marks), read);
+  return { ...marks, readUpTo: upTo, opened: also, threads, floor } as ActivityMarks;
+}
 
 /** Finds a followed thread by its first message. It is a binary search, because scans ask for each reply. */
 export function findFollow({ followed }: ActivityMarks, thread: MessageIdOrNone): Follow | undefined {
@@ -88,8 +101,8 @@ export function dropFollows(state: ChatState, room: ConversationIndex, account: 
   const kept = marks.followed.filter((it) => it.room !== room);
   if (kept.length === marks.followed.length) return;
 
-  // Storing the record hashes both of its lists again.
-  countCopy(marks.muted.length + marks.followed.length);
+  // Storing the record hashes its lists again.
+  countCopy(marks.muted.length + marks.followed.length + (marks.threads?.length ?? 0));
   state.activityMarks.set(withFollows(marks, kept));
   state.pendingChanges.activityMarks(account);
 }

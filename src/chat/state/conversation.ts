@@ -415,6 +415,8 @@ export const Level = record(
     star: addedWithDefault(false, flag),
     /** The name of its section in the account's sidebar; empty: none. */
     section: addedWithDefault('', text),
+    /** The account has closed the conversation, which stays so until it has a message after this line. */
+    closedAt: added(messageOrNone),
   },
 );
 
@@ -447,7 +449,8 @@ export const levelOf = (
 export function setLevel(state: ChatState, { level }: { level: Level }): void {
   const conversation = state.conversations.table.get(level.conversation);
   if (conversation === undefined) return;
-  if (level.level === defaultLevel(conversation) && !level.star && level.section === '')
+  const isPlain = !level.star && level.section === '' && level.closedAt === undefined;
+  if (isPlain && level.level === defaultLevel(conversation))
     dropNotificationLevel(state, level.conversation, level.account);
   else state.levels.set(level);
   state.pendingChanges.listChanged(level.account);

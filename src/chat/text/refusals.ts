@@ -307,6 +307,7 @@ export const REFUSALS = {
     'taken',
     'a user group is named {subject}: choose another name, or remove its members',
   ],
+  'room-stays-open': ['denied', '{subject} is a room, which cannot be closed: mute it, or leave it'],
 } as const satisfies Readonly<Record<string, readonly [ReplyCode, string, string?]>>;
 
 export type Refusal = keyof typeof REFUSALS;

@@ -1,25 +1,15 @@
 /*
  * Decides whether a message is unread, for badges, the page's title, Activity, notifications and emails.
  *
- * An account has two independent read marks. `read` moves the mark of one conversation, and `activity-read`
- * marks entries of Activity, the account's list of mentions and thread replies in all rooms.
+ * An account has two independent read marks. `read` moves the mark of one conversation, and
+ * `entry-marks.ts` has the marks in Activity, the account's list of mentions and thread replies in all rooms.
  */
 
 import { NO_MESSAGE } from '../ids.ts';
-
-/** The cluster keeps this many individually read entries for an account, the newest ones. */
-export const MAX_READ_ENTRIES = 200;
+import { floorOf, isMarked, type ReadEntries } from './entry-marks.ts';
 
 /** The most threads that an account follows. */
 export const MAX_FOLLOWED = 200;
-
-/** Which entries of Activity the account has read. */
-export interface ReadEntries {
-  /** All entries up to this message ID are read. */
-  readonly upTo: number;
-  /** The IDs of entries above `upTo` that were read individually, ascending. */
-  readonly also: readonly number[];
-}
 
 /** The account's marks in one conversation. */
 export interface ConversationMarks {
@@ -32,6 +22,8 @@ export interface ConversationMarks {
 /** Another user's message, as it relates to one account. */
 export interface ReceivedMessage {
   readonly id: number;
+  /** The first message of its thread; 0 if it is no reply. */
+  readonly thread?: number | undefined;
   /** Whether it is a reply that appears only in its thread. */
   readonly isComment?: boolean | undefined;
   /**
@@ -48,19 +40,12 @@ export interface ReceivedMessage {
  * @param entries null if the message is not an entry of Activity.
  */
 export function isUnread(
-  { id, isComment = false, isSettled = false }: ReceivedMessage,
+  { id, thread = NO_MESSAGE, isComment = false, isSettled = false }: ReceivedMessage,
   { readUpTo, unreadFrom }: ConversationMarks,
   entries: ReadEntries | null,
 ): boolean {
-  const isReadInActivity = entries !== null && (id <= entries.upTo || entries.also.includes(id));
-  if (isReadInActivity) return false;
-
-  // When `entries.also` is full, it drops its oldest IDs, and those comments must not become unread again. So
-  // everything below its oldest ID then counts as read. While it is shorter, `at` finds nothing.
-  if (isComment) {
-    const oldestOfFullList = entries?.also.at(-MAX_READ_ENTRIES) ?? NO_MESSAGE;
-    return !isSettled && id > oldestOfFullList;
-  }
+  if (entries !== null && isMarked(entries, id, thread)) return false;
+  if (isComment) return !isSettled && (entries === null || id > floorOf(entries));
 
   // Marking a conversation as unread again overrides its read mark.
   if (unreadFrom > NO_MESSAGE) return id >= unreadFrom;

@@ -265,12 +265,13 @@ export class ActivityIndex {
     this.upTo = id;
   }
 
-  /** Yields the candidates for the reader's Activity whose IDs are less than `below`. */
-  entriesFor(reader: MessageReader, below: number): Generator<Candidates> {
+  /** Yields the candidates for the reader's Activity whose IDs are less than `below`, and above `after`. */
+  entriesFor(reader: MessageReader, below: number, after: number = NO_MESSAGE): Generator<Candidates> {
     const marks = activityMarksOf(reader.state, reader.account);
     const isOwnThread = (row: number): boolean => this.#isReplyInOwnThread(reader.account, row);
     const isOwnEntry = this.#readableMatches(reader, isOwnThread);
-    if (marks.followed === undefined) return this.#scan(this.#rowBelow(below), 0, null, isOwnEntry);
+    const [from, above] = [this.#rowBelow(below), this.#rowBelow(after + 1)];
+    if (marks.followed === undefined) return this.#scan(from, above, null, isOwnEntry);
 
     // The filter of a thread knows only its writers, so followed threads need a test of their own.
     const isFollowedEntry = (row: number): boolean => {
@@ -278,7 +279,7 @@ export class ActivityIndex {
       const id = messageId(this.#ids.get(row));
       return reader.mayRead(id, this.#originOf(row)) && reader.isStored(id);
     };
-    return this.#scan(this.#rowBelow(below), 0, null, (row) => isOwnEntry(row) || isFollowedEntry(row));
+    return this.#scan(from, above, null, (row) => isOwnEntry(row) || isFollowedEntry(row));
   }
 
   /**

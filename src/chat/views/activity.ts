@@ -10,11 +10,12 @@ import type { Pausing } from '../../base/cold-store.ts';
 import { NO_MESSAGE, messageId, type MessageId, type MessageIdOrNone } from '../ids.ts';
 import { activityMarksOf } from '../state/activity-marks-and-pictures.ts';
 import { SCAN_COMPLETE, budgets } from '../state/budgets.ts';
-import { memberOf } from '../state/conversation.ts';
+import { marksIn, memberOf } from '../state/conversation.ts';
 import { FLAG } from '../state/messages/message-codec.ts';
 import type { MentionMatcher } from '../text/mentions.ts';
-import type { ReadEntries, ReceivedMessage } from '../text/unread.ts';
-import type { ActivityIndex, ActivityIndexer } from './activity-index.ts';
+import { isMarked, readEntriesIn, type ReadEntries } from '../text/entry-marks.ts';
+import { NOTHING_READ, isUnread, type ReceivedMessage } from '../text/unread.ts';
+import type { ActivityIndex, ActivityIndexer, Candidates } from './activity-index.ts';
 import type { Line } from './conversation-types.ts';
 import type { MessageReader } from './message-reader.ts';
 import { mentionMatcherFor } from './unread-texts.ts';
@@ -40,9 +41,10 @@ export interface Activity {
 export interface ActivityQuery {
   /**
    * `entries`: mentions, and replies in threads that the account had written in or was following.
+   * `unread`: those of the entries that are unread.
    * `threads`: those threads, each with its first and its last lines.
    */
-  readonly of: 'entries' | 'threads';
+  readonly of: 'entries' | 'unread' | 'threads';
   /** Only lines below this ID. */
   readonly below: number;
   /** Returns true if the scan should stop early and return its cursor. */
@@ -68,16 +70,14 @@ export function* activityOf(
   let stopAt = NO_MESSAGE;
   const rounded = (id: number): number => id - (id % budgets.cursorStep);
 
-  const batches = of === 'entries' ? index.entriesFor(reader, below) : index.lastRepliesFor(reader, below);
-
-  for (const { ids, downTo } of batches) {
-    if (of === 'entries') yield* reader.load(ids);
+  for (const { ids, downTo } of candidatesOf(reader, index, of, below)) {
+    if (of !== 'threads') yield* reader.load(ids);
 
     for (const id of ids) {
       if (id < stopAt) return { lines, below: stopAt };
 
-      const found = of === 'entries' ? checker.entry(id) : yield* checker.threadEndingWith(id);
-      lines.push(...found);
+      const found = of === 'threads' ? yield* checker.threadEndingWith(id) : checker.entry(id);
+      lines.push(...(of === 'unread' ? found.filter((it) => isUnreadEntry(reader, it)) : found));
 
       if (lines.length >= budgets.foundLines) return { lines, below: id };
       if (checker.scannedLines >= budgets.scannedLines) stopAt = rounded(id);
@@ -92,6 +92,27 @@ export function* activityOf(
   }
 
   return { lines, below: SCAN_COMPLETE };
+}
+
+/** The index's candidates for a query. Those that a read mark covers are not even loaded for `unread`. */
+function* candidatesOf(
+  reader: MessageReader,
+  index: ActivityIndex,
+  of: ActivityQuery['of'],
+  below: number,
+): Generator<Candidates> {
+  if (of === 'threads') return yield* index.lastRepliesFor(reader, below);
+  if (of === 'entries') return yield* index.entriesFor(reader, below);
+
+  const entries = readEntriesOf(reader);
+  for (const { ids, downTo } of index.entriesFor(reader, below, entries.upTo))
+    yield { ids: ids.filter((id) => !isMarked(entries, id, index.threadOf(id))), downTo };
+}
+
+function isUnreadEntry(reader: MessageReader, entry: ActivityEntry): boolean {
+  const head = reader.head(entry.id);
+  const marks = head && marksIn(reader.accessTo(head.conversation)?.conversation, reader.account);
+  return isUnread(asReceived(entry, entry), marks ?? NOTHING_READ, readEntriesOf(reader));
 }
 
 /** Whether a line is in an account's Activity, and which thread it is in. */
@@ -150,17 +171,14 @@ export function isSettled(reader: MessageReader, index: ActivityIndex, id: Messa
 }
 
 /** Describes a line for `isUnread`. */
-export const asReceived = ({ id, flags = 0 }: Line, isSettled: boolean): ReceivedMessage => ({
-  id,
-  isComment: (flags & FLAG.thread) !== 0,
-  isSettled,
-});
+export const asReceived = (
+  { id, flags = 0 }: Line,
+  { thread, isSettled }: Pick<ReceivedMessage, 'thread' | 'isSettled'>,
+): ReceivedMessage => ({ id, thread, isComment: (flags & FLAG.thread) !== 0, isSettled });
 
 /** The entries of Activity that the reader's account has read. */
-export function readEntriesOf({ state, account }: MessageReader): ReadEntries {
-  const { readUpTo, opened } = activityMarksOf(state, account);
-  return { upTo: readUpTo, also: opened };
-}
+export const readEntriesOf = ({ state, account }: MessageReader): ReadEntries =>
+  readEntriesIn(activityMarksOf(state, account));
 
 /** Checks the index's candidates against the current texts, memberships, blocks and muted threads. */
 class CandidateChecker {

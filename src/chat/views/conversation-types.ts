@@ -86,6 +86,8 @@ export interface ChatSummary {
   readonly isStarred: boolean;
   /** Its section in the account's sidebar. */
   readonly section?: string;
+  /** Set if the account has closed it, and it has had no message since. */
+  readonly isClosed?: true;
   /** Who may write there. */
   readonly writes: RoomWriters;
   /**

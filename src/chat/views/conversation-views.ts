@@ -13,7 +13,8 @@ import { teamNameOf } from '../state/team-name.ts';
 import type { WhenFull } from '../state/when-full.ts';
 import { findConversation, isRoomVisible, nameFor } from '../state/conversation-tables.ts';
 import type { AppPassword } from '../state/people.ts';
-import { activityMarksOf, type ActivityMarks } from '../state/activity-marks-and-pictures.ts';
+import { VERSION_WITH } from '../version-table.ts';
+import { activityMarksOf, withReadMarks, type ActivityMarks } from '../state/activity-marks-and-pictures.ts';
 import { unreceivedBy, type ChangeSet } from '../state/presence.ts';
 import type { Refusal } from '../state/result.ts';
 import { needsTrimming } from '../state/retention.ts';
@@ -473,7 +474,10 @@ export class ConversationViews {
 
   /** What the account has read in its Activity, and which threads it has muted. */
   activityMarks(account: AccountIndex): ActivityMarks {
-    return activityMarksOf(this.#state, account);
+    // An account that has read nothing since the upgrade to version 12 has no stored floor yet.
+    const marks = activityMarksOf(this.#state, account);
+    const lacksFloor = marks.floor === undefined && this.rules >= VERSION_WITH.threadMarks;
+    return lacksFloor ? withReadMarks(marks, {}) : marks;
   }
 
   /** Finds one page of messages, highest ID first. */

@@ -137,7 +137,8 @@ export function chatLine(chat: ChatSummary, reader: 'program' | 'person'): strin
     writersField(chat) +
     participantsField(chat) +
     displayField(chat) +
-    fieldIf('section', chat.section && encodeURIComponent(chat.section));
+    fieldIf('section', chat.section && encodeURIComponent(chat.section)) +
+    fieldIf('closed', chat.isClosed && 'yes');
   return `${chat.name}|${newest};${progress}${optional}`;
 }
 

@@ -7,8 +7,17 @@
  */
 
 import type { Pausing } from '../../base/cold-store.ts';
-import { levelOf, preferencesOf, marksIn, otherSide, type Marks, type Pair } from '../state/conversation.ts';
+import {
+  levelOf,
+  preferencesOf,
+  marksIn,
+  otherSide,
+  type Conversation,
+  type Marks,
+  type Pair,
+} from '../state/conversation.ts';
 import { nameFor } from '../state/conversation-tables.ts';
+import { isText } from '../state/messages/message-codec.ts';
 import type { Refusal } from '../state/result.ts';
 import type { ChatMarks, ChatSummary, Page, PageQuery } from './conversation-types.ts';
 import {
@@ -95,8 +104,28 @@ export function* summaryOf(
   const { conversation } = access;
   // A room's lines wait for nobody, so all count as received, up to the last visible one.
   const received = conversation.kind === 'pair' ? yield* receivedUpTo(reader, conversation) : counted.last;
+  const isClosed = yield* isStillClosed(reader, conversation);
   if (counted.last !== NO_MESSAGE) yield* reader.loadWithParents([counted.last]);
-  return summarize(reader, index, marks, counted, received);
+
+  const summary = summarize(reader, index, marks, counted, received);
+  return summary !== null && isClosed ? { ...summary, isClosed } : summary;
+}
+
+/** A closed conversation returns after this many lines, even if none of them is a message that it shows. */
+const MAX_LINES_WHILE_CLOSED = 32;
+
+/** Whether the account has closed a conversation, and only events such as edits have followed. */
+function* isStillClosed(reader: MessageReader, conversation: Readonly<Conversation>): Pausing<boolean> {
+  const { state, account } = reader;
+  const { closedAt } = preferencesOf(state, conversation, account);
+  if (closedAt === undefined) return false;
+
+  const later = state.conversations.lines.of(conversation.index).after(closedAt, MAX_LINES_WHILE_CLOSED);
+  if (later.length === MAX_LINES_WHILE_CLOSED) return false;
+
+  // A deleted message counts too, or its deletion would close the conversation again.
+  const lines = yield* reader.lines(later);
+  return !lines.some(({ kind }) => isText(kind) || kind === 'deleted');
 }
 
 function summarize(

@@ -212,7 +212,7 @@ function isUnseen(
   const marks = { readUpTo, unreadFrom: NO_MESSAGE };
 
   const entries = activityMatch.isEntry ? readEntriesOf(reader) : null;
-  return isUnread(asReceived(line, isSettled), marks, entries);
+  return isUnread(asReceived(line, { thread: activityMatch.thread, isSettled }), marks, entries);
 }
 
 /** How far up a chain of replies a muted thread is looked for. */

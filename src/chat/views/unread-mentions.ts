@@ -14,7 +14,8 @@ import { DAY_MS } from '../../base/units.ts';
 import { NO_MESSAGE, type ConversationIndex, type MessageId } from '../ids.ts';
 import { budgets } from '../state/budgets.ts';
 import { FLAG } from '../state/messages/message-codec.ts';
-import { isUnread, type ReadEntries } from '../text/unread.ts';
+import { newestMarked, type ReadEntries } from '../text/entry-marks.ts';
+import { isUnread } from '../text/unread.ts';
 import { VERSION_WITH } from '../version-table.ts';
 import type { ActivityIndex, ActivityIndexer } from './activity-index.ts';
 import { asReceived, isSettled, readEntriesOf, visibleText } from './activity.ts';
@@ -37,7 +38,7 @@ const COMMENT_REMINDER_MS = 7 * DAY_MS;
 interface MentionQuery {
   readonly room: ConversationIndex;
   readonly summary: ChatSummary;
-  /** The entries of Activity that the account has read: all up to `upTo`, and those in `also`. */
+  /** The entries of Activity that the account has read. */
   readonly entries: ReadEntries;
   /** An email reminder leaves out `@here`. */
   readonly isForEmail: boolean;
@@ -101,8 +102,7 @@ function mayHaveCleared({ summary, entries, isForEmail }: MentionQuery, lastRepl
   if (isForEmail || summary.unreadFrom !== NO_MESSAGE) return true;
 
   // The summary counts the mentions above the read mark. Only a reply or a mark above it can clear one.
-  const lastOpened = entries.also.at(-1) ?? NO_MESSAGE;
-  return Math.max(lastReply, entries.upTo, lastOpened) > summary.readUpTo;
+  return Math.max(lastReply, newestMarked(entries)) > summary.readUpTo;
 }
 
 /** Counts the account's mentions in one room, newest first. */
@@ -197,7 +197,8 @@ class MentionCounter {
     const reader = this.#reader;
     const { summary, entries, isForEmail } = this.#query;
 
-    const received = asReceived(line, isSettled(reader, this.#index, line.id));
+    const thread = this.#index.threadOf(line.id);
+    const received = asReceived(line, { thread, isSettled: isSettled(reader, this.#index, line.id) });
     if (!isUnread(received, summary, entries)) return false;
     if (!isForEmail) return true;
 

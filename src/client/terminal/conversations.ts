@@ -9,7 +9,8 @@
 
 import { parseWhole } from '../../base/whole-number.ts';
 import { NO_MESSAGE } from '../../chat/ids.ts';
-import { NOTHING_READ, isUnread, type ReadEntries } from '../../chat/text/unread.ts';
+import type { ReadEntries } from '../../chat/text/entry-marks.ts';
+import { NOTHING_READ, isUnread } from '../../chat/text/unread.ts';
 import { mentions } from '../../chat/text/mentions.ts';
 import { refusalIn } from '../../chat/text/refusals.ts';
 import { safeLine } from '../../chat/text/visible-text.ts';
@@ -142,9 +143,10 @@ export class Conversations {
       this.#shownReplies.delete(id);
 
       // `isUnread` weighs two marks: the conversation's and Activity's. Only the second matters here, so
-      // `isComment` and `NOTHING_READ` are passed to make it ignore the first.
-      const isUnreadInActivity =
-        this.readEntries !== null && isUnread({ id, isComment: true }, NOTHING_READ, this.readEntries);
+      // `isComment` and `NOTHING_READ` are passed to make it ignore the first. Most replies answer their
+      // thread's first message. Another one may be marked although its thread's mark covers it.
+      const reply = { id, thread: line.about, isComment: true };
+      const isUnreadInActivity = this.readEntries !== null && isUnread(reply, NOTHING_READ, this.readEntries);
       if (isUnreadInActivity && this.addressesUser(line, me)) return id;
     }
     return undefined;

@@ -10,6 +10,7 @@ import type { ReadStream, WriteStream } from 'node:tty';
 import { createInterface } from 'node:readline';
 import type { Readable, Writable } from 'node:stream';
 import { idOfName, nameOfId } from '../../chat/text/account-ids.ts';
+import { readEntriesIn } from '../../chat/text/entry-marks.ts';
 import {
   createCommandClient,
   type ClientOptions,
@@ -332,8 +333,7 @@ class InteractiveChat {
   #onNotice(name: string, text: string): void {
     const change = readChange(name, text);
     if (change?.kind === 'profile') this.#displayNames.forget(change.name);
-    if (change?.kind === 'activity-marks')
-      this.#conversations.readEntries = { upTo: change.readUpTo, also: change.opened };
+    if (change?.kind === 'activity-marks') this.#conversations.readEntries = readEntriesIn(change);
     if (change !== null) this.#chat.onChange(change);
     this.#showPrompt();
   }

@@ -1,7 +1,8 @@
 import { NO_MESSAGE } from '../../chat/ids.ts';
+import { MAX_READ_ENTRIES, readEntriesIn } from '../../chat/text/entry-marks.ts';
 import { mentions } from '../../chat/text/mentions.ts';
 import { ACK_AFTER_ROOM_LINES } from '../../chat/text/receipts.ts';
-import { MAX_READ_ENTRIES, NOTHING_READ, isUnread } from '../../chat/text/unread.ts';
+import { NOTHING_READ, isUnread } from '../../chat/text/unread.ts';
 import type { Line } from '../../chat/views/conversation-types.ts';
 import { VERSION_WITH } from '../../chat/version-table.ts';
 import type { IrcSession } from './session.ts';
@@ -96,9 +97,9 @@ export class Receipts {
     if (!isReplyInRoom || session.isMe(from)) return;
     if (views.rules < VERSION_WITH.activityMarks) return;
 
-    // Skip a reply that is already read in Activity: up to its mark, or as one of the entries opened singly.
-    const { readUpTo: upTo, opened: also } = views.activityMarks(account);
-    if (!isUnread({ id, isComment: true }, NOTHING_READ, { upTo, also })) return;
+    // Skip a reply that is already read in Activity. Most replies answer their thread's first message.
+    const entries = readEntriesIn(views.activityMarks(account));
+    if (!isUnread({ id, thread: about, isComment: true }, NOTHING_READ, entries)) return;
     const concernsUser = mentions(text, nick) || session.isMe(views.line(account, about)?.from ?? '');
     if (!concernsUser) return;
 

@@ -96,7 +96,9 @@ const CONVERSATION_CALLS: Calls<ConversationViews> = {
   readUpTo: (views, { account, conversation }) => views.readUpTo(account, conversation),
 
   activity: (views, { account, finish }) =>
-    (['entries', 'threads'] as const).map((of) => finish(views.activity(account, { of, below: Infinity }))),
+    (['entries', 'unread', 'threads'] as const).map((of) =>
+      finish(views.activity(account, { of, below: Infinity })),
+    ),
   activityMatch: (views, { account, messages, finish }) =>
     messages.map((id) => finish(views.activityMatch(account, id))),
   activityMarks: (views, { account }) => views.activityMarks(account),

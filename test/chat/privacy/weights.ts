@@ -39,6 +39,8 @@ export const OWN_COMMANDS: Weights<Kind> = {
   follow: 3,
   notify: 1,
   'activity-read': 1,
+  'thread-read': 1,
+  close: 1,
 };
 /** Queries that filter by content are frequent, and those about accounts are rare. A new one gets 4. */
 export const QUERY_WEIGHTS: Weights<QueryKind> = {

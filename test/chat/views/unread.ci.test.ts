@@ -13,7 +13,7 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { runView } from '../../../src/base/run-view.ts';
 import { messageId } from '../../../src/chat/ids.ts';
-import { MAX_READ_ENTRIES } from '../../../src/chat/text/unread.ts';
+import { MAX_READ_ENTRIES } from '../../../src/chat/text/entry-marks.ts';
 import { chatLine, fieldsOf } from '../../../src/chat/views/format-lines.ts';
 import type { ClientReply } from '../../../src/client/client-types.ts';
 import { readChat } from '../../../src/client/rooms.ts';

@@ -1,5 +1,6 @@
 import type { Upload } from '../../../src/uploads/upload.ts';
 import type { ChatLimits } from '../../../src/chat/state/records.ts';
+import type { Rules } from '../../../src/chat/versions.ts';
 import type { FileService } from '../../../src/transport/pipe/files.ts';
 import { copyOf } from '../../chat/snapshot/snapshot-helpers.ts';
 import { NEXT_RULES } from '../../support/next-rules.ts';
@@ -18,6 +19,8 @@ export class Team {
   /** Pending callbacks of the fake file service. */
   readonly #pendingCallbacks: (() => void)[] = [];
   #devices = 0;
+  /** The versions of the rules that the chat knows. */
+  readonly #rules: Rules[];
 
   constructor(version = 6, limits: Partial<ChatLimits> = {}) {
     const files: FileService = {
@@ -29,7 +32,8 @@ export class Team {
         this.#pendingCallbacks.push(() => done(upload?.account === account ? upload : null));
       },
     };
-    this.chat = new PipeHarness({}, limits, NEXT_RULES.slice(0, version), undefined, [], { files });
+    this.#rules = NEXT_RULES.slice(0, version);
+    this.chat = new PipeHarness({}, limits, this.#rules, undefined, [], { files });
     [this.ann, this.ben, this.cleo] = [
       this.chat.createUser('ann'),
       this.chat.createUser('ben'),
@@ -38,6 +42,12 @@ export class Team {
     this.ann.send('create|#hall');
     for (const it of [this.ben, this.cleo]) it.send('join|#hall');
     for (const it of [this.ann, this.ben, this.cleo]) it.read();
+  }
+
+  /** Switches the chat to the next version of the rules. */
+  upgrade(): void {
+    this.#rules.push(NEXT_RULES[this.#rules.length]!);
+    this.machine.behaviourChanged(this.#rules.length);
   }
 
   get machine() {

@@ -1,20 +1,22 @@
 /*
- * Activity is a user's list of mentions and thread replies. These two commands change the user's "marks" on
- * it: `readUpTo` (everything up to this message is read), `opened` (later entries that were read one by one),
- * and `muted` (the first messages of muted threads). `follow.ts` has the command for followed threads.
+ * Activity is a user's list of mentions and thread replies. These commands change the user's "marks" on it:
+ * `readUpTo` (everything up to this message is read), `opened` (later entries that were read one by one),
+ * `threads` (how far each thread is read), and `muted` (the first messages of muted threads). `follow.ts` has
+ * the command for followed threads.
  */
 
-import { defineCommand, done, isRefusal } from '../../rules/command.ts';
+import { UP_TO_MESSAGE } from '../../../base/released-phrases.ts';
+import { defineCommand, done, isRefusal, type Decision } from '../../rules/command.ts';
 import { flag, message } from '../../schema/field.ts';
-import { fault, isFault, lineReader } from '../../schema/line.ts';
+import { fault, firstField, isFault, lineReader } from '../../schema/line.ts';
 import { messageId, type MessageId } from '../../ids.ts';
-import { activityMarksOf, withoutFollow } from '../../state/activity-marks-and-pictures.ts';
+import { activityMarksOf, withReadMarks, withoutFollow } from '../../state/activity-marks-and-pictures.ts';
+import type { ChatState } from '../../state/chat-state.ts';
+import type { Account } from '../../state/records.ts';
 import { VERSION_WITH } from '../../version-table.ts';
 import { findVisibleMessage } from '../messages/visible-message.ts';
 
-/**
- * The maximum number of opened entries, and of muted threads, that an account keeps. The oldest are dropped.
- */
+/** An account keeps this many muted threads, and before version 12 as many opened entries. */
 const MAX_MARKS = 200;
 
 /** Returns a parser for a message ID followed by one of `words`, as in `17|yes`. */
@@ -34,6 +36,28 @@ const parseActivityRead = messageAndWordParser(
   'activity-read takes a message, and only for that one alone, as in activity-read|17|only',
 );
 
+interface ActivityRead {
+  readonly message: MessageId;
+  readonly only: boolean;
+}
+
+type ReadDecision = Decision<'activity-opened' | 'activity-read'>;
+
+function decideActivityRead(
+  state: ChatState,
+  caller: Readonly<Account>,
+  { message: id, only }: ActivityRead,
+): ReadDecision {
+  // A mark beyond the last message would hide future entries.
+  const last = state.messages.length;
+  const read = only ? { also: id <= last ? [id] : [] } : { upTo: Math.min(id, last) };
+
+  const marks = withReadMarks(activityMarksOf(state, caller.index), read);
+  return done(only ? 'activity-opened' : 'activity-read', { subject: `${only ? id : marks.readUpTo}` }, [
+    { kind: 'setActivityMarks', marks },
+  ]);
+}
+
 /**
  * Marks entries of Activity as read on all the account's devices: all up to this message, or with `only` just
  * this one.
@@ -42,26 +66,10 @@ export const activityRead = defineCommand('activity-read', {
   code: 88,
   fields: { message, only: flag },
   sender: 'account',
-  sinceVersion: VERSION_WITH.activityMarks,
-  decide(state, caller, { message: requested, only }) {
-    const marks = activityMarksOf(state, caller.index);
-
-    // A mark beyond the last message would hide future entries.
-    const id = messageId(Math.min(requested, state.messages.length));
-    const readUpTo = only ? marks.readUpTo : messageId(Math.max(marks.readUpTo, id));
-
-    // Add the message to `opened`, unless its ID is beyond the last message. Then drop all entries that
-    // `readUpTo` covers, which without `only` includes this one.
-    const newlyOpened = id === requested ? [id] : [];
-    const opened = [...new Set([...marks.opened, ...newlyOpened])]
-      .filter((it) => it > readUpTo)
-      .sort((a, b) => a - b)
-      .slice(-MAX_MARKS);
-
-    return done(only ? 'activity-opened' : 'activity-read', { subject: `${only ? requested : readUpTo}` }, [
-      { kind: 'setActivityMarks', marks: { ...marks, readUpTo, opened } },
-    ]);
-  },
+  rules: [
+    { sinceVersion: VERSION_WITH.threadMarks, decide: decideActivityRead },
+    { sinceVersion: VERSION_WITH.activityMarks, decide: activityReadBeforeVersion12 },
+  ],
 
   syntax: 'activity-read|17',
   parse(rest) {
@@ -74,6 +82,42 @@ export const activityRead = defineCommand('activity-read', {
     'activity-read': 'Activity is read up to message {subject}',
     'activity-opened': 'message {subject} is read in Activity',
   },
+});
+
+const parseThread = lineReader('thread-read|17');
+
+/**
+ * Marks the thread that starts with the message `thread` as read up to a line, on all devices. It does not
+ * look the first message up, because that may be gone, or hidden from a user who sees the replies.
+ */
+export const threadRead = defineCommand('thread-read', {
+  code: 115,
+  fields: { thread: message, message },
+  sender: 'account',
+  sinceVersion: VERSION_WITH.threadMarks,
+  decide(state, caller, { thread, message: id }) {
+    // A mark beyond the last message would hide future replies. One before the thread would cover nothing.
+    const upTo = Math.min(id, state.messages.length);
+    const threads = upTo >= thread ? [{ message: thread, upTo }] : [];
+
+    const marks = withReadMarks(activityMarksOf(state, caller.index), { threads });
+    return done('thread-read', { subject: `${thread}`, id: messageId(upTo) }, [
+      { kind: 'setActivityMarks', marks },
+    ]);
+  },
+
+  syntax: 'thread-read|17|20',
+  parse(rest) {
+    const [thread, line] = [parseThread(rest), parseThread(firstField(rest)[1])];
+    if (isFault(thread) || isFault(line))
+      return fault(
+        "thread-read takes a thread's first message and its last read one, as in thread-read|17|20",
+      );
+    return { thread: thread['message'] as MessageId, message: line['message'] as MessageId };
+  },
+  help: null,
+  slashCommand: null,
+  replies: { 'thread-read': `you have read the thread of message {subject} ${UP_TO_MESSAGE} {id}` },
 });
 
 const parseMute = messageAndWordParser(
@@ -124,3 +168,28 @@ export const mute = defineCommand('mute', {
     'thread-unmuted': 'the thread of message {subject} is not muted',
   },
 });
+
+/** The rule of `activity-read` in versions 6 to 11. */
+function activityReadBeforeVersion12(
+  state: ChatState,
+  caller: Readonly<Account>,
+  { message: requested, only }: ActivityRead,
+): ReadDecision {
+  const marks = activityMarksOf(state, caller.index);
+
+  // A mark beyond the last message would hide future entries.
+  const id = messageId(Math.min(requested, state.messages.length));
+  const readUpTo = only ? marks.readUpTo : messageId(Math.max(marks.readUpTo, id));
+
+  // Add the message to `opened`, unless its ID is beyond the last message. Then drop all entries that
+  // `readUpTo` covers, which without `only` includes this one.
+  const newlyOpened = id === requested ? [id] : [];
+  const opened = [...new Set([...marks.opened, ...newlyOpened])]
+    .filter((it) => it > readUpTo)
+    .sort((a, b) => a - b)
+    .slice(-MAX_MARKS);
+
+  return done(only ? 'activity-opened' : 'activity-read', { subject: `${only ? requested : readUpTo}` }, [
+    { kind: 'setActivityMarks', marks: { ...marks, readUpTo, opened } },
+  ]);
+}

@@ -1,7 +1,7 @@
 /*
- * Two paged queries, newest first: `activity` (a user's mentions and thread replies) and `threads`. `below`
- * is the paging cursor: only messages with a lower ID are listed. The reply has the next cursor, or `end`.
- * With the option `nowait`, both reply `INDEXING` instead of waiting for their index.
+ * Three paged queries, newest first: `activity` (a user's mentions and thread replies), `activity-unread` and
+ * `threads`. `below` is the paging cursor: only messages with a lower ID are listed. The reply has the next
+ * cursor, or `end`. With the option `nowait`, they reply `INDEXING` instead of waiting for their index.
  */
 
 import { parseBound } from '../../../base/whole-number.ts';
@@ -26,7 +26,9 @@ interface PageArgs {
   readonly noWait: boolean;
 }
 
-/** Whether the index that both queries read is not ready yet. The call also requests that it be built. */
+const QUERY_WORDS = { entries: 'activity', unread: 'activity-unread', threads: 'threads' } as const;
+
+/** Whether the index that these queries read is not ready yet. The call also requests that it be built. */
 const isIndexing = ({ views }: QueryContext): boolean => !views.demandActivityIndex();
 
 /** Parses the paging cursor. Empty means no upper bound. Returns null if it is not a message ID. */
@@ -51,7 +53,7 @@ function* listPage(
   const { lines, below } = yield* ctx.views.activity(ctx.account, { ...query, isLate });
 
   const isLastPage = below === SCAN_COMPLETE;
-  const olderHint = `; older ones: ${query.of === 'threads' ? 'threads' : 'activity'}|${below}`;
+  const olderHint = `; older ones: ${QUERY_WORDS[query.of]}|${below}`;
 
   const withConversationNames = true;
   return {
@@ -92,23 +94,32 @@ export const activity = defineQuery<'activity', PageArgs & { readonly watch: boo
   },
 });
 
-/** Lists the threads that the account has written in or follows, the one with the latest reply first. */
-export const threads = defineQuery<'threads', PageArgs>('threads', {
-  syntax: 'threads',
-  parse(rest) {
-    const { fields, noWait } = splitNoWait(rest);
-    const below = parseCursor(fields.join('|'));
-    return below === null
-      ? fault('threads takes a message below which to go on, as in threads|17')
-      : { below, noWait };
-  },
-  sinceVersion: VERSION_WITH.activity,
-  help: null,
-  slashCommand: null,
-  answer(ctx, { below, noWait }) {
-    if (noWait && isIndexing(ctx)) return INDEXING;
+/** Declares a query whose lines for programs begin with their thread. */
+const listQuery = <Of extends 'unread' | 'threads'>(of: Of, sinceVersion: number) => {
+  const word = QUERY_WORDS[of];
+  return defineQuery<(typeof QUERY_WORDS)[Of], PageArgs>(word, {
+    syntax: word,
+    parse(rest) {
+      const { fields, noWait } = splitNoWait(rest);
+      const below = parseCursor(fields.join('|'));
+      return below === null
+        ? fault(`${word} takes a message below which to go on, as in ${word}|17`)
+        : { below, noWait };
+    },
+    sinceVersion,
+    help: null,
+    slashCommand: null,
+    answer(ctx, { below, noWait }) {
+      if (noWait && isIndexing(ctx)) return INDEXING;
 
-    const withThreads = true;
-    return listPage(ctx, { of: 'threads', below, noWait }, withThreads);
-  },
-});
+      const withThreads = true;
+      return listPage(ctx, { of, below, noWait }, withThreads);
+    },
+  });
+};
+
+/** Lists the unread entries of Activity, so that a client finds one behind any number of read ones. */
+export const unreadActivity = listQuery('unread', VERSION_WITH.threadMarks);
+
+/** Lists the threads that the account has written in or follows, the one with the latest reply first. */
+export const threads = listQuery('threads', VERSION_WITH.activity);

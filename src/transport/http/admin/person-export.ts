@@ -185,11 +185,12 @@ function ownSettings({
   quietHours,
   activityMarks,
 }: PersonSummary): object {
-  const { readUpTo = NO_MESSAGE, opened = [], muted = [] } = activityMarks ?? {};
-  // Without followed threads this is undefined, and so is left out of the JSON.
+  const { readUpTo = NO_MESSAGE, opened = [], muted = [], threads, floor } = activityMarks ?? {};
+  // What the account does not have is undefined, and so is left out of the JSON.
   const followed = activityMarks?.followed?.map(({ message }) => message);
   const times = { statusUntil: isoTimeOrNull(statusUntilMs), quietUntil: isoTimeOrNull(quietUntilMs) };
-  return { displayName, status, away, quietHours, ...times, activity: { readUpTo, opened, muted, followed } };
+  const activity = { readUpTo, opened, muted, followed, threads, floor };
+  return { displayName, status, away, quietHours, ...times, activity };
 }
 
 /** The state uses the time 0 for "never" or "not set". */

@@ -6,8 +6,9 @@
  * message.
  */
 
+import { MAX_READ_ENTRIES, markLimit, withMarks, type ReadEntries } from '../../../chat/text/entry-marks.ts';
 import { mentionMatcher } from '../../../chat/text/mentions.ts';
-import { MAX_READ_ENTRIES, NOTHING_READ, isUnread, type ReadEntries } from '../../../chat/text/unread.ts';
+import { NOTHING_READ, isUnread } from '../../../chat/text/unread.ts';
 import { parseConversationLine, type ConversationLine } from '../../../client/server-line.ts';
 import type { ChatState } from './chat-state.ts';
 import { applyChange } from './history.ts';
@@ -32,7 +33,9 @@ export interface Activity {
   readonly lines: readonly Entry[];
   /** Older entries may exist below this message ID; 0 if there are none. */
   readonly downTo: number;
-  /** The entries that the user has read in Activity: all up to the ID `upTo`, and those listed in `also`. */
+  /** If set, `lines` also has the unread entries below `downTo`, from this message ID on. */
+  readonly unreadDownTo?: number | undefined;
+  /** The entries that the user has read in Activity. */
   readonly done: ReadEntries;
   /** The first messages of muted threads, the latest last. */
   readonly muted: readonly number[];
@@ -47,8 +50,18 @@ export interface Follow {
   readonly after: number;
 }
 
+/** Whether the cluster has reported marks by the rules of version 12, under which a thread has its own. */
+export const hasThreadMarks = ({ floor }: ReadEntries): boolean => floor !== undefined;
+
+/** Whether unread entries from this message ID on may be missing from the loaded ones. */
+export const mayLackUnread = ({ downTo, unreadDownTo = downTo, done }: Activity, from = 0): boolean =>
+  Math.min(downTo, unreadDownTo) > Math.max(from, done.upTo + 1);
+
 /** Merges two sets of read entries, such as those of two browsers. */
 export function mergeReadEntries(one: ReadEntries, other: ReadEntries): ReadEntries {
+  if (hasThreadMarks(one)) return withMarks(one, other);
+  if (hasThreadMarks(other)) return withMarks(other, one);
+
   const upTo = Math.max(one.upTo, other.upTo);
   const also = [...new Set([...one.also, ...other.also])].filter((id) => id > upTo).sort((a, b) => a - b);
   return { upTo, also: also.slice(-MAX_READ_ENTRIES) };
@@ -87,7 +100,7 @@ export const newActivity = (state: ChatState): readonly Entry[] =>
   unreadEntries(state).filter((line) => state.conversations.get(keyOf(line.conversation))?.notify !== 'none');
 
 /**
- * Marks one message as read, even if it is not loaded yet. Then advances `upTo` to just below the oldest
+ * Before version 12: marks one message as read, even if it is not loaded yet. Then advances `upTo` to just below the oldest
  * entry that is still unread, which keeps `also` short. With the unread entries 10, 20 and 30, reading 20
  * gives `{ upTo: 9, also: [20] }`. Reading 10 next gives `{ upTo: 29, also: [] }`.
  */
@@ -102,6 +115,23 @@ export function withEntryRead({ lines, downTo, done }: Omit<Activity, 'muted'>, 
   const oldestUnread = lines.findLast((line) => isUnread(line, NOTHING_READ, updated));
   const upTo = oldestUnread === undefined ? (lines[0]?.id ?? 0) : oldestUnread.id - 1;
   return mergeReadEntries(updated, { upTo, also: [] });
+}
+
+/**
+ * From version 12 on: replaces the older half of the marks with a higher `upTo`, once a list is half full.
+ * `upTo` stays below every unread entry, so the lists overflow only behind one that the user never reads. It
+ * does not rise sooner, because that would clear the sign "New" of threads that are not in Activity.
+ */
+export function withFewerMarks(activity: Activity, unread: readonly Entry[]): ReadEntries {
+  const { lines, done } = activity;
+  const { also, threads = [] } = done;
+  const longest = also.length > threads.length ? also : threads.map(({ upTo }) => upTo);
+  if (longest.length <= markLimit.perList / 2 || mayLackUnread(activity)) return done;
+
+  // An entry above the newest loaded one may be on its way.
+  const median = longest.toSorted((a, b) => a - b)[longest.length >> 1] ?? 0;
+  const oldestUnreadId = unread.at(-1)?.id ?? Infinity;
+  return withMarks(done, { upTo: Math.min(median, oldestUnreadId - 1, lines[0]?.id ?? 0) });
 }
 
 /** Applies an edit, a deletion or an operator's purge to the entries. */

@@ -223,7 +223,14 @@ export function withNewLine(
     const unread = unreadAfter(conversation, line, { isMine, where });
     const mentions = conversation.mentions + (isMention && unread > conversation.unread ? 1 : 0);
     const unpushed = conversation.unpushed?.filter((id) => id > line.id);
-    return { ...withLine(conversation, line), unread, mentions: Math.min(mentions, unread), unpushed };
+    const isClosed = isText(line) && line.id > conversation.last ? undefined : conversation.isClosed;
+    return {
+      ...withLine(conversation, line),
+      unread,
+      mentions: Math.min(mentions, unread),
+      unpushed,
+      isClosed,
+    };
   });
 }
 
@@ -301,7 +308,12 @@ export function withChats(state: ChatState, chats: readonly Chat[], stateAtReque
       // stands for a marking as unread (`unreadFrom`).
       const readUpTo = local.hasUncertainMark || local.unreadFrom > 0 ? chat.readUpTo : local.readUpTo;
       const merged = withChat({ ...local, last, readUpTo }, chat, me);
-      return [key, { ...merged, section: chat.section, isPreview: undefined, hasUncertainMark: undefined }];
+
+      // A message that has overtaken the list opens a closed conversation again.
+      const isOvertaken = (): boolean => linesOf(local).some((line) => line.id > chat.last && isText(line));
+      const isClosed = chat.isClosed && isOvertaken() ? undefined : chat.isClosed;
+      const { section } = chat;
+      return [key, { ...merged, section, isClosed, isPreview: undefined, hasUncertainMark: undefined }];
     }),
   );
 

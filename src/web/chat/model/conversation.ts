@@ -41,6 +41,8 @@ export interface Conversation {
   readonly isStarred: boolean;
   /** The user's own section of the sidebar that lists it, if any. */
   readonly section?: string | undefined;
+  /** Set if the user has closed it, and it has had no message since. */
+  readonly isClosed?: true | undefined;
   /** The last of the account's messages that the others have received. */
   readonly receivedUpTo: number;
   /** The loaded lines, oldest page first. They reach the newest line without a gap. */

@@ -75,16 +75,16 @@ export type RowMessages = readonly [WholeLine, ...WholeLine[]];
 /**
  * Groups messages into rows. Most rows have one message, but files without a caption can join the row of the
  * same author's previous file (see `belongsToRow`).
- * @param belowDividerId the ID of a message with a divider above it. No row crosses that divider.
+ * @param belowDividerIds the IDs of the messages with a divider above them. No row crosses a divider.
  */
 export function groupIntoRows(
   messages: readonly WholeLine[],
-  belowDividerId: number,
+  ...belowDividerIds: readonly number[]
 ): readonly RowMessages[] {
   const rows: [WholeLine, ...WholeLine[]][] = [];
   const lastRowByAuthor = new Map<string, (typeof rows)[number]>();
   for (const line of messages) {
-    if (line.id === belowDividerId) lastRowByAuthor.clear();
+    if (belowDividerIds.includes(line.id)) lastRowByAuthor.clear();
     const authorsRow = lastRowByAuthor.get(keyOf(line.from));
     const last = authorsRow?.at(-1);
     if (last !== undefined && belongsToRow(last, line, authorsRow === rows.at(-1))) authorsRow?.push(line);

@@ -3,12 +3,15 @@
  * (a line). A notice is a line starting with `!` that the server node pushes.
  */
 
+import { readEntriesIn, withMarks, type ReadEntries } from '../../../chat/text/entry-marks.ts';
 import type { ClientReply } from '../../../client/client-types.ts';
 import type { Change } from '../../../client/notices.ts';
 import { parseConversationLine, type ConversationLine } from '../../../client/server-line.ts';
 import {
   mergeReadEntries,
+  hasThreadMarks,
   hasUnloadedMentions,
+  mayLackUnread,
   unreadEntries,
   withOwnMessage,
   mayAffectActivity,
@@ -16,13 +19,15 @@ import {
   withMentionCounts,
   withChange,
   withEntryRead,
+  withFewerMarks,
   type Activity,
   type Entry,
   type Follow,
 } from '../model/activity.ts';
 import type { ChatState } from '../model/chat-state.ts';
-import { isRoom, isText, keyOf } from '../model/conversation.ts';
-import { isUnopenedComment } from '../model/new-replies.ts';
+import { isRoom, isText, keyOf, mentionsUser } from '../model/conversation.ts';
+import { threadReading } from '../model/new-replies.ts';
+import type { VisibleRange } from '../model/reading.ts';
 import { MAX_MARKS, MarkStorage, isMarksKey, type Marks } from './activity-marks.ts';
 import { browserStorage } from './device-storage.ts';
 import { queryWhenIndexed } from './index-queries.ts';
@@ -64,6 +69,9 @@ export class ActivityLoader {
   #isSignedOut = false;
   /** The marks of the last `!activity-marks` notice; null before the first. */
   #reportedMarks: Marks | null = null;
+  /** How many commands for marks have no reply yet. */
+  #marksInFlight = 0;
+  #hasLoaded = false;
   /** The followed threads of that notice. The page does not change them ahead of the cluster. */
   #followed: readonly Follow[] = [];
   readonly #loading = new QueuedTask(() => this.#reload());
@@ -104,6 +112,11 @@ export class ActivityLoader {
     return this.#loading.done;
   }
 
+  /** Whether the first load has finished. */
+  get hasLoaded(): boolean {
+    return this.#hasLoaded && this.#state.value.activity !== null;
+  }
+
   /**
    * Loads the newest entries. Calls during a load share one further load.
    * @param from also loads the known entries again from this message ID on.
@@ -128,10 +141,7 @@ export class ActivityLoader {
   preloadFrom(id: number): void {
     const { activity } = this.#state.value;
     if (activity === null || activity.lines.length >= MAX_PRELOADED) return;
-
-    // Entries below `downTo` are not loaded, and those up to `done.upTo` are read.
-    const mayLackUnread = activity.downTo > Math.max(id, activity.done.upTo + 1);
-    if (mayLackUnread) void this.loadOlder();
+    if (mayLackUnread(activity, id)) void this.loadOlder();
   }
 
   /**
@@ -189,30 +199,54 @@ export class ActivityLoader {
    * Handles an `!activity-marks` notice. The first one moves the marks that the browser has stored to the
    * cluster.
    */
-  onMarks({ readUpTo, opened, muted, followed = [] }: Extract<Change, { kind: 'activity-marks' }>): void {
+  onMarks(notice: Extract<Change, { kind: 'activity-marks' }>): void {
+    const { muted, followed = [] } = notice;
     const isFirstNotice = !this.#markStorage.isShared;
-    this.#reportedMarks = { done: { upTo: readUpTo, also: opened }, muted };
+    this.#reportedMarks = { done: readEntriesIn(notice), muted };
     this.#markStorage.onNotice(this.#reportedMarks);
     this.#mergeStoredMarks();
     if (isFirstNotice) this.#updateMarks(noChange);
     this.#setFollowed(followed);
+    if (lacksOlderUnread(this.#state.value)) void this.load();
   }
 
   /** Marks the matching entries as read, because they are on screen in their room or thread. */
   markRead(isSeen: (line: Entry) => boolean): void {
+    const { activity } = this.#state.value;
     const lines = unreadEntries(this.#state.value);
     const seen = lines.filter(isSeen).toReversed();
-    if (seen.length === 0) return;
+    if (activity === null || seen.length === 0) return;
+
+    if (hasThreadMarks(activity.done)) return this.#addMarks({ also: seen.map(({ id }) => id) });
     this.#updateMarks(({ downTo, done }) => ({
       done: seen.reduce((readSoFar, { id }) => withEntryRead({ lines, downTo, done: readSoFar }, id), done),
     }));
   }
 
-  /** Records that the user has seen a thread's last reply, even if that is not an entry. */
-  markOpened(reply: ConversationLine): void {
-    const { activity } = this.#state.value;
-    if (activity === null || !isUnopenedComment(reply, this.#account, activity.done)) return;
-    this.#updateMarks(({ done }) => ({ done: mergeReadEntries(done, { upTo: 0, also: [reply.id] }) }));
+  /** Marks the part of a thread that the user has scrolled through as read. */
+  markThreadRead(lines: readonly ConversationLine[], range: Pick<VisibleRange, 'from' | 'last'>): void {
+    const state = this.#state.value;
+    if (state.activity === null) return;
+    const { thread, upTo, seenIds } = threadReading(state, lines, range);
+
+    // A thread's mark would also cover its entries that are not loaded. They are then marked one by one.
+    if (!hasThreadMarks(state.activity.done) || mayLackUnread(state.activity, thread)) {
+      this.markRead(({ id }) => seenIds.has(id));
+      if (upTo > 0)
+        this.#updateMarks(({ done }) => ({ done: mergeReadEntries(done, { upTo: 0, also: [upTo] }) }));
+      return;
+    }
+
+    // A link can lead to a mention below unread replies. It is read, although the mark stays above those.
+    if (upTo > 0) this.#addMarks({ threads: [{ message: thread, upTo }] });
+    this.markRead(({ id, text }) => seenIds.has(id) && mentionsUser(state, text, id));
+  }
+
+  #addMarks(added: Partial<ReadEntries>): void {
+    this.#updateMarks((activity) => {
+      const marked = { ...activity, done: withMarks(activity.done, added) };
+      return { done: withFewerMarks(marked, unreadEntries({ ...this.#state.value, activity: marked })) };
+    });
   }
 
   /** Mutes or unmutes the thread that starts with this message. */
@@ -246,7 +280,34 @@ export class ActivityLoader {
     let downTo = await this.#loadPage(0);
     while (downTo !== null && downTo > Math.max(from, this.#state.value.activity?.downTo ?? 0))
       downTo = await this.#loadPage(downTo);
-    if (downTo !== null && shouldPreloadOlder(this.#state.value)) await this.loadOlder();
+    if (downTo === null) return;
+
+    if (shouldPreloadOlder(this.#state.value)) await this.loadOlder();
+    await this.#loadOlderUnread();
+    this.#hasLoaded = true;
+  }
+
+  /** Loads the unread entries below the loaded ones, where a long thread that is read may have buried them. */
+  async #loadOlderUnread(): Promise<void> {
+    const { activity, account } = this.#state.value;
+    if (activity === null || !hasThreadMarks(activity.done)) return;
+
+    let older: EntryPage = { lines: [], downTo: activity.downTo };
+    while (older.downTo > activity.done.upTo + 1 && older.lines.length < MAX_PRELOADED) {
+      const page = await this.#fetchPage('activity-unread', older.downTo, readEntry);
+      if (typeof page === 'string' || this.#state.value.account?.id !== account?.id) return;
+      older = { lines: [...older.lines, ...page.lines], downTo: page.downTo };
+    }
+
+    // The user may have loaded another page of all entries meanwhile.
+    this.#changeActivity(({ lines, ...now }) => ({
+      ...now,
+      lines: [
+        ...lines.filter(({ id }) => id >= now.downTo),
+        ...older.lines.filter(({ id }) => id < now.downTo),
+      ],
+      unreadDownTo: older.downTo,
+    }));
   }
 
   /**
@@ -276,11 +337,11 @@ export class ActivityLoader {
       newestIdAtRequest: stateAtRequest.activity?.lines[0]?.id ?? 0,
     };
     this.#state.change((state) => {
-      const { lines, downTo } = withPage(state.activity ?? NO_ENTRIES, loaded);
+      const { lines, downTo, unreadDownTo } = withPage(state.activity ?? NO_ENTRIES, loaded);
       const { done, muted } = state.activity ?? this.#markStorage.load(this.#account);
       return withMentionCounts({
         ...state,
-        activity: { lines, downTo, done, muted, followed: this.#followed },
+        activity: { lines, downTo, unreadDownTo, done, muted, followed: this.#followed },
       });
     });
 
@@ -307,7 +368,9 @@ export class ActivityLoader {
 
   /** Sends a changed mark, which the page shows already. If the cluster refuses it, the change is undone. */
   async #sendMark(line: string): Promise<void> {
+    this.#marksInFlight += 1;
     const { code } = await this.#request(line);
+    this.#marksInFlight -= 1;
     if (code === 'ok' || this.#reportedMarks === null) return;
     this.#markStorage.onNotice(this.#reportedMarks);
     this.#mergeStoredMarks();
@@ -329,9 +392,12 @@ export class ActivityLoader {
   #mergeStoredMarks(): void {
     const { done, muted } = this.#markStorage.load(this.#account);
     const wasMuted = this.#state.value.activity?.muted ?? [];
+
+    // From version 12 on, the cluster's lists drop marks that the page must not keep and send again.
+    const isComplete = hasThreadMarks(done) && this.#marksInFlight === 0;
     this.#changeActivity((activity) => ({
       ...activity,
-      done: mergeReadEntries(activity.done, done),
+      done: isComplete ? done : mergeReadEntries(done, activity.done),
       muted,
     }));
     for (const thread of wasMuted) if (!muted.includes(thread)) void this.load(thread);
@@ -355,7 +421,9 @@ export class ActivityLoader {
   }
 }
 
-const NO_ENTRIES: EntryPage = { lines: [], downTo: 0 };
+type KnownEntries = Pick<Activity, 'lines' | 'downTo' | 'unreadDownTo'>;
+
+const NO_ENTRIES: KnownEntries = { lines: [], downTo: 0 };
 
 interface LoadedPage extends EntryPage {
   /** The page was requested below this message ID; 0 for the newest page. */
@@ -369,9 +437,9 @@ interface LoadedPage extends EntryPage {
 
 /**
  * Merges a page with the known entries. Within its own range of IDs, the page replaces them. The result has
- * every entry from its `downTo` on, and no other.
+ * every entry from its `downTo` on. Below that, it has only those that were loaded as unread.
  */
-function withPage(known: EntryPage, page: LoadedPage): EntryPage {
+function withPage(known: KnownEntries, page: LoadedPage): KnownEntries {
   // The entries above this page were dropped during the request.
   if (page.below !== 0 && page.below < known.downTo) return known;
 
@@ -387,7 +455,8 @@ function withPage(known: EntryPage, page: LoadedPage): EntryPage {
 
   return {
     lines: mergeEntries(page.lines, [...newer, ...older]),
-    downTo: older.length > 0 ? known.downTo : page.downTo,
+    downTo: older.length > 0 ? Math.min(known.downTo, page.downTo) : page.downTo,
+    unreadDownTo: isConnected ? known.unreadDownTo : undefined,
   };
 }
 
@@ -398,8 +467,17 @@ function shouldPreloadOlder(state: ChatState): boolean {
 
   // The rooms' counts do not reveal unread replies that appear only in their thread. So if the oldest loaded
   // entry is unread, older ones may be unread too.
-  const endsUnread = activity.downTo > 0 && unreadEntries(state).at(-1) === activity.lines.at(-1);
+  const isInPages = ({ id }: Entry): boolean => id >= activity.downTo;
+  const endsUnread =
+    activity.downTo > 0 && unreadEntries(state).findLast(isInPages) === activity.lines.findLast(isInPages);
   return endsUnread || [...conversations.values()].some((room) => hasUnloadedMentions(activity, room));
+}
+
+/** Whether the user has read most of the loaded entries, while older unread ones may be left. */
+function lacksOlderUnread(state: ChatState): boolean {
+  const { activity } = state;
+  if (activity === null || !isReady(state) || !hasThreadMarks(activity.done)) return false;
+  return mayLackUnread(activity) && unreadEntries(state).length < MAX_PRELOADED / 2;
 }
 
 const followsNotIn = (list: readonly Follow[], follows: readonly Follow[]): readonly Follow[] =>

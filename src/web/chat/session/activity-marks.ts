@@ -3,14 +3,12 @@
  * which entries are read, and which threads are muted.
  */
 
+import { threadMarkOf } from '../../../chat/text/entry-marks.ts';
 import { mergeReadEntries, type Activity } from '../model/activity.ts';
 import { keyOf } from '../model/conversation.ts';
 import type { BrowserStorage } from './device-storage.ts';
 
-/**
- * `done` is the set of read entries: all up to the ID `upTo`, and those in `also`. `muted` lists the IDs of
- * the muted threads.
- */
+/** `done` says which entries are read. `muted` lists the IDs of the muted threads. */
 export type Marks = Pick<Activity, 'done' | 'muted'>;
 
 /** Prefix of the storage key. The account name follows. */
@@ -67,6 +65,8 @@ export class MarkStorage {
 
     if (done.upTo > before.done.upTo) this.#send(`activity-read|${done.upTo}`);
     for (const id of done.also) if (!before.done.also.includes(id)) this.#send(`activity-read|${id}|only`);
+    for (const { message, upTo } of done.threads ?? [])
+      if (upTo > threadMarkOf(before.done, message)) this.#send(`thread-read|${message}|${upTo}`);
     for (const id of muted) if (!before.muted.includes(id)) this.#send(`mute|${id}|yes`);
     for (const id of before.muted) if (!muted.includes(id)) this.#send(`mute|${id}|no`);
   }

@@ -31,6 +31,8 @@ const PERSONAL: ReadonlySet<CommandBody['kind']> = new Set([
   'read',
   'unread',
   'activity-read',
+  'thread-read',
+  'close',
   'mute',
   'follow',
   'notify',

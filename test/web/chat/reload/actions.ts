@@ -9,6 +9,7 @@ import { outgoingCommand } from '../../../../src/web/chat/model/outgoing.ts';
 import type { Dice } from '../../../chat/privacy/dice.ts';
 import { writeOnBadLink } from './bad-link.ts';
 import { COMMON_WORD, NAMES, ROOMS, type CommandDraw } from './commands.ts';
+import { readThreads } from './reading-threads.ts';
 import { copiesOf, loadedLines } from './shown.ts';
 import type { World } from './world.ts';
 
@@ -143,6 +144,8 @@ export const ACTIONS = {
     else if (what === 'all entries') activity.readAll();
     else activity.markRead(() => dice.oneIn(2));
   },
+
+  'read threads': readThreads,
 
   'mute a thread': ({ page }, dice) => {
     const { lines = [], muted = [] } = page.state.activity ?? {};

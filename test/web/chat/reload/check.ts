@@ -142,14 +142,22 @@ export class Check {
   #checkActivity(): void {
     const { state } = this.#page;
     const { downTo = 0, muted = [] } = state.activity ?? {};
-    const entries = this.#stored.activity('entries').filter(({ id }) => id >= downTo);
+    const isInPages = ({ id }: ConversationLine): boolean => id >= downTo;
+    const all = this.#stored.activity('entries');
+    const entries = all.filter(isInPages);
 
-    this.#expect('Activity', entriesOf(state).map(lineText), entries.map(lineText));
+    this.#expect('Activity', entriesOf(state).filter(isInPages).map(lineText), entries.map(lineText));
     this.#expect(
       'new entries',
-      unreadEntries(state).map(lineText),
+      unreadEntries(state).filter(isInPages).map(lineText),
       this.#stored.unreadAmong(entries).map(lineText),
     );
+
+    // From version 12 on, the page also loads the unread entries below its pages. Exempt: those that it lacks.
+    // They can be read ones that are unread again, so `reading-threads.ts` checks that no other is missing.
+    const older = unreadEntries(state).filter((entry) => !isInPages(entry));
+    const storedOlder = this.#stored.unreadAmong(all).filter(({ id }) => older.some((it) => it.id === id));
+    this.#expect('older new entries', older.map(lineText), storedOlder.map(lineText));
     this.#expect('muted threads', muted.map(String).sort(), this.#stored.mutedThreads().map(String).sort());
   }
 

@@ -225,7 +225,7 @@ export class Comparison {
 
     const { state, screen } = this.#fresh;
     const lines = screen.activity?.groups.flatMap((group) => group.lines) ?? [];
-    const showsThreads = screen.activity?.showsThreads === true;
+    const showsThreads = screen.activity?.filter === 'threads';
     if (showsThreads) this.compared.push('a list of threads');
     this.#expectStored(
       view,

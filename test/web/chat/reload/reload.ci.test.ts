@@ -23,6 +23,7 @@
  * 5. At the end, a message is edited and deleted in each place that shows one, such as a pin, a search result
  *    or the composer's quote.
  * 6. Each round also has the user write on a link that breaks, goes silent and returns (`bad-link.ts`).
+ *    Some have them read threads until the marks of Activity overflow (`reading-threads.ts`).
  *
  * A failure shrinks the run, and prints its seed, its steps and the lines that differ. The test adds runs
  * until every kind of step, notice and row has occurred, and fails if one never does. Other users' commands,
@@ -35,6 +36,7 @@ import { expect, it } from 'vitest';
 import { randomRuns } from '../../../support/test-depth.ts';
 import { BAD_LINK_OUTCOMES } from './bad-link.ts';
 import { STEP_KINDS, plans } from './plan.ts';
+import { THREAD_OUTCOMES } from './reading-threads.ts';
 import { play } from './world.ts';
 import { SEED } from '../../../support/seed.ts';
 
@@ -87,6 +89,7 @@ const SHOWN: Readonly<Record<string, RegExp>> = {
   'an excerpt': /^an excerpt/,
   'a preview': /^preview/,
   'a badge for mentions': /^#.* notify=mentions.* alerts=[1-9]/,
+  'a closed conversation': / closed=true/,
   'a blocked user': /^blocked: \w/,
   'a new entry of Activity': /^entry new/,
   'a list of threads': /^a list of threads/,
@@ -108,7 +111,7 @@ function missing(reached: ReadonlySet<string>): readonly string[] {
     text.startsWith('shown: ') ? text.slice('shown: '.length) : [],
   );
   return [
-    ...[...STEP_KINDS, ...NOTICES, ...DELAYED, ...BAD_LINK_OUTCOMES].filter(
+    ...[...STEP_KINDS, ...NOTICES, ...DELAYED, ...BAD_LINK_OUTCOMES, ...THREAD_OUTCOMES].filter(
       (situation) => !reached.has(situation),
     ),
     ...Object.keys(SHOWN).filter((situation) => !shown.some((text) => SHOWN[situation]!.test(text))),

@@ -95,7 +95,7 @@ export function sidebarOf({ state }: Page, entriesFrom: number): readonly string
 export function chatText(chat: Chat | Conversation): string {
   const { name, unread, unreadFrom, notify, isStarred } = chat;
   // A badge shows no exact number above `MAX_COUNTED`.
-  return `${name} unread=${Math.min(unread, MAX_COUNTED)} marked=${unreadFrom} notify=${notify} star=${isStarred}`;
+  return `${name} unread=${Math.min(unread, MAX_COUNTED)} marked=${unreadFrom} notify=${notify} star=${isStarred} closed=${chat.isClosed}`;
 }
 
 /** What the page shows of a room that the user is in or can read, or of an invitation. */

@@ -5,7 +5,9 @@
 
 import { withoutYielding } from '../../../../src/base/work.ts';
 import { messageId, type AccountIndex } from '../../../../src/chat/ids.ts';
+import { readEntriesIn } from '../../../../src/chat/text/entry-marks.ts';
 import { NOTHING_READ, isUnread } from '../../../../src/chat/text/unread.ts';
+import type { ActivityEntry } from '../../../../src/chat/views/activity.ts';
 import type { Line } from '../../../../src/chat/views/conversation-types.ts';
 import { fieldsOf } from '../../../../src/chat/views/format-lines.ts';
 import {
@@ -15,6 +17,7 @@ import {
   type ConversationLine,
 } from '../../../../src/client/server-line.ts';
 import { withFileUrl } from '../../../../src/transport/pipe/files.ts';
+import type { Entry } from '../../../../src/web/chat/model/activity.ts';
 import { isText } from '../../../../src/web/chat/model/conversation.ts';
 import { ALL_IDS } from '../../../../src/web/chat/model/reloading.ts';
 import { blocking } from '../../../chat/views/blocking-views.ts';
@@ -87,8 +90,8 @@ export class Stored {
   }
 
   /** The lines of Activity or of the account's threads, newest first. */
-  activity(of: 'entries' | 'threads'): readonly ConversationLine[] {
-    const lines: Line[] = [];
+  activity(of: 'entries' | 'threads'): readonly Entry[] {
+    const lines: ActivityEntry[] = [];
     let below = Infinity;
     do {
       const page = withoutYielding(this.#cluster.views.activity(this.#account, { of, below }));
@@ -96,19 +99,19 @@ export class Stored {
       lines.push(...page.lines.filter(({ id, thread }) => id !== thread));
       below = page.below;
     } while (below > 0);
-    return lines.sort((a, b) => b.id - a.id).map((line) => this.#parsed(line));
+    return lines.sort((a, b) => b.id - a.id).map((line) => ({ ...this.#parsed(line), thread: line.thread }));
   }
 
   /** Those of these entries of Activity that the account has not read. */
-  unreadAmong(entries: readonly ConversationLine[]): readonly ConversationLine[] {
+  unreadAmong(entries: readonly Entry[]): readonly Entry[] {
     const { views } = this.#cluster;
     const marks = new Map(
       blocking(views)
         .chats(this.#account)
         .map((chat) => [chat.name, chat]),
     );
-    const { readUpTo: upTo, opened: also } = views.activityMarks(this.#account);
-    return entries.filter((it) => isUnread(it, marks.get(it.conversation) ?? NOTHING_READ, { upTo, also }));
+    const done = readEntriesIn(views.activityMarks(this.#account));
+    return entries.filter((it) => isUnread(it, marks.get(it.conversation) ?? NOTHING_READ, done));
   }
 
   mutedThreads(): readonly number[] {

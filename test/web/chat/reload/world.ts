@@ -3,6 +3,7 @@
 import type { CommandBody } from '../../../../src/chat/commands/index.ts';
 import { messageId } from '../../../../src/chat/ids.ts';
 import { budgets } from '../../../../src/chat/state/budgets.ts';
+import { markLimit } from '../../../../src/chat/text/entry-marks.ts';
 import type { Line } from '../../../../src/chat/views/conversation-types.ts';
 import { isRoom } from '../../../../src/web/chat/model/conversation.ts';
 import { Dice } from '../../../chat/privacy/dice.ts';
@@ -16,6 +17,7 @@ import { CommandDraw, HASH_PREFIX, NAMES, ON_OWN_MESSAGES } from './commands.ts'
 import { Comparison, rest } from './compare.ts';
 import { Page } from './page.ts';
 import type { Plan, Step } from './plan.ts';
+import { FEW_MARKS } from './reading-threads.ts';
 import { copiesOf } from './shown.ts';
 import { Stored } from './stored.ts';
 
@@ -29,6 +31,8 @@ const OWN_SETTINGS: ReadonlySet<string> = new Set([
   'read',
   'unread',
   'activity-read',
+  'thread-read',
+  'close',
   'mute',
   'follow',
   'star',
@@ -49,7 +53,12 @@ export async function play(plan: Plan, reached: Set<string>): Promise<void> {
   const log: string[] = [];
 
   // In most runs, the node answers in small pages, so that the page has to continue its queries.
-  if (!dice.oneIn(3)) Object.assign(budgets, { foundLines: 5, threadLines: 3, reactionLines: 20 });
+  // Those runs have few marks in Activity too.
+  const { perList } = markLimit;
+  if (!dice.oneIn(3)) {
+    Object.assign(budgets, { foundLines: 5, threadLines: 3, reactionLines: 20 });
+    markLimit.perList = FEW_MARKS;
+  }
   try {
     const world = new World(cluster, browser, await Page.load(), { log, reached });
     await world.begin(dice);
@@ -63,6 +72,7 @@ export async function play(plan: Plan, reached: Set<string>): Promise<void> {
   } finally {
     browser.restore();
     restoreBudgets();
+    markLimit.perList = perList;
   }
 }
 
