@@ -71,7 +71,7 @@ import { Messages } from './messages.tsx';
 import { useOpenThread, type OpenThread } from './open-thread.ts';
 import { Pinned } from './pinned.tsx';
 import { RepliesProvider } from './reply-summary.tsx';
-import { useReadPosition, type ReadPosition } from './read-position.ts';
+import { useReadAtOpening, useReadPosition, type ReadPosition } from './read-position.ts';
 import { ThreadView } from './thread-view.tsx';
 import type { Refusals } from './unsent-messages.tsx';
 import { useWholeTexts } from './whole-texts.ts';
@@ -129,6 +129,7 @@ export function ConversationView(props: ConversationViewProps): JSX.Element {
 
   const { bots, memberCount } = useWebhookBots(room, session);
   const thread = useOpenThread();
+  const readAtOpening = useReadAtOpening(conversation, state.isLoaded);
   const { actions, sheet } = useSheets(view, target, thread, setProblem);
   const { shownRoute, isLoadingLine } = useLinkedLine(view, showsMessages, thread);
   useDetailsOfLines(view);
@@ -234,6 +235,7 @@ export function ConversationView(props: ConversationViewProps): JSX.Element {
           key={thread.rootId}
           rootId={thread.rootId}
           purpose={thread.purpose}
+          readAtOpening={readAtOpening}
           conversation={conversation}
           state={state}
           session={session}

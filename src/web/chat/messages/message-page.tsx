@@ -150,9 +150,8 @@ function useRows(props: MessagePageProps, isPlaceholder: boolean): JSX.Element[]
   const firstUnreadHere = page.lines.some(({ id }) => id === firstUnread) ? firstUnread : 0;
 
   // The message below a divider must begin a new row.
-  const belowDividerId = firstReplyId ?? firstUnreadHere;
   const renderRows = (): JSX.Element[] =>
-    groupIntoRows(lines, belowDividerId).map((messages, index, allRows) => (
+    groupIntoRows(lines, firstReplyId ?? 0, firstUnreadHere).map((messages, index, allRows) => (
       <Row
         key={messages[0].id}
         messages={messages}

@@ -16,9 +16,9 @@ import { plainTextWithNames } from '../model/mentions.ts';
 import type { VisibleRange } from '../model/reading.ts';
 import { lineBefore } from '../model/rows.ts';
 import { rootlessThreads } from '../model/threads.ts';
-import { Icon } from '../ui/elements.tsx';
 import { Loading } from '../ui/loading.tsx';
 import { NamesContext } from '../ui/names-context.ts';
+import { EndButton, UnreadButtons } from './jump-buttons.tsx';
 import { MessagePage, type Watch } from './message-page.tsx';
 import type { ReadPosition } from './read-position.ts';
 import { RepliesContext } from './reply-summary.tsx';
@@ -142,23 +142,8 @@ export function Messages(props: MessagesProps): JSX.Element {
       <p class="for-readers" role="status">
         {position.reachedId !== null && announcementOf(position.reachedId, pages, shown)}
       </p>
-      {position.hasSkippedUnread && (
-        <div class="to-end to-unread">
-          <button type="button" onClick={props.onUnread}>
-            <Icon name="up" />
-            {say('firstNew')}
-          </button>
-          <button type="button" onClick={props.onReadAll}>
-            {say('markRead')}
-          </button>
-        </div>
-      )}
-      {!position.isAtNewest && (
-        <button class="to-end" type="button" onClick={position.scrollToEnd}>
-          <Icon name="down" />
-          {toEndLabel(conversation)}
-        </button>
-      )}
+      {position.hasSkippedUnread && <UnreadButtons onUnread={props.onUnread} onReadAll={props.onReadAll} />}
+      {!position.isAtNewest && <EndButton label={toEndLabel(conversation)} onClick={position.scrollToEnd} />}
     </div>
   );
 }

@@ -21,6 +21,8 @@ export interface OpenThread {
 export interface ThreadEntry {
   /** The ID of the thread's first message. */
   readonly thread?: number;
+  /** The reply to scroll to, until the thread has opened. */
+  readonly replyId?: number;
   /**
    * Whether replies stay in the thread by default. It is stored because, after a reload, the page cannot
    * determine it until it is connected.
@@ -30,10 +32,10 @@ export interface ThreadEntry {
 
 export const threadEntry = (): ThreadEntry => (history.state as ThreadEntry | null) ?? {};
 
-const currentThread = (): Pick<OpenThread, 'rootId' | 'purpose'> => ({
-  rootId: threadEntry().thread ?? 0,
-  purpose: {},
-});
+function currentThread(): Pick<OpenThread, 'rootId' | 'purpose'> {
+  const { thread = 0, replyId } = threadEntry();
+  return { rootId: thread, purpose: replyId === undefined ? {} : { replyId } };
+}
 
 /**
  * Tracks the thread that is open beside the conversation. The thread has its own browser history entry, so

@@ -1,6 +1,6 @@
 /* Finds the first unread message of the open conversation, above which the divider "New" is drawn. */
 
-import { useEffect, useMemo, useState } from 'preact/hooks';
+import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
 import type { Conversation } from '../model/conversation.ts';
 import { lastReadId, othersMessagesAfter } from '../model/reading.ts';
 import type { HistoryLoader } from '../session/history-loader.ts';
@@ -61,4 +61,15 @@ export function useReadPosition(
     return first?.id ?? 0;
   }, [readUpTo, pages, me]);
   return { firstUnread, isKnown };
+}
+
+/**
+ * Returns the conversation's read mark at its opening, or `Infinity` until that is known. The mark soon
+ * passes replies that the user has not opened.
+ */
+export function useReadAtOpening({ readUpTo, isPreview }: Conversation, isLoaded: boolean): number {
+  const readAtOpening = useRef(Infinity);
+  const hasReadMark = isLoaded && isPreview !== true && readUpTo > 0;
+  if (hasReadMark && readAtOpening.current === Infinity) readAtOpening.current = readUpTo;
+  return readAtOpening.current;
 }

@@ -4,7 +4,7 @@
  */
 
 import { createContext, type ComponentChildren, type JSX } from 'preact';
-import { useContext, useMemo, useRef } from 'preact/hooks';
+import { useContext, useMemo } from 'preact/hooks';
 import { formatTime, isSameDay, shortDay } from '../i18n/dates.ts';
 import { formatList, say } from '../i18n/say.ts';
 import type { ChatState } from '../model/chat-state.ts';
@@ -14,6 +14,7 @@ import { threadsWithNewReplies } from '../model/new-replies.ts';
 import { Avatar } from '../ui/elements.tsx';
 import { NamesContext } from '../ui/names-context.ts';
 import { MessageActionsContext } from './message-actions.ts';
+import { useReadAtOpening } from './read-position.ts';
 
 /** The reply summaries of the messages that are shown. */
 export const RepliesContext = createContext<ReplySummaries>(new Map());
@@ -32,15 +33,10 @@ export function RepliesProvider({ conversation, state, children }: RepliesProvid
   const { pages } = conversation.excerpt ?? conversation;
   const replies = useMemo(() => summarizeReplies(pages), [pages]);
 
-  // The room's read mark soon passes replies that the user has not opened, so its first value is kept. Until
-  // that is known, `Infinity` stands in for it.
-  const readAtOpening = useRef(Infinity);
-  const hasReadMark = state.isLoaded && conversation.isPreview !== true && conversation.readUpTo > 0;
-  if (hasReadMark && readAtOpening.current === Infinity) readAtOpening.current = conversation.readUpTo;
-
+  const readAtOpening = useReadAtOpening(conversation, state.isLoaded);
   const withNewReplies = useMemo(
-    () => threadsWithNewReplies(state, replies, readAtOpening.current),
-    [replies, state.activity, conversation.readUpTo, conversation.unreadFrom, readAtOpening.current],
+    () => threadsWithNewReplies(state, replies, readAtOpening),
+    [replies, state.activity, conversation.readUpTo, conversation.unreadFrom, readAtOpening],
   );
 
   return (

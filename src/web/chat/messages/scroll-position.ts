@@ -21,7 +21,7 @@ import { startArrowKeysAt } from './row-events.ts';
 import { useVisibleRows, type VisibleRows } from './visible-rows.ts';
 
 /** Within this distance of the bottom, the view counts as scrolled to the end. */
-const AT_END_PX = 80;
+export const AT_END_PX = 80;
 /** Longer distances are scrolled without animation. */
 const MAX_SMOOTH_PX = 1_500;
 /**
@@ -88,7 +88,7 @@ export function useScrollPosition(scroller: Scroller, inputs: ScrollInputs): Scr
   const isSeekingUnread = readPosition.isKnown && !isPositioned && firstUnread > 0 && route.line === null;
   const { hasScrolled, markScrolled, onScrollEvent, scrollToUnread } = useUnreadScroll(
     scroller,
-    conversation,
+    conversation.last,
     updateIsAtEnd,
   );
 
@@ -157,7 +157,7 @@ export function useScrollPosition(scroller: Scroller, inputs: ScrollInputs): Scr
   };
 }
 
-const distanceFromEnd = (scroller: Scroller): number => Math.abs(scroller.current?.scrollTop ?? 0);
+export const distanceFromEnd = (scroller: Scroller): number => Math.abs(scroller.current?.scrollTop ?? 0);
 
 /**
  * Whether the user has passed unread messages without seeing them, or is at the end of a conversation that
@@ -187,9 +187,9 @@ interface UnreadScroll {
 }
 
 /** Scrolls to the first unread message, and tells that movement from the user's own. */
-function useUnreadScroll(
+export function useUnreadScroll(
   scroller: Scroller,
-  conversation: Conversation,
+  lastLineId: number,
   updateIsAtEnd: () => void,
 ): UnreadScroll {
   const hasScrolled = useRef(false);
@@ -217,9 +217,9 @@ function useUnreadScroll(
     if (positionedAtMs.current > 0 && Date.now() - positionedAtMs.current > AUTO_SCROLL_MS) markScrolled();
   };
 
-  // A timer keeps the `conversation` of the render that started it, while this ref follows later renders.
+  // A timer keeps the `lastLineId` of the render that started it, while this ref follows later renders.
   const newestId = useRef(0);
-  newestId.current = conversation.last;
+  newestId.current = lastLineId;
 
   const scrollToUnread = (): void => {
     showUnread(scroller.current);
@@ -228,7 +228,7 @@ function useUnreadScroll(
 
     // Stops repeating once the user scrolls or a line arrives, so that the view is not pulled back to the
     // unread divider.
-    const isUnchanged = (): boolean => !hasScrolled.current && newestId.current === conversation.last;
+    const isUnchanged = (): boolean => !hasScrolled.current && newestId.current === lastLineId;
     for (const afterMs of RESCROLL_DELAYS_MS)
       setTimeout(() => isUnchanged() && showUnread(scroller.current), afterMs);
     positionedAtMs.current = Date.now();

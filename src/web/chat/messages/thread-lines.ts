@@ -16,7 +16,7 @@ import type { ChatProps, ChatSession } from '../session/chat-session.ts';
 import { loadMessage } from '../session/related-lines.ts';
 import { useAsyncEffect } from '../ui/async-effect.ts';
 
-interface ThreadProps extends ChatProps {
+export interface ThreadProps extends ChatProps {
   /** The ID of the thread's first message. */
   readonly rootId: number;
   readonly conversation: Conversation;

@@ -5,7 +5,7 @@
  */
 
 import type { JSX, RefObject } from 'preact';
-import { useContext, useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
+import { useContext, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
 import type { ConversationLine } from '../../../client/server-line.ts';
 import { Button } from '../../shared/controls.tsx';
 import { useComposerTarget, targetPropsOf } from '../composer/composer-target.ts';
@@ -16,14 +16,7 @@ import { Gallery } from '../files/gallery.tsx';
 import { sendingFiles } from '../files/sending-files.tsx';
 import { say } from '../i18n/say.ts';
 import { pendingEdits, unconfirmedIn, type ChatState } from '../model/chat-state.ts';
-import {
-  hasComments,
-  isDirectOrGroup,
-  isRoom,
-  isText,
-  keyOf,
-  type Conversation,
-} from '../model/conversation.ts';
+import { hasComments, isDirectOrGroup, isRoom, keyOf, type Conversation } from '../model/conversation.ts';
 import { supports } from '../model/features.ts';
 import { followActionFor } from '../model/following.ts';
 import { mayPreview } from '../model/membership.ts';
@@ -36,23 +29,22 @@ import { ReadOnlyNotice } from '../navigation/join-room.tsx';
 import type { ChatSession, Outcome } from '../session/chat-session.ts';
 import type { Drafts } from '../session/drafts.ts';
 import type { RecentEmoji } from '../session/recent-emoji.ts';
-import { isUserWatching, returns } from '../session/attention.ts';
 import { useWaitUntil } from '../ui/async-effect.ts';
 import { oncePerDoubleClick } from '../ui/dialog-parts.tsx';
 import { focusedSearchField, hasKeyboard, IconButton, Problem } from '../ui/elements.tsx';
 import { Loading } from '../ui/loading.tsx';
 import { NamesContext } from '../ui/names-context.ts';
+import { EndButton, UnreadButtons } from './jump-buttons.tsx';
 import { MessageActionsContext, type MessageActions } from './message-actions.ts';
 import { MessagePage } from './message-page.tsx';
 import { useMessageSheets } from './message-sheets.tsx';
 import { threadEntry, type ThreadPurpose } from './open-thread.ts';
 import { RepliesContext } from './reply-summary.tsx';
 import { moveAmongMessages, openRowMenu, onLongPress } from './row-events.ts';
-import { highlight } from './scroll-position.ts';
 import { StickyDay } from './sticky-day.tsx';
 import { useThread, type Thread } from './thread-lines.ts';
+import { useThreadPosition, type ThreadPosition } from './thread-position.ts';
 import { RefusedMessages, type Refusals, WaitingMessages } from './unsent-messages.tsx';
-import { useVisibleRows } from './visible-rows.ts';
 
 interface ThreadViewProps {
   /** The ID of the thread's first message. */
@@ -60,6 +52,8 @@ interface ThreadViewProps {
   /** What to do on opening: scroll to a reply, or focus the composer. Each opening has a new object. */
   readonly purpose: ThreadPurpose;
   readonly conversation: Conversation;
+  /** The conversation's read mark when the user opened it. */
+  readonly readAtOpening: number;
   readonly state: ChatState;
   readonly session: ChatSession;
   readonly drafts: Drafts;
@@ -108,7 +102,7 @@ export function ThreadView(props: ThreadViewProps): JSX.Element {
   });
 
   const scroller = useRef<HTMLDivElement>(null);
-  const onScroll = useReadInActivity(props, thread, scroller);
+  const position = useThreadPosition(props, thread, scroller);
   const panel = usePanelFocus(purpose);
 
   const send = (text: string): void => {
@@ -121,8 +115,7 @@ export function ThreadView(props: ThreadViewProps): JSX.Element {
 
     target.replyTo(null);
     setAlsoSendsToRoom(false);
-    // The position is measured from the bottom, so 0 is the newest reply.
-    scroller.current?.scrollTo({ top: 0, behavior: 'instant' });
+    position.scrollToEnd();
   };
 
   const loading = useWaitUntil(thread.isLoaded);
@@ -180,7 +173,7 @@ export function ThreadView(props: ThreadViewProps): JSX.Element {
               thread={thread}
               me={me}
               scroller={scroller}
-              onScroll={onScroll}
+              position={position}
               onMenu={actions.onMenu}
             />
           </Gallery>
@@ -233,20 +226,15 @@ interface ThreadMessagesProps extends ThreadViewProps {
   readonly thread: Thread;
   readonly me: string;
   readonly scroller: RefObject<HTMLDivElement | null>;
-  readonly onScroll: () => void;
+  readonly position: ThreadPosition;
   readonly onMenu: MessageActions['onMenu'];
 }
 
 /** The scrolling list of the thread's messages, followed by the user's pending and refused replies. */
 function ThreadMessages(props: ThreadMessagesProps): JSX.Element {
-  const { rootId, purpose, conversation, state, refusals, thread, me, scroller, onScroll, onMenu, onClose } =
-    props;
+  const { rootId, conversation, state, refusals, thread, me, scroller, position, onMenu, onClose } = props;
   const edits = useMemo(() => pendingEdits(state), [state.outgoing]);
   const openMenu = (row: HTMLElement): void => openRowMenu(row, thread.lines, onMenu);
-
-  /** The last `purpose` whose target reply has been scrolled to, so that it is scrolled to only once. */
-  const [scrolledFor, setScrolledFor] = useState<ThreadPurpose | null>(null);
-  const mayScroll = thread.isLoaded && scrolledFor !== purpose;
 
   const isInThread = ({ about, command = '' }: Outgoing): boolean =>
     thread.ids.has(about || targetOf(command));
@@ -262,11 +250,14 @@ function ThreadMessages(props: ThreadMessagesProps): JSX.Element {
       <div
         class="scroller"
         ref={scroller}
-        onScroll={onScroll}
+        onScroll={position.onScroll}
+        onWheel={position.markScrolled}
+        onPointerDown={position.markScrolled}
         tabIndex={0}
         role="region"
         aria-label={say('replies')}
         onKeyDown={(event) => {
+          position.markScrolled();
           if (event.key === 'Escape') onClose();
           else moveAmongMessages(event, openMenu);
         }}
@@ -278,18 +269,15 @@ function ThreadMessages(props: ThreadMessagesProps): JSX.Element {
             before={undefined}
             me={me}
             receivedUpTo={conversation.receivedUpTo}
-            firstUnread={0}
-            targetId={mayScroll ? (purpose.replyId ?? null) : null}
+            firstUnread={position.firstUnread}
+            targetId={position.targetId}
             isThread
             keptId={rootId}
             watch={watchNothing}
             quoted={state.quoted}
             edits={edits}
             reactions={conversation.reactions}
-            onFound={(row) => {
-              highlight(row);
-              setScrolledFor(purpose);
-            }}
+            onFound={position.onFound}
           />
           <p class="bottom">{!thread.isLoaded && <Loading text="" />}</p>
           <ol class="lines">
@@ -304,6 +292,10 @@ function ThreadMessages(props: ThreadMessagesProps): JSX.Element {
         </div>
       </div>
       <StickyDay scroller={scroller} />
+      {position.hasSkippedUnread && (
+        <UnreadButtons onUnread={position.scrollToUnread} onReadAll={position.readAll} />
+      )}
+      {!position.isAtEnd && <EndButton label={say('newest')} onClick={position.scrollToEnd} />}
     </div>
   );
 }
@@ -333,32 +325,6 @@ function AlsoSendToRoom({ room, isChecked, panel, onChange }: AlsoSendToRoomProp
       {say('alsoSendTo', { room })}
     </label>
   );
-}
-
-/**
- * Marks the visible replies as read in Activity, the user's list of mentions and replies. They stay unread in
- * the room, which stores only the last line read. Returns the handler for scroll events.
- */
-function useReadInActivity(
-  { conversation, state, session }: ThreadViewProps,
-  { lines, ids }: Thread,
-  scroller: RefObject<HTMLElement | null>,
-): () => void {
-  const visibleRows = useVisibleRows(scroller, true, ({ first, last }) => {
-    if (!isUserWatching()) return;
-    session.activity.markRead(({ id }) => ids.has(id) && id >= first && id <= last);
-
-    // This clears the room's mark for new replies, also in a thread that has no entries.
-    const lastReply = lines.findLast((line) => isText(line) && !line.isContinued && !line.isCrossed);
-    const isMember = !mayPreview(state, conversation.name);
-    if (isMember && lastReply !== undefined && lastReply.id <= last) session.activity.markOpened(lastReply);
-  });
-
-  useEffect(() => {
-    visibleRows.checkSoon();
-    return returns.listen(visibleRows.checkSoon);
-  }, [lines, state.activity?.lines]);
-  return visibleRows.checkSoon;
 }
 
 /** Moves the focus into the panel while it is open. Returns the ref for the panel. */
