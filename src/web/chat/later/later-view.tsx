@@ -17,6 +17,7 @@ import type { UnsentState } from '../session/unsent.ts';
 import { useAsyncEffect, useIsMounted } from '../ui/async-effect.ts';
 import { oncePerDoubleClick } from '../ui/dialog-parts.tsx';
 import { Dialog, Icon, Problem } from '../ui/elements.tsx';
+import { useKeptScroll } from '../ui/kept-scroll.ts';
 import { Loading } from '../ui/loading.tsx';
 import { LaterRow, type ItemDialog } from './later-row.tsx';
 import { ChangeDialog, ReminderDialog, type CommonProps } from './timer-dialog.tsx';
@@ -46,6 +47,7 @@ export function LaterView({ state, session }: ChatProps): JSX.Element {
   const [problem, setProblem] = useState('');
   const isLoaded = useLoading({ state, session });
   const isMounted = useIsMounted();
+  const list = useKeptScroll('later', 'all');
 
   // A command that is confirmed quickly must not move the rows.
   const waiting = useStore(session.unsent.shown).has(LATER_ADDRESS) ? state.outgoing : [];
@@ -81,7 +83,7 @@ export function LaterView({ state, session }: ChatProps): JSX.Element {
         </button>
       </header>
       <Problem text={problem} />
-      <div class="activity">
+      <div class="activity" ref={list}>
         {unsent.length > 0 && (
           <ul>
             {unsent.map((it, at) => (

@@ -7,13 +7,21 @@
  */
 
 import { Fragment, type ComponentChildren, type JSX } from 'preact';
-import { useState } from 'preact/hooks';
+import { useEffect, useState } from 'preact/hooks';
 import { mentions } from '../../../chat/text/mentions.ts';
 import type { ConversationLine } from '../../../client/server-line.ts';
 import { useEmojiCodes } from '../composer/emoji.tsx';
 import { formatTime, dayName, isSameDay } from '../i18n/dates.ts';
 import { say, sayWith, formatList } from '../i18n/say.ts';
-import { type Group, entriesOf, unreadEntries, newActivity, type Entry } from '../model/activity.ts';
+import type { ThreadEntry } from '../messages/open-thread.ts';
+import {
+  type Group,
+  entriesOf,
+  mayLackUnread,
+  unreadEntries,
+  newActivity,
+  type Entry,
+} from '../model/activity.ts';
 import type { ChatState } from '../model/chat-state.ts';
 import { ACTIVITY_ADDRESS, keyOf, lineAddress, conversationAddress } from '../model/conversation.ts';
 import { supports } from '../model/features.ts';
@@ -22,8 +30,9 @@ import { shownName, conversationName } from '../model/names.ts';
 import { userGroupsIn, wasMemberAt } from '../model/user-groups.ts';
 import type { ChatProps } from '../session/chat-session.ts';
 import { Icon, IconButton } from '../ui/elements.tsx';
+import { useKeptScroll } from '../ui/kept-scroll.ts';
 import { Loading, LoadMore } from '../ui/loading.tsx';
-import { useActivityRows } from './activity-rows.ts';
+import { useActivityRows, type ActivityFilter } from './activity-rows.ts';
 import { BackLink } from './unsent-signs.tsx';
 import { EmptyState } from './empty-state.tsx';
 import { MessageEntry } from './message-entry.tsx';
@@ -39,8 +48,11 @@ export function ActivityEntry({ state, isOpen }: ActivityEntryProps): JSX.Elemen
   if (activity === null) return null;
 
   const newCount = newActivity(state).length;
-  // If all loaded entries are new and older ones exist, the count is only a lower bound.
-  const mayBeMore = activity.downTo > 0 && newCount === entriesOf(state).length && newCount > 0;
+  // The count may be only a lower bound. Before version 12, all loaded entries being new is the sign of that.
+  const mayBeMore =
+    newCount > 0 &&
+    mayLackUnread(activity) &&
+    (activity.unreadDownTo !== undefined || newCount === entriesOf(state).length);
 
   return (
     <a
@@ -68,15 +80,50 @@ const MAX_REPLIES = 3;
 /** A row names at most this many authors. */
 const MAX_NAMED = 3;
 
+/** The list renders this many rows at first, and as many more whenever its end comes near. */
+const ROWS_PER_STEP = 12;
+
+const FILTER_LABELS = {
+  activity: 'activityAll',
+  unread: 'unreadConversations',
+  threads: 'yourThreads',
+} as const;
+
+/** What the view showed last. It shows the same when the user comes back. */
+let lastExtent: { readonly chosen: ActivityFilter; readonly maxRows: number } = {
+  chosen: 'activity',
+  maxRows: ROWS_PER_STEP,
+};
+
 /**
- * The user's mentions and thread replies from all rooms, by day. Users who have written in a thread can also
- * list their threads.
+ * The user's mentions and thread replies from all rooms, by day, or only the unread ones. Users who have
+ * written in a thread can also list their threads.
  */
 export function ActivityView({ state, session }: ChatProps): JSX.Element {
   const { activity } = state;
-  const [view, setView] = useState<'activity' | 'threads'>('activity');
-  const { groups, quoteOf, hasThreads, showsThreads, loadOlder } = useActivityRows({ state, session }, view);
+  const [extent, setExtent] = useState(lastExtent);
+  lastExtent = extent;
+  const { chosen, maxRows } = extent;
+  const rows = useActivityRows({ state, session }, chosen, maxRows);
+  const { groups, hasMoreRows, quoteOf, hasThreads, filter, loadOlder } = rows;
+
+  // The user's threads take a moment to load, and their position must not be restored before.
+  const list = useKeptScroll('activity', filter === chosen ? chosen : null);
+  const extendNearEnd = (): void => {
+    if (!hasMoreRows || list.current === null) return;
+    const { scrollTop, clientHeight, scrollHeight } = list.current;
+    const isEndNear = scrollHeight - scrollTop < 1.5 * clientHeight;
+    if (isEndNear) setExtent({ chosen, maxRows: maxRows + ROWS_PER_STEP });
+  };
+  useEffect(extendNearEnd, [groups]);
+
+  const filters: readonly ActivityFilter[] = [
+    'activity',
+    'unread',
+    ...(hasThreads ? ['threads' as const] : []),
+  ];
   const threadsSubtitle = supports(state, 'followedThreads') ? 'followedSubtitle' : 'threadsSubtitle';
+  const emptyText = say(filter === 'unread' ? 'activityAllRead' : 'activityEmpty');
 
   return (
     <section class="conversation" aria-label={say('activity')}>
@@ -84,7 +131,7 @@ export function ActivityView({ state, session }: ChatProps): JSX.Element {
         <BackLink session={session} />
         <div class="who">
           <h2>{say('activity')}</h2>
-          <p class="soft">{say(showsThreads ? threadsSubtitle : 'activitySubtitle')}</p>
+          <p class="soft">{say(filter === 'threads' ? threadsSubtitle : 'activitySubtitle')}</p>
         </div>
         {newActivity(state).length > 0 && (
           <button class="as-link read-all" type="button" onClick={() => session.activity.readAll()}>
@@ -92,15 +139,19 @@ export function ActivityView({ state, session }: ChatProps): JSX.Element {
           </button>
         )}
       </header>
-      <div class="activity">
-        {hasThreads && (
-          <div class="views">
-            <button type="button" aria-pressed={!showsThreads} onClick={() => setView('activity')}>
-              {say('activityAll')}
-            </button>
-            <button type="button" aria-pressed={showsThreads} onClick={() => setView('threads')}>
-              {say('yourThreads')}
-            </button>
+      <div class="activity" ref={list} onScroll={extendNearEnd}>
+        {(hasThreads || Boolean(activity?.lines.length)) && (
+          <div class="views filters">
+            {filters.map((it) => (
+              <button
+                key={it}
+                type="button"
+                aria-pressed={it === filter}
+                onClick={() => setExtent({ chosen: it, maxRows: ROWS_PER_STEP })}
+              >
+                {say(FILTER_LABELS[it])}
+              </button>
+            ))}
           </div>
         )}
         {activity === null && (
@@ -108,10 +159,10 @@ export function ActivityView({ state, session }: ChatProps): JSX.Element {
             <Loading />
           </p>
         )}
-        {activity !== null && groups.length === 0 && <EmptyState text={say('activityEmpty')} />}
+        {activity !== null && groups.length === 0 && <EmptyState text={emptyText} />}
         <ActivityRows groups={groups} quoteOf={quoteOf} state={state} session={session} />
-        {loadOlder !== null && (
-          <LoadMore key={view} label={say('activityOlder')} rowCount={groups.length} onClick={loadOlder} />
+        {loadOlder !== null && !hasMoreRows && (
+          <LoadMore key={filter} label={say('activityOlder')} rowCount={groups.length} onClick={loadOlder} />
         )}
       </div>
     </section>
@@ -170,9 +221,12 @@ function ActivityRow({ group, quote, unread, state, session }: ActivityRowProps)
   const shown = (name: string): string => shownName(state.people, name);
 
   const isInRow = (line: Entry): boolean => (kind === 'mention' ? line.id === id : line.thread === thread);
-  const isNew = unread.some(isInRow);
+  const oldestUnread = unread.findLast(isInRow);
+  const isNew = oldestUnread !== undefined;
+  const target = oldestUnread ?? newest;
 
-  const textOf = useEmojiCodes([quote, ...lines]);
+  const shownLines = lines.slice(-MAX_REPLIES);
+  const textOf = useEmojiCodes([quote, ...shownLines]);
   const hasOneAuthor = lines.every((line) => line.from === from);
   const withAuthor = (line: ConversationLine): string =>
     say(keyOf(line.from) === keyOf(me) ? 'youSaid' : 'someoneSaid', {
@@ -181,17 +235,18 @@ function ActivityRow({ group, quote, unread, state, session }: ActivityRowProps)
     });
 
   const open = (event: MouseEvent): void => {
-    session.activity.markRead(isInRow);
+    // The row shows only a thread's last replies, so the thread itself marks those that the user sees.
+    if (kind === 'mention') session.activity.markRead(isInRow);
 
     // Without a thread, or to open a new tab or window, the browser follows the link itself.
     if (thread === 0 || event.ctrlKey || event.metaKey || event.shiftKey) return;
     event.preventDefault();
-    openThread(newest);
+    openThread(target);
   };
 
   return (
     <MessageEntry
-      line={newest}
+      line={{ ...newest, id: target.id }}
       author={shown(from)}
       headline={headlineOf(group, state)}
       time={formatTime(time)}
@@ -206,7 +261,7 @@ function ActivityRow({ group, quote, unread, state, session }: ActivityRowProps)
       {lines.length > MAX_REPLIES && (
         <span class="soft">{say('earlierReplies', { n: lines.length - MAX_REPLIES })}</span>
       )}
-      {lines.slice(-MAX_REPLIES).map((line) => (
+      {shownLines.map((line) => (
         <span key={line.id} class="preview" dir="auto">
           {hasOneAuthor ? plainTextWithNames(textOf(line), shown) : withAuthor(line)}
         </span>
@@ -241,16 +296,17 @@ function headlineOf({ kind, newest, lines }: Group, state: ChatState): Component
 }
 
 /**
- * Opens a conversation with a thread beside it. `open-thread.ts` reads the thread's ID from the browser's
- * history state.
+ * Opens a conversation with a thread beside it. `open-thread.ts` reads the thread and the reply from the
+ * browser's history state.
  */
 function openThread({ conversation, id, thread, isComment }: Entry): void {
   // The link to a comment opens its thread, even if the first message is hidden from the user.
   location.hash = isComment === true ? lineAddress(conversation, id) : conversationAddress(conversation);
 
   // On a narrow screen the thread covers the room (see thread.css), so Back returns to Activity.
-  if (matchMedia('(max-width: 68rem)').matches) history.replaceState({ thread }, '');
-  else if (isComment !== true) history.pushState({ thread }, '');
+  const entry: ThreadEntry = { thread, replyId: id };
+  if (matchMedia('(max-width: 68rem)').matches) history.replaceState(entry, '');
+  else if (isComment !== true) history.pushState(entry, '');
 }
 
 /**

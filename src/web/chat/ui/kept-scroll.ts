@@ -1,0 +1,28 @@
+import type { RefObject } from 'preact';
+import { useLayoutEffect, useRef } from 'preact/hooks';
+
+/** For each list, what it showed last, and how far that was scrolled. */
+const positions = new Map<string, { readonly content: string; readonly top: number }>();
+
+/**
+ * Returns the ref for a scrolling list that keeps its position while it is unmounted. The list
+ * starts at its top when `content`, a name for what it shows, has changed. That is null while it is loading.
+ */
+export function useKeptScroll(list: string, content: string | null): RefObject<HTMLDivElement | null> {
+  const ref = useRef<HTMLDivElement>(null);
+
+  useLayoutEffect(() => {
+    const element = ref.current;
+    if (element === null || content === null) return;
+
+    const kept = positions.get(list);
+    const top = kept?.content === content ? kept.top : 0;
+    positions.set(list, { content, top });
+    element.scrollTo({ top, behavior: 'instant' });
+
+    const onScroll = (): void => void positions.set(list, { content, top: element.scrollTop });
+    element.addEventListener('scroll', onScroll);
+    return () => element.removeEventListener('scroll', onScroll);
+  }, [list, content]);
+  return ref;
+}
