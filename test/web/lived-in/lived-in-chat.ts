@@ -1,0 +1,104 @@
+/*
+ * A chat of a real team's size: 60 people, 120 rooms, and three years of messages. Its hero is back from a
+ * holiday, with unread rooms, threads, mentions, and direct and group conversations.
+ */
+
+import { execFile } from 'node:child_process';
+import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { promisify } from 'node:util';
+import { Dice } from '../../simulation/world/dice.ts';
+import type { RealCluster } from '../../support/real-cluster.ts';
+import { Accounts } from './accounts.ts';
+import { setUpHabits } from './habits.ts';
+import { playHoliday, type Missed } from './holiday.ts';
+import { exportOfPast } from './past.ts';
+import { ADMIN, BOTS, HERO, drawTeam, type Team } from './team.ts';
+import { sample } from './texts.ts';
+
+const PROGRAM = fileURLToPath(new URL('../../../bin/conclave.js', import.meta.url));
+const PASSWORD = 'lived-in-chat-fixture';
+
+export const FULL_SIZE = 1;
+const TEST_SIZE = 0.1;
+export const DEFAULT_SEED = 1;
+
+export interface LivedInOptions {
+  /**
+   * The share of the full history, by default a tenth. People, conversations and the first long thread are
+   * the same at every size.
+   */
+  readonly size?: number;
+  /** One seed and size give the same chat in every run, apart from dates and the IDs of files. */
+  readonly seed?: number;
+}
+
+export interface Login {
+  readonly name: string;
+  readonly password: string;
+}
+
+export interface LivedInChat extends Team, Missed {
+  readonly hero: Login;
+  /** Apart from these two, no account has a password. */
+  readonly admin: Login;
+  readonly bots: readonly string[];
+  readonly archivedRooms: readonly string[];
+  /** Posts, or sends any other command, as any account that is not deactivated. */
+  readonly accounts: Accounts;
+}
+
+/** Fills an empty cluster. @throws if the cluster refuses a command. */
+export async function fillLivedInChat(
+  cluster: RealCluster,
+  { size = TEST_SIZE, seed = DEFAULT_SEED }: LivedInOptions = {},
+): Promise<LivedInChat> {
+  const dice = new Dice(seed);
+  const team = drawTeam(dice.of('team'));
+  const accounts = new Accounts(cluster);
+
+  for (const [account, displayName] of team.people) {
+    await accounts.create(account, account === HERO || account === ADMIN ? PASSWORD : '');
+    await accounts.ask(account, `profile|name|${displayName}`);
+  }
+  for (const bot of BOTS) await accounts.create(bot);
+  await runCommand(cluster, 'users', 'grant-admin', ADMIN);
+
+  await importPast(cluster, team, exportOfPast(team, dice.of('past'), size));
+  await setUpHabits(accounts, team, dice.of('habits'));
+  const missed = await playHoliday(accounts, team, dice.of('holiday'), size);
+
+  // Archive some rooms in which nothing is going on, and deactivate the people who left.
+  const inUse = new Set([...missed.unreadRooms, ...missed.threadsWithMention.map(({ room }) => room)]);
+  const quietRooms = team.rooms.map(({ name }) => name).filter((name) => !inUse.has(name));
+  const archivedRooms = sample(dice.of('archive'), quietRooms, 15);
+  await accounts.askAll(ADMIN, [
+    ...archivedRooms.map((room) => `room|${room}|writes|nobody`),
+    ...team.leavers.map((leaver) => `admin|ban|${leaver}|has left the company`),
+  ]);
+
+  // A third of the colleagues stay online.
+  const offline = team.colleagues.filter((_, index) => index % 3 !== 1);
+  for (const account of [...offline, ...team.leavers, ...BOTS]) await accounts.disconnect(account);
+
+  const [hero, admin] = [
+    { name: HERO, password: PASSWORD },
+    { name: ADMIN, password: PASSWORD },
+  ];
+  return { ...team, ...missed, hero, admin, bots: BOTS, archivedRooms, accounts };
+}
+
+async function importPast(cluster: RealCluster, { people }: Team, text: string): Promise<void> {
+  const folder = join(cluster.folder, 'export');
+  mkdirSync(folder);
+  writeFileSync(join(folder, 'import.jsonl'), text);
+
+  await runCommand(cluster, 'import', folder, '--yes', '--complete', '--same', [...people.keys()].join(','));
+  rmSync(folder, { recursive: true });
+}
+
+/** Runs `conclave …` in the cluster's folder, where it finds the configuration. */
+async function runCommand({ folder, nextProgram }: RealCluster, ...args: readonly string[]): Promise<void> {
+  await promisify(execFile)(process.execPath, [nextProgram ?? PROGRAM, ...args], { cwd: folder });
+}
