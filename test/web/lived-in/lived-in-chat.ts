@@ -3,21 +3,16 @@
  * holiday, with unread rooms, threads, mentions, and direct and group conversations.
  */
 
-import { execFile } from 'node:child_process';
-import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
-import { promisify } from 'node:util';
 import { Dice } from '../../simulation/world/dice.ts';
 import type { RealCluster } from '../../support/real-cluster.ts';
 import { Accounts } from './accounts.ts';
 import { setUpHabits } from './habits.ts';
 import { playHoliday, type Missed } from './holiday.ts';
+import { Operator } from './operator.ts';
 import { exportOfPast } from './past.ts';
 import { ADMIN, BOTS, HERO, drawTeam, type Team } from './team.ts';
 import { sample } from './texts.ts';
 
-const PROGRAM = fileURLToPath(new URL('../../../bin/conclave.js', import.meta.url));
 const PASSWORD = 'lived-in-chat-fixture';
 
 export const FULL_SIZE = 1;
@@ -63,9 +58,11 @@ export async function fillLivedInChat(
     await accounts.ask(account, `profile|name|${displayName}`);
   }
   for (const bot of BOTS) await accounts.create(bot);
-  await runCommand(cluster, 'users', 'grant-admin', ADMIN);
 
-  await importPast(cluster, team, exportOfPast(team, dice.of('past'), size));
+  const operator = await Operator.of(cluster);
+  await operator.grantAdmin(ADMIN);
+  await operator.import(exportOfPast(team, dice.of('past'), size), [...team.people.keys()]);
+
   await setUpHabits(accounts, team, dice.of('habits'));
   const missed = await playHoliday(accounts, team, dice.of('holiday'), size);
 
@@ -87,18 +84,4 @@ export async function fillLivedInChat(
     { name: ADMIN, password: PASSWORD },
   ];
   return { ...team, ...missed, hero, admin, bots: BOTS, archivedRooms, accounts };
-}
-
-async function importPast(cluster: RealCluster, { people }: Team, text: string): Promise<void> {
-  const folder = join(cluster.folder, 'export');
-  mkdirSync(folder);
-  writeFileSync(join(folder, 'import.jsonl'), text);
-
-  await runCommand(cluster, 'import', folder, '--yes', '--complete', '--same', [...people.keys()].join(','));
-  rmSync(folder, { recursive: true });
-}
-
-/** Runs `conclave …` in the cluster's folder, where it finds the configuration. */
-async function runCommand({ folder, nextProgram }: RealCluster, ...args: readonly string[]): Promise<void> {
-  await promisify(execFile)(process.execPath, [nextProgram ?? PROGRAM, ...args], { cwd: folder });
 }
