@@ -6,6 +6,9 @@ import { RealCluster } from '../support/real-cluster.ts';
 import { until } from '../support/until.ts';
 import { accessibilityViolations } from './accessibility.ts';
 import { startChromium } from './browsers/installed-browsers.ts';
+import { Accounts } from './lived-in/accounts.ts';
+import { scrollingFrames } from './lived-in/scrolling-frames.ts';
+import { times } from './lived-in/texts.ts';
 import { clickTool } from './message-toolbar.ts';
 import { Person } from './person.ts';
 
@@ -134,6 +137,36 @@ describe('thread panel, sidebar and search form (needs Chromium)', () => {
     await emil.page.getByRole('link', { name: /^hal/ }).locator('.count').waitFor();
     await expect.poll(() => emil.page.locator('nav h2').allTextContents()).toEqual(['Rooms', 'People']);
     expect(emil.errors).toEqual([]);
+  });
+
+  it('keeps the document from scrolling beside a long sidebar, unread messages and many results', async () => {
+    const accounts = new Accounts(cluster);
+    const rooms = times(25, (index) => `#customer-${index}`);
+    await accounts.create('olga');
+    await accounts.askAll(
+      'olga',
+      rooms.map((room) => `create|${room}`),
+    );
+    await accounts.create('piet');
+    await accounts.askAll('piet', [
+      ...rooms.flatMap((room) => [`join|${room}`, `3|${room}|@olga a customer has called`]),
+      ...times(30, (index) => `3|#customer-0|line ${index}`),
+    ]);
+
+    const olga = await Person.open(cluster, 'n1', 'olga', browser);
+    await olga.signIn();
+    await olga.openConversation('#customer-0');
+    await olga.untilShown('line 29');
+    await olga.page
+      .getByRole('link', { name: /^customer-9/ })
+      .locator('.count')
+      .waitFor();
+    expect.soft(await scrollingFrames(olga.page)).toEqual([]);
+
+    await olga.page.getByRole('searchbox').fill('customer');
+    await olga.page.getByRole('status').getByText('25 messages for “customer”').waitFor();
+    expect(await scrollingFrames(olga.page)).toEqual([]);
+    expect(olga.errors).toEqual([]);
   });
 
   it('searches by user and room with the form, and shows the equivalent typed query', async () => {
