@@ -21,6 +21,7 @@ import { circumstances } from './circumstances.ts';
 import type { Level } from './measure.ts';
 import { importReport } from './moving/import-report.ts';
 import { runImport, type ImportOptions } from './moving/run-import.ts';
+import { addPageCommand } from './page/command.ts';
 import { pausesReport } from './pauses/pauses-report.ts';
 import { runPauses } from './pauses/run-pauses.ts';
 import { addPeersCommand } from './peers/command.ts';
@@ -383,6 +384,7 @@ export async function main(argv: readonly string[]): Promise<void> {
     );
   addPeersCommand(program, say, printResult);
   addTeamCommand(program, say, printResult);
+  addPageCommand(program, say, printResult);
   addReleaseCommands(program, say);
   await program.parseAsync([...argv]);
 }
