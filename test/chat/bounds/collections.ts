@@ -273,8 +273,23 @@ export const COLLECTIONS: Readonly<Record<string, Collection>> = {
     },
   },
 
+  'read marks of threads': {
+    max: 500,
+    whenFull: 'drops the first added',
+    open: (chat) => () => {
+      let message = messageId(0);
+      return {
+        add() {
+          message = chat.write();
+          chat.ann({ kind: 'thread-read', thread: message, message });
+        },
+        isStored: () => marksOf(chat).threads?.some((it) => it.message === message) === true,
+      };
+    },
+  },
+
   'opened entries of Activity': {
-    max: 200,
+    max: 500,
     whenFull: 'drops the first added',
     open: (chat) => () => {
       let message = messageId(0);

@@ -55,6 +55,7 @@ const NEXT_PAGE: Partial<Record<QueryKind, NextPage>> = {
     ...NEXT_PAGE[queryKindOf(fields.join('|'))]!(fields, cursor, ids),
   ],
   activity: ([word], cursor) => [word, cursor],
+  'activity-unread': ([word], cursor) => [word, cursor],
   threads: ([word], cursor) => [word, cursor],
   thread: ([word, message], cursor) => [word, message, cursor],
   people: ([word, name = ''], cursor) => [word, name, cursor],
