@@ -428,7 +428,7 @@ describe('room display names and user profiles (needs Chromium)', () => {
     await close();
     await page.keyboard.press('Control+k');
     // Nora has a conversation with Zyg.
-    await expectOptions(dialog.getByRole('combobox'), 'zy', ['zyg', 'zyra', 'Search messages for “zy”']);
+    await expectOptions(dialog.getByRole('combobox'), 'zy', ['zyra', 'zyg', 'Search messages for “zy”']);
     await close();
 
     await button(nora, 'All people').click();

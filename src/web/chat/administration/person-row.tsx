@@ -21,7 +21,7 @@ interface PersonRowProps extends TabProps {
 
 /** An account, with the buttons that send a password link, and that deactivate or reactivate it. */
 export function PersonRow({ account, webhooks, onAct, ...tab }: PersonRowProps): JSX.Element {
-  const { name, displayName, isBot, isAdministrator, isDeactivated } = account;
+  const { name, displayName, isAdministrator, isDeactivated } = account;
   const shown = shownName(tab.state.people, name);
   const { run, isDone, outcome, clearOutcome } = useAction(tab);
 
@@ -52,7 +52,6 @@ export function PersonRow({ account, webhooks, onAct, ...tab }: PersonRowProps):
         title={displayName || name}
         details={[
           displayName && name,
-          isBot && say('isBot'),
           accountLabel(account),
           account.hasNeverSignedIn === true && say('neverSignedIn'),
           account.lacksAddress === true && say('noEmailAddress'),

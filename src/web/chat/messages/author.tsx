@@ -59,7 +59,6 @@ export function MessageHeader({ line, isShown }: MessageHeaderProps): JSX.Elemen
 export const aboutPerson = (person: Person): string =>
   [
     say('accountIs', { name: person.name }),
-    person.isBot ? say('aBot') : '',
     accountLabel(person),
     pauseText(person),
     ...(person.isDeactivated ? [] : [person.away && say('awayAs', { why: person.away }), statusText(person)]),

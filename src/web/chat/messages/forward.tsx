@@ -6,7 +6,8 @@ import { say } from '../i18n/say.ts';
 import type { ChatState } from '../model/chat-state.ts';
 import { keyOf, listedConversations, conversationAddress } from '../model/conversation.ts';
 import { MAX_COMMENT, forwardedTexts } from '../model/forward.ts';
-import { findNames, groupInitials, conversationName } from '../model/names.ts';
+import { groupInitials, conversationName } from '../model/names.ts';
+import { matchPeople } from '../model/people-order.ts';
 import type { WholeLine } from '../model/rows.ts';
 import { isBuiltIn, activePeople } from '../model/roles.ts';
 import { useMatches } from '../navigation/matches.ts';
@@ -15,6 +16,7 @@ import type { ChatSession } from '../session/chat-session.ts';
 import { useIsMounted } from '../ui/async-effect.ts';
 import { FormActions } from '../ui/dialog-parts.tsx';
 import { Avatar, Dialog, Field, InputField, isImeKey } from '../ui/elements.tsx';
+import { PersonMark } from '../ui/person-mark.tsx';
 import { postponeKey } from '../ui/type-ahead.ts';
 import { Quote } from './message.tsx';
 
@@ -90,7 +92,10 @@ export function ForwardDialog({ line, state, session, onClose }: ForwardDialogPr
                 shown={conversationName(state, name)}
                 letters={groupInitials(state, name)}
               />
-              {conversationName(state, name)}
+              <span>
+                <bdi>{conversationName(state, name)}</bdi>
+                <PersonMark people={state.people} name={name} />
+              </span>
             </label>
           ))}
           {matches.length === 0 && <p class="soft">{say('noMatches')}</p>}
@@ -118,5 +123,5 @@ function findTargets(state: ChatState, word: string): readonly string[] {
   const targets = [...names]
     .filter(([key]) => state.rooms.get(key)?.mayWrite !== false && !isBuiltIn(state.people, key))
     .map(([, name]) => ({ name, displayName: conversationName(state, name).replace(/^#/, '') }));
-  return findNames(targets, word, MAX_SHOWN).map(({ name }) => name);
+  return matchPeople(state.people, targets, word, MAX_SHOWN).map(({ name }) => name);
 }

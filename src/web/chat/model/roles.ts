@@ -27,10 +27,14 @@ export const isAdministrator = ({ people, account }: ChatState): boolean =>
 export const administratorNames = (people: People): string =>
   formatList([...people.values()].flatMap((it) => (it.isAdministrator ? shownName(people, it.name) : [])));
 
-/** "Deactivated" or "Administrator"; empty for everybody else. */
+/** "Bot", "Deactivated" or both; empty for a colleague. Every list of people shows it. */
+export const personMark = (person: Person | undefined): string =>
+  [person?.isBot && say('isBot'), person?.isDeactivated && say('deactivated')].filter(Boolean).join(' · ');
+
+/** The `personMark`, and "Administrator", for a row that has a line of details. */
 export function accountLabel(person: Person | undefined): string {
-  if (person?.isDeactivated) return say('deactivated');
-  return person?.isAdministrator ? say('administrator') : '';
+  const role = person?.isAdministrator && !person.isDeactivated && say('administrator');
+  return [personMark(person), role].filter(Boolean).join(' · ');
 }
 
 /** A node's refusal as a sentence, with display names. It names the administrators if they can help. */

@@ -23,7 +23,8 @@ import {
 } from '../model/conversation.ts';
 import { supports } from '../model/features.ts';
 import { displayName, findNames, groupInitials, roomTitle, conversationName } from '../model/names.ts';
-import { accountLabel, administratorNames, isDeactivated } from '../model/roles.ts';
+import { matchPeople, personRank } from '../model/people-order.ts';
+import { accountLabel, administratorNames } from '../model/roles.ts';
 import { listedMemberCount } from '../rooms/webhook-bots.ts';
 import type { ChatSession } from '../session/chat-session.ts';
 import { Lock, PausedSign } from '../ui/badges.tsx';
@@ -94,17 +95,13 @@ function personEntries(state: ChatState, query: string, onOpen: () => void): rea
   for (const [key, person] of state.people) if (person.isBuiltIn !== true) known.set(key, person);
   known.delete(keyOf(state.account?.name ?? ''));
 
-  // People who are online come first, and deactivated accounts last.
+  // People who are online come first.
   const isOnline = (name: string): boolean => state.online.has(keyOf(name));
-  const rank = (name: string): number => {
-    if (isOnline(name)) return 0;
-    return isDeactivated(state.people, name) ? 2 : 1;
-  };
   const all = [...known.values()].sort(
-    (a, b) => rank(a.name) - rank(b.name) || sortName(a).localeCompare(sortName(b)),
+    (a, b) => Number(isOnline(b.name)) - Number(isOnline(a.name)) || sortName(a).localeCompare(sortName(b)),
   );
 
-  return findNames(all, query.trim(), MAX_SHOWN).map(({ name }) => (
+  return matchPeople(state.people, all, query.trim(), MAX_SHOWN).map(({ name }) => (
     <li key={name}>
       <PersonEntry
         name={name}
@@ -170,7 +167,7 @@ const roomEntries = (state: ChatState, query: string, onOpen: () => void): reado
 
 /**
  * Sorts exact matches first and then prefix matches, because Enter opens the first result. A person comes
- * before the group conversations that include them.
+ * before the group conversations that include them. Bots and deactivated accounts come last.
  */
 export function bestFirst(
   state: Pick<ChatState, 'people' | 'rooms'>,
@@ -189,8 +186,13 @@ export function bestFirst(
   };
 
   return names
-    .map((name) => ({ name, exact: exactness(state, name, query), rank: rank(name) }))
-    .sort((a, b) => a.exact - b.exact || a.rank - b.rank)
+    .map((name) => ({
+      name,
+      kind: personRank(state.people, name, query),
+      exact: exactness(state, name, query),
+      rank: rank(name),
+    }))
+    .sort((a, b) => a.kind - b.kind || a.exact - b.exact || a.rank - b.rank)
     .map(({ name }) => name);
 }
 
@@ -275,12 +277,7 @@ export function PersonEntry({ name, state, fallbackText = '', onOpen }: PersonEn
 
   const person = state.people.get(keyOf(name));
   const { away = '', status = '' } = person?.isDeactivated ? {} : (person ?? {});
-  const details = [
-    accountLabel(person),
-    person?.isBot && say('isBot'),
-    away && say('away', { why: away }),
-    status,
-  ]
+  const details = [accountLabel(person), away && say('away', { why: away }), status]
     .filter(Boolean)
     .join(' · ');
 

@@ -203,9 +203,8 @@ function MemberRow({ member, isActive, room, me, onChange, onOpen }: MemberRowPr
   const outranksMember = room.rank === 'owner' || (room.rank === 'operator' && rank === 'member');
   const mayManage = keyOf(name) !== keyOf(me) && outranksMember;
 
-  const { isBot, label, pause } = useContext(NamesContext);
+  const { label, pause } = useContext(NamesContext);
   const labels = [
-    isBot(name) ? say('bot') : '',
     displayName === '' ? '' : name,
     label(name),
     rank === 'member' ? '' : say(rank),

@@ -5,7 +5,8 @@ import { readNames } from '../../../client/requests.ts';
 import { say } from '../i18n/say.ts';
 import { isRoom, keyOf } from '../model/conversation.ts';
 import { supports } from '../model/features.ts';
-import { findNames, type Mentionable } from '../model/names.ts';
+import type { Mentionable } from '../model/names.ts';
+import { matchPeople } from '../model/people-order.ts';
 import type { ChatSession } from './chat-session.ts';
 
 /** Maximum number of results of a search for people. */
@@ -18,8 +19,9 @@ export async function findPeople(session: ChatSession, typed: string): Promise<r
   if (supports(session.state.value, 'profiles')) {
     await session.people.find(searchText);
     // Searching the cached profiles also matches names that were typed without accents.
-    const people = [...session.state.value.people.values()].filter((it) => it.isBuiltIn !== true);
-    return findNames(people, searchText, MAX_NAMES);
+    const { people } = session.state.value;
+    const candidates = [...people.values()].filter((it) => it.isBuiltIn !== true);
+    return matchPeople(people, candidates, searchText, MAX_NAMES);
   }
 
   // An older cluster has only account names, which it finds by a regular expression. `(?i)` ignores case.

@@ -1,0 +1,40 @@
+/*
+ * The order of every list of people: colleagues, then bots, then deactivated accounts. `personMark` in
+ * roles.ts has the label of the last two.
+ */
+
+import type { ChatState } from './chat-state.ts';
+import { keyOf } from './conversation.ts';
+import { findNames, type Mentionable } from './names.ts';
+
+type People = ChatState['people'];
+
+const RANKS = { colleague: 0, bot: 1, deactivated: 2 } as const;
+
+/**
+ * Where a name belongs in a list, the lowest rank first. Rooms and unknown names rank as colleagues do.
+ * @param typed the user's query. A bot whose account name it is keeps its place. A deactivated account does
+ *   not, because `kim` is also what one types for the Kim who is still here.
+ */
+export function personRank(people: People, name: string, typed = ''): number {
+  const person = people.get(keyOf(name));
+  if (person?.isDeactivated === true) return RANKS.deactivated;
+
+  const isTyped = keyOf(typed.replace(/^@/, '')) === keyOf(name);
+  return person?.isBot === true && !isTyped ? RANKS.bot : RANKS.colleague;
+}
+
+/** Sorts names by `personRank`, and otherwise keeps their order. */
+export const colleaguesFirst = (people: People, names: readonly string[]): readonly string[] =>
+  names.toSorted((a, b) => personRank(people, a) - personRank(people, b));
+
+/** `findNames` for a list with people. It sorts by `personRank` first, so bots never crowd a colleague out. */
+export const matchPeople = <Candidate extends Mentionable>(
+  people: People,
+  candidates: readonly Candidate[],
+  typed: string,
+  limit: number,
+): readonly Candidate[] =>
+  findNames(candidates, typed, Infinity)
+    .sort((a, b) => personRank(people, a.name, typed) - personRank(people, b.name, typed))
+    .slice(0, limit);
