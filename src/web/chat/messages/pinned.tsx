@@ -32,7 +32,10 @@ export function Pinned({ pins, onUnpin }: PinnedProps): JSX.Element | null {
         <Icon name="pin" />
         <span class="for-readers">{say('pinnedLast', { n: pins.length })} </span>
         <span class="snippet" dir="auto">
-          <strong>{shown(last.from)}</strong> {plainTextWithNames(textOf(last), shown)}
+          <strong>
+            <bdi>{shown(last.from)}</bdi>
+          </strong>{' '}
+          {plainTextWithNames(textOf(last), shown)}
         </span>
         {pins.length > 1 && <span class="soft">{say('pinnedOf', { n: pins.length })}</span>}
       </button>
@@ -50,7 +53,9 @@ function PinnedList({ pins, onUnpin, onClose }: PinnedProps & { readonly onClose
         {pins.toReversed().map((line) => (
           <li key={line.id}>
             <p class="soft">
-              <strong>{shown(line.from)}</strong>{' '}
+              <strong>
+                <bdi>{shown(line.from)}</bdi>
+              </strong>{' '}
               <time dateTime={line.time}>{formatDateTime(line.time)}</time>
             </p>
             <Text text={line.text} from={line.from} id={line.id} />
