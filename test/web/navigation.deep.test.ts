@@ -4,7 +4,7 @@
  * a room or banned from it.
  */
 
-import type { Browser } from 'playwright-core';
+import type { Browser, Locator } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import type { LineClient } from '../support/line-client.ts';
 import { RealCluster } from '../support/real-cluster.ts';
@@ -17,6 +17,12 @@ const composerOf = ({ page }: Person) => page.getByRole('textbox', { name: /^Mes
 /** The messages with this text that the cluster has confirmed. Only those have an ID. */
 const savedMessage = ({ page }: Person, text: string) => page.locator('.message[data-id]', { hasText: text });
 const button = ({ page }: Person, name: string) => page.getByRole('button', { name, exact: true });
+const scrollTopOf = (list: Locator): Promise<number> => list.evaluate((it) => it.scrollTop);
+
+/** Scrolls a list down, as soon as it is long enough. */
+async function scrollDown(list: Locator): Promise<void> {
+  await expect.poll(() => list.evaluate((it) => ((it.scrollTop = 100), it.scrollTop))).toBe(100);
+}
 
 describe('finding and joining conversations (needs Chromium)', () => {
   let cluster: RealCluster;
@@ -287,6 +293,67 @@ describe('finding and joining conversations (needs Chromium)', () => {
     await page.getByRole('heading', { name: 'Ben Yılmaz, carla and dieter' }).waitFor();
     await page.keyboard.type('welcome\n');
     await savedMessage(hal, 'welcome').waitFor();
+  });
+
+  describe('with many matching rooms', () => {
+    const LONG_NAME = `#client-${'w'.repeat(24)}`;
+    beforeAll(async () => {
+      for (let at = 0; at < 12; at += 1) await ben.ask(`create|#client-${at}|all`);
+      for (const line of [`create|${LONG_NAME}|all`, `topic|${LONG_NAME}|${'a long topic '.repeat(12)}`])
+        await ben.ask(line);
+      for (let at = 0; at < 20; at += 1) await ben.ask(`3|#general|the client called, ${at}`);
+    });
+
+    it('shows five before the messages, starts each search at its top, and returns to a position', async () => {
+      const { page } = await signUp('wes');
+      const list = page.locator('.results .activity');
+      const rooms = list.locator('.entry:not(.found)');
+      await page.getByRole('searchbox').fill('client');
+      await list.locator('[aria-busy=false] .found').first().waitFor();
+      expect(await rooms.count()).toBe(5);
+      await list.getByRole('button', { name: 'Show more' }).click();
+      await expect.poll(() => rooms.count()).toBe(13);
+
+      const result = list.locator('.found').last();
+      await result.scrollIntoViewIfNeeded();
+      const position = await scrollTopOf(list);
+      expect(position).toBeGreaterThan(0);
+      await result.click();
+      await list.waitFor({ state: 'hidden' });
+      await page.goBack();
+      await page.getByRole('searchbox').click();
+      await list.waitFor();
+      expect(await scrollTopOf(list)).toBe(position);
+
+      await page.getByRole('searchbox').fill('clien');
+      await expect.poll(() => rooms.count()).toBe(5);
+      expect(await scrollTopOf(list)).toBe(0);
+    });
+
+    it('starts the list of rooms and the emoji picker at their top after typing, and cuts no name', async () => {
+      const xia = await signUp('xia');
+      const { page } = xia;
+      await page.getByRole('button', { name: 'Emoji' }).last().click();
+      const emoji = page.locator('.emoji-picker .all');
+      await scrollDown(emoji);
+      await page.locator('.emoji-picker input').fill('a');
+      await expect.poll(() => scrollTopOf(emoji)).toBe(0);
+      await page.keyboard.press('Escape');
+      await page.keyboard.press('Escape');
+
+      await button(xia, 'All rooms').click();
+      const rooms = page.locator('.directory');
+      await scrollDown(rooms);
+      await page.getByRole('dialog').getByRole('searchbox').fill('client');
+      await expect.poll(() => scrollTopOf(rooms)).toBe(0);
+
+      await page.setViewportSize({ width: 390, height: 844 });
+      const texts = rooms.locator('.entry', { hasText: LONG_NAME }).locator('.name, .preview');
+      expect(await texts.evaluateAll((all) => all.map((it) => it.scrollWidth > it.clientWidth))).toEqual([
+        false,
+        false,
+      ]);
+    });
   });
 
   it('shows one quote for consecutive replies, and leaves no row for a deleted message', async () => {

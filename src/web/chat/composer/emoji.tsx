@@ -14,6 +14,7 @@ import type { Wait } from '../session/waits.ts';
 import { Popup, moveInGrid } from '../ui/dialog-parts.tsx';
 import { isImeKey, hasKeyboard } from '../ui/elements.tsx';
 import { Loading } from '../ui/loading.tsx';
+import { useScrollToTop } from '../ui/scroll-to-top.ts';
 import { postponeKey } from '../ui/type-ahead.ts';
 
 const MAX_FOUND = 80;
@@ -42,6 +43,7 @@ export function EmojiPicker({ anchor, recentEmoji, onPick, onClose }: EmojiPicke
   };
   useEffect(loadCategories, [useStore(connectionCount)]);
 
+  const list = useScrollToTop<HTMLDivElement>(query);
   const search = useRef<HTMLInputElement>(null);
   useEffect(() => {
     if (hasKeyboard()) search.current?.focus();
@@ -73,7 +75,7 @@ export function EmojiPicker({ anchor, recentEmoji, onPick, onClose }: EmojiPicke
             pick(firstEmoji);
           }}
         />
-        <div class="all">
+        <div ref={list} class="all">
           {sections.map(({ name, all }) => (
             <section key={name} aria-label={answerText(name) ?? name}>
               <h3>{answerText(name) ?? name}</h3>

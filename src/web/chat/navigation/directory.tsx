@@ -23,7 +23,7 @@ import {
 } from '../model/conversation.ts';
 import { supports } from '../model/features.ts';
 import { displayName, findNames, groupInitials, roomTitle, conversationName } from '../model/names.ts';
-import { matchPeople, personRank } from '../model/people-order.ts';
+import { colleaguesFirst, matchPeople, personRank } from '../model/people-order.ts';
 import { accountLabel, administratorNames } from '../model/roles.ts';
 import { listedMemberCount } from '../rooms/webhook-bots.ts';
 import type { ChatSession } from '../session/chat-session.ts';
@@ -31,6 +31,7 @@ import { Lock, PausedSign } from '../ui/badges.tsx';
 import { Sections } from '../ui/dialog-parts.tsx';
 import { Avatar, Dialog, InputField } from '../ui/elements.tsx';
 import { Loading } from '../ui/loading.tsx';
+import { useScrollToTop } from '../ui/scroll-to-top.ts';
 import { UserGroups } from './user-groups.tsx';
 
 export const DEBOUNCE_MS = 200;
@@ -59,6 +60,7 @@ export function Directory({ kind, state, session, onClose }: DirectoryProps): JS
     return () => clearTimeout(timer);
   }, [kind, query, session]);
 
+  const scroller = useScrollToTop<HTMLUListElement>(query);
   const label = say(kind === 'people' ? 'findPeople' : 'findRooms');
   const administrators = kind === 'people' ? administratorNames(state.people) : '';
   const entries =
@@ -67,7 +69,9 @@ export function Directory({ kind, state, session, onClose }: DirectoryProps): JS
   const list = (
     <>
       <InputField label={label} type="search" autocapitalize="none" value={query} onText={setQuery} />
-      <ul class="directory">{entries}</ul>
+      <ul ref={scroller} class="directory">
+        {entries}
+      </ul>
       {entries.length === 0 && (
         <p class="soft" role="status">
           {state.isLoaded ? say('noMatches') : <Loading />}
@@ -236,7 +240,7 @@ export function Suggestions({
   const rooms = [...state.rooms.values()]
     .filter(({ role, entry, writes }) => role === 'none' && entry === 'open' && writes !== 'nobody')
     .slice(0, MAX_SUGGESTIONS);
-  const people = [...state.online.values()]
+  const people = colleaguesFirst(state.people, [...state.online.values()])
     .filter((name) => !known.has(keyOf(name)))
     .slice(0, MAX_SUGGESTIONS);
 
@@ -277,9 +281,7 @@ export function PersonEntry({ name, state, fallbackText = '', onOpen }: PersonEn
 
   const person = state.people.get(keyOf(name));
   const { away = '', status = '' } = person?.isDeactivated ? {} : (person ?? {});
-  const details = [accountLabel(person), away && say('away', { why: away }), status]
-    .filter(Boolean)
-    .join(' · ');
+  const details = [accountLabel(person), away && say('away', { why: away }), status];
 
   return (
     <a class="entry" href={`./${conversationAddress(name)}`} onClick={onOpen}>
@@ -289,20 +291,25 @@ export function PersonEntry({ name, state, fallbackText = '', onOpen }: PersonEn
         letters={groupInitials(state, name)}
         presence={isOnline ? 'online' : 'offline'}
       />
-      <span class="about">
+      <span class="about wraps">
         <span class="name">
-          {shown}
+          <bdi>{shown}</bdi>
           {shown !== name && !isRoom(name) && <span class="soft"> {name}</span>}
           {isOnline && <span class="for-readers">, {say('online')}</span>}
           <PausedSign person={person} />
         </span>
-        <span class="preview" dir="auto">
-          {details === '' ? fallbackText : details}
-        </span>
+        <Details parts={details.some(Boolean) ? details : [fallbackText]} />
       </span>
     </a>
   );
 }
+
+/** The second line of an entry. Each part has its own direction, because a topic may be in any script. */
+const Details = ({ parts }: { readonly parts: readonly string[] }): JSX.Element => (
+  <span class="preview">
+    {parts.filter(Boolean).flatMap((part, at) => [at > 0 && ' · ', <bdi key={at}>{part}</bdi>])}
+  </span>
+);
 
 interface RoomEntryProps extends Pick<PersonEntryProps, 'state' | 'onOpen'> {
   readonly room: Room;
@@ -323,14 +330,12 @@ function RoomEntry({ room, state, onOpen }: RoomEntryProps): JSX.Element {
   return (
     <a class="entry" href={`./${conversationAddress(name)}`} onClick={onOpen}>
       <Avatar name={name} />
-      <span class="about">
+      <span class="about wraps">
         <span class="name">
           {roomTitle(room, state.rooms)}
           {room.entry === 'invited' && <Lock />}
         </span>
-        <span class="preview" dir="auto">
-          {details.filter(Boolean).join(' · ')}
-        </span>
+        <Details parts={details} />
       </span>
     </a>
   );

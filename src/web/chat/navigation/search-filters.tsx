@@ -28,7 +28,7 @@ export function SearchFilters(props: SearchFiltersProps): JSX.Element {
 
   const renderFilter = (name: keyof SearchFields, label: string, value = ''): JSX.Element => (
     <button type="button" aria-pressed={Boolean(fields[name])} onClick={() => toggle(name)}>
-      {label} {value}
+      {label} <bdi>{value}</bdi>
       {fields[name] !== false && <Icon name={fields[name] === '' ? 'fold' : 'close'} />}
     </button>
   );

@@ -24,6 +24,7 @@ import { useDebouncedEffect } from '../ui/async-effect.ts';
 import { focusedSearchField, IconButton, isImeKey } from '../ui/elements.tsx';
 import { Loading, OutageContext } from '../ui/loading.tsx';
 import { PagedList } from '../ui/paged-list.tsx';
+import { useScrollToTop } from '../ui/scroll-to-top.ts';
 import { postponeKey } from '../ui/type-ahead.ts';
 import { conversationsMatching, DEBOUNCE_MS, PersonEntry } from './directory.tsx';
 import { MessageEntry } from './message-entry.tsx';
@@ -32,6 +33,8 @@ import { filterWarnings, search, type SearchOutcome } from './search.ts';
 
 /** The shortest query for which people are searched. One letter would match too many. */
 const MIN_QUERY_LENGTH = 2;
+/** More matching rooms and people would push the messages out of sight. */
+const MAX_CONVERSATIONS = 5;
 
 interface SearchResultsProps {
   readonly query: string;
@@ -123,6 +126,9 @@ export function SearchResults(props: SearchResultsProps): JSX.Element {
   // While the user types on, the people found for the start of the query stay listed.
   const foundPeople = query.startsWith(people.query) ? people.names : [];
   const conversations = conversationsMatching(state, query, foundPeople);
+  /** The query for which the user has asked for all of them. */
+  const [unfoldedQuery, setUnfoldedQuery] = useState('');
+  const maxShown = unfoldedQuery === query ? Infinity : MAX_CONVERSATIONS;
 
   const isUpToDate = searched?.query === query;
   // During an outage, the results of an earlier query would pass for those of this one.
@@ -131,6 +137,9 @@ export function SearchResults(props: SearchResultsProps): JSX.Element {
   const warnings = listed?.problem === '' ? filterWarnings(listed.query, state) : [];
   usePostponedDown(!isUpToDate && !isStalled);
 
+  // The messages of a query arrive later than its rooms, and replace the list once more.
+  const list = useScrollToTop<HTMLDivElement>(`${query}\n${searched?.query}`);
+
   const shown = (name: string): string => shownName(state.people, name);
   return (
     <section class="conversation results" aria-label={say('searchResults')} hidden={isHidden}>
@@ -138,15 +147,17 @@ export function SearchResults(props: SearchResultsProps): JSX.Element {
         <h2 class="who">{say('searchResults')}</h2>
         <IconButton icon="close" label={say('close')} onClick={onClose} />
       </header>
-      <div class="activity">
+      <div ref={list} class="activity">
         <SearchFilters state={state} session={session} query={query} onSearch={onSearch} />
-        <ul>
-          {conversations.map((name) => (
+        <PagedList
+          more={say('showMore')}
+          onMore={conversations.length > maxShown ? () => setUnfoldedQuery(query) : null}
+          rows={conversations.slice(0, maxShown).map((name) => (
             <li key={name}>
               <PersonEntry name={name} state={state} onOpen={onClose} />
             </li>
           ))}
-        </ul>
+        />
         <h3 class={conversations.length > 0 ? 'date' : 'for-readers'}>{say('messages')}</h3>
         <p class="soft summary" role="status">
           {warnings.map((warning) => (
