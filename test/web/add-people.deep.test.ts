@@ -1,5 +1,5 @@
 /*
- * Browser tests of adding people to a room, under version 8 of the rules. Ben prepares accounts and rooms
+ * Browser tests of adding people to a room, one by one or as a user group. Ben prepares accounts and rooms
  * over a raw connection.
  */
 
@@ -80,6 +80,66 @@ describe('adding people to a room (needs Chromium)', () => {
     await page.locator('.editing', { hasText: /carla was added\..* mention carla again/ }).waitFor();
     await page.locator('.event', { hasText: 'ann added carla' }).waitFor();
     expect(ann.errors).toEqual([]);
+  });
+
+  /** Creates a user group, and the accounts of its members. */
+  async function createUserGroup(userGroup: string, members: readonly string[]): Promise<void> {
+    for (const name of members) {
+      const client = await cluster.connect('n1');
+      for (const line of [`1|${name}`, `user-group|${userGroup}|${name}|yes`]) await client.ask(line);
+    }
+  }
+
+  it('shows the missing members of a user group before it adds them, and reports each', async () => {
+    await createUserGroup('oncall', ['olga', 'omar', 'otto']);
+    const gus = await signUp('gus');
+    for (const line of ['create|#pager', 'add|#pager|gus', 'add|#pager|olga', 'rank|#pager|otto|banned'])
+      await ben.ask(line);
+    await gus.openConversation('#pager');
+    await button(gus, '3 members').click();
+    const dialog = gus.page.getByRole('dialog');
+    const field = dialog.getByRole('combobox', { name: /^Add people/ });
+
+    await field.fill('onc');
+    await dialog.getByRole('option', { name: 'oncall User group · 3 members' }).click();
+    await expect.poll(() => field.inputValue()).toBe('omar, otto, ');
+
+    for (const typed of ['@oncall', 'oncall']) {
+      await field.fill(typed);
+      await field.press('Enter');
+      await dialog.getByText('Selected from @oncall: omar and otto.').waitFor();
+    }
+    expect((await ben.askAll('members|#pager')).join()).not.toContain('omar');
+    expect(await accessibilityViolations(gus.page)).toEqual([]);
+
+    await field.press('Enter');
+    await dialog.getByText(/omar was added\.\s*otto was not added\./).waitFor();
+    expect((await ben.askAll('members|#pager')).join()).toContain('omar');
+    expect(await field.inputValue()).toBe('otto');
+    expect(gus.errors).toEqual([]);
+  });
+
+  it('shows the members of a user group first in /invite and in New message', async () => {
+    await createUserGroup('design', ['dana', 'dirk']);
+    const hal = await signUp('hal');
+    const { page } = hal;
+    for (const line of ['create|#studio', 'add|#studio|hal']) await ben.ask(line);
+    await hal.openConversation('#studio');
+
+    await hal.send('/invite design');
+    await page.getByText('Selected from @design: dana and dirk.').waitFor();
+    await button(hal, 'Add').click();
+    await page.getByText('dana was added. dirk was added.').waitFor();
+    await hal.send('/invite @design');
+    await page.getByText('Nobody in @design is left to add.').waitFor();
+
+    await button(hal, 'New message').click();
+    await page.getByRole('combobox').fill('@design');
+    await button(hal, 'Write').click();
+    await button(hal, 'Remove dirk').waitFor();
+    await button(hal, 'Write').click();
+    await page.getByRole('heading', { name: 'dana and dirk' }).waitFor();
+    expect(hal.errors).toEqual([]);
   });
 
   it('counts no webhooks among the members in the list of rooms, and in a preview', async () => {

@@ -251,6 +251,22 @@ describe('Administration (needs Chromium)', () => {
     await row(screen, 'ci-bot').waitFor({ state: 'detached' });
   });
 
+  it('lists a deactivated person last, but does not move the row that has the outcome', async () => {
+    for (const name of ['quin.a', 'quin.b']) await account(name);
+    const search = () => screen.getByLabel('Find people by name').fill('quin.');
+    const names = () => screen.locator('.members bdi').allTextContents();
+
+    await openTab('People');
+    await search();
+    await deactivate('quin.a');
+    await button(screen, 'Reactivate quin.a').waitFor();
+    expect(await names()).toEqual(['quin.a', 'quin.b']);
+
+    await openTab('People');
+    await search();
+    await expect.poll(names).toEqual(['quin.b', 'quin.a']);
+  });
+
   it('revokes a webhook in one of its rooms, and leaves it in the other', async () => {
     const code = 'd'.repeat(32);
     const hooks = ['#east', '#west'].flatMap((room) => [`create|${room}`, `hook|${room}|deploy|${code}`]);

@@ -444,6 +444,63 @@ describe('room display names and user profiles (needs Chromium)', () => {
     expect(await page.getByText(/delivered later|Administrat/).count()).toBe(0);
   });
 
+  it('prefers a colleague to a deactivated namesake and to a bot, and reports a mention of the namesake', async () => {
+    await ben.ask('create|#seoul|all');
+    for (const [name, profile] of [
+      ['jun', 'name|Jun Park'],
+      ['junbot', 'bot|yes'],
+      ['jpark', 'name|Jun Park'],
+    ]) {
+      const client = await cluster.connect('n1');
+      for (const line of [`1|${name}`, `profile|${profile}`, 'join|#seoul']) await client.askAll(line);
+    }
+    await conclave('users', 'ban', 'jun');
+    const lotte = await signUp('lotte');
+    const { page } = lotte;
+    const dialog = page.getByRole('dialog');
+    await lotte.openConversation('#seoul');
+    await page.getByRole('button', { name: /^Join/ }).click();
+
+    await lotte.send('@Jun Park hello');
+    await page.locator('.message .mention[title=jpark]').waitFor();
+    await lotte.send('@jun goodbye');
+    await page.getByText('Deactivated, and not notified: Jun Park (jun).').waitFor();
+
+    await page.getByRole('button', { name: /^\d+ members$/ }).click();
+    await dialog.getByRole('heading', { name: '4 members, including 1 bot' }).waitFor();
+    expect(await dialog.locator('.members a').allTextContents()).toEqual([
+      'Ben Yılmaz',
+      'Jun Park',
+      'lotte',
+      'junbot',
+      'Jun Park',
+    ]);
+    await page.keyboard.press('Escape');
+
+    await button(lotte, 'New message').click();
+    await dialog.getByRole('combobox').fill('jun');
+    await expect
+      .poll(() => dialog.getByRole('option').locator('.grows').allTextContents())
+      .toEqual(['Jun Parkjpark', 'junbot Bot']);
+    await dialog.getByRole('combobox').fill('Jun Park');
+    await button(lotte, 'Write').click();
+    await page.locator('[data-conversation="jpark"]').waitFor();
+    expect(lotte.errors).toEqual([]);
+  });
+
+  it('begins the pinned bar with an English text, although its author has an Arabic name', async () => {
+    const layla = await cluster.connect('n1');
+    for (const line of ['1|layla', 'profile|name|ليلى', 'create|#board|all', '3|#board|Read this first'])
+      await layla.askAll(line);
+    const pim = await signUp('pim');
+    await pim.openConversation('#board');
+    await pim.page.getByRole('button', { name: /^Join/ }).click();
+    await layla.askAll(`pin|${await pim.page.locator('.message[data-id]').getAttribute('data-id')}`);
+
+    const snippet = pim.page.locator('.pinned .snippet', { hasText: 'ليلى' });
+    expect(await snippet.evaluate((it) => getComputedStyle(it).direction)).toBe('ltr');
+  });
+
   // This test must run last, because it restricts registration.
   it('lets a user invite a colleague if the operator allows it', async () => {
     const kim = await signUp('kim');

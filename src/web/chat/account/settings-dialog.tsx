@@ -12,6 +12,8 @@ import { say, LANGUAGES, chooseLanguage, chosenLanguage, type LanguageCode } fro
 import { isQuiet, unreadTotals, type ChatState } from '../model/chat-state.ts';
 import { supports } from '../model/features.ts';
 import { shownName } from '../model/names.ts';
+import { colleaguesFirst } from '../model/people-order.ts';
+import { markedName } from '../model/roles.ts';
 import { markAllRead } from '../navigation/read-keys.ts';
 import type { ChatSession, ChatProps } from '../session/chat-session.ts';
 import type { Drafts } from '../session/drafts.ts';
@@ -62,8 +64,8 @@ export function SettingsDialog(props: SettingsDialogProps): JSX.Element {
     title: say('blocked'),
     content: (
       <BlockedPeople
-        names={[...state.blocked.values()]}
-        shown={(name) => shownName(state.people, name)}
+        names={colleaguesFirst(state.people, [...state.blocked.values()])}
+        shown={(name) => markedName(state.people, name)}
         session={session}
       />
     ),

@@ -5,6 +5,8 @@ import { useEffect, useState } from 'preact/hooks';
 import { fieldReader } from '../../../client/rooms.ts';
 import { say } from '../i18n/say.ts';
 import { roomTitle, shownName } from '../model/names.ts';
+import { colleaguesFirst } from '../model/people-order.ts';
+import { markedName } from '../model/roles.ts';
 import { FormActions } from '../ui/dialog-parts.tsx';
 import {
   FollowUp,
@@ -109,9 +111,9 @@ function OwnerForm(
         {say('newOwnerOf', { room: room.title })}
         <select required value={chosen} onChange={({ currentTarget }) => setChosen(currentTarget.value)}>
           <option value="">{say('chooseMember')}</option>
-          {lines.map((member) => (
+          {colleaguesFirst(state.people, lines).map((member) => (
             <option key={member} value={member}>
-              {shownName(state.people, member)}
+              {markedName(state.people, member)}
             </option>
           ))}
         </select>

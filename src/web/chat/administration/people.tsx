@@ -3,7 +3,7 @@
 import type { JSX } from 'preact';
 import { useId, useMemo, useState } from 'preact/hooks';
 import { locale, say } from '../i18n/say.ts';
-import { findNames } from '../model/names.ts';
+import { matchPeople } from '../model/people-order.ts';
 import { DEBOUNCE_MS } from '../navigation/directory.tsx';
 import { usePeopleSearch } from '../ui/async-effect.ts';
 import { InputField } from '../ui/elements.tsx';
@@ -57,7 +57,14 @@ export function People({ accounts, isLoading, ...tab }: PeopleProps): JSX.Elemen
       .filter(({ name }) => !webhookBots.has(name))
       .sort((a, b) => BY_NAME.compare(a.displayName || a.name, b.displayName || b.name));
   }, [accounts, state.people, webhooks]);
-  const searchMatches = useMemo(() => findNames(sorted, wanted, Infinity), [sorted, wanted]);
+
+  // The order follows the profiles as they were when the list began. Otherwise deactivating a person would
+  // send their row, with the outcome, to the end.
+  const profilesAtStart = useMemo(() => state.people, [filter, wanted, isLoading]);
+  const searchMatches = useMemo(
+    () => matchPeople(profilesAtStart, sorted, wanted, Infinity),
+    [profilesAtStart, sorted, wanted],
+  );
   const found = searchMatches.filter((it) => FILTERS[filter](it) || changedNames.includes(it.name));
 
   const rows = found.map((account) => (

@@ -13,14 +13,17 @@ import { say } from '../i18n/say.ts';
 import type { ChatState } from '../model/chat-state.ts';
 import { isDirectOrGroup, isRoom, keyOf } from '../model/conversation.ts';
 import { findNames, type Mentionable } from '../model/names.ts';
+import { personRank } from '../model/people-order.ts';
 import { activePeople, isDeactivated } from '../model/roles.ts';
 import { isAvailable, SLASH_COMMANDS } from '../model/slash-commands.ts';
-import { userGroupNamed } from '../model/user-groups.ts';
+import { userGroupHint, userGroupNamed } from '../model/user-groups.ts';
 import type { ChatSession } from '../session/chat-session.ts';
 import { expectsReplies, waitForLists, type Wait } from '../session/waits.ts';
 import { useAsyncEffect, usePeopleSearch } from '../ui/async-effect.ts';
 import { Avatar } from '../ui/elements.tsx';
 import { NamesContext } from '../ui/names-context.ts';
+import { PersonMark } from '../ui/person-mark.tsx';
+import { useScrollToTop } from '../ui/scroll-to-top.ts';
 import { postponeKey } from '../ui/type-ahead.ts';
 import { findEmoji, cachedEmoji, loadEmoji, type Emoji, type EmojiCategory } from './emoji.tsx';
 import { typeInto } from './text-editing.ts';
@@ -35,6 +38,7 @@ interface Choice {
   readonly text: string;
   readonly picture: JSX.Element | null;
   readonly name: string;
+  readonly mark?: JSX.Element;
   readonly hint: string;
   /** A warning at the end of the row. */
   readonly note?: string;
@@ -121,7 +125,9 @@ export function useCompletion(props: CompletionProps): Completion {
     return true;
   };
 
-  const list = isOpen ? <ChoiceList choices={choices} activeIndex={activeIndex} onChoose={choose} /> : null;
+  const list = isOpen ? (
+    <ChoiceList word={typedWord.word} choices={choices} activeIndex={activeIndex} onChoose={choose} />
+  ) : null;
   return { list, handleKey };
 }
 
@@ -178,14 +184,16 @@ function useAriaAttributes(field: CompletionProps['field'], isOpen: boolean, act
 }
 
 interface ChoiceListProps {
+  readonly word: string;
   readonly choices: readonly Choice[];
   readonly activeIndex: number;
   readonly onChoose: (choice: Choice) => void;
 }
 
-function ChoiceList({ choices, activeIndex, onChoose }: ChoiceListProps): JSX.Element {
+function ChoiceList({ word, choices, activeIndex, onChoose }: ChoiceListProps): JSX.Element {
+  const list = useScrollToTop<HTMLUListElement>(word);
   return (
-    <ul id={LIST_ID} class="completion" role="listbox" aria-label={say('suggestions')}>
+    <ul ref={list} id={LIST_ID} class="completion wraps" role="listbox" aria-label={say('suggestions')}>
       {choices.map((choice, index) => (
         <li
           key={choice.text}
@@ -197,8 +205,11 @@ function ChoiceList({ choices, activeIndex, onChoose }: ChoiceListProps): JSX.El
           onClick={() => onChoose(choice)}
         >
           {choice.picture}
-          <span class="name">{choice.name}</span>
-          <span class="soft">{choice.hint}</span>
+          <span class="grows">
+            <span class="name">{choice.name}</span>
+            {choice.mark}
+            <span class="soft">{choice.hint}</span>
+          </span>
           {choice.note !== undefined && <span class="soft outside">{choice.note}</span>}
         </li>
       ))}
@@ -283,8 +294,8 @@ const emojiChoice = ({ emoji, names, label }: Emoji): Choice => ({
 });
 
 /**
- * Lists the members whose name begins with the typed word, then other such people, user groups, and `@all`
- * with its aliases. Only if there are none, it lists those who have the word inside their name.
+ * Lists the members whose name begins with the typed word, then other such people, user groups, bots, and
+ * `@all` with its aliases. Only if there are none, it lists those who have the word inside their name.
  */
 export function personChoices(
   state: ChatState,
@@ -304,11 +315,14 @@ export function personChoices(
   const active = members.filter(({ name }) => !isDeactivated(state.people, name));
   const found = findMentions(active, word);
 
+  const rank = ({ text }: Choice): number => personRank(state.people, text.slice(1));
   const people = [
-    ...found.filter((one) => !isEveryone(one)).map(personChoice),
+    ...found
+      .filter((one) => !isEveryone(one))
+      .map((one) => ({ ...personChoice(one), mark: <PersonMark people={state.people} name={one.name} /> })),
     ...findOutsiders(state, conversation, members, word).map((one) => ({ ...personChoice(one), note })),
     ...state.userGroups.filter(({ name }) => keyOf(name).includes(keyOf(word))).map(userGroupChoice),
-  ];
+  ].sort((a, b) => rank(a) - rank(b));
   // The options that notify everyone get no `names`, so they are never preselected, and Enter cannot notify a
   // whole room by accident.
   const everyone = found
@@ -334,7 +348,7 @@ const isWholeName = ({ kind, word }: PartialWord, { text, names }: Choice): bool
  * the entry for `@all`.
  */
 export function findMentions(names: readonly Mentionable[], word: string): readonly Mentionable[] {
-  const found = findNames(names, word, MAX_SHOWN);
+  const found = findNames(names, word, Infinity);
   const all = names.find(({ name }) => name === 'all');
   if (all === undefined || word === '') return found;
 
@@ -379,12 +393,12 @@ const personChoice = ({ name, displayName }: Mentionable): Choice => ({
   names: [name, displayName],
 });
 
-const userGroupChoice = ({ name, members }: UserGroup): Choice => ({
-  text: `@${name}`,
-  picture: <Avatar name={name} letters="@" />,
-  name,
-  hint: `${say('userGroup')} · ${say('members', { n: members.length })}`,
-  names: [name],
+const userGroupChoice = (userGroup: UserGroup): Choice => ({
+  text: `@${userGroup.name}`,
+  picture: <Avatar name={userGroup.name} letters="@" />,
+  name: userGroup.name,
+  hint: userGroupHint(userGroup),
+  names: [userGroup.name],
 });
 
 /**

@@ -20,6 +20,7 @@ import type { Drafts } from '../session/drafts.ts';
 import { MAX_WAIT_MS, waitForPeople, type Wait } from '../session/waits.ts';
 import { useAsyncEffect } from '../ui/async-effect.ts';
 import { NamesContext } from '../ui/names-context.ts';
+import { PersonMark } from '../ui/person-mark.tsx';
 import { holdKeys } from '../ui/type-ahead.ts';
 import { cachedEmoji, expandEmojiCodes } from './emoji.tsx';
 
@@ -136,6 +137,7 @@ export function useNameQuestion(text: string, session: ChatSession): NameQuestio
         {ambiguous.names.slice(0, MAX_NAMES).map((name) => (
           <button key={name} type="button" onClick={() => choose(name)}>
             {displayName(people, name) === name ? name : `${displayName(people, name)} (${name})`}
+            <PersonMark people={people} name={name} />
           </button>
         ))}
         <button type="button" data-closes onClick={() => setQuestion(null)}>
@@ -164,13 +166,15 @@ interface NotNotifiedProps {
 interface Missed {
   /** Words that are no account's name. */
   readonly unknown: readonly string[];
+  /** Deactivated accounts, whether they are in the room or not. */
+  readonly deactivated: readonly string[];
   /** People who have not accepted their invitation to the room yet. */
   readonly invited: readonly string[];
   /** Other people who are not in the room. */
   readonly outsiders: readonly string[];
 }
 
-const NONE_MISSED: Missed = { unknown: [], invited: [], outsiders: [] };
+const NONE_MISSED: Missed = { unknown: [], deactivated: [], invited: [], outsiders: [] };
 
 /**
  * Lists the mentions that notified nobody, and offers to add or invite the people who are not in the room.
@@ -180,7 +184,7 @@ export function NotNotified({ room, sent, session }: NotNotifiedProps): JSX.Elem
   const [missed, setMissed] = useState(NONE_MISSED);
   /** What became of the people whom the user has added or invited. It replaces the list of names. */
   const [report, setReport] = useState('');
-  const { unknown, invited, outsiders } = missed;
+  const { unknown, deactivated, invited, outsiders } = missed;
 
   useAsyncEffect([room, sent, session], async (isCurrent) => {
     const found = await missedIn(sent, room, session);
@@ -190,10 +194,9 @@ export function NotNotified({ room, sent, session }: NotNotifiedProps): JSX.Elem
   });
 
   // People with an open invitation can still be added.
-  const state = session.state.value;
-  const canAdd = supports(state, 'addedMembers');
+  const canAdd = supports(session.state.value, 'addedMembers');
   const absent = [...outsiders, ...invited];
-  const offered = (canAdd ? absent : outsiders).filter((name) => !isDeactivated(state.people, name));
+  const offered = canAdd ? absent : outsiders;
 
   const bringIn = async (): Promise<void> => {
     const outcomes = await Promise.all(offered.map((name) => addOrInvite(session, room, name)));
@@ -215,6 +218,8 @@ export function NotNotified({ room, sent, session }: NotNotifiedProps): JSX.Elem
   const sentences = [
     absent.length > 0 && say('notInThisRoom', { n: absent.length, names: formatList(absent.map(shown)) }),
     invited.length > 0 && say('Already invited: {names}.', { names: formatList(invited.map(shown)) }),
+    deactivated.length > 0 &&
+      say('Deactivated, and not notified: {names}.', { names: formatList(deactivated.map(shown)) }),
     unknown.length > 0 &&
       say('Nobody was notified by {names}. Type a whole name, or choose one from the list.', {
         names: formatList(unknown.map((word) => `@${word}`)),
@@ -294,12 +299,17 @@ async function missedIn(
 
   // A name that is no member's belongs to an absent person only if it has a profile.
   const others = mentioned.filter((name) => name !== 'all' && !members.has(name));
+  const mentionedMembers = mentioned.filter((name) => members.has(name));
   const inUserGroups = membersMentionedIn(session.state.value.userGroups, text).filter(
     (name) => !members.has(name),
   );
-  await session.people.ensure([...others, ...inUserGroups].slice(0, MAX_NAMES));
+  await session.people.ensure(
+    [...new Set([...others, ...inUserGroups, ...mentionedMembers])].slice(0, MAX_NAMES),
+  );
   const { people } = session.state.value;
-  const absent = [...new Set([...others.filter((name) => people.has(name)), ...inUserGroups])];
+  const absent = [...new Set([...others.filter((name) => people.has(name)), ...inUserGroups])].filter(
+    (name) => !isDeactivated(people, name),
+  );
 
   const listed = absent.length === 0 ? [] : await session.outsiders(room);
   const isInvited = (name: string): boolean =>
@@ -309,6 +319,7 @@ async function missedIn(
     unknown: unknown
       .filter((word) => !people.has(keyOf(word)) && !members.has(keyOf(word)))
       .slice(0, MAX_NAMES),
+    deactivated: mentioned.filter((name) => isDeactivated(people, name)),
     invited: absent.filter(isInvited),
     outsiders: absent.filter((name) => !isInvited(name)),
   };

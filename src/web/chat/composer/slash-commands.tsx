@@ -9,6 +9,8 @@ import { language, say } from '../i18n/say.ts';
 import { keyOf } from '../model/conversation.ts';
 import { personWordsIn, readSlashCommand, type Effect, type CommandError } from '../model/slash-commands.ts';
 import { resolverFor } from '../model/names.ts';
+import { markedName } from '../model/roles.ts';
+import { expandUserGroups, userGroupNamed } from '../model/user-groups.ts';
 import { addOrInvite } from '../rooms/add-people.ts';
 import { leaveWarning } from '../rooms/conversation-dialogs.tsx';
 import { sentenceOf } from '../rooms/person-field.tsx';
@@ -172,12 +174,12 @@ async function runCommand(submission: Submission): Promise<void> {
   const command = readSlashCommand(text, conversation, session.state.value);
   if (command === null) return;
 
-  if (command.kind === 'ambiguous')
-    fail(
-      submission,
-      say('ambiguousName', { name: command.typed, names: OR_LIST.format(command.candidates) }),
+  if (command.kind === 'ambiguous') {
+    const names = command.candidates.map((it) =>
+      markedName(session.state.value.people, it.replace(/^@/, ''), it),
     );
-  else if (isCommandError(command)) fail(submission, commandErrorText(command));
+    fail(submission, say('ambiguousName', { name: command.typed, names: OR_LIST.format(names) }));
+  } else if (isCommandError(command)) fail(submission, commandErrorText(command));
   else await runEffect(submission, command);
 }
 
@@ -186,7 +188,7 @@ async function runEffect(submission: Submission, effect: Effect): Promise<void> 
   if (effect.kind === 'help') submission.onType('/');
   else if (effect.kind === 'send') await sendCommands(submission, effect.lines, effect.open);
   else if (effect.kind === 'message') await sendDirectMessage(submission, effect.to, effect.text);
-  else if (effect.kind === 'add') void addPeople(submission, effect.names);
+  else if (effect.kind === 'add') void invite(submission, effect.names);
   else if (effect.kind === 'search') search(effect.words);
   else if (effect.kind === 'leave') void confirmLeaving(submission);
 }
@@ -215,6 +217,21 @@ async function sendCommands(submission: Submission, lines: readonly string[], op
   // A room that is newer than the page's list would open without a composer.
   if (open !== '' && !session.state.value.rooms.has(keyOf(open))) await session.lists.load();
   goTo(submission, open);
+}
+
+/** Adds people at once. For a user group, it names the members, and offers the button that adds them. */
+async function invite(submission: Submission, typedNames: readonly string[]): Promise<void> {
+  const { conversation, session, setFeedback } = submission;
+  setFeedback({ text: say('oneMoment') });
+
+  const hasUserGroup = typedNames.some((name) => userGroupNamed(session.state.value.userGroups, name));
+  const present = hasUserGroup ? (await session.members(conversation)).map(({ name }) => name) : [];
+  const expanded = expandUserGroups(session.state.value, typedNames, present);
+  if (expanded === null) return addPeople(submission, typedNames);
+
+  const { names, report } = expanded;
+  const button = { label: say('add'), onClick: () => void addPeople(submission, names) };
+  setFeedback({ text: report, ...(names.length > 0 && { button }) });
 }
 
 /** Adds people to the room, and says what became of each. */

@@ -5,7 +5,8 @@
 
 import type { ChatState } from './chat-state.ts';
 import { keyOf } from './conversation.ts';
-import { findNames, type Mentionable } from './names.ts';
+import { findNames, resolverFor, type Mentionable } from './names.ts';
+import { isDeactivated } from './roles.ts';
 
 type People = ChatState['people'];
 
@@ -38,3 +39,16 @@ export const matchPeople = <Candidate extends Mentionable>(
   findNames(candidates, typed, Infinity)
     .sort((a, b) => personRank(people, a.name, typed) - personRank(people, b.name, typed))
     .slice(0, limit);
+
+/**
+ * Returns the accounts that a typed name most likely means. Deactivated ones drop out if an active account has
+ * the whole name, unless the first word is exactly their account name.
+ * @param names all accounts that `typed` can mean, including those that have only its first words.
+ */
+export function preferActive(people: People, typed: string, names: readonly string[]): readonly string[] {
+  const [firstWord] = typed.replace(/^@/, '').split(/\s/, 1);
+  const hasActiveNamesake = resolverFor(people)(typed).some((name) => !isDeactivated(people, name));
+  const isMeant = (name: string): boolean =>
+    !hasActiveNamesake || !isDeactivated(people, name) || name === firstWord;
+  return colleaguesFirst(people, names.filter(isMeant));
+}

@@ -31,6 +31,12 @@ export const administratorNames = (people: People): string =>
 export const personMark = (person: Person | undefined): string =>
   [person?.isBot && say('isBot'), person?.isDeactivated && say('deactivated')].filter(Boolean).join(' · ');
 
+/** A name with its `personMark`, for a sentence or an option that has no room for a badge. */
+export function markedName(people: People, name: string, shown = shownName(people, name)): string {
+  const mark = personMark(people.get(keyOf(name)));
+  return mark === '' ? shown : `${shown} (${mark})`;
+}
+
 /** The `personMark`, and "Administrator", for a row that has a line of details. */
 export function accountLabel(person: Person | undefined): string {
   const role = person?.isAdministrator && !person.isDeactivated && say('administrator');

@@ -14,6 +14,7 @@ import { emptyState } from './chat-state.ts';
 import { isRoom, keyOf } from './conversation.ts';
 import { supports, type Feature } from './features.ts';
 import { knownNames, type KnownNames } from './names.ts';
+import { preferActive } from './people-order.ts';
 
 /** What the page does for a typed command. */
 export type Effect =
@@ -61,14 +62,28 @@ const send = (...lines: readonly string[]): Effect => ({ kind: 'send', lines });
 /** Collapses whitespace, because a line break would end the protocol line. */
 const inOneLine = (text: string): string => text.replaceAll(/\s+/g, ' ');
 
+/** Reads the name of somebody to add or to write to. A deactivated namesake does not make it ambiguous. */
+function readRecipient(text: string, known: KnownNames, next?: 'text'): ReturnType<typeof readLeadingName> {
+  const resolve = knownNames(known);
+  const found = readLeadingName(text, resolve, next);
+  if (found?.kind !== 'ambiguous') return found;
+
+  const candidates = found.candidates.map((it) => it.replace(/^@/, ''));
+  const meant = preferActive(known.people, found.typed, candidates);
+  return readLeadingName(text, (typed) => resolve(typed).filter((name) => meant.includes(name)), next);
+}
+
 /** Creates the parser for a command that takes people, as in `@ann, Ben Okafor`. */
 const forPeople =
-  (effectOf: (names: readonly string[], room: string) => Effect): SlashCommand['read'] =>
-  (typed, room, resolve) => {
+  (
+    readName: typeof readRecipient,
+    effectOf: (names: readonly string[], room: string) => Effect,
+  ): SlashCommand['read'] =>
+  (typed, room, _, known) => {
     const names = new Set<string>();
     for (const part of typed.split(','))
       for (let rest = part.trim(); rest !== '';) {
-        const person = readLeadingName(rest, resolve);
+        const person = readName(rest, known);
         if (person?.kind !== 'name') return person;
         if (isRoom(person.name) || names.size === MAX_NAMES) return null;
         names.add(person.name);
@@ -77,8 +92,11 @@ const forPeople =
     return names.size === 0 ? null : effectOf([...names], room);
   };
 
-const parseInvite = forPeople((names) => ({ kind: 'add', names }));
-const parseRemove = forPeople((names, room) => send(...names.map((name) => `remove|${room}|${name}`)));
+const parseInvite = forPeople(readRecipient, (names) => ({ kind: 'add', names }));
+const parseRemove = forPeople(
+  (text, known) => readLeadingName(text, knownNames(known)),
+  (names, room) => send(...names.map((name) => `remove|${room}|${name}`)),
+);
 
 /** Restores the default level. In a group conversation, as in a direct one, every message notifies. */
 const parseUnmute: SlashCommand['read'] = (rest, conversation, _, { rooms }) => {
@@ -95,11 +113,11 @@ function parseJoin(rest: string, _: string, resolve: NameResolver): Effect | Amb
   return room === null ? null : { kind: 'send', lines: [`join|${room}`], open: room };
 }
 
-function parseMessage(rest: string, _: string, resolve: NameResolver): Effect | AmbiguousName | null {
+const parseMessage: SlashCommand['read'] = (rest, _, __, known) => {
   // `text` says that a message follows the name, so that an exact account name takes none of its words.
-  const to = readLeadingName(rest, resolve, 'text');
+  const to = readRecipient(rest, known, 'text');
   return to?.kind === 'name' ? { kind: 'message', to: to.name, text: to.rest } : to;
-}
+};
 
 /** Parses the duration of `/dnd`: `30`, `30m`, `2h` or `off`. The default is an hour. */
 function parseDnd(rest: string): Effect | null {

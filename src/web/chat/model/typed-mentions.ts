@@ -11,6 +11,7 @@ import { namePrefixes, type NamePrefix } from '../../../chat/text/names.ts';
 import type { ChatState } from './chat-state.ts';
 import { keyOf } from './conversation.ts';
 import { displayName, resolverFor } from './names.ts';
+import { preferActive } from './people-order.ts';
 import { userGroupNamed } from './user-groups.ts';
 
 type People = ChatState['people'];
@@ -117,18 +118,19 @@ export function resolveMentions(
     }
 
     // A word that is nobody's name is reported as unknown.
-    const names = [...candidates.keys()];
-    if (names.length === 0) {
+    if (candidates.size === 0) {
       const word = WORD.exec(typed)?.[1];
       if (word !== undefined) unknown.add(word);
       return typed;
     }
 
     // If it can mean several people, the user's next choice decides. Without one, it stays ambiguous.
+    const longest = typed.slice(0, Math.max(...candidates.values()));
+    const names = preferActive(people, longest, [...candidates.keys()]);
     const name = (names.length > 1 ? unusedChoices.next().value : names[0]) ?? '';
     const end = candidates.get(name);
     if (end === undefined) {
-      ambiguous ??= { typed: typed.slice(0, Math.max(...candidates.values())), names };
+      ambiguous ??= { typed: longest, names };
       return typed;
     }
 

@@ -8,9 +8,11 @@ import { say } from '../i18n/say.ts';
 import type { ChatState } from '../model/chat-state.ts';
 import { conversationAddress, keyOf, newGroupAddress } from '../model/conversation.ts';
 import { resolverFor, shownName } from '../model/names.ts';
+import { expandUserGroups } from '../model/user-groups.ts';
 import { PersonField, resolvePerson } from '../rooms/person-field.tsx';
 import type { ChatSession } from '../session/chat-session.ts';
 import { Avatar, Dialog, Problem } from '../ui/elements.tsx';
+import { PersonMark } from '../ui/person-mark.tsx';
 import { holdKeys } from '../ui/type-ahead.ts';
 
 interface NewMessageDialogProps {
@@ -30,7 +32,7 @@ export function NewMessageDialog(props: NewMessageDialogProps): JSX.Element {
   const me = state.account?.name ?? '';
   const form = useRef<HTMLFormElement>(null);
   const [problem, setProblem] = useState('');
-  const { typed, setTyped, chosen, add, addTyped, remove } = useRecipients(props, setProblem);
+  const { typed, setTyped, chosen, add, expand, addTyped, remove } = useRecipients(props, setProblem);
   const isFieldEmpty = typed.trim() === '';
   const hasRecipients = chosen.length > 0 || !isFieldEmpty;
 
@@ -66,7 +68,8 @@ export function NewMessageDialog(props: NewMessageDialogProps): JSX.Element {
             }}
             session={session}
             exclude={[me, ...chosen]}
-            onChoose={({ name }) => add([name])}
+            takesUserGroups
+            onChoose={({ name }) => add(expand([name]) ?? [name])}
             onEnter={isFieldEmpty ? undefined : () => holdKeys(addTyped())}
           />
           {/* In a footer, late suggestions would move this button away from the pointer. */}
@@ -88,9 +91,11 @@ interface Recipients {
   readonly chosen: readonly string[];
   /** Adds people, and replaces the typed text with `remaining`. Returns all chosen people. */
   readonly add: (names: readonly string[], remaining?: string) => readonly string[];
+  /** Replaces the user groups among these names with their members. Null if there is none. */
+  readonly expand: (names: readonly string[]) => readonly string[] | null;
   /**
-   * Looks up the typed names, and adds them. Resolves with all chosen people, or with null if a name does not
-   * identify one person. That name stays in the field.
+   * Looks up the typed names, and adds them. Resolves with all chosen people, or with null if the user must
+   * look again: at the members of a user group, or at a name that is not one person's and stays in the field.
    */
   readonly addTyped: () => Promise<readonly string[] | null>;
   readonly remove: (name: string) => void;
@@ -116,25 +121,36 @@ function useRecipients(
     return withNames(chosen);
   };
 
+  const expand: Recipients['expand'] = (names) => {
+    const expanded = expandUserGroups(state, names, [state.account?.name ?? '', ...chosen]);
+    // Otherwise the list of recipients shows the outcome.
+    if (expanded?.names.length === 0) setProblem(expanded.report);
+    return expanded?.names ?? null;
+  };
+
   const addTyped: Recipients['addTyped'] = async () => {
     // Commas separate names, unless the whole text is a name such as `Lee, Kim`.
     const isOneName = resolverFor(state.people)(typed).length > 0;
     const parts = isOneName ? [typed] : typed.split(',').map((it) => it.trim());
-    const wanted = parts.filter((part) => part !== '');
-    if (wanted.length === 0) return chosen;
+    const typedNames = parts.filter((part) => part !== '');
+    if (typedNames.length === 0) return chosen;
+
+    setProblem('');
+    const expanded = expand(typedNames);
+    const wanted = expanded ?? typedNames;
 
     // Each result has either the account's `name`, or the kind `unclear` and the reason in `why`.
-    const people = await Promise.all(wanted.map((part) => resolvePerson(session, part)));
+    const people = await Promise.all(wanted.map((part) => resolvePerson(session, part, 'active')));
     const found = people.flatMap((it) => ('name' in it ? it.name : []));
     const unclear = wanted.filter((_, at) => people[at]?.kind === 'unclear');
-    setProblem(people.flatMap((it) => ('why' in it ? it.why : [])).join(' '));
+    if (unclear.length > 0) setProblem(people.flatMap((it) => ('why' in it ? it.why : [])).join(' '));
 
     const all = add(found, unclear.join(', '));
-    return unclear.length > 0 ? null : all;
+    return unclear.length > 0 || expanded !== null ? null : all;
   };
 
   const remove = (name: string): void => setChosen(chosen.filter((one) => one !== name));
-  return { typed, setTyped, chosen, add, addTyped, remove };
+  return { typed, setTyped, chosen, add, expand, addTyped, remove };
 }
 
 interface RecipientListProps {
@@ -148,7 +164,10 @@ const RecipientList = ({ names, people, onRemove }: RecipientListProps): JSX.Ele
     {names.map((name) => (
       <li key={name}>
         <Avatar name={name} shown={shownName(people, name)} />
-        <span class="grows">{shownName(people, name)}</span>
+        <span class="grows">
+          <bdi>{shownName(people, name)}</bdi>
+          <PersonMark people={people} name={name} />
+        </span>
         <span class="actions">
           <button type="button" onClick={() => onRemove(name)}>
             {say('remove')}

@@ -6,6 +6,8 @@ import { say } from '../i18n/say.ts';
 import type { ChatState } from '../model/chat-state.ts';
 import { keyOf, listedConversations } from '../model/conversation.ts';
 import { conversationName, shownName } from '../model/names.ts';
+import { colleaguesFirst, personRank } from '../model/people-order.ts';
+import { markedName } from '../model/roles.ts';
 import { resolvePerson } from '../rooms/person-field.tsx';
 import type { ChatSession } from '../session/chat-session.ts';
 import { useIsMounted } from '../ui/async-effect.ts';
@@ -57,7 +59,7 @@ export function SearchDialog({
   const submit = async (event: Event): Promise<void> => {
     event.preventDefault();
     const typed = fields.from.trim();
-    const author = typed === '' ? null : await resolvePerson(session, typed);
+    const author = typed === '' ? null : await resolvePerson(session, typed, 'all');
     if (!isMounted()) return;
     if (author?.kind === 'unclear') return setProblem(author.why);
 
@@ -67,7 +69,12 @@ export function SearchDialog({
     onClose();
   };
 
-  const people = [...state.people.values()].map(({ name }) => shownName(state.people, name));
+  const authors = [...state.people.values()]
+    .map(({ name }) => ({ name, shown: shownName(state.people, name) }))
+    .sort(
+      (a, b) =>
+        personRank(state.people, a.name) - personRank(state.people, b.name) || a.shown.localeCompare(b.shown),
+    );
   return (
     <Dialog title={say('findTitle')} onClose={onClose}>
       <form ref={form} class="stack" onSubmit={(event) => void submit(event)}>
@@ -90,11 +97,10 @@ export function SearchDialog({
           onText={(text) => set({ from: text })}
         />
         <datalist id={id}>
-          {[...new Set(people)]
-            .sort((a, b) => a.localeCompare(b))
-            .map((name) => (
-              <option key={name} value={name} />
-            ))}
+          {authors.map(({ name, shown }) => (
+            // Firefox shows only the label, so that has the name too.
+            <option key={name} value={shown} label={markedName(state.people, name)} />
+          ))}
         </datalist>
         <label class="field">
           {say('inConversation')}
@@ -104,9 +110,12 @@ export function SearchDialog({
             onChange={({ currentTarget }) => set({ within: currentTarget.value })}
           >
             <option value="">{say('inAllConversations')}</option>
-            {listedConversations(state).map(({ name }) => (
+            {colleaguesFirst(
+              state.people,
+              listedConversations(state).map(({ name }) => name),
+            ).map((name) => (
               <option key={name} value={keyOf(name)}>
-                {conversationName(state, name)}
+                {markedName(state.people, name, conversationName(state, name))}
               </option>
             ))}
           </select>

@@ -8,9 +8,11 @@ import { ambiguousName, readLeadingName, type AmbiguousName } from '../../../cha
 import { parseUtcTime, takeLinkFilter } from '../../../chat/text/search-terms.ts';
 import { say } from '../i18n/say.ts';
 import type { ChatState } from '../model/chat-state.ts';
-import { keyOf } from '../model/conversation.ts';
+import { isRoom, keyOf } from '../model/conversation.ts';
 import { mayPreview } from '../model/membership.ts';
-import { findNames, knownNames } from '../model/names.ts';
+import { knownNames } from '../model/names.ts';
+import { colleaguesFirst, matchPeople } from '../model/people-order.ts';
+import { markedName } from '../model/roles.ts';
 import type { ChatSession } from '../session/chat-session.ts';
 import { FIRST_PAGE, requestSearchPage, withSearchPage, type SearchCursor } from '../session/search-pages.ts';
 
@@ -128,7 +130,12 @@ function readFilterName(
   // Otherwise `typed` is a whole name, or else a part of a person's name.
   let names = resolve(typed);
   if (names.length === 0 && !typed.startsWith('#')) {
-    const people = findNames([...state.people.values()], typed.replace(/^@/, ''), MAX_CANDIDATES);
+    const people = matchPeople(
+      state.people,
+      [...state.people.values()],
+      typed.replace(/^@/, ''),
+      MAX_CANDIDATES,
+    );
     names = people.map(({ name }) => name);
   }
 
@@ -163,7 +170,11 @@ export function resolveFilters(
 export function searchProblem(typed: string, state: SearchState): string {
   const { ambiguous } = resolveFilters(typed, state);
   if (ambiguous === null) return '';
-  const values = { name: ambiguous.typed, names: ambiguous.candidates.join(', ') };
+  const accounts = ambiguous.candidates.map((it) => it.replace(/^@/, ''));
+  const names = colleaguesFirst(state.people, accounts).map((name) =>
+    markedName(state.people, name, isRoom(name) ? name : `@${name}`),
+  );
+  const values = { name: ambiguous.typed, names: names.join(', ') };
   return say('{name} is ambiguous. Enter one of these in quotation marks: {names}.', values);
 }
 

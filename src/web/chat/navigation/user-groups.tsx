@@ -5,8 +5,8 @@ import { useEffect, useState } from 'preact/hooks';
 import { nameFault } from '../../../chat/text/visible-text.ts';
 import type { UserGroup } from '../../../client/user-groups.ts';
 import { formatList, say } from '../i18n/say.ts';
-import { shownName } from '../model/names.ts';
-import { isAdministrator } from '../model/roles.ts';
+import { colleaguesFirst } from '../model/people-order.ts';
+import { isAdministrator, markedName } from '../model/roles.ts';
 import { userGroupNamed } from '../model/user-groups.ts';
 import { PersonForm } from '../rooms/person-field.tsx';
 import type { ChatProps, Outcome } from '../session/chat-session.ts';
@@ -43,10 +43,11 @@ function UserGroupRow({
   state,
   session,
 }: ChatProps & { readonly userGroup: UserGroup }): JSX.Element {
-  const { name, since, members } = userGroup;
+  const { name, since } = userGroup;
+  const members = colleaguesFirst(state.people, userGroup.members);
   const [problem, setProblem] = useState('');
   const [isEditing, setIsEditing] = useState(false);
-  const shown = (member: string): string => shownName(state.people, member);
+  const shown = (member: string): string => markedName(state.people, member);
   const mayEdit = isAdministrator(state);
   const isMember = since !== undefined;
 

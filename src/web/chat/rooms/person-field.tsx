@@ -8,13 +8,16 @@ import { useId, useRef, useState } from 'preact/hooks';
 import { nameResolver } from '../../../chat/text/names.ts';
 import { Button } from '../../shared/controls.tsx';
 import { say } from '../i18n/say.ts';
-import { findNames, resolverFor, type Mentionable } from '../model/names.ts';
-import { isDeactivated } from '../model/roles.ts';
-import type { ChatSession, Outcome } from '../session/chat-session.ts';
+import { resolverFor, type Mentionable } from '../model/names.ts';
+import { colleaguesFirst, matchPeople, preferActive } from '../model/people-order.ts';
+import { isDeactivated, markedName } from '../model/roles.ts';
+import { expandUserGroups, userGroupHint, userGroupNamed } from '../model/user-groups.ts';
+import type { ChatProps, ChatSession, Outcome } from '../session/chat-session.ts';
 import { expectsReplies, waitForLists, type Wait } from '../session/waits.ts';
 import { useDebouncedEffect } from '../ui/async-effect.ts';
 import { useDraftText } from '../ui/dialog-parts.tsx';
 import { Avatar, isImeKey } from '../ui/elements.tsx';
+import { PersonMark } from '../ui/person-mark.tsx';
 import { holdKeys, postponeKey } from '../ui/type-ahead.ts';
 
 const MAX_SHOWN = 6;
@@ -32,6 +35,8 @@ interface PersonFieldProps {
   readonly session: ChatSession;
   /** People who are not suggested. */
   readonly exclude: readonly string[];
+  /** Whether user groups are suggested too. */
+  readonly takesUserGroups: boolean;
   /**
    * Called when a suggestion is chosen. The second argument is the display name if that is unique, and
    * otherwise the account name.
@@ -46,20 +51,37 @@ interface PersonFieldProps {
 
 /** A field for a person's account name or display name, with suggestions below it. */
 export function PersonField(props: PersonFieldProps): JSX.Element {
-  const { label, typed, current = typed, onType, session, exclude, onChoose, onEnter } = props;
+  const {
+    label,
+    typed,
+    current = typed,
+    onType,
+    session,
+    exclude,
+    takesUserGroups,
+    onChoose,
+    onEnter,
+  } = props;
   const [highlighted, setHighlighted] = useState(NONE);
   const [isOpen, setIsOpen] = useState(false);
   const id = useId();
 
   const word = withoutAtSign(current);
   const { people, searchNow } = useFoundPeople(session, word);
-  const candidates = people.filter(({ name }) => !exclude.includes(name));
-  const suggestions = isOpen && word !== '' ? findNames(candidates, word, MAX_SHOWN) : [];
+  const state = session.state.value;
+  const userGroups = takesUserGroups ? state.userGroups : [];
+  const candidates = [
+    ...people.filter(({ name }) => !exclude.includes(name)),
+    ...userGroups.map(({ name }) => ({ name, displayName: '' })),
+  ];
+  const suggestions = isOpen && word !== '' ? matchPeople(state.people, candidates, word, MAX_SHOWN) : [];
 
   const choose = (person: Mentionable): void => {
-    // The display name is unique if it resolves to this account alone. It may be shared, or be another
-    // person's account name.
-    const isUnique = resolverFor(session.state.value.people)(person.displayName).join() === person.name;
+    // The display name is unique if it resolves to this account alone. It may be shared, or be the name
+    // of another account or of a user group.
+    const isUnique =
+      resolverFor(state.people)(person.displayName).join() === person.name &&
+      userGroupNamed(userGroups, person.displayName) === undefined;
     setIsOpen(false);
     onChoose(person, isUnique ? person.displayName : person.name);
   };
@@ -128,7 +150,7 @@ export function PersonField(props: PersonFieldProps): JSX.Element {
       </label>
       <ul
         id={id}
-        class="option-list"
+        class="option-list wraps"
         role="listbox"
         aria-label={say('peopleCalled')}
         hidden={suggestions.length === 0}
@@ -143,12 +165,36 @@ export function PersonField(props: PersonFieldProps): JSX.Element {
             onMouseDown={(event) => event.preventDefault()}
             onClick={() => choose(person)}
           >
-            <Avatar name={person.name} shown={person.displayName || person.name} />
-            <span class="name">{person.displayName || person.name}</span>
-            {person.displayName !== '' && <span class="soft">{person.name}</span>}
+            <Suggestion {...person} state={state} />
           </li>
         ))}
       </ul>
+    </>
+  );
+}
+
+/** The content of an option, which is a person or a user group. */
+function Suggestion({ name, displayName, state }: Mentionable & Pick<ChatProps, 'state'>): JSX.Element {
+  const userGroup = userGroupNamed(state.userGroups, name);
+  if (userGroup !== undefined)
+    return (
+      <>
+        <Avatar name={name} letters="@" />
+        <span class="grows">
+          <span class="name">{name}</span>
+          <span class="soft">{userGroupHint(userGroup)}</span>
+        </span>
+      </>
+    );
+
+  return (
+    <>
+      <Avatar name={name} shown={displayName || name} />
+      <span class="grows">
+        <span class="name">{displayName || name}</span>
+        <PersonMark people={state.people} name={name} />
+        {displayName !== '' && <span class="soft">{name}</span>}
+      </span>
     </>
   );
 }
@@ -187,18 +233,27 @@ type ResolvedPerson =
   | { readonly kind: 'one' | 'perhaps'; readonly name: string; readonly shown: string }
   | { readonly kind: 'unclear'; readonly why: string };
 
-/** Resolves a typed account name or display name to an account. */
-export async function resolvePerson(session: ChatSession, typed: string): Promise<ResolvedPerson> {
+/**
+ * Resolves a typed account name or display name to an account.
+ * @param among with `active`, a deactivated namesake does not make a name ambiguous.
+ */
+export async function resolvePerson(
+  session: ChatSession,
+  typed: string,
+  among: 'active' | 'all',
+): Promise<ResolvedPerson> {
   const word = withoutAtSign(typed);
   const people = await findActivePeople(session, word);
 
   // The search has loaded the matching profiles. First, the word may be someone's whole name.
-  const [name, ...others] = resolverFor(session.state.value.people)(word);
-  if (others.length > 0)
-    return {
-      kind: 'unclear',
-      why: say('severalCalled', { name: word, names: [name, ...others].join(', ') }),
-    };
+  const known = session.state.value.people;
+  const namesakes = resolverFor(known)(word);
+  const meant = among === 'active' ? preferActive(known, word, namesakes) : colleaguesFirst(known, namesakes);
+  const listOf = (names: readonly string[]): string =>
+    names.map((it) => markedName(known, it, it)).join(', ');
+  const [name] = meant;
+  if (meant.length > 1)
+    return { kind: 'unclear', why: say('severalCalled', { name: word, names: listOf(meant) }) };
   if (name !== undefined) return { kind: 'one', name, shown: word };
 
   // Otherwise it may be a part of just one person's name.
@@ -209,10 +264,7 @@ export async function resolvePerson(session: ChatSession, typed: string): Promis
   // The account may exist although the search did not return it.
   if (await session.exists(word)) return { kind: 'one', name: word, shown: word };
 
-  const names = people
-    .slice(0, MAX_SHOWN)
-    .map(({ name }) => name)
-    .join(', ');
+  const names = listOf(people.slice(0, MAX_SHOWN).map(({ name }) => name));
   return {
     kind: 'unclear',
     why: say(names === '' ? 'nobodyIsCalled' : 'severalCalled', { name: word, names }),
@@ -232,8 +284,10 @@ interface PersonFormProps extends Pick<PersonFieldProps, 'label' | 'session' | '
   readonly button: string;
   /** The room's name, which is part of the key for the field's unsent text. */
   readonly scope: string;
-  /** Whether the field accepts one name, or several separated by commas. */
+  /** Whether the field accepts one name, or several names and user groups, separated by commas. */
   readonly accepts: 'one' | 'several';
+  /** Whom a name can mean if it is shared with a deactivated account. */
+  readonly among?: 'active' | 'all';
   /** Called with the account name of each person. */
   readonly onSubmit: (name: string) => Promise<PersonOutcome>;
   /** Called after all names have been processed. */
@@ -242,10 +296,11 @@ interface PersonFormProps extends Pick<PersonFieldProps, 'label' | 'session' | '
 
 /**
  * A form that runs a command for each person named in its field, and lists the outcomes. Refused names stay
- * in the field. A partial name is completed, and must be submitted again.
+ * in the field. A partial name is completed, and a user group is replaced with its members. Both must be
+ * submitted again.
  */
 export function PersonForm(props: PersonFormProps): JSX.Element {
-  const { label, button, scope, accepts, session, exclude, onSubmit, onDone } = props;
+  const { label, button, scope, accepts, among = 'active', session, exclude, onSubmit, onDone } = props;
 
   const [typed, setTyped] = useDraftText(`${scope} ${label}`, '');
   const [results, setResults] = useState<readonly PersonOutcome[]>([]);
@@ -257,10 +312,23 @@ export function PersonForm(props: PersonFormProps): JSX.Element {
   // A display name with a comma would be split, so the list uses the account name instead.
   const listed = (shown: string, name: string): string => (shown.includes(',') ? name : shown);
 
+  /** Puts the members of the user groups among these names into the field. Returns whether it found one. */
+  const expand = (typedNames: readonly string[]): boolean => {
+    const expanded =
+      accepts === 'several' ? expandUserGroups(session.state.value, typedNames, exclude) : null;
+    if (expanded === null) return false;
+
+    const { names, report } = expanded;
+    const nextStep = names.length === 0 ? [] : [say('Choose “{button}” to confirm.', { button })];
+    setTyped([...names, ''].join(', '));
+    setResults([report, ...nextStep].map((text) => ({ kind: 'done', text })));
+    return true;
+  };
+
   const submit = async (event: Event): Promise<void> => {
     event.preventDefault();
     const wanted = [...new Set(parts.map(withoutAtSign))].filter((part) => part !== '');
-    if (wanted.length === 0 || form.isBusy) return;
+    if (wanted.length === 0 || form.isBusy || expand(wanted)) return;
     form.isBusy = true;
     // A list takes a request or two for each name.
     if (wanted.length > 1) setResults([{ kind: 'done', text: say('oneMoment') }]);
@@ -268,7 +336,7 @@ export function PersonForm(props: PersonFormProps): JSX.Element {
     const remaining: string[] = [];
     const outcomes: PersonOutcome[] = [];
     for (const part of wanted) {
-      const person = await resolvePerson(session, part);
+      const person = await resolvePerson(session, part, among);
       if (person.kind === 'perhaps') {
         // The completed name is put into the field, for the user to confirm.
         remaining.push(listed(person.shown, person.name));
@@ -293,8 +361,10 @@ export function PersonForm(props: PersonFormProps): JSX.Element {
 
   /** Replaces the name that is being typed. In a list, a comma follows, ready for the next name. */
   const complete = ({ name }: Mentionable, uniqueName: string): void => {
-    if (accepts === 'one') setTyped(uniqueName);
-    else setTyped([...parts.slice(0, -1), listed(uniqueName, name), ''].join(', '));
+    if (accepts === 'one') return setTyped(uniqueName);
+
+    const names = [...parts.slice(0, -1), listed(uniqueName, name)];
+    if (!expand(names)) setTyped([...names, ''].join(', '));
   };
 
   return (
@@ -309,6 +379,7 @@ export function PersonForm(props: PersonFormProps): JSX.Element {
         }}
         session={session}
         exclude={exclude}
+        takesUserGroups={accepts === 'several'}
         onChoose={complete}
       />
       <Button type="submit">{button}</Button>

@@ -12,7 +12,7 @@ import { say } from '../i18n/say.ts';
 import { keyOf, conversationAddress } from '../model/conversation.ts';
 import { supports } from '../model/features.ts';
 import { isRoomOperator } from '../model/membership.ts';
-import { findNames } from '../model/names.ts';
+import { matchPeople, personRank } from '../model/people-order.ts';
 import { isDeactivated } from '../model/roles.ts';
 import type { ChatSession } from '../session/chat-session.ts';
 import { ConfirmButton } from '../ui/dialog-parts.tsx';
@@ -73,15 +73,18 @@ export function RoomPeople({ room, onAdd, me, session, onClose }: RoomPeopleProp
   const [query, setQuery] = useState('');
   const { bots, memberCount } = useWebhookBots(room, session);
   const readers = (members ?? []).filter((one) => !bots.has(keyOf(one.name)));
-  const listed = findNames(readers, query.trim(), MAX_SHOWN);
-  // In a large chat, not all profiles are loaded in advance.
-  useEffect(() => void session.people.ensure(listed.map((one) => one.name)), [session, members, query]);
+  const isActive = (one: Member): boolean => !isDeactivated(state.people, one.name);
+  const listed = matchPeople(state.people, readers, query.trim(), MAX_SHOWN);
+  const deactivated = listed.filter((one) => !isActive(one));
+  // In a large chat, not all profiles are loaded in advance. Those that arrive may reorder the list.
+  const listedNames = listed.map((one) => one.name);
+  useEffect(() => void session.people.ensure(listedNames), [session, members, listedNames.join()]);
 
   const renderMember = (member: Member): JSX.Element => (
     <MemberRow
       key={member.name}
       member={member}
-      isActive={!isDeactivated(state.people, member.name)}
+      isActive={isActive(member)}
       room={room}
       me={me}
       onChange={(line) => void run(line)}
@@ -111,12 +114,18 @@ export function RoomPeople({ room, onAdd, me, session, onClose }: RoomPeopleProp
           <Loading />
         </p>
       ) : (
-        <h3>{memberCountText(readers, isBot)}</h3>
+        <h3>{memberCountText(readers.filter(isActive), isBot)}</h3>
       )}
       {(members?.length ?? 0) > SEARCH_ABOVE_MEMBERS && (
         <InputField label={say('findMember')} type="search" value={query} onText={setQuery} />
       )}
-      <ul class="members">{listed.map(renderMember)}</ul>
+      <ul class="members">{listed.filter(isActive).map(renderMember)}</ul>
+      {deactivated.length > 0 && (
+        <>
+          <h3>{say('deactivatedAccounts')}</h3>
+          <ul class="members">{deactivated.map(renderMember)}</ul>
+        </>
+      )}
       {bots.size > 0 && (
         <>
           <h3>{say('Webhooks that post here')}</h3>
@@ -125,18 +134,21 @@ export function RoomPeople({ room, onAdd, me, session, onClose }: RoomPeopleProp
       )}
       {outsiders.length > 0 && <h3>{say('notInRoom')}</h3>}
       <ul class="members">
-        {outsiders.map((outsider) => (
-          <OutsiderRow
-            key={outsider.name}
-            outsider={outsider}
-            isOperator={isOperator}
-            onClear={() => void run(`rank|${name}|${outsider.name}|none`)}
-          />
-        ))}
+        {outsiders
+          .toSorted((a, b) => personRank(state.people, a.name) - personRank(state.people, b.name))
+          .map((outsider) => (
+            <OutsiderRow
+              key={outsider.name}
+              outsider={outsider}
+              isOperator={isOperator}
+              onClear={() => void run(`rank|${name}|${outsider.name}|none`)}
+            />
+          ))}
       </ul>
       {isOperator && (
         <PersonForm
           accepts="one"
+          among="all"
           label={say('banPerson')}
           button={say('ban')}
           scope={name}
@@ -161,7 +173,7 @@ interface OutsiderRowProps {
 }
 
 function OutsiderRow({ outsider, isOperator, onClear }: OutsiderRowProps): JSX.Element {
-  const { shown } = useContext(NamesContext);
+  const { shown, label: accountLabel } = useContext(NamesContext);
   const { name, is, invitedBy } = outsider;
   const label = is === 'removed' ? 'isRemoved' : is;
 
@@ -169,6 +181,7 @@ function OutsiderRow({ outsider, isOperator, onClear }: OutsiderRowProps): JSX.E
     <li>
       <span class="grows">{shown(name)}</span>
       <span class="soft">
+        {accountLabel(name) && `${accountLabel(name)}, `}
         {invitedBy === undefined ? say(label) : say('isInvitedBy', { name: shown(invitedBy) })}
       </span>
       {(is === 'invited' || isOperator) && (

@@ -6,7 +6,7 @@ import { emptyState } from '../../../../src/web/chat/model/chat-state.ts';
 import { mentionsUser } from '../../../../src/web/chat/model/conversation.ts';
 import { withShownMentions } from '../../../../src/web/chat/model/edited-mentions.ts';
 import { resolveMentions } from '../../../../src/web/chat/model/typed-mentions.ts';
-import { membersMentionedIn } from '../../../../src/web/chat/model/user-groups.ts';
+import { expandUserGroups, membersMentionedIn } from '../../../../src/web/chat/model/user-groups.ts';
 
 const eve = { ...readPerson('eve|'), displayName: 'Oncall' };
 const people = new Map([['eve', eve]]);
@@ -44,5 +44,33 @@ describe('the mention of a user group', () => {
   it('is completed after people', () => {
     const choices = personChoices(state, '#ops', [eve], partialWordAt('@on', 3)!);
     expect(choices.map(({ text }) => text)).toEqual(['@eve', '@oncall']);
+  });
+});
+
+describe('expandUserGroups', () => {
+  const profiles = ['alerts|bot=yes|', 'ben||Ben Okafor', 'kim|deactivated=yes|'].map(readPerson);
+  const known = {
+    people: new Map(profiles.map((person) => [person.name, person])),
+    userGroups: ['oncall||alerts,Ann,ben,kim', 'devs||ben'].map(readUserGroup),
+  };
+
+  it.each(['oncall', '@OnCall'])('replaces %s with its active members who are not present', (typed) => {
+    expect(expandUserGroups(known, ['Carla Gomez', typed], ['ann'])).toEqual({
+      names: ['Carla Gomez', 'ben', 'alerts'],
+      report: 'Selected from @oncall: Ben Okafor and alerts (Bot).',
+    });
+  });
+
+  it('lists a person once', () => {
+    expect(expandUserGroups(known, ['ben', 'devs', 'oncall'], [])?.names).toEqual(['ben', 'Ann', 'alerts']);
+  });
+
+  it('reports a user group whose members are all present', () => {
+    const expanded = expandUserGroups(known, ['devs'], ['Ben']);
+    expect(expanded).toEqual({ names: [], report: 'Nobody in @devs is left to add.' });
+  });
+
+  it('returns null without a user group', () => {
+    expect(expandUserGroups(known, ['ben', 'on'], [])).toBeNull();
   });
 });
