@@ -7,6 +7,8 @@ import { useLayoutEffect, useRef } from 'preact/hooks';
  */
 export function useScrollToTop<List extends Element>(contentKey: string): RefObject<List | null> {
   const list = useRef<List>(null);
-  useLayoutEffect(() => void list.current?.scrollTo({ top: 0 }), [contentKey]);
+  useLayoutEffect(() => {
+    if (list.current !== null) list.current.scrollTop = 0;
+  }, [contentKey]);
   return list;
 }
