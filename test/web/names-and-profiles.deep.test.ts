@@ -493,8 +493,8 @@ describe('room display names and user profiles (needs Chromium)', () => {
     for (const line of ['1|layla', 'profile|name|ليلى', 'create|#board|all', '3|#board|Read this first'])
       await layla.askAll(line);
     const pim = await signUp('pim');
+    await layla.askAll('add|#board|pim');
     await pim.openConversation('#board');
-    await pim.page.getByRole('button', { name: /^Join/ }).click();
     await layla.askAll(`pin|${await pim.page.locator('.message[data-id]').getAttribute('data-id')}`);
 
     const snippet = pim.page.locator('.pinned .snippet', { hasText: 'ليلى' });

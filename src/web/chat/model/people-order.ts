@@ -29,7 +29,7 @@ export function personRank(people: People, name: string, typed = ''): number {
 export const colleaguesFirst = (people: People, names: readonly string[]): readonly string[] =>
   names.toSorted((a, b) => personRank(people, a) - personRank(people, b));
 
-/** `findNames` for a list with people. It sorts by `personRank` first, so bots never crowd a colleague out. */
+/** `findNames` for a list with people. It sorts by `personRank` before it applies the limit. */
 export const matchPeople = <Candidate extends Mentionable>(
   people: People,
   candidates: readonly Candidate[],
@@ -41,8 +41,8 @@ export const matchPeople = <Candidate extends Mentionable>(
     .slice(0, limit);
 
 /**
- * Returns the accounts that a typed name most likely means. Deactivated ones drop out if an active account has
- * the whole name, unless the first word is exactly their account name.
+ * Returns the accounts that a typed name most likely means. Deactivated ones drop out if an active account
+ * has the whole name, unless the first word is exactly their account name.
  * @param names all accounts that `typed` can mean, including those that have only its first words.
  */
 export function preferActive(people: People, typed: string, names: readonly string[]): readonly string[] {
