@@ -445,7 +445,7 @@ describe('room display names and user profiles (needs Chromium)', () => {
   });
 
   it('prefers a colleague to a deactivated namesake and to a bot, and reports a mention of the namesake', async () => {
-    await ben.ask('create|#seoul|all');
+    for (const line of ['welcome', 'create|#seoul|all']) await ben.ask(line);
     for (const [name, profile] of [
       ['jun', 'name|Jun Park'],
       ['junbot', 'bot|yes'],
@@ -458,8 +458,8 @@ describe('room display names and user profiles (needs Chromium)', () => {
     const lotte = await signUp('lotte');
     const { page } = lotte;
     const dialog = page.getByRole('dialog');
+    await ben.ask('add|#seoul|lotte');
     await lotte.openConversation('#seoul');
-    await page.getByRole('button', { name: /^Join/ }).click();
 
     await lotte.send('@Jun Park hello');
     await page.locator('.message .mention[title=jpark]').waitFor();
@@ -489,10 +489,10 @@ describe('room display names and user profiles (needs Chromium)', () => {
   });
 
   it('begins the pinned bar with an English text, although its author has an Arabic name', async () => {
+    const pim = await signUp('pim');
     const layla = await cluster.connect('n1');
     for (const line of ['1|layla', 'profile|name|ليلى', 'create|#board|all', '3|#board|Read this first'])
       await layla.askAll(line);
-    const pim = await signUp('pim');
     await layla.askAll('add|#board|pim');
     await pim.openConversation('#board');
     await layla.askAll(`pin|${await pim.page.locator('.message[data-id]').getAttribute('data-id')}`);
