@@ -530,7 +530,6 @@ export const texts: Language['texts'] = {
   allowPosting: 'Schreiben lassen',
   // About a person
   accountIs: 'Konto: {name}',
-  aBot: 'ein Bot',
   awayAs: 'abwesend: {why}',
   block: '{name} blockieren',
   blockHelp: 'Wenn du {name} blockierst, bekommst du von dort keine Nachrichten mehr, und was {name} in Räumen sagt, wird dir nicht gezeigt.',
@@ -829,6 +828,10 @@ export const texts: Language['texts'] = {
   'Notifications are off': 'Mitteilungen sind aus',
   'No notifications': 'Keine Mitteilungen',
   'Who is {name}? The message is not sent yet.': 'Wer ist {name}? Die Nachricht ist noch nicht gesendet.',
+  'Deactivated, and not notified: {names}.': 'Deaktiviert und nicht benachrichtigt: {names}.',
+  'Selected from @{userGroup}: {names}.': 'Aus @{userGroup} ausgewählt: {names}.',
+  'Nobody in @{userGroup} is left to add.': 'Aus @{userGroup} ist niemand mehr hinzuzufügen.',
+  'Choose “{button}” to confirm.': 'Bestätige mit „{button}“.',
   'Already invited: {names}.': 'Schon eingeladen: {names}.',
   'Nobody was notified by {names}. Type a whole name, or choose one from the list.': 'Mit {names} wurde niemand benachrichtigt. Schreib den ganzen Namen oder wähle einen aus der Liste.',
   'Close this dialog, then try again.': 'Schließ diesen Dialog und versuch es noch einmal.',

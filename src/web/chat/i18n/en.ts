@@ -537,7 +537,6 @@ export const texts = {
   allowPosting: 'Allow posting',
   // About a person
   accountIs: 'Account: {name}',
-  aBot: 'a bot',
   awayAs: 'away: {why}',
   block: 'Block {name}',
   blockHelp: 'If you block {name}, they can’t send you messages, and you won’t see their messages in rooms.',

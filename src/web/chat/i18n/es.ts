@@ -530,7 +530,6 @@ export const texts: Language['texts'] = {
   allowPosting: 'Dejar escribir',
   // About a person
   accountIs: 'Cuenta: {name}',
-  aBot: 'un bot',
   awayAs: 'ausente: {why}',
   block: 'Bloquear a {name}',
   blockHelp: 'Si bloqueas a {name}, ya no podrá escribirte, y no verás lo que diga en las salas.',
@@ -829,6 +828,10 @@ export const texts: Language['texts'] = {
   'Notifications are off': 'Las notificaciones están desactivadas',
   'No notifications': 'Sin notificaciones',
   'Who is {name}? The message is not sent yet.': '¿Quién es {name}? El mensaje aún no se ha enviado.',
+  'Deactivated, and not notified: {names}.': 'Con la cuenta desactivada y sin aviso: {names}.',
+  'Selected from @{userGroup}: {names}.': 'Selección de @{userGroup}: {names}.',
+  'Nobody in @{userGroup} is left to add.': 'No queda nadie de @{userGroup} por añadir.',
+  'Choose “{button}” to confirm.': 'Elige «{button}» para confirmar.',
   'Already invited: {names}.': 'Ya con invitación: {names}.',
   'Nobody was notified by {names}. Type a whole name, or choose one from the list.': 'Nadie ha recibido un aviso por {names}. Escribe un nombre completo o elige uno de la lista.',
   'Close this dialog, then try again.': 'Cierra este diálogo y vuelve a intentarlo.',

@@ -530,7 +530,6 @@ export const texts: Language['texts'] = {
   allowPosting: 'Laisser écrire',
   // About a person
   accountIs: 'Compte : {name}',
-  aBot: 'un robot',
   awayAs: 'absent : {why}',
   block: 'Bloquer {name}',
   blockHelp: 'Si vous bloquez {name}, cette personne ne peut plus vous écrire, et ce qu’elle dit dans les salons vous est caché.',
@@ -829,6 +828,10 @@ export const texts: Language['texts'] = {
   'Notifications are off': 'Les notifications sont désactivées',
   'No notifications': 'Pas de notifications',
   'Who is {name}? The message is not sent yet.': 'Qui est {name} ? Le message n’est pas encore envoyé.',
+  'Deactivated, and not notified: {names}.': 'Compte désactivé, donc aucune notification : {names}.',
+  'Selected from @{userGroup}: {names}.': 'Sélection dans @{userGroup} : {names}.',
+  'Nobody in @{userGroup} is left to add.': 'Il ne reste personne à ajouter dans @{userGroup}.',
+  'Choose “{button}” to confirm.': 'Choisissez « {button} » pour confirmer.',
   'Already invited: {names}.': 'Invitation déjà envoyée : {names}.',
   'Nobody was notified by {names}. Type a whole name, or choose one from the list.': 'Personne n’a été notifié par {names}. Écrivez un nom complet, ou choisissez-en un dans la liste.',
   'Close this dialog, then try again.': 'Fermez cette boîte de dialogue, puis réessayez.',
