@@ -466,7 +466,7 @@ describe('room display names and user profiles (needs Chromium)', () => {
     await lotte.send('@jun goodbye');
     await page.getByText('Deactivated, and not notified: Jun Park (jun).').waitFor();
 
-    await page.getByRole('button', { name: /^\d+ members$/ }).click();
+    await button(lotte, '4 members').click();
     await dialog.getByRole('heading', { name: '4 members, including 1 bot' }).waitFor();
     expect(await dialog.locator('.members a').allTextContents()).toEqual([
       'Ben Yılmaz',

@@ -48,6 +48,7 @@ import { isBuiltIn } from '../model/roles.ts';
 import { threadDraftKey } from '../model/threads.ts';
 import { JoinRoom, ReadOnlyNotice } from '../navigation/join-room.tsx';
 import { UnsentOutOfSight } from '../navigation/unsent-signs.tsx';
+import { useActiveMemberCount } from '../rooms/active-members.ts';
 import { PersonDialog, RoomDialog } from '../rooms/conversation-dialogs.tsx';
 import { useWebhookBots, WebhookBotsContext } from '../rooms/webhook-bots.ts';
 import type { ChatSession, Outcome } from '../session/chat-session.ts';
@@ -127,7 +128,9 @@ export function ConversationView(props: ConversationViewProps): JSX.Element {
     if (readPosition.isKnown) session.marks.setOpen(conversation);
   }, [readPosition.isKnown]);
 
-  const { bots, memberCount } = useWebhookBots(room, session);
+  const webhookBots = useWebhookBots(room, session);
+  const { bots } = webhookBots;
+  const memberCount = useActiveMemberCount(room, session, webhookBots);
   const thread = useOpenThread();
   const readAtOpening = useReadAtOpening(conversation, state.isLoaded);
   const { actions, sheet } = useSheets(view, target, thread, setProblem);

@@ -243,8 +243,9 @@ function Reactions({
   );
 }
 
-function reactorNames({ by, count }: Reaction, { me, shown }: Names): string {
-  const names = by.map((name) => (keyOf(name) === keyOf(me) ? say('you') : shown(name)));
+function reactorNames({ by, count }: Reaction, { me, listed }: Names): string {
+  const rest = by.filter((name) => keyOf(name) !== keyOf(me));
+  const names = [...(rest.length < by.length ? [say('you')] : []), ...listed(rest)];
   const others = count - names.length;
   return formatList(others > 0 ? [...names, say('others', { n: others })] : names);
 }

@@ -9,7 +9,8 @@ import { localText } from '../model/built-in-messages.ts';
 import type { ChatState } from '../model/chat-state.ts';
 import { keyOf } from '../model/conversation.ts';
 import { roomTitle, shownName, type Mentionable } from '../model/names.ts';
-import { isBuiltIn, accountLabel } from '../model/roles.ts';
+import { colleaguesFirst } from '../model/people-order.ts';
+import { isBuiltIn, accountLabel, markedName } from '../model/roles.ts';
 import { roomLinker, type RoomLinker } from '../model/room-links.ts';
 import { pauseText } from '../model/schedules.ts';
 
@@ -24,7 +25,9 @@ export interface Names {
   readonly isBuiltIn: (name: string) => boolean;
   /** A line's text, which is translated if the built-in account has sent it. */
   readonly localText: (line: ConversationLine) => string;
-  /** "Deactivated" or "Administrator"; empty for other accounts. */
+  /** These accounts' names for a sentence, with bots and deactivated accounts last and marked. */
+  readonly listed: (names: readonly string[]) => readonly string[];
+  /** "Bot", "Deactivated" or "Administrator"; empty for other accounts. */
   readonly label: (name: string) => string;
   /** The text that says that an account has paused its notifications; empty if it has not. */
   readonly pause: (name: string) => string;
@@ -48,6 +51,7 @@ export const namesOf = ({ account, people, online, conversations, rooms, userGro
   isBot: (name) => people.get(keyOf(name))?.isBot === true,
   isBuiltIn: (name) => isBuiltIn(people, name),
   localText: (line) => localText({ people, rooms }, line),
+  listed: (names) => colleaguesFirst(people, names).map((name) => markedName(people, name)),
   label: (name) => accountLabel(people.get(keyOf(name))),
   pause: (name) => pauseText(people.get(keyOf(name))),
   isRoom: (name) => rooms.has(keyOf(name)),
@@ -67,6 +71,7 @@ export const NamesContext = createContext<Names>({
   isBot: () => false,
   isBuiltIn: () => false,
   localText: ({ text }) => text,
+  listed: (names) => names,
   label: () => '',
   pause: () => '',
   isRoom: () => false,
