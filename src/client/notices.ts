@@ -53,6 +53,8 @@ export type Change =
       readonly threads?: readonly { readonly message: number; readonly upTo: number }[] | undefined;
       /** Replies up to this ID that appear only in their thread are read too. From version 12 on. */
       readonly floor?: number | undefined;
+      /** Single entries that are read, and that `opened` is too short for. From version 12 on. */
+      readonly openedOlder?: readonly number[] | undefined;
     }
   /** This person's notifications are paused now, or no longer. Sent from version 8 of the rules on. */
   | { readonly kind: 'paused'; readonly name: string; readonly isPaused: boolean }
@@ -72,7 +74,10 @@ const pairsIn = (field: string): readonly (readonly [number, number])[] =>
 
 /** Parses a notice such as `!pins|#lobby|17,20` into a change; null for other notices. */
 export function readChange(name: string, text: string): Change | null {
-  const [first = '', second = '', third = '', fourth = '', fifth = '', sixth = ''] = text.split('|', 6);
+  const [first = '', second = '', third = '', fourth = '', fifth = '', sixth = '', seventh = ''] = text.split(
+    '|',
+    7,
+  );
   switch (name) {
     case 'reactions': {
       // The reactions contain `|` themselves, so take everything after two fields and their separators.
@@ -91,6 +96,7 @@ export function readChange(name: string, text: string): Change | null {
         ...(sixth !== '' && {
           threads: pairsIn(fifth).map(([message, upTo]) => ({ message, upTo })),
           floor: Number(sixth),
+          openedOlder: idsIn(seventh),
         }),
       };
     case 'paused':

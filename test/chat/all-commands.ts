@@ -341,7 +341,6 @@ export class AllCommands {
       ...texts,
       'activity-read': () => ({ ...this.#messageField(), only: this.#oneIn(2) }),
       'thread-read': () => ({ thread: this.#messageField().message, ...this.#messageField() }),
-      close: () => ({ conversation: this.#to(), ...this.#messageField() }),
       mute: () => ({ ...this.#messageField(), muted: !this.#oneIn(3) }),
       follow: () => ({ ...this.#messageField(), follows: !this.#oneIn(4) }),
       picture: () => ({ file: this.#oneIn(4) ? null : this.#file() }),

@@ -1,4 +1,6 @@
-/* Random fields for sections, and for the commands of Later. `all-commands.ts` has the other commands. */
+/*
+ * Random fields for the sidebar's commands, and for those of Later. `all-commands.ts` has the other commands.
+ */
 
 import { accountIndex, type MessageId } from '../../src/chat/ids.ts';
 import type { Chat } from './harness.ts';
@@ -29,6 +31,7 @@ export function laterMakers(
 
   return {
     section: () => ({ conversation: draws.to(), name: pick('', 'Sales', 'Büro') }),
+    close: () => ({ conversation: draws.to(), message: draws.message() }),
     save: () => ({ message: draws.message() }),
     remind: () => ({ ...timedText(), message: pick<MessageId | 0>(0, draws.message()) }),
     schedule: () => ({ to: draws.to(), ...timedText() }),

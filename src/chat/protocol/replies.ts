@@ -23,6 +23,7 @@ import { reactionFields } from '../views/format-lines.ts';
 import type { StaleRange } from '../views/stale-range.ts';
 import { counted } from '../views/query.ts';
 import type { LoggedOutBecause } from '../state/records.ts';
+import { MAX_READ_ENTRIES, floorOf } from '../text/entry-marks.ts';
 import { ACCOUNT_CREATED, LOGGED_IN, LOGIN_NEEDED, SENDS, inBrackets } from '../text/read-replies.ts';
 import { REASON_PREFIX, REFUSALS, refusalText, type ReplyCode } from '../text/refusals.ts';
 import { VERSION_WITH } from '../version-table.ts';
@@ -401,17 +402,22 @@ const teamNotice = (name: string): string => (name === '' ? '' : `!team|${name}\
 /**
  * Reports to a device what its account has read in Activity (the list of mentions and replies), and which
  * threads it has muted. A fourth field lists the threads that it follows. It is left out if it would be empty
- * and last. From version 12 on, the marks of threads and the floor follow (`text/entry-marks.ts`).
+ * and last. From version 12 on, the marks of threads, the floor and further opened entries follow
+ * (`text/entry-marks.ts`).
  */
 export function activityMarksNotice(marks: ActivityMarks): string {
-  const { readUpTo, opened, muted, followed = [], threads = [], floor } = marks;
-  const fields = [readUpTo, opened.toSorted((a, b) => a - b).join(), muted.join()];
-
+  const { readUpTo, muted, followed = [], threads = [], floor } = marks;
   const follows = followed.map(({ message, after }) => `${message}:${after}`).join();
-  if (floor !== undefined)
-    fields.push(follows, threads.map(({ message, upTo }) => `${message}:${upTo}`).join(), floor);
-  else if (follows !== '') fields.push(follows);
-  return `!activity-marks|${fields.join('|')}\n`;
+  const opened = marks.opened.toSorted((a, b) => a - b);
+  if (floor === undefined)
+    return `!activity-marks|${readUpTo}|${opened.join()}|${muted.join()}${follows ? `|${follows}` : ''}\n`;
+
+  // Released clients take a full second field to read all older comments. If that would hide one, the field
+  // stays short of being full, and the last field has the rest.
+  const hidesUnread = floorOf({ upTo: readUpTo, also: opened }) > floor;
+  const older = opened.splice(0, hidesUnread ? opened.length - (MAX_READ_ENTRIES - 1) : 0);
+  const threadMarks = threads.map(({ message, upTo }) => `${message}:${upTo}`);
+  return `!activity-marks|${[readUpTo, opened, muted, follows, threadMarks, floor, older].map(String).join('|')}\n`;
 }
 /** Reports to a device that its list of conversations may have changed, and should be fetched again. */
 export const CHANGED_NOTICE = '!changed|\n';

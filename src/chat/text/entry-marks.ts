@@ -36,11 +36,18 @@ export interface ReadEntries {
 interface ReportedMarks extends Pick<ReadEntries, 'threads' | 'floor'> {
   readonly readUpTo: number;
   readonly opened: readonly number[];
+  readonly openedOlder?: readonly number[] | undefined;
 }
 
-export const readEntriesIn = ({ readUpTo, opened, threads, floor }: ReportedMarks): ReadEntries => ({
+export const readEntriesIn = ({
+  readUpTo,
+  opened,
+  openedOlder,
+  threads,
+  floor,
+}: ReportedMarks): ReadEntries => ({
   upTo: readUpTo,
-  also: opened,
+  also: openedOlder === undefined ? opened : [...openedOlder, ...opened],
   ...(floor !== undefined && { floor, threads: threads ?? [] }),
 });
 

@@ -94,16 +94,22 @@ export function* activityOf(
   return { lines, below: SCAN_COMPLETE };
 }
 
-/** The index's candidates for a query. Those that a read mark covers are not even loaded for `unread`. */
-function* candidatesOf(
+function candidatesOf(
   reader: MessageReader,
   index: ActivityIndex,
   of: ActivityQuery['of'],
   below: number,
 ): Generator<Candidates> {
-  if (of === 'threads') return yield* index.lastRepliesFor(reader, below);
-  if (of === 'entries') return yield* index.entriesFor(reader, below);
+  if (of === 'threads') return index.lastRepliesFor(reader, below);
+  return of === 'entries' ? index.entriesFor(reader, below) : unmarkedCandidates(reader, index, below);
+}
 
+/** The candidates for entries that no mark of Activity covers. The others need not be loaded. */
+function* unmarkedCandidates(
+  reader: MessageReader,
+  index: ActivityIndex,
+  below: number,
+): Generator<Candidates> {
   const entries = readEntriesOf(reader);
   for (const { ids, downTo } of index.entriesFor(reader, below, entries.upTo))
     yield { ids: ids.filter((id) => !isMarked(entries, id, index.threadOf(id))), downTo };

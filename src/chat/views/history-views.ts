@@ -104,7 +104,7 @@ export function* summaryOf(
   const { conversation } = access;
   // A room's lines wait for nobody, so all count as received, up to the last visible one.
   const received = conversation.kind === 'pair' ? yield* receivedUpTo(reader, conversation) : counted.last;
-  const isClosed = yield* isStillClosed(reader, conversation);
+  const isClosed = stored.unreadFrom === NO_MESSAGE && (yield* isStillClosed(reader, conversation));
   if (counted.last !== NO_MESSAGE) yield* reader.loadWithParents([counted.last]);
 
   const summary = summarize(reader, index, marks, counted, received);

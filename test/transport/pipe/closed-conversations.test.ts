@@ -44,6 +44,15 @@ describe.each(['direct', 'group'] as const)('closing a %s conversation', (kind) 
     expect(chat()).not.toHaveProperty('isClosed');
   });
 
+  it('is not undone by a late command, and hides no message that is marked as unread', () => {
+    const { team, name, id, write, chat } = withMessage(kind);
+    team.ann.send(`close|${name}|${write()}`, `close|${name}|${id}`);
+    expect(chat().isClosed).toBe(true);
+
+    team.ann.send(`unread|${id}`);
+    expect(chat()).not.toHaveProperty('isClosed');
+  });
+
   it('hides no message that has crossed the command', () => {
     const { team, name, id, write, chat } = withMessage(kind);
     write();

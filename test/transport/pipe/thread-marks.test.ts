@@ -3,9 +3,10 @@
 import { describe, expect, it } from 'vitest';
 import { runView } from '../../../src/base/run-view.ts';
 import { messageId } from '../../../src/chat/ids.ts';
-import { MAX_READ_ENTRIES, markLimit } from '../../../src/chat/text/entry-marks.ts';
+import { MAX_READ_ENTRIES, markLimit, readEntriesIn } from '../../../src/chat/text/entry-marks.ts';
+import { NOTHING_READ, isUnread } from '../../../src/chat/text/unread.ts';
 import { VERSION_WITH } from '../../../src/chat/version-table.ts';
-import { readChange } from '../../../src/client/notices.ts';
+import { readChange, type Change } from '../../../src/client/notices.ts';
 import { Team } from './team.ts';
 
 /** A team in which ben asks ann questions in threads. */
@@ -94,12 +95,12 @@ describe('thread-read', () => {
     const team = new Threads();
     const [root, first, second] = team.begin(2);
     const { device, atLogin } = team.device('ann');
-    expect(atLogin).toContain('!activity-marks|0|||||0');
+    expect(atLogin).toContain('!activity-marks|0|||||0|');
 
     for (const line of [`activity-read|${second}|only`, `activity-read|${root}|only`]) team.run('ann', line);
     team.run('ann', `thread-read|${root}|${first}`);
 
-    const fields = `0|${root},${second}|||${root}:${first}|0`;
+    const fields = `0|${root},${second}|||${root}:${first}|0|`;
     expect(device.read().at(-1)).toBe(`!activity-marks|${fields}`);
     expect(readChange('activity-marks', fields)).toMatchObject({
       threads: [{ message: root, upTo: first }],
@@ -136,6 +137,20 @@ describe('an overflow of the marks in Activity', () => {
   });
 });
 
+it('!activity-marks hides no unread mention from a client that knows only its released fields', () => {
+  const team = new Threads();
+  const [, skipped = 0, ...read] = team.begin(MAX_READ_ENTRIES + 10);
+  for (const id of read) team.run('ann', `activity-read|${id}|only`);
+
+  const notice = team.device('ann').atLogin.find((line) => line.startsWith('!activity-marks'))!;
+  const marks = readChange('activity-marks', notice.replace(/^.*?\|/, '')) as Change & {
+    kind: 'activity-marks';
+  };
+  const released = { upTo: marks.readUpTo, also: marks.opened };
+  expect(isUnread({ id: skipped, isComment: true }, NOTHING_READ, released)).toBe(true);
+  expect(readEntriesIn(marks).also).toEqual(read);
+});
+
 describe('the upgrade to version 12', () => {
   it('keeps what the full list of version 11 had read, and reads nothing more', async () => {
     const team = new Threads(11);
@@ -148,7 +163,7 @@ describe('the upgrade to version 12', () => {
     team.upgrade();
     expect(await team.unread()).toEqual(before);
     expect(team.device('ann').atLogin).toContainEqual(
-      expect.stringMatching(`^!activity-marks.*\\|${replies[19]}$`),
+      expect.stringMatching(`^!activity-marks.*\\|${replies[19]}\\|$`),
     );
 
     // Under version 11, these would push the cut-off past the skipped reply.

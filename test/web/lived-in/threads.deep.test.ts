@@ -100,7 +100,13 @@ describe.each([{ nextRules: true }, { nextRules: false }])(
     );
 
     it('leave the replies above a linked mention unread, and offer to go there', async () => {
-      await beginThread('Skipped', ['@mia first question', ...numbered(60), '@mia second question']);
+      await beginThread('Skipped', [
+        '@mia first question',
+        ...numbered(30),
+        '@mia in between',
+        ...numbered(30),
+        '@mia second question',
+      ]);
       const { page } = await openActivity('laptop');
 
       await rowOf(page, 'second question').click();
@@ -113,6 +119,7 @@ describe.each([{ nextRules: true }, { nextRules: false }])(
       await expect.poll(() => isInView(belowDivider(page))).toBe(true);
       await leaveThread(page, 'laptop');
       await expect.poll(() => rowOf(page, 'first question').getAttribute('class')).not.toContain('unread');
+      expect(await rowOf(page, 'in between').getAttribute('class')).toContain('unread');
     });
 
     it.each(DEVICES)(

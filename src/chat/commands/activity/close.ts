@@ -29,9 +29,11 @@ export const close = defineCommand('close', {
 
     // An ID beyond the last line would hide future messages.
     const upTo = messageId(Math.min(id, state.conversations.lines.of(target.index).last ?? NO_MESSAGE));
+    // The command of a device that was offline can follow a later one.
+    const closedAt = messageId(Math.max(upTo, before.closedAt ?? NO_MESSAGE));
     return done('conversation-closed', { subject: conversation }, [
       { kind: 'markRead', account: caller.index, conversation: target.index, upTo, seen: true },
-      { kind: 'setLevel', level: { ...before, closedAt: upTo } },
+      { kind: 'setLevel', level: { ...before, closedAt } },
     ]);
   },
 

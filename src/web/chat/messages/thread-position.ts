@@ -5,10 +5,10 @@
  */
 
 import type { RefObject } from 'preact';
-import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
+import { useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { mayPreview } from '../model/membership.ts';
-import { firstUnreadIn, hasSkippedEntries, isMessage } from '../model/new-replies.ts';
-import type { VisibleRange } from '../model/reading.ts';
+import { NOTHING_VISIBLE, type VisibleRange } from '../model/reading.ts';
+import { isMessage, unreadInThread } from '../model/thread-reading.ts';
 import { isUserWatching, returns } from '../session/attention.ts';
 import { useAsyncEffect } from '../ui/async-effect.ts';
 import type { ThreadPurpose } from './open-thread.ts';
@@ -45,10 +45,14 @@ export function useThreadPosition(
   thread: Thread,
   scroller: RefObject<HTMLElement | null>,
 ): ThreadPosition {
-  const { purpose, state, session } = inputs;
+  const { purpose, state, session, readAtOpening } = inputs;
   const { lines } = thread;
   const lastId = lines.at(-1)?.id ?? 0;
-  const firstUnread = useFirstUnread(inputs, thread);
+  const [oldestUnread = 0] = useMemo(
+    () => unreadInThread(state, { lines, readAtOpening }),
+    [lines, readAtOpening, state.activity, state.conversations],
+  );
+  const firstUnread = useFirstUnread(inputs, thread, oldestUnread);
 
   const [isAtEnd, setIsAtEnd] = useState(true);
   const updateIsAtEnd = (): void => setIsAtEnd(distanceFromEnd(scroller) < AT_END_PX);
@@ -70,19 +74,26 @@ export function useThreadPosition(
     return returns.listen(visibleRows.checkSoon);
   }, [lines, state.activity?.lines]);
 
-  const onFound = (row: Element): void => {
+  // What was seen before a jump is marked first, so that it is not joined with what is seen after it.
+  const onJump = (): void => {
+    onSeen(NOTHING_VISIBLE);
     visibleRows.onJump();
+  };
+
+  const onFound = (row: Element): void => {
+    onJump();
     if (linkedId !== undefined) highlight(row);
     if (goalId === firstUnread) scrollToUnread();
     updateIsAtEnd();
     setReachedFor(purpose);
   };
 
+  const seenFrom = visibleRows.from ?? Infinity;
   return {
     firstUnread: firstUnread ?? 0,
     targetId: firstUnread === null || isPositioned ? null : goalId,
     isAtEnd,
-    hasSkippedUnread: hasSkippedEntries(state, lines, visibleRows.from),
+    hasSkippedUnread: oldestUnread > 0 && oldestUnread < seenFrom && seenFrom < Infinity,
     onFound,
     onScroll() {
       updateIsAtEnd();
@@ -90,21 +101,25 @@ export function useThreadPosition(
     },
     markScrolled,
     scrollToUnread() {
-      visibleRows.onJump();
+      onJump();
       scrollToUnread();
       visibleRows.check();
     },
     scrollToEnd() {
       markScrolled();
-      visibleRows.onJump();
+      onJump();
       scroller.current?.scrollTo({ top: 0, behavior: 'instant' });
     },
-    readAll: () => session.activity.markThreadRead(lines, { from: 0, last: lastId }),
+    readAll: () => session.activity.markThreadRead({ lines, readAtOpening }, { from: 0, last: lastId }),
   };
 }
 
-/** Finds the first unread line once, when the thread and Activity are loaded. Null until then. */
-function useFirstUnread({ state, session, readAtOpening }: PositionInputs, thread: Thread): number | null {
+/** Returns `oldestUnread` as it was when the thread and Activity were loaded. Null until then. */
+function useFirstUnread(
+  { state, session }: PositionInputs,
+  thread: Thread,
+  oldestUnread: number,
+): number | null {
   // A load of Activity that is under way matters only just after the page was opened.
   const [isActivityLoaded, setIsActivityLoaded] = useState(session.activity.hasLoaded);
   useAsyncEffect([state.isLoaded], async (isCurrent) => {
@@ -114,8 +129,7 @@ function useFirstUnread({ state, session, readAtOpening }: PositionInputs, threa
   });
 
   const firstUnread = useRef<number | null>(null);
-  if (thread.isLoaded && isActivityLoaded)
-    firstUnread.current ??= firstUnreadIn(state, thread.lines, readAtOpening);
+  if (thread.isLoaded && isActivityLoaded) firstUnread.current ??= oldestUnread;
   return firstUnread.current;
 }
 
@@ -125,7 +139,7 @@ function useFirstUnread({ state, session, readAtOpening }: PositionInputs, threa
  * which has its own read mark.
  */
 function useThreadReading(
-  { conversation, state, session }: PositionInputs,
+  { conversation, state, session, readAtOpening }: PositionInputs,
   { lines }: Thread,
 ): (visible: VisibleRange) => void {
   /** Marks what the user has scrolled through; null if that is done. */
@@ -150,10 +164,14 @@ function useThreadReading(
   return ({ from, last: lastVisible }) => {
     if (!isUserWatching() || from > lastVisible || mayPreview(state, conversation.name)) return flush();
 
-    // After a jump, a new range begins. Scrolling back up does not shorten the current one.
+    // New lines can push rows out, which begins a new range. Scrolling back up shortens none.
     if (from > (held.current?.from ?? from)) flush();
     const last = Math.max(lastVisible, held.current?.last ?? 0);
-    held.current = { from, last, mark: () => session.activity.markThreadRead(lines, { from, last }) };
+    held.current = {
+      from,
+      last,
+      mark: () => session.activity.markThreadRead({ lines, readAtOpening }, { from, last }),
+    };
 
     const isLastSeen = !lines.some((line) => line.id > last && isMessage(line));
     if (isLastSeen) flush();

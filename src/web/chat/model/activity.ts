@@ -100,9 +100,9 @@ export const newActivity = (state: ChatState): readonly Entry[] =>
   unreadEntries(state).filter((line) => state.conversations.get(keyOf(line.conversation))?.notify !== 'none');
 
 /**
- * Before version 12: marks one message as read, even if it is not loaded yet. Then advances `upTo` to just below the oldest
- * entry that is still unread, which keeps `also` short. With the unread entries 10, 20 and 30, reading 20
- * gives `{ upTo: 9, also: [20] }`. Reading 10 next gives `{ upTo: 29, also: [] }`.
+ * Before version 12: marks one message as read, even if it is not loaded yet. Then advances `upTo` to just
+ * below the oldest entry that is still unread, which keeps `also` short. With the unread entries 10, 20 and
+ * 30, reading 20 gives `{ upTo: 9, also: [20] }`. Reading 10 next gives `{ upTo: 29, also: [] }`.
  */
 export function withEntryRead({ lines, downTo, done }: Omit<Activity, 'muted'>, id: number): ReadEntries {
   if (id <= done.upTo || done.also.includes(id)) return done;

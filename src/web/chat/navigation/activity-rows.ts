@@ -1,8 +1,8 @@
 /*
  * Loads what the view of Activity shows, which is the user's mentions and thread replies, the unread ones
- * of those, or their threads. An entry is a message (a line). Its `thread` is the ID of its thread's first message, and its
- * `about` that of the message it replies to; both are 0 if it is no reply. `downTo` is above 0 while older
- * entries may exist.
+ * of those, or their threads. An entry is a message (a line). Its `thread` is the ID of its thread's first
+ * message, and its `about` that of the message it replies to; both are 0 if it is no reply. `downTo` is above
+ * 0 while older entries may exist.
  */
 
 import { useEffect, useMemo, useState } from 'preact/hooks';

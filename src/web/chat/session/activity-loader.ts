@@ -26,8 +26,8 @@ import {
 } from '../model/activity.ts';
 import type { ChatState } from '../model/chat-state.ts';
 import { isRoom, isText, keyOf, mentionsUser } from '../model/conversation.ts';
-import { threadReading } from '../model/new-replies.ts';
 import type { VisibleRange } from '../model/reading.ts';
+import { threadReading, type ShownThread } from '../model/thread-reading.ts';
 import { MAX_MARKS, MarkStorage, isMarksKey, type Marks } from './activity-marks.ts';
 import { browserStorage } from './device-storage.ts';
 import { queryWhenIndexed } from './index-queries.ts';
@@ -69,11 +69,17 @@ export class ActivityLoader {
   #isSignedOut = false;
   /** The marks of the last `!activity-marks` notice; null before the first. */
   #reportedMarks: Marks | null = null;
+  /** The followed threads of that notice. The page does not change them ahead of the cluster. */
+  #followed: readonly Follow[] = [];
   /** How many commands for marks have no reply yet. */
   #marksInFlight = 0;
   #hasLoaded = false;
-  /** The followed threads of that notice. The page does not change them ahead of the cluster. */
-  #followed: readonly Follow[] = [];
+  /**
+   * Entries above this message ID may be missing, from a disconnection or a call of `load` until the last
+   * load has finished. No mark may cover them unseen.
+   */
+  #completeUpTo = 0;
+  #loadCalls = 0;
   readonly #loading = new QueuedTask(() => this.#reload());
   /** The next load continues until it has covered this message ID. */
   #staleFrom = Infinity;
@@ -97,6 +103,7 @@ export class ActivityLoader {
     state.listen(() => {
       const wasReady = isReady(lastState);
       lastState = state.value;
+      if (wasReady && !isReady(lastState)) this.#expectMissingEntries();
       if (wasReady || !isReady(lastState)) return;
       // Changes during a disconnection are not reported, and this may be another node.
       this.#nodePushesEntries = true;
@@ -123,7 +130,13 @@ export class ActivityLoader {
    */
   load(from = Infinity): Promise<void> {
     this.#staleFrom = Math.min(this.#staleFrom, from);
+    this.#loadCalls += 1;
+    this.#expectMissingEntries();
     return this.#loading.run();
+  }
+
+  #expectMissingEntries(): void {
+    this.#completeUpTo = Math.min(this.#completeUpTo, this.#state.value.activity?.lines[0]?.id ?? 0);
   }
 
   /** Loads the next page of older entries, unless that one is on its way. */
@@ -224,27 +237,30 @@ export class ActivityLoader {
   }
 
   /** Marks the part of a thread that the user has scrolled through as read. */
-  markThreadRead(lines: readonly ConversationLine[], range: Pick<VisibleRange, 'from' | 'last'>): void {
+  markThreadRead(thread: ShownThread, range: Pick<VisibleRange, 'from' | 'last'>): void {
     const state = this.#state.value;
     if (state.activity === null) return;
-    const { thread, upTo, seenIds } = threadReading(state, lines, range);
+    const { root, upTo, seenIds } = threadReading(state, thread, range);
 
-    // A thread's mark would also cover its entries that are not loaded. They are then marked one by one.
-    if (!hasThreadMarks(state.activity.done) || mayLackUnread(state.activity, thread)) {
+    // Before version 12, each entry needs its own mark, and so does the last reply.
+    if (!hasThreadMarks(state.activity.done)) {
       this.markRead(({ id }) => seenIds.has(id));
       if (upTo > 0)
         this.#updateMarks(({ done }) => ({ done: mergeReadEntries(done, { upTo: 0, also: [upTo] }) }));
       return;
     }
 
-    // A link can lead to a mention below unread replies. It is read, although the mark stays above those.
-    if (upTo > 0) this.#addMarks({ threads: [{ message: thread, upTo }] });
+    const mark = { message: root, upTo: Math.min(upTo, this.#completeUpTo) };
+    if (mark.upTo > 0 && mark.upTo >= root) this.#addMarks({ threads: [mark] });
+
+    // A link can lead to a mention that follows unread replies. The mark stops before those.
     this.markRead(({ id, text }) => seenIds.has(id) && mentionsUser(state, text, id));
   }
 
   #addMarks(added: Partial<ReadEntries>): void {
     this.#updateMarks((activity) => {
       const marked = { ...activity, done: withMarks(activity.done, added) };
+      if (this.#completeUpTo < Infinity) return marked;
       return { done: withFewerMarks(marked, unreadEntries({ ...this.#state.value, activity: marked })) };
     });
   }
@@ -273,7 +289,7 @@ export class ActivityLoader {
 
   /** Loads the newest page, and then the known ones down to `#staleFrom`. */
   async #reload(): Promise<void> {
-    const from = this.#staleFrom;
+    const [from, loadCalls] = [this.#staleFrom, this.#loadCalls];
     this.#staleFrom = Infinity;
 
     // 0 asks for the newest page. Paging stops at the oldest stale ID, or where the known entries end.
@@ -283,14 +299,20 @@ export class ActivityLoader {
     if (downTo === null) return;
 
     if (shouldPreloadOlder(this.#state.value)) await this.loadOlder();
-    await this.#loadOlderUnread();
+    await this.#loadOlderUnread(from);
+
     this.#hasLoaded = true;
+    if (loadCalls === this.#loadCalls && isReady(this.#state.value)) this.#completeUpTo = Infinity;
   }
 
-  /** Loads the unread entries below the loaded ones, where a long thread that is read may have buried them. */
-  async #loadOlderUnread(): Promise<void> {
+  /**
+   * Loads the unread entries below the loaded pages, where a long thread that is read may have buried them.
+   * @param staleFrom the known ones may have changed from this message ID on.
+   */
+  async #loadOlderUnread(staleFrom: number): Promise<void> {
     const { activity, account } = this.#state.value;
     if (activity === null || !hasThreadMarks(activity.done)) return;
+    if (staleFrom >= activity.downTo && !mayLackUnread(activity)) return;
 
     let older: EntryPage = { lines: [], downTo: activity.downTo };
     while (older.downTo > activity.done.upTo + 1 && older.lines.length < MAX_PRELOADED) {

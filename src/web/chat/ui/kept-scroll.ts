@@ -13,7 +13,7 @@ export function useKeptScroll(list: string, content: string | null): RefObject<H
 
   useLayoutEffect(() => {
     const element = ref.current;
-    if (element === null || content === null) return;
+    if (element === null || content === null) return undefined;
 
     const kept = positions.get(list);
     const top = kept?.content === content ? kept.top : 0;

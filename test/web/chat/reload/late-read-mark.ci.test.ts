@@ -2,11 +2,13 @@
 
 import { expect, it, onTestFinished } from 'vitest';
 import { readChat } from '../../../../src/client/rooms.ts';
+import { unreadEntries } from '../../../../src/web/chat/model/activity.ts';
 import { Dice } from '../../../chat/privacy/dice.ts';
 import { Browser } from './browser.ts';
 import { Cluster } from './cluster.ts';
 import { rest } from './compare.ts';
 import { Page } from './page.ts';
+import { Stored } from './stored.ts';
 
 it.each([
   { sent: 'after', isMarked: true, unread: 3 },
@@ -85,3 +87,31 @@ it.each(['before', 'after'])(
     expect(page.state.conversations.get('ben')).toMatchObject({ unread: 2 });
   },
 );
+
+it("a thread's mark covers no mention that has arrived while the page was disconnected", async () => {
+  const cluster = new Cluster();
+  const browser = new Browser(cluster, new Dice(1));
+  onTestFinished(() => browser.restore());
+  cluster.apply('ann', { kind: 'found', room: '#hall', entry: 'open', shows: 'all' });
+  cluster.apply('ben', { kind: 'join', room: '#hall' });
+  cluster.apply('ann', { kind: 'send', to: '#hall', text: 'plans', wallTimeMs: 0 });
+  const root = cluster.views.last;
+  const page = await Page.load();
+  void page.session.signIn('ann', '');
+  await rest(browser);
+
+  browser.setNetwork('down');
+  await browser.runTasks();
+  for (const text of ['@ann please', 'thanks'])
+    cluster.apply('ben', { kind: 'comment', message: root, text });
+  cluster.endBatch();
+
+  // The panel has the newest reply before the thread and Activity are loaded again.
+  const last = cluster.views.last;
+  const lines = [root, last].map((id) => new Stored(cluster, 'ann').line(id)!);
+  page.session.activity.markThreadRead({ lines, readAtOpening: root }, { from: root, last });
+  browser.setNetwork('up');
+  await rest(browser);
+
+  expect(unreadEntries(page.state).map(({ text }) => text)).toContain('@ann please');
+});

@@ -94,7 +94,7 @@ async function readOne(world: World, dice: Dice, root: number, replies: readonly
       world.apply(page.user, { kind: 'activity-read', message: messageId(id), only: true });
   } else {
     const lines = [root, ...replies].flatMap((id) => stored.line(id) ?? []);
-    page.session.activity.markThreadRead(lines, { from: root, last });
+    page.session.activity.markThreadRead({ lines, readAtOpening: 0 }, { from: root, last });
   }
   cluster.endBatch();
   await browser.exchange();
