@@ -21,8 +21,8 @@ export interface Chat {
 }
 
 const OPENED_ROOMS = 4;
-/** As many as the page loads when it opens a room, which is several screens. */
-const READ_MESSAGES = 100;
+/** More than the page loads when it opens a room, including the older ones that it loads ahead. */
+const READ_MESSAGES = 400;
 /** These fit on the screen, so opening a room reads them all. */
 const UNREAD_MESSAGES = 3;
 
