@@ -17,10 +17,13 @@ export const runPage: RunPage = async (rounds, say, signal) => {
 
   const clusters: RealCluster[] = [];
   const browser = await startChromium();
+  // This makes a running visit fail at once.
+  signal.addEventListener('abort', () => void browser.close());
+
   const prepare = async (fill: (cluster: RealCluster) => Promise<Chat>): Promise<() => Promise<Costs>> => {
     const cluster = await RealCluster.launch({ nodes: 1, nextRules: true });
     clusters.push(cluster);
-    return visitorOf(browser, await fill(cluster), signal);
+    return visitorOf(browser, await fill(cluster));
   };
 
   try {
@@ -45,12 +48,11 @@ export const runPage: RunPage = async (rounds, say, signal) => {
 };
 
 /** Signs in once. Returns a function that measures a visit. */
-async function visitorOf(browser: Browser, chat: Chat, signal: AbortSignal): Promise<() => Promise<Costs>> {
+async function visitorOf(browser: Browser, chat: Chat): Promise<() => Promise<Costs>> {
   const context = await browser.newContext(LAPTOP);
   await signIn(context, chat);
 
   return async () => {
-    signal.throwIfAborted();
     await postUnreadMessages(chat);
     return measureVisit(context, chat);
   };
