@@ -26,7 +26,7 @@ const READ_MESSAGES = 400;
 /** These fit on the screen, so opening a room reads them all. */
 const UNREAD_MESSAGES = 3;
 
-/** The lived-in chat. Its quietest unread rooms are opened, so that nearly all of its messages stay unread. */
+/** The lived-in chat. Its quietest unread rooms are opened, so that most of its messages stay unread. */
 export async function fillFullChat(cluster: RealCluster): Promise<Chat> {
   const { accounts, hero, unreadRooms } = await fillLivedInChat(cluster, { size: FULL_SIZE });
   return withReadMessages({ cluster, accounts, hero, rooms: unreadRooms.slice(-OPENED_ROOMS) });

@@ -12,7 +12,7 @@ import { until } from '../../test/support/until.ts';
 import type { Chat } from './chats.ts';
 import type { Costs } from './page-report.ts';
 
-/** The page is idle once it uses less than `IDLE_MS` in `QUIET_MS`. That outlasts its pause between reloads. */
+/** The page is idle once it uses less than `IDLE_MS` in `QUIET_MS`, which outlasts its paced reloads. */
 const QUIET_MS = 1_200;
 const IDLE_MS = 10;
 
