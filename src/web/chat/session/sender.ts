@@ -124,8 +124,12 @@ export class Sender {
     if (messages.length === 0) this.#outgoing.delete(device);
     else this.#outgoing.set(device, { messages, request });
 
-    // Without unconfirmed messages, no pushed line has a second copy to hide.
+    // Every request and reply comes here. A new state would render the whole page, with all its messages.
     const outgoing = [...this.#outgoing.values()].flatMap((it) => it.messages);
+    const shown = this.#session.state.value;
+    if (outgoing.length === 0 && shown.outgoing.length === 0 && shown.pushedEarly.size === 0) return;
+
+    // Without unconfirmed messages, no pushed line has a second copy to hide.
     const change = { outgoing, ...(outgoing.length === 0 && { pushedEarly: new Set<number>() }) };
     this.#session.state.change((state) => ({ ...state, ...change }));
   }
