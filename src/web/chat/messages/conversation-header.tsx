@@ -1,4 +1,4 @@
-/* The header of a conversation: who or what it is, and buttons for its members, search and notifications. */
+/* The header of a conversation: who or what it is, and buttons for members, search, notifications and more. */
 
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
@@ -7,11 +7,14 @@ import { locale, say } from '../i18n/say.ts';
 import type { ChatState } from '../model/chat-state.ts';
 import { isRoom, keyOf, groupMembersOf, type Conversation } from '../model/conversation.ts';
 import { supports } from '../model/features.ts';
+import { isMemberOf } from '../model/membership.ts';
 import { displayName, groupInitials, conversationName } from '../model/names.ts';
 import { isBuiltIn, isDeactivated } from '../model/roles.ts';
+import { ConversationMenu } from '../navigation/conversation-menu.tsx';
 import { sidebarActions } from '../navigation/sidebar-actions.ts';
 import { BackLink } from '../navigation/unsent-signs.tsx';
 import { NotifyChoice } from '../rooms/conversation-dialogs.tsx';
+import { useDeactivatedCount } from '../rooms/deactivated-members.ts';
 import type { ChatSession } from '../session/chat-session.ts';
 import { useAsyncEffect } from '../ui/async-effect.ts';
 import { pauseText } from '../model/schedules.ts';
@@ -47,61 +50,96 @@ export function ConversationHeader({
   const room = state.rooms.get(keyOf(name));
   const isGroup = groupMembersOf(state, name) !== null;
   const isUnknown = useIsUnknownAccount(conversation, session);
+  const deactivatedCount = useDeactivatedCount(room, { state, session });
+  const [menuAnchor, setMenuAnchor] = useState<Element | null>(null);
 
   const shown = conversationName(state, name);
   // A person's title is the plain display name, because the account name is shown beside it.
   const isAccount = !isRoom(name) && formerNameIn(name) === null;
   const title = isAccount ? displayName(state.people, name) : shown;
-  const roomLabel = say(isGroup ? 'aboutConversation' : 'aboutRoom');
-  const detailsLabel = isRoom(name) ? roomLabel : say('aboutPerson', { name: shown });
+  const subtitle = isUnknown ? say('unknownAccount') : subtitleOf(name, state);
+
+  // A room that the user has not joined has details too, but neither a list of members nor notifications.
+  const isParticipant = onDetails !== null && (!isRoom(name) || isMemberOf(room));
+  const showAbout = onDetails === null ? undefined : () => onDetails('about');
 
   return (
-    <header>
-      <BackLink session={session} name={name} />
-      <Avatar
-        name={name}
-        shown={shown}
-        letters={groupInitials(state, name)}
-        presence={state.online.has(keyOf(name)) ? 'online' : 'offline'}
-      />
-      <div class="who">
-        <h2 dir="auto">
-          {title}
-          {!isGroup && room?.entry === 'invited' && <Lock />}
-          {/* A narrow screen cuts off the subtitle, which says the same to screen readers. */}
-          <span aria-hidden="true">
-            <PausedSign person={state.people.get(keyOf(name))} />
-          </span>
-          {title !== name && isAccount && <span class="soft"> {name}</span>}
-        </h2>
-        <p class="soft" dir="auto">
-          {isUnknown ? say('unknownAccount') : subtitleOf(name, state)}
-        </p>
-      </div>
-      {memberCount !== null && <MembersButton count={memberCount} onDetails={onDetails} />}
-      {(onDetails !== null || conversation.isPreview) && !isUnknown && (
-        <IconButton
-          icon="search"
-          label={say('Search in {name}', { name: shown })}
-          onClick={() => sidebarActions.current?.search(`in:${name} `)}
+    <>
+      <header>
+        <BackLink session={session} name={name} />
+        <Avatar
+          name={name}
+          shown={shown}
+          letters={groupInitials(state, name)}
+          presence={state.online.has(keyOf(name)) ? 'online' : 'offline'}
+        />
+        <div class="who">
+          <h2 dir="auto" title={shown}>
+            {title}
+            {!isGroup && room?.entry === 'invited' && <Lock />}
+            {/* A narrow screen cuts off the subtitle, which says the same to screen readers. */}
+            <span aria-hidden="true">
+              <PausedSign person={state.people.get(keyOf(name))} />
+            </span>
+            {title !== name && isAccount && <span class="soft"> {name}</span>}
+          </h2>
+          {isRoom(name) && subtitle !== '' ? (
+            <button class="topic soft" type="button" dir="auto" title={subtitle} onClick={showAbout}>
+              {subtitle}
+            </button>
+          ) : (
+            <p class="soft" dir="auto" title={subtitle}>
+              {subtitle}
+            </p>
+          )}
+        </div>
+        {memberCount !== null && deactivatedCount !== null && (
+          <MembersButton
+            count={memberCount - deactivatedCount}
+            deactivatedCount={deactivatedCount}
+            onDetails={isParticipant ? onDetails : null}
+          />
+        )}
+        {(isParticipant || conversation.isPreview) && !isUnknown && (
+          <IconButton
+            icon="search"
+            label={say('Search in {name}', { name: shown })}
+            onClick={() => sidebarActions.current?.search(`in:${name} `)}
+          />
+        )}
+        {isParticipant && !isUnknown && supports(state, 'notificationLevels') && (
+          <Bell conversation={conversation} session={session} />
+        )}
+        {(!isRoom(name) || room !== undefined) && (
+          <IconButton
+            icon="more"
+            label={say('conversationActions')}
+            onClick={({ currentTarget }) => setMenuAnchor(currentTarget)}
+          />
+        )}
+      </header>
+      {menuAnchor !== null && (
+        <ConversationMenu
+          {...{ name, state, session }}
+          anchor={menuAnchor}
+          onDetails={showAbout}
+          onClose={() => setMenuAnchor(null)}
         />
       )}
-      {onDetails !== null && !isUnknown && supports(state, 'notificationLevels') && (
-        <Bell conversation={conversation} session={session} />
-      )}
-      {onDetails !== null && (
-        <IconButton icon="more" label={detailsLabel} onClick={() => onDetails('about')} />
-      )}
-    </header>
+    </>
   );
 }
 
 interface MembersButtonProps extends Pick<ConversationHeaderProps, 'onDetails'> {
+  /** The members who are not deactivated. */
   readonly count: number;
+  readonly deactivatedCount: number;
 }
 
-function MembersButton({ count, onDetails }: MembersButtonProps): JSX.Element {
-  const label = say('members', { n: count });
+function MembersButton({ count, deactivatedCount, onDetails }: MembersButtonProps): JSX.Element {
+  const members = say('members', { n: count });
+  const label =
+    deactivatedCount === 0 ? members : say('membersPlusDeactivated', { members, n: deactivatedCount });
   return (
     <button
       class="round member-count"

@@ -212,7 +212,7 @@ export function ConversationView(props: ConversationViewProps): JSX.Element {
     );
   };
 
-  const hasDetails = isMemberOf(room) || isOtherPerson(view);
+  const hasDetails = room !== undefined || isOtherPerson(view);
   const isThreadOpen = thread.rootId > 0;
   return (
     <WaitingCommandsContext.Provider value={waiting}>

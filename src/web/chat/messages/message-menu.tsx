@@ -6,7 +6,6 @@
  * in `i18n/en.ts`, and search for the key.
  */
 import type { JSX } from 'preact';
-import { useState } from 'preact/hooks';
 import { withoutLiteralMarks } from '../../../chat/text/literal-mark.ts';
 import { wholeText } from '../../../chat/text/whole-message.ts';
 import type { Reaction } from '../../../client/messages.ts';
@@ -18,13 +17,11 @@ import { forwardedTexts } from '../model/forward.ts';
 import type { WholeLine } from '../model/rows.ts';
 import type { ChatSession } from '../session/chat-session.ts';
 import type { RecentEmoji } from '../session/recent-emoji.ts';
-import { ConfirmButton, Popup, moveInGrid } from '../ui/dialog-parts.tsx';
-import { copyText } from '../ui/clipboard.ts';
-import { Icon, type IconName } from '../ui/elements.tsx';
+import { ConfirmButton } from '../ui/dialog-parts.tsx';
+import { Icon } from '../ui/elements.tsx';
+import { Item, Menu, useMenuNotice } from '../ui/menu.tsx';
 
 const MAX_EMOJI = 6;
-/** How long a confirmation such as "Copied" is shown before the menu closes. */
-const CONFIRMATION_MS = 700;
 
 interface MessageMenuProps {
   readonly line: WholeLine;
@@ -69,14 +66,7 @@ export function MessageMenu(props: MessageMenuProps): JSX.Element {
   const hasRepliesAndReactions = supports(session.state.value, 'repliesAndReactions');
   const { follow, onRemind } = props;
   const { origin } = location;
-  const [notice, setNotice] = useState('');
-
-  const copy = (confirmation: string, text: string): void => {
-    void copyText(text).then((isDone) => {
-      setNotice(isDone ? confirmation : say('cannotCopy'));
-      if (isDone) setTimeout(onClose, CONFIRMATION_MS);
-    });
-  };
+  const { notice, confirm, copy } = useMenuNotice(onClose);
 
   /** Saves the message to the user's notes, which are their conversation with themselves. */
   const saveToNotes = (): void => {
@@ -85,8 +75,7 @@ export function MessageMenu(props: MessageMenuProps): JSX.Element {
 
     for (const text of forwardedTexts(session.state.value, line, { to: me, comment: '', origin }))
       session.send({ to: me, text, about: 0 });
-    setNotice(say('savedToNotes'));
-    setTimeout(onClose, CONFIRMATION_MS);
+    confirm(say('savedToNotes'));
   };
 
   const laterItems = session.state.value.later.filter(({ message }) => message === line.id);
@@ -104,107 +93,90 @@ export function MessageMenu(props: MessageMenuProps): JSX.Element {
 
   const ownReactions = new Set(reactions.filter((one) => hasReacted(one, me)).map(({ emoji }) => emoji));
   return (
-    <Popup label={say('messageActions')} anchor={anchor} onClose={onClose}>
-      <div class="menu" onKeyDown={moveInGrid}>
-        {onReact !== null && (
-          <div class="quick" role="group" aria-label={say('react')}>
-            {recentEmoji.last.slice(0, MAX_EMOJI).map((emoji) => (
-              <button
-                key={emoji}
-                type="button"
-                aria-pressed={ownReactions.has(emoji)}
-                onClick={closeAndRun(() => onReact(emoji))}
-              >
-                {emoji}
-              </button>
-            ))}
-            <button type="button" title={say('otherEmoji')} onClick={closeAndRun(onPickEmoji)}>
-              <Icon name="plus" />
-              <span class="for-readers">{say('otherEmoji')}</span>
+    <Menu label={say('messageActions')} anchor={anchor} onClose={onClose}>
+      {onReact !== null && (
+        <div class="quick" role="group" aria-label={say('react')}>
+          {recentEmoji.last.slice(0, MAX_EMOJI).map((emoji) => (
+            <button
+              key={emoji}
+              type="button"
+              aria-pressed={ownReactions.has(emoji)}
+              onClick={closeAndRun(() => onReact(emoji))}
+            >
+              {emoji}
             </button>
-          </div>
-        )}
-        {hasRepliesAndReactions && onReply !== null && (
-          <Item icon="answer" label={say('reply')} onClick={closeAndRun(onReply)} />
-        )}
-        {onThread !== null && (
-          <Item icon="list" label={say('showAllReplies')} onClick={closeAndRun(onThread)} />
-        )}
-        {follow !== null && (
-          <Item
-            icon={follow.label === 'unfollowThread' ? 'muted' : 'bell'}
-            label={say(follow.label)}
-            onClick={closeAndRun(() => onCommand(follow.command))}
-          />
-        )}
+          ))}
+          <button type="button" title={say('otherEmoji')} onClick={closeAndRun(onPickEmoji)}>
+            <Icon name="plus" />
+            <span class="for-readers">{say('otherEmoji')}</span>
+          </button>
+        </div>
+      )}
+      {hasRepliesAndReactions && onReply !== null && (
+        <Item icon="answer" label={say('reply')} onClick={closeAndRun(onReply)} />
+      )}
+      {onThread !== null && (
+        <Item icon="list" label={say('showAllReplies')} onClick={closeAndRun(onThread)} />
+      )}
+      {follow !== null && (
         <Item
-          icon="copy"
-          label={say('copyText')}
-          onClick={() => copy(say('copied'), withoutLiteralMarks(wholeText(line, origin)))}
+          icon={follow.label === 'unfollowThread' ? 'muted' : 'bell'}
+          label={say(follow.label)}
+          onClick={closeAndRun(() => onCommand(follow.command))}
         />
-        {hasRepliesAndReactions && (
-          <>
-            <Item
-              icon="link"
-              label={say('copyLink')}
-              onClick={() => copy(say('linkCopied'), origin + messageAddress(line.id))}
-            />
-            <Item icon="forward" label={say('forward')} onClick={onForward} />
-            {!supports(session.state.value, 'later') && (
-              <Item icon="bookmark" label={say('saveToNotes')} onClick={saveToNotes} />
-            )}
-          </>
-        )}
-        {onRemind !== null && (
-          <>
-            <Item
-              icon="bookmark"
-              label={say(laterItems.length > 0 ? 'removeFromLater' : 'saveForLater')}
-              onClick={closeAndRun(toggleSaved)}
-            />
-            <Item icon="clock" label={say('remindMe')} onClick={onRemind} />
-          </>
-        )}
-        {pin !== null && (
+      )}
+      <Item
+        icon="copy"
+        label={say('copyText')}
+        onClick={() => copy(say('copied'), withoutLiteralMarks(wholeText(line, origin)))}
+      />
+      {hasRepliesAndReactions && (
+        <>
           <Item
-            icon="pin"
-            label={say(pin.isPinned ? 'unpin' : 'pin')}
-            onClick={closeAndRun(() => onCommand(pin.command))}
+            icon="link"
+            label={say('copyLink')}
+            onClick={() => copy(say('linkCopied'), origin + messageAddress(line.id))}
           />
-        )}
-        {onUnread !== null && (
-          <Item icon="unread" label={say('markUnread')} onClick={closeAndRun(onUnread)} />
-        )}
-        {isMine && onEdit !== null && <Item icon="edit" label={say('edit')} onClick={closeAndRun(onEdit)} />}
-        {mayDelete && (
-          <ConfirmButton
-            variant="item danger"
-            question={say('deleteForAll')}
-            yes={say('delete')}
-            no={say('keepIt')}
-            onYes={closeAndRun(onDelete)}
-          >
-            <Icon name="bin" />
-            {say('delete')}
-          </ConfirmButton>
-        )}
-        <p class="soft" role="status">
-          {notice}
-        </p>
-      </div>
-    </Popup>
+          <Item icon="forward" label={say('forward')} onClick={onForward} />
+          {!supports(session.state.value, 'later') && (
+            <Item icon="bookmark" label={say('saveToNotes')} onClick={saveToNotes} />
+          )}
+        </>
+      )}
+      {onRemind !== null && (
+        <>
+          <Item
+            icon="bookmark"
+            label={say(laterItems.length > 0 ? 'removeFromLater' : 'saveForLater')}
+            onClick={closeAndRun(toggleSaved)}
+          />
+          <Item icon="clock" label={say('remindMe')} onClick={onRemind} />
+        </>
+      )}
+      {pin !== null && (
+        <Item
+          icon="pin"
+          label={say(pin.isPinned ? 'unpin' : 'pin')}
+          onClick={closeAndRun(() => onCommand(pin.command))}
+        />
+      )}
+      {onUnread !== null && <Item icon="unread" label={say('markUnread')} onClick={closeAndRun(onUnread)} />}
+      {isMine && onEdit !== null && <Item icon="edit" label={say('edit')} onClick={closeAndRun(onEdit)} />}
+      {mayDelete && (
+        <ConfirmButton
+          variant="item danger"
+          question={say('deleteForAll')}
+          yes={say('delete')}
+          no={say('keepIt')}
+          onYes={closeAndRun(onDelete)}
+        >
+          <Icon name="bin" />
+          {say('delete')}
+        </ConfirmButton>
+      )}
+      <p class="soft" role="status">
+        {notice}
+      </p>
+    </Menu>
   );
 }
-
-interface ItemProps {
-  readonly icon: IconName;
-  readonly label: string;
-  readonly onClick: () => void;
-}
-
-const Item = ({ icon, label, onClick }: ItemProps): JSX.Element => (
-  <button class="item" type="button" onClick={onClick}>
-    <Icon name={icon} />
-    {label}
-  </button>
-);

@@ -367,15 +367,20 @@ export function lacksPreview(conversation: Conversation): boolean {
   return older === 'more' && excerpt === null && newestIn(conversation) === undefined;
 }
 
-/** Returns the conversation's preview text for the sidebar. */
+/** Returns the conversation's preview text for the sidebar. It marks the user's own words, except in notes. */
 export function previewOf(
   conversation: Conversation,
+  me: string,
   shown = (name: string): string => name,
   textOf = (line: ConversationLine): string => line.text,
 ): string {
   const line = newestIn(conversation);
   if (line === undefined) return '';
-  return line.kind === 'deleted' ? say('deletedMessage') : plainTextWithNames(textOf(line), shown);
+  if (line.kind === 'deleted') return say('deletedMessage');
+
+  const text = plainTextWithNames(textOf(line), shown);
+  const isNotes = keyOf(conversation.name) === keyOf(me);
+  return keyOf(line.from) === keyOf(me) && !isNotes ? say('youSaid', { text }) : text;
 }
 
 /** Returns the time of the newest message. Later events, such as invitations and edits, do not count. */

@@ -1,6 +1,6 @@
 /* The rows of the sidebar, each of which links to a room, a person or a group conversation. */
 
-import type { JSX } from 'preact';
+import type { ComponentChildren, JSX } from 'preact';
 import { shortTime } from '../i18n/dates.ts';
 import { say } from '../i18n/say.ts';
 import { localText } from '../model/built-in-messages.ts';
@@ -12,6 +12,7 @@ import {
   previewOf,
   type Conversation,
 } from '../model/conversation.ts';
+import { notifiedCount } from '../model/history.ts';
 import { shownName } from '../model/names.ts';
 import { isDeactivated } from '../model/roles.ts';
 import type { UnsentState } from '../session/unsent.ts';
@@ -37,6 +38,31 @@ export function additionText({ rooms, people }: ChatState, name: string): string
   return addedBy === undefined ? say('youWereAdded') : say('addedBy', { name: shownName(people, addedBy) });
 }
 
+interface RowProps extends Pick<RoomLinkProps, 'conversation' | 'shown' | 'isOpen'> {
+  readonly classes: string;
+  readonly children: ComponentChildren;
+}
+
+/**
+ * A link to a conversation, and the button for its menu. The list handles the button's clicks (row-menu.ts).
+ * The button is no tab stop, because the link opens the menu with a key.
+ */
+const Row = ({ conversation, shown, isOpen, classes, children }: RowProps): JSX.Element => (
+  <li data-name={conversation.name}>
+    <a
+      class={`entry ${classes}`}
+      href={`./${conversationAddress(conversation.name)}`}
+      aria-current={isOpen ? 'page' : undefined}
+      data-alerts={notifiedCount(conversation)}
+    >
+      {children}
+    </a>
+    <button class="round row-menu" type="button" tabIndex={-1} title={say('actionsFor', { name: shown })}>
+      <Icon name="more" />
+    </button>
+  </li>
+);
+
 interface RoomRowProps extends RoomLinkProps {
   readonly isPrivate: boolean;
   readonly addition: string;
@@ -59,17 +85,13 @@ export const RoomLink = memo(
     hasDraft,
     unsent,
   }: RoomRowProps): JSX.Element => {
-    const { name } = conversation;
+    const classes = `room ${unreadClass(conversation) || (isUnopened ? 'unread' : '')}`;
     return (
-      <a
-        class={`entry room ${unreadClass(conversation) || (isUnopened ? 'unread' : '')}`}
-        href={`./${conversationAddress(name)}`}
-        aria-current={isOpen ? 'page' : undefined}
-      >
+      <Row {...{ conversation, shown, isOpen, classes }}>
         <span class="sign" aria-hidden="true">
           {isPrivate ? <Icon name="lock" /> : '#'}
         </span>
-        <span class="name">
+        <span class="name" title={shown}>
           {shown.slice(1)}
           {addition !== '' && <span class="preview"> {addition}</span>}
         </span>
@@ -77,7 +99,7 @@ export const RoomLink = memo(
         {hasDraft && <DraftSign />}
         <UnsentSign state={unsent} />
         <UnreadCount conversation={conversation} />
-      </a>
+      </Row>
     );
   },
 );
@@ -86,6 +108,8 @@ interface PersonLinkProps extends RoomLinkProps {
   /** The initials for a group conversation; empty for a person. */
   readonly letters: string;
   readonly isOnline: boolean;
+  /** The user's account. */
+  readonly me: string;
   readonly people: ChatState['people'];
   readonly rooms: ChatState['rooms'];
 }
@@ -97,6 +121,7 @@ export const PersonLink = memo(
     shown,
     letters,
     isOnline,
+    me,
     people,
     rooms,
     isOpen,
@@ -106,20 +131,17 @@ export const PersonLink = memo(
     const { name } = conversation;
     const preview = previewOf(
       conversation,
+      me,
       (account) => shownName(people, account),
       (line) => localText({ people, rooms }, line),
     );
     const time = lastMessageTime(conversation);
 
     return (
-      <a
-        class={`entry person ${unreadClass(conversation)}`}
-        href={`./${conversationAddress(name)}`}
-        aria-current={isOpen ? 'page' : undefined}
-      >
+      <Row {...{ conversation, shown, isOpen }} classes={`person ${unreadClass(conversation)}`}>
         <Avatar name={name} shown={shown} letters={letters} presence={isOnline ? 'online' : 'offline'} />
         <span class="about">
-          <span class="name">
+          <span class="name" title={shown}>
             {shown}
             {isDeactivated(people, name) && <small class="soft"> {say('deactivated')}</small>}
             <PausedSign person={people.get(keyOf(name))} />
@@ -138,7 +160,7 @@ export const PersonLink = memo(
           <time dateTime={time}>{shortTime(time)}</time>
           <UnreadCount conversation={conversation} />
         </span>
-      </a>
+      </Row>
     );
   },
 );

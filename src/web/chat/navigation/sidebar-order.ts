@@ -1,11 +1,18 @@
-/* The order of the conversations in the sidebar. A room in which `nobody` writes is archived. */
+/* The order of the conversations in the sidebar and in Ctrl+K. A room in which `nobody` writes is archived. */
 
 import { normalText } from '../../../chat/text/visible-text.ts';
 import { locale } from '../i18n/say.ts';
 import type { ChatState } from '../model/chat-state.ts';
-import { isDirectOrGroup, keyOf, lastMessageTime, type Conversation } from '../model/conversation.ts';
+import {
+  isDirectOrGroup,
+  keyOf,
+  lastMessageTime,
+  listedConversations,
+  type Conversation,
+} from '../model/conversation.ts';
 import { notifiedCount } from '../model/history.ts';
 import { conversationName } from '../model/names.ts';
+import { colleaguesFirst } from '../model/people-order.ts';
 
 const BY_NAME = new Intl.Collator(locale);
 
@@ -26,15 +33,18 @@ interface Sections extends Record<'starred' | 'rooms' | 'people' | 'archived', r
 
 /** Sorts conversations into the sidebar's sections. A favourite appears only among the favourites. */
 export function sectionsOf(state: ChatState, conversations: readonly Conversation[]): Sections {
-  const byName = (a: Conversation, b: Conversation): number =>
-    BY_NAME.compare(conversationName(state, a.name), conversationName(state, b.name));
+  const sortedByName = (all: readonly Conversation[]): Conversation[] =>
+    all
+      .map((conversation) => ({ conversation, shown: conversationName(state, conversation.name) }))
+      .sort((a, b) => BY_NAME.compare(a.shown, b.shown))
+      .map(({ conversation }) => conversation);
 
   const own = new Map(sectionNames(state).map((name): [string, Conversation[]] => [name, []]));
   const others: Conversation[] = [];
   for (const it of conversations) if (!it.isStarred) (own.get(it.section ?? '') ?? others).push(it);
-  for (const section of own.values()) section.sort(byName);
+  for (const [name, section] of own) own.set(name, sortedByName(section));
 
-  const rooms = others.filter(({ name }) => !isDirectOrGroup(state, name)).sort(byName);
+  const rooms = sortedByName(others.filter(({ name }) => !isDirectOrGroup(state, name)));
   const isArchived = ({ name }: Conversation): boolean => state.rooms.get(keyOf(name))?.writes === 'nobody';
 
   return {
@@ -48,10 +58,45 @@ export function sectionsOf(state: ChatState, conversations: readonly Conversatio
 
 /** Puts the conversation with the newer message first. The times are ISO strings, which sort as text. */
 function byNewestMessage(a: Conversation, b: Conversation): number {
-  if (lastMessageTime(a) === lastMessageTime(b)) return 0;
-  return lastMessageTime(a) > lastMessageTime(b) ? -1 : 1;
+  const [timeOfA, timeOfB] = [lastMessageTime(a), lastMessageTime(b)];
+  if (timeOfA === timeOfB) return 0;
+  return timeOfA > timeOfB ? -1 : 1;
 }
+
+/** A muted conversation never counts as unread. A room to which the user was added does, without a message. */
+export const isUnread = ({ rooms }: ChatState, { name, unread, notify }: Conversation): boolean =>
+  (unread > 0 && notify !== 'none') || rooms.get(keyOf(name))?.isUnopened === true;
 
 /** Puts conversations that notify the user first, such as direct messages and rooms with a mention. */
 export const byUrgency = (a: Conversation, b: Conversation): number =>
   Math.sign(notifiedCount(b)) - Math.sign(notifiedCount(a)) || byNewestMessage(a, b);
+
+/** Ctrl+K offers at most this many conversations because they are unread, which leaves room for visited ones. */
+const MAX_UNREAD_OFFERED = 5;
+
+/**
+ * The conversations that Ctrl+K offers before the user types: the previous one, the most urgent unread ones,
+ * other visited ones, and those with the newest messages. The open one is left out, so Enter goes back.
+ * @param visited the keys of the conversations that were open, the latest first.
+ */
+export function offeredConversations(
+  state: ChatState,
+  visited: readonly string[],
+  open: string | null,
+): readonly string[] {
+  const listed = listedConversations(state).filter(({ name }) => keyOf(name) !== keyOf(open ?? ''));
+  const names = new Map(listed.map(({ name }) => [keyOf(name), name]));
+  const inOrder = (all: readonly Conversation[]): readonly string[] =>
+    colleaguesFirst(
+      state.people,
+      all.map(({ name }) => name),
+    );
+
+  // A visited conversation is skipped if it is no longer listed.
+  const recent = visited.flatMap((key) => names.get(key) ?? []);
+  const unread = listed
+    .filter((it) => isUnread(state, it))
+    .sort(byUrgency)
+    .slice(0, MAX_UNREAD_OFFERED);
+  return [...new Set([...recent.slice(0, 1), ...inOrder(unread), ...recent, ...inOrder(listed)])];
+}

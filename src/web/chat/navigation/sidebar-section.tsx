@@ -61,7 +61,7 @@ export function ConversationList(props: ConversationListProps): JSX.Element {
         <h2>
           <button class="fold" type="button" aria-expanded={!isCollapsed} onClick={onToggle}>
             <Icon name="fold" />
-            <bdi>{title}</bdi>
+            <bdi title={title}>{title}</bdi>
           </button>
         </h2>
         {children}

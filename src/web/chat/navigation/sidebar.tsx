@@ -1,7 +1,6 @@
 /*
- * The sidebar, with the search field and the conversations in sections: Favourites, the user's own, Rooms,
- * People and Archived. A narrow screen has the section Unread above them. `open` is the name of the open
- * conversation. A room in which `nobody` writes is archived.
+ * The sidebar: its header, the search field, the list of conversations, and the dialogs and menus that they
+ * open. `open` is the name of the open conversation.
  */
 
 import type { JSX } from 'preact';
@@ -15,64 +14,47 @@ import { AdministrationDialog } from '../administration/administration-dialog.ts
 import { useSpaceWarning } from '../administration/near-limits.tsx';
 import { say } from '../i18n/say.ts';
 import { LaterEntry } from '../later/later-view.tsx';
-import type { ChatState } from '../model/chat-state.ts';
-import {
-  LATER_ADDRESS,
-  currentName,
-  isDirectOrGroup,
-  keyOf,
-  listedConversations,
-  newConversation,
-  type Conversation,
-} from '../model/conversation.ts';
+import { unreadTotals, type ChatState } from '../model/chat-state.ts';
+import { LATER_ADDRESS, keyOf } from '../model/conversation.ts';
 import { supports } from '../model/features.ts';
-import { groupInitials, shownName, conversationName } from '../model/names.ts';
+import { shownName } from '../model/names.ts';
 import { isAdministrator } from '../model/roles.ts';
 import { chatName } from '../model/titles.ts';
 import { NewRoomDialog } from '../rooms/room-naming.tsx';
 import type { Drafts } from '../session/drafts.ts';
 import { useStore } from '../session/store.ts';
 import type { Tab } from '../session/tab.ts';
-import { namesIn, placeOf, type UnsentPlaces } from '../session/unsent.ts';
-import { QuietSign } from '../ui/badges.tsx';
+import { QuietSign, UnreadSign } from '../ui/badges.tsx';
 import { Avatar, Icon, hasKeyboard, IconButton, isImeKey } from '../ui/elements.tsx';
-import { Loading } from '../ui/loading.tsx';
 import { useIsNarrowScreen } from '../ui/narrow-screen.ts';
 import { useSteadyValue } from '../ui/steady-value.ts';
 import { ActivityEntry } from './activity.tsx';
-import { Directory, Suggestions } from './directory.tsx';
+import { ConversationMenu } from './conversation-menu.tsx';
+import { ConversationSections, type HeadingDialog } from './conversation-sections.tsx';
+import { Directory } from './directory.tsx';
 import { Invitations } from './invitations.tsx';
 import { NewMessageDialog } from './new-message.tsx';
+import { useRowMenu } from './row-menu.ts';
 import { SearchDialog } from './search-dialog.tsx';
 import { EditSectionDialog } from './section-dialogs.tsx';
 import { useSidebarActions } from './sidebar-actions.ts';
-import { PersonLink, RoomLink, additionText, type RoomLinkProps } from './sidebar-links.tsx';
-import { byUrgency, sectionsOf } from './sidebar-order.ts';
-import {
-  ConversationList,
-  useCollapsed,
-  type ConversationListProps,
-  type Section,
-} from './sidebar-section.tsx';
+import { SidebarMenu } from './sidebar-menu.tsx';
 import { ShortcutList, Switcher, SwitcherButton } from './switcher.tsx';
+import { UnreadEdge } from './unread-edges.tsx';
 import { UnsentButton } from './unsent-signs.tsx';
 import { shortcutKey } from '../ui/shortcut-key.ts';
 
-/** A user with fewer conversations than this gets suggestions for more. */
-const SUGGEST_BELOW = 4;
 /** After a touch or a swipe, a phone's list stays as it is for this long, because a tap often follows. */
 const STEADY_MS = 1_500;
 
 type SidebarDialog =
-  | 'new-room'
+  | HeadingDialog
   | 'new-message'
-  | 'rooms'
-  | 'people'
   | 'search'
   | 'switcher'
   | 'shortcuts'
   | 'administration'
-  | { readonly section: string };
+  | { readonly menuAnchor: Element };
 
 interface SidebarProps {
   readonly state: ChatState;
@@ -96,18 +78,25 @@ export function Sidebar(props: SidebarProps): JSX.Element {
   const me = state.account?.name ?? '';
   const visited = useVisited(open);
 
-  const fillsScreen = useIsNarrowScreen() && props.showsList;
+  const [dialog, setDialog] = useState<SidebarDialog | null>(null);
+  const rowMenu = useRowMenu();
+
+  // Behind a menu, no tap can hit a row. The list then shows the effect of the user's choice at once.
+  const isNarrow = useIsNarrowScreen();
+  const fillsScreen = isNarrow && props.showsList;
+  const isCovered = rowMenu.open !== null || dialog !== null;
   const [isPointedAt, setIsPointedAt] = usePointing();
-  const restMs = fillsScreen && state.isLoaded ? STEADY_MS : null;
+  const restMs = fillsScreen && state.isLoaded && !isCovered ? STEADY_MS : null;
   const listedState = useSteadyValue(state, restMs, isPointedAt);
   const unsent = useStore(tab.session.unsent.shown);
   const listedUnsent = useSteadyValue(unsent, restMs, isPointedAt);
   const hasPushStopped = useSteadyValue(useStore(tab.push.hasStopped), null, isPointedAt);
 
+  // The list follows the user to another conversation. It stays put on a return, as from a search.
   const list = useRef<HTMLDivElement>(null);
   useEffect(() => {
     if (!isPointedAt) list.current?.querySelector('[aria-current]')?.scrollIntoView({ block: 'nearest' });
-  }, [open, state.isLoaded]);
+  }, [visited[0], state.isLoaded]);
 
   const searchField = useRef<HTMLInputElement>(null);
   useLayoutEffect(() => {
@@ -115,7 +104,6 @@ export function Sidebar(props: SidebarProps): JSX.Element {
   }, []);
 
   // The administration dialog closes if the user loses that role.
-  const [dialog, setDialog] = useState<SidebarDialog | null>(null);
   const mayAdminister = isAdministrator(state);
   useLayoutEffect(() => {
     if (dialog === 'administration' && !mayAdminister) setDialog(null);
@@ -141,6 +129,15 @@ export function Sidebar(props: SidebarProps): JSX.Element {
               {chatName(state)}
             </h1>
             <UnsentButton session={tab.session} />
+            {isNarrow && query.trim() !== '' && <BackToList state={state} onClick={() => onSearch('')} />}
+            {supports(state, 'groupConversations') && (
+              <IconButton icon="compose" label={say('newMessage')} onClick={() => setDialog('new-message')} />
+            )}
+            <IconButton
+              icon="more"
+              label={say('sidebarMenu')}
+              onClick={({ currentTarget }) => setDialog({ menuAnchor: currentTarget })}
+            />
             <button class="account" type="button" title={shownName(state.people, me)} onClick={onAccount}>
               <Avatar name={me} shown={shownName(state.people, me)} />
               <span class="for-readers">{say('yourAccount')} </span>
@@ -179,9 +176,11 @@ export function Sidebar(props: SidebarProps): JSX.Element {
               </button>
             )}
           </div>
+          <UnreadEdge list={list} edge="upper" />
           <div
             class="list"
             ref={list}
+            {...rowMenu.handlers}
             onPointerMove={({ pointerType }) => setIsPointedAt(state.isLoaded && pointerType !== 'touch')}
             onPointerLeave={() => setIsPointedAt(false)}
           >
@@ -201,17 +200,22 @@ export function Sidebar(props: SidebarProps): JSX.Element {
             <AddressReminder state={listedState} />
             <Invitations state={listedState} />
             <ConversationSections
-              {...props}
+              open={open}
+              drafts={props.drafts}
               state={listedState}
               current={isPointedAt ? state : listedState}
               unsent={unsent}
               listedUnsent={listedUnsent}
-              hasUnreadSection={fillsScreen}
+              hasUnreadSection={isNarrow}
               onDialog={setDialog}
             />
           </div>
+          <UnreadEdge list={list} edge="lower" />
         </nav>
       </div>
+      {rowMenu.open !== null && (
+        <ConversationMenu {...rowMenu.open} state={state} session={tab.session} onClose={rowMenu.close} />
+      )}
       {dialog !== null && (
         <OpenDialog
           {...props}
@@ -225,6 +229,20 @@ export function Sidebar(props: SidebarProps): JSX.Element {
   );
 }
 
+interface BackToListProps {
+  readonly state: ChatState;
+  readonly onClick: () => void;
+}
+
+/** Ends a search. On a narrow screen, the results cover the list, and with it the unread conversations. */
+const BackToList = ({ state, onClick }: BackToListProps): JSX.Element => (
+  <button class="round" type="button" title={say('allConversations')} onClick={onClick}>
+    <Icon name="list" />
+    <span class="for-readers">{say('allConversations')}</span>
+    <UnreadSign {...unreadTotals(state)} />
+  </button>
+);
+
 interface OpenDialogProps extends SidebarProps {
   readonly dialog: SidebarDialog;
   readonly setDialog: Dispatch<StateUpdater<SidebarDialog | null>>;
@@ -236,7 +254,10 @@ interface OpenDialogProps extends SidebarProps {
 function OpenDialog(props: OpenDialogProps): JSX.Element {
   const { state, tab, open, drafts, query, onSearch, dialog, setDialog, visited, startSearch } = props;
   const common = { state, session: tab.session, onClose: () => setDialog(null) };
-  if (typeof dialog === 'object') return <EditSectionDialog {...common} section={dialog.section} />;
+  if (typeof dialog === 'object') {
+    if ('section' in dialog) return <EditSectionDialog {...common} section={dialog.section} />;
+    return <SidebarMenu {...common} anchor={dialog.menuAnchor} onDialog={setDialog} />;
+  }
 
   switch (dialog) {
     case 'search':
@@ -267,153 +288,6 @@ function OpenDialog(props: OpenDialogProps): JSX.Element {
     default:
       return dialog satisfies never;
   }
-}
-
-const hasUnread = ({ unread, notify }: Conversation): boolean => unread > 0 && notify !== 'none';
-
-/** A room to which the user was added counts as unread even without a message. */
-const isUnread = (state: ChatState, conversation: Conversation): boolean =>
-  hasUnread(conversation) || additionText(state, conversation.name) !== '';
-
-interface ConversationSectionsProps extends SidebarProps {
-  /** The state that fills the rows. `state` arranges them, and may be older so that they stay put. */
-  readonly current: ChatState;
-  /** The same for unsent messages: `unsent` marks the rows, and `listedUnsent` arranges them. */
-  readonly unsent: UnsentPlaces;
-  readonly listedUnsent: UnsentPlaces;
-  readonly hasUnreadSection: boolean;
-  readonly onDialog: (dialog: SidebarDialog) => void;
-}
-
-/** Lists these conversations too. A message can be unsent in one that the user has left, or just begun. */
-function listedWith(state: ChatState, names: readonly string[]): readonly Conversation[] {
-  const listed = listedConversations(state);
-  const missing = names.filter((key) => !listed.some(({ name }) => keyOf(name) === key));
-  return [...listed, ...missing.map(newConversation)];
-}
-
-function ConversationSections(props: ConversationSectionsProps): JSX.Element {
-  const { state, current, unsent, listedUnsent, open, drafts, hasUnreadSection, onDialog } = props;
-  const conversations = listedWith(state, namesIn(listedUnsent));
-  const unread = hasUnreadSection ? conversations.filter((one) => isUnread(state, one)).sort(byUrgency) : [];
-  const others = conversations.filter((one) => !unread.includes(one));
-  const { starred, own, rooms, people, archived } = sectionsOf(state, others);
-  const [isCollapsed, toggle] = useCollapsed([...own.keys()]);
-
-  // A row that stays put follows its room to a new name.
-  const nameOf = ({ name }: Conversation): string => currentName(current, name);
-  const isOpen = (it: Conversation): boolean => open !== null && keyOf(open) === keyOf(nameOf(it));
-  const needsRow = (it: Conversation, when: ChatState, places: UnsentPlaces): boolean =>
-    isOpen(it) || isUnread(when, it) || places.has(placeOf(it.name));
-
-  // A collapsed section shows only the conversations that need a row.
-  const shownOf = (section: Section, all: readonly Conversation[]): readonly Conversation[] =>
-    isCollapsed(section) ? all.filter((it) => needsRow(it, state, listedUnsent)) : all;
-  const rows = new Map<Section, readonly Conversation[]>([
-    ['Rooms', shownOf('Rooms', rooms)],
-    ['People', shownOf('People', people)],
-    ['Archived', shownOf('Archived', archived)],
-  ]);
-  for (const [name, all] of own) rows.set(`own.${name}`, shownOf(`own.${name}`, all));
-
-  // While the rows stay put, a conversation that would get one waits below them.
-  const keysOf = (all: readonly Conversation[]) => new Set(all.map((it) => keyOf(nameOf(it))));
-  const listed = keysOf(conversations);
-  const withRow = keysOf([...unread, ...starred, ...[...rows.values()].flat()]);
-  const arrivals = listedConversations(current).filter(
-    (it) => !withRow.has(keyOf(it.name)) && (!listed.has(keyOf(it.name)) || isUnread(current, it)),
-  );
-
-  const renderLink = (arranged: Conversation): JSX.Element => {
-    const name = nameOf(arranged);
-    const conversation = current.conversations.get(keyOf(name)) ?? { ...arranged, name, unread: 0 };
-    const named = current.rooms.has(keyOf(name)) ? current : state;
-    const link: RoomLinkProps = {
-      conversation,
-      shown: conversationName(named, name),
-      isOpen: isOpen(conversation),
-      hasDraft: !isOpen(conversation) && drafts.hasDraft(name),
-      unsent: unsent.get(placeOf(name)),
-    };
-    return (
-      <li key={keyOf(name)}>
-        {isDirectOrGroup(named, name) ? (
-          <PersonLink
-            {...link}
-            letters={groupInitials(named, name)}
-            isOnline={current.online.has(keyOf(name))}
-            people={current.people}
-            rooms={current.rooms}
-          />
-        ) : (
-          <RoomLink
-            {...link}
-            isPrivate={named.rooms.get(keyOf(name))?.entry === 'invited'}
-            addition={additionText(state, name)}
-            isUnopened={additionText(current, name) !== ''}
-          />
-        )}
-      </li>
-    );
-  };
-
-  const sectionProps = (section: Section): Omit<ConversationListProps, 'title'> => ({
-    isCollapsed: isCollapsed(section),
-    onToggle: () => toggle(section),
-    rows: rows.get(section)?.map(renderLink) ?? [],
-  });
-
-  return (
-    <>
-      {unread.length > 0 && (
-        <>
-          <h2>{say('unreadConversations')}</h2>
-          <ul>{unread.map(renderLink)}</ul>
-        </>
-      )}
-      {starred.length > 0 && (
-        <>
-          <h2>{say('favourites')}</h2>
-          <ul>{starred.map(renderLink)}</ul>
-        </>
-      )}
-      {Array.from(own.keys(), (name) => (
-        <ConversationList key={name} title={name} {...sectionProps(`own.${name}`)}>
-          <IconButton
-            icon="more"
-            label={say('editSection', { name })}
-            onClick={() => onDialog({ section: name })}
-          />
-        </ConversationList>
-      ))}
-      <ConversationList title={say('rooms')} {...sectionProps('Rooms')}>
-        <IconButton icon="list" label={say('allRooms')} onClick={() => onDialog('rooms')} />
-        <IconButton icon="plus" label={say('newRoom')} onClick={() => onDialog('new-room')} />
-      </ConversationList>
-      <ConversationList title={say('people')} {...sectionProps('People')}>
-        <IconButton icon="person" label={say('allPeople')} onClick={() => onDialog('people')} />
-        {supports(state, 'groupConversations') && (
-          <IconButton icon="plus" label={say('newMessage')} onClick={() => onDialog('new-message')} />
-        )}
-      </ConversationList>
-      {archived.length > 0 && <ConversationList title={say('archived')} {...sectionProps('Archived')} />}
-      {state.isLoaded && conversations.length < SUGGEST_BELOW && (
-        <Suggestions state={state} conversations={conversations} />
-      )}
-      {arrivals.length > 0 && (
-        <>
-          <h2>{say('new')}</h2>
-          <ul>{arrivals.toReversed().map(renderLink)}</ul>
-        </>
-      )}
-      <Invitations state={current} except={state} />
-      {!state.isLoaded && conversations.length === 0 && (
-        <p class="soft hint">
-          <Loading text={say('loadingConversations')} />
-        </p>
-      )}
-    </>
-  );
 }
 
 /** Whether the user points at the list. A shortcut ends that, because the pointer then merely rests there. */

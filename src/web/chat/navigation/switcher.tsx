@@ -8,17 +8,20 @@ import { useEffect, useId, useRef, useState } from 'preact/hooks';
 import { openAddress, openConversation } from '../composer/first-message.tsx';
 import { say } from '../i18n/say.ts';
 import type { ChatState } from '../model/chat-state.ts';
-import { keyOf, listedConversations } from '../model/conversation.ts';
-import { findNames, groupInitials, conversationName } from '../model/names.ts';
+import { keyOf } from '../model/conversation.ts';
+import { groupInitials, conversationName } from '../model/names.ts';
+import { matchPeople } from '../model/people-order.ts';
 import { activePeople } from '../model/roles.ts';
 import type { ChatSession } from '../session/chat-session.ts';
 import { waitForLists, type Wait } from '../session/waits.ts';
 import { UnreadCount } from '../ui/badges.tsx';
 import { Avatar, Dialog, Icon, hasKeyboard, isImeKey } from '../ui/elements.tsx';
+import { PersonMark } from '../ui/person-mark.tsx';
 import { hasTypingModifiers, isApple, shortcutKey } from '../ui/shortcut-key.ts';
 import { isCharacter, postponeKey } from '../ui/type-ahead.ts';
 import { conversationsMatching } from './directory.tsx';
 import { useMatches } from './matches.ts';
+import { offeredConversations } from './sidebar-order.ts';
 
 const MAX_SHOWN = 8;
 
@@ -65,23 +68,6 @@ export function SwitcherButton({ isShown, onOpen }: SwitcherButtonProps): JSX.El
   );
 }
 
-/**
- * The conversations that the user visited last, then those with the newest messages. The open one is left
- * out, so Enter returns to the previous one.
- */
-function recentConversations(
-  state: ChatState,
-  visited: readonly string[],
-  open: string | null,
-): readonly string[] {
-  const names = new Map(listedConversations(state).map(({ name }) => [keyOf(name), name]));
-  names.delete(keyOf(open ?? ''));
-
-  // A visited conversation is skipped if it is no longer listed.
-  const orderedKeys = new Set([...visited, ...names.keys()]);
-  return [...orderedKeys].flatMap((key) => names.get(key) ?? []);
-}
-
 interface SwitcherProps {
   readonly state: ChatState;
   readonly session: ChatSession;
@@ -94,7 +80,8 @@ interface SwitcherProps {
 }
 
 /**
- * Ctrl+K: opens a recent conversation, or any room or person by name. The last option searches the messages.
+ * Ctrl+K: opens a recent or unread conversation, or any room or person by name. The last option searches the
+ * messages.
  */
 export function Switcher(props: SwitcherProps): JSX.Element {
   const { state, session, visited, open, onSearch, onShortcuts, onClose } = props;
@@ -111,11 +98,10 @@ export function Switcher(props: SwitcherProps): JSX.Element {
   // The options are the conversations, followed by the search once the user has typed something.
   const query = typed.trim();
   const { names, searchNow } = useMatches(session, query, () => {
-    if (query === '') return recentConversations(state, visited, open).slice(0, MAX_SHOWN);
-    const people = findNames(activePeople(state.people), query.replace(/^@/, ''), MAX_SHOWN).map(
-      ({ name }) => name,
-    );
-    return conversationsMatching(state, query, people).slice(0, MAX_SHOWN);
+    if (query === '') return offeredConversations(state, visited, open).slice(0, MAX_SHOWN);
+    const people = matchPeople(state.people, activePeople(state.people), query.replace(/^@/, ''), MAX_SHOWN);
+    const accounts = people.map(({ name }) => name);
+    return conversationsMatching(state, query, accounts).slice(0, MAX_SHOWN);
   });
   const optionCount = names.length + (query === '' ? 0 : 1);
 
@@ -190,7 +176,10 @@ export function Switcher(props: SwitcherProps): JSX.Element {
           return (
             <li key={name} {...optionAttributes(index)}>
               <Avatar name={name} shown={shown} letters={groupInitials(state, name)} />
-              <span class="name">{shown}</span>
+              <span class="name" title={shown}>
+                <bdi>{shown}</bdi>
+                <PersonMark people={state.people} name={name} />
+              </span>
               {conversation !== undefined && <UnreadCount conversation={conversation} />}
             </li>
           );
@@ -214,6 +203,7 @@ const SHORTCUTS = [
   ['goTo', 'Ctrl+K'],
   ['keyNextConversation', 'Alt+↑', 'Alt+↓'],
   ['keyNextUnread', 'Alt+Shift+↑', 'Alt+Shift+↓'],
+  ['keyRowMenu', 'Shift+F10'],
   ['keyRegions', 'F6', 'Shift+F6'],
   ['markRead', 'Esc'],
   ['readAll', 'Shift+Esc'],

@@ -3,13 +3,15 @@
 import type { JSX } from 'preact';
 import { AttachmentList } from '../files/attached.tsx';
 import { say } from '../i18n/say.ts';
-import { isTo, unconfirmedIn } from '../model/chat-state.ts';
+import { isTo, unconfirmedIn, unreadTotals, type ChatState, type UnreadTotals } from '../model/chat-state.ts';
 import { keyOf, type Conversation } from '../model/conversation.ts';
+import { notifiedCount } from '../model/history.ts';
 import { threadDraftKey } from '../model/threads.ts';
 import type { SentMessage } from '../session/attachments.ts';
 import type { ChatProps } from '../session/chat-session.ts';
 import { useStore } from '../session/store.ts';
 import { placeOf, type UnsentPlaces, type UnsentState } from '../session/unsent.ts';
+import { UnreadSign, unreadText } from '../ui/badges.tsx';
 import { Icon } from '../ui/elements.tsx';
 
 type SessionProps = Pick<ChatProps, 'session'>;
@@ -43,17 +45,31 @@ export function UnsentButton({ session }: SessionProps): JSX.Element | null {
   );
 }
 
-/** Leads to the sidebar, which a narrow screen hides. So it has the sign of the other conversations. */
+/** What the tab's title counts, without the messages of one conversation. */
+function unreadOutside(state: ChatState, name: string): UnreadTotals {
+  const { alerts, others } = unreadTotals(state);
+  const conversation = state.conversations.get(keyOf(name));
+  if (conversation === undefined || conversation.notify === 'none') return { alerts, others };
+
+  const ownAlerts = notifiedCount(conversation);
+  return { alerts: alerts - ownAlerts, others: others - (conversation.unread - ownAlerts) };
+}
+
+/** Leads to the sidebar, which a narrow screen hides. So it has the signs of the other conversations. */
 export function BackLink({ session, name = '' }: SessionProps & { readonly name?: string }): JSX.Element {
   const elsewhere = new Map(useStore(session.unsent.shown));
   elsewhere.delete(placeOf(name));
   const [, state] = mostUrgent(elsewhere) ?? [];
+  const unread = unreadOutside(useStore(session.state), name);
 
-  const label = [say('allConversations'), ...(state === undefined ? [] : [labelOf(state)])].join(', ');
+  const label = [say('allConversations'), state && labelOf(state), unreadText(unread)]
+    .filter(Boolean)
+    .join(', ');
   return (
     <a class="back" href="#" aria-label={label}>
       <Icon name="back" />
       <UnsentSign state={state} />
+      <UnreadSign {...unread} />
     </a>
   );
 }

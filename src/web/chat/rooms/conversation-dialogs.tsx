@@ -1,6 +1,6 @@
 /*
  * The details dialogs: `RoomDialog` for a room or a group conversation, and `PersonDialog` for direct
- * messages. Their controls send protocol commands, such as `leave|#lobby`.
+ * messages. Their controls send protocol commands, such as `topic|#lobby|Lunch`.
  * Of a `Room`, `talk` lists the members of a group conversation, and is null for a named room. `entry` is who
  * may join, and `past` is whether new members see earlier history. `rank` is the user's level in the room,
  * and `role` is the same without the distinction of operators.
@@ -10,33 +10,22 @@ import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { escapeText } from '../../../chat/text/visible-text.ts';
 import type { NotifyLevel, Room } from '../../../client/rooms.ts';
-import { Button } from '../../shared/controls.tsx';
 import { say } from '../i18n/say.ts';
 import { aboutPerson } from '../messages/author.tsx';
+import { Text } from '../messages/text.tsx';
 import type { ChatState } from '../model/chat-state.ts';
-import { isRoom, keyOf, conversationAddress, type Conversation } from '../model/conversation.ts';
+import { isRoom, keyOf, type Conversation } from '../model/conversation.ts';
 import { supports } from '../model/features.ts';
-import { isRoomOperator, maySetTopic } from '../model/membership.ts';
+import { isMemberOf, isRoomOperator, maySetTopic } from '../model/membership.ts';
 import { roomTitle, shownName, conversationName } from '../model/names.ts';
 import { isDeactivated } from '../model/roles.ts';
 import { NewMessageDialog } from '../navigation/new-message.tsx';
-import { MoveToSectionDialog } from '../navigation/section-dialogs.tsx';
 import type { ChatSession } from '../session/chat-session.ts';
-import { useCopy } from '../ui/clipboard.ts';
-import {
-  oncePerDoubleClick,
-  useChoice,
-  FieldForm,
-  ConfirmButton,
-  RadioGroup,
-  Sections,
-  type Section,
-} from '../ui/dialog-parts.tsx';
-import { Avatar, Dialog, Icon, Problem } from '../ui/elements.tsx';
+import { oncePerDoubleClick, FieldForm, RadioGroup, Sections, type Section } from '../ui/dialog-parts.tsx';
+import { Avatar, Dialog, Problem } from '../ui/elements.tsx';
 import { RoomNameSettings } from './room-naming.tsx';
 import { RoomPeople } from './room-people.tsx';
 import { RoomHooks } from './room-webhooks.tsx';
-import { useWebhookBots } from './webhook-bots.ts';
 
 interface RoomDialogProps {
   readonly room: Room;
@@ -50,12 +39,11 @@ interface RoomDialogProps {
 
 /**
  * The details dialog of a room or group conversation. Room operators also get tabs for settings and webhooks.
+ * A user who is not a member sees only the topic.
  */
 export function RoomDialog(props: RoomDialogProps): JSX.Element {
-  const { room, conversation, state, session, section, onClose } = props;
+  const { room, state, session, section, onClose } = props;
   const [isAdding, setIsAdding] = useState(false);
-  const [isMoving, setIsMoving] = useState(false);
-  if (isMoving) return <MoveToSectionDialog {...{ conversation, state, session, onClose }} />;
 
   // Adding people to a group conversation starts a new one, without its deactivated participants.
   if (isAdding) {
@@ -64,20 +52,9 @@ export function RoomDialog(props: RoomDialogProps): JSX.Element {
   }
 
   const me = state.account?.name ?? '';
+  const about = <RoomAbout {...props} />;
   const sections: Section[] = [
-    {
-      title: say('about'),
-      content: (
-        <RoomAbout
-          room={room}
-          conversation={conversation}
-          session={session}
-          state={state}
-          onMove={() => setIsMoving(true)}
-          onClose={onClose}
-        />
-      ),
-    },
+    { title: say('about'), content: about },
     {
       title: say('people'),
       content: (
@@ -98,91 +75,36 @@ export function RoomDialog(props: RoomDialogProps): JSX.Element {
 
   return (
     <Dialog title={conversationName(state, room.name)} onClose={onClose}>
-      <Sections sections={sections} first={section === 'people' ? 1 : 0} />
+      {isMemberOf(room) ? <Sections sections={sections} first={section === 'people' ? 1 : 0} /> : about}
     </Dialog>
   );
 }
 
-interface RoomAboutProps {
-  readonly room: Room;
-  readonly conversation: Conversation;
-  readonly session: ChatSession;
-  readonly state: ChatState;
-  /** Opens the choice of a section. */
-  readonly onMove: () => void;
-  readonly onClose: () => void;
-}
-
-/**
- * The About tab, with the room's topic and link, the user's preferences for the room, and the button for
- * leaving it.
- */
-function RoomAbout({ room, conversation, session, state, onMove, onClose }: RoomAboutProps): JSX.Element {
+/** The About tab, with the room's topic in full, and what notifies the user. */
+function RoomAbout({ room, conversation, session, state }: RoomDialogProps): JSX.Element {
   const { name, topic } = room;
-  const [problem, setProblem] = useState('');
-  const leave = async (): Promise<void> => {
-    const addressBefore = location.hash;
-    const outcome = await session.command(`leave|${name}`);
-    if (outcome.kind === 'refused') return setProblem(outcome.why);
+  const isMember = isMemberOf(room);
+  const mayEdit = isMember && maySetTopic(room);
 
-    if (location.hash === addressBefore) location.hash = '';
-    onClose();
-  };
-
-  const { bots } = useWebhookBots(room, session);
-  const isGroup = room.talk !== null;
-  const controls = (
+  return (
     <>
-      {supports(state, 'favourites') && <StarChoice conversation={conversation} session={session} />}
-      {supports(state, 'sections') && <Button onClick={onMove}>{say('moveToSection')}</Button>}
-      {supports(state, 'notificationLevels') && (
+      {topic !== '' && <Text text={topic} from="" />}
+      {topic === '' && !mayEdit && <p class="soft">{say('noTopic')}</p>}
+      {mayEdit && (
+        <FieldForm
+          label={say('topic')}
+          scope={name}
+          value={topic}
+          empty="allowed"
+          maxLength={250}
+          onSubmit={(text) => session.command(`topic|${name}|${escapeText(text)}`)}
+        />
+      )}
+      {isMember && supports(state, 'notificationLevels') && (
         <NotifyChoice conversation={conversation} session={session} />
       )}
       {Boolean(room.displayName) && <p class="soft">{say('shortNameIs', { room: name })}</p>}
-      <div class="buttons">
-        {!isGroup && <CopyRoomLink name={name} />}
-        <ConfirmButton
-          variant="button danger"
-          question={isGroup ? say('leavingGroup') : leaveWarning(room, state.rooms, bots.size)}
-          yes={say('leave')}
-          no={say('stay')}
-          onYes={() => void leave()}
-        >
-          {isGroup ? say('leaveGroup') : say('leaveRoom', { room: roomTitle(room, state.rooms) })}
-        </ConfirmButton>
-      </div>
-      <Problem text={problem} />
     </>
-  );
-
-  if (!maySetTopic(room))
-    return (
-      <>
-        {topic !== '' && <p dir="auto">{topic}</p>}
-        {controls}
-      </>
-    );
-  return (
-    <FieldForm
-      label={say('topic')}
-      scope={name}
-      value={topic}
-      empty="allowed"
-      maxLength={250}
-      onSubmit={(text) => session.command(`topic|${name}|${escapeText(text)}`)}
-    >
-      {controls}
-    </FieldForm>
-  );
-}
-
-function CopyRoomLink({ name }: { readonly name: string }): JSX.Element {
-  const [outcome, copy] = useCopy(location.origin + location.pathname + conversationAddress(name));
-  return (
-    <button class="button copy-link" type="button" onClick={copy}>
-      <Icon name={outcome === 'copied' ? 'saved' : 'link'} />
-      {say(outcome ?? 'copyLink')}
-    </button>
   );
 }
 
@@ -291,8 +213,6 @@ interface PersonDialogProps {
 export function PersonDialog({ conversation, state, session, onClose }: PersonDialogProps): JSX.Element {
   const { name } = conversation;
   const [problem, setProblem] = useState('');
-  const [isMoving, setIsMoving] = useState(false);
-  if (isMoving) return <MoveToSectionDialog {...{ conversation, state, session, onClose }} />;
 
   const isBlocked = state.blocked.has(keyOf(name));
   const person = state.people.get(keyOf(name));
@@ -315,10 +235,6 @@ export function PersonDialog({ conversation, state, session, onClose }: PersonDi
           {aboutPerson(person)}
         </p>
       )}
-      {supports(state, 'favourites') && <StarChoice conversation={conversation} session={session} />}
-      {supports(state, 'sections') && (
-        <Button onClick={() => setIsMoving(true)}>{say('moveToSection')}</Button>
-      )}
       {supports(state, 'notificationLevels') && (
         <NotifyChoice conversation={conversation} session={session} />
       )}
@@ -330,29 +246,6 @@ export function PersonDialog({ conversation, state, session, onClose }: PersonDi
         {say(isBlocked ? 'unblock' : 'block', { name: shown })}
       </button>
     </Dialog>
-  );
-}
-
-/** Sets whether the conversation is a favourite, shown at the top of the list on all devices. */
-function StarChoice({ conversation, session }: NotifyChoiceProps): JSX.Element {
-  const [problem, setProblem] = useState('');
-  const [isChecked, choose] = useChoice(conversation.isStarred, async (isStarred) => {
-    const outcome = await session.command(`star|${conversation.name}|${isStarred ? 'yes' : 'no'}`);
-    setProblem(outcome.kind === 'done' ? '' : outcome.why);
-  });
-
-  return (
-    <label class="check">
-      <input
-        type="checkbox"
-        checked={isChecked}
-        onChange={({ currentTarget }) => choose(currentTarget.checked)}
-      />
-      {say('favouriteLabel')}
-      <span class="problem" role="alert">
-        {problem}
-      </span>
-    </label>
   );
 }
 

@@ -4,8 +4,8 @@ import type { JSX } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import { MINUTE_MS } from '../../../base/units.ts';
 import type { Person } from '../../../client/people.ts';
-import { say } from '../i18n/say.ts';
-import type { ChatState } from '../model/chat-state.ts';
+import { locale, say } from '../i18n/say.ts';
+import type { ChatState, UnreadTotals } from '../model/chat-state.ts';
 import { isRoom, type Conversation } from '../model/conversation.ts';
 import { notifiedCount } from '../model/history.ts';
 import { isSilenced, pauseText } from '../model/schedules.ts';
@@ -39,6 +39,27 @@ export function UnreadCount({ conversation }: { readonly conversation: Conversat
         {say(mentions === count ? 'forYouCounted' : 'unreadCounted')}
         {mentions > 0 && mentions < count && `, ${mentions} ${say('forYouCounted')}`}
       </span>
+    </span>
+  );
+}
+
+/** Puts `UnreadSign` into words; empty if nothing is unread. */
+export function unreadText({ alerts, others }: UnreadTotals): string {
+  if (alerts > 0) return say('newForYou', { n: alerts });
+  return others > 0 ? say('moreUnread') : '';
+}
+
+/**
+ * The sign on a button that leads to the covered list of conversations. Like the tab's title, it has the
+ * exact number of messages that notify the user, or else a dot.
+ */
+export function UnreadSign(totals: UnreadTotals): JSX.Element | null {
+  const { alerts } = totals;
+  const text = unreadText(totals);
+  if (text === '') return null;
+  return (
+    <span class={`unread-sign ${alerts > 0 ? 'alerts' : ''}`} role="img" aria-label={text}>
+      {alerts > 0 && alerts.toLocaleString(locale)}
     </span>
   );
 }

@@ -258,7 +258,7 @@ export const oncePerDoubleClick =
  * Returns the value that a control shows, and the function that changes it. The user's latest choice is shown
  * until it is saved or refused, so that the next key or click starts from it.
  */
-export function useChoice<Value>(
+function useChoice<Value>(
   saved: Value,
   save: (value: Value) => unknown,
 ): readonly [Value, (value: Value) => void] {

@@ -1,0 +1,177 @@
+/*
+ * The menu of a conversation, which its row in the sidebar and its header open. No item opens the
+ * conversation. A room's `talk` lists the members of a group conversation, and is null for a named room.
+ */
+
+import type { JSX } from 'preact';
+import { useState } from 'preact/hooks';
+import type { Room } from '../../../client/rooms.ts';
+import { say } from '../i18n/say.ts';
+import {
+  conversationAddress,
+  currentName,
+  isDirectOrGroup,
+  isRoom,
+  keyOf,
+  newConversation,
+  parseRoute,
+  type Conversation,
+} from '../model/conversation.ts';
+import { supports } from '../model/features.ts';
+import { isMemberOf } from '../model/membership.ts';
+import { conversationName } from '../model/names.ts';
+import { leaveWarning } from '../rooms/conversation-dialogs.tsx';
+import { useWebhookBots } from '../rooms/webhook-bots.ts';
+import type { ChatProps } from '../session/chat-session.ts';
+import { useIsMounted } from '../ui/async-effect.ts';
+import { ConfirmButton } from '../ui/dialog-parts.tsx';
+import { Icon, Problem } from '../ui/elements.tsx';
+import { Loading } from '../ui/loading.tsx';
+import { Item, Menu, useMenuNotice } from '../ui/menu.tsx';
+import { MoveToSectionDialog } from './section-dialogs.tsx';
+
+interface ConversationMenuProps extends ChatProps {
+  readonly name: string;
+  readonly anchor: Element;
+  /** Opens the details dialog. Without it, the menu lacks that item. */
+  readonly onDetails?: (() => void) | undefined;
+  readonly onClose: () => void;
+}
+
+/** The menu, or the choice of a section that has replaced it. */
+export function ConversationMenu(props: ConversationMenuProps): JSX.Element {
+  const { state, session, onClose } = props;
+  const [isMoving, setIsMoving] = useState(false);
+  const name = currentName(state, props.name);
+  const conversation = state.conversations.get(keyOf(name)) ?? newConversation(name);
+
+  if (isMoving) return <MoveToSectionDialog {...{ conversation, state, session, onClose }} />;
+  return <Actions {...props} conversation={conversation} onMove={() => setIsMoving(true)} />;
+}
+
+interface ActionsProps extends ConversationMenuProps {
+  readonly conversation: Conversation;
+  readonly onMove: () => void;
+}
+
+function Actions(props: ActionsProps): JSX.Element {
+  const { conversation, anchor, state, session, onDetails, onMove, onClose } = props;
+  const { name, isStarred, unread, unreadFrom } = conversation;
+  const { notice, copy } = useMenuNotice(onClose);
+  const { isBusy, problem, run } = useCommand(props);
+
+  const room = state.rooms.get(keyOf(name));
+  const title = conversationName(state, name);
+  const isParticipant = !isRoom(name) || isMemberOf(room);
+  const isUnread = unread > 0 || unreadFrom > 0 || room?.isUnopened === true;
+  const isMuted = conversation.notify === 'none';
+  const isPersonal = isDirectOrGroup(state, name);
+  const unmutedLevel = isPersonal ? 'all' : 'mentions';
+
+  /** Returns a click handler that closes the menu and runs the action. */
+  const closeAndRun = (action: () => void) => (): void => {
+    onClose();
+    action();
+  };
+
+  /** Runs a command that takes the conversation off the list. If it is open, the page goes to the list. */
+  const remove = async (command: string): Promise<void> => {
+    if (!(await run(command))) return;
+    if (keyOf(parseRoute(location.hash).conversation ?? '') === keyOf(name)) location.hash = '';
+  };
+
+  return (
+    <Menu label={title} anchor={anchor} onClose={onClose}>
+      <h2 dir="auto">{title}</h2>
+      {onDetails !== undefined && (
+        <Item icon="info" label={say('details')} onClick={closeAndRun(onDetails)} />
+      )}
+      {isUnread && (
+        <Item icon="saved" label={say('markRead')} onClick={closeAndRun(() => session.marks.readAll(name))} />
+      )}
+      {isParticipant && supports(state, 'notificationLevels') && (
+        <Item
+          icon={isMuted ? 'bell' : 'muted'}
+          label={say(isMuted ? 'unmute' : 'mute')}
+          onClick={() => void run(`notify|${name}|${isMuted ? unmutedLevel : 'none'}`)}
+        />
+      )}
+      {isParticipant && supports(state, 'favourites') && (
+        <Item
+          icon="star"
+          label={say(isStarred ? 'removeFavourite' : 'addFavourite')}
+          onClick={() => void run(`star|${name}|${isStarred ? 'no' : 'yes'}`)}
+        />
+      )}
+      {isParticipant && supports(state, 'sections') && (
+        <Item icon="list" label={say('moveToSection')} onClick={onMove} />
+      )}
+      <Item
+        icon="link"
+        label={say('copyLink')}
+        onClick={() =>
+          copy(say('linkCopied'), location.origin + location.pathname + conversationAddress(name))
+        }
+      />
+      {isParticipant && isPersonal && supports(state, 'closedConversations') && (
+        <Item icon="close" label={say('closeConversation')} onClick={() => void remove(`close|${name}`)} />
+      )}
+      {room !== undefined && isMemberOf(room) && (
+        <LeaveItem {...{ room, state, session }} onLeave={() => void remove(`leave|${name}`)} />
+      )}
+      <p class="soft" role="status">
+        {isBusy ? <Loading text={say('oneMoment')} later="" /> : notice}
+      </p>
+      <Problem text={problem} />
+    </Menu>
+  );
+}
+
+interface MenuCommand {
+  readonly isBusy: boolean;
+  /** The reason why the last command was refused. */
+  readonly problem: string;
+  /** Resolves with whether the command was carried out. */
+  readonly run: (command: string) => Promise<boolean>;
+}
+
+/** Sends the menu's commands. The menu stays open until the reply, because it must show a refusal. */
+function useCommand({ session, onClose }: ConversationMenuProps): MenuCommand {
+  const [isBusy, setIsBusy] = useState(false);
+  const [problem, setProblem] = useState('');
+  const isMounted = useIsMounted();
+
+  const run = async (command: string): Promise<boolean> => {
+    setProblem('');
+    setIsBusy(true);
+    const outcome = await session.command(command);
+    setIsBusy(false);
+
+    if (outcome.kind === 'refused') setProblem(outcome.why);
+    else if (isMounted()) onClose();
+    return outcome.kind === 'done';
+  };
+  return { isBusy, problem, run };
+}
+
+interface LeaveItemProps extends ChatProps {
+  readonly room: Room;
+  readonly onLeave: () => void;
+}
+
+function LeaveItem({ room, state, session, onLeave }: LeaveItemProps): JSX.Element {
+  const { bots } = useWebhookBots(room, session);
+  const isGroup = room.talk !== null;
+  return (
+    <ConfirmButton
+      variant="item danger"
+      question={isGroup ? say('leavingGroup') : leaveWarning(room, state.rooms, bots.size)}
+      yes={say('leave')}
+      no={say('stay')}
+      onYes={onLeave}
+    >
+      <Icon name="leave" />
+      {say(isGroup ? 'leaveGroup' : 'leaveRoom')}
+    </ConfirmButton>
+  );
+}

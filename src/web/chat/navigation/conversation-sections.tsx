@@ -1,0 +1,180 @@
+/*
+ * The conversations in the sidebar, in sections: Favourites, the user's own, Rooms, People and Archived. A
+ * narrow screen has the section Unread above them.
+ */
+
+import type { JSX } from 'preact';
+import { say } from '../i18n/say.ts';
+import type { ChatState } from '../model/chat-state.ts';
+import {
+  currentName,
+  isDirectOrGroup,
+  keyOf,
+  listedConversations,
+  newConversation,
+  type Conversation,
+} from '../model/conversation.ts';
+import { groupInitials, conversationName } from '../model/names.ts';
+import type { Drafts } from '../session/drafts.ts';
+import { namesIn, placeOf, type UnsentPlaces } from '../session/unsent.ts';
+import { IconButton } from '../ui/elements.tsx';
+import { Loading } from '../ui/loading.tsx';
+import { memo } from '../ui/memo.ts';
+import { Suggestions } from './directory.tsx';
+import { Invitations } from './invitations.tsx';
+import { PersonLink, RoomLink, additionText, type RoomLinkProps } from './sidebar-links.tsx';
+import { byUrgency, isUnread, sectionsOf } from './sidebar-order.ts';
+import {
+  ConversationList,
+  useCollapsed,
+  type ConversationListProps,
+  type Section,
+} from './sidebar-section.tsx';
+
+/** A user with fewer conversations than this gets suggestions for more. */
+const SUGGEST_BELOW = 4;
+
+/** The dialogs that the buttons in the headings open. */
+export type HeadingDialog = 'rooms' | 'new-room' | 'people' | { readonly section: string };
+
+interface ConversationSectionsProps {
+  readonly state: ChatState;
+  /** The state that fills the rows. `state` arranges them, and may be older so that they stay put. */
+  readonly current: ChatState;
+  /** The same for unsent messages: `unsent` marks the rows, and `listedUnsent` arranges them. */
+  readonly unsent: UnsentPlaces;
+  readonly listedUnsent: UnsentPlaces;
+  /** The name of the open conversation. */
+  readonly open: string | null;
+  readonly drafts: Drafts;
+  readonly hasUnreadSection: boolean;
+  readonly onDialog: (dialog: HeadingDialog) => void;
+}
+
+/** Lists these conversations too. A message can be unsent in one that the user has left, or just begun. */
+function listedWith(state: ChatState, names: readonly string[]): readonly Conversation[] {
+  const listed = listedConversations(state);
+  const missing = names.filter((key) => !listed.some(({ name }) => keyOf(name) === key));
+  return [...listed, ...missing.map(newConversation)];
+}
+
+/** It is not rendered again for changes in the rest of the sidebar, such as a key in the search field. */
+export const ConversationSections = memo((props: ConversationSectionsProps): JSX.Element => {
+  const { state, current, unsent, listedUnsent, open, drafts, hasUnreadSection, onDialog } = props;
+  const conversations = listedWith(state, namesIn(listedUnsent));
+  const unread = hasUnreadSection ? conversations.filter((one) => isUnread(state, one)).sort(byUrgency) : [];
+  const others = hasUnreadSection ? conversations.filter((one) => !isUnread(state, one)) : conversations;
+  const { starred, own, rooms, people, archived } = sectionsOf(state, others);
+  const [isCollapsed, toggle] = useCollapsed([...own.keys()]);
+
+  // A row that stays put follows its room to a new name.
+  const nameOf = ({ name }: Conversation): string => currentName(current, name);
+  const isOpen = (it: Conversation): boolean => open !== null && keyOf(open) === keyOf(nameOf(it));
+  const needsRow = (it: Conversation, when: ChatState, places: UnsentPlaces): boolean =>
+    isOpen(it) || isUnread(when, it) || places.has(placeOf(it.name));
+
+  // A collapsed section shows only the conversations that need a row.
+  const shownOf = (section: Section, all: readonly Conversation[]): readonly Conversation[] =>
+    isCollapsed(section) ? all.filter((it) => needsRow(it, state, listedUnsent)) : all;
+  const rows = new Map<Section, readonly Conversation[]>([
+    ['Rooms', shownOf('Rooms', rooms)],
+    ['People', shownOf('People', people)],
+    ['Archived', shownOf('Archived', archived)],
+  ]);
+  for (const [name, all] of own) rows.set(`own.${name}`, shownOf(`own.${name}`, all));
+
+  // While the rows stay put, a conversation that would get one waits below them.
+  const keysOf = (all: readonly Conversation[]) => new Set(all.map((it) => keyOf(nameOf(it))));
+  const listed = keysOf(conversations);
+  const withRow = keysOf([...unread, ...starred, ...[...rows.values()].flat()]);
+  const arrivals = (current === state ? [] : listedConversations(current)).filter(
+    (it) => !withRow.has(keyOf(it.name)) && (!listed.has(keyOf(it.name)) || isUnread(current, it)),
+  );
+
+  const renderLink = (arranged: Conversation): JSX.Element => {
+    const name = nameOf(arranged);
+    const conversation = current.conversations.get(keyOf(name)) ?? { ...arranged, name, unread: 0 };
+    const named = current.rooms.has(keyOf(name)) ? current : state;
+    const link: RoomLinkProps = {
+      conversation,
+      shown: conversationName(named, name),
+      isOpen: isOpen(conversation),
+      hasDraft: !isOpen(conversation) && drafts.hasDraft(name),
+      unsent: unsent.get(placeOf(name)),
+    };
+    return isDirectOrGroup(named, name) ? (
+      <PersonLink
+        key={keyOf(name)}
+        me={current.account?.name ?? ''}
+        {...link}
+        letters={groupInitials(named, name)}
+        isOnline={current.online.has(keyOf(name))}
+        people={current.people}
+        rooms={current.rooms}
+      />
+    ) : (
+      <RoomLink
+        key={keyOf(name)}
+        {...link}
+        isPrivate={named.rooms.get(keyOf(name))?.entry === 'invited'}
+        addition={additionText(state, name)}
+        isUnopened={additionText(current, name) !== ''}
+      />
+    );
+  };
+
+  const sectionProps = (section: Section): Omit<ConversationListProps, 'title'> => ({
+    isCollapsed: isCollapsed(section),
+    onToggle: () => toggle(section),
+    rows: rows.get(section)?.map(renderLink) ?? [],
+  });
+
+  return (
+    <>
+      {unread.length > 0 && (
+        <>
+          <h2>{say('unreadConversations')}</h2>
+          <ul>{unread.map(renderLink)}</ul>
+        </>
+      )}
+      {starred.length > 0 && (
+        <>
+          <h2>{say('favourites')}</h2>
+          <ul>{starred.map(renderLink)}</ul>
+        </>
+      )}
+      {Array.from(own.keys(), (name) => (
+        <ConversationList key={name} title={name} {...sectionProps(`own.${name}`)}>
+          <IconButton
+            icon="more"
+            label={say('editSection', { name })}
+            onClick={() => onDialog({ section: name })}
+          />
+        </ConversationList>
+      ))}
+      <ConversationList title={say('rooms')} {...sectionProps('Rooms')}>
+        <IconButton icon="list" label={say('allRooms')} onClick={() => onDialog('rooms')} />
+        <IconButton icon="plus" label={say('newRoom')} onClick={() => onDialog('new-room')} />
+      </ConversationList>
+      <ConversationList title={say('people')} {...sectionProps('People')}>
+        <IconButton icon="person" label={say('allPeople')} onClick={() => onDialog('people')} />
+      </ConversationList>
+      {archived.length > 0 && <ConversationList title={say('archived')} {...sectionProps('Archived')} />}
+      {state.isLoaded && conversations.length < SUGGEST_BELOW && (
+        <Suggestions state={state} conversations={conversations} />
+      )}
+      {arrivals.length > 0 && (
+        <>
+          <h2>{say('new')}</h2>
+          <ul>{arrivals.toReversed().map(renderLink)}</ul>
+        </>
+      )}
+      <Invitations state={current} except={state} />
+      {!state.isLoaded && conversations.length === 0 && (
+        <p class="soft hint">
+          <Loading text={say('loadingConversations')} />
+        </p>
+      )}
+    </>
+  );
+});
