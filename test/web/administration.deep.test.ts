@@ -15,6 +15,7 @@ import { RealCluster } from '../support/real-cluster.ts';
 import { until } from '../support/until.ts';
 import { accessibilityViolations } from './accessibility.ts';
 import { startChromium } from './browsers/installed-browsers.ts';
+import { openDetails } from './conversation-menu.ts';
 import { Person } from './person.ts';
 
 const CA_FILE = fileURLToPath(new URL('../support/certificates/authority.pem', import.meta.url));
@@ -294,7 +295,7 @@ describe('Administration (needs Chromium)', () => {
     const form = dialog(quinn);
     const openWebhooks = async (room: string): Promise<void> => {
       await quinn.openConversation(room);
-      await quinn.page.getByRole('button', { name: 'About this room' }).click();
+      await openDetails(quinn.page);
       await form.getByRole('tab', { name: 'Webhooks' }).click();
       await form.getByText('Use an existing URL').click();
     };

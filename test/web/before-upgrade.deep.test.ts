@@ -15,6 +15,7 @@ import { TestMailServer } from '../support/mail-server.ts';
 import type { RealCluster } from '../support/real-cluster.ts';
 import { until } from '../support/until.ts';
 import { startChromium } from './browsers/installed-browsers.ts';
+import { openDetails } from './conversation-menu.ts';
 import { Person } from './person.ts';
 
 const CA_FILE = fileURLToPath(new URL('../support/certificates/authority.pem', import.meta.url));
@@ -152,7 +153,7 @@ describe('a cluster on version 8 (needs Chromium)', () => {
 
   async function addWebhookTo(room: string): Promise<void> {
     await mia.openConversation(room);
-    await mia.page.getByRole('button', { name: 'About this room' }).click();
+    await openDetails(mia.page);
     const form = mia.page.getByRole('dialog');
     await form.getByRole('tab', { name: 'Webhooks' }).click();
     await form.getByText('Use an existing URL').click();

@@ -14,6 +14,7 @@ import { until, within } from '../support/until.ts';
 import { accessibilityViolations } from './accessibility.ts';
 import { startChromium } from './browsers/installed-browsers.ts';
 import { limitFrames } from './cluster/few-frames.ts';
+import { openDetails } from './conversation-menu.ts';
 import { clickTool } from './message-toolbar.ts';
 import { Person } from './person.ts';
 import { titleWithoutPlace } from './page-title.ts';
@@ -337,7 +338,7 @@ describe('chat page in Chromium (needs Chromium)', () => {
     await kai.openConversation('lea');
     await lea.openConversation('kai');
 
-    await lea.page.getByRole('button', { name: 'About kai' }).click();
+    await openDetails(lea.page);
     await lea.page.getByRole('button', { name: 'Block kai' }).click();
     await lea.page.getByRole('button', { name: 'Unblock kai' }).waitFor();
     await kai.send('Hello?');
@@ -421,7 +422,7 @@ describe('chat page in Chromium (needs Chromium)', () => {
       await check('settings');
       await closeDialog();
 
-      await page.getByRole('button', { name: 'About this room' }).click();
+      await openDetails(page);
       for (const section of ['About', 'People']) {
         await page.getByRole('tab', { name: section }).click();
         await check(section);

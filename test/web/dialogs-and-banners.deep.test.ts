@@ -5,6 +5,7 @@ import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest
 import { RealCluster } from '../support/real-cluster.ts';
 import { accessibilityViolations } from './accessibility.ts';
 import { startChromium } from './browsers/installed-browsers.ts';
+import { openDetails, openHeaderMenu } from './conversation-menu.ts';
 import { clickTool } from './message-toolbar.ts';
 import { Person } from './person.ts';
 import { whileOffline } from './slow-link.ts';
@@ -46,19 +47,21 @@ async function openRoom(options: BrowserContextOptions = {}) {
   return { page, client, room, button, lastRow: page.locator('.message').last() };
 }
 
-describe("a room's dialog (needs Chromium)", () => {
+describe("a room's menu and dialog (needs Chromium)", () => {
   it('copies the link without the Clipboard API, as on plain HTTP', async () => {
     const { page, button } = await openRoom();
     await page.evaluate(() => void Object.defineProperty(navigator, 'clipboard', { value: undefined }));
-    await button('About this room').click();
+    await openHeaderMenu(page);
     await button('Copy link').click();
+    await page.getByRole('dialog').waitFor({ state: 'detached' });
+    await openDetails(page);
     await page.getByLabel('Topic').press('ControlOrMeta+v');
     expect(await page.getByLabel('Topic').inputValue()).toBe(page.url());
   });
 
   it('does not save an untouched topic over a newer one', async () => {
     const { page, client, room, button } = await openRoom();
-    await button('About this room').click();
+    await openDetails(page);
     await client.ask(`topic|${room}|newer`);
     await page.locator('.who').getByText('newer').waitFor();
     await button('Save').click();
@@ -67,17 +70,17 @@ describe("a room's dialog (needs Chromium)", () => {
   });
 
   it('does not take the second click of a double click as a confirmation', async () => {
-    const { room, button } = await openRoom();
-    await button('About this room').click();
-    await button(`Leave ${room}`).click();
+    const { page, button } = await openRoom();
+    await openHeaderMenu(page);
+    await button('Leave this room').click();
     await button('Leave').dispatchEvent('click', { detail: 2 });
     expect(await button('Stay').count()).toBe(1);
   });
 
   it('eases in, unless the user prefers reduced motion', async () => {
-    const { page, button } = await openRoom({ reducedMotion: 'no-preference' });
+    const { page } = await openRoom({ reducedMotion: 'no-preference' });
     const animation = () => page.getByRole('dialog').evaluate((it) => getComputedStyle(it).animationName);
-    await button('About this room').click();
+    await openDetails(page);
     expect(await animation()).not.toBe('none');
     await page.emulateMedia({ reducedMotion: 'reduce' });
     await expect.poll(animation).toBe('none');

@@ -154,7 +154,8 @@ describe('everyday use in every browser', () => {
         await ann.driver.press('Enter');
         await ann.untilVisible(`#Team ${name}`, '.conversation header');
 
-        await ann.click('About this room');
+        await ann.click('Conversation actions');
+        await ann.click('Details');
         await ann.click('People');
         await ann.focusField('Add people');
         await ann.driver.type(`ben yilmaz ${benName}`);

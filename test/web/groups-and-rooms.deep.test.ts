@@ -9,6 +9,7 @@ import type { LineClient } from '../support/line-client.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 import { until } from '../support/until.ts';
 import { startChromium } from './browsers/installed-browsers.ts';
+import { openDetails, openHeaderMenu } from './conversation-menu.ts';
 import { picture } from './media-bytes.ts';
 import { clickTool } from './message-toolbar.ts';
 import { Person } from './person.ts';
@@ -144,14 +145,15 @@ describe('group conversations and room changes (needs Chromium)', () => {
     await page.locator('.message', { hasText: 'three' }).waitFor();
     await page.getByRole('link', { name: /^Ben Yılmaz.* unread/ }).waitFor({ state: 'detached' });
 
-    await page.getByRole('button', { name: 'About Ben Yılmaz' }).click();
-    const star = page.getByLabel('Favourite: show it at the top of the list');
-    await star.waitFor();
-    // The checkbox must not have the focus, or a stray key press would toggle it.
-    await page.keyboard.press('Space');
-    expect(await star.isChecked()).toBe(false);
-    await star.check();
+    // No radio button may have the focus, or a stray key press would change it.
+    await openDetails(page);
+    await page.keyboard.press('ArrowDown');
+    expect(await page.getByLabel('Every message').isChecked()).toBe(true);
     await page.keyboard.press('Escape');
+
+    await openHeaderMenu(page);
+    await page.getByRole('button', { name: 'Add to favourites' }).click();
+    await page.getByRole('dialog').waitFor({ state: 'detached' });
 
     // A conversation stays in the sidebar's unread section until the user leaves it.
     await dora.openConversation('#general');

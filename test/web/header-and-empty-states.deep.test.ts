@@ -6,6 +6,7 @@ import { RealCluster } from '../support/real-cluster.ts';
 import { until } from '../support/until.ts';
 import { accessibilityViolations } from './accessibility.ts';
 import { startChromium } from './browsers/installed-browsers.ts';
+import { openHeaderMenu } from './conversation-menu.ts';
 import { Person } from './person.ts';
 
 const PHONE = { viewport: { width: 390, height: 844 }, hasTouch: true, isMobile: true };
@@ -32,7 +33,7 @@ describe('headers and empty states (needs Chromium)', () => {
     const person = await Person.open(cluster, 'n1', name, browser, options);
     await person.createAccount();
     await person.openConversation('#general');
-    await button(person, 'About this room').waitFor();
+    await button(person, 'Notifications').waitFor();
     return person;
   }
 
@@ -127,8 +128,8 @@ describe('headers and empty states (needs Chromium)', () => {
     await finn.send('/leave');
     await page.locator('.composer').getByText('You are the last member of #shed.').waitFor();
 
-    await button(finn, 'About this room').click();
-    await button(finn, 'Leave #shed').click();
+    await openHeaderMenu(page);
+    await button(finn, 'Leave this room').click();
     await page
       .getByRole('dialog')
       .getByText(/You are the last member of #shed.*may be able to restore it/)

@@ -246,6 +246,40 @@ describe('the chat page by keyboard (needs Chromium)', () => {
     await user.expectFocusOn(page.getByLabel('Name'));
   });
 
+  it('reaches the menus of the sidebar and the header, and unread rows that are out of view', async () => {
+    const { page, user, dialog, button, item, entry } = await signUp('gina', {
+      viewport: { width: 1280, height: 400 },
+    });
+    for (let n = 0; n < 10; n += 1)
+      for (const line of [`create|#hall${n}|all`, `add|#hall${n}|gina`]) await ben.askAll(line);
+    await expect.poll(() => page.locator('nav .list .unread').count()).toBe(10);
+    await page.keyboard.press('Shift+Escape');
+    await expect.poll(() => page.locator('nav .list .unread').count()).toBe(0);
+
+    // The header's menu leads to the details, and the focus returns to its button.
+    await user.choose(button('Conversation actions'), item('Details'), 'Shift+Tab');
+    await user.press('Enter', dialog.locator('input').or(dialog));
+    await user.press('Escape', button('Conversation actions'));
+
+    // A row is one tab stop. When it moves to the favourites, the next row takes the focus.
+    await user.moveTo(entry('general'), 'Shift+F6');
+    await user.press('Tab', entry('hall0'));
+    await user.press('Shift+F10', item('Mute'));
+    await user.press('Escape', entry('hall0'));
+    await user.press('ContextMenu', item('Mute'));
+    await user.choose(item('Add to favourites'), entry('hall1'), 'ArrowDown');
+
+    // The button at the list's edge hands the focus to the unread row.
+    await ben.askAll('3|gina|down here');
+    await button('1 new for you , further down').focus();
+    await user.press('Enter', entry('ben'));
+
+    await user.choose(button('Sidebar menu'), item('All rooms'), 'Shift+Tab');
+    await user.choose(item('Mark all as read'), item('Cancel'), 'ArrowDown');
+    await user.choose(item('Mark as read'), button('Sidebar menu'));
+    await page.locator('nav .unread').waitFor({ state: 'detached' });
+  });
+
   it('lets a screen reader reply to a message that has neither the focus nor the mouse', async () => {
     const { page, user, item, message } = await signUp('cleo');
     for (const text of ['lunch at noon?', 'never mind']) await ben.askAll(`3|#general|${text}`);

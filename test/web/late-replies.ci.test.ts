@@ -9,6 +9,7 @@ import { MAX_WAIT_MS } from '../../src/web/chat/session/waits.ts';
 import type { LineClient } from '../support/line-client.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 import { startChromium } from './browsers/installed-browsers.ts';
+import { openDetails } from './conversation-menu.ts';
 import { clickTool } from './message-toolbar.ts';
 import { Person } from './person.ts';
 import { withRepliesHeld } from './slow-link.ts';
@@ -262,7 +263,7 @@ describe('keys and buttons before a reply has arrived (needs Chromium)', () => {
   });
 
   it('a form that is submitted twice sends its command once', async () => {
-    await page.getByRole('button', { name: 'About this room' }).click();
+    await openDetails(page);
     await page.getByRole('textbox', { name: 'Topic' }).focus();
     await typeAhead('tea\n\n{Escape}');
     await ann.send('after');

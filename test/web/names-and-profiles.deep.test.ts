@@ -13,6 +13,7 @@ import { Browser as Phone, PushService } from '../support/push-service.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 import { until } from '../support/until.ts';
 import { startChromium } from './browsers/installed-browsers.ts';
+import { openDetails } from './conversation-menu.ts';
 import { LATITUDE, withPhoneExif } from './media-bytes.ts';
 import { Person } from './person.ts';
 
@@ -91,7 +92,7 @@ describe('room display names and user profiles (needs Chromium)', () => {
     await field.press('Enter');
     await page.locator('.message .text').getByRole('link', { name: '#日本語' }).waitFor();
 
-    await button(ann, 'About this room').click();
+    await openDetails(page);
     await page.getByRole('tab', { name: 'Settings' }).click();
     await page.getByLabel('Name', { exact: true }).fill('<b>Büro</b>');
     await button(ann, 'Save').first().click();
@@ -318,7 +319,7 @@ describe('room display names and user profiles (needs Chromium)', () => {
     await fay.page.getByLabel('Status', { exact: true }).fill('At dinner');
     expect(await save()).toBe(expiry);
 
-    await gus.page.getByRole('button', { name: 'About fay' }).click();
+    await openDetails(gus.page);
     await gus.page.getByText(/At dinner \(until /).waitFor();
     await context.clock.fastForward(HOUR_MS);
     await until('the status is gone', async () => (await gus.page.getByText('At dinner').count()) === 0);

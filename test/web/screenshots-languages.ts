@@ -1,6 +1,7 @@
 import type { Browser, BrowserContextOptions, Page } from 'playwright-core';
 import { formatAddress } from '../../src/config/address.ts';
 import { LANGUAGES } from '../../src/web/chat/i18n/say.ts';
+import { openHeaderMenu } from './conversation-menu.ts';
 import type { RealCluster } from '../support/real-cluster.ts';
 
 type Shoot = (page: Page, name: string) => Promise<void>;
@@ -58,7 +59,7 @@ async function takeLanguage(
   await shoot(page, `${name}-2-list`);
   await open(page.locator('.search .round'), '3-find');
   await open(list.first().locator('.round').first(), '4-rooms');
-  await open(list.nth(1).locator('.round').last(), '5-new-message');
+  await open(page.locator('nav .round:has(.icon-compose)'), '5-new-message');
   await open(page.locator('.account'), '6-settings');
 
   await list.first().locator('.round').last().click();
@@ -70,7 +71,9 @@ async function takeLanguage(
     .locator('.next-steps button')
     .first()
     .waitFor();
-  await open(page.locator('.conversation > header .round:has(.icon-more)'), '8-room');
+  await openHeaderMenu(page);
+  await shoot(page, `${name}-8-menu`);
+  await open(page.locator('.menu .item:has(.icon-info)'), '8-room');
 
   await page.locator('.composer textarea').fill('**1**');
   await page.locator('.composer .send').click();

@@ -5,6 +5,7 @@ import { RealCluster } from '../support/real-cluster.ts';
 import { until } from '../support/until.ts';
 import { startChromium } from './browsers/installed-browsers.ts';
 import { takeClusterPage } from './cluster/screenshots.ts';
+import { openDetails } from './conversation-menu.ts';
 import { clickTool } from './message-toolbar.ts';
 import { Person } from './person.ts';
 import { takeForDocs } from './screenshots-docs.ts';
@@ -94,7 +95,7 @@ async function takeAll(cluster: RealCluster, browser: Browser, shoot: Shoot): Pr
   await ben.send('אני אביא את המפות והכירה'.normalize());
   await carla.send('هل نلتقي عند المحطة؟ I can be there at 7.');
 
-  await ann.page.getByRole('button', { name: 'About this room' }).click();
+  await openDetails(ann.page);
   await ann.page.getByLabel('Topic').fill('Hut weekend: train 7:12, platform 4');
   await ann.page.getByRole('button', { name: 'Save', exact: true }).click();
   await ann.page.getByText('Saved.').waitFor();
@@ -142,7 +143,7 @@ async function takeAll(cluster: RealCluster, browser: Browser, shoot: Shoot): Pr
   await ann.page.getByRole('textbox', { name: 'Message to ben' }).press('ArrowUp');
   await shoot(ann.page, '12-editing');
   await ann.page.keyboard.press('Escape');
-  await ann.page.getByRole('button', { name: 'About ben' }).click();
+  await openDetails(ann.page);
   await shoot(ann.page, '12-about-person');
   await ann.page.getByRole('button', { name: 'Close' }).click();
   await ann.page.getByRole('button', { name: /^Your account/ }).click();
@@ -216,7 +217,7 @@ async function takeDialogs(page: Page, shoot: Shoot): Promise<void> {
   await page.getByRole('dialog').getByText('Carla Gómez').waitFor();
   await shoot(page, '25-all-people');
   await page.keyboard.press('Escape');
-  await page.getByRole('button', { name: 'About this room' }).click();
+  await openDetails(page);
   for (const section of ['People', 'Settings']) {
     await page.getByRole('tab', { name: section }).click();
     await page.getByRole('dialog').getByText('Loading…').waitFor({ state: 'detached' });

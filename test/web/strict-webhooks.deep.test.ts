@@ -5,6 +5,7 @@ import { formatAddress } from '../../src/config/address.ts';
 import { Command } from '../support/command.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 import { startChromium } from './browsers/installed-browsers.ts';
+import { openDetails } from './conversation-menu.ts';
 import { Person } from './person.ts';
 
 const CODE = 'a-code-from-mattermost';
@@ -31,7 +32,7 @@ it('a webhook refuses unknown rooms after the page adds a room, or with --strict
   };
   const addOnPage = async (room: string): Promise<void> => {
     await ann.openConversation(room);
-    await ann.page.getByRole('button', { name: 'About this room' }).click();
+    await openDetails(ann.page);
     const form = ann.page.getByRole('dialog');
     await form.getByRole('tab', { name: 'Webhooks' }).click();
     await form.getByText('Use an existing URL').click();

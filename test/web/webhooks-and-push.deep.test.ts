@@ -16,6 +16,7 @@ import { Browser as Phone, PushService } from '../support/push-service.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 import { until } from '../support/until.ts';
 import { startChromium } from './browsers/installed-browsers.ts';
+import { openDetails } from './conversation-menu.ts';
 import { fakePushManager } from './fake-push-manager.ts';
 import { Person } from './person.ts';
 
@@ -55,7 +56,7 @@ describe('webhooks and push notifications (needs Chromium)', () => {
     const { page } = ann;
     await ann.openConversation('#general');
 
-    await page.getByRole('button', { name: 'About this room' }).click();
+    await openDetails(page);
     await page.getByRole('tab', { name: 'Webhooks' }).click();
     await page.getByLabel('Name of the program').fill('nightly build');
     await page.getByRole('button', { name: 'Create', exact: true }).click();

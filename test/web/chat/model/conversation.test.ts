@@ -232,6 +232,14 @@ const receive = (known: ChatState, ...received: readonly ConversationLine[]): Ch
 const conversationIn = ({ conversations }: ChatState, name: string): Conversation =>
   conversations.get(name) ?? newConversation(name);
 
+it("marks the user's own words in a preview, except in their notes", () => {
+  const own = line(2, { from: 'Ann', text: 'yes to lunch' });
+  expect(previewOf(conversationIn(receive(state, line(1), own), 'ben'), 'ann')).toBe('You: yes to lunch');
+
+  const note = { ...own, conversation: 'ann' };
+  expect(previewOf(conversationIn(receive(state, note), 'ann'), 'ann')).toBe('yes to lunch');
+});
+
 describe('edited, deleted and hidden messages', () => {
   /** Ben deletes message 2. */
   const deletion = line(9, { kind: 'deletion', about: 2, text: '' });
@@ -239,9 +247,11 @@ describe('edited, deleted and hidden messages', () => {
   it('updates the preview in the conversation list after an edit or deletion', () => {
     const received = receive(state, line(1), line(2, { text: 'my password is hunter2' }));
     const edited = receive(received, line(3, { kind: 'edit', about: 2, text: 'never mind' }));
-    expect(previewOf(conversationIn(edited, 'ben'))).toBe('never mind');
+    expect(previewOf(conversationIn(edited, 'ben'), 'ann')).toBe('never mind');
 
-    expect(previewOf(conversationIn(receive(received, deletion), 'ben'))).toBe('This message was deleted.');
+    expect(previewOf(conversationIn(receive(received, deletion), 'ben'), 'ann')).toBe(
+      'This message was deleted.',
+    );
     // The deleted text is nowhere in the conversation, not even in a field that is not shown.
     expect(JSON.stringify([...receive(received, deletion).conversations])).not.toContain('hunter2');
   });
@@ -249,7 +259,7 @@ describe('edited, deleted and hidden messages', () => {
   it('shows the time of the previewed message, not that of a later invitation', () => {
     const later = { kind: 'invitation', text: '#hut', time: '2026-02-03T12:00:00.000Z' } as const;
     const conversation = conversationIn(receive(state, line(1), line(2, later)), 'ben');
-    expect(previewOf(conversation)).toBe('text 1');
+    expect(previewOf(conversation, 'ann')).toBe('text 1');
     expect(lastMessageTime(conversation)).toBe(line(1).time);
   });
 

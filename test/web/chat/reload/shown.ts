@@ -116,7 +116,7 @@ function entryText(state: ChatState, conversation: Conversation, entriesFrom: nu
   const alerts = hasUnloadedEntries ? '?' : Math.min(notifiedCount(conversation), MAX_COUNTED);
   const badge = `${chatText(conversation)} alerts=${alerts}`;
   if (!isDirectOrGroup(state, name)) return badge;
-  return `${badge} ${lastMessageTime(conversation)} "${previewOf(conversation)}"`;
+  return `${badge} ${lastMessageTime(conversation)} "${previewOf(conversation, state.account?.name ?? '')}"`;
 }
 
 /** The lines that the open conversation has loaded, oldest first. */
