@@ -1,4 +1,4 @@
-/* The header of a conversation: who or what it is, and buttons for members, search, notifications and more. */
+/* The header of a conversation: who or what it is, and buttons for its members, search, bell and menu. */
 
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';

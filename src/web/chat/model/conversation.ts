@@ -367,7 +367,7 @@ export function lacksPreview(conversation: Conversation): boolean {
   return older === 'more' && excerpt === null && newestIn(conversation) === undefined;
 }
 
-/** Returns the conversation's preview text for the sidebar. It marks the user's own words, except in notes. */
+/** Returns the preview text for the sidebar. It marks the user's own words, except in notes. */
 export function previewOf(
   conversation: Conversation,
   me: string,

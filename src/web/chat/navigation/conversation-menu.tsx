@@ -63,10 +63,12 @@ function Actions(props: ActionsProps): JSX.Element {
   const room = state.rooms.get(keyOf(name));
   const title = conversationName(state, name);
   const isParticipant = !isRoom(name) || isMemberOf(room);
-  const isUnread = unread > 0 || unreadFrom > 0 || room?.isUnopened === true;
   const isMuted = conversation.notify === 'none';
   const isPersonal = isDirectOrGroup(state, name);
   const unmutedLevel = isPersonal ? 'all' : 'mentions';
+
+  // This is decided once, so that a new message does not move the items under the pointer.
+  const [isUnread] = useState(unread > 0 || unreadFrom > 0 || room?.isUnopened === true);
 
   /** Returns a click handler that closes the menu and runs the action. */
   const closeAndRun = (action: () => void) => (): void => {

@@ -1,4 +1,4 @@
-/* The order of the conversations in the sidebar and in Ctrl+K. A room in which `nobody` writes is archived. */
+/* The order of conversations in the sidebar and in Ctrl+K. A room in which `nobody` writes is archived. */
 
 import { normalText } from '../../../chat/text/visible-text.ts';
 import { locale } from '../i18n/say.ts';
@@ -63,7 +63,7 @@ function byNewestMessage(a: Conversation, b: Conversation): number {
   return timeOfA > timeOfB ? -1 : 1;
 }
 
-/** A muted conversation never counts as unread. A room to which the user was added does, without a message. */
+/** Muted messages do not count. A room to which the user was added is unread even without a message. */
 export const isUnread = ({ rooms }: ChatState, { name, unread, notify }: Conversation): boolean =>
   (unread > 0 && notify !== 'none') || rooms.get(keyOf(name))?.isUnopened === true;
 
@@ -71,7 +71,7 @@ export const isUnread = ({ rooms }: ChatState, { name, unread, notify }: Convers
 export const byUrgency = (a: Conversation, b: Conversation): number =>
   Math.sign(notifiedCount(b)) - Math.sign(notifiedCount(a)) || byNewestMessage(a, b);
 
-/** Ctrl+K offers at most this many conversations because they are unread, which leaves room for visited ones. */
+/** Ctrl+K moves at most this many unread conversations ahead, which leaves room for visited ones. */
 const MAX_UNREAD_OFFERED = 5;
 
 /**
