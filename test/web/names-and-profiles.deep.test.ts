@@ -429,7 +429,11 @@ describe('room display names and user profiles (needs Chromium)', () => {
     await close();
     await page.keyboard.press('Control+k');
     // Nora has a conversation with Zyg.
-    await expectOptions(dialog.getByRole('combobox'), 'zy', ['zyra', 'zyg', 'Search messages for “zy”']);
+    await expectOptions(dialog.getByRole('combobox'), 'zy', [
+      'zyra',
+      'zyg Deactivated',
+      'Search messages for “zy”',
+    ]);
     await close();
 
     await button(nora, 'All people').click();
