@@ -439,7 +439,7 @@ describe('room display names and user profiles (needs Chromium)', () => {
     await button(nora, 'All people').click();
     await dialog.getByRole('link', { name: 'zyon Deactivated' }).waitFor();
     await close();
-    await page.getByRole('button', { name: /^\d+ members, plus 2 deactivated accounts$/ }).click();
+    await page.getByRole('button', { name: /^\d+ members$/ }).click();
     await dialog.getByRole('listitem').filter({ hasText: 'zyon' }).getByText('Deactivated').waitFor();
     await close();
     await page.locator('.message', { hasText: 'Farewell' }).getByRole('button', { name: 'zyg' }).click();

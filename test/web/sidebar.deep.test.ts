@@ -274,7 +274,7 @@ describe('the header of a room (needs Chromium)', () => {
     await page.getByRole('button', { name: '3 members', exact: true }).waitFor();
 
     await Command.run(['users', 'ban', 'zed2', '--config', cluster.config.file], cluster.folder);
-    await page.getByRole('button', { name: '2 members, plus 1 deactivated account' }).waitFor();
+    await page.getByRole('button', { name: '2 members', exact: true }).waitFor();
 
     await page.keyboard.press('Control+k');
     await dialog.getByRole('combobox').fill('zed');

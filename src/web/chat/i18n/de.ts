@@ -160,7 +160,6 @@ export const texts: Language['texts'] = {
   removeFavourite: 'Aus Favoriten entfernen',
   closeConversation: 'Gespräch schließen',
   noTopic: 'Es gibt noch kein Thema.',
-  membersPlusDeactivated: { one: '{members}, dazu 1 deaktiviertes Konto', other: '{members}, dazu {n} deaktivierte Konten' },
   away: 'Abwesend: {why}',
   historySinceJoining: 'Du siehst die Nachrichten ab deinem Beitritt.',
   firstNew: 'Erste neue Nachricht',

@@ -165,7 +165,6 @@ export const texts = {
   removeFavourite: 'Remove from favourites',
   closeConversation: 'Close conversation',
   noTopic: 'No topic has been set.',
-  membersPlusDeactivated: { one: '{members}, plus 1 deactivated account', other: '{members}, plus {n} deactivated accounts' },
   away: 'Away: {why}',
   historySinceJoining: 'You can see the messages sent since you joined.',
   firstNew: 'First new message',

@@ -160,7 +160,6 @@ export const texts: Language['texts'] = {
   removeFavourite: 'Quitar de favoritas',
   closeConversation: 'Cerrar la conversación',
   noTopic: 'Aún no hay ningún tema.',
-  membersPlusDeactivated: { one: '{members}, más 1 cuenta desactivada', other: '{members}, más {n} cuentas desactivadas' },
   away: 'Ausente: {why}',
   historySinceJoining: 'Ves los mensajes desde que entraste.',
   firstNew: 'Primer mensaje nuevo',

@@ -160,7 +160,6 @@ export const texts: Language['texts'] = {
   removeFavourite: 'Retirer des favoris',
   closeConversation: 'Fermer la conversation',
   noTopic: 'Aucun sujet n’a été défini.',
-  membersPlusDeactivated: { one: '{members}, plus {n} compte désactivé', other: '{members}, plus {n} comptes désactivés' },
   away: 'Absent : {why}',
   historySinceJoining: 'Vous voyez les messages depuis votre arrivée.',
   firstNew: 'Premier nouveau message',

@@ -14,7 +14,6 @@ import { ConversationMenu } from '../navigation/conversation-menu.tsx';
 import { sidebarActions } from '../navigation/sidebar-actions.ts';
 import { BackLink } from '../navigation/unsent-signs.tsx';
 import { NotifyChoice } from '../rooms/conversation-dialogs.tsx';
-import { useDeactivatedCount } from '../rooms/deactivated-members.ts';
 import type { ChatSession } from '../session/chat-session.ts';
 import { useAsyncEffect } from '../ui/async-effect.ts';
 import { pauseText } from '../model/schedules.ts';
@@ -50,7 +49,6 @@ export function ConversationHeader({
   const room = state.rooms.get(keyOf(name));
   const isGroup = groupMembersOf(state, name) !== null;
   const isUnknown = useIsUnknownAccount(conversation, session);
-  const deactivatedCount = useDeactivatedCount(room, { state, session });
   const [menuAnchor, setMenuAnchor] = useState<Element | null>(null);
 
   const shown = conversationName(state, name);
@@ -93,12 +91,8 @@ export function ConversationHeader({
             </p>
           )}
         </div>
-        {memberCount !== null && deactivatedCount !== null && (
-          <MembersButton
-            count={memberCount - deactivatedCount}
-            deactivatedCount={deactivatedCount}
-            onDetails={isParticipant ? onDetails : null}
-          />
+        {memberCount !== null && (
+          <MembersButton count={memberCount} onDetails={isParticipant ? onDetails : null} />
         )}
         {(isParticipant || conversation.isPreview) && !isUnknown && (
           <IconButton
@@ -131,15 +125,11 @@ export function ConversationHeader({
 }
 
 interface MembersButtonProps extends Pick<ConversationHeaderProps, 'onDetails'> {
-  /** The members who are not deactivated. */
   readonly count: number;
-  readonly deactivatedCount: number;
 }
 
-function MembersButton({ count, deactivatedCount, onDetails }: MembersButtonProps): JSX.Element {
-  const members = say('members', { n: count });
-  const label =
-    deactivatedCount === 0 ? members : say('membersPlusDeactivated', { members, n: deactivatedCount });
+function MembersButton({ count, onDetails }: MembersButtonProps): JSX.Element {
+  const label = say('members', { n: count });
   return (
     <button
       class="round member-count"
