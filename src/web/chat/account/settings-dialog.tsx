@@ -9,12 +9,12 @@ import { useEffect, useRef, useState } from 'preact/hooks';
 import { HOUR_MS } from '../../../base/units.ts';
 import { Button } from '../../shared/controls.tsx';
 import { say, LANGUAGES, chooseLanguage, chosenLanguage, type LanguageCode } from '../i18n/say.ts';
-import { isQuiet, unreadTotals, type ChatState } from '../model/chat-state.ts';
+import { isQuiet, type ChatState } from '../model/chat-state.ts';
 import { supports } from '../model/features.ts';
 import { shownName } from '../model/names.ts';
 import { colleaguesFirst } from '../model/people-order.ts';
 import { markedName } from '../model/roles.ts';
-import { markAllRead } from '../navigation/read-keys.ts';
+import { hasAnythingUnread, markAllRead } from '../navigation/read-keys.ts';
 import type { ChatSession, ChatProps } from '../session/chat-session.ts';
 import type { Drafts } from '../session/drafts.ts';
 import type { Notifier, PushNotifications, PushState } from '../session/notifications.ts';
@@ -278,8 +278,7 @@ function DoNotDisturbSettings({ state, session }: ChatProps): JSX.Element {
 
 /** The button that marks all conversations as read. */
 function MarkAllReadButton({ state, session }: ChatProps): JSX.Element | null {
-  const hasUnread = [...state.conversations.values()].some(({ unread }) => unread > 0);
-  if (!hasUnread && unreadTotals(state).alerts === 0) return null;
+  if (!hasAnythingUnread(state)) return null;
   return <Button onClick={() => markAllRead(session)}>{say('readAll')}</Button>;
 }
 

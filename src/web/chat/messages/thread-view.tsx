@@ -15,7 +15,7 @@ import { useFiles } from '../files/file-field.tsx';
 import { Gallery } from '../files/gallery.tsx';
 import { sendingFiles } from '../files/sending-files.tsx';
 import { say } from '../i18n/say.ts';
-import { pendingEdits, unconfirmedIn, type ChatState } from '../model/chat-state.ts';
+import { pendingEdits, unconfirmedIn, unreadTotals, type ChatState } from '../model/chat-state.ts';
 import { hasComments, isDirectOrGroup, isRoom, keyOf, type Conversation } from '../model/conversation.ts';
 import { supports } from '../model/features.ts';
 import { followActionFor } from '../model/following.ts';
@@ -30,8 +30,9 @@ import type { ChatSession, Outcome } from '../session/chat-session.ts';
 import type { Drafts } from '../session/drafts.ts';
 import type { RecentEmoji } from '../session/recent-emoji.ts';
 import { useWaitUntil } from '../ui/async-effect.ts';
+import { UnreadSign } from '../ui/badges.tsx';
 import { oncePerDoubleClick } from '../ui/dialog-parts.tsx';
-import { focusedSearchField, hasKeyboard, IconButton, Problem } from '../ui/elements.tsx';
+import { focusedSearchField, hasKeyboard, Icon, Problem } from '../ui/elements.tsx';
 import { Loading } from '../ui/loading.tsx';
 import { NamesContext } from '../ui/names-context.ts';
 import { EndButton, UnreadButtons } from './jump-buttons.tsx';
@@ -217,7 +218,11 @@ function ThreadHeader(props: ThreadHeaderProps): JSX.Element {
         </Button>
       )}
       {offersMute && <MuteThread first={rootId} state={state} session={session} />}
-      <IconButton icon="close" label={say('closeReplies')} onClick={onClose} />
+      <button class="round close" type="button" title={say('closeReplies')} onClick={onClose}>
+        <Icon name="close" />
+        <span class="for-readers">{say('closeReplies')}</span>
+        <UnreadSign {...unreadTotals(state)} />
+      </button>
     </header>
   );
 }

@@ -202,6 +202,13 @@ export function listedConversations({ conversations, rooms }: ChatState): readon
   return [...all.values()].sort(newestFirst);
 }
 
+/** The listed conversations without the closed ones, unless one is on the screen under the name `open`. */
+export const unclosedConversations = (
+  state: ChatState,
+  open: string | null = null,
+): readonly Conversation[] =>
+  listedConversations(state).filter(({ name, isClosed }) => !isClosed || keyOf(name) === keyOf(open ?? ''));
+
 /** Compares times before IDs, because an import assigns IDs room by room. ISO times sort as text. */
 function newestFirst(a: Conversation, b: Conversation): number {
   if (a.time !== b.time) return a.time > b.time ? -1 : 1;

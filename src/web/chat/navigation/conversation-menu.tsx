@@ -69,6 +69,8 @@ function Actions(props: ActionsProps): JSX.Element {
 
   // This is decided once, so that a new message does not move the items under the pointer.
   const [isUnread] = useState(unread > 0 || unreadFrom > 0 || room?.isUnopened === true);
+  // Closing reads the conversation up to here. A message that arrives behind the menu keeps it open.
+  const [lastAtOpening] = useState(conversation.last);
 
   /** Returns a click handler that closes the menu and runs the action. */
   const closeAndRun = (action: () => void) => (): void => {
@@ -115,8 +117,12 @@ function Actions(props: ActionsProps): JSX.Element {
           copy(say('linkCopied'), location.origin + location.pathname + conversationAddress(name))
         }
       />
-      {isParticipant && isPersonal && supports(state, 'closedConversations') && (
-        <Item icon="close" label={say('closeConversation')} onClick={() => void remove(`close|${name}`)} />
+      {isParticipant && isPersonal && lastAtOpening > 0 && supports(state, 'closedConversations') && (
+        <Item
+          icon="close"
+          label={say('closeConversation')}
+          onClick={() => void remove(`close|${name}|${lastAtOpening}`)}
+        />
       )}
       {room !== undefined && isMemberOf(room) && (
         <LeaveItem {...{ room, state, session }} onLeave={() => void remove(`leave|${name}`)} />

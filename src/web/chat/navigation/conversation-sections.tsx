@@ -10,8 +10,8 @@ import {
   currentName,
   isDirectOrGroup,
   keyOf,
-  listedConversations,
   newConversation,
+  unclosedConversations,
   type Conversation,
 } from '../model/conversation.ts';
 import { groupInitials, conversationName } from '../model/names.ts';
@@ -52,8 +52,12 @@ interface ConversationSectionsProps {
 }
 
 /** Lists these conversations too. A message can be unsent in one that the user has left, or just begun. */
-function listedWith(state: ChatState, names: readonly string[]): readonly Conversation[] {
-  const listed = listedConversations(state);
+function listedWith(
+  state: ChatState,
+  open: string | null,
+  names: readonly string[],
+): readonly Conversation[] {
+  const listed = unclosedConversations(state, open);
   const missing = names.filter((key) => !listed.some(({ name }) => keyOf(name) === key));
   return [...listed, ...missing.map(newConversation)];
 }
@@ -61,7 +65,7 @@ function listedWith(state: ChatState, names: readonly string[]): readonly Conver
 /** It is not rendered again for changes in the rest of the sidebar, such as a key in the search field. */
 export const ConversationSections = memo((props: ConversationSectionsProps): JSX.Element => {
   const { state, current, unsent, listedUnsent, open, drafts, hasUnreadSection, onDialog } = props;
-  const conversations = listedWith(state, namesIn(listedUnsent));
+  const conversations = listedWith(state, open, namesIn(listedUnsent));
   const unread = hasUnreadSection ? conversations.filter((one) => isUnread(state, one)).sort(byUrgency) : [];
   const others = hasUnreadSection ? conversations.filter((one) => !isUnread(state, one)) : conversations;
   const { starred, own, rooms, people, archived } = sectionsOf(state, others);
@@ -87,7 +91,7 @@ export const ConversationSections = memo((props: ConversationSectionsProps): JSX
   const keysOf = (all: readonly Conversation[]) => new Set(all.map((it) => keyOf(nameOf(it))));
   const listed = keysOf(conversations);
   const withRow = keysOf([...unread, ...starred, ...[...rows.values()].flat()]);
-  const arrivals = (current === state ? [] : listedConversations(current)).filter(
+  const arrivals = (current === state ? [] : unclosedConversations(current, open)).filter(
     (it) => !withRow.has(keyOf(it.name)) && (!listed.has(keyOf(it.name)) || isUnread(current, it)),
   );
 

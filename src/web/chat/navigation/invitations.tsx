@@ -25,7 +25,9 @@ export function Invitations({
           <a class="entry" href={`./${conversationAddress(name)}`}>
             <Avatar name={name} />
             <span class="about">
-              <span class="name">{conversationName(state, name)}</span>
+              <span class="name" title={conversationName(state, name)}>
+                {conversationName(state, name)}
+              </span>
               <span class="preview">
                 {invitedBy === undefined
                   ? say('youAreInvited')

@@ -18,7 +18,7 @@ import {
   LATER,
   keyOf,
   lineAddress,
-  listedConversations,
+  unclosedConversations,
   parseRoute,
   conversationAddress,
   type Route,
@@ -243,7 +243,7 @@ function useReopenLast(tab: Tab, state: ChatState, query: string): void {
     if (!isAtList || isNarrowScreen()) return;
 
     // Skips conversations that the user has marked as unread, because opening one would mark it as read.
-    const conversations = listedConversations(state).filter(({ unreadFrom }) => unreadFrom === 0);
+    const conversations = unclosedConversations(state).filter(({ unreadFrom }) => unreadFrom === 0);
     const named = (wanted: string) => conversations.find(({ name }) => keyOf(name) === keyOf(wanted));
 
     // A browser that has no last conversation begins in the room that everybody shares.

@@ -7,7 +7,7 @@ import {
   isDirectOrGroup,
   keyOf,
   lastMessageTime,
-  listedConversations,
+  unclosedConversations,
   type Conversation,
 } from '../model/conversation.ts';
 import { notifiedCount } from '../model/history.ts';
@@ -84,7 +84,7 @@ export function offeredConversations(
   visited: readonly string[],
   open: string | null,
 ): readonly string[] {
-  const listed = listedConversations(state).filter(({ name }) => keyOf(name) !== keyOf(open ?? ''));
+  const listed = unclosedConversations(state).filter(({ name }) => keyOf(name) !== keyOf(open ?? ''));
   const names = new Map(listed.map(({ name }) => [keyOf(name), name]));
   const inOrder = (all: readonly Conversation[]): readonly string[] =>
     colleaguesFirst(

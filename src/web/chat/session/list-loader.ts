@@ -8,7 +8,7 @@ import {
   isDirectOrGroup,
   keyOf,
   lacksPreview,
-  listedConversations,
+  unclosedConversations,
   type Conversation,
 } from '../model/conversation.ts';
 import { supports, withSupportFor } from '../model/features.ts';
@@ -25,7 +25,7 @@ const PREVIEW_LINES = 5;
 
 /** The conversations whose last messages are loaded for the sidebar. */
 export const previewedConversations = (state: ChatState): readonly Conversation[] =>
-  listedConversations(state)
+  unclosedConversations(state)
     .filter(({ name }) => isDirectOrGroup(state, name))
     .slice(0, MAX_PREVIEWS);
 
