@@ -4,6 +4,7 @@
  */
 
 import type { JSX } from 'preact';
+import { useMemo } from 'preact/hooks';
 import { say } from '../i18n/say.ts';
 import type { ChatState } from '../model/chat-state.ts';
 import {
@@ -60,6 +61,15 @@ function listedWith(
   const listed = unclosedConversations(state, open);
   const missing = names.filter((key) => !listed.some(({ name }) => keyOf(name) === key));
   return [...listed, ...missing.map(newConversation)];
+}
+
+/** Returns the same state until something changes that the rows show. A loaded quote, say, does not. */
+export function useRowsState(state: ChatState): ChatState {
+  const { account, blocked, conversations, isLoaded, online, people, renamed, rooms, rules } = state;
+  return useMemo(
+    () => state,
+    [account, blocked, conversations, isLoaded, online, people, renamed, rooms, rules],
+  );
 }
 
 /** It is not rendered again for changes in the rest of the sidebar, such as a key in the search field. */

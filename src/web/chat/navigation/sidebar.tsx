@@ -30,7 +30,7 @@ import { useIsNarrowScreen } from '../ui/narrow-screen.ts';
 import { useSteadyValue } from '../ui/steady-value.ts';
 import { ActivityEntry } from './activity.tsx';
 import { ConversationMenu } from './conversation-menu.tsx';
-import { ConversationSections, type HeadingDialog } from './conversation-sections.tsx';
+import { ConversationSections, useRowsState, type HeadingDialog } from './conversation-sections.tsx';
 import { Directory } from './directory.tsx';
 import { Invitations } from './invitations.tsx';
 import { NewMessageDialog } from './new-message.tsx';
@@ -88,6 +88,7 @@ export function Sidebar(props: SidebarProps): JSX.Element {
   const [isPointedAt, setIsPointedAt] = usePointing();
   const restMs = fillsScreen && state.isLoaded && !isCovered ? STEADY_MS : null;
   const listedState = useSteadyValue(state, restMs, isPointedAt);
+  const [arranged, current] = [useRowsState(listedState), useRowsState(state)];
   const unsent = useStore(tab.session.unsent.shown);
   const listedUnsent = useSteadyValue(unsent, restMs, isPointedAt);
   const hasPushStopped = useSteadyValue(useStore(tab.push.hasStopped), null, isPointedAt);
@@ -202,8 +203,8 @@ export function Sidebar(props: SidebarProps): JSX.Element {
             <ConversationSections
               open={open}
               drafts={props.drafts}
-              state={listedState}
-              current={isPointedAt ? state : listedState}
+              state={arranged}
+              current={isPointedAt ? current : arranged}
               unsent={unsent}
               listedUnsent={listedUnsent}
               hasUnreadSection={isNarrow}

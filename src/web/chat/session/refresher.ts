@@ -154,7 +154,8 @@ export class Refresher {
       now.userGroups !== before.userGroups &&
       membershipsKey(now.userGroups) !== membershipsKey(before.userGroups)
     ) {
-      this.#stale.activityFrom = 0;
+      // A node replies in order, so a first page of Activity that is still to come is current.
+      if (now.activity !== null) this.#stale.activityFrom = 0;
       this.#stale.hasCounts = true;
       this.#scheduleRound();
     }
