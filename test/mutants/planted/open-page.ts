@@ -1,4 +1,4 @@
-import { shippedBy, type Mutant } from '../mutant.ts';
+import { plantedByUs, shippedBy, type Mutant } from '../mutant.ts';
 
 const heldBy = 'test/web/chat/reload/reload.ci.test.ts';
 
@@ -120,5 +120,32 @@ export const openPageBugs: readonly Mutant[] = [
     find: "[...changes, { kind: 'notifyMembers', room: index }]",
     replace: 'changes',
     heldBy: 'test/web/chat/reload/imported-members.ci.test.ts',
+  },
+  {
+    name: 'page-marks-overflow-reads-older-comments',
+    origin: shippedBy('Conclave', '1.1.0'),
+    breaks: 'Once the marks of Activity are full, a mention in an unopened thread counts as read.',
+    file: 'src/chat/text/entry-marks.ts',
+    find: '    floor: floorOf(entries),',
+    replace: '    floor: [...threads.values()].at(-markLimit.perList)?.upTo ?? floorOf(entries),',
+    heldBy,
+  },
+  {
+    name: 'page-marks-bury-an-unread-mention',
+    origin: shippedBy('Conclave', '1.1.0'),
+    breaks: 'A new page does not count an unread mention that more than a page of read entries follows.',
+    file: 'src/web/chat/session/activity-loader.ts',
+    find: '    await this.#loadOlderUnread(from);\n',
+    replace: '',
+    heldBy,
+  },
+  {
+    name: 'page-marks-replaced-past-an-unread-entry',
+    origin: plantedByUs,
+    breaks: 'The page frees marks by reading everything up to them, including unread entries.',
+    file: 'src/web/chat/model/activity.ts',
+    find: 'Math.min(median, oldestUnreadId - 1, ',
+    replace: 'Math.min(median, ',
+    heldBy,
   },
 ];

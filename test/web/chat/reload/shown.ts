@@ -77,7 +77,8 @@ export function sidebarOf({ state }: Page, entriesFrom: number): readonly string
   const invitations = [...state.rooms.values()].filter(({ role }) => role === 'invited');
   const unopened = [...state.rooms.values()].filter((room) => room.isUnopened && isMemberOf(room));
   return [
-    ...listed.map((conversation) => entryText(state, conversation, entriesFrom)),
+    // A closed conversation has no row, so the page loads no preview for it.
+    ...listed.map((it) => (it.isClosed ? chatText(it) : entryText(state, it, entriesFrom))),
     ...invitations.map(roomText).sort(),
     ...unopened.map(({ name, addedBy }) => `unopened ${name}, added by ${addedBy}`).sort(),
     `Activity new=${newActivity(state).filter(({ id }) => id >= entriesFrom).length}`,
