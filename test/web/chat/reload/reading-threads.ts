@@ -38,17 +38,18 @@ export async function readThreads(world: World, dice: Dice): Promise<void> {
   const threads = beginThreads(world, dice);
   if (!(await world.check())) return;
 
-  const kept = dice.below(2);
-  for (const [root = 0, ...replies] of threads.slice(kept)) await readOne(world, dice, root, replies);
+  // An overflow can make a read entry unread again. The page need not show that one, and may read it again.
+  let neverRead = unreadIdsIn(world);
+  for (const [root = 0, ...replies] of threads.slice(dice.below(2))) {
+    neverRead = neverRead.filter((id) => !replies.includes(id));
+    await readOne(world, dice, { root, replies, others: neverRead });
+  }
 
   // A new page finds every unread entry, however many read ones follow it.
   await world.reload();
   if (!(await world.check())) return;
-  const stored = new Stored(cluster, world.page.user);
-  const idsOf = (entries: readonly { readonly id: number }[]): number[] => entries.map(({ id }) => id);
-  expect(idsOf(unreadEntries(world.page.state)), 'unread after a reload').toEqual(
-    idsOf(stored.unreadAmong(stored.activity('entries'))),
-  );
+  const onPage = unreadEntries(world.page.state).map(({ id }) => id);
+  expect(onPage, 'unread after a reload').toEqual(unreadIdsIn(world));
 
   const { lines = [], downTo = 0 } = world.page.state.activity ?? {};
   if (lines.some(({ id }) => id < downTo)) world.note('an unread entry below the loaded pages');
@@ -80,12 +81,24 @@ function beginThreads(world: World, dice: Dice): readonly (readonly number[])[] 
   return threads;
 }
 
-async function readOne(world: World, dice: Dice, root: number, replies: readonly number[]): Promise<void> {
+/** The entries that the cluster has as unread for the page's user. */
+function unreadIdsIn({ cluster, page }: World): readonly number[] {
+  const stored = new Stored(cluster, page.user);
+  return stored.unreadAmong(stored.activity('entries')).map(({ id }) => id);
+}
+
+interface Reading {
+  readonly root: number;
+  readonly replies: readonly number[];
+  /** The entries that must stay unread. */
+  readonly others: readonly number[];
+}
+
+async function readOne(world: World, dice: Dice, { root, replies, others }: Reading): Promise<void> {
   const { cluster, browser, page } = world;
   const stored = new Stored(cluster, page.user);
-  const unreadIds = (): number[] => stored.unreadAmong(stored.activity('entries')).map(({ id }) => id);
   const marks = () => cluster.views.activityMarks(cluster.accountOf(page.user)!);
-  const before = { unread: unreadIds(), readUpTo: marks().readUpTo };
+  const before = marks();
 
   // IRC and the terminal mark each mention alone.
   const last = replies.at(-1) ?? root;
@@ -99,10 +112,9 @@ async function readOne(world: World, dice: Dice, root: number, replies: readonly
   cluster.endBatch();
   await browser.exchange();
 
-  const others = before.unread.filter((id) => !replies.includes(id));
   const onPage = unreadEntries(page.state).map(({ id }) => id);
-  for (const [where, now] of Object.entries({ cluster: unreadIds(), page: onPage })) {
-    expect(now, `unread in the ${where} after thread ${root}`).toEqual(expect.arrayContaining(others));
+  for (const [where, now] of Object.entries({ cluster: unreadIdsIn(world), page: onPage })) {
+    expect(now, `unread in the ${where} after thread ${root}`).toEqual(expect.arrayContaining([...others]));
     expect(
       now.filter((id) => replies.includes(id)),
       `thread ${root} in the ${where}`,

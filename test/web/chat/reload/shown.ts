@@ -14,7 +14,7 @@ import {
   isRoom,
   keyOf,
   lastMessageTime,
-  listedConversations,
+  unclosedConversations,
   previewOf,
   type Conversation,
 } from '../../../../src/web/chat/model/conversation.ts';
@@ -71,14 +71,15 @@ const detailsIn = ({ quoted }: ChatState, { reactions }: Conversation): Details 
 export function sidebarOf({ state }: Page, entriesFrom: number): readonly string[] {
   // Exempt: a conversation without lines that the user is not in. The page lists one while the user is about
   // to write its first message, or has a refused message there, and a new device has neither.
-  const listed = listedConversations(state).filter(
+  const listed = unclosedConversations(state).filter(
     ({ name, last }) => last > 0 || isMemberOf(state.rooms.get(keyOf(name))),
   );
+  const closed = [...state.conversations.values()].filter(({ isClosed }) => isClosed);
   const invitations = [...state.rooms.values()].filter(({ role }) => role === 'invited');
   const unopened = [...state.rooms.values()].filter((room) => room.isUnopened && isMemberOf(room));
   return [
-    // A closed conversation has no row, so the page loads no preview for it.
-    ...listed.map((it) => (it.isClosed ? chatText(it) : entryText(state, it, entriesFrom))),
+    ...listed.map((conversation) => entryText(state, conversation, entriesFrom)),
+    ...closed.map(chatText).sort(),
     ...invitations.map(roomText).sort(),
     ...unopened.map(({ name, addedBy }) => `unopened ${name}, added by ${addedBy}`).sort(),
     `Activity new=${newActivity(state).filter(({ id }) => id >= entriesFrom).length}`,
