@@ -310,7 +310,8 @@ export function withChats(state: ChatState, chats: readonly Chat[], stateAtReque
       const merged = withChat({ ...local, last, readUpTo }, chat, me);
 
       // A message that has overtaken the list opens a closed conversation again.
-      const isOvertaken = (): boolean => linesOf(local).some((line) => line.id > chat.last && isText(line));
+      const isOvertaken = (): boolean =>
+        hasNewLine(key) && linesOf(local).some((line) => line.id > chat.last && isText(line));
       const isClosed = chat.isClosed && isOvertaken() ? undefined : chat.isClosed;
       const { section } = chat;
       return [key, { ...merged, section, isClosed, isPreview: undefined, hasUncertainMark: undefined }];

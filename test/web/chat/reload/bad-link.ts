@@ -42,8 +42,11 @@ export const BAD_LINK_OUTCOMES = [
 ] as const;
 
 export async function writeOnBadLink(world: World, dice: Dice): Promise<void> {
+  if (!(await world.check())) return;
+
   // Exempt: a short history, which may drop a text before the checks have seen it.
-  if (!(await world.check()) || world.cluster.views.limits.historyLines < EVENTS * MAX_FLOOD) return;
+  const { views, chat } = world.cluster;
+  if (Math.min(views.limits.historyLines, chat.machine.limits.storedMessages) < EVENTS * MAX_FLOOD) return;
 
   const own = [...world.page.state.conversations.values()].filter((it) => it.last > 0 && !it.isPreview);
   const name = dice.among(own)?.name;
