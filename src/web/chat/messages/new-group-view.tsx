@@ -62,7 +62,10 @@ export function NewGroupView(props: NewGroupViewProps): JSX.Element {
       <div class="messages">
         <div class="scroller">
           <div class="content">
-            <p class="top">{say('groupStartsWithMessage')}</p>
+            <div class="top">
+              <p dir="auto">{title}</p>
+              <p>{say('groupStartsWithMessage')}</p>
+            </div>
             <ol class="lines">
               <WaitingMessages
                 waiting={waiting.map((text) => ({ to: draftKey, text, about: 0 }))}

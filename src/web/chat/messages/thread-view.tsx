@@ -203,13 +203,15 @@ function ThreadHeader(props: ThreadHeaderProps): JSX.Element {
   const offersMute =
     isRoom(conversation.name) && !isPreview && (follow === null || conversation.notify === 'all');
 
+  const place = isRoom(conversation.name) ? `${conversationName(state, conversation.name)} · ` : '';
+  const subtitle = place + say('toPerson', { name: author });
+
   return (
     <header>
       <div class="who">
         <h2 dir="auto">{say('replies')}</h2>
-        <p class="soft" dir="auto">
-          {isRoom(conversation.name) && `${conversationName(state, conversation.name)} · `}
-          {say('toPerson', { name: author })}
+        <p class="soft" dir="auto" title={subtitle}>
+          {subtitle}
         </p>
       </div>
       {follow !== null && (
