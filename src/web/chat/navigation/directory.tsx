@@ -31,7 +31,7 @@ import { Lock, PausedSign } from '../ui/badges.tsx';
 import { Sections } from '../ui/dialog-parts.tsx';
 import { Avatar, Dialog, InputField } from '../ui/elements.tsx';
 import { Loading } from '../ui/loading.tsx';
-import { useScrollToTop } from '../ui/scroll-to-top.ts';
+import { useKeptScroll } from '../ui/kept-scroll.ts';
 import { UserGroups } from './user-groups.tsx';
 
 export const DEBOUNCE_MS = 200;
@@ -60,7 +60,6 @@ export function Directory({ kind, state, session, onClose }: DirectoryProps): JS
     return () => clearTimeout(timer);
   }, [kind, query, session]);
 
-  const scroller = useScrollToTop<HTMLUListElement>(query);
   const label = say(kind === 'people' ? 'findPeople' : 'findRooms');
   const administrators = kind === 'people' ? administratorNames(state.people) : '';
   const entries =
@@ -69,9 +68,7 @@ export function Directory({ kind, state, session, onClose }: DirectoryProps): JS
   const list = (
     <>
       <InputField label={label} type="search" autocapitalize="none" value={query} onText={setQuery} />
-      <ul ref={scroller} class="directory">
-        {entries}
-      </ul>
+      <EntryList {...{ kind, query, entries }} />
       {entries.length === 0 && (
         <p class="soft" role="status">
           {state.isLoaded ? say('noMatches') : <Loading />}
@@ -90,6 +87,21 @@ export function Directory({ kind, state, session, onClose }: DirectoryProps): JS
     <Dialog title={say(kind)} onClose={onClose}>
       {kind === 'people' && supports(state, 'userGroups') ? <Sections sections={sections} /> : list}
     </Dialog>
+  );
+}
+
+interface EntryListProps extends Pick<DirectoryProps, 'kind'> {
+  readonly query: string;
+  readonly entries: readonly JSX.Element[];
+}
+
+/** It keeps its position, so that the user can look at one entry after another. */
+function EntryList({ kind, query, entries }: EntryListProps): JSX.Element {
+  const list = useKeptScroll<HTMLUListElement>(kind, query);
+  return (
+    <ul ref={list} class="directory">
+      {entries}
+    </ul>
   );
 }
 

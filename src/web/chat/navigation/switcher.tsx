@@ -17,6 +17,7 @@ import { waitForLists, type Wait } from '../session/waits.ts';
 import { UnreadCount } from '../ui/badges.tsx';
 import { Avatar, Dialog, Icon, hasKeyboard, isImeKey } from '../ui/elements.tsx';
 import { PersonMark } from '../ui/person-mark.tsx';
+import { useScrollToTop } from '../ui/scroll-to-top.ts';
 import { hasTypingModifiers, isApple, shortcutKey } from '../ui/shortcut-key.ts';
 import { isCharacter, postponeKey } from '../ui/type-ahead.ts';
 import { conversationsMatching } from './directory.tsx';
@@ -88,7 +89,7 @@ export function Switcher(props: SwitcherProps): JSX.Element {
   const [typed, setTyped] = useState('');
   const [selected, setSelected] = useState(0);
   const id = useId();
-  const list = useRef<HTMLUListElement>(null);
+  const list = useScrollToTop<HTMLUListElement>(typed);
   const field = useRef<HTMLInputElement>(null);
   // Focuses the field even on a tablet, because the user has just used a keyboard.
   useEffect(() => field.current?.focus(), []);

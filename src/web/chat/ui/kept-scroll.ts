@@ -8,8 +8,11 @@ const positions = new Map<string, { readonly content: string; readonly top: numb
  * Returns the ref for a scrolling list that keeps its position while it is unmounted. The list
  * starts at its top when `content`, a name for what it shows, has changed. That is null while it is loading.
  */
-export function useKeptScroll(list: string, content: string | null): RefObject<HTMLDivElement | null> {
-  const ref = useRef<HTMLDivElement>(null);
+export function useKeptScroll<List extends HTMLElement = HTMLDivElement>(
+  list: string,
+  content: string | null,
+): RefObject<List | null> {
+  const ref = useRef<List>(null);
 
   useLayoutEffect(() => {
     const element = ref.current;
@@ -18,7 +21,11 @@ export function useKeptScroll(list: string, content: string | null): RefObject<H
     const kept = positions.get(list);
     const top = kept?.content === content ? kept.top : 0;
     positions.set(list, { content, top });
-    element.scrollTo({ top, behavior: 'instant' });
+
+    // A list in a dialog cannot scroll yet, because the dialog opens after the effects of its content.
+    const restore = (): void => element.scrollTo({ top, behavior: 'instant' });
+    if (element.clientHeight > 0) restore();
+    else queueMicrotask(restore);
 
     const onScroll = (): void => void positions.set(list, { content, top: element.scrollTop });
     element.addEventListener('scroll', onScroll);
