@@ -19,6 +19,7 @@ import { typedName } from '../model/room-name.ts';
 import type { ChatSession } from '../session/chat-session.ts';
 import { Problem } from '../ui/elements.tsx';
 import { Loading } from '../ui/loading.tsx';
+import { ListLink } from './unsent-signs.tsx';
 
 /** Replaces the composer in a read-only room. An earlier draft can still be copied. */
 export function ReadOnlyNotice({
@@ -113,7 +114,7 @@ export function RoomByDisplayName({ typed, state, session }: RoomByDisplayNamePr
           {conversationName(state, name)}
         </a>
       ))}
-      <a href="#">{say('allConversations')}</a>
+      <ListLink state={state} />
     </div>
   );
 }

@@ -74,6 +74,14 @@ export function BackLink({ session, name = '' }: SessionProps & { readonly name?
   );
 }
 
+/** The way back from a view without a header. On a narrow screen, nothing else there shows what is unread. */
+export const ListLink = ({ state }: { readonly state: ChatState }): JSX.Element => (
+  <a class="to-list" href="#">
+    {say('allConversations')}
+    <UnreadSign {...unreadTotals(state)} />
+  </a>
+);
+
 interface UnsentOutOfSightProps extends ChatProps {
   readonly conversation: Conversation;
   /** The ID of the open thread's first message; 0 if none is open. */
