@@ -117,6 +117,7 @@ export async function prepareStops(chat: LivedInChat): Promise<readonly Stop[]> 
     screen('preview of an open room', encodeURIComponent(openRoom.name), '.join-bar'),
     screen('invitation', encodeURIComponent(INVITING_ROOM), '.join-prompt button'),
     screen('unknown room', '%23nowhere', '.join-prompt button'),
+    screen('unknown message', '/999999999', '.placeholder a'),
     screen('unknown display name', 'No such room', '.placeholder a'),
     screen('direct conversation', LONG_NAMED, '.message'),
     screen('group of twenty', group, '.message'),

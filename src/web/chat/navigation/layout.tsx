@@ -47,6 +47,7 @@ import { SkipLink } from './regions.tsx';
 import { SearchResults } from './search-results.tsx';
 import { Sidebar } from './sidebar.tsx';
 import { listenForShortcuts } from './switcher.tsx';
+import { ListLink } from './unsent-signs.tsx';
 
 export interface LayoutProps {
   readonly tab: Tab;
@@ -139,7 +140,7 @@ export function Layout({ tab, state }: LayoutProps): JSX.Element {
       return (
         <div class="placeholder">
           <p role="status">{linkStatus}</p>
-          <a href="#">{say('allConversations')}</a>
+          <ListLink state={state} />
         </div>
       );
 
