@@ -567,7 +567,7 @@ export const texts: Language['texts'] = {
   language: 'Sprache',
   confirmLoseUnsent: 'Was nicht gesendet wurde, geht verloren.',
   nameField: 'Anzeigename',
-  nobodyBlocked: 'Niemand. Um jemanden zu blockieren, öffne euer Gespräch und drücke ⋮.',
+  nobodyBlocked: 'Niemand. Um jemanden zu blockieren, öffne euer Gespräch und wähle ⋮, dann „Details“.',
   notConnected: 'Du bist gerade nicht verbunden.',
   notifications: 'Mitteilungen',
   passwordChangeDone: 'Dein Passwort ist geändert. Überall sonst bist du abgemeldet.',

@@ -574,7 +574,7 @@ export const texts = {
   language: 'Language',
   confirmLoseUnsent: 'Unsent messages will be lost.',
   nameField: 'Display name',
-  nobodyBlocked: 'No one. To block a person, open your conversation with them and click ⋮.',
+  nobodyBlocked: 'No one. To block a person, open your conversation with them and choose ⋮, then Details.',
   notConnected: 'You are not connected at the moment.',
   notifications: 'Notifications',
   passwordChangeDone: 'Your password was changed. You are signed out everywhere else.',

@@ -567,7 +567,7 @@ export const texts: Language['texts'] = {
   language: 'Idioma',
   confirmLoseUnsent: 'Lo que no se ha enviado se perderá.',
   nameField: 'Nombre visible',
-  nobodyBlocked: 'Nadie. Para bloquear a alguien, abre vuestra conversación y pulsa ⋮.',
+  nobodyBlocked: 'Nadie. Para bloquear a alguien, abre vuestra conversación y elige ⋮ y luego «Detalles».',
   notConnected: 'Ahora mismo no tienes conexión.',
   notifications: 'Notificaciones',
   passwordChangeDone: 'Tu contraseña ha cambiado. Se ha cerrado tu sesión en todos los demás sitios.',

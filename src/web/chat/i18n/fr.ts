@@ -567,7 +567,7 @@ export const texts: Language['texts'] = {
   language: 'Langue',
   confirmLoseUnsent: 'Ce qui n’a pas été envoyé sera perdu.',
   nameField: 'Nom affiché',
-  nobodyBlocked: 'Personne. Pour bloquer quelqu’un, ouvrez votre conversation et appuyez sur ⋮.',
+  nobodyBlocked: 'Personne. Pour bloquer quelqu’un, ouvrez votre conversation et choisissez ⋮, puis « Détails ».',
   notConnected: 'Vous n’êtes pas connecté pour le moment.',
   notifications: 'Notifications',
   passwordChangeDone: 'Votre mot de passe est changé. Vous êtes déconnecté partout ailleurs.',

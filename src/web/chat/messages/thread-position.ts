@@ -58,9 +58,9 @@ export function useThreadPosition(
   const updateIsAtEnd = (): void => setIsAtEnd(distanceFromEnd(scroller) < AT_END_PX);
   const { hasScrolled, markScrolled, scrollToUnread } = useUnreadScroll(scroller, lastId, updateIsAtEnd);
 
-  // Each opening has a new `purpose`, and scrolls once. A link's reply may have been deleted.
+  // Each opening has a new `purpose`, and scrolls once. A link's reply has no row if it was deleted.
   const [reachedFor, setReachedFor] = useState<ThreadPurpose | null>(null);
-  const linkedId = lines.find(({ id, kind }) => id === purpose.replyId && kind !== 'deleted')?.id;
+  const linkedId = lines.find((line) => line.id === purpose.replyId && isMessage(line))?.id;
   const isSeekingUnread = reachedFor === null && !hasScrolled.current && purpose.shouldFocusComposer !== true;
   const goalId = linkedId ?? ((isSeekingUnread && firstUnread) || null);
   const isPositioned = firstUnread !== null && (reachedFor === purpose || goalId === null);
