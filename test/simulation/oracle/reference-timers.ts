@@ -124,6 +124,9 @@ export class ReferenceTimers {
       return STALE_FIRE;
     }
 
+    // No node fires a timer before it is due, but the generated commands of the privacy tests do.
+    if (timing.nowMs < timer.dueMs) return NOTHING;
+
     this.#machineResult = machineResult;
     if (timer.target === null) return this.#remind(timer);
 
