@@ -155,6 +155,12 @@ export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
     return this.#lastSentMs;
   }
 
+  /** The cluster time of the last command, and its date. That is null until a node has reported its clock. */
+  get time(): { readonly clusterMs: number; readonly dateMs: number | null } {
+    const { atMs, conversations } = this.#state;
+    return { clusterMs: atMs, dateMs: conversations.offsetMs === 0 ? null : atMs + conversations.offsetMs };
+  }
+
   /**
    * Converts a cluster time to wall-clock time. The result is null if no message is stored. It is only used
    * to report the age of a state.

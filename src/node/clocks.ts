@@ -1,18 +1,32 @@
 /*
- * A node's clocks. `CommonClock` is the wall clock that the cluster agrees on, which timestamps messages.
- * `clockWarnings` and `ClockLog` report nodes whose own clocks differ from it. `sharedClock` is separate: a
- * precise local clock for ordering the events of several processes on one machine.
+ * A node's clocks. It has three kinds of time:
+ * - A duration within this process uses the monotonic clock.
+ * - A label, such as a message's timestamp, or an age that other nodes read, uses `CommonClock.nowMs`.
+ * - An act that cannot be undone waits for `CommonClock.settled`.
+ *
+ * `clockWarnings` and `ClockLog` report nodes whose own clocks differ from the common one. `sharedClock` is
+ * separate: a precise local clock for ordering the events of several processes on one machine.
  */
 
 import type { Logger } from 'pino';
 import { durationText } from '../base/duration-text.ts';
 import type { NodeId } from '../base/ordered-log.ts';
 import type { PipeContext } from '../transport/pipe/pipe-context.ts';
+import { SettledDate, type DateNote, type SettledDateParts } from './settled-date.ts';
 
 /** A node's wall clock and monotonic clock, both in milliseconds. */
 interface OwnClocks {
   wallMs(): number;
   monotonicMs(): number;
+}
+
+export const OWN_CLOCKS: OwnClocks = { wallMs: () => Date.now(), monotonicMs: () => performance.now() };
+
+/** What the chat's state knows about time. */
+interface ChatTimes {
+  /** The timestamp of the last message applied on this node; 0 if there is none. */
+  readonly lastSentMs: number;
+  readonly time: ReturnType<SettledDateParts['chatTime']>;
 }
 
 /** The offset of a wrong clock. `aheadMs` is negative if it is behind. */
@@ -37,19 +51,19 @@ const MAX_OFFSET_MS = 2_000;
 const MAX_STALL_MS = 600_000;
 /** How long the median is cached, because every message needs it. */
 const CACHE_MS = 50;
-/** A clock that shows a time before this date is certainly wrong. */
-const MIN_PLAUSIBLE_MS = Date.UTC(2026, 0, 1);
 
 /**
- * The clock that timestamps messages. It is the median of the cluster's clocks, so a single wrong clock has
+ * The clock that timestamps messages. It is the median of the members' clocks, so a single wrong clock has
  * no effect. Each clock is stored as an offset from this process's monotonic clock, so it keeps running when
  * its node is down.
  */
 export class CommonClock {
+  readonly settled: SettledDate;
   readonly #self: NodeId;
   readonly #own: OwnClocks;
-  /** The timestamp of the last message applied on this node; 0 if there is none. */
-  readonly #lastSentMs: () => number;
+  readonly #chat: ChatTimes;
+  /** Empty until this node knows its cluster. */
+  #members: readonly string[] = [];
   /** Each peer's latest readings. A reading is the peer's wall clock minus this process's monotonic clock. */
   readonly #readings = new Map<NodeId, readonly number[]>();
   /** The last result of `nowMs`. */
@@ -57,10 +71,22 @@ export class CommonClock {
   /** The cached offset of the median from the monotonic clock, and when it was computed. */
   #cachedMedian = { offsetMs: 0, atMs: -Infinity };
 
-  constructor(self: NodeId, own: OwnClocks, lastSentMs: () => number) {
+  constructor(self: NodeId, own: OwnClocks, chat: ChatTimes, note: DateNote) {
     this.#self = self;
     this.#own = own;
-    this.#lastSentMs = lastSentMs;
+    this.#chat = chat;
+    this.settled = new SettledDate({
+      monotonicMs: () => own.monotonicMs(),
+      dateMs: () => this.exactMs(),
+      chatTime: () => chat.time,
+      note,
+    });
+  }
+
+  /** Sets the nodes whose clocks count. A removed node may keep running, and keep sending readings. */
+  setMembers(members: readonly string[]): void {
+    this.#members = members;
+    this.#cachedMedian.atMs = -Infinity;
   }
 
   /**
@@ -82,7 +108,7 @@ export class CommonClock {
    */
   nowMs(): number {
     const now = this.exactMs();
-    const earliestMs = Math.max(this.#latestMs, this.#lastSentMs());
+    const earliestMs = Math.max(this.#latestMs, this.#chat.lastSentMs);
     const wasEarliestWrong = earliestMs - now > MAX_STALL_MS;
     this.#latestMs = wasEarliestWrong ? now : Math.max(earliestMs, now);
     return this.#latestMs;
@@ -98,13 +124,13 @@ export class CommonClock {
       nowMs: () => this.#own.monotonicMs(),
       wallTimeMs: () => this.nowMs(),
       exactWallTimeMs: () => this.exactMs(),
-      isDisputed: () => 2 * this.errors.length >= this.knownCount,
+      settledTimeMs: () => this.settled.nowMs(),
     };
   }
 
   /** How many clocks are known, this node's own included. */
   get knownCount(): number {
-    return this.#readings.size + 1;
+    return this.#offsets().size;
   }
 
   /** The wrong clocks. If only two are known and they differ, either may be the wrong one. */
@@ -130,16 +156,18 @@ export class CommonClock {
     const [lower = 0, upper = lower] = offsets.slice(middle);
     if (offsets.length % 2 === 1) return lower;
 
-    // An even number of clocks has two medians. Use the earlier one, unless it is evidently behind: it shows
-    // an implausible date, or precedes the last message.
-    const earliestPossibleMs = Math.max(MIN_PLAUSIBLE_MS, this.#lastSentMs() - MAX_OFFSET_MS);
+    // An even number of clocks has two medians. Use the earlier one, unless it is evidently behind: it precedes
+    // the last settled date, or the last message.
+    const earliestPossibleMs = Math.max(this.settled.earliestMs, this.#chat.lastSentMs - MAX_OFFSET_MS);
     const isBehind = nowMs + lower < earliestPossibleMs;
     return isBehind ? upper : lower;
   }
 
   /** Returns each known clock's offset. A peer's largest reading is its least delayed one. */
   #offsets(): ReadonlyMap<NodeId, number> {
-    const others = [...this.#readings].map(([node, readings]) => [node, Math.max(...readings)] as const);
+    const others = [...this.#readings]
+      .filter(([node]) => this.#members.length === 0 || this.#members.includes(node))
+      .map(([node, readings]) => [node, Math.max(...readings)] as const);
     return new Map([[this.#self, this.#own.wallMs() - this.#own.monotonicMs()], ...others]);
   }
 }

@@ -34,7 +34,8 @@ import { ScryptPool } from '../transport/pipe/passwords/scrypt-pool.ts';
 import { RaftLogLines, type Alarms } from './monitoring/operator-log.ts';
 import { logRefusals } from './monitoring/refusal-log.ts';
 import { reportTo } from './monitoring/security-log.ts';
-import { ClockLog, CommonClock, sharedClock } from './clocks.ts';
+import { ClockLog, CommonClock, OWN_CLOCKS, sharedClock } from './clocks.ts';
+import { dateNoteIn } from './settled-date.ts';
 import { ClusterEvents } from './monitoring/event-stream.ts';
 import { MembershipMonitor, memberAddresses, reachableNodes, streamMembers } from './members.ts';
 import type { EventLoopWatch } from './monitoring/process-and-disk.ts';
@@ -188,8 +189,7 @@ export class Replication {
       halt: (error) => parts.halt.trigger(error),
     });
     this.machine = new ChatMachine({ rules: release.rules, cold: this.history.file });
-    const ownClocks = { wallMs: () => Date.now(), monotonicMs: () => performance.now() };
-    this.clock = new CommonClock(self.id, ownClocks, () => this.machine.lastSentMs);
+    this.clock = new CommonClock(self.id, OWN_CLOCKS, this.machine, dateNoteIn(parts.folderPath));
 
     // Services that reach users outside the chat.
     logProxySetting(logger, process.env);
@@ -224,7 +224,7 @@ export class Replication {
       connections: () => this.#service.connections,
       files: () => parts.files.status,
       members: () => streamMembers(this.node.status().members, config),
-      nowMs: sharedClock(ownClocks.wallMs, ownClocks.monotonicMs),
+      nowMs: sharedClock(OWN_CLOCKS.wallMs, OWN_CLOCKS.monotonicMs),
     });
 
     // The Raft node. Its listener is the service for clients, which in turn submits commands to its log.
@@ -535,6 +535,7 @@ export class Replication {
       // On the leader, submit the periodic commands that are due, such as logging out expired sign-ons.
       this.#service.nodeCommands.recurring.submitDue('with-upkeep');
     }
+    this.clock.settled.poll();
     this.#clockLog.check();
     this.membershipMonitor.warnIfRemoved();
     if (this.node.core !== null && !this.#isShuttingDown) this.#raftLog.checkLeader(this.node.leader());
@@ -556,6 +557,7 @@ export class Replication {
     if (this.#shouldCheckMembers) {
       this.#shouldCheckMembers = false;
       this.membershipMonitor.check();
+      this.clock.setMembers(this.node.status().members.map(({ id }) => id));
       if (this.isCurrent) this.#loneFounder.recordMembers(this.node.status().members.length);
     }
     if (this.#pendingWait?.condition() === true) this.#pendingWait.resolve();
@@ -574,12 +576,14 @@ export class Replication {
     if (event.kind === 'applied' || event.kind === 'snapshot-installed')
       this.#stateChangedAtMs = performance.now();
 
-    // The refusals in earlier entries are from before this node's start.
-    if (event.kind === 'incarnation-began')
+    if (event.kind === 'incarnation-began') {
+      this.clock.settled.begin();
+      // The refusals in earlier entries are from before this node's start.
       this.machine.spaceRefusals.watcher ??= {
         wallTimeMs: () => this.clock.nowMs(),
         onRefusal: logRefusals(this.#parts.logger, () => performance.now()),
       };
+    }
 
     switch (event.kind) {
       case 'membership-changed':

@@ -17,16 +17,15 @@ const NOON = Date.UTC(2027, 4, 1, 12);
 /** Time since the test began at `NOON`. The wall clock of n1 is `aheadMs` ahead of the true time. */
 let passedMs: number;
 let aheadMs: number;
-/** The timestamp of the last chat message. */
-let lastSentMs: number;
+let chat: { lastSentMs: number; time: { clusterMs: number; dateMs: null } };
 let clock: CommonClock;
 
 beforeEach(() => {
   passedMs = 0;
   aheadMs = 0;
-  lastSentMs = 0;
+  chat = { lastSentMs: 0, time: { clusterMs: 0, dateMs: null } };
   const localClock = { wallMs: () => NOON + passedMs + aheadMs, monotonicMs: () => 5_000 + passedMs };
-  clock = new CommonClock(n1, localClock, () => lastSentMs);
+  clock = new CommonClock(n1, localClock, chat, { read: () => NOON, write: () => undefined });
 });
 
 describe('CommonClock', () => {
@@ -67,18 +66,35 @@ describe('CommonClock', () => {
     clock.recordReading(n2, NOON, 'greeting');
     expect(clock.nowMs()).toBe(NOON);
 
-    lastSentMs = NOON + DAY_MS / 2;
+    chat.lastSentMs = NOON + DAY_MS / 2;
     passedMs = 1_000;
     expect(clock.nowMs()).toBe(NOON + DAY_MS + 1_000);
   });
 
+  it('uses the later of two clocks if the earlier is far before the last settled date', () => {
+    aheadMs = -30 * DAY_MS;
+    clock.recordReading(n2, NOON, 'greeting');
+    clock.settled.begin();
+    passedMs = 1_000;
+    expect(clock.settled.nowMs()).toBe(NOON + 1_000);
+  });
+
+  it('ignores the clock of a removed node, even if that keeps sending readings', () => {
+    clock.recordReading(n2, NOON, 'greeting');
+    clock.setMembers([n1]);
+    clock.recordReading(n2, NOON, 'receipt');
+
+    aheadMs = DAY_MS;
+    expect([clock.nowMs(), clock.errors, clock.knownCount]).toEqual([NOON + DAY_MS, [], 1]);
+  });
+
   it('does not fall behind the last message, unless its timestamp is far in the future', () => {
-    lastSentMs = NOON + 700;
+    chat.lastSentMs = NOON + 700;
     expect(clock.nowMs()).toBe(NOON + 700);
     passedMs = 1_000;
     expect(clock.nowMs()).toBe(NOON + 1_000);
 
-    lastSentMs = NOON + DAY_MS;
+    chat.lastSentMs = NOON + DAY_MS;
     expect(clock.nowMs()).toBe(NOON + 1_000);
   });
 

@@ -32,7 +32,9 @@ export interface StatusParts {
   readonly ircConnections: () => number;
   /** The warnings raised by the node's components. */
   readonly alarms: Pick<Alarms, 'list'>;
-  readonly clock: Pick<CommonClock, 'nowMs' | 'errors' | 'knownCount'>;
+  readonly clock: Pick<CommonClock, 'nowMs' | 'errors' | 'knownCount'> & {
+    readonly settled: Pick<CommonClock['settled'], 'warnings'>;
+  };
   readonly membershipMonitor: Pick<MembershipMonitor, 'disagreement' | 'ignoredLimits' | 'snapshotAt'>;
   readonly unreached: Pick<UnreachedPeers, 'list'>;
   /**
@@ -172,6 +174,8 @@ function warningsOf(parts: StatusParts, raft: NodeSnapshot, heap: NodeStatus['he
     ...suspensionWarning(parts.views),
     ...pauseWarning(parts),
     ...clockWarnings(parts.clock.errors, parts.clock.knownCount),
+    // Only the leader fires timers.
+    ...(raft.role === 'leader' ? parts.clock.settled.warnings : []),
     ...setAsideWarning(parts.folder.aside()),
   ];
 }

@@ -23,8 +23,8 @@ export interface PipeClock {
   wallTimeMs(): number;
   /** The same clock, but it also goes back at once. The default is `wallTimeMs`. */
   exactWallTimeMs?(): number;
-  /** Whether no majority of the known clocks agrees with this one, as when two differ. */
-  isDisputed?(): boolean;
+  /** `exactWallTimeMs`, or null while that date may be wrong. By default, every date is settled. */
+  settledTimeMs?(): number | null;
 }
 
 /** The node's single sign-on service. */

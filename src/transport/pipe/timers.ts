@@ -54,19 +54,18 @@ export function timingOf(when: When, clock: Clock): Timing {
   return { nowMs, dueMs: when.kind === 'now' ? nowMs : NO_TIME, repeat: '' };
 }
 
-/** The commands that fire the timers that are due now. */
+/** The commands that fire the timers that are due now. There are none while the date is not settled. */
 export function fireCommands(views: ChatViews, clock: Clock): readonly CommandBody[] {
-  const nowMs = nowOf(clock);
+  const nowMs = clock.settledTimeMs === undefined ? nowOf(clock) : clock.settledTimeMs();
+  if (nowMs === null) return [];
   const timers = views.conversations()?.dueTimers(nowMs, MAX_BATCH) ?? [];
 
   const commands: CommandBody[] = [];
   const nextTimes = new Map<string, number>();
-  for (const { account, number, status, dueMs, repeat } of timers) {
-    // A repeat that is far ahead starts again from now, unless it may be this clock that is wrong. After an
-    // outage, a repeat skips the occurrences that are too late.
-    const isAhead = dueMs > nowMs;
-    if (isAhead && status === 'waiting' && clock.isDisputed?.() === true) continue;
-    const afterMs = isAhead ? nowMs : Math.max(dueMs, nowMs - MAX_DELAY_MS);
+  for (const { account, number, dueMs, repeat } of timers) {
+    // A repeat that is far ahead starts again from now. After an outage, a repeat skips the occurrences that
+    // are too late.
+    const afterMs = dueMs > nowMs ? nowMs : Math.max(dueMs, nowMs - MAX_DELAY_MS);
 
     const key = repeat && `${repeat} ${afterMs}`;
     const nextMs = nextTimes.get(key) ?? nextOccurrence(repeat, afterMs);

@@ -5,8 +5,6 @@ import { builtInMessageIn } from '../../../../src/chat/text/later.ts';
 import { fireCommands } from '../../../../src/transport/pipe/timers.ts';
 import { ANN } from '../access/guarded-chat.ts';
 import { DAILY, LaterChat, NINE, TEN } from './later-chat.ts';
-import { nodeId } from '../../../../src/base/ordered-log.ts';
-import { CommonClock } from '../../../../src/node/clocks.ts';
 
 function chatWithPost(when = NINE, to = '#ops'): LaterChat {
   const chat = new LaterChat();
@@ -226,21 +224,11 @@ describe('a repeating post', () => {
     expect(chat.ann.ask(`later-change|1|${NINE}|hello`)).toBe('time-passed');
   });
 
-  it('is set back only if most known clocks agree', () => {
+  it.each([DAY_MS, -30 * DAY_MS])('is left alone while the date, %d ms off, is not settled', (errorMs) => {
     const { machine } = chatWithPost(DAILY);
-    const monthAgoMs = Date.parse(NINE) - 30 * DAY_MS;
-    const clock = new CommonClock(nodeId('n1'), { wallMs: () => monthAgoMs, monotonicMs: () => 0 }, () => 0);
-
-    clock.recordReading(nodeId('n2'), Date.parse(NINE), 'greeting');
-    expect(fireCommands(machine, clock.forPipe())).toEqual([]);
-
-    // The notice about a paused post does not depend on the time.
-    const restored = chatWithPost(DAILY).machine;
-    restored.pauseScheduledPosts();
-    expect(fireCommands(restored, clock.forPipe())).toHaveLength(1);
-
-    clock.recordReading(nodeId('n3'), monthAgoMs, 'greeting');
-    expect(fireCommands(machine, clock.forPipe())).toHaveLength(1);
+    const clock = { nowMs: () => 0, wallTimeMs: () => Date.parse(NINE) + errorMs };
+    expect(fireCommands(machine, { ...clock, settledTimeMs: () => null })).toEqual([]);
+    expect(fireCommands(machine, { ...clock, settledTimeMs: clock.wallTimeMs })).toHaveLength(1);
   });
 
   it.each([400, -400])('goes on after all clocks were off by %d days', (days) => {

@@ -1,0 +1,157 @@
+/*
+ * Decides whether the date can be trusted with an act that cannot be undone, such as publishing a scheduled
+ * post. All clocks can be wrong together, as when machines boot before they are synchronized. That looks like
+ * the end of a long outage, and only time shows the difference. So a date is "settled" if it is near the last
+ * settled one, or has lasted five minutes.
+ *
+ * Each node decides by itself, so a failover neither skips nor restarts the wait.
+ */
+
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { z } from 'zod';
+import { durationText } from '../base/duration-text.ts';
+import { MINUTE_MS } from '../base/units.ts';
+import { NOTES_FOLDER } from '../disk/disk.ts';
+import { replaceFile } from '../disk/durable-files.ts';
+
+/** A quiet chat writes an entry every ten minutes, so this leaves five for a restart of all its nodes. */
+const MAX_JUMP_MS = 15 * MINUTE_MS;
+const SETTLING_MS = 5 * MINUTE_MS;
+/** A clock that shows a time before this date is certainly wrong. */
+const MIN_PLAUSIBLE_MS = Date.UTC(2026, 0, 1);
+/** The note is rewritten once it is off by more than this. */
+const NOTE_TOLERANCE_MS = MINUTE_MS;
+
+/**
+ * Stores the last settled date across restarts, as its offset from cluster time. That offset stays valid while
+ * this node is down and others run, and it changes too rarely to burden the disk.
+ */
+export interface DateNote {
+  read(): number | null;
+  write(offsetMs: number): void;
+}
+
+export interface SettledDateParts {
+  readonly monotonicMs: () => number;
+  /** The median of the members' clocks. */
+  readonly dateMs: () => number;
+  /** The cluster time of the last applied command, and the date that the chat gave it, if it knows any. */
+  readonly chatTime: () => { readonly clusterMs: number; readonly dateMs: number | null };
+  readonly note: DateNote;
+}
+
+/** Dates are kept as offsets from the monotonic clock, so they advance by themselves. */
+export class SettledDate {
+  readonly #parts: SettledDateParts;
+  /** The newest known cluster time, and when it became known. Null before `begin`. */
+  #cluster: { readonly timeMs: number; readonly seenAtMs: number } | null = null;
+  /** The last settled date. Null in a new cluster, which accepts its first plausible date. */
+  #settledOffsetMs: number | null = null;
+  /** A date that is waiting to settle. */
+  #candidate: { readonly offsetMs: number; readonly settlesAtMs: number } | null = null;
+  #notedOffsetMs: number | null = null;
+
+  constructor(parts: SettledDateParts) {
+    this.#parts = parts;
+  }
+
+  /** Call this when the node has caught up with its cluster. No date is settled before. */
+  begin(): void {
+    if (this.#cluster !== null) return;
+    const { monotonicMs, chatTime, note } = this.#parts;
+    const { clusterMs, dateMs } = chatTime();
+    this.#cluster = { timeMs: clusterMs, seenAtMs: monotonicMs() };
+
+    // The chat follows even an unsettled date, so it serves only a node without a note: one that is new,
+    // restored or just upgraded.
+    this.#notedOffsetMs = note.read();
+    const lastMs = this.#notedOffsetMs === null ? dateMs : clusterMs + this.#notedOffsetMs;
+    if (lastMs !== null) this.#settledOffsetMs = lastMs - monotonicMs();
+    this.poll();
+  }
+
+  /** The date, or null while it is not settled. */
+  nowMs(): number | null {
+    const dateMs = this.#parts.dateMs();
+    if (this.#cluster === null || dateMs < MIN_PLAUSIBLE_MS) {
+      this.#candidate = null;
+      return null;
+    }
+
+    const nowMs = this.#parts.monotonicMs();
+    const offsetMs = dateMs - nowMs;
+    const isNear = (otherMs: number): boolean => Math.abs(offsetMs - otherMs) <= MAX_JUMP_MS;
+    if (!isNear(this.#settledOffsetMs ?? offsetMs)) {
+      // A further jump starts the wait again.
+      if (this.#candidate === null || !isNear(this.#candidate.offsetMs))
+        this.#candidate = { offsetMs, settlesAtMs: nowMs + SETTLING_MS };
+      if (nowMs < this.#candidate.settlesAtMs) return null;
+    }
+
+    this.#candidate = null;
+    this.#settledOffsetMs = offsetMs;
+    return dateMs;
+  }
+
+  /** A clock that shows an earlier date than this is probably behind. */
+  get earliestMs(): number {
+    const settledMs = this.#parts.monotonicMs() + (this.#settledOffsetMs ?? -Infinity);
+    return Math.max(MIN_PLAUSIBLE_MS, settledMs - MAX_JUMP_MS);
+  }
+
+  /** Why timers wait; empty if they do not. */
+  get warnings(): readonly string[] {
+    if (this.#cluster === null || this.nowMs() !== null) return [];
+
+    const date = new Date(this.#parts.dateMs()).toISOString().slice(0, 16).replace('T', ' ');
+    if (this.#candidate === null || this.#settledOffsetMs === null)
+      return [`reminders and scheduled posts wait, because the date is ${date} UTC. Correct the clocks`];
+
+    const jumpMs = this.#candidate.offsetMs - this.#settledOffsetMs;
+    const jump = `${jumpMs > 0 ? 'forward' : 'back'} by ${durationText(Math.abs(jumpMs))}`;
+    const wait = durationText(this.#candidate.settlesAtMs - this.#parts.monotonicMs());
+    return [
+      `reminders and scheduled posts wait another ${wait}, because the date has jumped ${jump}, to ${date} UTC. That is normal after an outage. If the date is wrong, correct the clocks now`,
+    ];
+  }
+
+  /** Call this about once a second. It notices jumps, and keeps the note current. */
+  poll(): void {
+    if (this.#cluster === null) return;
+    const { monotonicMs, chatTime, note } = this.#parts;
+    this.nowMs();
+
+    const { clusterMs } = chatTime();
+    if (clusterMs !== this.#cluster.timeMs) this.#cluster = { timeMs: clusterMs, seenAtMs: monotonicMs() };
+    if (this.#settledOffsetMs === null) return;
+
+    const offsetMs = Math.round(this.#cluster.seenAtMs + this.#settledOffsetMs - this.#cluster.timeMs);
+    if (Math.abs(offsetMs - (this.#notedOffsetMs ?? Infinity)) <= NOTE_TOLERANCE_MS) return;
+    this.#notedOffsetMs = offsetMs;
+    note.write(offsetMs);
+  }
+}
+
+const NoteFile = z.object({ offsetMs: z.int() });
+
+/** The note in a node's data folder. */
+export function dateNoteIn(dataFolder: string): DateNote {
+  const path = join(dataFolder, NOTES_FOLDER, 'settled-date.json');
+  return {
+    read() {
+      try {
+        return NoteFile.parse(JSON.parse(readFileSync(path, 'utf8'))).offsetMs;
+      } catch {
+        return null;
+      }
+    },
+    write(offsetMs) {
+      try {
+        replaceFile(path, `${JSON.stringify({ offsetMs })}\n`);
+      } catch {
+        // A failing disk has its own warning. An outdated note only makes timers wait after the next start.
+      }
+    },
+  };
+}

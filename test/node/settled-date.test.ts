@@ -1,0 +1,225 @@
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import fc from 'fast-check';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { DAY_MS, HOUR_MS, MINUTE_MS } from '../../src/base/units.ts';
+import { SettledDate, dateNoteIn } from '../../src/node/settled-date.ts';
+
+const NOON = Date.UTC(2027, 4, 1, 12);
+
+/** One node of a chat that began at `NOON`. */
+class Node {
+  trueMs = NOON;
+  /** How far the median of the clocks is ahead. */
+  errorMs = 0;
+  chat: { clusterMs: number; dateMs: number | null } = { clusterMs: 0, dateMs: null };
+  notedMs: number | null = null;
+  writes = 0;
+  date = this.start();
+
+  /** Starts a new process, which has caught up unless `isAlone`. */
+  start({ isAlone = false } = {}): SettledDate {
+    const startedMs = this.trueMs;
+    this.date = new SettledDate({
+      monotonicMs: () => this.trueMs - startedMs,
+      dateMs: () => this.trueMs + this.errorMs,
+      chatTime: () => this.chat,
+      note: {
+        read: () => this.notedMs,
+        write: (offsetMs) => {
+          this.notedMs = offsetMs;
+          this.writes += 1;
+        },
+      },
+    });
+    if (!isAlone) this.date.begin();
+    return this.date;
+  }
+
+  /** Runs without a command. */
+  idle(ms: number): void {
+    this.date.poll();
+    this.trueMs += ms;
+    this.date.poll();
+  }
+
+  /** Runs, and ends with a command, which the chat dates by the clocks. */
+  run(ms: number): void {
+    this.date.poll();
+    this.runOthers(ms);
+    this.date.poll();
+  }
+
+  /** The other nodes run while this one is down. */
+  runOthers(ms: number): void {
+    this.trueMs += ms;
+    this.chat = { clusterMs: this.chat.clusterMs + ms, dateMs: this.trueMs + this.errorMs };
+  }
+
+  /** All nodes stop for this long, so cluster time stands still. */
+  reboot(outageMs: number, errorMs = 0): void {
+    this.trueMs += outageMs;
+    this.errorMs = errorMs;
+    this.start();
+  }
+}
+
+/** Errors beyond what an ordinary restart can hide. */
+const wrongClocks = fc.oneof(
+  fc.integer({ min: 15 * MINUTE_MS + 1, max: 3_000 * DAY_MS }),
+  fc.integer({ min: -NOON, max: -HOUR_MS }),
+);
+
+describe('SettledDate', () => {
+  it('accepts the first date of a new cluster', () => {
+    expect(new Node().date.nowMs()).toBe(NOON);
+  });
+
+  it('has no date, and counts no wait, until its node has caught up', () => {
+    const node = new Node();
+    node.errorMs = DAY_MS;
+    node.start({ isAlone: true });
+    node.idle(HOUR_MS);
+    expect([node.date.nowMs(), node.date.warnings]).toEqual([null, []]);
+
+    node.date.begin();
+    expect(node.date.nowMs()).toBeNull();
+  });
+
+  it('never gives a wrong date that lasts less than five minutes, however often the node restarts', () => {
+    const boot = fc.record({ errorMs: wrongClocks, lastsMs: fc.nat(5 * MINUTE_MS - 1) });
+    fc.assert(
+      fc.property(fc.nat(10 * MINUTE_MS), fc.array(boot, { minLength: 1 }), (quietMs, boots) => {
+        const node = new Node();
+        node.idle(quietMs);
+
+        for (const { errorMs, lastsMs } of boots) {
+          node.reboot(0, errorMs);
+          expect(node.date.nowMs()).toBeNull();
+          node.run(lastsMs);
+          expect(node.date.nowMs()).toBeNull();
+        }
+
+        node.errorMs = 0;
+        expect(node.date.nowMs()).toBe(node.trueMs);
+      }),
+    );
+  });
+
+  it('never waits after any series of ordinary restarts, of this node or of all', () => {
+    const step = fc.record({
+      busyMs: fc.nat(DAY_MS),
+      quietMs: fc.nat(10 * MINUTE_MS),
+      outageMs: fc.nat(4 * MINUTE_MS),
+      absentMs: fc.option(fc.nat(100 * DAY_MS)),
+    });
+    fc.assert(
+      fc.property(fc.array(step), (steps) => {
+        const node = new Node();
+        for (const { busyMs, quietMs, outageMs, absentMs } of steps) {
+          node.run(busyMs);
+          if (absentMs === null) node.idle(quietMs);
+          else node.runOthers(absentMs);
+
+          node.reboot(absentMs === null ? outageMs : 0);
+          expect(node.date.nowMs()).toBe(node.trueMs);
+        }
+      }),
+    );
+  });
+
+  it('waits five minutes after a long outage, and not again after the next restart', () => {
+    const node = new Node();
+    node.reboot(DAY_MS);
+    node.idle(5 * MINUTE_MS - 1);
+    expect(node.date.nowMs()).toBeNull();
+
+    node.idle(1);
+    expect(node.date.nowMs()).toBe(node.trueMs);
+    node.reboot(MINUTE_MS);
+    expect(node.date.nowMs()).toBe(node.trueMs);
+  });
+
+  it('follows a step of 15 minutes at once, and waits after a larger one', () => {
+    const node = new Node();
+    node.errorMs = 15 * MINUTE_MS;
+    expect(node.date.nowMs()).toBe(NOON + 15 * MINUTE_MS);
+    node.errorMs = -1;
+    expect(node.date.nowMs()).toBeNull();
+  });
+
+  it('starts the wait again at a further jump', () => {
+    const node = new Node();
+    node.reboot(DAY_MS, DAY_MS);
+    node.idle(4 * MINUTE_MS);
+
+    node.errorMs = 0;
+    node.idle(4 * MINUTE_MS);
+    expect(node.date.nowMs()).toBeNull();
+    node.idle(MINUTE_MS);
+    expect(node.date.nowMs()).toBe(node.trueMs);
+  });
+
+  it('never settles on an implausible date', () => {
+    const node = new Node();
+    node.reboot(0, -NOON);
+    node.idle(HOUR_MS);
+    expect(node.date.nowMs()).toBeNull();
+    expect(node.date.warnings).toEqual([
+      'reminders and scheduled posts wait, because the date is 1970-01-01 01:00 UTC. Correct the clocks',
+    ]);
+  });
+
+  it("starts from the chat's date without a note, and only once", () => {
+    const node = new Node();
+    node.run(DAY_MS);
+    node.notedMs = null;
+
+    node.reboot(MINUTE_MS, 2 * HOUR_MS);
+    node.run(MINUTE_MS);
+    node.reboot(MINUTE_MS, 2 * HOUR_MS);
+    expect(node.date.nowMs()).toBeNull();
+    node.errorMs = 0;
+    expect(node.date.nowMs()).toBe(node.trueMs);
+  });
+
+  it('writes its note only when the date has moved against cluster time', () => {
+    const node = new Node();
+    for (let round = 0; round < 10; round += 1) node.run(HOUR_MS);
+    node.idle(10 * MINUTE_MS);
+    expect(node.writes).toBe(1);
+  });
+
+  it('names the jump and the remaining wait', () => {
+    const node = new Node();
+    node.reboot(0, 2 * HOUR_MS);
+    node.idle(MINUTE_MS);
+    expect(node.date.warnings).toEqual([
+      expect.stringContaining(
+        '4 minutes, because the date has jumped forward by 2 hours, to 2027-05-01 14:01',
+      ),
+    ]);
+
+    node.errorMs = 0;
+    expect(node.date.warnings).toEqual([]);
+  });
+});
+
+describe('dateNoteIn', () => {
+  it('reads what it wrote, and treats a missing or damaged file as no note', () => {
+    const folder = mkdtempSync(join(tmpdir(), 'conclave-date-'));
+    onTestFinished(() => rmSync(folder, { recursive: true }));
+    const note = dateNoteIn(folder);
+
+    note.write(1);
+    expect(note.read()).toBeNull();
+
+    mkdirSync(join(folder, 'notes'));
+    note.write(NOON);
+    expect(dateNoteIn(folder).read()).toBe(NOON);
+
+    writeFileSync(join(folder, 'notes', 'settled-date.json'), '{"offsetMs":');
+    expect(note.read()).toBeNull();
+  });
+});
