@@ -11,7 +11,13 @@ import type { AccountIndex } from './ids.ts';
 import { isRefusal, refuse, type CommandSource, type Decision } from './rules/command.ts';
 import { endLogins } from './rules/end-logins.ts';
 import { oldSignInOf, refuseOpenAccount, refuseUnlinkedPassword } from './rules/logins.ts';
-import { enrol, refuseWithoutCode, spendCode, type FactorProof } from './rules/second-factors.ts';
+import {
+  enrol,
+  refuseWithoutCode,
+  spendCode,
+  type FactorFields,
+  type FactorProof,
+} from './rules/second-factors.ts';
 import type { Change } from './state/changes/change.ts';
 import type { ChatState } from './state/chat-state.ts';
 import { isSsoRequiredOfAll, providerOf } from './state/login-and-mail.ts';
@@ -26,6 +32,7 @@ interface Attempt {
   readonly account: AccountIndex;
   readonly name: string;
   readonly proof: FactorProof | undefined;
+  readonly isDateUnsettled: boolean | undefined;
 }
 
 /** A refusal, or the change to the account's factor. Null lets the attempt pass without a change. */
@@ -52,7 +59,8 @@ export function checkSignIn(
     return { result, changes: [...decision.changes, { kind: 'setSignIn', at: source.at, signIn }] };
   }
 
-  const attempt = { body, account, name: result.name, proof: 'factor' in body ? body.factor : undefined };
+  const { factor: proof, isDateUnsettled }: FactorFields = 'factor' in body ? body : {};
+  const attempt = { body, account, name: result.name, proof, isDateUnsettled };
   const isOnlySignOn = body.kind === 'vouch' && body.owner === undefined;
   const verdict = isOnlySignOn ? checkSignOn(state, source, attempt) : checkPassword(state, attempt);
   if (verdict !== null && isRefusal(verdict)) return verdict;
@@ -77,14 +85,15 @@ function methodOf({ kind }: CommandBody): SignIn['by'] {
 }
 
 /** Checks a single sign-on. The provider's own factor counts, but only once the account is linked. */
-function checkSignOn(state: ChatState, source: CommandSource, { account, proof }: Attempt): Verdict {
+function checkSignOn(state: ChatState, source: CommandSource, attempt: Attempt): Verdict {
+  const { account, proof } = attempt;
   const factor = state.secondFactors.get(account);
 
   // A node accepts an older ticket together with a code, so that code must be checked.
   if (proof !== undefined)
     return factor === undefined || proof.use === 'enrol'
       ? refuse('no-ticket', '')
-      : spendCode(state, factor, proof);
+      : spendCode(state, factor, proof, attempt);
 
   const person = state.people.personOf(account);
   if (isLinked(state, person)) return null;
@@ -111,7 +120,7 @@ function checkPassword(state: ChatState, attempt: Attempt): Verdict {
   const factor = state.secondFactors.get(account);
   return factor === undefined || proof === undefined
     ? refuseWithoutCode(state, account, name)
-    : spendCode(state, factor, proof);
+    : spendCode(state, factor, proof, attempt);
 }
 
 /** Under `sso require all`, a password only links its account. A one-time password still works. */

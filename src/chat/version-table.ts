@@ -222,6 +222,8 @@ export const VERSIONS = [
     features: [
       'threadMarks', // A thread has one read mark, and no overflow of marks reads a mention.
       'closedConversations', // A user hides a direct or group conversation until its next message.
+      'unsettledCodes', // While a node's date is not settled, wrong codes do not lengthen the delay.
+      'revivedPosts', // A post that a wrong clock has failed as missed waits again.
     ],
   },
 ] as const satisfies readonly Row[];

@@ -29,7 +29,8 @@ export function withFactors(body: CommandBody, { nowMs }: Chat, dice: Dice): Com
   const wallTimeMs = (nowMs * STEP_MS) / 3;
   const code = dice.oneIn(4) ? '000000' : codeAt(wallTimeMs);
   const use = dice.pick('otp', 'otp', 'enrol', 'enrol', 'unenrol');
-  return { ...body, factor: { use, code, seed: SEED, wallTimeMs } } as CommandBody;
+  const doubt = nowMs % 5 === 0 ? { isDateUnsettled: true } : {};
+  return { ...body, factor: { use, code, seed: SEED, wallTimeMs }, ...doubt } as CommandBody;
 }
 
 function withPolicies(command: OperatorCommand, dice: Dice): OperatorCommand {

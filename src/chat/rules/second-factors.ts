@@ -6,8 +6,8 @@
 import { HOTP, Secret } from 'otpauth';
 import { HOUR_MS } from '../../base/units.ts';
 import type { AccountIndex } from '../ids.ts';
-import { text, whole, word, type ValueOf } from '../schema/field.ts';
-import { added, group } from '../schema/group.ts';
+import { flag, text, whole, word, type ValueOf } from '../schema/field.ts';
+import { added, group, type ValuesOf } from '../schema/group.ts';
 import type { Change } from '../state/changes/change.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { clampTime } from '../state/clamp-time.ts';
@@ -29,14 +29,27 @@ const proofFields = group('factorProof', {
   wallTimeMs: whole,
 });
 
-/** The field `factor`. Each command with it lists `FACTOR_EXTENSION` in its `extensions`. */
-export const factorProof = added(proofFields);
+/** The fields of a command that can have a code. It lists `FACTOR_EXTENSIONS` in its `extensions`. */
+export type FactorFields = ValuesOf<typeof factorFields>;
+export const factorFields = {
+  factor: added(proofFields),
+  /** Set if the node doubts the date in `factor`, by which a right code may then look wrong. */
+  isDateUnsettled: added(flag),
+};
 
 export const FACTOR_EXTENSION = {
   sinceVersion: VERSION_WITH.secondFactors,
   isUsedBy: ({ factor }) => factor !== undefined,
   ifUnsupported: ({ factor }) => refusalText('no-command', { subject: factor?.use ?? '' }),
-} satisfies CommandExtension<{ readonly factor?: FactorProof | undefined }>;
+} satisfies CommandExtension<FactorFields>;
+
+export const UNSETTLED_EXTENSION = {
+  sinceVersion: VERSION_WITH.unsettledCodes,
+  isUsedBy: ({ isDateUnsettled }) => isDateUnsettled !== undefined,
+  ifUnsupported: 'codes cannot be marked as unsettled yet',
+} satisfies CommandExtension<FactorFields>;
+
+export const FACTOR_EXTENSIONS = [FACTOR_EXTENSION, UNSETTLED_EXTENSION];
 
 /** 160 bits, as RFC 4226 recommends. */
 export const SEED_PATTERN = /^[A-Z2-7]{32}$/;
@@ -84,6 +97,7 @@ export function spendCode(
   state: ChatState,
   factor: SecondFactor,
   proof: FactorProof,
+  { isDateUnsettled = false }: Pick<FactorFields, 'isDateUnsettled'>,
 ): Change | Decision<never> {
   const { account, seed, lastStep, blockedUntilMs } = factor;
   if (proof.use === 'unenrol' && isFactorRequired(state, account)) return refuse('factor-required', '');
@@ -93,7 +107,8 @@ export function spendCode(
   if (waitMs > 0) return refuse('codes-delayed', '', Math.ceil(waitMs / 1_000));
 
   const step = stepOfCode(seed, proof.code, proof.wallTimeMs);
-  if (step === null) return countFailure(state, factor);
+  if (step === null)
+    return isDateUnsettled ? delayCodes(state, factor, FIRST_DELAY_MS) : countFailure(state, factor);
   if (step <= lastStep) return refuse('code-used', '');
 
   return proof.use === 'unenrol'
@@ -105,11 +120,15 @@ function countFailure(state: ChatState, factor: SecondFactor): Decision<never> {
   const failures = factor.failures + 1;
   const doublings = failures - FAILURES_WITHOUT_DELAY - 1;
   const delayMs = doublings < 0 ? 0 : Math.min(MAX_DELAY_MS, FIRST_DELAY_MS * 2 ** doublings);
+  return delayCodes(state, { ...factor, failures }, delayMs);
+}
 
+/** Refuses a wrong code, and all further ones for this long. */
+function delayCodes(state: ChatState, factor: SecondFactor, delayMs: number): Decision<never> {
   const blockedUntilMs = clampTime(state, state.atMs + delayMs);
   return {
     result: refused('wrong-code', ''),
-    changes: [{ kind: 'setSecondFactor', factor: { ...factor, failures, blockedUntilMs } }],
+    changes: [{ kind: 'setSecondFactor', factor: { ...factor, blockedUntilMs } }],
   };
 }
 

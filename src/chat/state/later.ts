@@ -18,6 +18,7 @@ import {
 import { group, oneOf } from '../schema/group.ts';
 import { initially, record } from '../schema/record.ts';
 import { FAILURE_REASONS } from '../text/later.ts';
+import { VERSION_WITH } from '../version-table.ts';
 import type { ChatState } from './chat-state.ts';
 import { memberOf, type Room } from './conversation.ts';
 
@@ -84,11 +85,26 @@ const overlapOf = (a: Period, b: Period): Period => ({
   untilMs: Math.min(a.untilMs, b.untilMs),
 });
 
+/**
+ * The time of a missed post, or null. If the date falls before that time, a wrong clock has failed the post,
+ * and it waits again.
+ */
+export function missedTimeOf({ rules }: ChatState, { status, failure }: LaterItem): number | null {
+  if (failure?.reason !== 'missed' || rules < VERSION_WITH.revivedPosts) return null;
+  return status === 'waiting' || status === 'failed' ? failure.dueMs : null;
+}
+
 /** The period in which the leader has nothing to do for this item. */
-export function idlePeriodOf({ status, dueMs, repeat }: LaterItem): Period {
+export function idlePeriodOf(state: ChatState, item: LaterItem): Period {
+  const { status, dueMs, repeat } = item;
   if (status === 'restored') return NEVER;
-  if (status !== 'waiting') return ALWAYS;
-  return { fromMs: repeat === '' ? -Infinity : dueMs - MAX_REPEAT_LEAD_MS, untilMs: dueMs };
+
+  const missedMs = missedTimeOf(state, item) ?? -Infinity;
+  if (status !== 'waiting') return { fromMs: missedMs, untilMs: Infinity };
+  return {
+    fromMs: Math.max(missedMs, repeat === '' ? -Infinity : dueMs - MAX_REPEAT_LEAD_MS),
+    untilMs: dueMs,
+  };
 }
 
 /** The room of a post, if its owner is still a member. */
@@ -110,7 +126,7 @@ export function currentNameOf(state: ChatState, owner: AccountIndex, target: Pos
 
 export function setLaterItem(state: ChatState, { item }: { item: LaterItem }): void {
   state.later.set(item);
-  state.timersIdle = overlapOf(state.timersIdle, idlePeriodOf(item));
+  state.timersIdle = overlapOf(state.timersIdle, idlePeriodOf(state, item));
   state.pendingChanges.later(item.account);
 
   const person = state.people.personOf(item.account);

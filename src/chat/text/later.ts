@@ -53,13 +53,16 @@ export type BuiltInMessage =
   /** `message` is 0 if there is only a note. */
   | { readonly kind: 'reminder'; readonly message: number; readonly note: string }
   | { readonly kind: 'failed'; readonly to: string; readonly reason: FailureReason }
-  | { readonly kind: 'paused'; readonly to: string };
+  | { readonly kind: 'paused'; readonly to: string }
+  | { readonly kind: 'revived'; readonly to: string };
 
 export function builtInText(it: BuiltInMessage): string {
   if (it.kind === 'failed')
     return `Your scheduled message to ${it.to} was not sent, because ${FAILURES[it.reason]}. Its text is in Later.`;
   if (it.kind === 'paused')
     return `Your scheduled message to ${it.to} is paused, because the chat was restored from earlier data. Resume it in Later.`;
+  if (it.kind === 'revived')
+    return `Your scheduled message to ${it.to} will be sent after all. It had failed because of a wrong clock.`;
 
   const heading = it.message === 0 ? 'Reminder' : `Reminder about message ${it.message}`;
   return it.note === '' ? heading : `${heading}: ${it.note}`;
@@ -72,5 +75,6 @@ export function builtInMessageIn(text: string): BuiltInMessage | null {
 
   const [, to = ''] = /^Your scheduled message to (\S+)/.exec(text) ?? [];
   const failures = FAILURE_REASONS.map((reason) => ({ kind: 'failed', to, reason }) as const);
-  return [...failures, { kind: 'paused', to } as const].find((it) => builtInText(it) === text) ?? null;
+  const others = (['paused', 'revived'] as const).map((kind) => ({ kind, to }));
+  return [...failures, ...others].find((it) => builtInText(it) === text) ?? null;
 }

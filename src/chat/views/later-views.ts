@@ -59,7 +59,7 @@ export function dueTimers(state: ChatState, nowMs: number, limit: number): reado
   const due: LaterItem[] = [];
   let { fromMs, untilMs } = ALWAYS;
   for (const item of state.later.values()) {
-    const idle = idlePeriodOf(item);
+    const idle = idlePeriodOf(state, item);
     if (!isIn(idle, nowMs)) due.push(item);
     fromMs = Math.max(fromMs, idle.fromMs);
     untilMs = Math.min(untilMs, idle.untilMs);

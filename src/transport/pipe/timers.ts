@@ -4,6 +4,7 @@
  */
 
 import { DateTime, IANAZone } from 'luxon';
+import { HOUR_MS } from '../../base/units.ts';
 import type { CommandBody } from '../../chat/commands/index.ts';
 import type { Timing, When } from '../../chat/commands/later/timing.ts';
 import { MAX_DELAY_MS, NO_TIME } from '../../chat/state/later.ts';
@@ -18,6 +19,11 @@ type Clock = PipeContext['clock'];
 const MAX_BATCH = 250;
 /** Each different repeat takes up to a millisecond, in which the leader sends no heartbeat. */
 const MAX_REPEATS_IN_BATCH = 50;
+/**
+ * A repeat's occurrences are about a day apart. Another node's zone data may have put the due one an hour
+ * earlier than this node's would, so the search for the next begins this much later.
+ */
+const MIN_REPEAT_GAP_MS = 12 * HOUR_MS;
 
 const nowOf = (clock: Clock): number => clock.exactWallTimeMs?.() ?? clock.wallTimeMs();
 
@@ -65,7 +71,7 @@ export function fireCommands(views: ChatViews, clock: Clock): readonly CommandBo
   for (const { account, number, dueMs, repeat } of timers) {
     // A repeat that is far ahead starts again from now. After an outage, a repeat skips the occurrences that
     // are too late.
-    const afterMs = dueMs > nowMs ? nowMs : Math.max(dueMs, nowMs - MAX_DELAY_MS);
+    const afterMs = dueMs > nowMs ? nowMs : Math.max(dueMs + MIN_REPEAT_GAP_MS, nowMs - MAX_DELAY_MS);
 
     const key = repeat && `${repeat} ${afterMs}`;
     const nextMs = nextTimes.get(key) ?? nextOccurrence(repeat, afterMs);

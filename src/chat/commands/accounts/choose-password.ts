@@ -4,7 +4,7 @@ import { text } from '../../schema/field.ts';
 import { isSsoExpired, providerOf } from '../../state/login-and-mail.ts';
 import { accountWithId } from '../../state/people.ts';
 import { VERSION_WITH } from '../../version-table.ts';
-import { FACTOR_EXTENSION, factorProof } from '../../rules/second-factors.ts';
+import { FACTOR_EXTENSIONS, factorFields } from '../../rules/second-factors.ts';
 
 /**
  * Logs in with a one-time password from an operator, and replaces it with a new password. A node derives it
@@ -13,9 +13,9 @@ import { FACTOR_EXTENSION, factorProof } from '../../rules/second-factors.ts';
  */
 export const choosePassword = defineInternalCommand('choose-password', {
   code: 27,
-  fields: { id: text, proof: loginProof, passwordHash: text, factor: factorProof },
+  fields: { id: text, proof: loginProof, passwordHash: text, ...factorFields },
   sender: 'anyone',
-  extensions: FACTOR_EXTENSION,
+  extensions: FACTOR_EXTENSIONS,
   sinceVersion: VERSION_WITH.passwordChanges,
   decide(state, source, { id, proof, passwordHash }) {
     const account = accountWithId(state, id);

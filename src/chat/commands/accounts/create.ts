@@ -25,7 +25,7 @@ import type { ChatState } from '../../state/chat-state.ts';
 import { isTaken } from '../../state/people.ts';
 import { nameFault } from '../../text/visible-text.ts';
 import { VERSION_WITH } from '../../version-table.ts';
-import { FACTOR_EXTENSION, factorProof } from '../../rules/second-factors.ts';
+import { FACTOR_EXTENSIONS, factorFields } from '../../rules/second-factors.ts';
 
 /** Creates an account, and logs the connection in to it. */
 function decideCreate(
@@ -59,9 +59,9 @@ function decideCreate(
 
 export const create = defineCommand('create', {
   code: 1,
-  fields: { name: text, passwordHash: optional(text), factor: factorProof },
+  fields: { name: text, passwordHash: optional(text), ...factorFields },
   sender: 'anyone',
-  extensions: FACTOR_EXTENSION,
+  extensions: FACTOR_EXTENSIONS,
   rules: [
     { sinceVersion: VERSION_WITH.reservedNameAll, decide: decideCreate },
     { sinceVersion: VERSION_WITH.registration, decide: createInVersion3 },

@@ -26,7 +26,7 @@ import { inviteeFields, revokeDuplicatesOf } from '../../state/invited-addresses
 import type { Invitation } from '../../state/people.ts';
 import { nameFault } from '../../text/visible-text.ts';
 import { VERSION_WITH } from '../../version-table.ts';
-import { FACTOR_EXTENSION, factorProof } from '../../rules/second-factors.ts';
+import { FACTOR_EXTENSIONS, factorFields } from '../../rules/second-factors.ts';
 
 interface Register extends NewAccount {
   /** The digest of the invitation's code. */
@@ -86,9 +86,9 @@ function auditSignUp(state: ChatState, invitation: Invitation, name: string): re
 
 export const register = defineCommand('register', {
   code: 28,
-  fields: { invitation: digest, name: text, passwordHash: optional(text), factor: factorProof },
+  fields: { invitation: digest, name: text, passwordHash: optional(text), ...factorFields },
   sender: 'anyone',
-  extensions: FACTOR_EXTENSION,
+  extensions: FACTOR_EXTENSIONS,
   rules: [
     { sinceVersion: VERSION_WITH.reservedNameAll, decide: decideRegister },
     { sinceVersion: VERSION_WITH.registration, decide: registerInVersion3 },

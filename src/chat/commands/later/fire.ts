@@ -17,6 +17,7 @@ import {
   idlePeriodOf,
   isIn,
   laterKey,
+  missedTimeOf,
   type LaterItem,
   type PostTarget,
 } from '../../state/later.ts';
@@ -42,7 +43,8 @@ export const fire = defineInternalCommand('fire', {
     const item = state.later.get(laterKey(body));
     const owner = state.accounts.get(body.account);
     if (item === undefined || owner === undefined) return NOTHING;
-    if (item.dueMs !== dueMs || item.repeat !== repeat || isIn(idlePeriodOf(item), nowMs)) return NOTHING;
+    if (item.dueMs !== dueMs || item.repeat !== repeat) return NOTHING;
+    if (isIn(idlePeriodOf(state, item), nowMs)) return NOTHING;
 
     const firing = { state, owner, item, nowMs, nextMs: body.nextMs };
     return withTrim(state, item.target === null ? remind(firing) : post(firing, item.target));
@@ -76,6 +78,13 @@ function post(firing: Firing, target: PostTarget): Decision<never> {
 
   if (item.status === 'restored')
     return withItem(tellOwner(firing, { kind: 'paused', to }), { ...item, status: 'paused' });
+
+  // A wrong clock has failed the post. Its author must learn that it waits again, or may send it by hand.
+  const missedMs = missedTimeOf(state, item);
+  if (missedMs !== null && nowMs < missedMs) {
+    const told = tellOwner(firing, { kind: 'revived', to });
+    return withItem(told, { ...item, status: 'waiting', dueMs: missedMs, failure: null });
+  }
 
   if (repeat !== '') {
     if (nextMs === NO_TIME) return fail(firing, to, 'time-zone');

@@ -20,7 +20,7 @@ import { fault, firstField } from '../../schema/line.ts';
 import type { ChatState } from '../../state/chat-state.ts';
 import { accountWithId } from '../../state/people.ts';
 import { VERSION_WITH } from '../../version-table.ts';
-import { FACTOR_EXTENSION, factorProof } from '../../rules/second-factors.ts';
+import { FACTOR_EXTENSION, UNSETTLED_EXTENSION, factorFields } from '../../rules/second-factors.ts';
 
 export interface Login {
   /** The account's name, followed by `123`. */
@@ -57,12 +57,15 @@ export function decideLogin(state: ChatState, source: CommandSource, { id, proof
 export const login = defineCommand('login', {
   // The log numbers commands independently of the protocol, in which a login is `0`.
   code: 2,
-  fields: { id: text, proof: loginProof, factor: factorProof },
+  fields: { id: text, proof: loginProof, ...factorFields },
   sender: 'anyone',
-  extensions: {
-    ...FACTOR_EXTENSION,
-    helpRow: { line: 'otp|code|0|id|password', help: 'log in with a code from your authenticator app' },
-  },
+  extensions: [
+    {
+      ...FACTOR_EXTENSION,
+      helpRow: { line: 'otp|code|0|id|password', help: 'log in with a code from your authenticator app' },
+    },
+    UNSETTLED_EXTENSION,
+  ],
   rules: [
     { sinceVersion: VERSION_WITH.people, decide: decideLogin },
     { sinceVersion: VERSION_WITH.accounts, decide: loginBeforeVersion3 },

@@ -46,7 +46,7 @@ import { operatorResult } from '../../state/result.ts';
 import { currentGeneration, formerIssuerOf, isLinked } from '../../state/sso-links.ts';
 import { VERSION_WITH } from '../../version-table.ts';
 import { endLogins, logOut } from '../../rules/end-logins.ts';
-import { FACTOR_EXTENSION, factorProof } from '../../rules/second-factors.ts';
+import { FACTOR_EXTENSIONS, factorFields } from '../../rules/second-factors.ts';
 import { refusalText } from '../../text/refusals.ts';
 import { decideLogin, type Login } from './login.ts';
 import { refusePostingBot } from '../../rules/rooms.ts';
@@ -67,7 +67,7 @@ export const ssoLogin = defineCommand('vouch', {
     displayName: text,
     pastIdentities: added(list(digest)),
     owner: added(ownerField),
-    factor: factorProof,
+    ...factorFields,
   },
   sender: 'anyone',
   sinceVersion: VERSION_WITH.loginSettings,
@@ -103,7 +103,7 @@ export const ssoLogin = defineCommand('vouch', {
       isUsedBy: ({ pastIdentities }) => pastIdentities !== undefined,
       ifUnsupported: 'single sign-on knows no past issuers yet',
     },
-    FACTOR_EXTENSION,
+    ...FACTOR_EXTENSIONS,
     {
       sinceVersion: VERSION_WITH.ssoForAll,
       isUsedBy: ({ owner }) => owner !== undefined,

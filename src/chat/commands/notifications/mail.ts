@@ -24,7 +24,7 @@ import { refusalText } from '../../text/refusals.ts';
 import { operatorResult } from '../../state/result.ts';
 import { VERSION_WITH } from '../../version-table.ts';
 import { endLogins } from '../../rules/end-logins.ts';
-import { FACTOR_EXTENSION, factorProof } from '../../rules/second-factors.ts';
+import { FACTOR_EXTENSIONS, factorFields } from '../../rules/second-factors.ts';
 
 /**
  * Removes the account's email address. Only `mail|`, without an address, becomes this command. For a line
@@ -142,9 +142,9 @@ export const mailed = defineInternalCommand('mailed', {
  */
 export const renewPassword = defineInternalCommand('renew-password', {
   code: 83,
-  fields: { account: accountField, credentialVersion: whole, passwordHash: text, factor: factorProof },
+  fields: { account: accountField, credentialVersion: whole, passwordHash: text, ...factorFields },
   sender: 'anyone',
-  extensions: FACTOR_EXTENSION,
+  extensions: FACTOR_EXTENSIONS,
   sinceVersion: VERSION_WITH.loginSettings,
   decide(state, source, { account: index, credentialVersion, passwordHash }) {
     const account = state.accounts.get(index);

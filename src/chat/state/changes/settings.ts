@@ -14,6 +14,7 @@ import { restartExpiry } from '../retention.ts';
 import { refusesWhenFull, type WhenFull } from '../when-full.ts';
 import { LOGIN_DAYS } from '../login-lifetime.ts';
 import { SECOND_FACTOR } from '../second-factors.ts';
+import { NEVER } from '../later.ts';
 
 /**
  * Switches to a version of the rules (the code that decides commands). For each newly enabled feature, it
@@ -27,6 +28,8 @@ export function setRules(
 ): void {
   const { conversations, people } = state;
   state.rules = change.version;
+  // The new rules may have work for other timers.
+  state.timersIdle = NEVER;
   // From version 6 on, clients are sent the version along with the history limits.
   if (change.version >= VERSION_WITH.reportedVersion) state.pendingChanges.historyLimits();
 

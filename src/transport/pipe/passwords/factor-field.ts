@@ -1,18 +1,19 @@
 import type { SignInRequest } from '../../../chat/protocol/sign-in-forms.ts';
-import type { FactorProof } from '../../../chat/rules/second-factors.ts';
+import type { FactorFields } from '../../../chat/rules/second-factors.ts';
+import { VERSION_WITH } from '../../../chat/version-table.ts';
 import type { PendingRequest } from '../connection.ts';
 import type { PipeContext } from '../pipe-context.ts';
 
 /**
- * The field that a prefix such as `otp` adds to a request's command. Call this before the password is
+ * The fields that a prefix such as `otp` adds to a request's command. Call this before the password is
  * checked, so that the code cannot expire in the queue.
  */
-export function factorFieldOf(
-  { clock }: PipeContext,
-  { request }: PendingRequest,
-): { readonly factor?: FactorProof } {
+export function factorFieldOf({ clock, views }: PipeContext, { request }: PendingRequest): FactorFields {
   const { factor } = request as SignInRequest;
   if (factor === undefined) return {};
 
-  return { factor: { ...factor, wallTimeMs: clock.exactWallTimeMs?.() ?? clock.wallTimeMs() } };
+  const wallTimeMs = clock.exactWallTimeMs?.() ?? clock.wallTimeMs();
+  const isDateUnsettled =
+    clock.settledTimeMs?.() === null && views.rulesVersion >= VERSION_WITH.unsettledCodes;
+  return { factor: { ...factor, wallTimeMs }, ...(isDateUnsettled && { isDateUnsettled }) };
 }

@@ -933,6 +933,7 @@ export const texts: Language['texts'] = {
   showMessage: 'Nachricht anzeigen',
   postHasFailed: 'Deine geplante Nachricht an {name} wurde nicht gesendet.',
   postWasPaused: 'Deine geplante Nachricht an {name} ist pausiert.',
+  postWaitsAgain: 'Deine geplante Nachricht an {name} wird doch gesendet. Sie war an einer falsch gehenden Uhr gescheitert.',
   'failure:missed': 'Der Chat war über eine Stunde nicht verfügbar.',
   'failure:full': 'Der Chat oder das Postfach war voll.',
   'failure:reset': 'Das Konto wurde zurückgesetzt. Diese Nachricht könnte von jemand anderem stammen.',

@@ -904,6 +904,7 @@ export const texts = {
   showMessage: 'Show the message',
   postHasFailed: 'Your scheduled message to {name} was not sent.',
   postWasPaused: 'Your scheduled message to {name} is paused.',
+  postWaitsAgain: 'Your scheduled message to {name} will be sent after all. It had failed because of a wrong clock.',
   'failure:missed': 'The chat was unavailable for over an hour.',
   'failure:full': 'The chat or the mailbox was full.',
   'failure:reset': 'Your account was reset. Check that you wrote this.',

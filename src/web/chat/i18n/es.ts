@@ -933,6 +933,7 @@ export const texts: Language['texts'] = {
   showMessage: 'Ver el mensaje',
   postHasFailed: 'Tu mensaje programado para {name} no se envió.',
   postWasPaused: 'Tu mensaje programado para {name} está en pausa.',
+  postWaitsAgain: 'Tu mensaje programado para {name} sí se enviará. Había fallado por un reloj desajustado.',
   'failure:missed': 'El chat no estuvo disponible durante más de una hora.',
   'failure:full': 'El chat o el buzón estaba lleno.',
   'failure:reset': 'La cuenta se restableció. Puede que otra persona haya escrito este mensaje.',

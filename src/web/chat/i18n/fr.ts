@@ -933,6 +933,7 @@ export const texts: Language['texts'] = {
   showMessage: 'Voir le message',
   postHasFailed: 'Votre message programmé pour {name} n’a pas été envoyé.',
   postWasPaused: 'Votre message programmé pour {name} est en pause.',
+  postWaitsAgain: 'Votre message programmé pour {name} sera finalement envoyé. Il avait échoué à cause d’une horloge déréglée.',
   'failure:missed': 'Le chat a été indisponible plus d’une heure.',
   'failure:full': 'Le chat ou la boîte de réception était plein.',
   'failure:reset': 'Le compte a été réinitialisé. Quelqu’un d’autre a peut-être écrit ce message.',

@@ -21,5 +21,6 @@ export function localText(known: KnownNames, line: Pick<ConversationLine, 'from'
 
   const name = conversationName(known, message.to);
   if (message.kind === 'paused') return `${say('postWasPaused', { name })} ${say('chatWasRestored')}`;
+  if (message.kind === 'revived') return say('postWaitsAgain', { name });
   return `${say('postHasFailed', { name })} ${say(`failure:${message.reason}`)}`;
 }

@@ -3,6 +3,7 @@ import { refusalIn } from '../../../../src/chat/text/refusals.ts';
 import { RULES } from '../../../../src/chat/versions.ts';
 import { clientKeyOf } from '../../../../src/transport/pipe/secret-hashes.ts';
 import { SEED, STEP_MS, codeAt } from '../../../support/authenticator.ts';
+import { NEXT_RULES } from '../../../support/next-rules.ts';
 import { AdministeredChat } from '../administered-chat.ts';
 import type { SimulatedConnection } from '../pipe-harness.ts';
 
@@ -52,6 +53,7 @@ export class GuardedChat {
   readonly events: string[] = [];
   /** How far the wall clocks of all nodes are ahead. */
   clockErrorMs = 0;
+  isDateSettled = true;
   readonly #chat: AdministeredChat;
   #passedMs = 0;
   #clients = 0;
@@ -60,6 +62,7 @@ export class GuardedChat {
     const clock = {
       nowMs: () => this.#passedMs,
       wallTimeMs: () => START_MS + this.#passedMs + this.clockErrorMs,
+      settledTimeMs: (): number | null => (this.isDateSettled ? clock.wallTimeMs() : null),
     };
     // A ticket is the user's name at the provider. With the code `old`, its first minute is over.
     const verifyLoginTicket = (name: string, code: string, extraMs = 0) =>
@@ -70,7 +73,7 @@ export class GuardedChat {
     const services = { clock, sso: { verifyLoginTicket } };
     this.#chat = new AdministeredChat(
       ['ann'],
-      RULES.slice(0, version),
+      NEXT_RULES.slice(0, version),
       ({ kind }) => this.events.push(kind),
       services,
     );

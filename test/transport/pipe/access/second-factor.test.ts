@@ -1,4 +1,5 @@
 import { beforeEach, describe, expect, it, vi } from 'vitest';
+import { HOUR_MS } from '../../../../src/base/units.ts';
 import { stepOfCode } from '../../../../src/chat/rules/second-factors.ts';
 import { SEED, STEP_MS } from '../../../support/authenticator.ts';
 import { APP_PASSWORD } from '../administered-chat.ts';
@@ -139,6 +140,62 @@ describe('wrong codes', () => {
     for (let i = 0; i < 5; i += 1) chat.attempt(`unenrol|000000|${ANN}`);
     expect([withCode(), hasFactor()]).toEqual(['codes-delayed', true]);
     expect(chat.events).toEqual(expect.arrayContaining(['factor-added', 'wrong-code']));
+  });
+});
+
+describe('codes while the date is not settled', () => {
+  beforeEach(() => void (chat = new GuardedChat(12)));
+
+  function bootWithWrongClock(): void {
+    chat.clockErrorMs = 2 * HOUR_MS;
+    chat.isDateSettled = false;
+  }
+
+  it('get one attempt every 30 seconds, and leave no delay after the correction', () => {
+    chat.enrol();
+    bootWithWrongClock();
+    for (let attempt = 0; attempt < 10; attempt += 1) {
+      expect(withCode()).toBe('wrong-code');
+      chat.wait(29_999);
+      expect(withCode()).toBe('codes-delayed');
+      chat.wait(1);
+    }
+
+    chat.clockErrorMs = 0;
+    chat.isDateSettled = true;
+    expect([guess(4), withCode()]).toEqual(['wrong-code', 'ok']);
+  });
+
+  it('are accepted if they are right, as after a long outage', () => {
+    chat.enrol();
+    chat.isDateSettled = false;
+    expect(withCode()).toBe('ok');
+  });
+
+  it('neither shorten an earlier delay, nor forget earlier failures', () => {
+    chat.enrol();
+    guess(5);
+    chat.wait(30_000);
+    guess(1);
+
+    bootWithWrongClock();
+    chat.wait(59_000);
+    expect(withCode()).toBe('codes-delayed');
+    chat.wait(1_000);
+    expect(withCode()).toBe('wrong-code');
+
+    chat.isDateSettled = true;
+    chat.wait(30_000);
+    guess(1);
+    chat.wait(119_000);
+    expect(withCode()).toBe('codes-delayed');
+  });
+
+  it('count as usual under version 11', () => {
+    chat = new GuardedChat(11);
+    chat.enrol();
+    bootWithWrongClock();
+    expect([guess(5), withCode()]).toEqual(['wrong-code', 'codes-delayed']);
   });
 });
 

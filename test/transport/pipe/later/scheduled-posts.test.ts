@@ -3,6 +3,8 @@ import { DAY_MS, HOUR_MS, MINUTE_MS } from '../../../../src/base/units.ts';
 import { MAX_SCHEDULED_POSTS } from '../../../../src/chat/commands/later/store-item.ts';
 import { builtInMessageIn } from '../../../../src/chat/text/later.ts';
 import { fireCommands } from '../../../../src/transport/pipe/timers.ts';
+import { copyOf } from '../../../chat/snapshot/snapshot-helpers.ts';
+import { NEXT_RULES } from '../../../support/next-rules.ts';
 import { ANN } from '../access/guarded-chat.ts';
 import { DAILY, LaterChat, NINE, TEN } from './later-chat.ts';
 
@@ -243,10 +245,74 @@ describe('a repeating post', () => {
     expect(chat.textsBy('ann')).toEqual(['hello']);
   });
 
+  it.each([-HOUR_MS, HOUR_MS])(
+    'comes once a day if its time came from zone data that is %d ms off',
+    (offMs) => {
+      const chat = chatWithPost(DAILY);
+      const nextMs = Date.parse(NINE) + DAY_MS;
+      chat.submit({ ...fireAtNine(chat), nextMs: nextMs + offMs });
+
+      for (let hour = 0; hour < 36; hour += 1) chat.waitWithUpkeep(HOUR_MS);
+      expect(chat.textsBy('ann')).toEqual(['hello', 'hello']);
+      expect(chat.items()[0]?.due).toBe(new Date(nextMs + DAY_MS).toISOString());
+    },
+  );
+
   it('fails visibly if the leader does not know its time zone', () => {
     const chat = chatWithPost(DAILY);
     chat.submit({ ...fireAtNine(chat), nextMs: 0 });
     expect(chat.items()).toMatchObject([{ status: 'failed', failure: { reason: 'time-zone' } }]);
+  });
+});
+
+describe('a post that a wrong clock has failed as missed', () => {
+  /** All clocks are three days ahead for longer than a date takes to settle, and are then corrected. */
+  function chatWithMissedPost(when: string, version = 12): LaterChat {
+    const chat = new LaterChat(version);
+    chat.ann.must(`schedule|#ops|${when}|hello`);
+    chat.clockErrorMs = 3 * DAY_MS;
+    chat.waitWithUpkeep(1_000);
+    expect(chat.items()).toMatchObject([{ failure: { reason: 'missed' } }]);
+    chat.clockErrorMs = 0;
+    return chat;
+  }
+
+  it.each([NINE, DAILY])('waits again for %s, which its author learns once', (when) => {
+    const chat = chatWithMissedPost(when);
+    for (let second = 0; second < 3; second += 1) chat.waitWithUpkeep(1_000);
+    expect(chat.items()).toMatchObject([{ status: 'waiting', due: NINE, failure: null }]);
+
+    chat.waitWithUpkeep(HOUR_MS);
+    expect(chat.textsBy('ann')).toEqual(['hello']);
+    expect(chat.textsBy('RemindServ').map(builtInMessageIn)).toEqual([
+      { kind: 'failed', to: '#ops', reason: 'missed' },
+      { kind: 'revived', to: '#ops' },
+    ]);
+  });
+
+  it('stays failed if its time has passed before the correction', () => {
+    const chat = chatWithMissedPost(NINE);
+    chat.waitWithUpkeep(HOUR_MS);
+    expect(chat.items()).toMatchObject([{ status: 'failed' }]);
+  });
+
+  it('stays failed after a reset of its account, because an intruder may have scheduled it', () => {
+    const chat = chatWithMissedPost(NINE);
+    chat.reset({ revokesAll: true });
+    chat.waitWithUpkeep(1_000);
+    chat.waitWithUpkeep(HOUR_MS);
+    expect(chat.textsBy('ann')).toEqual([]);
+  });
+
+  it('stays failed under version 11, until the upgrade', () => {
+    const chat = chatWithMissedPost(NINE, 11);
+    const clock = { nowMs: () => 0, wallTimeMs: () => Date.parse(NINE) - 1 };
+    expect(fireCommands(chat.machine, clock)).toEqual([]);
+
+    const upgraded = copyOf(chat.machine, NEXT_RULES);
+    expect(fireCommands(upgraded, clock)).toEqual([]);
+    upgraded.behaviourChanged(12);
+    expect(fireCommands(upgraded, clock)).toHaveLength(1);
   });
 });
 
