@@ -259,10 +259,16 @@ export class NodeCommands {
    * gets a real timestamp.
    */
   reportClock(): void {
-    const { clock, views } = this.#service.context;
-    if (this.#reportedOffsetMs !== null || views.conversations() === null) return;
+    const { clock, views, isStarting } = this.#service.context;
+    if (this.#reportedOffsetMs !== null) return;
+
+    // Version 1 of the rules ignores a report. But a new cluster leaves that version at any moment, and the
+    // next command would then be dated 1970. So each of its commands gets a report.
+    const isSupported = views.conversations() !== null;
+    if (!isSupported && isStarting?.() !== true) return;
+
     const wallTimeMs = clock.wallTimeMs();
-    if (this.#submit({ kind: 'clock', wallTimeMs }) === 'accepted')
+    if (this.#submit({ kind: 'clock', wallTimeMs }) === 'accepted' && isSupported)
       this.#reportedOffsetMs = wallTimeMs - clock.nowMs();
   }
 
