@@ -25,6 +25,7 @@ import {
 } from './state/records.ts';
 import type { ChatResult } from './state/result.ts';
 import { NO_MESSAGE, type AccountIndex, type ClientKey, type ConnectionNumber, type NodeId } from './ids.ts';
+import { LastingOffset } from './lasting-offset.ts';
 import { accountEventsOf } from './account-events.ts';
 import { PeopleViews } from './views/people-views.ts';
 import { FileViews } from './views/file-views.ts';
@@ -81,6 +82,7 @@ export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
   #conversations: ConversationViews | null = null;
   #integrations: IntegrationViews | null = null;
   readonly #accountWatchers = new Map<NodeId, AccountWatcher>();
+  readonly #lastingOffset = new LastingOffset();
   #lastSentMs = 0;
   /** The cluster time (the replicated, monotonic clock) at which the last message was applied. */
   #lastSentClusterMs = 0;
@@ -155,10 +157,11 @@ export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
     return this.#lastSentMs;
   }
 
-  /** The cluster time of the last command, and its date. That is null until a node has reported its clock. */
+  /** The cluster time of the last command, and its date by `LastingOffset`; null if the chat knows none. */
   get time(): { readonly clusterMs: number; readonly dateMs: number | null } {
-    const { atMs, conversations } = this.#state;
-    return { clusterMs: atMs, dateMs: conversations.offsetMs === 0 ? null : atMs + conversations.offsetMs };
+    const { atMs } = this.#state;
+    const offsetMs = this.#lastingOffset.observe(this.#state);
+    return { clusterMs: atMs, dateMs: offsetMs === 0 ? null : atMs + offsetMs };
   }
 
   /**
@@ -279,6 +282,7 @@ export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
     const decoded = decodeCommand(bytes, start, end);
     if (decoded === null) return { kind: 'unreadable' };
 
+    this.#lastingOffset.observe(state);
     state.atMs = clusterTimeMs;
     const decide = this.#rulesOf(state.rules);
     const at = { node, number: decoded.connection };
@@ -317,6 +321,7 @@ export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
    */
   incarnationChanged({ node, incarnation, clusterTimeMs }: IncarnationChange): void {
     const state = this.#state;
+    this.#lastingOffset.observe(state);
     state.atMs = clusterTimeMs;
 
     const previous = state.nodes.get(node);

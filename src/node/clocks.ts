@@ -124,6 +124,7 @@ export class CommonClock {
       nowMs: () => this.#own.monotonicMs(),
       wallTimeMs: () => this.nowMs(),
       exactWallTimeMs: () => this.exactMs(),
+      lastSettledMs: () => this.settled.lastMs,
       settledTimeMs: () => this.settled.nowMs(),
     };
   }
@@ -156,11 +157,13 @@ export class CommonClock {
     const [lower = 0, upper = lower] = offsets.slice(middle);
     if (offsets.length % 2 === 1) return lower;
 
-    // An even number of clocks has two medians. Use the earlier one, unless it is evidently behind: it precedes
-    // the last settled date, or the last message.
-    const earliestPossibleMs = Math.max(this.settled.earliestMs, this.#chat.lastSentMs - MAX_OFFSET_MS);
-    const isBehind = nowMs + lower < earliestPossibleMs;
-    return isBehind ? upper : lower;
+    // An even number of clocks has two medians. Use the earlier one, unless it is far behind the last settled
+    // date. It stays if only the later one has jumped, because that may have dated the last message.
+    const [lowerPosition, upperPosition] = [lower, upper].map((it) => this.settled.compare(nowMs + it));
+    if (lowerPosition === 'behind') return upper;
+    if (lowerPosition !== upperPosition) return lower;
+
+    return nowMs + lower < this.#chat.lastSentMs - MAX_OFFSET_MS ? upper : lower;
   }
 
   /** Returns each known clock's offset. A peer's largest reading is its least delayed one. */

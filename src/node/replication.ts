@@ -535,7 +535,7 @@ export class Replication {
       // On the leader, submit the periodic commands that are due, such as logging out expired sign-ons.
       this.#service.nodeCommands.recurring.submitDue('with-upkeep');
     }
-    this.clock.settled.poll();
+    this.clock.settled.poll({ hasLeader: this.node.leader() !== null });
     this.#clockLog.check();
     this.membershipMonitor.warnIfRemoved();
     if (this.node.core !== null && !this.#isShuttingDown) this.#raftLog.checkLeader(this.node.leader());

@@ -4,7 +4,7 @@
  * the end of a long outage, and only time shows the difference. So a date is "settled" if it is near the last
  * settled one, or has lasted five minutes.
  *
- * Each node decides by itself, so a failover neither skips nor restarts the wait.
+ * Each node decides by itself, also as a follower, so a new leader continues the wait.
  */
 
 import { readFileSync } from 'node:fs';
@@ -12,20 +12,20 @@ import { join } from 'node:path';
 import { z } from 'zod';
 import { durationText } from '../base/duration-text.ts';
 import { MINUTE_MS } from '../base/units.ts';
+import { SETTLING_MS } from '../chat/lasting-offset.ts';
 import { NOTES_FOLDER } from '../disk/disk.ts';
 import { replaceFile } from '../disk/durable-files.ts';
 
 /** A quiet chat writes an entry every ten minutes, so this leaves five for a restart of all its nodes. */
 const MAX_JUMP_MS = 15 * MINUTE_MS;
-const SETTLING_MS = 5 * MINUTE_MS;
 /** A clock that shows a time before this date is certainly wrong. */
 const MIN_PLAUSIBLE_MS = Date.UTC(2026, 0, 1);
 /** The note is rewritten once it is off by more than this. */
 const NOTE_TOLERANCE_MS = MINUTE_MS;
 
 /**
- * Stores the last settled date across restarts, as its offset from cluster time. That offset stays valid while
- * this node is down and others run, and it changes too rarely to burden the disk.
+ * Stores the last settled date across restarts, as its offset from cluster time. That offset stays valid
+ * while this node is down and others run, and it changes too rarely to burden the disk.
  */
 export interface DateNote {
   read(): number | null;
@@ -41,6 +41,8 @@ export interface SettledDateParts {
   readonly note: DateNote;
 }
 
+const areNear = (aMs: number, bMs: number): boolean => Math.abs(aMs - bMs) <= MAX_JUMP_MS;
+
 /** Dates are kept as offsets from the monotonic clock, so they advance by themselves. */
 export class SettledDate {
   readonly #parts: SettledDateParts;
@@ -49,8 +51,9 @@ export class SettledDate {
   /** The last settled date. Null in a new cluster, which accepts its first plausible date. */
   #settledOffsetMs: number | null = null;
   /** A date that is waiting to settle. */
-  #candidate: { readonly offsetMs: number; readonly settlesAtMs: number } | null = null;
+  #candidate: { readonly offsetMs: number; settlesAtMs: number } | null = null;
   #notedOffsetMs: number | null = null;
+  #polledAtMs = 0;
 
   constructor(parts: SettledDateParts) {
     this.#parts = parts;
@@ -63,12 +66,12 @@ export class SettledDate {
     const { clusterMs, dateMs } = chatTime();
     this.#cluster = { timeMs: clusterMs, seenAtMs: monotonicMs() };
 
-    // The chat follows even an unsettled date, so it serves only a node without a note: one that is new,
-    // restored or just upgraded.
+    // A snapshot can hold an unsettled date, so the chat's date serves only a node without a note: one that
+    // is new, restored or just upgraded.
     this.#notedOffsetMs = note.read();
     const lastMs = this.#notedOffsetMs === null ? dateMs : clusterMs + this.#notedOffsetMs;
     if (lastMs !== null) this.#settledOffsetMs = lastMs - monotonicMs();
-    this.poll();
+    this.poll({ hasLeader: true });
   }
 
   /** The date, or null while it is not settled. */
@@ -81,10 +84,9 @@ export class SettledDate {
 
     const nowMs = this.#parts.monotonicMs();
     const offsetMs = dateMs - nowMs;
-    const isNear = (otherMs: number): boolean => Math.abs(offsetMs - otherMs) <= MAX_JUMP_MS;
-    if (!isNear(this.#settledOffsetMs ?? offsetMs)) {
+    if (!areNear(offsetMs, this.#settledOffsetMs ?? offsetMs)) {
       // A further jump starts the wait again.
-      if (this.#candidate === null || !isNear(this.#candidate.offsetMs))
+      if (this.#candidate === null || !areNear(offsetMs, this.#candidate.offsetMs))
         this.#candidate = { offsetMs, settlesAtMs: nowMs + SETTLING_MS };
       if (nowMs < this.#candidate.settlesAtMs) return null;
     }
@@ -94,10 +96,15 @@ export class SettledDate {
     return dateMs;
   }
 
-  /** A clock that shows an earlier date than this is probably behind. */
-  get earliestMs(): number {
-    const settledMs = this.#parts.monotonicMs() + (this.#settledOffsetMs ?? -Infinity);
-    return Math.max(MIN_PLAUSIBLE_MS, settledMs - MAX_JUMP_MS);
+  /** The last settled date, plus the time since. It is -Infinity if there was none. */
+  get lastMs(): number {
+    return this.#parts.monotonicMs() + (this.#settledOffsetMs ?? -Infinity);
+  }
+
+  /** Where a clock that shows this date stands. An implausible one is always `behind`. */
+  compare(dateMs: number): 'behind' | 'near' | 'ahead' {
+    if (areNear(dateMs, this.lastMs)) return 'near';
+    return dateMs < Math.max(MIN_PLAUSIBLE_MS, this.lastMs) ? 'behind' : 'ahead';
   }
 
   /** Why timers wait; empty if they do not. */
@@ -117,9 +124,14 @@ export class SettledDate {
   }
 
   /** Call this about once a second. It notices jumps, and keeps the note current. */
-  poll(): void {
+  poll({ hasLeader }: { readonly hasLeader: boolean }): void {
     if (this.#cluster === null) return;
     const { monotonicMs, chatTime, note } = this.#parts;
+
+    // Without a majority, the median comes from old readings of clocks that may be correct by now.
+    const pausedMs = hasLeader ? 0 : monotonicMs() - this.#polledAtMs;
+    if (this.#candidate !== null) this.#candidate.settlesAtMs += pausedMs;
+    this.#polledAtMs = monotonicMs();
     this.nowMs();
 
     const { clusterMs } = chatTime();
@@ -150,7 +162,7 @@ export function dateNoteIn(dataFolder: string): DateNote {
       try {
         replaceFile(path, `${JSON.stringify({ offsetMs })}\n`);
       } catch {
-        // A failing disk has its own warning. An outdated note only makes timers wait after the next start.
+        // A failing disk has its own warning. The next start uses the old note, or the chat's date.
       }
     },
   };

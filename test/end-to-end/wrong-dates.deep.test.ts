@@ -143,6 +143,24 @@ describe.each([1, 3])('a chat on %i nodes', (nodes) => {
   });
 });
 
+it('a node that first starts after 1.1.0 does not adopt the wrong date of the others', async () => {
+  const { cluster, clocks, ask, conclave, isWaiting, expectRunningTimers } = await chatWithTimers(3, '1.1.0');
+  await cluster.killAll();
+  clocks.setError(2 * HOUR_MS);
+  for (const id of ['n1', 'n2']) cluster.start(id, clocks.program);
+  for (const id of ['n1', 'n2']) await cluster.untilNodeReady(id);
+  await ask('3|#ann|good morning');
+
+  cluster.start('n3', clocks.program);
+  await cluster.untilVoting('n3');
+  await until('n3 leads', async () => (await conclave('transfer', 'n3')).code === 0);
+  await until('timers wait at n3', async () => (await cluster.status('n3'))!.alarms.join().includes(WAITING));
+
+  clocks.setError(0);
+  await until('timers no longer wait', async () => !(await isWaiting()));
+  await expectRunningTimers();
+});
+
 it('a single node follows its own clock once the other member is removed', async () => {
   const { cluster, clocks, ask, boot, conclave } = await chatWithTimers(2);
   await boot(0);

@@ -79,6 +79,14 @@ describe('CommonClock', () => {
     expect(clock.settled.nowMs()).toBe(NOON + 1_000);
   });
 
+  it('uses the earlier of two clocks if only that is near the last settled date, whatever dated a message', () => {
+    clock.recordReading(n2, NOON + DAY_MS, 'greeting');
+    clock.settled.begin();
+    chat.lastSentMs = NOON + DAY_MS;
+    passedMs = 1_000;
+    expect(clock.settled.nowMs()).toBe(NOON + 1_000);
+  });
+
   it('ignores the clock of a removed node, even if that keeps sending readings', () => {
     clock.recordReading(n2, NOON, 'greeting');
     clock.setMembers([n1]);

@@ -16,6 +16,7 @@ class Node {
   chat: { clusterMs: number; dateMs: number | null } = { clusterMs: 0, dateMs: null };
   notedMs: number | null = null;
   writes = 0;
+  hasLeader = true;
   date = this.start();
 
   /** Starts a new process, which has caught up unless `isAlone`. */
@@ -37,18 +38,22 @@ class Node {
     return this.date;
   }
 
+  poll(): void {
+    this.date.poll({ hasLeader: this.hasLeader });
+  }
+
   /** Runs without a command. */
   idle(ms: number): void {
-    this.date.poll();
+    this.poll();
     this.trueMs += ms;
-    this.date.poll();
+    this.poll();
   }
 
   /** Runs, and ends with a command, which the chat dates by the clocks. */
   run(ms: number): void {
-    this.date.poll();
+    this.poll();
     this.runOthers(ms);
-    this.date.poll();
+    this.poll();
   }
 
   /** The other nodes run while this one is down. */
@@ -158,6 +163,20 @@ describe('SettledDate', () => {
     node.idle(4 * MINUTE_MS);
     expect(node.date.nowMs()).toBeNull();
     node.idle(MINUTE_MS);
+    expect(node.date.nowMs()).toBe(node.trueMs);
+  });
+
+  it('does not count the time without a leader', () => {
+    const node = new Node();
+    node.reboot(DAY_MS);
+    node.idle(4 * MINUTE_MS);
+    node.hasLeader = false;
+    node.idle(HOUR_MS);
+
+    node.hasLeader = true;
+    node.idle(MINUTE_MS - 1);
+    expect(node.date.nowMs()).toBeNull();
+    node.idle(1);
     expect(node.date.nowMs()).toBe(node.trueMs);
   });
 

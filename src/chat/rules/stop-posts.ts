@@ -4,8 +4,8 @@ import type { ChatState } from '../state/chat-state.ts';
 import { missedTimeOf } from '../state/later.ts';
 
 /**
- * The changes that fail an account's posts at once, because an intruder may have scheduled them. That includes
- * missed posts, which could wait again.
+ * The changes that fail an account's posts at once, because an intruder may have scheduled them. That
+ * includes missed posts, which could wait again.
  */
 export const stopScheduledPosts = (
   state: ChatState,

@@ -54,10 +54,15 @@ export function nextOccurrence(repeatText: string, afterMs: number): number {
 
 export function timingOf(when: When, clock: Clock): Timing {
   const nowMs = nowOf(clock);
-  if (when.kind === 'repeat')
-    return { nowMs, dueMs: nextOccurrence(when.repeat, nowMs), repeat: when.repeat };
   if (when.kind === 'once') return { nowMs, dueMs: when.dueMs, repeat: '' };
-  return { nowMs, dueMs: when.kind === 'now' ? nowMs : NO_TIME, repeat: '' };
+  if (when.kind === 'none') return { nowMs, dueMs: NO_TIME, repeat: '' };
+
+  // If the date has jumped, either one may be right. The later one can only delay a timer, whereas the
+  // earlier one could make it fire or fail at once.
+  const isSettled = clock.settledTimeMs?.() !== null;
+  const fromMs = isSettled ? nowMs : Math.max(nowMs, Math.floor(clock.lastSettledMs?.() ?? nowMs));
+  if (when.kind !== 'repeat') return { nowMs: fromMs, dueMs: fromMs, repeat: '' };
+  return { nowMs: fromMs, dueMs: nextOccurrence(when.repeat, fromMs), repeat: when.repeat };
 }
 
 /** The commands that fire the timers that are due now. There are none while the date is not settled. */

@@ -265,6 +265,38 @@ describe('a repeating post', () => {
   });
 });
 
+describe('a date that has just jumped', () => {
+  it.each([
+    ['now', ['hello']],
+    [DAILY, []],
+  ])('back fails and fires nothing that is scheduled for %s meanwhile', (when, texts) => {
+    const chat = new LaterChat();
+    Object.assign(chat, { clockErrorMs: -3 * DAY_MS, isDateSettled: false });
+    chat.ann.must(`schedule|#ops|${when}|hello`);
+
+    Object.assign(chat, { clockErrorMs: 0, isDateSettled: true });
+    chat.waitWithUpkeep(1_000);
+    expect([chat.textsBy('ann'), chat.textsBy('RemindServ')]).toEqual([texts, []]);
+  });
+
+  it("becomes the chat's date for a starting node only after five minutes", () => {
+    const chat = chatWithPost();
+    const errorMs = () =>
+      chat.machine.time.dateMs! - (Date.parse(NINE) - HOUR_MS) - chat.machine.time.clusterMs;
+    const before = errorMs();
+    chat.clockErrorMs = 2 * HOUR_MS;
+    chat.write('at once');
+    chat.ann.must('3|#ops|at the other node too');
+
+    chat.wait(5 * MINUTE_MS - 1);
+    chat.write('too early');
+    expect(errorMs()).toBe(before);
+    chat.wait(1);
+    chat.write('in time');
+    expect(errorMs()).toBe(before + 2 * HOUR_MS);
+  });
+});
+
 describe('a post that a wrong clock has failed as missed', () => {
   /** All clocks are three days ahead for longer than a date takes to settle, and are then corrected. */
   function chatWithMissedPost(when: string, version = 12): LaterChat {
