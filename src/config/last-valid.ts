@@ -6,7 +6,7 @@
  * A node that was added with `--join` has its configuration in `joined.json`, inside its data folder.
  */
 
-import { existsSync, mkdirSync, readFileSync, readdirSync, rmSync, statSync, utimesSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { parse, stripComments } from 'jsonc-parser';
 import { z } from 'zod';
@@ -50,8 +50,9 @@ export const savedSettingsFile = (nodeFolder: string): string =>
 export function saveSettings(saved: z.output<typeof SavedSchema>): void {
   const path = savedSettingsFile(saved.folder);
   const contents = `${JSON.stringify({ about: FILE_NOTE, ...saved }, null, 2)}\n`;
-  // If nothing has changed, only update the modification time, by which the newest saved settings are chosen.
-  if (readOrEmpty(path) === contents) return utimesSync(path, new Date(), new Date());
+  // The newest saved settings are chosen by their modification time. Writing the same bytes in place updates
+  // it, and cannot tear the file.
+  if (readOrEmpty(path) === contents) return writeFileSync(path, contents, { flag: 'r+' });
 
   try {
     if (!existsSync(dirname(path))) {

@@ -217,9 +217,9 @@ function nullIfMissing<T>(operation: () => T): T | null {
 
 function lockedError(folder: string, path: string, holder: Holder | null, advice = ''): DiskError {
   const who = holder === null ? 'another process that is just starting' : describeHolder(holder);
-  const lockedAt = holder?.since ?? null;
+  const startedAt = holder?.since ?? null;
   // The first 16 characters of an ISO time are the date, hour and minute, such as `2025-01-31T09:30`.
-  const since = lockedAt === null ? '' : `, since ${lockedAt.slice(0, 16).replace('T', ' ')} UTC`;
+  const since = startedAt === null ? '' : `, since ${startedAt.slice(0, 16).replace('T', ' ')} UTC`;
   return new DiskError(
     'locked',
     path,
@@ -257,7 +257,7 @@ export interface Holder {
   readonly host: string | null;
   /** The PID namespace, such as `pid:[4026531836]`, which differs between containers. Null if unavailable. */
   readonly processes: string | null;
-  /** When it took the lock, in ISO 8601. */
+  /** When it started, in ISO 8601. Only for messages. */
   readonly since: string | null;
 }
 
@@ -267,7 +267,7 @@ export function thisProcess(): Holder {
     started: processStart(process.pid),
     host: hostname(),
     processes: pidNamespace(),
-    since: new Date().toISOString(),
+    since: new Date(performance.timeOrigin).toISOString(),
   };
 }
 

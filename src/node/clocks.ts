@@ -12,12 +12,13 @@ import type { Logger } from 'pino';
 import { durationText } from '../base/duration-text.ts';
 import type { NodeId } from '../base/ordered-log.ts';
 import type { PipeContext } from '../transport/pipe/pipe-context.ts';
+import type { FileClock } from '../uploads/file-clock.ts';
 import { SettledDate, type DateNote, type SettledDateParts } from './settled-date.ts';
 
 /** A node's wall clock and monotonic clock, both in milliseconds. */
 interface OwnClocks {
-  wallMs(): number;
-  monotonicMs(): number;
+  readonly wallMs: () => number;
+  readonly monotonicMs: () => number;
 }
 
 export const OWN_CLOCKS: OwnClocks = { wallMs: () => Date.now(), monotonicMs: () => performance.now() };
@@ -129,6 +130,11 @@ export class CommonClock {
     };
   }
 
+  /** How far this clock is ahead of the node's own, for a library that reads `Date` itself. */
+  get skewMs(): number {
+    return this.nowMs() - this.#own.wallMs();
+  }
+
   /** How many clocks are known, this node's own included. */
   get knownCount(): number {
     return this.#offsets().size;
@@ -174,6 +180,14 @@ export class CommonClock {
     return new Map([[this.#self, this.#own.wallMs() - this.#own.monotonicMs()], ...others]);
   }
 }
+
+/** The clock of the file store, which is created before the common clock, and reads no date until then. */
+export const fileClockOf = (common: () => CommonClock): FileClock => ({
+  monotonicMs: OWN_CLOCKS.monotonicMs,
+  dateMs: () => common().exactMs(),
+  settledMs: () => common().settled.nowMs(),
+  dateToStoreMs: () => Math.floor(Math.max(common().exactMs(), common().settled.earliestMs)),
+});
 
 /** Returns a warning for each wrong clock. `knownClocks` includes this node's. Pure. */
 export function clockWarnings(errors: readonly ClockError[], knownClocks: number): readonly string[] {

@@ -60,6 +60,7 @@ export async function listenForClients(
 }
 
 interface TlsListenersParts {
+  readonly wallTimeMs: () => number;
   readonly settings: Pick<SettingsFile, 'inForce' | 'whenChanged'>;
   readonly self: NodeConfig;
   readonly logger: Logger;
@@ -128,7 +129,7 @@ function passToIrc(irc: IrcServer, reach: Reach): OnConnection {
 /** Loads the certificate, and reloads it when its files change or the configuration names other ones. */
 function watchCertificate(
   tls: NonNullable<ClusterConfig['tls']>,
-  { settings, self, logger, alarms }: TlsListenersParts,
+  { settings, self, logger, alarms, wallTimeMs }: TlsListenersParts,
 ): Certificate {
   const warnAboutChain = ({ chainWarning }: Certificate): void => {
     if (chainWarning !== null) logger.warn(chainWarning);
@@ -149,6 +150,7 @@ function watchCertificate(
       },
       onProblem: (sentence) => alarms.setFileAlarm(certFile, sentence),
     },
+    wallTimeMs,
     hostsToCover,
   );
 

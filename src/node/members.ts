@@ -70,6 +70,7 @@ export interface MembershipMonitorParts {
   readonly canLimit?: () => boolean;
   /** Whether the log is known to be up to date. A log that is behind may list old members. */
   readonly isCurrent: () => boolean;
+  readonly wallTimeMs: () => number;
   /** Sends the nodes' addresses to the clients. */
   readonly notifyClients: (members: readonly MemberAddresses[]) => void;
 }
@@ -116,7 +117,7 @@ export class MembershipMonitor {
   onEvent(event: RaftEvent): void {
     if (event.kind === 'cluster-founded' && event.by === this.#parts.self) this.#warnIfEvenCount();
     if (event.kind === 'snapshot-taken' || event.kind === 'snapshot-installed')
-      this.#snapshotAt = new Date().toISOString();
+      this.#snapshotAt = new Date(this.#parts.wallTimeMs()).toISOString();
   }
 
   /**

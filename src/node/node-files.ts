@@ -12,6 +12,7 @@ import { BoundedCache } from '../base/caches.ts';
 import type { ChatViews } from '../chat/views/chat-views.ts';
 import type { AccountIndex } from '../chat/ids.ts';
 import { CopyVerifier, withCheck, type OpenFile, type OnVerdict } from '../uploads/copy-verifier.ts';
+import type { FileClock } from '../uploads/file-clock.ts';
 import { FileFolder } from '../uploads/file-folder.ts';
 import { FileInspector } from '../uploads/file-inspector.ts';
 import { FileInventory, type Inventory, type InventoryCheck } from '../uploads/file-inventory.ts';
@@ -34,6 +35,7 @@ interface NodeFilesParts {
   readonly folderPath: string;
   readonly logger: Logger;
   readonly credentials: () => readonly Credentials[];
+  readonly clock: FileClock;
 }
 
 /** The dependencies that exist only after the node has been assembled. */
@@ -83,7 +85,7 @@ export class NodeFiles implements FileService, SurveySource {
   );
   #context: NodeFilesContext | null = null;
 
-  constructor({ self, folderPath, logger, credentials }: NodeFilesParts) {
+  constructor({ self, folderPath, logger, credentials, clock }: NodeFilesParts) {
     this.#self = self;
     this.#logger = logger;
 
@@ -101,6 +103,7 @@ export class NodeFiles implements FileService, SurveySource {
       self,
       folder,
       peers: this.peers,
+      clock,
       // The files that the chat's messages refer to. The store fetches those that it lacks.
       referencedFiles: () => this.#context?.views.files() ?? null,
       members,
@@ -221,7 +224,7 @@ export class NodeFiles implements FileService, SurveySource {
 
     const answer = this.store.uploadRefusal(account, bytes).then((refusal): UploadTicketAnswer => {
       const id = this.store.newFileId(account);
-      const untilMs = Date.now() + SENDABLE_FOR_MS;
+      const untilMs = this.store.clock.dateMs() + SENDABLE_FOR_MS;
       const permit = { id, account, untilMs, clusterMs: this.#context?.views.files()?.ticketClusterMs };
       return refusal === null ? { ticket: signUploadTicket(key, permit) } : { why: refusal, code: 'full' };
     });
@@ -239,7 +242,7 @@ export class NodeFiles implements FileService, SurveySource {
       return this.importUploadTicket(createHash('sha256').update(id).digest('hex').slice(0, 32), account);
 
     const key = this.#context?.views.files()?.signingKeyOf(account) ?? null;
-    const untilMs = Date.now() + SENDABLE_FOR_MS;
+    const untilMs = this.store.clock.dateMs() + SENDABLE_FOR_MS;
     return key === null ? null : signUploadTicket(key, { id, account, untilMs });
   }
 

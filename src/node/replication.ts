@@ -11,7 +11,6 @@
 import { performance } from 'node:perf_hooks';
 import { getHeapStatistics } from 'node:v8';
 import type { Logger } from 'pino';
-import { setTimeout as sleep } from 'node:timers/promises';
 import type { OrderedLog } from '../base/ordered-log.ts';
 import { ChatMachine } from '../chat/chat-machine.ts';
 import { encodeGenesis } from '../chat/command-codec.ts';
@@ -35,6 +34,7 @@ import { RaftLogLines, type Alarms } from './monitoring/operator-log.ts';
 import { logRefusals } from './monitoring/refusal-log.ts';
 import { reportTo } from './monitoring/security-log.ts';
 import { ClockLog, CommonClock, OWN_CLOCKS, sharedClock } from './clocks.ts';
+import { handOver, type HandoverSource } from './hand-over.ts';
 import { dateNoteIn } from './settled-date.ts';
 import { ClusterEvents } from './monitoring/event-stream.ts';
 import { MembershipMonitor, memberAddresses, reachableNodes, streamMembers } from './members.ts';
@@ -179,10 +179,13 @@ export class Replication {
       this.#turns.schedule();
     });
 
+    const wallTimeMs = (): number => this.clock.nowMs();
+
     // The chat's state, and the history file that holds its old (`cold`) messages. Many components below need
     // each other. They get functions such as `() => this.node`, which are called only once all exist.
     this.history = new NodeHistory({
       folderPath: parts.folderPath,
+      wallTimeMs,
       machine: () => this.machine,
       isSnapshotOpen: () => this.node.isSnapshotOpen,
       alarms: parts.alarms,
@@ -195,17 +198,17 @@ export class Replication {
     logProxySetting(logger, process.env);
     this.pushNotices = new PushNotices({
       views: this.machine,
-      sender: new PushSender(),
+      sender: new PushSender(wallTimeMs),
       submit: (body) => this.#service.nodeCommands.submit(body, () => undefined),
       warn: (why) => logger.warn(`a push notification was not delivered: ${why}`),
       nowMs: () => performance.now(),
-      wallTimeMs: () => this.clock.nowMs(),
+      wallTimeMs,
     });
     this.ssoAndMail = new SsoAndMail({
       node: self.id,
       views: this.machine,
       logger,
-      wallTimeMs: () => this.clock.nowMs(),
+      clock: this.clock,
       site: () => parts.files.site,
       submit: (body, done) => this.#service.nodeCommands.submit(body, done),
       peers: parts.peers,
@@ -255,6 +258,7 @@ export class Replication {
         // The first log entry of a new cluster, which sets its limits.
         genesis: encodeGenesis(chatLimits(config, heapBytes)),
         network,
+        wallTimeMs: OWN_CLOCKS.wallMs,
         membershipGate: this.membershipChanges,
         bootstrapObjection: () => this.#loneFounder.objection(),
         observer: (event) => this.#observe(event),
@@ -312,6 +316,7 @@ export class Replication {
       limits: () => this.machine.limits,
       canLimit: () => this.chatLimits !== null,
       isCurrent: () => this.isCurrent,
+      wallTimeMs: () => this.clock.nowMs(),
       notifyClients: (members) => this.#service.nodesChanged(reachableNodes(members, config.nodes)),
     });
   }
@@ -580,7 +585,7 @@ export class Replication {
       this.clock.settled.begin();
       // The refusals in earlier entries are from before this node's start.
       this.machine.spaceRefusals.watcher ??= {
-        wallTimeMs: () => this.clock.nowMs(),
+        clock: this.clock.forPipe(),
         onRefusal: logRefusals(this.#parts.logger, () => performance.now()),
       };
     }
@@ -612,27 +617,6 @@ export class Replication {
 function ircAddressOf({ irc, ircTls }: NodeConfig): string | null {
   if (ircTls !== undefined) return `${formatAddress(ircTls)} with TLS`;
   return irc === undefined ? null : formatAddress(irc);
-}
-
-/** What `handOver` needs from a node that may be the leader. */
-export interface HandoverSource {
-  readonly isLeader: boolean;
-  /** Asks another node to take over. Resolves once the request is sent, or if there is no candidate. */
-  transfer(): Promise<'asked' | 'none-to-ask'>;
-  /** Resolves when there is another leader, or the transfer has been abandoned. */
-  waitForTransfer(): Promise<void>;
-}
-
-/**
- * Tries to transfer leadership within the timeout. A target that does not take over within an election
- * timeout is abandoned, and another is tried.
- */
-export async function handOver(node: HandoverSource, timeoutMs: number): Promise<void> {
-  const timeout = sleep(timeoutMs, 'time-is-up' as const, { ref: false });
-  while (node.isLeader) {
-    if ((await Promise.race([node.transfer(), timeout])) !== 'asked') return;
-    if ((await Promise.race([node.waitForTransfer(), timeout])) === 'time-is-up') return;
-  }
 }
 
 /** Signals that a node must stop itself after a fatal error. Only the first reason is kept. */

@@ -99,6 +99,7 @@ export function adminSource(parts: NodeParts, folder: RaftFolder, backupNotes: B
         submit: (body, done) => service.nodeCommands.submit(body, done),
       },
       operatorKeyOf: parts.operatorKeyOf,
+      wallTimeMs: () => replication.clock.nowMs(),
       views: () => replication.machine.people(),
       conversations: () => replication.machine.conversations(),
       operate: (operatorName, command, done) => {

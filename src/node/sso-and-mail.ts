@@ -9,7 +9,7 @@ import type { Logger } from 'pino';
 import { NO_MESSAGE } from '../chat/ids.ts';
 import type { ChatViews } from '../chat/views/chat-views.ts';
 import { SingleSignOn } from '../transport/sso/single-sign-on.ts';
-import { ProviderClient } from '../transport/sso/provider.ts';
+import { ProviderClient, type ProviderClock } from '../transport/sso/provider.ts';
 import { AccountMail } from '../transport/mail/mail.ts';
 import { CHECK_MS, Mailer, type Email } from '../transport/mail/mailer.ts';
 import { fillPlaceholders, preventAutolink, type MailTexts } from '../transport/mail/mail-texts.ts';
@@ -22,8 +22,7 @@ interface SsoAndMailParts {
   readonly node: string;
   readonly views: ChatViews;
   readonly logger: Logger;
-  /** The wall-clock time on which the nodes agree, in milliseconds since 1970. */
-  readonly wallTimeMs: () => number;
+  readonly clock: ProviderClock;
   /** This node's URL for browsers; null while it is unknown. */
   readonly site: () => string | null;
   readonly submit: (body: ExternalCommand, done: TaskDone) => void;
@@ -52,19 +51,18 @@ export class SsoAndMail {
 
   constructor(parts: SsoAndMailParts) {
     this.#parts = parts;
-    const { views, site, wallTimeMs, submit } = parts;
-    const nowMs = wallTimeMs;
+    const { views, site, clock, submit } = parts;
+    const wallTimeMs = (): number => clock.nowMs();
 
-    // The `undefined` arguments here and for `ProviderClient` are for tests, which pass their own certificate
-    // authority or monotonic clock.
+    // The `undefined` argument is for tests, which pass their own certificate authority.
     this.#mailer = new Mailer(undefined, site, () => views.people()?.teamName ?? '');
     this.logins = new SingleSignOn({
       provider: () => views.people()?.provider ?? null,
       pastIssuers: () => views.people()?.access.pastIssuers ?? [],
       key: () => views.files()?.uploadKey ?? null,
       site,
-      client: new ProviderClient(undefined, undefined, wallTimeMs),
-      nowMs,
+      client: new ProviderClient(clock),
+      nowMs: wallTimeMs,
       warn: (text) => this.#warn(text, 'sign-in'),
     });
 
@@ -74,7 +72,7 @@ export class SsoAndMail {
       key: (account) => views.files()?.signingKeyOf(account) ?? null,
       site,
       mailer: this.#mailer,
-      nowMs,
+      nowMs: wallTimeMs,
       warn: (reason, kind) => this.#warn(reason, kind),
       peers: parts.peers,
     });

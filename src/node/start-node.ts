@@ -38,6 +38,7 @@ import {
 import { knownMembers, otherMembers } from './members.ts';
 import { diskAlarm, openRaftFolder, type RaftFolder } from '../raft/runtime/raft-folder.ts';
 import { sharePasswordHashing } from './peer-hashing.ts';
+import { OWN_CLOCKS, fileClockOf } from './clocks.ts';
 import { NodeFiles } from './node-files.ts';
 import { listenForClients, listenHostsFor } from './listeners.ts';
 import { SettingsFile } from './settings/settings-file.ts';
@@ -181,7 +182,7 @@ async function openServices(initialConfig: ClusterConfig, startup: Startup): Pro
     ...startup,
     ...configuration,
     ...cluster,
-    ...openFolderHelpers(startup, configuration),
+    ...openFolderHelpers(startup, configuration, cluster),
     ...browserUrlsOf(self, config, replication),
     listenHosts,
     operatorKeyOf: (account) => keys?.operatorKeyOf(account),
@@ -273,7 +274,8 @@ function createClusterParts(startup: Startup, configuration: Configuration): Clu
   // Without a secret, nodes connect to each other with neither authentication nor encryption (`PLAIN`).
   const credentials = () => keys?.credentials ?? PLAIN;
 
-  const files = new NodeFiles({ self, folderPath, logger, credentials });
+  const clock = fileClockOf(() => replication.clock);
+  const files = new NodeFiles({ self, folderPath, logger, credentials, clock });
   resources.push(files);
 
   // `links` and `replication` need each other. The links use `replication` only once their port is open, so
@@ -294,7 +296,7 @@ function createClusterParts(startup: Startup, configuration: Configuration): Clu
     observe: (event) => peerLog.onEvent(event),
     credentials,
     clocks: {
-      ownMs: () => Date.now(),
+      ownMs: OWN_CLOCKS.wallMs,
       onPeerClock: (peer, wallMs, readingSource) =>
         replication.clock.recordReading(peer, wallMs, readingSource),
     },
@@ -342,14 +344,18 @@ interface FolderHelpers {
   readonly folderIsMountPoint: boolean;
 }
 
-function openFolderHelpers({ folderPath, resources }: Startup, { keys }: Configuration): FolderHelpers {
+function openFolderHelpers(
+  { folderPath, resources }: Startup,
+  { keys }: Configuration,
+  { replication }: ClusterParts,
+): FolderHelpers {
   const folderKey = keys === null ? new FolderKey(folderPath) : null;
   if (folderKey !== null) resources.push(folderKey);
 
   const disk = new DiskWatch(folderPath);
   resources.push(disk);
 
-  const backupNotes = new BackupNotes(folderPath);
+  const backupNotes = new BackupNotes(folderPath, () => replication.clock.nowMs());
   resources.push(backupNotes);
 
   const nightlyReports = new NightlyReportWatch(dirname(folderPath));

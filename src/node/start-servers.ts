@@ -82,6 +82,7 @@ export async function openServers(parts: AssembledNode): Promise<Servers> {
     self: ownConfig,
     logger,
     alarms,
+    wallTimeMs: () => replication.clock.nowMs(),
     pipe: replication.pipe,
     http,
     irc,
@@ -124,7 +125,7 @@ function ircContextOf({ config, self, release, replication, files, site }: NodeP
     clock: { nowMs: () => performance.now(), wallTimeMs: () => replication.clock.nowMs() },
     server: `${self}.conclave`,
     version: release.version,
-    startedAtMs: Date.now(),
+    startedAtMs: replication.clock.nowMs(),
     // `page` is this node's public URL, if it has one. `site` is its URL for browsers, whether public or not.
     get page() {
       return config.nodes.find(({ id }) => id === self)?.publicUrl ?? null;
@@ -164,7 +165,7 @@ function statusSourceOf(
       get list() {
         return [
           ...alarms.list,
-          ...replication.history.failures.warnings(Date.now()),
+          ...replication.history.failures.warnings(replication.clock.nowMs()),
           ...replication.signUpWarnings,
         ];
       },
@@ -257,6 +258,7 @@ async function openHttpServer(
       views: () => replication.machine.integrations(),
       isCurrentWithin: (ms) => replication.isCurrentWithin(ms),
       nodeCommands: service.nodeCommands,
+      wallTimeMs: () => replication.clock.nowMs(),
       warn: (event, sentence) => parts.logger.warn({ event }, sentence),
       files: {
         ...uploads,

@@ -30,13 +30,20 @@ export class Certificate {
   #watcher: WatchedFiles;
   readonly #checkTimer: NodeJS.Timeout;
   readonly #hosts: readonly string[];
+  readonly #wallTimeMs: () => number;
   #inUse: LoadedCertificate;
 
   /**
    * @param hosts the names that clients connect to, which the certificate must cover.
    * @throws {ConfigError} that names the file.
    */
-  constructor(files: CertificateFiles, listener: CertificateListener, hosts: readonly string[] = []) {
+  constructor(
+    files: CertificateFiles,
+    listener: CertificateListener,
+    wallTimeMs: () => number,
+    hosts: readonly string[] = [],
+  ) {
+    this.#wallTimeMs = wallTimeMs;
     this.#hosts = hosts;
     const { certFile, keyFile } = files;
     const bytes = [readOrThrow(certFile), readOrThrow(keyFile)] as const;
@@ -111,7 +118,7 @@ export class Certificate {
   /** The message about the most urgent problem of the certificate in use; null if it has none. */
   #worstProblem(): string | null {
     const { expiresAt, missing } = this.#inUse;
-    const leftMs = expiresAt.getTime() - Date.now();
+    const leftMs = expiresAt.getTime() - this.#wallTimeMs();
     const day = expiresAt.toISOString().slice(0, 10);
     const { certFile } = this.#files;
 

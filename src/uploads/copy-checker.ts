@@ -23,6 +23,7 @@ interface Store {
   findReferenced(id: string): ReferencedFile | null;
   /** Whether the files that were in the folder at the start are recorded. */
   hasBegun(): boolean;
+  monotonicMs(): number;
   recordHeld(id: string, sinceMs: number): void;
   repair(id: string): void;
   warn(message: string): void;
@@ -34,6 +35,8 @@ export class CopyChecker {
   readonly #store: Store;
   /** The checksums of suspect copies, by file ID. Each is valid while its copy has that `changedAtMs`. */
   readonly #found = new Map<string, { readonly changedAtMs: number; readonly checksum: Promise<string> }>();
+  /** The modification time of each copy, as this node wrote it or last trusted it. */
+  readonly #modifiedAtMs = new Map<string, number>();
   #isClosed = false;
 
   constructor(folder: FileFolder, keeper: FileKeeper, store: Store) {
@@ -62,6 +65,12 @@ export class CopyChecker {
     }
   }
 
+  /** Records a copy as intact. By default, one that is held already keeps its age. */
+  trust(id: string, modifiedAtMs: number, sinceMs = this.#keeper.arrivedAtMs(id)): void {
+    this.#modifiedAtMs.set(id, modifiedAtMs);
+    this.#store.recordHeld(id, sinceMs ?? this.#store.monotonicMs());
+  }
+
   /** Checks these copies, one at a time, so that the log's disk I/O is not delayed. */
   async checkEach(ids: Iterable<string>): Promise<void> {
     for (const id of ids) if (!this.#isClosed) await this.isUsable(id).catch(() => false);
@@ -74,13 +83,14 @@ export class CopyChecker {
       const { id, bytes, modifiedAtMs } = file;
       const referenced = this.#store.findReferenced(id);
       const isTrusted = referenced === null || !this.#store.hasBegun();
-      if (isTrusted && !this.#keeper.has(id)) this.#store.recordHeld(id, modifiedAtMs);
+      if (isTrusted && !this.#keeper.has(id)) this.trust(id, modifiedAtMs);
 
       if (referenced !== null && referenced.bytes !== bytes) this.#markDamaged(id);
       if (this.#keeper.isDamaged(id) || this.#isWrittenByOthers(file)) suspects.push(id);
     }
 
-    for (const id of this.#found.keys()) if (!this.#keeper.has(id)) this.#found.delete(id);
+    for (const records of [this.#found, this.#modifiedAtMs])
+      for (const id of records.keys()) if (!this.#keeper.has(id)) records.delete(id);
     return this.checkEach(suspects);
   }
 
@@ -121,13 +131,13 @@ export class CopyChecker {
     }
 
     if (!isIntact) this.#markDamaged(id);
-    else if (isSuspect || !this.#keeper.has(id)) this.#store.recordHeld(id, held.modifiedAtMs);
+    else if (isSuspect || !this.#keeper.has(id)) this.trust(id, held.modifiedAtMs);
     return isIntact;
   }
 
   #isWrittenByOthers({ id, modifiedAtMs }: HeldFile): boolean {
-    const arrivedAtMs = this.#keeper.arrivedAtMs(id);
-    return arrivedAtMs === undefined ? this.#store.hasBegun() : modifiedAtMs > arrivedAtMs;
+    // Another writer's time comes from this machine's clock, so it may also be earlier than the node's.
+    return this.#keeper.has(id) ? modifiedAtMs !== this.#modifiedAtMs.get(id) : this.#store.hasBegun();
   }
 
   /** Reads a copy once, and then only after it has changed. */
@@ -162,7 +172,7 @@ export class CopyChecker {
     // a loop. The keeper schedules the later attempts.
     if (this.#keeper.isDamaged(id)) return;
 
-    this.#keeper.markDamaged(id, Date.now());
+    this.#keeper.markDamaged(id, this.#store.monotonicMs());
     this.#store.repair(id);
   }
 }

@@ -7,6 +7,7 @@
 import { createReadStream } from 'node:fs';
 import type { Readable } from 'node:stream';
 import type { NodeId } from '../base/ordered-log.ts';
+import type { FileClock } from './file-clock.ts';
 import type { FileFolder } from './file-folder.ts';
 import type { FetchFailure, FileKeeper, FileMember } from './file-keeper.ts';
 import {
@@ -24,6 +25,7 @@ export interface FileStoreOptions {
   readonly self: NodeId;
   readonly folder: FileFolder;
   readonly peers: FilePeers;
+  readonly clock: FileClock;
   /**
    * Returns the files that messages refer to. Null until the cluster is upgraded to a version that supports
    * files.
@@ -86,7 +88,7 @@ export class FileCopier {
       this.#keeper.onCopied(id, to);
     } catch {
       // `FileKeeper` retries until its deadline. The peer links already log why a node is unreachable.
-      this.#keeper.onCopyFailed(id, to, Date.now());
+      this.#keeper.onCopyFailed(id, to, this.#options.clock.monotonicMs());
     }
   }
 
@@ -98,8 +100,9 @@ export class FileCopier {
 
     try {
       await folder.checkFreeSpace(this.#findReferenced(id)?.bytes ?? 0);
-      if (await this.#fetchFrom(from, id, onResponse)) this.#keeper.onFetched(id, Date.now());
-      else this.#keeper.onFetchFailed(id, 'absent', Date.now());
+      if (await this.#fetchFrom(from, id, onResponse))
+        this.#keeper.onFetched(id, this.#options.clock.monotonicMs());
+      else this.#keeper.onFetchFailed(id, 'absent', this.#options.clock.monotonicMs());
     } catch (error) {
       // Only a problem with this node's own disk deserves a warning. `damaged` (wrong checksum) and `taken`
       // (another file has this ID) are problems of the received file.
@@ -112,7 +115,7 @@ export class FileCopier {
       else onFetchFailed?.(`fetching from ${from} failed: ${why}`, 'remote');
 
       if (isDamage(error)) failure = 'damaged';
-      this.#keeper.onFetchFailed(id, isLocalFault ? 'no-room' : failure, Date.now());
+      this.#keeper.onFetchFailed(id, isLocalFault ? 'no-room' : failure, this.#options.clock.monotonicMs());
     }
   }
 
@@ -166,7 +169,7 @@ export class FileCopier {
 
   async #repair({ id, name }: ReferencedFile): Promise<void> {
     const { members, self, warn, folder } = this.#options;
-    this.#keeper.markDamaged(id, Date.now());
+    this.#keeper.markDamaged(id, this.#options.clock.monotonicMs());
 
     const withoutCopy: NodeId[] = [];
     for (const { id: from } of members()) {

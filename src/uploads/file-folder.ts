@@ -14,6 +14,7 @@ import {
   rm,
   stat,
   statfs,
+  utimes,
   type FileHandle,
 } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
@@ -45,7 +46,7 @@ export type OnReadError = 'treat-as-absent' | 'throw';
 export interface HeldFile {
   readonly id: string;
   readonly bytes: number;
-  /** The file's modification time. */
+  /** The file's modification time, which a node sets by the common clock. */
   readonly modifiedAtMs: number;
   /** When its inode last changed. Unlike the modification time, no tool can preserve this one. */
   readonly changedAtMs: number;
@@ -196,6 +197,11 @@ export class FileFolder {
     this.#bytesSinceCheck = 0;
   }
 
+  /** Sets the modification time of a file in this folder. If the system refuses, its own time stays. */
+  async setDate(path: string, dateMs: number): Promise<void> {
+    await utimes(path, new Date(dateMs), new Date(dateMs)).catch(() => undefined);
+  }
+
   remove(id: string): Promise<void> {
     return this.writeQueue.run(async () => {
       await rm(this.pathOf(id), { force: true });
@@ -292,20 +298,21 @@ export class IncomingFile {
   }
 
   /**
-   * Syncs the file and gives it its final name.
+   * Syncs the file and gives it its final name. Returns its modification time, which is `dateMs` as the
+   * file system has stored it.
    * @param expectedChecksum the checksum in the chat message that refers to the file. It decides between two
    *   uploads with one ID. If it is null, the first upload stays.
    * @throws {FileFolderError} `damaged` if the bytes do not match `upload`, `taken` if a different file has
    *   this ID.
    */
-  async commit(upload: Upload, expectedChecksum: string | null = null): Promise<void> {
+  async commit(upload: Upload, dateMs: number, expectedChecksum: string | null = null): Promise<number> {
     const checksum = this.checksum();
     if (checksum !== upload.checksum || this.#bytes !== upload.bytes)
       throw new FileFolderError('damaged', 'the file was corrupted in transit');
 
     const { writeQueue, path: folder } = this.#folder;
     const file = this.#folder.pathOf(this.id);
-    await writeQueue
+    const modifiedAtMs = await writeQueue
       .run(async () => {
         // Checked within the queue. A node then accepts one file per ID, so only one can reach a majority.
         // The message's checksum decides, or else that of a file already stored under this ID. With neither,
@@ -314,16 +321,21 @@ export class IncomingFile {
         if (acceptedChecksum !== checksum)
           throw new FileFolderError('taken', 'a different file already has this name');
 
+        await this.#folder.setDate(this.path, dateMs);
+        const { mtimeMs } = await this.#handle.stat();
+
         // The bytes and the metadata are durable before the rename, so a file under its final name has both.
         await this.#handle.sync();
         await this.#handle.close();
         await writeAtomically(`${file}${METADATA_SUFFIX}`, JSON.stringify(upload));
         await rename(this.path, file);
         await syncFolder(folder);
+        return mtimeMs;
       })
       .catch(rethrowAsFolderError);
 
     this.#folder.unfinished.delete(this.path);
+    return modifiedAtMs;
   }
 
   /** Deletes the temporary file. */

@@ -5,6 +5,8 @@
  *
  * A file is *referenced* if a message refers to it, *held* if it is complete on this node's disk, and
  * *missing* if it is referenced but not held. A copy that is known to be damaged is both held and missing.
+ *
+ * All times are monotonic.
  */
 
 import type { NodeId } from '../base/ordered-log.ts';
@@ -93,10 +95,6 @@ export const KEEP_UNREFERENCED_MS = DAY_MS;
 /** How long an upload can be attached to a message. Later, a node may have removed it. */
 export const SENDABLE_FOR_MS = KEEP_UNREFERENCED_MS / 2;
 
-/** Whether a wait goes on. One that is longer than the longest pause began before the clock was set back. */
-const isWaiting = (nowMs: number, untilMs: number): boolean =>
-  nowMs < untilMs && untilMs - nowMs <= REPAIR_PAUSE_MS;
-
 /** Decides which files this node copies, fetches and removes. It receives events, and emits `FileTask`s. */
 export class FileKeeper {
   readonly #self: NodeId;
@@ -129,7 +127,7 @@ export class FileKeeper {
 
   /** Counts the missing files. */
   countMissing(nowMs: number): MissingCounts {
-    for (const [id, untilMs] of this.#recent) if (!isWaiting(nowMs, untilMs)) this.#recent.delete(id);
+    for (const [id, untilMs] of this.#recent) if (nowMs >= untilMs) this.#recent.delete(id);
     const missing = this.#missing.size;
     // In a cluster of one node, a missing file is lost.
     const lost = this.#otherMembers.length === 0 ? missing : this.#lost.size;
@@ -215,6 +213,11 @@ export class FileKeeper {
     replication.dueAtMs ??= nowMs + REPLICATION_TIMEOUT_MS;
     replication.stored.add(this.#self);
     this.#settleIfOnMajority(id);
+  }
+
+  /** The file is older than `addHeld` was told. */
+  backdate(id: string, arrivedAtMs: number): void {
+    if (this.#held.has(id)) this.#held.set(id, arrivedAtMs);
   }
 
   /** The copy on this disk is damaged. The caller tries to replace it now, and `tick` again later. */
@@ -383,7 +386,7 @@ export class FileKeeper {
    */
   tick(nowMs: number, isCurrent: boolean): void {
     for (const [id, replication] of this.#replications) {
-      if (replication.dueAtMs !== null && !isWaiting(nowMs, replication.dueAtMs)) this.#settle(id, 'failed');
+      if (replication.dueAtMs !== null && nowMs >= replication.dueAtMs) this.#settle(id, 'failed');
       else this.#startCopies(id, nowMs);
     }
     if (isCurrent) this.#startFetches(nowMs);
@@ -426,7 +429,7 @@ export class FileKeeper {
     for (const { id: to, role } of this.#otherMembers) {
       // Learners fetch the file once a message refers to it.
       if (role !== 'voter' || replication.stored.has(to) || replication.copying.has(to)) continue;
-      if (isWaiting(nowMs, replication.failed.get(to)?.notBeforeMs ?? 0)) continue;
+      if (nowMs < (replication.failed.get(to)?.notBeforeMs ?? 0)) continue;
       replication.copying.add(to);
       this.#emitTask({ kind: 'copy', id, to });
     }
@@ -451,13 +454,13 @@ export class FileKeeper {
    */
   #startFetches(nowMs: number): void {
     const others = this.#otherMembers;
-    if (others.length === 0 || isWaiting(nowMs, this.#pausedUntilMs)) return;
+    if (others.length === 0 || nowMs < this.#pausedUntilMs) return;
     for (const ids of [this.#urgent, this.#missing.keys()]) {
       for (const id of ids) {
         if (this.#fetching.size >= MAX_CONCURRENT_FETCHES) return;
         const missingFile = this.#missing.get(id);
         if (missingFile === undefined || this.#fetching.has(id) || this.#arriving.has(id)) continue;
-        if (isWaiting(nowMs, missingFile.notBeforeMs)) continue;
+        if (nowMs < missingFile.notBeforeMs) continue;
         const from = others[missingFile.tries % others.length];
         if (from === undefined) continue;
         this.#fetching.set(id, from.id);
@@ -465,13 +468,4 @@ export class FileKeeper {
       }
     }
   }
-}
-
-/**
- * Until when a file counts as recent, so that it is not yet overdue on a node that lacks it. That is a minute
- * from now, if its message was sent within a minute of now. Otherwise it is null, as for a node that was cut
- * off and learns of the file long after it was sent.
- */
-export function recentUntil(sentMs: number, nowMs: number): number | null {
-  return Math.abs(nowMs - sentMs) < RECENT_MS ? nowMs + RECENT_MS : null;
 }

@@ -7,10 +7,12 @@
 
 import { createReadStream } from 'node:fs';
 import type { ConnectionMeter, QueueMeter } from '../base/meters.ts';
-import { DAY_MS, HOUR_MS, MINUTE_MS } from '../base/units.ts';
 import { WorkLimit } from '../base/work-limit.ts';
 import { Arrival, FileWaiters, MAX_ARRIVALS, admitUpload, type Arrivals } from './arrivals.ts';
+import { CheckSchedule, TICK_MS } from './check-schedule.ts';
 import { DeletedFiles } from './deleted-files.ts';
+import { EarlierFiles } from './earlier-files.ts';
+import type { FileClock } from './file-clock.ts';
 import { TOO_MANY_UNSENT, UnsentUploads } from './unsent-uploads.ts';
 import { Uploaders } from './uploaders.ts';
 import { Throttle } from './throttle.ts';
@@ -22,15 +24,8 @@ import {
   type ReferencedFile,
   type Upload,
 } from './upload.ts';
-import {
-  FileKeeper,
-  SENDABLE_FOR_MS,
-  KEEP_UNREFERENCED_MS,
-  type FileTask,
-  type MissingCounts,
-  recentUntil,
-} from './file-keeper.ts';
-import type { HeldFile, OnReadError } from './file-folder.ts';
+import { FileKeeper, RECENT_MS, SENDABLE_FOR_MS, type FileTask, type MissingCounts } from './file-keeper.ts';
+import type { HeldFile, IncomingFile, OnReadError } from './file-folder.ts';
 import { CopyChecker } from './copy-checker.ts';
 import type { OpenFile } from './copy-verifier.ts';
 import { Scrubber } from './scrubber.ts';
@@ -43,26 +38,12 @@ const UPLOAD_TICKET_TOO_OLD = 'the ticket is too old: request a new one';
 const UPLOAD_TICKET_SPENT = 'the ticket was already used, or is too old: request a new one';
 const UPLOAD_TICKET_REVOKED =
   "the ticket's account was deleted, or its webhook has a new code: request a new one";
-const TICK_MS = 250;
-/** How often files that never got a message are removed. */
-const SWEEP_EVERY_MS = HOUR_MS;
-/** How often the folder is listed, to notice files that were removed by hand. */
-const LIST_EVERY_MS = 5 * MINUTE_MS;
-/**
- * How often to check whether the whole folder was removed or replaced. This is frequent because
- * `conclave status` counts copies.
- */
-const POLL_EVERY_MS = 2_000;
-const SCRUB_EVERY_MS = DAY_MS;
 /** The limit for all incoming files together. A higher rate would slow the chat. */
 const BYTES_PER_SECOND = 5_000_000;
 /** The calls of `replicateUnsent` in progress. Each may hold a connection to another node. */
 const CHECKS_IN_PROGRESS = { bytesEach: 128 * 1_024, max: 256, maxPerOwner: 64 };
 /** The calls of `uploadRefusal` that wait for the disk. Each may hold a client's closed connection. */
 const TICKETS_IN_PROGRESS = { bytesEach: 8 * 1_024, max: 1_024, maxPerOwner: 256 };
-
-/** Whether a periodic task is due. It is also due if the clock was set back by a period or more. */
-const isDue = (lastRunMs: number, everyMs: number): boolean => Math.abs(Date.now() - lastRunMs) >= everyMs;
 
 /** What the store holds. `node/monitoring/node-meters.ts` describes each meter. */
 interface FileStoreMeters extends Readonly<Record<'unsent' | 'checks' | 'tickets' | 'deleted', QueueMeter>> {
@@ -78,12 +59,15 @@ interface FileStoreMeters extends Readonly<Record<'unsent' | 'checks' | 'tickets
  * permission to upload.
  */
 export class FileStore {
+  readonly clock: FileClock;
   readonly #options: FileStoreOptions;
+  readonly #schedule: CheckSchedule;
   readonly #keeper: FileKeeper;
   readonly #copier: FileCopier;
   readonly #checker: CopyChecker;
   readonly #scrubber: Scrubber;
   readonly #deleted: DeletedFiles;
+  readonly #earlierFiles: EarlierFiles;
   readonly #arrivals: Arrivals = new Map();
   /** The owner of each unfinished upload, including aborted ones that still wait for the disk. */
   readonly #unfinished = new Map<Arrival, number>();
@@ -102,20 +86,18 @@ export class FileStore {
   /** Whether the node had caught up with the log when `#readLogChanges` last ran. */
   #isCaughtUp = false;
   #ticker: NodeJS.Timeout | null = null;
-  /** This and the other `…AtMs` fields hold when each background check last ran. See the intervals above. */
-  #tickedAtMs = 0;
-  #sweptAtMs = 0;
-  #listedAtMs = 0;
-  #polledAtMs = 0;
+  #hasRestoredAges = false;
   /** The identity of the folder at the last listing, to detect its replacement. */
   #folderIdentity = '';
-  #scrubbedAtMs = 0;
   #state: 'open' | 'closed' = 'open';
 
   constructor(options: FileStoreOptions) {
     this.#options = options;
-    this.#deleted = new DeletedFiles(options.folder);
+    this.clock = options.clock;
+    this.#schedule = new CheckSchedule(this.clock);
+    this.#deleted = new DeletedFiles(options.folder, this.clock);
     this.#keeper = new FileKeeper(options.self, (task) => this.#runTask(task));
+    this.#earlierFiles = new EarlierFiles(options.folder, this.#keeper, this.clock);
     this.#copier = new FileCopier(options, this.#keeper, {
       arrivalOf: (id) => this.#arrivals.get(id)?.arrival,
       receiveCopy: (id, body, metadata) => this.#receiveCopy(id, body, metadata),
@@ -123,6 +105,7 @@ export class FileStore {
     this.#checker = new CopyChecker(options.folder, this.#keeper, {
       findReferenced: (id) => this.#findReferenced(id),
       hasBegun: () => this.#ticker !== null,
+      monotonicMs: () => this.clock.monotonicMs(),
       recordHeld: (id, sinceMs) => this.#recordHeld(id, sinceMs),
       repair: (id) => this.repair(id),
       warn: options.warn,
@@ -138,19 +121,19 @@ export class FileStore {
   async begin(): Promise<void> {
     const { folder, warn } = this.#options;
     await folder.clean().catch((error: Error) => warn(error.message));
-    await this.#countUnsent(await this.#rescanFolder());
+    await this.#countUnsent(this.#earlierFiles.add(await this.#rescanFolder()));
     this.#ticker = setInterval(() => this.#tick(), this.#options.checkEveryMs ?? TICK_MS);
   }
 
   /** Runs the background checks, unless they ran a moment ago. */
   tickIfDue(): void {
     const isRunning = this.#state === 'open' && this.#ticker !== null;
-    if (isRunning && isDue(this.#tickedAtMs, TICK_MS)) this.#tick();
+    if (isRunning && this.#schedule.isDue('tick')) this.#tick();
   }
 
   /** Whether files wait to be copied, fetched or verified. Each check then advances that work. */
   get isBusy(): boolean {
-    return this.#keeper.isBusy || isDue(this.#scrubbedAtMs, SCRUB_EVERY_MS);
+    return this.#keeper.isBusy || this.#schedule.isDue('scrub');
   }
 
   /** The folder in which each file is stored under its ID. */
@@ -172,7 +155,7 @@ export class FileStore {
   /** Counts the files that this node lacks, as of the last applied entry. */
   countMissing(): MissingCounts {
     this.#readLogChanges();
-    return this.#keeper.countMissing(Date.now());
+    return this.#keeper.countMissing(this.clock.monotonicMs());
   }
 
   /** See `FileKeeper.beyondRepair`. */
@@ -309,7 +292,7 @@ export class FileStore {
       // Copying to the other nodes begins now, and follows the bytes as they are written.
       arrival.begin(file);
       const replicated = this.#waitForReplication(id);
-      this.#keeper.replicate(id, Date.now());
+      this.#keeper.replicate(id, this.clock.monotonicMs());
       await writeBody(file, arrival, incoming, { folder, throttle: this.#throttle, unsent: this.#unsent });
 
       const upload = {
@@ -327,8 +310,7 @@ export class FileStore {
 
       const wasHeld = this.#keeper.has(id);
       arrival.complete(upload);
-      await file.commit(upload);
-      this.#recordUpload(upload);
+      await this.#commit(file, upload);
 
       const outcome = await replicated;
       // A different upload with the same upload ticket may have been sent meanwhile, and replaced this one.
@@ -402,8 +384,7 @@ export class FileStore {
       const upload = metadata();
       if (upload === null) throw new UploadError('broken-off', 'the copy was interrupted');
       if (this.wasDeleted(id)) throw new UploadError('sent-already', ALREADY_SENT);
-      await file.commit(upload, this.#findReferenced(id)?.checksum);
-      this.#recordUpload(upload);
+      await this.#commit(file, upload, this.#findReferenced(id)?.checksum);
     } catch (error) {
       await file.drop();
       throw error;
@@ -441,10 +422,13 @@ export class FileStore {
     if (upload === null || held === null) return isAbsenceFinal ? null : 'unavailable';
 
     if (upload.account !== account || this.#isSpent(upload)) return null;
-    if (Date.now() - held.modifiedAtMs > SENDABLE_FOR_MS || this.wasDeleted(id)) return null;
+    this.#restoreAges();
+    const nowMs = this.clock.monotonicMs();
+    const ageMs = nowMs - (this.#keeper.arrivedAtMs(id) ?? nowMs);
+    if (ageMs > SENDABLE_FOR_MS || this.wasDeleted(id)) return null;
 
     const replicated = this.#waitForReplication(id);
-    this.#keeper.replicate(id, Date.now());
+    this.#keeper.replicate(id, nowMs);
     return (await replicated) === 'safe' ? upload : 'unavailable';
   }
 
@@ -468,7 +452,7 @@ export class FileStore {
     if (!this.#keeper.hasUsable(id)) {
       const arrived = this.#waiters.wait(id, withinMs);
       if (this.#keeper.isDamaged(id)) this.repair(id);
-      else this.#keeper.prioritize(id, Date.now());
+      else this.#keeper.prioritize(id, this.clock.monotonicMs());
       await arrived;
     }
     return (await this.#isUsable(id)) ? path : null;
@@ -504,26 +488,22 @@ export class FileStore {
   }
 
   #tick(): void {
-    const nowMs = Date.now();
-    this.#tickedAtMs = nowMs;
+    const nowMs = this.clock.monotonicMs();
+    const schedule = this.#schedule;
+    schedule.markDone('tick');
 
     this.#keeper.setMembers(this.#options.members());
     this.#readLogChanges();
     this.#reviewUploaders();
+    this.#restoreAges();
 
     const isCurrent = this.#options.isCurrent();
     this.#keeper.tick(nowMs, isCurrent);
-    if (isCurrent && isDue(this.#sweptAtMs, SWEEP_EVERY_MS)) {
-      this.#sweptAtMs = nowMs;
-      this.#keeper.sweep(nowMs);
-    }
+    if (isCurrent && schedule.takeIfDue('sweep')) this.#keeper.sweep(nowMs);
 
-    if (isDue(this.#listedAtMs, LIST_EVERY_MS)) this.#inBackground(this.#rescanFolder());
-    if (isDue(this.#polledAtMs, POLL_EVERY_MS)) {
-      this.#polledAtMs = nowMs;
-      this.#inBackground(this.#rescanIfReplaced());
-    }
-    if (isCurrent && isDue(this.#scrubbedAtMs, SCRUB_EVERY_MS)) this.#inBackground(this.#scrub(nowMs));
+    if (schedule.isDue('list')) this.#inBackground(this.#rescanFolder());
+    if (schedule.takeIfDue('poll')) this.#inBackground(this.#rescanIfReplaced());
+    if (isCurrent && schedule.isDue('scrub')) this.#inBackground(this.#scrub());
   }
 
   /** Removes the unsent uploads of deleted accounts, and counts the others against their present owners. */
@@ -554,8 +534,8 @@ export class FileStore {
    * Verifies the next piece of a file. Each tick calls this until all files are verified, which starts the
    * pause until the next pass.
    */
-  async #scrub(nowMs: number): Promise<void> {
-    if (await this.#scrubber.step()) this.#scrubbedAtMs = nowMs;
+  async #scrub(): Promise<void> {
+    if (await this.#scrubber.step()) this.#schedule.markDone('scrub');
   }
 
   /** Passes the log's new and deleted files to the keeper. */
@@ -581,7 +561,9 @@ export class FileStore {
       for (const id of changes.removed) this.#keeper.discard(id);
       for (const id of changes.added) {
         this.#unsent.forget(id);
-        this.#keeper.addReferenced(id, wasCaughtUp ? recentUntil(referenced.sentMs(id), Date.now()) : null);
+        // A node that was cut off learns of a file long after it was sent.
+        const isRecent = wasCaughtUp && this.clock.dateMs() - referenced.sentMs(id) < RECENT_MS;
+        this.#keeper.addReferenced(id, isRecent ? this.clock.monotonicMs() + RECENT_MS : null);
       }
       // Two nodes can each have received a different upload under one ID.
       this.#inBackground(this.#checker.checkEach(changes.added));
@@ -598,7 +580,7 @@ export class FileStore {
 
   /** Lists the folder, updates the record of held files, and repairs files of the wrong size. */
   async #rescanFolder(onError?: OnReadError): Promise<readonly HeldFile[]> {
-    this.#listedAtMs = Date.now();
+    this.#schedule.markDone('list');
     const { folder } = this.#options;
     this.#folderIdentity = await folder.identity();
     const files = await folder.list(onError);
@@ -613,12 +595,24 @@ export class FileStore {
   }
 
   /** Counts the unsent uploads that an earlier process left. */
-  async #countUnsent(files: readonly HeldFile[]): Promise<void> {
-    for (const { id, modifiedAtMs } of files) {
-      if (Date.now() - modifiedAtMs > KEEP_UNREFERENCED_MS || this.#findReferenced(id) !== null) continue;
+  async #countUnsent(ids: readonly string[]): Promise<void> {
+    for (const id of ids) {
+      if (this.#findReferenced(id) !== null) continue;
       const metadata = await this.#options.folder.readMetadata(id);
       if (metadata !== null) this.#unsent.add(id, metadata.account, metadata.bytes);
     }
+  }
+
+  /** Reads the dates that earlier processes have stored, as soon as the present one is settled. */
+  #restoreAges(): void {
+    if (this.#hasRestoredAges || this.#ticker === null) return;
+    const settledMs = this.clock.settledMs();
+    if (settledMs === null) return;
+
+    this.#hasRestoredAges = true;
+    this.#inBackground(this.#deleted.restoreAges(settledMs));
+    this.#inBackground(this.#earlierFiles.restoreAges(settledMs));
+    this.#schedule.makeDue('sweep');
   }
 
   #runTask(task: FileTask): void {
@@ -645,16 +639,20 @@ export class FileStore {
     }
   }
 
-  /** Records a file that has just been written. */
-  #recordUpload({ id, account, bytes }: Upload): void {
+  /** Completes a file that has just been written, and records it. See `IncomingFile.commit`. */
+  async #commit(file: IncomingFile, upload: Upload, expectedChecksum?: string): Promise<void> {
+    const { id, account, bytes } = upload;
+    const modifiedAtMs = await file.commit(upload, this.clock.dateToStoreMs(), expectedChecksum);
+
+    this.#earlierFiles.forget(id);
     if (this.#findReferenced(id) === null) this.#unsent.add(id, account, bytes);
-    this.#recordHeld(id, Date.now());
+    this.#checker.trust(id, modifiedAtMs, this.clock.monotonicMs());
     // Its message was deleted during the write.
     if (this.wasDeleted(id)) this.#keeper.discard(id);
   }
 
   #recordHeld(id: string, sinceMs: number): void {
-    this.#keeper.addHeld(id, sinceMs, Date.now());
+    this.#keeper.addHeld(id, sinceMs, this.clock.monotonicMs());
     this.#waiters.notifyArrived(id);
   }
 

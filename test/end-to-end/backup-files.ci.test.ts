@@ -17,6 +17,7 @@ import {
   readFileSync,
   rmSync,
   symlinkSync,
+  statSync,
   utimesSync,
   writeFileSync,
 } from 'node:fs';
@@ -278,8 +279,9 @@ describe('a file that nodes lack', () => {
   it('is taken from another node if the first has a damaged copy', async () => {
     await post('c.bin');
     // Decay leaves the file's time unchanged, so only its checksum shows it.
+    const { atime, mtime } = statSync(copyOn('n1', 'c.bin'));
     damage(copyOn('n1', 'c.bin'));
-    utimesSync(copyOn('n1', 'c.bin'), 1, 1);
+    utimesSync(copyOn('n1', 'c.bin'), atime, mtime);
     expect(await conclave('backup', 'mon', '--ask', addressOf('n1'))).toMatchObject({ code: 0, stderr: '' });
     expect(readFileSync(at('mon.files', ids['c.bin']!))).toEqual(readFileSync(copyOn('n2', 'c.bin')));
 

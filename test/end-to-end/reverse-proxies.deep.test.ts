@@ -19,6 +19,7 @@ import { environmentIn, isInstalled, PROXIES, type Proxy } from './documented-pr
 import { SECRET_PATHS } from './secret-paths.ts';
 import { statusWith } from '../transport/http/stub-status.ts';
 import { adminSourceWith } from '../transport/http/admin/stub-admin-source.ts';
+import { TestFileClock } from '../uploads/test-file-clock.ts';
 
 /** The longest that a node searches its peers for a file, and waits for a majority to store an upload. */
 const LOOKUP_DELAY_MS = 20_000;
@@ -36,6 +37,7 @@ describe('documented proxy configurations', () => {
   beforeAll(async () => {
     writeFileSync(join(folder, file.id), 'found');
     const store = {
+      clock: new TestFileClock(),
       path: folder,
       find: () => sleep(LOOKUP_DELAY_MS, folder),
       receive: async ({ body }: { readonly body: AsyncIterable<Uint8Array> }) => {

@@ -21,6 +21,7 @@ import { TestMailServer } from '../support/mail-server.ts';
 import { Browser } from '../support/push-service.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 import { until } from '../support/until.ts';
+import { RIGHT_CLOCK } from '../support/right-clock.ts';
 
 const CA_FILE = fileURLToPath(new URL('../support/certificates/authority.pem', import.meta.url));
 const PASSWORD = 'correct horse battery';
@@ -115,7 +116,7 @@ const TOKENS: Readonly<Record<string, (user: User) => Promise<Attempt>>> = {
     opening(await emailed(() => ask(`mail|${name}@example.org`), /(\S+ticket=\S+)/)),
   'unsubscribe link': async ({ account }) => {
     // A reminder is due only after an hour, so this builds its link from the node's data.
-    const parts = { node: 'n1', logger: pino(), wallTimeMs: Date.now, site: () => site, submit() {} };
+    const parts = { node: 'n1', logger: pino(), clock: RIGHT_CLOCK, site: () => site, submit() {} };
     return opening(
       new SsoAndMail({ ...parts, views: await storedChat() }).accountMail.unsubscribeUrlOf(account)!,
     );

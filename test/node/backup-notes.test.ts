@@ -20,14 +20,14 @@ afterEach(() => rmSync(folder, { recursive: true, force: true }));
 
 /** Loads the notes from disk, as a restarted node would. */
 async function reload(): Promise<{ readonly since: string; readonly lastAt: string | null }> {
-  const notes = new BackupNotes(folder);
+  const notes = new BackupNotes(folder, Date.now);
   await notes.close();
   return { since: notes.since, lastAt: notes.lastAt };
 }
 
 describe('BackupNotes', () => {
   it('keeps the last backup time and the start of tracking across a restart', async () => {
-    const notes = new BackupNotes(folder);
+    const notes = new BackupNotes(folder, Date.now);
     expect(notes.lastAt).toBeNull();
     notes.add();
     await notes.close();
@@ -47,7 +47,7 @@ describe('BackupNotes', () => {
       onFolder: ({ message }) => expect.unreachable(message),
     });
 
-    const notes = new BackupNotes(folder);
+    const notes = new BackupNotes(folder, Date.now);
     notes.add();
     await notes.close();
     // Runs the periodic check of the folder. Any finding goes to `onFolder`, which fails the test.
@@ -60,7 +60,7 @@ describe('BackupNotes', () => {
   it('repeats a failed write when it is closed', async () => {
     const obstacle = join(folder, 'notes');
     writeFileSync(obstacle, '');
-    const notes = new BackupNotes(folder);
+    const notes = new BackupNotes(folder, Date.now);
     notes.add();
     await notes.close();
 

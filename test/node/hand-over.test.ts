@@ -4,7 +4,7 @@
  */
 
 import { describe, expect, it } from 'vitest';
-import { handOver, type HandoverSource } from '../../src/node/replication.ts';
+import { handOver, type HandoverSource } from '../../src/node/hand-over.ts';
 
 const LONG_MS = 60_000;
 const never = new Promise<never>(() => undefined);

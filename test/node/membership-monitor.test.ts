@@ -35,6 +35,7 @@ function createMonitor(
   const config = resolveConfig(JSON.stringify({ nodes }), '/srv/cluster.config.json');
   const monitor = new MembershipMonitor({
     config,
+    wallTimeMs: Date.now,
     limits: () => chatLimits(config, 0),
     self: nodeId('n1'),
     logger: pino(

@@ -14,6 +14,7 @@ import { NodeFiles, filesFolder } from '../../src/node/node-files.ts';
 import type { NodeSnapshot } from '../../src/raft/driver/node-status.ts';
 import type { Inventory } from '../../src/uploads/file-inventory.ts';
 import { until } from '../support/until.ts';
+import { TestFileClock } from '../uploads/test-file-clock.ts';
 
 const ID = 'a'.repeat(32);
 const [N1, N2] = [nodeId('n1'), nodeId('n2')];
@@ -32,7 +33,13 @@ async function nodesWith(onN1: string, onN2: string, content = 'good') {
     writeFileSync(path, copy);
 
     const logger = pino({ enabled: false });
-    const files = new NodeFiles({ self, folderPath, logger, credentials: () => [{ kind: 'plain' }] });
+    const files = new NodeFiles({
+      self,
+      folderPath,
+      logger,
+      clock: new TestFileClock(),
+      credentials: () => [{ kind: 'plain' }],
+    });
     const server = createServer(files.peerServer.serve).listen(0, '127.0.0.1');
     onTestFinished(async () => {
       server.close();

@@ -11,12 +11,19 @@ import type { UploadTicketAnswer } from '../../src/transport/pipe/files.ts';
 import { NamedUsers } from '../chat/conversations/named-users.ts';
 import { n1, send } from '../chat/harness.ts';
 import { copyOf } from '../chat/snapshot/snapshot-helpers.ts';
+import { TestFileClock } from '../uploads/test-file-clock.ts';
 
 /** Starts the files of a node that has no peers, until the end of the test. */
 async function startFiles(views: ChatViews): Promise<NodeFiles> {
   const folderPath = mkdtempSync(join(tmpdir(), 'conclave-node-files-'));
   const logger = pino({ level: 'silent' });
-  const files = new NodeFiles({ self: nodeId('n1'), folderPath, logger, credentials: () => [] });
+  const files = new NodeFiles({
+    self: nodeId('n1'),
+    folderPath,
+    logger,
+    clock: new TestFileClock(),
+    credentials: () => [],
+  });
   onTestFinished(async () => {
     await files.close();
     rmSync(folderPath, { recursive: true });

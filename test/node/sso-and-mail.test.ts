@@ -17,7 +17,7 @@ test('notifies the old email address when an account changes to a different one'
     node: 'n1',
     views: chat.cluster.machine,
     logger: pino({ enabled: false }),
-    wallTimeMs: () => 0,
+    clock: { nowMs: () => 0, skewMs: 0 },
     site: () => 'https://chat.example.com',
     submit: (body, done) => nodeCommands.submit(body, done),
   });
@@ -50,7 +50,7 @@ test('records a reminder email in the log before the mail server confirms it', a
   // The server receives the email, but never confirms it.
   server.confirms = false;
   const chat = new PipeHarness();
-  const parts = { node: 'n1', logger: pino({ enabled: false }), wallTimeMs: () => 0 };
+  const parts = { node: 'n1', logger: pino({ enabled: false }), clock: { nowMs: () => 0, skewMs: 0 } };
   const submit: SsoAndMail['submitLinkCommand'] = (body, done) => {
     chat.n1.service.nodeCommands.submit(body, done);
     chat.settle();

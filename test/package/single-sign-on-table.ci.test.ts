@@ -14,6 +14,7 @@ import { AccountMail } from '../../src/transport/mail/mail.ts';
 import { RULES } from '../../src/chat/versions.ts';
 import { CLIENT, LoginBrowser, ConfigurableProvider } from '../support/identity-providers.ts';
 import { PipeHarness, type SimulatedConnection } from '../transport/pipe/pipe-harness.ts';
+import { RIGHT_CLOCK } from '../support/right-clock.ts';
 
 const SITE = 'https://chat.example.com';
 const DAY_MS = 86_400_000;
@@ -47,7 +48,7 @@ beforeEach(async () => {
   logins = new SingleSignOn({
     ...shared,
     provider: () => machine.people()?.provider ?? null,
-    client: new ProviderClient(provider.ca),
+    client: new ProviderClient(RIGHT_CLOCK, provider.ca),
   });
   accountMail = new AccountMail({
     ...shared,

@@ -88,6 +88,7 @@ function createHooks(catchUp: () => Promise<void>) {
       hasAccount: () => false,
     }),
     isCurrentWithin: () => catchUp().then(() => true),
+    wallTimeMs: Date.now,
     nodeCommands: { submit: (_command, done) => done('done') },
   };
 

@@ -14,6 +14,7 @@ import type { FileFolder } from '../../src/uploads/file-folder.ts';
 import { FileStore } from '../../src/uploads/file-store.ts';
 import { UnsentUploads } from '../../src/uploads/unsent-uploads.ts';
 import { BYSTANDER, Gate, MIB, settle, type Item, type QueueUnderTest } from './fill-queue.ts';
+import { TestFileClock } from '../uploads/test-file-clock.ts';
 
 /** Some items of the flooders fail at once the first time, so that they pause before a retry. */
 class FirstFailures {
@@ -226,6 +227,7 @@ const fileIdOf = (id: number): string => id.toString(16).padStart(32, '0');
 /** A store without files, whose disk and whose only peer wait at the gate. */
 const storeBehind = (gate: Gate): FileStore =>
   new FileStore({
+    clock: new TestFileClock(),
     self: nodeId('n1'),
     folder: emptyFolder(gate),
     peers: { holdsUnsent: () => gate.wait().then(() => false) } as never,
@@ -317,7 +319,7 @@ export const deletedFiles: QueueUnderTest = {
   protectsBystander: 'never',
   isTable: true,
   open(onServed) {
-    const deleted = new DeletedFiles(emptyFolder());
+    const deleted = new DeletedFiles(emptyFolder(), new TestFileClock());
     const ids: number[] = [];
 
     return {

@@ -61,6 +61,7 @@ describe('Certificate warnings', () => {
         changed: () => undefined,
         onProblem: (message) => (problem = message),
       },
+      Date.now,
       hosts,
     );
     await certificate.close();

@@ -25,10 +25,13 @@ const phone = new Browser();
 
 let service: PushService;
 let sender: PushSender;
+/** How far the common clock is ahead of the machine's. */
+let aheadMs: number;
 
 beforeEach(async () => {
   service = await PushService.open();
-  sender = new PushSender(service.ca);
+  aheadMs = 0;
+  sender = new PushSender(() => Date.now() + aheadMs, service.ca);
 });
 
 afterEach(() => service.close());
@@ -149,11 +152,11 @@ describe('PushSender', () => {
     });
   });
 
-  it('signs a new token after the clock is corrected', async () => {
+  it('signs a new token after the common clock is corrected', async () => {
     // A token lasts 12 hours, so one signed by a clock that is a day behind has already expired.
-    vi.useFakeTimers({ toFake: ['Date'], now: Date.now() - 24 * 3_600_000 });
+    aheadMs = -24 * 3_600_000;
     await sender.send(subscription(), NOTIFICATION, settings());
-    vi.useRealTimers();
+    aheadMs = 0;
     await sender.send(subscription(), NOTIFICATION, settings());
     const expiryTimes = service.notices.map(({ headers }) => {
       const claims = /^vapid t=[^.]+\.([^.]+)/.exec(String(headers['authorization']))?.[1] ?? '';
@@ -191,7 +194,7 @@ describe('PushSender', () => {
     });
     vi.stubEnv('https_proxy', proxy.url);
     vi.stubEnv('no_proxy', 'other.invalid');
-    const send = () => new PushSender(service.ca).send(subscription(), NOTIFICATION, settings());
+    const send = () => new PushSender(Date.now, service.ca).send(subscription(), NOTIFICATION, settings());
 
     expect(await send()).toEqual({ kind: 'sent' });
     proxy.behavior = 407;

@@ -3,7 +3,7 @@
  * it. `readersOf` asks all of them.
  */
 
-import { readFileSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
+import { readFileSync, rmSync, statSync, utimesSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { Readable } from 'node:stream';
 import { afterEach, describe, expect, it, vi } from 'vitest';
@@ -58,10 +58,11 @@ async function readersOf(node: string): Promise<typeof PRESENT> {
 const untilMissing = (node: string): Promise<unknown> =>
   until(`${node} counts it as missing`, () => stores.at(node).countMissing().missing === 1);
 
-/** Damages a copy, and lets the node notice that while a peer reads it. Decay leaves no recent time. */
+/** Damages a copy, and lets the node notice that while a peer reads it. Decay leaves its time unchanged. */
 async function damage(node: string, content = FLIPPED): Promise<void> {
+  const { atime, mtime } = statSync(stores.pathAt(node, ID));
   writeFileSync(stores.pathAt(node, ID), content);
-  utimesSync(stores.pathAt(node, ID), 0, 0);
+  utimesSync(stores.pathAt(node, ID), atime, mtime);
   await (await inventoryOf(node).open(ID))?.body.toArray();
 }
 

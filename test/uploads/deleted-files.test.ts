@@ -11,17 +11,20 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { DeletedFiles, MAX_DELETED } from '../../src/uploads/deleted-files.ts';
 import { FileFolder } from '../../src/uploads/file-folder.ts';
+import { TestFileClock } from './test-file-clock.ts';
 
 const DAY_MS = 24 * 3_600_000;
 const idOf = (number: number): string => number.toString(16).padStart(32, '0');
 
 describe('DeletedFiles', () => {
   let parent: string;
-  const open = (): DeletedFiles => new DeletedFiles(new FileFolder(join(parent, 'files'), 0));
+  let clock: TestFileClock;
+  const open = (): DeletedFiles => new DeletedFiles(new FileFolder(join(parent, 'files'), 0), clock);
   const path = (): string => join(parent, 'files/deleted');
 
   beforeEach(() => {
     parent = mkdtempSync(join(tmpdir(), 'conclave-deleted-'));
+    clock = new TestFileClock();
     vi.useFakeTimers({ toFake: ['Date'], now: Date.now() });
   });
   afterEach(() => {
@@ -40,10 +43,10 @@ describe('DeletedFiles', () => {
   it('forgets a deletion after a day, also on disk', async () => {
     const deleted = open();
     await deleted.add([idOf(1), idOf(2), idOf(3)]);
-    vi.setSystemTime(Date.now() + DAY_MS);
+    clock.skip(DAY_MS);
     expect(deleted.has(idOf(1))).toBe(false);
     await deleted.add([idOf(4)]);
-    expect(readFileSync(path(), 'utf8')).toBe(`\n${idOf(4)} ${Date.now()}`);
+    expect(readFileSync(path(), 'utf8')).toBe(`\n${idOf(4)} ${clock.dateMs()}`);
   });
 
   it('reports an incomplete list after newer deletions evict an entry, also after a restart', async () => {
@@ -53,12 +56,12 @@ describe('DeletedFiles', () => {
     expect(deleted.isCompleteSince(issuedAtMs)).toBe(true);
 
     // These deletions fill the list, and so evict the first one.
-    vi.setSystemTime(Date.now() + 1_000);
+    clock.skip(1_000);
     await deleted.add(Array.from({ length: MAX_DELETED }, (_, at) => idOf(at + 1)));
     for (const instance of [deleted, open()]) {
       expect([instance.has(idOf(0)), instance.has(idOf(1))]).toEqual([false, true]);
       // The list is no longer complete for a ticket from before that deletion, but is for a new one.
-      expect([instance.isCompleteSince(issuedAtMs), instance.isCompleteSince(Date.now() + 1)]).toEqual([
+      expect([instance.isCompleteSince(issuedAtMs), instance.isCompleteSince(clock.dateMs() + 1)]).toEqual([
         false,
         true,
       ]);

@@ -12,6 +12,7 @@ import type {
 import { inspectBytes } from '../../src/uploads/file-look.ts';
 import { FileStore } from '../../src/uploads/file-store.ts';
 import { nodeId, type NodeId } from '../../src/base/ordered-log.ts';
+import { TestFileClock } from './test-file-clock.ts';
 
 const MAX_BYTES = 25 * 2 ** 20;
 
@@ -28,6 +29,8 @@ interface Node {
 
 /** The file stores of several nodes, with real folders, one fake log and no sockets. */
 export class FileStoreCluster {
+  /** The clocks of all nodes. */
+  readonly clock = new TestFileClock();
   readonly warnings: string[] = [];
   /** The replicated state's answer about an upload ticket. */
   isSpent: ReferencedFiles['isSpent'] = () => false;
@@ -40,6 +43,7 @@ export class FileStoreCluster {
   /** The cluster time of the replicated state. */
   clusterMs = 0;
   readonly #folder = mkdtempSync(join(tmpdir(), 'conclave-stores-'));
+  readonly #folders = new Map<string, FileFolder>();
   readonly #nodes: readonly Node[];
   readonly #referenced = new Map<string, ReferencedFile>();
   readonly #sentMs = new Map<string, number>();
@@ -66,6 +70,10 @@ export class FileStoreCluster {
     return join(this.#node(id).folder, file);
   }
 
+  folderAt(id: string): FileFolder {
+    return this.#folders.get(id)!;
+  }
+
   /** Connects the node to the others, or cuts it off. */
   setReachable(id: string, isReached: boolean): void {
     this.#node(id).isReached = isReached;
@@ -90,7 +98,7 @@ export class FileStoreCluster {
     id: string,
     body: AsyncIterable<Uint8Array>,
     account = 1,
-    issuedAtMs = Date.now(),
+    issuedAtMs = this.clock.dateMs(),
     clusterMs?: number,
   ): Promise<Upload> {
     return this.at(at).receive({
@@ -142,9 +150,11 @@ export class FileStoreCluster {
   }
 
   #make(self: NodeId, folder: string): FileStore {
+    this.#folders.set(self, new FileFolder(folder, 0));
     return new FileStore({
       self,
-      folder: new FileFolder(folder, 0),
+      clock: this.clock,
+      folder: this.folderAt(self),
       peers: this.#peersOf(self),
       referencedFiles: () => ({
         find: (id) => this.#referenced.get(id) ?? null,

@@ -29,7 +29,6 @@ const BYTES = Buffer.from('what was sent');
 
 let stores: FileStoreCluster;
 afterEach(() => {
-  vi.useRealTimers();
   vi.restoreAllMocks();
   return stores.close();
 });
@@ -130,7 +129,7 @@ describe('FileStore uploads', () => {
     failed.catch(() => undefined);
     await until('n1 has the upload', () => stores.at('n1').holdsUnsent(ID, null));
     // The other nodes have 30 seconds to store their copies.
-    vi.useFakeTimers({ toFake: ['Date'], now: Date.now() + 60_000 });
+    stores.clock.skip(60_000);
     await expect(failed).rejects.toMatchObject({ code: 'not-spread' });
     await until('n1 has deleted the upload', () => filesAt('n1').length === 0);
   });
@@ -205,14 +204,12 @@ describe('FileStore replication', () => {
       .at('n1')
       .ensureReplicated(ID, 1)
       .then((upload) => (result = upload ?? 'no'));
-    vi.useFakeTimers({ toFake: ['Date'], now: Date.now() });
     await until('n1 gives up', () => {
-      vi.setSystemTime(Date.now() + 10_000);
+      stores.clock.skip(10_000);
       return result;
     });
     expect(result).toBe('no');
 
-    vi.useRealTimers();
     stores.setReachable('n1', true);
     expect(await stores.at('n1').ensureReplicated(ID, 1)).toMatchObject({ id: ID });
   });
@@ -293,7 +290,7 @@ describe('FileStore with a file that a message references', () => {
     await until('it is lost', () => counts().every(({ missing, lost }) => missing === 1 && lost === 1));
 
     writeFileSync(stores.pathAt('n1', ID), BYTES);
-    vi.useFakeTimers({ toFake: ['Date'], now: Date.now() + 600_000 });
+    stores.clock.skip(600_000);
     await until('no node lacks it', () => counts().every(({ missing }) => missing === 0));
     for (const node of nodes) expect(readFileSync(stores.pathAt(node, ID))).toEqual(BYTES);
   });

@@ -14,7 +14,7 @@
 
 import { existsSync, readFileSync, readdirSync } from 'node:fs';
 import { PassThrough, Readable } from 'node:stream';
-import { afterEach, describe, expect, it, vi } from 'vitest';
+import { afterEach, describe, expect, it } from 'vitest';
 import { FileFolder } from '../../src/uploads/file-folder.ts';
 import type { Upload } from '../../src/uploads/upload.ts';
 import { NEWEST } from '../../src/chat/version-table.ts';
@@ -28,10 +28,7 @@ const DAY_MS = 24 * 3_600_000;
 
 let stores: FileStoreCluster;
 let nodes: readonly string[];
-afterEach(() => {
-  vi.useRealTimers();
-  return stores.close();
-});
+afterEach(() => stores.close());
 
 const body = (text: string): Readable => Readable.from([Buffer.from(text)]);
 const hasFile = (node: string): boolean => existsSync(stores.pathAt(node, ID));
@@ -61,9 +58,8 @@ async function timingOut<Value>(work: Promise<Value>): Promise<Value> {
   let isSettled = false;
   const settle = (): boolean => (isSettled = true);
   work.then(settle, settle);
-  vi.useFakeTimers({ toFake: ['Date'], now: Date.now() });
   await until('the copies time out', () => {
-    vi.setSystemTime(Date.now() + 31_000);
+    stores.clock.skip(31_000);
     return isSettled;
   });
   return work;
@@ -107,7 +103,7 @@ describe('FileStore after a file was deleted', () => {
     await open(1);
     const slow = new PassThrough();
     const upload = stores.upload('n1', ID, slow);
-    vi.useFakeTimers({ toFake: ['Date'], now: Date.now() + DAY_MS + 1 });
+    stores.clock.skip(DAY_MS + 1);
     slow.end('late');
     await expect(upload).rejects.toMatchObject(TICKET_USED);
   });
@@ -183,7 +179,7 @@ describe('FileStore with one upload ticket at several nodes', () => {
     for (const [at, file] of files.entries()) await file.write(Buffer.from([at]));
     const info = { id: ID, name: 'a', type: '', width: null, height: null, account: 1, bytes: 1 };
     const outcomes = await Promise.allSettled(
-      files.map((file) => file.commit({ ...info, checksum: file.checksum() })),
+      files.map((file) => file.commit({ ...info, checksum: file.checksum() }, Date.now())),
     );
     expect(outcomes).toMatchObject([{ status: 'fulfilled' }, { reason: { code: 'taken' } }]);
     for (const file of files) await file.drop();

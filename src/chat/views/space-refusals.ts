@@ -24,7 +24,8 @@ export interface SpaceRefusal extends LimitUsage {
 }
 
 export interface RefusalWatcher {
-  readonly wallTimeMs: () => number;
+  /** `nowMs` is monotonic. */
+  readonly clock: { nowMs(): number; wallTimeMs(): number };
   /** `sender` is the name of the refused user or bot; null if nobody was logged in. */
   onRefusal(refusal: SpaceRefusal, sender: string | null): void;
 }
@@ -61,7 +62,7 @@ export class SpaceRefusals {
   /** Nothing is recorded while this is null, so a node sets it once it has replayed its log. */
   watcher: RefusalWatcher | null = null;
   /** The latest refusal for each limit and share, oldest first. */
-  #latest: readonly SpaceRefusal[] = [];
+  #latest: readonly { readonly refusal: SpaceRefusal; readonly atMs: number }[] = [];
 
   /** Records the result if it is a refusal for lack of space. */
   note(state: ChatState, result: ChatResult, sender: AccountIndex | null): void {
@@ -69,7 +70,7 @@ export class SpaceRefusals {
     if (name === null || this.watcher === null) return;
 
     const share = name === 'filesOfSenderMB' && sender !== null ? shareOfNewLine(state, sender) : null;
-    const refusedAt = new Date(this.watcher.wallTimeMs()).toISOString();
+    const refusedAt = new Date(this.watcher.clock.wallTimeMs()).toISOString();
     const senderName = (sender === null ? null : state.accounts.get(sender)?.name) ?? null;
     const bot = sender !== null && state.hooks.has(sender) ? senderName : null;
     const refusal = { ...measureLimit(state, name, share), name, share, refusedAt, bot };
@@ -78,8 +79,9 @@ export class SpaceRefusals {
     if (refusal.limit === 0) return;
 
     // Senders displace only each other, so that they cannot hide a limit of the whole chat.
-    const all = [...this.#latest.filter((it) => it.name !== name || it.share !== share), refusal];
-    const displaced = all.filter((it) => it.share !== null).at(-MAX_REMEMBERED_SHARES - 1);
+    const others = this.#latest.filter((it) => it.refusal.name !== name || it.refusal.share !== share);
+    const all = [...others, { refusal, atMs: this.watcher.clock.nowMs() }];
+    const displaced = all.filter((it) => it.refusal.share !== null).at(-MAX_REMEMBERED_SHARES - 1);
     this.#latest = all.filter((it) => it !== displaced);
 
     this.watcher.onRefusal(refusal, senderName);
@@ -87,13 +89,13 @@ export class SpaceRefusals {
 
   /** The refusals of the last day, unless their limit was raised or space was freed since. */
   unresolved(state: ChatState): readonly SpaceRefusal[] {
-    const nowMs = this.watcher?.wallTimeMs() ?? 0;
+    const nowMs = this.watcher?.clock.nowMs() ?? 0;
 
-    this.#latest = this.#latest.filter((refusal) => {
+    this.#latest = this.#latest.filter(({ refusal, atMs }) => {
       const { limit, percent } = measureLimit(state, refusal.name, refusal.share);
       const hasMoreSpace = limit > refusal.limit || percent < refusal.percent - TOLERANCE_PERCENT;
-      return !hasMoreSpace && nowMs - Date.parse(refusal.refusedAt) < DAY_MS;
+      return !hasMoreSpace && nowMs - atMs < DAY_MS;
     });
-    return this.#latest;
+    return this.#latest.map(({ refusal }) => refusal);
   }
 }

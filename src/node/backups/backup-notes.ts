@@ -15,15 +15,17 @@ const Notes = z.object({ since: z.iso.datetime(), lastAt: z.iso.datetime().nulla
  */
 export class BackupNotes {
   readonly #folder: string;
+  readonly #wallTimeMs: () => number;
   #notes: z.output<typeof Notes>;
   #pendingWrites: Promise<void>;
   #hasWriteFailed = false;
 
   /** @param dataFolder the node's data folder, which must exist. */
-  constructor(dataFolder: string) {
+  constructor(dataFolder: string, wallTimeMs: () => number) {
+    this.#wallTimeMs = wallTimeMs;
     this.#folder = join(dataFolder, NOTES_FOLDER);
     const saved = readNotes(join(this.#folder, FILE));
-    this.#notes = saved ?? { since: new Date().toISOString(), lastAt: null };
+    this.#notes = saved ?? { since: new Date(wallTimeMs()).toISOString(), lastAt: null };
     this.#pendingWrites = saved === null ? this.#write() : Promise.resolve();
   }
 
@@ -39,7 +41,7 @@ export class BackupNotes {
 
   /** Records a backup at the current time. */
   add(): void {
-    this.#notes = { ...this.#notes, lastAt: new Date().toISOString() };
+    this.#notes = { ...this.#notes, lastAt: new Date(this.#wallTimeMs()).toISOString() };
     this.#pendingWrites = this.#pendingWrites.then(() => this.#write());
   }
 

@@ -14,6 +14,7 @@ import { HOUR_MS } from '../../base/units.ts';
 import { isElsewhere, isRunning, thisProcess, type Holder } from '../../disk/folder-lock.ts';
 import { WatchedFiles, replaceFile } from '../../disk/durable-files.ts';
 import { NIGHTLY_OUTCOMES, type NightlyBackupStatus } from '../../status/nightly-backup.ts';
+import { OWN_CLOCKS } from '../clocks.ts';
 
 export const NIGHTLY_REPORT_FILE = 'nightly-backup.json';
 
@@ -91,9 +92,10 @@ export class NightlyReportWatch {
 function currentReport({ last, running }: ReportFile): NightlyBackupStatus | null {
   if (running === null) return last;
 
-  // A process in another container is invisible, so only the time shows that it is gone.
+  // A process in another container is invisible, so only the time shows that it is gone. It has dated
+  // its report by this machine's clock.
   const isGone = isElsewhere(running.process)
-    ? Date.now() - Date.parse(running.ifKilled.at) >= MAX_RUN_MS
+    ? OWN_CLOCKS.wallMs() - Date.parse(running.ifKilled.at) >= MAX_RUN_MS
     : !isRunning(running.process);
   return isGone ? running.ifKilled : last;
 }

@@ -7,6 +7,7 @@ import { stat } from 'node:fs/promises';
 import { basename, dirname, resolve } from 'node:path';
 import type { NodeId } from '../../base/ordered-log.ts';
 import { countDropped, type DroppedEntries } from './dropped-entries.ts';
+import { OWN_CLOCKS } from '../clocks.ts';
 import { firstMessageId } from './first-message-id.ts';
 import { ChatMachine } from '../../chat/chat-machine.ts';
 import { nodeDataDir, type ClusterConfig } from '../../config/cluster-config.ts';
@@ -190,7 +191,7 @@ export async function createClusterFrom(
   machine.pauseScheduledPosts();
   machine.saltLaterAccounts(randomUUID());
   const savedId = machine.nextMessageId;
-  machine.skipMessageNumbers(firstMessageId(savedId, atMs, Date.now()) - savedId);
+  machine.skipMessageNumbers(firstMessageId(savedId, atMs, OWN_CLOCKS.wallMs()) - savedId);
 
   await bootstrapFromState(applier, {
     path,

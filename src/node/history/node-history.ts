@@ -56,6 +56,7 @@ export function checkReserve(fileBytes: number, freeBytes: number): void {
 
 interface NodeHistoryParts {
   readonly folderPath: string;
+  readonly wallTimeMs: () => number;
   readonly machine: () => ChatMachine;
   readonly isSnapshotOpen: () => boolean;
   readonly alarms: Alarms;
@@ -157,7 +158,7 @@ export class NodeHistory {
     // Every timer and socket that uses the state now throws this error too. Ignore those exceptions, so that
     // the process can report the error and exit in order.
     process.on('uncaughtException', () => undefined);
-    this.failures.record(Date.now());
+    this.failures.record(this.#parts.wallTimeMs());
   }
 }
 

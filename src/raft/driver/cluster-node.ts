@@ -531,7 +531,8 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
 
   #recordingOf({ core }: Replica<Result>, error: string | null): string {
     // Recorded times come from the monotonic clock. The difference converts them to wall-clock time.
-    return JSON.stringify(core.recorder.recording(Date.now() - this.#parts.nowMs(), error));
+    const dateMs = this.#parts.wallTimeMs?.() ?? performance.timeOrigin + performance.now();
+    return JSON.stringify(core.recorder.recording(dateMs - this.#parts.nowMs(), error));
   }
 
   #enqueue(input: ReplicaInput): void {

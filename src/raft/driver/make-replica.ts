@@ -213,6 +213,8 @@ export interface ClusterNodeParts<Result> {
    * `RaftInvariantError`. Returns the file, or null if it could not be written.
    */
   readonly keepRecording?: ((json: string) => string | null) | undefined;
+  /** The date, for recordings. By default, it counts from the date at which the process started. */
+  readonly wallTimeMs?: () => number;
   /** Lets the application refuse or postpone membership changes. By default, all are allowed. */
   readonly membershipGate?: MembershipGate;
   /**

@@ -11,6 +11,7 @@ import type { Socket } from 'node:net';
 import fastifySend from '@fastify/send';
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import { createHmac, timingSafeEqual } from 'node:crypto';
+import { isUnexpired } from '../../base/expiry.ts';
 import { MIB } from '../../base/units.ts';
 import { unlessStopped } from '../../base/unless-stopped.ts';
 import type { FileViews } from '../../chat/views/file-views.ts';
@@ -422,7 +423,7 @@ export async function storeUpload(
   { ticket, expectedBytes, readFile }: IncomingFile,
 ): Promise<Upload> {
   const views = source.views();
-  const permit = views === null ? null : verifyUploadTicket(views, ticket, Date.now());
+  const permit = views === null ? null : verifyUploadTicket(views, ticket, source.store.clock.dateMs());
   if (views === null || permit === null)
     throw new UploadRefusal(
       401,
@@ -654,7 +655,8 @@ function verifyUploadTicket(views: FileViews, ticket: string, nowMs: number): Up
 
   const untilMs = Number(until);
   const clusterMs = issued === undefined ? undefined : Number(issued);
-  return nowMs < untilMs ? { id, account: Number(account), untilMs, clusterMs } : null;
+  if (!isUnexpired(untilMs, SENDABLE_FOR_MS, nowMs)) return null;
+  return { id, account: Number(account), untilMs, clusterMs };
 }
 
 const signatureOf = (key: string, payload: string): string =>

@@ -26,6 +26,7 @@ interface Departure extends Guest {
 /** The reason for an action, such as a kick. It is recorded just before the action. */
 interface Reason {
   readonly why: string;
+  /** By the monotonic clock. */
   readonly atMs: number;
   /** The ID of the chat's newest line (message or event) by then. The action's line gets a higher one. */
   readonly after: number;

@@ -40,7 +40,7 @@ export function applyIrcEvents(context: IrcContext, body: string): void {
   for (const ircEvent of parseIrcEvents(body))
     switch (ircEvent.kind) {
       case 'why':
-        guestList.setReason(ircEvent.deed, ircEvent.why, atMs, ircEvent.after);
+        guestList.setReason(ircEvent.deed, ircEvent.why, clock.nowMs(), ircEvent.after);
         break;
       case 'guest':
         guestList.enter(ircEvent);

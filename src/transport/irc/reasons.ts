@@ -43,7 +43,7 @@ export function shareReason(session: IrcSession, action: string, text: string, c
 
   // `guestList` holds all IRC data that the chat does not store. An empty reason clears an earlier one, and
   // changes nothing if there is none. The event calls the key `deed`.
-  const hasChanged = guestList.setReason(key, why, clock.wallTimeMs(), after);
+  const hasChanged = guestList.setReason(key, why, clock.nowMs(), after);
   if (hasChanged) session.notifyOtherNodes({ kind: 'why', deed: key, why, after }, callback);
   else callback();
 }
@@ -59,5 +59,5 @@ export function reasonFor({ context }: IrcSession, { name, line }: Actor, action
   const account = accountNamed(context.chat, name);
   if (account === undefined) return '';
 
-  return context.guestList.reasonFor(keyOf(account, action), context.clock.wallTimeMs(), line);
+  return context.guestList.reasonFor(keyOf(account, action), context.clock.nowMs(), line);
 }

@@ -330,7 +330,11 @@ export class AccountMail {
 
   /** Returns the account and address of a confirmation link; null if the link is invalid or expired. */
   verifyAddressTicket(ticket: string): { readonly account: AccountIndex; readonly mail: string } | null {
-    const payload = this.#verify(ADDRESS_PURPOSE, ticket) as AddressConfirmationTicket | null;
+    const payload = this.#verify(
+      ADDRESS_PURPOSE,
+      ticket,
+      ADDRESS_LINK_TTL_MS,
+    ) as AddressConfirmationTicket | null;
     if (payload === null || this.#isFromBeforeLiftedBan(payload)) return null;
 
     const isActive = this.#parts.views.people()?.at(payload.account)?.ban === null;
@@ -346,7 +350,11 @@ export class AccountMail {
     if (!ticket.includes('.')) return null;
 
     // During a ban the ticket passes, so that the rules can refuse it with the ban's reason.
-    const payload = this.#verify(PASSWORD_PURPOSE, ticket) as PasswordResetTicket | null;
+    const payload = this.#verify(
+      PASSWORD_PURPOSE,
+      ticket,
+      PASSWORD_LINK_TTL_MS,
+    ) as PasswordResetTicket | null;
     return payload === null || this.#isFromBeforeLiftedBan(payload) ? null : payload;
   }
 
@@ -366,7 +374,8 @@ export class AccountMail {
 
   /** Returns the account of an unsubscribe link; null if the link is invalid or expired. */
   verifyUnsubscribeTicket(ticket: string): AccountIndex | null {
-    return (this.#verify(UNSUBSCRIBE_PURPOSE, ticket) as UnsubscribeTicket | null)?.account ?? null;
+    const payload = this.#verify(UNSUBSCRIBE_PURPOSE, ticket, UNSUBSCRIBE_TTL_MS) as UnsubscribeTicket | null;
+    return payload?.account ?? null;
   }
 
   /** Queues an email, and retries it after temporary failures. It uses the requester's share of the queue. */
@@ -521,9 +530,9 @@ export class AccountMail {
     return name === undefined ? null : (views.credentialById(idOfName(name))?.credentialVersion ?? null);
   }
 
-  #verify(purpose: string, ticket: string): unknown {
+  #verify(purpose: string, ticket: string, lifetimeMs: number): unknown {
     const key = this.#parts.key(claimedAccount(ticket));
-    return key === null ? null : verifySigned(key, purpose, ticket, this.#parts.nowMs());
+    return key === null ? null : verifySigned(key, purpose, ticket, lifetimeMs, this.#parts.nowMs());
   }
 }
 

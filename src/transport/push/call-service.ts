@@ -22,6 +22,7 @@ export async function callPushService(
   { url, reach }: PushTarget,
   headers: Readonly<Record<string, string>>,
   body: Buffer,
+  wallTimeMs: () => number,
 ): Promise<CallOutcome> {
   const signal = AbortSignal.timeout(TIMEOUT_MS);
   const outcome = await https.request(url, { reach, method: 'POST', headers, body, signal });
@@ -29,7 +30,7 @@ export async function callPushService(
 
   discardBody(outcome.body);
   const { kind, status } = outcome;
-  return { kind, status, retryAfterMs: retryAfterMs(outcome.headers['retry-after']) };
+  return { kind, status, retryAfterMs: retryAfterMs(outcome.headers['retry-after'], wallTimeMs()) };
 }
 
 /** Reads and drops the body of a response. A large one closes the connection instead. */
@@ -42,8 +43,8 @@ function discardBody(body: Readable): void {
 }
 
 /** Parses `Retry-After`, which holds seconds or a date. */
-function retryAfterMs(header: string | undefined): number | null {
+function retryAfterMs(header: string | undefined, nowMs: number): number | null {
   if (header === undefined) return null;
-  const ms = /^\d+$/.test(header) ? Number(header) * 1_000 : Date.parse(header) - Date.now();
+  const ms = /^\d+$/.test(header) ? Number(header) * 1_000 : Date.parse(header) - nowMs;
   return Number.isFinite(ms) ? Math.max(0, ms) : null;
 }

@@ -45,8 +45,11 @@ export class PushSender {
   readonly #tokens = new PushTokens();
   readonly #backoffs = new Backoffs();
   readonly #https: OutgoingHttps;
+  readonly #wallTimeMs: () => number;
 
-  constructor(ca?: string) {
+  /** @param wallTimeMs the date on which the nodes agree, because services check a token's expiry. */
+  constructor(wallTimeMs: () => number, ca?: string) {
+    this.#wallTimeMs = wallTimeMs;
     this.#https = pushConnections(ca);
   }
 
@@ -82,14 +85,14 @@ export class PushSender {
 
     try {
       const headers = {
-        authorization: await this.#tokens.headerFor(origin, key, contact, Date.now()),
+        authorization: await this.#tokens.headerFor(origin, key, contact, this.#wallTimeMs()),
         'content-encoding': 'aes128gcm',
         'content-type': 'application/octet-stream',
         ttl: String(TTL_S),
         urgency: 'high',
         topic: topicOf(notice),
       };
-      const call = await callPushService(this.#https, target, headers, body);
+      const call = await callPushService(this.#https, target, headers, body, this.#wallTimeMs);
       if (call.kind === 'answered') return this.#afterAnswer(target.url, to, call.status, call.retryAfterMs);
 
       // Without a connection, the whole service is paused. Without a response, only this subscription is,

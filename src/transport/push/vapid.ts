@@ -6,7 +6,7 @@ import { BoundedCache } from '../../base/caches.ts';
 import { HOUR_MS } from '../../base/units.ts';
 
 /** Services accept a token that is valid for 24 hours at most. Ours is renewed after half of its lifetime. */
-const TOKEN_LIFETIME = '12h';
+const TOKEN_LIFETIME_MS = 12 * HOUR_MS;
 const TOKEN_RENEWAL_MS = 6 * HOUR_MS;
 /** The bound for the cached tokens. It fits about a hundred. */
 const MAX_CACHED_BYTES = 2 ** 17;
@@ -34,13 +34,13 @@ export class PushTokens {
     const cached = this.#cache.get(cacheKey);
     if (cached !== undefined && Math.abs(nowMs - cached.madeMs) < TOKEN_RENEWAL_MS) return cached.header;
 
-    const header = await headerOf(origin, key, contact);
+    const header = await headerOf(origin, key, contact, nowMs);
     this.#cache.set(cacheKey, { header, madeMs: nowMs });
     return header;
   }
 }
 
-async function headerOf(origin: string, key: string, contact: string | null): Promise<string> {
+async function headerOf(origin: string, key: string, contact: string | null, nowMs: number): Promise<string> {
   const publicKey = publicKeyOf(key);
   // A JSON Web Key also needs the two coordinates of the public key. They follow one byte that gives the
   // format of the point.
@@ -51,7 +51,7 @@ async function headerOf(origin: string, key: string, contact: string | null): Pr
   const token = new SignJWT(contact === null ? {} : { sub: contact })
     .setProtectedHeader({ typ: 'JWT', alg: 'ES256' })
     .setAudience(origin)
-    .setExpirationTime(TOKEN_LIFETIME);
+    .setExpirationTime(Math.floor((nowMs + TOKEN_LIFETIME_MS) / 1_000));
   return `vapid t=${await token.sign(signingKey)}, k=${publicKey}`;
 }
 

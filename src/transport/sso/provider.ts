@@ -80,11 +80,19 @@ export type Scopes = 'all' | 'basic';
 /** A method by which the chat sends its client secret to the provider. */
 type ClientAuth = (typeof DIFFERENCES.clientAuth.variants)[number];
 
+/** The clock on which the nodes agree. This node's own may be wrong. */
+export interface ProviderClock {
+  /** Milliseconds since 1970. */
+  nowMs(): number;
+  /** How far it is ahead of `Date`, which the library reads itself. */
+  readonly skewMs: number;
+}
+
 /** The OpenID Connect client for the single sign-on provider. */
 export class ProviderClient {
   readonly #https: OutgoingHttps;
   readonly #nowMs: () => number;
-  readonly #wallTimeMs: () => number;
+  readonly #clock: ProviderClock;
   #discovered: {
     /** The issuer that the cached discovery document belongs to. */
     readonly issuer: string;
@@ -94,19 +102,11 @@ export class ProviderClient {
   /** The client authentication method that the provider accepted last. */
   #clientAuth: ClientAuth | null = null;
 
-  /**
-   * @param ca the certificate authority to trust, in tests.
-   * @param wallTimeMs the time on which the nodes agree, in milliseconds since 1970, because this node's
-   *   clock may be wrong.
-   */
-  constructor(
-    ca?: string,
-    nowMs: () => number = () => performance.now(),
-    wallTimeMs: () => number = () => Date.now(),
-  ) {
+  /** @param ca the certificate authority to trust, in tests. */
+  constructor(clock: ProviderClock, ca?: string, nowMs: () => number = () => performance.now()) {
     this.#https = new OutgoingHttps({ connectTimeoutMs: TIMEOUT_S * 1_000, ca });
     this.#nowMs = nowMs;
-    this.#wallTimeMs = wallTimeMs;
+    this.#clock = clock;
   }
 
   /** Builds the authorization URL for the browser, and returns it with the values that `finish` needs. */
@@ -306,7 +306,7 @@ export class ProviderClient {
       );
 
     // The response may have taken up to the timeout, so its `Date` gets that much more tolerance.
-    const skewS = Math.round(Math.abs(Date.parse(headers.get('date') ?? '') - this.#wallTimeMs()) / 1_000);
+    const skewS = Math.round(Math.abs(Date.parse(headers.get('date') ?? '') - this.#clock.nowMs()) / 1_000);
     if (skewS > CLOCK_TOLERANCE_S + TIMEOUT_S)
       throw new ProviderError('refused', `the provider's clock differs from the cluster's by ${skewS} s`);
     return authorization;
@@ -318,7 +318,7 @@ export class ProviderClient {
     const { client } = provider;
     const clocks = {
       [oidc.clockTolerance]: CLOCK_TOLERANCE_S,
-      [oidc.clockSkew]: Math.round((this.#wallTimeMs() - Date.now()) / 1_000),
+      [oidc.clockSkew]: Math.round(this.#clock.skewMs / 1_000),
     };
 
     const config = new oidc.Configuration(server, client, clocks, clientAuthFor(oidc, method, provider));

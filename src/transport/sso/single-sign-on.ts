@@ -20,6 +20,7 @@ import {
   randomBytes,
   timingSafeEqual,
 } from 'node:crypto';
+import { isUnexpired } from '../../base/expiry.ts';
 import { DAY_MS, MINUTE_MS } from '../../base/units.ts';
 import { WorkLimit } from '../../base/work-limit.ts';
 import type { QueueMeter } from '../../base/meters.ts';
@@ -251,16 +252,16 @@ export class SingleSignOn {
 
   /** This node's latest failed sign-ins and warnings about email addresses, for `doctor`. */
   recentProblems(): readonly string[] {
-    const nowMs = this.#parts.nowMs();
+    const nowMs = performance.now();
     return this.#problems
       .filter(({ atMs }) => nowMs - atMs < PROBLEM_TTL_MS)
-      .map(({ atMs, text }) => `${Math.max(0, Math.round((nowMs - atMs) / MINUTE_MS))} min ago, ${text}`);
+      .map(({ atMs, text }) => `${Math.round((nowMs - atMs) / MINUTE_MS)} min ago, ${text}`);
   }
 
   #recordProblem(problem: string): void {
     const text = visibleText(problem.slice(0, MAX_PROBLEM_CHARACTERS));
     const others = this.#problems.filter((entry) => entry.text !== text);
-    this.#problems = [{ atMs: this.#parts.nowMs(), text }, ...others].slice(0, MAX_PROBLEMS);
+    this.#problems = [{ atMs: performance.now(), text }, ...others].slice(0, MAX_PROBLEMS);
     this.#parts.warn?.(text);
   }
 
@@ -273,7 +274,13 @@ export class SingleSignOn {
   #signInsIn(cookie: string): readonly { readonly sealed: string; readonly signIn: PendingSignIn }[] {
     const { key } = this.#requireSettings();
     return cookie.split('.', MAX_TABS).flatMap((sealed) => {
-      const signIn = unseal(key, COOKIE_PURPOSE, sealed, this.#parts.nowMs()) as PendingSignIn | null;
+      const signIn = unseal(
+        key,
+        COOKIE_PURPOSE,
+        sealed,
+        SIGN_IN_TIMEOUT_MS,
+        this.#parts.nowMs(),
+      ) as PendingSignIn | null;
       return signIn === null ? [] : [{ sealed, signIn }];
     });
   }
@@ -304,6 +311,7 @@ export class SingleSignOn {
       key,
       LOGIN_TICKET_PURPOSE,
       ticket,
+      LOGIN_TICKET_TTL_MS + extraMs,
       this.#parts.nowMs() - extraMs,
     ) as LoginTicket | null;
     if (payload === null || payload.for !== hashOf(code)) return null;
@@ -363,7 +371,13 @@ export function seal(key: string, purpose: string, value: Expiring): string {
 }
 
 /** Decrypts the result of `seal`. Returns null if it is forged, for another purpose, or expired. */
-export function unseal(key: string, purpose: string, text: string, nowMs: number): unknown {
+export function unseal(
+  key: string,
+  purpose: string,
+  text: string,
+  lifetimeMs: number,
+  nowMs: number,
+): unknown {
   const bytes = Buffer.from(text.slice(0, MAX_TOKEN_CHARACTERS), 'base64url');
   if (bytes.length <= IV_BYTES + TAG_BYTES) return null;
 
@@ -371,7 +385,7 @@ export function unseal(key: string, purpose: string, text: string, nowMs: number
   decipher.setAuthTag(bytes.subarray(-TAG_BYTES));
   try {
     const json = Buffer.concat([decipher.update(bytes.subarray(IV_BYTES, -TAG_BYTES)), decipher.final()]);
-    return unlessExpired(JSON.parse(json.toString()), nowMs);
+    return unlessExpired(JSON.parse(json.toString()), lifetimeMs, nowMs);
   } catch {
     return null;
   }
@@ -387,19 +401,25 @@ export function sign(key: string, purpose: string, value: Expiring): string {
  * Verifies the result of `sign`, and returns its payload. Returns null if it is forged, for another purpose,
  * or expired.
  */
-export function verifySigned(key: string, purpose: string, token: string, nowMs: number): unknown {
+export function verifySigned(
+  key: string,
+  purpose: string,
+  token: string,
+  lifetimeMs: number,
+  nowMs: number,
+): unknown {
   const [payload = '', signature = '', ...others] = token.slice(0, MAX_TOKEN_CHARACTERS).split('.');
   const expected = Buffer.from(signatureOf(key, purpose, payload));
   const given = Buffer.from(signature);
   if (others.length > 0 || given.length !== expected.length || !timingSafeEqual(given, expected)) return null;
-  return unlessExpired(JSON.parse(Buffer.from(payload, 'base64url').toString()), nowMs);
+  return unlessExpired(JSON.parse(Buffer.from(payload, 'base64url').toString()), lifetimeMs, nowMs);
 }
 
 const signatureOf = (key: string, purpose: string, payload: string): string =>
   createHmac('sha256', keyFor(key, purpose)).update(payload).digest('base64url');
 
-const unlessExpired = (value: unknown, nowMs: number): unknown =>
-  nowMs < (value as Expiring).untilMs ? value : null;
+const unlessExpired = (value: unknown, lifetimeMs: number, nowMs: number): unknown =>
+  isUnexpired((value as Expiring).untilMs, lifetimeMs, nowMs) ? value : null;
 
 /** Hashes a secret code, for use wherever others could read it. */
 export const hashOf = (code: string): string => createHash('sha256').update(code).digest('base64url');

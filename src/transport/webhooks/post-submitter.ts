@@ -101,7 +101,8 @@ export class PostSubmitter {
     if (partCount === 1) return;
 
     const waitingCount = this.#waitingParts.get(sender.key) ?? 0;
-    if (this.#senders.current(sender).posts.admits(waitingCount + partCount, Date.now())) return;
+    const { posts } = this.#senders.current(sender);
+    if (posts.admits(waitingCount + partCount, this.#source.wallTimeMs())) return;
     throw new HookError(
       'rate-limited',
       `Nothing was posted: this text needs ${partCount} messages, and a webhook may post ${MAX_BURST} at once, and then one a second. Wait ${partCount} seconds.`,

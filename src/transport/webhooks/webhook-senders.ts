@@ -35,6 +35,8 @@ export interface HookSource {
    */
   readonly isCurrentWithin: (ms: number) => Promise<boolean>;
   readonly nodeCommands: Pick<NodeCommands, 'submit'>;
+  /** The date on which the nodes agree, in milliseconds since 1970. */
+  readonly wallTimeMs: () => number;
   /** Writes a warning to the node's log. */
   readonly warn?: (event: string, sentence: string) => void;
   readonly files?: UploadSource & {

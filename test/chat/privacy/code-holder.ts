@@ -17,7 +17,7 @@ import type { PipeHarness } from '../../transport/pipe/pipe-harness.ts';
 import type { HttpRequest } from './run.ts';
 
 const UPLOAD_KEY = 'key';
-/** The expiry of upload tickets. The routes compare it with the real clock, so it is in the year 2255. */
+/** The expiry of upload tickets. The store's clock stands just before it. */
 const TICKETS_UNTIL_MS = 9e12;
 
 /** The ID of the file for which the holder got its ticket with this number, from 1. */
@@ -42,6 +42,7 @@ export class CodeHolder {
       hooks: {
         views: () => this.#machine.integrations(),
         isCurrentWithin: async () => true,
+        wallTimeMs: Date.now,
         nodeCommands: {
           submit: (body, done) => {
             this.#submitted.push(`submitted ${JSON.stringify(body)}`);
@@ -86,7 +87,8 @@ export class CodeHolder {
   }
 
   #files(): NonNullable<HookSource['files']> {
-    const store: Pick<FileStore, 'receive' | 'replicateUnsent' | 'discardBody'> = {
+    const store: Pick<FileStore, 'clock' | 'receive' | 'replicateUnsent' | 'discardBody'> = {
+      clock: { dateMs: () => TICKETS_UNTIL_MS - 1 } as FileStore['clock'],
       receive: (upload) => this.#receive(upload),
       replicateUnsent: async (id, account) => {
         const upload = this.#uploads.get(id);

@@ -35,7 +35,7 @@ export const uploadBugs: readonly Mutant[] = [
     origin: shippedBy('Conclave', '0.4.1'),
     breaks: 'A node with a full disk does not pause fetching, so it retries thousands of files endlessly.',
     file: 'src/uploads/file-keeper.ts',
-    find: ' || isWaiting(nowMs, this.#pausedUntilMs)',
+    find: ' || nowMs < this.#pausedUntilMs',
     replace: '',
     heldBy: 'test/uploads/file-store.ci.test.ts',
   },

@@ -9,11 +9,11 @@ import { inspectedChat } from '../../chat/inspected-chat.ts';
 
 function watchedRefusals() {
   const { state } = inspectedChat({ storedMessages: 320 });
-  const clock = { nowMs: 0 };
+  const clock = { nowMs: 0, wallMs: 0 };
   const warn = vi.fn<(fields: object, text: string) => void>();
   const refusals = new SpaceRefusals();
   refusals.watcher = {
-    wallTimeMs: () => clock.nowMs,
+    clock: { nowMs: () => clock.nowMs, wallTimeMs: () => clock.wallMs },
     onRefusal: logRefusals({ warn } as never, () => clock.nowMs),
   };
   const refuse = (limit: string): void => refusals.note(state, refused('chat-full', limit), null);
@@ -62,6 +62,13 @@ describe('refusals for lack of space', () => {
 
     const names = unresolved().map(({ name }) => name);
     expect(names).toEqual(['storedMessages', ...Array(20).fill('filesOfSenderMB')]);
+  });
+
+  it('are remembered after a jump of the date', () => {
+    const { clock, refuse, unresolved } = watchedRefusals();
+    refuse('storedMessages');
+    clock.wallMs = Date.UTC(2030, 0, 1);
+    expect(unresolved()).toHaveLength(1);
   });
 
   it('are remembered once for each limit, and for a day', () => {

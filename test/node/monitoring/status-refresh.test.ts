@@ -29,6 +29,7 @@ describe('refreshing of cached status figures', () => {
     const history = new NodeHistory({
       folderPath: newFolder(),
       machine: () => chat.machine,
+      wallTimeMs: Date.now,
       isSnapshotOpen: () => false,
       alarms: new Alarms(pino({ enabled: false })),
       halt: () => undefined,

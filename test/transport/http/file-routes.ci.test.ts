@@ -27,6 +27,7 @@ import { startHttpServer, type HttpServer } from '../../../src/transport/http/ht
 import { until } from '../../support/until.ts';
 import { statusWith } from './stub-status.ts';
 import { adminSourceWith } from './admin/stub-admin-source.ts';
+import { TestFileClock } from '../../uploads/test-file-clock.ts';
 
 const KEY = 'a key';
 const ID = '568090a7a37d8a95b227c0304fface95';
@@ -55,6 +56,7 @@ describe('file routes', () => {
 
   const startServer = async (leaveFree = 0): Promise<void> => {
     store = new FileStore({
+      clock: new TestFileClock(),
       self,
       folder: new FileFolder(join(folder, 'files'), leaveFree),
       peers: noPeers,
@@ -239,6 +241,8 @@ describe('file routes', () => {
     await startServer();
     expect((await upload('a', GIF, 'none')).status).toBe(401);
     expect((await upload('a', GIF, uploadTicketFor(ID, Date.now() - 1))).status).toBe(401);
+    // This one was issued by a clock that was a year ahead.
+    expect((await upload('a', GIF, uploadTicketFor(ID, Date.now() + 365 * 86_400_000))).status).toBe(401);
     // Change the account number in the ticket, which breaks its signature.
     expect((await upload('a', GIF, uploadTicketFor(ID).replace('.1.', '.2.'))).status).toBe(401);
 

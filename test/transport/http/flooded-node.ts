@@ -20,6 +20,7 @@ import { until } from '../../support/until.ts';
 import { adminSourceWith } from './admin/stub-admin-source.ts';
 import { STUB_HOOK } from '../webhooks/stub-hook.ts';
 import { statusWith } from './stub-status.ts';
+import { TestFileClock } from '../../uploads/test-file-clock.ts';
 
 export const CODE = 'a-code-that-nobody-guesses';
 export const OTHER_CODE = 'the-code-of-another-webhook';
@@ -46,6 +47,7 @@ async function openStore(folder: string): Promise<FileStore> {
   const self = nodeId('n1');
   const noPeer = () => Promise.reject(new Error('there is no other node'));
   const store = new FileStore({
+    clock: new TestFileClock(),
     self,
     folder: new FileFolder(folder, 0),
     peers: { send: noPeer, holdsUnsent: noPeer, fetch: noPeer },
@@ -78,6 +80,7 @@ export async function startNode(options: Partial<HttpServerOptions> = {}, hooks:
         hasAccount: () => false,
       }),
       isCurrentWithin: async () => true,
+      wallTimeMs: Date.now,
       nodeCommands: { submit: (_command, done) => done('done') },
       files: {
         ...files,

@@ -58,6 +58,7 @@ const partitionedNode: HttpServerOptions = {
           roomsOwnedBy: () => [],
         }) as unknown as PeopleViews,
       conversations: () => null,
+      wallTimeMs: Date.now,
       operate: neverAnswer,
     },
   }),
@@ -71,6 +72,7 @@ const partitionedNode: HttpServerOptions = {
           resolve(true);
         }, ms);
       }),
+    wallTimeMs: Date.now,
     nodeCommands: { submit: neverAnswer },
   },
   files: { store: {} as FileStore, views: () => null },
@@ -197,6 +199,7 @@ describe('HTTP idle timeout', () => {
               presentOwnersOf: () => null,
             }) as unknown as PeopleViews,
           conversations: () => null,
+          wallTimeMs: Date.now,
           operate: (_operator, _command, done) =>
             void setTimeout(done, 12_000, 'done', { kind: 'ordered', subject: 'zoe', count: 3 }),
         },

@@ -18,6 +18,7 @@ import { ProviderClient } from '../../../src/transport/sso/provider.ts';
 import { CLIENT, CertifiedProvider, LoginBrowser } from '../../support/identity-providers.ts';
 import { adminSourceWith } from './admin/stub-admin-source.ts';
 import { statusWith } from './stub-status.ts';
+import { RIGHT_CLOCK } from '../../support/right-clock.ts';
 
 const SITE = 'https://chat.example.com';
 /** A secret of the browser tab that starts a sign-in. The login ticket is valid only together with it. */
@@ -45,7 +46,7 @@ function createNode(provider: Partial<Provider> = {}, outcome: TaskOutcome = 'do
     }),
     key: () => 'a key of all nodes',
     site: () => SITE,
-    client: new ProviderClient(identityProvider.ca),
+    client: new ProviderClient(RIGHT_CLOCK, identityProvider.ca),
     nowMs: () => Date.now(),
   });
   const app = buildHttpApp({

@@ -33,6 +33,7 @@ import { SingleSignOn } from '../../../src/transport/sso/single-sign-on.ts';
 import { ProviderClient } from '../../../src/transport/sso/provider.ts';
 import { statusWith } from './stub-status.ts';
 import { adminSourceWith } from './admin/stub-admin-source.ts';
+import { RIGHT_CLOCK } from '../../support/right-clock.ts';
 
 const HTTP_API = readFileSync(new URL('../../../docs/reference/http-api.md', import.meta.url), 'utf8');
 const ACCESS_BY_HEADING: Readonly<Record<string, Admits>> = {
@@ -133,6 +134,7 @@ const options: HttpServerOptions = {
   hooks: {
     views: () => null,
     isCurrentWithin: async () => true,
+    wallTimeMs: Date.now,
     nodeCommands: { submit: (_body, done) => done('refused') },
   },
   files: { store: {} as FileStore, views: () => null },
@@ -148,7 +150,7 @@ const options: HttpServerOptions = {
     }),
     key: () => null,
     site: () => null,
-    client: new ProviderClient(),
+    client: new ProviderClient(RIGHT_CLOCK),
     nowMs: () => Date.now(),
   }),
   mail: { resolveLink: () => null, submitLinkCommand: (_body, done) => done('refused') },

@@ -97,6 +97,21 @@ test('sets an address only after its confirmation link is opened, within a day',
   expect(chat.connect().send('mail|')).toEqual(['Please create or login your account first']);
 });
 
+test('refuses links that were issued while the clocks were a year ahead', () => {
+  annWithMail();
+  const ann = chat.connect();
+  nowMs += 365 * 24 * HOUR_MS;
+  accountMail.requestPasswordReset('ann@example.com', 'here');
+  const [, resetTicket = ''] = linkIn(emails.at(-1), 'password').split('%7C');
+  expect(accountMail.verifyResetTicket(resetTicket)).not.toBe(null);
+  ann.send('0|ann123|secret', 'mail|other@example.com');
+  expect(emails.at(-1)?.to).toBe('other@example.com');
+
+  nowMs -= 365 * 24 * HOUR_MS;
+  expect(accountMail.verifyResetTicket(resetTicket)).toBe(null);
+  expect(confirmLastLink).toThrow('worth nothing');
+});
+
 test('invalidates a pending confirmation link when the password changes', () => {
   const ann = chat.connect();
   ann.send('1|ann|secret', 'mail|thief@example.com', 'password|secret|a new one');

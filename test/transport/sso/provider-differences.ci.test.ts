@@ -12,6 +12,7 @@ import { SingleSignOn, hashOf, type SignInRedirect } from '../../../src/transpor
 import { ProviderClient, type Prompt } from '../../../src/transport/sso/provider.ts';
 import { ConnectProxy } from '../../support/connect-proxy.ts';
 import { CLIENT, LoginBrowser, ConfigurableProvider } from '../../support/identity-providers.ts';
+import { RIGHT_CLOCK } from '../../support/right-clock.ts';
 
 const SITE = 'https://chat.example.com';
 /**
@@ -37,7 +38,7 @@ function createSso(overrides: Partial<Provider> = {}): SingleSignOn {
     provider: () => ({ issuer: provider.issuer, ...CLIENT, ...settings, ...overrides }),
     key: () => 'a key of all nodes',
     site: () => SITE,
-    client: new ProviderClient(provider.ca),
+    client: new ProviderClient(RIGHT_CLOCK, provider.ca),
     nowMs: () => nowMs,
     warn: (text) => logged.push(text),
   });

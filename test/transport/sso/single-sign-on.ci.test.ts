@@ -16,6 +16,7 @@ import {
   LoginBrowser,
   ConfigurableProvider,
 } from '../../support/identity-providers.ts';
+import { RIGHT_CLOCK } from '../../support/right-clock.ts';
 
 const SITE = 'https://chat.example.com';
 const REDIRECT_URI = `${SITE}/login/done`;
@@ -55,7 +56,7 @@ const createSso = (provider: Provider | null, key = 'a key of all nodes', site =
     provider: () => provider,
     key: () => key,
     site: () => site,
-    client: new ProviderClient(standardProvider.ca),
+    client: new ProviderClient(RIGHT_CLOCK, standardProvider.ca),
     nowMs: () => nowMs,
   });
 
@@ -190,7 +191,7 @@ describe('SingleSignOn with an unusual provider', () => {
       provider: () => provider,
       key: () => 'a key of all nodes',
       site: () => SITE,
-      client: new ProviderClient(standardProvider.ca, undefined, () => Date.now() + 600_000),
+      client: new ProviderClient({ nowMs: () => Date.now() + 600_000, skewMs: 600_000 }, standardProvider.ca),
       nowMs: () => nowMs,
     });
     const { query, cookie } = await visitProvider(sso);
@@ -245,7 +246,7 @@ describe('SingleSignOn with an unusual provider', () => {
 
   it('retries discovery at most once a minute while the provider is down', async () => {
     let [atMs, requestCount] = [0, 0];
-    const client = new ProviderClient(standardProvider.ca, () => atMs);
+    const client = new ProviderClient(RIGHT_CLOCK, standardProvider.ca, () => atMs);
     const begin = () => client.begin(providerAt(oddProvider.issuer), REDIRECT_URI);
     await begin();
     oddProvider.overrideHandler = (_request, reply) => {

@@ -134,6 +134,7 @@ describe("a post over the limit of the webhook's creator", () => {
       hooks: {
         views: () => ({ hook: () => hookOf(ANN, BOT), hasAccount: () => false }),
         isCurrentWithin: async () => true,
+        wallTimeMs: Date.now,
         nodeCommands: { submit: (_, done) => done('done', result) },
       },
     });
@@ -189,6 +190,7 @@ describe("a post over the limit of the webhook's creator", () => {
       hooks: {
         views: () => ({ hook, hasAccount: () => false }),
         isCurrentWithin: async () => true,
+        wallTimeMs: Date.now,
         nodeCommands: { submit: (_, done) => done('done') },
         // It cannot issue a ticket, so an attempt to store a file would get status 500.
         files: { ...files, store } as never,

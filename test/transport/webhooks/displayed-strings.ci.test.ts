@@ -35,6 +35,7 @@ async function restart(): Promise<void> {
     hooks: {
       views: () => chat.machine.integrations(),
       isCurrentWithin: async () => true,
+      wallTimeMs: Date.now,
       nodeCommands: { submit: (body, done) => done('done', chat.asNode(body)) },
     },
   });

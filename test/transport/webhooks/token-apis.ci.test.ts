@@ -76,6 +76,7 @@ function createNode({
         knownHook = current;
         return true;
       },
+      wallTimeMs: Date.now,
       nodeCommands: {
         submit(body, done) {
           commands.push(body);

@@ -53,6 +53,7 @@ function createNode(hook: HookView | null, current = hook) {
         return true;
       },
       warn: (_event, sentence) => warnings.push(sentence),
+      wallTimeMs: Date.now,
       nodeCommands: {
         submit(command, done) {
           posts.push(command as never);

@@ -31,6 +31,7 @@ function createNode(rules = NEWEST) {
         if (node.hasMajority) node.replica = rooms.chat.machine;
         return node.hasMajority;
       },
+      wallTimeMs: Date.now,
       nodeCommands: {
         submit(body, done) {
           if (body.kind === 'post') posts.push({ room: rooms.nameOf(body.roomIndex), text: body.text });

@@ -44,6 +44,7 @@ class Node {
     const source: HookSource = {
       views: () => chat.machine.integrations(),
       isCurrentWithin: async () => true,
+      wallTimeMs: Date.now,
       nodeCommands: { submit: (body, done) => this.#submit(body, done) },
     };
     this.#senders = new HookSenders(source, {} as ClientAddresses, () => 0);

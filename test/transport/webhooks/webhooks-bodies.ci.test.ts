@@ -27,6 +27,7 @@ async function post(body: string | Buffer | object, type = FORM, account = 'ann'
     hooks: {
       views: () => ({ hook: () => STUB_HOOK, hasAccount: (name) => name === account }),
       isCurrentWithin: async () => true,
+      wallTimeMs: Date.now,
       nodeCommands: {
         submit: (command, done) => {
           if (command.kind === 'post') texts.push(command.text);

@@ -36,6 +36,7 @@ function createNode(answer: readonly [TaskOutcome, ChatResult?] = ['done', POSTE
       hasAccount: () => false,
     }),
     isCurrentWithin: async () => lookup === undefined,
+    wallTimeMs: Date.now,
     nodeCommands: {
       submit: (body, done) => {
         if (body.kind === 'post') texts.push(body.text);

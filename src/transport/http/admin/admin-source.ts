@@ -103,6 +103,8 @@ export interface PeopleSource {
   /** The view of accounts; null before version 3 of the rules. */
   views(): PeopleViews | null;
   conversations(): ConversationViews | null;
+  /** The date on which the nodes agree, in milliseconds since 1970. */
+  wallTimeMs(): number;
   /** The URL of this node's chat page; null if browsers cannot reach it. */
   page?(): string | null;
   /** The chat page URLs of all nodes. */

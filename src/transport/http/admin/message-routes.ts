@@ -35,7 +35,8 @@ export function addMessageRoutes(app: FastifyInstance, source: AdminSource): voi
       const body = BeforeBody.safeParse(request.body ?? {});
       if (!body.success) return send(reply, badRequest(body.error));
       const { before: beforeMs } = body.data;
-      if (beforeMs > Date.now()) return send(reply, refusalOf(refuse('future-day', dayOf(beforeMs)).result));
+      if (beforeMs > source.people.wallTimeMs())
+        return send(reply, refusalOf(refuse('future-day', dayOf(beforeMs)).result));
 
       // Given only a time, `writtenBy` finds everybody's messages. `runView` runs it in small steps.
       const found = await withKeepAlive(reply, () => runView(views.writtenBy({ beforeMs })));

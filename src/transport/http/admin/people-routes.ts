@@ -43,7 +43,7 @@ export function addPeopleRoutes(
   addSsoSecretRoute(app, requests, source, admin);
   addShortReads(app, requests);
   addListRoutes(app, requests);
-  addAccountReads(app, requests);
+  addAccountReads(app, requests, source);
   addExportRoute(app, requests, source);
 }
 
@@ -121,12 +121,12 @@ function addListRoutes(app: FastifyInstance, requests: PeopleRequests): void {
 }
 
 /** Adds the reads of the accounts whose single sign-on is missing or has expired, and of one account. */
-function addAccountReads(app: FastifyInstance, requests: PeopleRequests): void {
+function addAccountReads(app: FastifyInstance, requests: PeopleRequests, source: PeopleSource): void {
   app.get('/login/unlinked', admits('operators'), (_request, reply) =>
     requests.handleRead(reply, unlinkedReport),
   );
   app.get('/login/expired', admits('operators'), (_request, reply) =>
-    requests.handleRead(reply, (views) => runView(views.access.expiredAccounts(Date.now()))),
+    requests.handleRead(reply, (views) => runView(views.access.expiredAccounts(source.wallTimeMs()))),
   );
 
   app.get<NameInPath>('/people/:name', admits('operators'), (request, reply) =>

@@ -34,7 +34,11 @@ const sendText = (reply: FastifyReply, status: number, text: string): FastifyRep
  * browser cannot present an operator key. So an operator registers a token with `POST /replay/links` and
  * opens `/replay?token=…`, which moves the token into a cookie.
  */
-export function addReplayRoutes(app: FastifyInstance, source: AdminSource, nowMs = Date.now): void {
+export function addReplayRoutes(
+  app: FastifyInstance,
+  source: AdminSource,
+  nowMs = (): number => performance.now(),
+): void {
   const expiryByHash = new Map<string, number>();
   const isValid = (token: unknown): token is string =>
     typeof token === 'string' && nowMs() < (expiryByHash.get(hashOf(token)) ?? 0);

@@ -214,7 +214,8 @@ export function useUnreadScroll(
   // When a late reply makes rows taller, the browser scrolls to keep the view still. That is not the user.
   const onScrollEvent = (): void => {
     if (hasScrolled.current || !hasDividerMoved()) return;
-    if (positionedAtMs.current > 0 && Date.now() - positionedAtMs.current > AUTO_SCROLL_MS) markScrolled();
+    if (positionedAtMs.current > 0 && performance.now() - positionedAtMs.current > AUTO_SCROLL_MS)
+      markScrolled();
   };
 
   // A timer keeps the `lastLineId` of the render that started it, while this ref follows later renders.
@@ -231,7 +232,7 @@ export function useUnreadScroll(
     const isUnchanged = (): boolean => !hasScrolled.current && newestId.current === lastLineId;
     for (const afterMs of RESCROLL_DELAYS_MS)
       setTimeout(() => isUnchanged() && showUnread(scroller.current), afterMs);
-    positionedAtMs.current = Date.now();
+    positionedAtMs.current = performance.now();
   };
 
   return { hasScrolled, markScrolled, onScrollEvent, scrollToUnread };

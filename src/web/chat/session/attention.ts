@@ -12,11 +12,16 @@ const INPUT_EVENTS = ['pointermove', 'pointerdown', 'keydown', 'wheel', 'input',
 /** Counts how often the user has come back to the tab, from another window or from a pause. */
 export const returns = new Store(0);
 
-/** The wall clock, because the monotonic one stops while a laptop sleeps. */
-let lastInputMs = Date.now();
+/** The monotonic clock stops while a laptop sleeps, and the wall clock can be set back. So both count. */
+const readClocks = (): Readonly<Record<'monotonicMs' | 'wallMs', number>> => ({
+  monotonicMs: performance.now(),
+  wallMs: Date.now(),
+});
+let lastInput = readClocks();
 
 /** Whether the tab has had no input for five minutes. */
-export const isIdle = (): boolean => Date.now() - lastInputMs >= IDLE_MS;
+export const isIdle = (): boolean =>
+  Math.max(performance.now() - lastInput.monotonicMs, Date.now() - lastInput.wallMs) >= IDLE_MS;
 
 export const hasUserFocus = (): boolean => document.visibilityState === 'visible' && document.hasFocus();
 
@@ -24,18 +29,18 @@ export const hasUserFocus = (): boolean => document.visibilityState === 'visible
 export const isUserWatching = (): boolean => hasUserFocus() && !isIdle();
 
 function onReturn(): void {
-  lastInputMs = Date.now();
+  lastInput = readClocks();
   returns.change((count) => count + 1);
 }
 
 export function onInput(): void {
   if (isIdle()) onReturn();
-  else lastInputMs = Date.now();
+  else lastInput = readClocks();
 }
 
 /** Starts to watch the user's input. Loading the page counts as one. */
 export function watchInput(): void {
-  lastInputMs = Date.now();
+  lastInput = readClocks();
   for (const type of INPUT_EVENTS) addEventListener(type, onInput, { capture: true, passive: true });
   // This is the window's event. The page also focuses its fields by itself, which is no input.
   addEventListener('focus', onReturn);

@@ -18,6 +18,7 @@ async function invite(to: string, queueSpace = Infinity) {
     {
       views: () => chat.machine.people(),
       conversations: () => chat.machine.conversations(),
+      wallTimeMs: Date.now,
       operate: (operator, command, done) =>
         done('done', chat.do({ node: n1, number: 0 }, { kind: 'operate', operator, command })),
       mail(address) {

@@ -241,6 +241,7 @@ describe('/limits and the audit log', () => {
       people: {
         views: () => new Chat().machine.people(),
         conversations: () => null,
+        wallTimeMs: Date.now,
         operate: (_operator, _command, done) => done(entry),
       },
       logWarning: (_operator, warning) => logged.push(warning),

@@ -28,6 +28,7 @@ export function operatedChat(rules = NEXT, newestRules = rules) {
       newestRules,
       views: () => chat.machine.people(),
       conversations: () => chat.machine.conversations(),
+      wallTimeMs: Date.now,
       operate(_operator, command, done) {
         const other = overtaking.get(command.kind);
         if (other !== undefined) operate(other);

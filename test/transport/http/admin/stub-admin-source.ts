@@ -16,6 +16,7 @@ const REFUSING: Partial<AdminSource> = {
   people: {
     views: () => null,
     conversations: () => null,
+    wallTimeMs: Date.now,
     operate: (_operator, _command, done) => done('refused'),
   },
   imports: {
