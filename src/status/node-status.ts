@@ -23,6 +23,8 @@ export interface NodeStatus {
   readonly startedAt: string;
   /** The time that this node stamps on messages, ISO 8601. It is the median of the cluster's clocks. */
   readonly time: string;
+  /** False while `time` may be wrong: after a jump, and until the node has caught up. 1.1 omits it. */
+  readonly isDateSettled?: boolean;
   /** Nodes whose clocks are far from `time`. `aheadMs` is negative for a clock that is behind. */
   readonly wrongClocks: readonly { readonly node: string; readonly aheadMs: number }[];
   /** 32 hex digits; null while there is no cluster yet. */

@@ -24,7 +24,13 @@ import type { BackupNodes } from './backup-downloads.ts';
 import { lockBackupFolder } from './backup-folder-lock.ts';
 import { readInventory, type VerifiedBackup } from './backup-inventory.ts';
 import { deleteBackups, warnOfRetained } from './delete-backups.ts';
-import { expiredBackups, futureBackup, listBackups, nightlyName } from './nightly-rotation.ts';
+import {
+  expiredBackups,
+  futureBackup,
+  isDateConfirmed,
+  listBackups,
+  nightlyName,
+} from './nightly-rotation.ts';
 import { absolutePath } from './backup-paths.ts';
 
 export interface NightlyOptions extends ClusterOptions {
@@ -40,6 +46,8 @@ interface Run {
   readonly isCopiedElsewhere: boolean;
   /** Null until a node has responded. */
   clusterId: string | null;
+  /** Whether nodes have responded, and none has confirmed this machine's date. Nothing is deleted then. */
+  isDateInDoubt: boolean;
   /** The name of the new backup. Null until the run has begun to save it. */
   name: string | null;
   /** The latest rotation that was carried out. */
@@ -65,7 +73,15 @@ export async function nightlyBackupCommand(folderArgument: string, options: Nigh
   const folder = absolutePath(folderArgument);
   const { dataDir } = configToRun(options, process.cwd());
   const isCopiedElsewhere = options.copiedElsewhere === true;
-  const run: Run = { folder, dataDir, isCopiedElsewhere, clusterId: null, name: null, rotation: null };
+  const run: Run = {
+    folder,
+    dataDir,
+    isCopiedElsewhere,
+    clusterId: null,
+    isDateInDoubt: false,
+    name: null,
+    rotation: null,
+  };
   let lock: number | null = null;
 
   // systemd sends a stop signal at a shutdown and at the unit's timeout. The handler is synchronous, so no
@@ -94,6 +110,10 @@ export async function nightlyBackupCommand(folderArgument: string, options: Nigh
       throw error;
     });
     run.clusterId = nodes.statuses.find((status) => status.clusterId !== null)?.clusterId ?? null;
+    run.isDateInDoubt = !isDateConfirmed(nodes.statuses, Date.now());
+    if (run.isDateInDoubt)
+      printError('warning: no backup is deleted, because the date may be wrong. Check the clocks.');
+
     await tryToRotate(run);
     await saveAndRotate(run, nodes);
     return EXIT.ok;
@@ -136,6 +156,8 @@ async function tryToRotate(run: Run): Promise<void> {
 }
 
 async function rotate(run: Run, newBackup?: VerifiedBackup): Promise<void> {
+  if (run.isDateInDoubt) return;
+
   run.rotation = null;
   const rotation = await chooseRotation(await readInventory(run.folder, newBackup), run.clusterId);
   deleteBackups(run.folder, rotation.deleted);

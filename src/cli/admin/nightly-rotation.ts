@@ -8,6 +8,7 @@
 
 import { DAY_MS } from '../../base/units.ts';
 import { isInFuture } from '../../status/nightly-backup.ts';
+import type { NodeStatus } from '../../status/node-status.ts';
 
 export interface NightlyBackup {
   readonly name: string;
@@ -66,6 +67,16 @@ export interface Present {
   /** The running cluster's ID, or its start. Null if it is unknown, so that any cluster may be that one. */
   readonly clusterId: string | null;
 }
+
+/** A clock that is ahead by less than this expires no backup a night early. */
+const MAX_LEAD_MS = 0.25 * DAY_MS;
+
+/** Whether a node confirms this machine's date. One of a release that reports no time does. */
+export const isDateConfirmed = (statuses: readonly NodeStatus[], nowMs: number): boolean =>
+  statuses.some(
+    ({ time, isDateSettled = true }) =>
+      isDateSettled && (time === '' || nowMs - Date.parse(time) < MAX_LEAD_MS),
+  );
 
 /** Lists the backups whose week is over, except for the running cluster's seven newest. Oldest first. */
 export function expiredBackups(

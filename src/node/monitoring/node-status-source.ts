@@ -33,7 +33,7 @@ export interface StatusParts {
   /** The warnings raised by the node's components. */
   readonly alarms: Pick<Alarms, 'list'>;
   readonly clock: Pick<CommonClock, 'nowMs' | 'errors' | 'knownCount'> & {
-    readonly settled: Pick<CommonClock['settled'], 'warnings'>;
+    readonly settled: Pick<CommonClock['settled'], 'nowMs' | 'warnings'>;
   };
   readonly membershipMonitor: Pick<MembershipMonitor, 'disagreement' | 'ignoredLimits' | 'snapshotAt'>;
   readonly unreached: Pick<UnreachedPeers, 'list'>;
@@ -104,6 +104,7 @@ function statusOf(parts: StatusParts): NodeStatus {
     ...(parts.unit !== null && parts.unit !== undefined && { unit: parts.unit }),
     startedAt,
     time: new Date(parts.clock.nowMs()).toISOString(),
+    isDateSettled: parts.clock.settled.nowMs() !== null,
     wrongClocks: parts.clock.errors,
 
     // Raft's state. `standing` says whether the node may vote, and `doubt` why it does not trust its disk.

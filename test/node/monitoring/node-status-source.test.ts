@@ -62,7 +62,7 @@ function source(
     alarms: { list: ['look at this'] },
     membershipMonitor: { disagreement: null, ignoredLimits: null, snapshotAt: null },
     watch: { longestPauseMs: 5 },
-    clock: { nowMs: () => 0, errors: [], settled: { warnings: [] }, knownCount: 3 },
+    clock: { nowMs: () => 0, errors: [], settled: { nowMs: () => 0, warnings: [] }, knownCount: 3 },
     unreached: { list: [] },
     folder: { aside: () => ({ files: 0, bytes: 0 }), isGone: () => false },
     keys: () => null,

@@ -69,11 +69,12 @@ function nightlyTask({ world, subject }: Operator, folder: string): Task {
     const before = backupsIn(folder);
     const tree = treeOf(folder);
 
-    return async ({ code }) => {
+    return async ({ code, stderr }) => {
+      const isInDoubt = stderr.includes('the date may be wrong');
       const after = backupsIn(folder);
       const added = after.filter((name) => !before.includes(name));
       const past = [...before, ...added].toSorted().filter((name) => name < nameIn(0.5));
-      const surplus = past.slice(0, -KEPT).filter((name) => name < nameIn(-6.5));
+      const surplus = isInDoubt ? [] : past.slice(0, -KEPT).filter((name) => name < nameIn(-6.5));
 
       const toKeep = before.filter((name) => !surplus.includes(name));
       const lost = lostFrom(tree, treeOf(folder)).filter((path) =>
@@ -86,6 +87,8 @@ function nightlyTask({ world, subject }: Operator, folder: string): Task {
         surplus.filter((name) => after.includes(name)),
         'the rotation keeps the expired backups',
       );
+      const isAhead = (clockErrors.get(subject.machine.host) ?? 0) > 0;
+      check(isInDoubt || !isAhead, 'the rotation trusts a clock that is ahead');
       check(added.length === 1, 'there is no new backup');
       const verified = await world.conclave(subject, ['backup', '--verify', join(folder, added[0]!)]);
       check(verified.code === 0, 'the new backup is incomplete');
