@@ -141,6 +141,25 @@ describe('layer rules of the linter', () => {
   });
 });
 
+/** Writes the lines to each file in a new folder, and returns that. */
+function folderWith(files: readonly string[], lines: readonly string[]): string {
+  const folder = mkdtempSync(join(tmpdir(), 'conclave-gate-'));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  for (const file of files) {
+    mkdirSync(dirname(join(folder, file)), { recursive: true });
+    writeFileSync(join(folder, file), lines.join('\n'));
+  }
+  return folder;
+}
+
+/** Writes the lines to each file, and returns how many of them are rejected in each. */
+function rejectedIn(files: readonly string[], lines: readonly string[]): Record<string, number> {
+  const findings = lint(folderWith(files, lines)).filter(({ code }) => code.includes('no-restricted'));
+  return Object.fromEntries(
+    files.map((file) => [file, findings.filter((it) => it.filename === file).length]),
+  );
+}
+
 describe('the rules of the linter around the message store', () => {
   /** The views that read the store directly. docs/architecture.md gives the reason for each. */
   const EXEMPT_VIEWS = [
@@ -171,20 +190,6 @@ describe('the rules of the linter around the message store', () => {
     (use, index) => `export const use${index} = (machine) => machine.${use};`,
   );
 
-  /** Writes the lines to each file, and returns how many of them are rejected in each. */
-  function rejectedIn(files: readonly string[], lines: readonly string[]): Record<string, number> {
-    const folder = mkdtempSync(join(tmpdir(), 'conclave-gate-'));
-    onTestFinished(() => rmSync(folder, { recursive: true }));
-    for (const file of files) {
-      mkdirSync(dirname(join(folder, file)), { recursive: true });
-      writeFileSync(join(folder, file), lines.join('\n'));
-    }
-    const findings = lint(folder).filter(({ code }) => code.includes('no-restricted'));
-    return Object.fromEntries(
-      files.map((file) => [file, findings.filter((it) => it.filename === file).length]),
-    );
-  }
-
   it('reject direct reads in every view but the exempt ones', () => {
     const views = [...readdirSync(join(ROOT, 'src/chat/views')), 'new-view.ts'].map(
       (name) => `src/chat/views/${name}`,
@@ -200,5 +205,39 @@ describe('the rules of the linter around the message store', () => {
     );
     // All four bypasses are rejected in each folder but the last.
     expect(Object.values(rejectedIn(files, TRANSPORT_BYPASSES))).toEqual([4, 4, 4, 4, 4, 0]);
+  });
+});
+
+describe('the rules of the linter for clocks', () => {
+  const OUTSIDE_NODES = ['cli', 'client', 'import-export', 'web'];
+  const INNER_FOLDERS = ['raft/core', 'chat/views', 'transport/mail', 'transport/http/admin'];
+  const folders = readdirSync(join(ROOT, 'src')).filter((name) => !name.includes('.'));
+  const files = [...folders, ...INNER_FOLDERS, 'new-folder']
+    .map((name) => `src/${name}/new.ts`)
+    .concat('src/node/clocks.ts');
+  const isExempt = (file: string): boolean =>
+    file === 'src/node/clocks.ts' || OUTSIDE_NODES.includes(file.split('/')[1]!);
+
+  it('reject Date.now in all code of a node but clocks.ts, also as a value', () => {
+    const lines = ['export const a = Date.now();', 'export const b = (nowMs = Date.now) => nowMs();'];
+    const expected = files.map((file) => [file, isExempt(file) ? 0 : lines.length]);
+    expect(rejectedIn(files, lines)).toEqual(Object.fromEntries(expected));
+  });
+
+  it('reject new Date() without arguments in the same files', () => {
+    const cwd = folderWith(files, ['export const a = new Date(0);', 'export const b = new Date();']);
+    const { status, stderr } = spawnSync(process.execPath, [join(ROOT, '.ci/own-clock.js')], {
+      cwd,
+      encoding: 'utf8',
+    });
+
+    const expected = files.filter((file) => !isExempt(file)).map((file) => `${file}:2`);
+    expect(new Set(stderr.match(/^[^:]+:\d+/gm))).toEqual(new Set(expected));
+    expect(status).toBe(1);
+  });
+
+  it("reject Math.random in Raft's core and in the chat", () => {
+    const deterministic = ['raft/core', 'chat', 'chat/views'].map((name) => `src/${name}/new.ts`);
+    expect(Object.values(rejectedIn(deterministic, ['export const a = Math.random();']))).toEqual([1, 1, 1]);
   });
 });
