@@ -6,7 +6,7 @@
  * calls `check` and `recentProblems`.
  */
 
-import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
+import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest';
 import type { Provider } from '../../../src/chat/state/login-and-mail.ts';
 import { SingleSignOn, hashOf, type SignInRedirect } from '../../../src/transport/sso/single-sign-on.ts';
 import { ProviderClient, type Prompt } from '../../../src/transport/sso/provider.ts';
@@ -230,10 +230,13 @@ describe('--only groups=chat', () => {
     await expect(signIn(sso)).rejects.toThrow(why);
     expect(logged).toEqual([expect.stringContaining(why)]);
 
-    // `doctor` shows the problem for a day.
-    nowMs = 300_000;
+    // `doctor` shows the problem for a day, whatever the date does.
+    const failedAtMs = performance.now();
+    const monotonic = vi.spyOn(performance, 'now').mockReturnValue(failedAtMs + 300_000);
+    onTestFinished(() => monotonic.mockRestore());
+    nowMs += 7 * 86_400_000;
     expect(sso.recentProblems()).toEqual([`5 min ago, ${logged[0]}`]);
-    nowMs = 86_400_000;
+    monotonic.mockReturnValue(failedAtMs + 86_400_000 + 1);
     expect(sso.recentProblems()).toEqual([]);
   });
 });
