@@ -242,8 +242,8 @@ export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
   }
 
   /** Call it only on a state outside any cluster. */
-  pauseScheduledPosts(): void {
-    pauseScheduledPosts(this.#state);
+  pauseScheduledPosts(nowMs = Infinity): void {
+    pauseScheduledPosts(this.#state, nowMs);
   }
 
   /**

@@ -125,7 +125,7 @@ export class CommonClock {
       nowMs: () => this.#own.monotonicMs(),
       wallTimeMs: () => this.nowMs(),
       exactWallTimeMs: () => this.exactMs(),
-      lastSettledMs: () => this.settled.lastMs,
+      latestTimeMs: () => this.settled.latestMs(),
       settledTimeMs: () => this.settled.nowMs(),
     };
   }
@@ -186,7 +186,7 @@ export const fileClockOf = (common: () => CommonClock): FileClock => ({
   monotonicMs: OWN_CLOCKS.monotonicMs,
   dateMs: () => common().exactMs(),
   settledMs: () => common().settled.nowMs(),
-  dateToStoreMs: () => Math.floor(Math.max(common().exactMs(), common().settled.earliestMs)),
+  dateToStoreMs: () => common().settled.latestMs(),
 });
 
 /** Returns a warning for each wrong clock. `knownClocks` includes this node's. Pure. */

@@ -96,15 +96,23 @@ export class SettledDate {
     return dateMs;
   }
 
+  /**
+   * The date for a time that is stored, and acted on later. After a jump, either date may be right. The later
+   * one can only delay that act.
+   */
+  latestMs(): number {
+    return this.nowMs() ?? Math.floor(Math.max(this.#parts.dateMs(), this.#lastMs));
+  }
+
   /** The last settled date, plus the time since. It is -Infinity if there was none. */
-  get lastMs(): number {
+  get #lastMs(): number {
     return this.#parts.monotonicMs() + (this.#settledOffsetMs ?? -Infinity);
   }
 
-  /** Where a clock that shows this date stands. An implausible one is always `behind`. */
+  /** Compares a date with the last settled one. An implausible one is `behind`. */
   compare(dateMs: number): 'behind' | 'near' | 'ahead' {
-    if (areNear(dateMs, this.lastMs)) return 'near';
-    return dateMs < Math.max(MIN_PLAUSIBLE_MS, this.lastMs) ? 'behind' : 'ahead';
+    if (areNear(dateMs, this.#lastMs)) return 'near';
+    return dateMs < Math.max(MIN_PLAUSIBLE_MS, this.#lastMs) ? 'behind' : 'ahead';
   }
 
   /** Why timers wait; empty if they do not. */

@@ -180,6 +180,14 @@ describe('SettledDate', () => {
     expect(node.date.nowMs()).toBe(node.trueMs);
   });
 
+  it.each([-DAY_MS, DAY_MS])('gives the later date for stored times after a jump of %d ms', (errorMs) => {
+    const node = new Node();
+    node.reboot(0, errorMs);
+    expect(node.date.latestMs()).toBe(NOON + Math.max(0, errorMs));
+    node.idle(5 * MINUTE_MS);
+    expect(node.date.latestMs()).toBe(node.trueMs + errorMs);
+  });
+
   it('never settles on an implausible date', () => {
     const node = new Node();
     node.reboot(0, -NOON);

@@ -140,11 +140,14 @@ export function dropLaterItem(state: ChatState, { item }: { item: LaterRef }): v
 }
 
 /**
- * Pauses all scheduled posts, because a backup has those that were sent or cancelled since. Only call it on a
- * state outside any cluster.
+ * Pauses all scheduled posts, because a backup has those that were sent or cancelled since. That includes
+ * missed ones that are due after `nowMs`, which could wait again. Only call it on a state outside any cluster.
  */
-export function pauseScheduledPosts(state: ChatState): void {
-  for (const item of state.later.ascending())
-    if (item.target !== null && item.status === 'waiting')
+export function pauseScheduledPosts(state: ChatState, nowMs: number): void {
+  for (const item of state.later.ascending()) {
+    const { target, status, failure, dueMs } = item;
+    const isMissedEarly = status === 'failed' && failure?.reason === 'missed' && dueMs > nowMs;
+    if (target !== null && (status === 'waiting' || isMissedEarly))
       setLaterItem(state, { item: { ...item, status: 'restored' } });
+  }
 }

@@ -188,7 +188,7 @@ export async function createClusterFrom(
   machine.revokeFirstInvitation();
   machine.expireClients();
   machine.dropSubscriptions();
-  machine.pauseScheduledPosts();
+  machine.pauseScheduledPosts(OWN_CLOCKS.wallMs());
   machine.saltLaterAccounts(randomUUID());
   const savedId = machine.nextMessageId;
   machine.skipMessageNumbers(firstMessageId(savedId, atMs, OWN_CLOCKS.wallMs()) - savedId);

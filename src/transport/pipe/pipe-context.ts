@@ -25,8 +25,8 @@ export interface PipeClock {
   exactWallTimeMs?(): number;
   /** `exactWallTimeMs`, or null while that date may be wrong. By default, every date is settled. */
   settledTimeMs?(): number | null;
-  /** The time according to the last date that was settled. */
-  lastSettledMs?(): number;
+  /** `exactWallTimeMs`, or the last settled date while that is later. */
+  latestTimeMs?(): number;
 }
 
 /** The node's single sign-on service. */

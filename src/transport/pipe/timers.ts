@@ -57,10 +57,8 @@ export function timingOf(when: When, clock: Clock): Timing {
   if (when.kind === 'once') return { nowMs, dueMs: when.dueMs, repeat: '' };
   if (when.kind === 'none') return { nowMs, dueMs: NO_TIME, repeat: '' };
 
-  // If the date has jumped, either one may be right. The later one can only delay a timer, whereas the
-  // earlier one could make it fire or fail at once.
-  const isSettled = clock.settledTimeMs?.() !== null;
-  const fromMs = isSettled ? nowMs : Math.max(nowMs, Math.floor(clock.lastSettledMs?.() ?? nowMs));
+  // A clock that is behind would set a timer that fires or fails as soon as it is corrected.
+  const fromMs = clock.latestTimeMs?.() ?? nowMs;
   if (when.kind !== 'repeat') return { nowMs: fromMs, dueMs: fromMs, repeat: '' };
   return { nowMs: fromMs, dueMs: nextOccurrence(when.repeat, fromMs), repeat: when.repeat };
 }

@@ -62,7 +62,8 @@ export class GuardedChat {
     const clock = {
       nowMs: () => this.#passedMs,
       wallTimeMs: () => START_MS + this.#passedMs + this.clockErrorMs,
-      lastSettledMs: () => START_MS + this.#passedMs,
+      latestTimeMs: (): number =>
+        Math.max(clock.wallTimeMs(), clock.settledTimeMs() ?? START_MS + this.#passedMs),
       settledTimeMs: (): number | null => (this.isDateSettled ? clock.wallTimeMs() : null),
     };
     // A ticket is the user's name at the provider. With the code `old`, its first minute is over.

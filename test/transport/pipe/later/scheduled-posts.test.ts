@@ -336,6 +336,14 @@ describe('a post that a wrong clock has failed as missed', () => {
     expect(chat.textsBy('ann')).toEqual([]);
   });
 
+  it('is paused by a restore, because it may have been cancelled since the backup', () => {
+    const chat = chatWithMissedPost(NINE);
+    chat.machine.pauseScheduledPosts(Date.parse(NINE) - 1);
+    chat.waitWithUpkeep(1_000);
+    chat.waitWithUpkeep(HOUR_MS);
+    expect([chat.items()[0]?.status, chat.textsBy('ann')]).toEqual(['paused', []]);
+  });
+
   it('stays failed under version 11, until the upgrade', () => {
     const chat = chatWithMissedPost(NINE, 11);
     const clock = { nowMs: () => 0, wallTimeMs: () => Date.parse(NINE) - 1 };
