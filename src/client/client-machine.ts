@@ -1,3 +1,5 @@
+import { CUT_OFF_BEAT } from '../chat/text/beats.ts';
+import { refusalIn } from '../chat/text/refusals.ts';
 import type {
   ClientEffect,
   ClientEvent,
@@ -15,6 +17,12 @@ import { FailedNodes, NodeRotation, parseNodesNotice } from './nodes.ts';
 import { LineDecoder, shouldFailOver, parseServerLine, type ServerLine } from './server-line.ts';
 import type { HelloState } from './query-pipelining.ts';
 import type { SavedState } from './saved-state.ts';
+
+/**
+ * The longest backoff while some node refuses the client. The link works then, and service may be an election
+ * or a proxy's health check away. Chromium delays no WebSocket for this, because such connections do open.
+ */
+const REFUSED_PAUSE_MS = 2_000;
 
 /**
  * The client side of the protocol's exactly-once delivery (docs/reference/protocol.md, part 2), as a state
@@ -333,8 +341,11 @@ export class ClientMachine {
   }
 
   #onNotice(name: string, text: string): void {
-    // Every event causes a save, which a beat is not worth.
-    if (name === 'beat') return;
+    // Every event causes a save, which an ordinary beat is not worth.
+    if (name === 'beat') {
+      if (text === CUT_OFF_BEAT) this.#failOver('it has no leader', 'close', 'up');
+      return;
+    }
 
     this.#events.push({ kind: 'notice', name, text });
     switch (name) {
@@ -386,9 +397,13 @@ export class ClientMachine {
   /**
    * Switches to another node, because a connection can stay up while its node is cut off or removed. If all
    * nodes have been tried in a row, the whole cluster is down, and the client keeps this connection.
+   * A single address may be a proxy's, and lead to another node next time. That is worth a try only if this
+   * one has no leader, because a node with full disks still answers queries.
    */
   #tryAnother(why: string): void {
-    if (this.#link.kind === 'ready' && this.#rotation.hasUntried) this.#failOver(why, 'close', 'up');
+    const mayBeProxy = this.#rotation.size === 1 && refusalIn(why)?.reason === 'no-leader';
+    if (this.#link.kind === 'ready' && (this.#rotation.hasUntried || mayBeProxy))
+      this.#failOver(why, 'close', 'up');
   }
 
   /**
@@ -434,10 +449,10 @@ export class ClientMachine {
     const withoutReply = link.kind === 'greeting' ? 'reached' : 'not-reached';
     this.#failedNodes.record(link.node, nodeState === 'up' ? 'refused' : withoutReply, why);
 
-    const delayMs = this.#rotation.advanceAfterFailure();
+    const { why: summary, refusal } = this.#failedNodes;
+    const delayMs = this.#rotation.advanceAfterFailure(refusal === undefined ? Infinity : REFUSED_PAUSE_MS);
     if (delayMs === 0) return this.#connect();
     this.#link = { kind: 'waiting', untilMs: this.#nowMs + delayMs };
-    const { why: summary, refusal } = this.#failedNodes;
     this.#emitStatus({
       kind: 'waiting',
       delayMs,

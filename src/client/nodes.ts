@@ -158,9 +158,9 @@ export class NodeRotation {
 
   /**
    * Moves to the next node after a connection failed or ended. Returns the milliseconds to wait before
-   * connecting.
+   * connecting, at most `limitMs`.
    */
-  advanceAfterFailure(): number {
+  advanceAfterFailure(limitMs: number = Infinity): number {
     this.#failures += 1;
     const preferred = this.#nodes.findIndex((node) => node.id === this.#preferred);
     const next = (this.#index + 1) % this.#nodes.length;
@@ -168,7 +168,8 @@ export class NodeRotation {
     this.#preferred = null;
     // A round has one failure for each node. With three nodes, the third failure brings the first wait.
     const failedRounds = Math.floor(this.#failures / this.#nodes.length);
-    return failedRounds === 0 ? 0 : backoffMs(this.#backoff, failedRounds);
+    const maxMs = Math.min(this.#backoff.maxMs, limitMs);
+    return failedRounds === 0 ? 0 : backoffMs({ ...this.#backoff, maxMs }, failedRounds);
   }
 
   /** Whether another node is left that has not failed since the last stable connection. */

@@ -517,6 +517,7 @@ export class Replication {
     this.#fastPollAtMs = nowMs;
     if (!this.#isShuttingDown) this.pushNotices.poll();
     if (!this.#isShuttingDown) this.#service.nodeCommands.poll();
+    if (!this.#isShuttingDown) this.#service.contact.poll();
     this.#activityBuilder.poll();
 
     // Files and settings follow the state, and are the costliest to poll. While the state stands still and no

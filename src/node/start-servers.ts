@@ -159,6 +159,7 @@ function statusSourceOf(
     raftStatus: () => node.status(),
     linkProblems: () => node.linkProblems,
     views: replication.machine,
+    isContactInDoubt: () => service.contact.isInDoubt,
     connections: () => service.connections,
     ircConnections: () => irc.connections,
     alarms: {
@@ -257,8 +258,12 @@ async function openHttpServer(
     hooks: {
       views: () => replication.machine.integrations(),
       isCurrentWithin: (ms) => replication.isCurrentWithin(ms),
-      nodeCommands: service.nodeCommands,
       wallTimeMs: () => replication.clock.nowMs(),
+      // A node that is cut off refuses at once, and for certain, so the sender can safely retry.
+      nodeCommands: {
+        submit: (command, done) =>
+          service.contact.isLost ? done('refused') : service.nodeCommands.submit(command, done),
+      },
       warn: (event, sentence) => parts.logger.warn({ event }, sentence),
       files: {
         ...uploads,

@@ -1,4 +1,6 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { formatAsNotice, nothingDone } from '../../src/chat/protocol/replies.ts';
+import { refusalText } from '../../src/chat/text/refusals.ts';
 import { ClientShell, type ConnectionListener } from '../../src/client/client-shell.ts';
 import type { ClientEvent } from '../../src/client/client-types.ts';
 
@@ -68,7 +70,7 @@ function connect({ ids = ['n1', 'n2', 'n3'], reply = '!beats|ok|n1', roundTripMs
   const own = wires[0]!;
   own.openAndSend('!hello|ok|', roundTripMs);
   own.send(reply);
-  return { shell, own, probes, events, save, onSilentNode, visited: () => wires.map(({ to }) => to) };
+  return { shell, own, wires, probes, events, save, onSilentNode, visited: () => wires.map(({ to }) => to) };
 }
 
 describe('a client with beats', () => {
@@ -207,6 +209,67 @@ describe('a client with beats', () => {
 
     await shell.close(0);
     expect([probes[0]!.isOpen, vi.getTimerCount()]).toEqual([false, 0]);
+  });
+});
+
+describe('a client whose node is cut off', () => {
+  const refusal = (why: string) => formatAsNotice('hello', nothingDone(why)).trim();
+  const REFUSAL = refusal(refusalText('no-leader', { limit: 3 }));
+
+  /** Refuses every new connection for this long. Returns the times of the attempts. */
+  function refuseFor(ms: number, wires: readonly Wire[]): number[] {
+    const times = [];
+    for (let atMs = 0; atMs < ms; atMs += 10) {
+      while (wires.at(-1)!.isOpen) {
+        times.push(atMs);
+        wires.at(-1)!.openAndSend(REFUSAL);
+      }
+      wait(10);
+    }
+    return times;
+  }
+
+  it('reports that, and resends its command at the next node', () => {
+    const { shell, own, wires, events, visited } = connect();
+    void shell.request('3|ben|hello');
+
+    own.send('!beat|no-leader');
+    wires[1]!.openAndSend('!hello|ok|');
+
+    expect(visited()).toEqual(['n1', 'n2']);
+    expect(events).toContainEqual({
+      kind: 'status',
+      status: expect.objectContaining({ kind: 'lost', isUp: true }),
+    });
+    expect(wires[1]!.written).toContain('#1|3|ben|hello\n');
+  });
+
+  it('stays after a beat with an unknown text', () => {
+    const { own, visited } = connect();
+    own.send('!beat|later');
+    expect(visited()).toEqual(['n1']);
+  });
+
+  it.each([[['proxy']], [['n1', 'n2', 'n3']]])('retries %j every one to two seconds while refused', (ids) => {
+    const { own, wires } = connect({ ids });
+    own.send('!beat|no-leader');
+
+    const times = refuseFor(60_000, wires);
+    const pauses = times.slice(1).map((atMs, index) => atMs - times[index]!);
+
+    expect(Math.max(...pauses)).toBeLessThanOrEqual(2_010);
+    expect(Math.min(...pauses.slice(15))).toBeGreaterThanOrEqual(1_000);
+  });
+
+  it.each([
+    ['reconnects if its node has no leader', REFUSAL, 2],
+    ['stays if the disks are full', refusal(refusalText('disks-full')), 1],
+  ])('after a refused ping at its only address, %s', (_, reply, count) => {
+    const { own, wires } = connect({ ids: ['proxy'], beats: false, reply: '' });
+    wait(15_000);
+    own.send(reply);
+    wait(200);
+    expect(wires).toHaveLength(count);
   });
 });
 

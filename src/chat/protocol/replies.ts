@@ -23,6 +23,7 @@ import { reactionFields } from '../views/format-lines.ts';
 import type { StaleRange } from '../views/stale-range.ts';
 import { counted } from '../views/query.ts';
 import type { LoggedOutBecause } from '../state/records.ts';
+import { CUT_OFF_BEAT } from '../text/beats.ts';
 import { MAX_READ_ENTRIES, floorOf } from '../text/entry-marks.ts';
 import { ACCOUNT_CREATED, LOGGED_IN, LOGIN_NEEDED, SENDS, inBrackets } from '../text/read-replies.ts';
 import { REASON_PREFIX, REFUSALS, refusalText, type ReplyCode } from '../text/refusals.ts';
@@ -293,6 +294,7 @@ export const formatAsNotice = (name: NoticeRequest, { code, text }: Reply): stri
 export type NoticeRequest = 'hello' | 'queue' | 'beats';
 
 export const BEAT_NOTICE = '!beat|\n';
+export const CUT_OFF_BEAT_NOTICE = `!beat|${CUT_OFF_BEAT}\n`;
 
 const detailsText = (facts: SentDetails | RoomDetails): string =>
   'room' in facts

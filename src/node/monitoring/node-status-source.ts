@@ -28,6 +28,8 @@ export interface StatusParts {
   readonly raftStatus: () => NodeSnapshot;
   readonly linkProblems?: () => readonly LinkProblem[];
   readonly views: ChatViews;
+  /** Whether this node's reads are failing, as when only its own packets are dropped. */
+  readonly isContactInDoubt: () => boolean;
   readonly connections: () => number;
   readonly ircConnections: () => number;
   /** The warnings raised by the node's components. */
@@ -80,6 +82,7 @@ type HealthStatus = Required<
 const NEARLY_FULL_PERCENT = 90;
 
 const NO_FOLDER = { ready: false, why: 'its data folder is gone: see the alarms in /status' };
+const NO_CONTACT = { ready: false, why: 'the leader does not respond to this node' };
 
 const startedAt = new Date(performance.timeOrigin).toISOString();
 
@@ -87,7 +90,11 @@ const startedAt = new Date(performance.timeOrigin).toISOString();
 export function statusSource(parts: StatusParts): StatusSource {
   return {
     status: () => statusOf(parts),
-    ready: () => (parts.folder.isGone() ? NO_FOLDER : readinessOf(parts.raftStatus())),
+    ready: () => {
+      if (parts.folder.isGone()) return NO_FOLDER;
+      const readiness = readinessOf(parts.raftStatus());
+      return readiness.ready && parts.isContactInDoubt() ? NO_CONTACT : readiness;
+    },
   };
 }
 

@@ -17,6 +17,7 @@ import type { NodeId } from '../../base/ordered-log.ts';
 import { CONNECTIONS_PER_ADDRESS, KEEP_HISTORY, LimitsSchema } from '../../config/limits-schema.ts';
 import type { RaftSettings } from '../../raft/driver/cluster-node.ts';
 import { MAX_CHUNK_BYTES } from '../../raft/driver/frames.ts';
+import { cutOffAfterMs } from '../../transport/pipe/leader-contact.ts';
 import { DEFAULT_PIPE_OPTIONS, type PipeOptions } from '../../transport/pipe/pipe-context.ts';
 import type { MemoryProblem } from '../../transport/http/admin/admin-source.ts';
 import { joinWithAnd } from '../../base/join-with-and.ts';
@@ -96,6 +97,7 @@ export function pipeOptions(
   return {
     ...DEFAULT_PIPE_OPTIONS,
     commandTimeoutMs: timings.commandTimeoutMs,
+    cutOffAfterMs: cutOffAfterMs(timings),
     unframedAfterMs: timings.unframedAfterMs,
     deliveredAfterMs: timings.deliveredAfterMs,
     maxLineBytes: limits.lineBytes,

@@ -1,11 +1,11 @@
 /*
  * The node's part in detecting a silent machine; the client's is in `client/silence-watch.ts`. A "beat" is a
- * line that shows only that the node is running. Neither request here uses the replicated log, so an election
- * does not interrupt the beats.
+ * line that shows that the node is running, and whether it is cut off. Neither request here uses the
+ * replicated log, so an election does not interrupt the beats.
  */
 
 import { BEAT_EVERY_MS } from '../../chat/text/beats.ts';
-import { BEAT_NOTICE, oneLine, type Reply } from '../../chat/protocol/replies.ts';
+import { BEAT_NOTICE, CUT_OFF_BEAT_NOTICE, oneLine, type Reply } from '../../chat/protocol/replies.ts';
 import { wait, type Connection, type PendingRequest, type Steps } from './connection.ts';
 import type { PipeService } from './pipe-service.ts';
 
@@ -40,10 +40,11 @@ export class Beats {
     if (this.dueInMs > 0) return;
     this.#dueAtMs = this.#service.context.clock.nowMs() + BEAT_EVERY_MS;
 
+    const beat = this.#service.contact.isLost ? CUT_OFF_BEAT_NOTICE : BEAT_NOTICE;
     for (const connection of this.#receivers) {
       // Output that is still on its way serves as a beat.
       const isWriting = connection.isMidReply || connection.outbox.bufferedBytes > 0;
-      if (connection.phase.kind === 'open' && !isWriting) this.#service.writes.write(connection, BEAT_NOTICE);
+      if (connection.phase.kind === 'open' && !isWriting) this.#service.writes.write(connection, beat);
     }
   }
 }

@@ -1,4 +1,4 @@
-import { oneLine, type Reply } from '../../chat/protocol/replies.ts';
+import { nothingDone, oneLine, type Reply } from '../../chat/protocol/replies.ts';
 import type { Request } from '../../chat/protocol/requests.ts';
 import { idOfName } from '../../chat/text/account-ids.ts';
 import type { Connection, PendingRequest, Steps } from './connection.ts';
@@ -25,10 +25,13 @@ export function expectAccount(connection: Connection, id: string): Reply {
  * majority, so a node that is cut off fails the ping by the same deadline. But it writes nothing.
  */
 export function* greet(
-  { context, reads, runner }: PipeService,
+  { context, contact, reads, redirect, runner }: PipeService,
   pending: PendingRequest,
   { clientId, floor, as }: Extract<Request, { readonly kind: 'hello' }>,
 ): Steps {
+  // If it were submitted, it could be applied after the cut, and take the client back from its next node.
+  if (contact.isLost) return nothingDone(redirect.reason ?? contact.refusal);
+
   const { connection } = pending;
   const client = clientKeyOf(clientId);
   const isPing = (): boolean =>

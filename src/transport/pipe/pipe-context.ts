@@ -10,6 +10,7 @@ import type { ClusterConfig } from '../../config/cluster-config.ts';
 import { LimitsSchema, AbuseLimitsSchema, TimingsSchema } from '../../config/limits-schema.ts';
 import type { NodeId, OrderedLog } from '../../base/ordered-log.ts';
 import type { FileService } from './files.ts';
+import { cutOffAfterMs } from './leader-contact.ts';
 import type { Reporter } from './reports.ts';
 import type { ReachableNode } from './redirect.ts';
 import type { AccountMail } from '../mail/mail.ts';
@@ -175,6 +176,8 @@ export interface PipeListener {
 export interface PipeOptions {
   /** How long a command may wait for the cluster before it is answered `unavailable` or `unknown`. */
   readonly commandTimeoutMs: number;
+  /** After this long without contact to a leader, the node sends its clients elsewhere. */
+  readonly cutOffAfterMs: number;
   /** The pause that ends a command without a newline, on listeners with `guess` framing. 0 disables this. */
   readonly unframedAfterMs: number;
   /** How long reports of delivered messages are batched before they are submitted. */
@@ -242,6 +245,7 @@ const TIMINGS = TimingsSchema.parse({});
 /** The defaults. Options that the configuration can set take theirs from its schema. */
 export const DEFAULT_PIPE_OPTIONS: PipeOptions = {
   commandTimeoutMs: TIMINGS.commandTimeoutMs,
+  cutOffAfterMs: cutOffAfterMs(TIMINGS),
   unframedAfterMs: TIMINGS.unframedAfterMs,
   deliveredAfterMs: TIMINGS.deliveredAfterMs,
   stalledAfterMs: 120_000,

@@ -6,6 +6,7 @@ import type { Incarnation, LogListener, NodeId, ReadId, SubmissionId } from '../
 import { ConnectionLimits } from './admission.ts';
 import { Answers } from './answers.ts';
 import { Beats } from './beats.ts';
+import { LeaderContact } from './leader-contact.ts';
 import { LinearizableReads } from './linearizable-reads.ts';
 import type { Connection } from './connection.ts';
 import { Deliveries } from './deliveries.ts';
@@ -71,6 +72,7 @@ export class PipeService implements LogListener<ChatResult> {
 
   // The other nodes, and whether clients should use one of those.
   readonly knownNodes: KnownNodes;
+  readonly contact: LeaderContact;
   readonly redirect: Redirect;
 
   // What operators see in the node's log, status and metrics.
@@ -95,7 +97,8 @@ export class PipeService implements LogListener<ChatResult> {
     this.runner = new RequestRunner(this);
     this.signOff = new SignOff(this);
     this.knownNodes = new KnownNodes(context.nodes ?? []);
-    this.redirect = new Redirect(context.node, context.log, context.clock);
+    this.contact = new LeaderContact(this.context);
+    this.redirect = new Redirect(context.node, context.log, context.clock, this.contact);
     this.reports = new Reports(context.report ?? (() => undefined));
     this.#connectionLimits = new ConnectionLimits(this);
     this.#deadlines = new Deadlines(this);
@@ -342,6 +345,7 @@ export class PipeService implements LogListener<ChatResult> {
 
   /** A command that this node submitted was applied. Passes its result to whoever submitted it. */
   applied(id: SubmissionId, _index: number, result: ChatResult): void {
+    this.contact.confirm();
     if (!RESULTS_WITHOUT_METRICS.has(result.kind)) this.counts.result(result.kind);
     const submission = this.submissions.settle(id);
     if (submission === undefined) return;
@@ -408,6 +412,7 @@ export class PipeService implements LogListener<ChatResult> {
 
   /** The replica is now recent enough for this linearizable read. */
   readSafe(id: ReadId): void {
+    this.contact.confirm();
     this.reads.readSafe(id);
   }
 

@@ -4,6 +4,7 @@ import { nodesNotice } from '../../chat/protocol/replies.ts';
 import type { NodeId, OrderedLog } from '../../base/ordered-log.ts';
 import type { PipeClock, PipeListener } from './pipe-context.ts';
 import { CATCHING_UP, NOT_A_MEMBER } from './failure-reasons.ts';
+import type { LeaderContact } from './leader-contact.ts';
 
 /**
  * How long a node may lag behind the leader before it redirects clients. A starting node usually catches up
@@ -12,22 +13,24 @@ import { CATCHING_UP, NOT_A_MEMBER } from './failure-reasons.ts';
 const MAX_LAG_MS = 300;
 
 /**
- * Decides whether clients should go to another node, because this one has just started and must catch up, or
- * is no member of the cluster. Without a leader no node can serve, so clients may as well wait here.
+ * Decides whether clients should go to another node, because this one has just started and must catch up, is
+ * cut off, or is no member of the cluster. During an election no node can serve, so clients wait here.
  */
 export class Redirect {
   readonly #self: NodeId;
   readonly #log: OrderedLog;
   readonly #clock: PipeClock;
+  readonly #contact: LeaderContact;
   #isCaughtUp = false;
   #isMember = true;
   /** Since when this node has been catching up while another node leads; null if it is not. */
   #behindSinceMs: number | null = null;
 
-  constructor(self: NodeId, log: OrderedLog, clock: PipeClock) {
+  constructor(self: NodeId, log: OrderedLog, clock: PipeClock, contact: LeaderContact) {
     this.#self = self;
     this.#log = log;
     this.#clock = clock;
+    this.#contact = contact;
   }
 
   /**
@@ -52,7 +55,7 @@ export class Redirect {
     const leader = this.#log.leader();
     if (this.#isCaughtUp || leader === null || leader === this.#self) {
       this.#behindSinceMs = null;
-      return null;
+      return this.#contact.isLost ? this.#contact.refusal : null;
     }
 
     const nowMs = this.#clock.nowMs();

@@ -57,6 +57,7 @@ function source(
     version: '1.2.3',
     raftStatus: () => fullStatus,
     views: viewsWith({}),
+    isContactInDoubt: () => false,
     connections: () => 3,
     ircConnections: () => 1,
     alarms: { list: ['look at this'] },
@@ -176,6 +177,13 @@ describe('statusSource readiness', () => {
     ['before it is admitted', { incarnation: null }, 'not yet admitted by the cluster'],
   ])('is false, with the reason, %s', (_, raftStatus, why) => {
     expect(source(raftStatus).ready()).toEqual({ ready: false, why });
+  });
+
+  it('is false while a leader is known, but does not respond', () => {
+    expect(source({}, { isContactInDoubt: () => true }).ready()).toEqual({
+      ready: false,
+      why: 'the leader does not respond to this node',
+    });
   });
 
   it('is true for a healthy node', () => {
