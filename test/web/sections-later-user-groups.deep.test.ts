@@ -5,6 +5,7 @@
 
 import type { Browser, Locator, Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
+import { DAY_MS } from '../../src/base/units.ts';
 import { Command } from '../support/command.ts';
 import type { LineClient } from '../support/line-client.ts';
 import { RealCluster } from '../support/real-cluster.ts';
@@ -232,6 +233,29 @@ describe('Later (needs Chromium)', () => {
     const list = await query('later');
     expect(list).toContain('mon,tue,wed,thu,fri 10:30 Europe/Berlin');
     expect(list.split(`@tom${count} @all (here) a|b`)).toHaveLength(2);
+  });
+
+  it('marks a repeat for which the node has other time zone data than the browser', async () => {
+    await run(terminal, `schedule|${room}|mon 09:00 Asia/Tokyo|agreed`);
+    await run(terminal, `schedule|${room}|mon 09:00 Asia/Seoul|disputed`);
+
+    // In this browser, Seoul has moved its clocks by an hour. The page's clock is a day behind, so that
+    // neither post is about to be sent.
+    await page.clock.setSystemTime(Date.now() - DAY_MS);
+    await page.addInitScript(() => {
+      Intl.DateTimeFormat = new Proxy(Intl.DateTimeFormat, {
+        construct: (Format, [locales, options]) =>
+          new Format(
+            locales,
+            options?.timeZone === 'Asia/Seoul' ? { ...options, timeZone: 'Asia/Taipei' } : options,
+          ),
+      });
+    });
+    await page.reload();
+    await openLater();
+
+    await item('disputed').getByText('disagree about the time in Asia/Seoul').waitFor();
+    expect(await item('agreed').textContent()).not.toContain('disagree');
   });
 
   it("sends a closed tab's commands from another tab, which shows a refused text", async () => {

@@ -38,6 +38,10 @@ function formatterFor(timeZone: string): Intl.DateTimeFormat | null {
 /** Whether this runtime knows the time zone. */
 export const isTimeZone = (name: string): boolean => formatterFor(name) !== null;
 
+/** The local time as `HH:MM`; null if this runtime does not know the time zone. */
+export const localTimeIn = (zone: string, timeMs: number): string | null =>
+  formatterFor(zone)?.format(timeMs) ?? null;
+
 function parseQuietHours(text: string): QuietHours | null {
   const [, fromHour, fromMinute, toHour, toMinute, zone] = HOURS.exec(text) ?? [];
   const clock = zone === undefined ? null : formatterFor(zone);

@@ -918,6 +918,7 @@ export const texts: Language['texts'] = {
   timeInZone: 'Uhrzeit ({zone})',
   timeIncomplete: 'Wähle einen Tag und eine Uhrzeit.',
   repeatsOn: 'Jeden {days} um {time} ({zone})',
+  zoneMismatch: 'Der Server und dein Browser berechnen die Uhrzeit in {zone} unterschiedlich. Einer von beiden braucht ein Update.',
   scheduledHere: { one: 'Eine Nachricht ist für {time} geplant.', other: '{n} Nachrichten sind geplant, die nächste für {time}.' },
   cannotSchedule: 'Antworten und Dateien lassen sich nicht später senden, nur neue Textnachrichten.',
   cannotScheduleCommand: 'Befehle lassen sich nicht später senden. Um dies als Text zu senden, beginne mit einem Leerzeichen.',

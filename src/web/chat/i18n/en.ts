@@ -889,6 +889,7 @@ export const texts = {
   timeInZone: 'Time ({zone})',
   timeIncomplete: 'Choose a day and a time.',
   repeatsOn: 'Every {days} at {time} ({zone})',
+  zoneMismatch: 'The server and your browser disagree about the time in {zone}. One of them needs an update.',
   scheduledHere: { one: 'A message is scheduled for {time}.', other: '{n} messages are scheduled, the next for {time}.' },
   cannotSchedule: 'Replies and files can’t be sent later. Only a new text message can.',
   cannotScheduleCommand: 'Commands can’t be sent later. To send this as text, begin with a space.',

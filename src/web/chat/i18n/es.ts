@@ -918,6 +918,7 @@ export const texts: Language['texts'] = {
   timeInZone: 'Hora ({zone})',
   timeIncomplete: 'Elige un día y una hora.',
   repeatsOn: 'Cada {days}, {time} ({zone})',
+  zoneMismatch: 'El servidor y tu navegador no coinciden en la hora de {zone}. Uno de los dos necesita una actualización.',
   scheduledHere: { one: 'Hay un mensaje programado ({time}).', other: 'Hay {n} mensajes programados (el próximo: {time}).' },
   cannotSchedule: 'Las respuestas y los archivos no se pueden enviar más tarde, solo los mensajes de texto nuevos.',
   cannotScheduleCommand: 'Los comandos no se pueden enviar más tarde. Para enviarlo como texto, empieza con un espacio.',

@@ -918,6 +918,7 @@ export const texts: Language['texts'] = {
   timeInZone: 'Heure ({zone})',
   timeIncomplete: 'Choisissez un jour et une heure.',
   repeatsOn: 'Chaque {days} à {time} ({zone})',
+  zoneMismatch: 'Le serveur et votre navigateur ne s’accordent pas sur l’heure de {zone}. L’un des deux doit être mis à jour.',
   scheduledHere: { one: 'Un message est programmé pour {time}.', other: '{n} messages sont programmés, le prochain pour {time}.' },
   cannotSchedule: 'Les réponses et les fichiers ne peuvent pas être envoyés plus tard, seulement les nouveaux messages texte.',
   cannotScheduleCommand: 'Les commandes ne peuvent pas être envoyées plus tard. Pour envoyer ce texte, commencez par une espace.',

@@ -7,7 +7,7 @@ import { say, sayWith } from '../i18n/say.ts';
 import { Text } from '../messages/text.tsx';
 import { useWholeTexts } from '../messages/whole-texts.ts';
 import { conversationAddress } from '../model/conversation.ts';
-import { changeCommand, quickChanges, savedLine } from '../model/later.ts';
+import { changeCommand, hasZoneMismatch, quickChanges, savedLine } from '../model/later.ts';
 import { plainTextWithNames } from '../model/mentions.ts';
 import { conversationName } from '../model/names.ts';
 import { MessageEntry } from '../navigation/message-entry.tsx';
@@ -59,6 +59,9 @@ export function LaterRow({ item, state, session, onDialog, onCommand }: LaterRow
             <time dateTime={due}>{formatDateTime(due)}</time>
             {repeat !== null && ` · ${repeatText(repeat)}`}
           </p>
+        )}
+        {repeat !== null && hasZoneMismatch(item, Date.now()) && (
+          <p class="problem">{say('zoneMismatch', { zone: repeat.zone })}</p>
         )}
         {failure !== null && (
           <p class="problem">

@@ -1,6 +1,8 @@
 /* Later lists a user's saved messages, reminders and scheduled posts. A timer is one of the last two. */
 
+import { DAY_MS, HOUR_MS, MINUTE_MS } from '../../../base/units.ts';
 import { MAX_NOTE_BYTES, WEEKDAYS, formatRepeat, type Repeat } from '../../../chat/text/later.ts';
+import { localTimeIn } from '../../../chat/text/quiet-hours.ts';
 import { escapeText } from '../../../chat/text/visible-text.ts';
 import type { LaterItem } from '../../../client/later.ts';
 import type { ConversationLine } from '../../../client/server-line.ts';
@@ -13,6 +15,27 @@ import { afterMinutes, browserZone, fieldValueOf, nextMondayAt, tomorrowAt } fro
 
 export const needsAttention = ({ status, failure }: LaterItem): boolean =>
   failure !== null || (status !== 'waiting' && status !== 'saved');
+
+/** How far the browser's clock may be behind the cluster's. */
+const CLOCK_TOLERANCE_MS = 5 * MINUTE_MS;
+/** The most that daylight saving skips anywhere. */
+const MAX_SKIPPED_MS = 2 * HOUR_MS;
+
+/** Whether a node has computed a repeat's next time from other time zone data than this browser has. */
+export function hasZoneMismatch({ status, due, repeat }: LaterItem, nowMs: number): boolean {
+  // A repeat that was edited while it was due keeps that occurrence, which has the earlier repeat's time.
+  const dueMs = Date.parse(due);
+  if (repeat === null || status !== 'waiting' || dueMs <= nowMs + CLOCK_TOLERANCE_MS) return false;
+
+  const localTime = localTimeIn(repeat.zone, dueMs);
+  if (localTime === null || localTime === repeat.time) return false;
+
+  // If daylight saving skips 02:30, the occurrence is rightly at 03:30. An hour earlier, it is then 01:30.
+  const sinceMidnightMs = (time: string): number => Date.parse(`1970-01-01T${time}Z`);
+  const lateMs = (sinceMidnightMs(localTime) - sinceMidnightMs(repeat.time) + DAY_MS) % DAY_MS;
+  const isSkipped = lateMs <= MAX_SKIPPED_MS && localTimeIn(repeat.zone, dueMs - lateMs) !== repeat.time;
+  return !isSkipped;
+}
 
 /** The translation keys of the list's headings, in their order. */
 const HEADINGS = {

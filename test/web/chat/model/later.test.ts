@@ -1,13 +1,16 @@
 import { afterEach, describe, expect, it, vi } from 'vitest';
-import { builtInText } from '../../../../src/chat/text/later.ts';
+import { DAY_MS } from '../../../../src/base/units.ts';
+import { WEEKDAYS, builtInText } from '../../../../src/chat/text/later.ts';
 import { readLaterItem } from '../../../../src/client/later.ts';
 import { readPerson } from '../../../../src/client/people.ts';
+import { nextOccurrence } from '../../../../src/transport/pipe/timers.ts';
 import { localText } from '../../../../src/web/chat/model/built-in-messages.ts';
 import { emptyState } from '../../../../src/web/chat/model/chat-state.ts';
 import {
   excessBytes,
   formatWhen,
   groupLater,
+  hasZoneMismatch,
   initialWhen,
   postedText,
   quickChanges,
@@ -120,4 +123,41 @@ it('only the messages of the built-in account are translated, whatever its name'
   expect(textFrom('RemindServ2')).toBe(
     'Your scheduled message to #ops was not sent. That room was archived.',
   );
+});
+
+describe('hasZoneMismatch', () => {
+  const NOW_MS = Date.parse('2024-01-01T00:00Z');
+  const repeating = (time: string, due: string, status = 'waiting') =>
+    readLaterItem(`1|kind=post;to=#ops;status=${status};due=${due};repeat=${WEEKDAYS.join()} ${time}|hello`);
+
+  it.each([
+    ['an hour late', '09:00 Europe/Berlin', '2024-02-01T09:00Z'],
+    ['an hour early', '09:00 Europe/Berlin', '2024-02-01T07:00Z'],
+    ['late across midnight', '23:30 Europe/Berlin', '2024-02-01T23:30Z'],
+    ['from a node that lacks that day’s change to summer time', '09:00 Europe/Berlin', '2024-03-31T08:00Z'],
+  ])('reports an occurrence that is %s', (_, time, due) => {
+    expect(hasZoneMismatch(repeating(time, due), NOW_MS)).toBe(true);
+  });
+
+  it.each(['Europe/Berlin', 'America/Santiago', 'America/Nuuk', 'Australia/Lord_Howe', 'Antarctica/Troll'])(
+    'accepts a node’s occurrences in %s, also at times that are skipped or come twice',
+    (zone) => {
+      const sundays = ['03-31', '04-07', '09-08', '10-06', '10-27'].map((day) => Date.parse(`2024-${day}`));
+      for (const time of ['00:00', '01:00', '02:00', '02:15', '03:00', '23:30'])
+        for (const afterMs of sundays.flatMap((ms) => [ms - DAY_MS, ms - DAY_MS / 2, ms])) {
+          const due = new Date(nextOccurrence(`${WEEKDAYS.join()} ${time} ${zone}`, afterMs)).toISOString();
+          expect(hasZoneMismatch(repeating(`${time} ${zone}`, due), NOW_MS), `${time} ${due}`).toBe(false);
+        }
+    },
+  );
+
+  it.each([
+    ['an edited repeat whose earlier occurrence is due', repeating('09:00 UTC', '2023-12-31T23:59Z')],
+    ['the same, if the browser’s clock is a little behind', repeating('09:00 UTC', '2024-01-01T00:02Z')],
+    ['a paused repeat', repeating('09:00 UTC', '2024-02-01T10:00Z', 'paused')],
+    ['a zone that the browser lacks', repeating('09:00 Mars/Olympus', '2024-02-01T10:00Z')],
+    ['a single post', post('status=waiting')],
+  ])('ignores %s', (_, item) => {
+    expect(hasZoneMismatch(item, NOW_MS)).toBe(false);
+  });
 });
