@@ -8,7 +8,8 @@ import { refusalText } from '../../chat/text/refusals.ts';
 import type { OrderedLog } from '../../base/ordered-log.ts';
 import type { ClusterConfig } from '../../config/cluster-config.ts';
 
-const CHECK_EVERY_MS = 250;
+/** The checks within `cutOffAfterMs`. Slower timings thus also make an idle node check less often. */
+const CHECKS = 6;
 
 /** Longer than an election with a split vote, and shorter than a command waits. By default, 3 seconds. */
 export const cutOffAfterMs = ({ commandTimeoutMs, electionTimeoutMs }: ClusterConfig['timings']): number =>
@@ -24,10 +25,10 @@ export class LeaderContact {
   readonly #context: Context;
   #checkAtMs = 0;
   /**
-   * The time since a read last succeeded. Each check adds one interval, however late it runs, because the
-   * replies to a process that was paused may be waiting in its sockets.
+   * The checks since the last success. They are counted instead of the time, because the replies to a process
+   * that was paused may be waiting in its sockets.
    */
-  #lostForMs = 0;
+  #unansweredChecks = 0;
 
   constructor(context: Context) {
     this.#context = context;
@@ -35,12 +36,12 @@ export class LeaderContact {
 
   /** Whether reads have failed for longer than an election takes. */
   get isLost(): boolean {
-    return this.#lostForMs > this.#context.options.cutOffAfterMs;
+    return this.#unansweredChecks > CHECKS;
   }
 
   /** Whether half of that time is over. A proxy should know early, because it waits for several checks. */
   get isInDoubt(): boolean {
-    return this.#lostForMs > this.#context.options.cutOffAfterMs / 2;
+    return this.#unansweredChecks > CHECKS / 2;
   }
 
   /** Why a client is refused while the contact is lost. */
@@ -50,17 +51,22 @@ export class LeaderContact {
 
   /** Starts a read if one is due. It does not wait for the previous one, which may have been dropped. */
   poll(): void {
-    const nowMs = this.#context.clock.nowMs();
-    if (nowMs < this.#checkAtMs) return;
+    const { clock, log, options } = this.#context;
+    const isDue = clock.nowMs() >= this.#checkAtMs;
 
-    // Polls come at their own pace, so a check that is a little late does not delay the next.
-    this.#checkAtMs = Math.max(this.#checkAtMs, nowMs - CHECK_EVERY_MS / 2) + CHECK_EVERY_MS;
-    this.#lostForMs += CHECK_EVERY_MS;
-    this.#context.log.read();
+    if (isDue) {
+      // Polls come at their own pace, so a check that is a little late does not delay the next.
+      const intervalMs = options.cutOffAfterMs / CHECKS;
+      this.#checkAtMs = Math.max(this.#checkAtMs, clock.nowMs() - intervalMs / 2) + intervalMs;
+      this.#unansweredChecks += 1;
+    }
+
+    // A node in doubt reads at every poll, so that it serves again as soon as it can.
+    if (isDue || this.isInDoubt) log.read();
   }
 
   /** Called when any read or command of this node has succeeded. */
   confirm(): void {
-    this.#lostForMs = 0;
+    this.#unansweredChecks = 0;
   }
 }

@@ -31,11 +31,11 @@ describe('a node without a leader', () => {
 
     log.loseQuorum();
     expect(run(2_900)).toEqual(['!beat|']);
-    run(500);
+    run(700);
     expect(run(2_000)).toEqual(['!beat|no-leader']);
 
     log.findQuorum(nodeId('n2'));
-    run(300);
+    run(100);
     expect(run(2_000)).toEqual(['!beat|']);
   });
 
@@ -44,7 +44,7 @@ describe('a node without a leader', () => {
     vi.spyOn(log, 'leader').mockReturnValue(nodeId('n2'));
 
     log.loseQuorum();
-    expect(run(4_500)).toContain('!beat|no-leader');
+    expect(run(4_600)).toContain('!beat|no-leader');
   });
 
   it('doubts its contact after half of that time', () => {
@@ -52,7 +52,7 @@ describe('a node without a leader', () => {
     expect(contact.isInDoubt).toBe(false);
 
     log.loseQuorum();
-    run(2_000);
+    run(2_100);
     expect([contact.isInDoubt, contact.isLost]).toEqual([true, false]);
   });
 
@@ -83,7 +83,7 @@ describe('a node without a leader', () => {
 
     log.loseQuorum();
     early.send(HELLO);
-    run(3_500);
+    run(3_600);
     expect(early.read()).toEqual([REFUSAL]);
 
     const submit = vi.spyOn(log, 'submit');
