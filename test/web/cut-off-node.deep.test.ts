@@ -101,13 +101,13 @@ describe('a page whose node is cut off', () => {
     expect(lines).toContainEqual(expect.stringMatching(/^!hello\|unavailable\|.* within 3 s/));
   });
 
-  it('moves an upload, and posts the file once', async () => {
+  it('moves an upload that is under way, and posts the file once', async () => {
     const { own, page } = await setUp('follower');
     const file = { name: 'plan.bin', mimeType: '', buffer: Buffer.alloc(50_000, 1) };
     await page.locator('input[type=file]').setInputFiles(file);
     await page.locator('.attached li.ready').waitFor();
 
-    cutPeers(own, 'both');
+    await page.route('**/files?*', (request) => (cutPeers(own, 'both'), request.continue()), { times: 1 });
     await ann.send('the plan');
 
     await page.locator('.attached li').waitFor({ state: 'detached' });

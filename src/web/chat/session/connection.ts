@@ -97,7 +97,7 @@ const NOT_REACHED = 'the connection ended';
 /** Counts the connections that have been opened. */
 export const connectionCount = new Store(0);
 
-/** The URL that the page has left because it went silent, until the next connection opens. */
+/** The URL that the page has left because it went silent or was cut off, until the next connection opens. */
 let silentUrl: string | null = null;
 const silences = new Map<string, number>();
 

@@ -1,4 +1,4 @@
-/* Uploads one file over HTTP, and gives the request up if it is stuck at a silent node. */
+/* Uploads one file over HTTP, and gives the request up if its node is silent or cut off. */
 
 import type { ClientReply } from '../../../client/client-types.ts';
 import { firstNodeUrl, nodesInOrder } from '../../shared/connections/site-nodes.ts';
@@ -138,7 +138,7 @@ function postFile(
  * a limit only while something else suggests a failure.
  */
 const STALL_MS = {
-  /** Its node has gone silent. It is not cut at once, because a proxy may have chosen another node for it. */
+  /** The page's node has failed behind the same address. A proxy may have chosen another for the upload. */
   afterSilence: 1_000,
   /** The page has had to reconnect, so the link may be dead. */
   afterReconnection: 10_000,
@@ -167,9 +167,10 @@ function whenStalled(request: XMLHttpRequest, site: string, onStall: () => void)
   onProgress();
   request.upload.addEventListener('progress', onProgress);
 
-  const stopListening = connectionCount.listen(() =>
-    limitTo(hasGoneSilent() ? STALL_MS.afterSilence : STALL_MS.afterReconnection),
-  );
+  const stopListening = connectionCount.listen(() => {
+    if (!hasGoneSilent()) limitTo(STALL_MS.afterReconnection);
+    else limitTo(site === firstNodeUrl() ? STALL_MS.afterSilence : 0);
+  });
   request.addEventListener('loadend', () => {
     limitTo(null);
     stopListening();
