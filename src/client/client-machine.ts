@@ -24,6 +24,9 @@ import type { SavedState } from './saved-state.ts';
  */
 const REFUSED_PAUSE_MS = 2_000;
 
+/** Why the client leaves a node whose beat reports that it is cut off. */
+export const HAS_NO_LEADER = 'it has no leader';
+
 /**
  * The client side of the protocol's exactly-once delivery (docs/reference/protocol.md, part 2), as a state
  * machine without I/O that turns inputs into effects. `ClientShell` runs it. It keeps one connection, and
@@ -343,7 +346,7 @@ export class ClientMachine {
   #onNotice(name: string, text: string): void {
     // Every event causes a save, which an ordinary beat is not worth.
     if (name === 'beat') {
-      if (text === CUT_OFF_BEAT) this.#failOver('it has no leader', 'close', 'up');
+      if (text === CUT_OFF_BEAT) this.#failOver(HAS_NO_LEADER, 'close', 'up');
       return;
     }
 

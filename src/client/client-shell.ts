@@ -18,7 +18,7 @@ import {
 import { whenAborted, type AbortSignalLike } from '../base/arguments.ts';
 import { ClientError, type ClientErrorCode } from './requests.ts';
 import { newSecretCode, type SavedState } from './saved-state.ts';
-import { ClientMachine } from './client-machine.ts';
+import { ClientMachine, HAS_NO_LEADER } from './client-machine.ts';
 import { SilenceWatch } from './silence-watch.ts';
 
 /**
@@ -37,7 +37,7 @@ export interface ClientPlatform {
   readonly save: ((state: SavedState) => void) | null;
   /** Called once if a client that should be a device has connected as a program. */
   readonly onFallback?: () => void;
-  /** Called when the connected machine is known to be gone, so that other connections to it are stuck too. */
+  /** Called when the connected machine is gone or cut off, so that other connections to it are stuck too. */
   readonly onSilentNode?: () => void;
 }
 
@@ -104,7 +104,7 @@ export class ClientShell {
   /** The input that is being handled, followed by those that its callbacks have raised. */
   readonly #inputs: ClientInput[] = [];
   #connection: { readonly attempt: number; readonly connection: Connection } | null = null;
-  /** Null unless the client has the option `beats`, and is connected. */
+  /** Null unless the client has the option `beats`, and an open connection. */
   #watch: SilenceWatch | null = null;
   #beats: 'on' | 'off' = 'on';
   #timer: ReturnType<typeof setTimeout> | undefined;
@@ -319,6 +319,8 @@ export class ClientShell {
 
   #step(input: ClientInput): void {
     if (this.#failure !== null && input.kind !== 'close') return;
+    if (input.kind === 'connected' && input.attempt === this.#connection?.attempt) this.#startWatch();
+
     try {
       for (const effect of this.#machine.handle(input, performance.now())) this.#perform(effect);
     } catch (error) {
@@ -366,12 +368,9 @@ export class ClientShell {
     this.#connection = null;
   }
 
-  /** A connection is watched from the status `connected` until the next one that concerns connections. */
-  #updateWatch(status: ClientStatus['kind']): void {
-    if (this.#options.beats !== true || status === 'held') return;
-    this.#watch?.cancel();
-    this.#watch = null;
-    if (status !== 'connected' || this.#connection === null) return;
+  /** A connection is watched from its opening, because its node can fail before it answers `hello`. */
+  #startWatch(): void {
+    if (this.#options.beats !== true || this.#connection === null) return;
 
     const { attempt, connection } = this.#connection;
     this.#watch = new SilenceWatch({
@@ -384,9 +383,18 @@ export class ClientShell {
     this.#watch.setBeats(this.#beats);
   }
 
+  /** Ends the watch if this status shows that its connection is over. */
+  #endWatchAt(status: ClientStatus): void {
+    if (status.kind === 'connected' || status.kind === 'held') return;
+    this.#watch?.cancel();
+    this.#watch = null;
+
+    if (status.kind === 'lost' && status.why === HAS_NO_LEADER) this.#platform.onSilentNode?.();
+  }
+
   #onEvent(event: ClientEvent): void {
     if (event.kind === 'notice' && event.name === 'beats') return this.#watch?.onReply(event.text);
-    if (event.kind === 'status') this.#updateWatch(event.status.kind);
+    if (event.kind === 'status') this.#endWatchAt(event.status);
 
     if (event.kind === 'reply' && !isGivenUp(event.reply)) this.#lastError = null;
     // In the public events, the request ID is called `ticket`.
@@ -438,7 +446,7 @@ export class ClientShell {
   /** Stops the client after a failed save, because commands must be saved before they are sent. */
   #fail(error: ClientError): void {
     this.#failure = error;
-    this.#updateWatch('stopped');
+    this.#endWatchAt({ kind: 'stopped', why: error.message });
     this.#connection?.connection.abandon();
     this.#connection = null;
     for (const requestId of this.#pendingRequests.keys()) this.#takePendingRequest(requestId)?.reject(error);

@@ -85,6 +85,21 @@ describe('a client with beats', () => {
     expect([own.isOpen, probes[0]!.isOpen]).toEqual([false, false]);
   });
 
+  it('watches a connection whose hello has no reply yet', () => {
+    const { own, wires, probes, visited } = connect();
+    own.listener.ended('reset');
+    const next = wires[1]!;
+    next.openAndSend('!beats|ok|n2');
+    expect(next.written).toMatch(/^beats\|on\n.*hello\|/s);
+
+    next.written = '';
+    wait(1_500);
+    expect(next.written).toBe('beats|on\n');
+
+    probes[0]!.openAndSend('#1|ok|no');
+    expect(visited()).toEqual(['n1', 'n2', 'n3']);
+  });
+
   it('skips a second silent node, even if that was the leader', () => {
     const { own, probes, visited } = connect();
     own.send('!leader|n2');
@@ -242,6 +257,12 @@ describe('a client whose node is cut off', () => {
       status: expect.objectContaining({ kind: 'lost', isUp: true }),
     });
     expect(wires[1]!.written).toContain('#1|3|ben|hello\n');
+  });
+
+  it('reports its other connections to that node as stuck', () => {
+    const { own, onSilentNode } = connect();
+    own.send('!beat|no-leader');
+    expect(onSilentNode).toHaveBeenCalledOnce();
   });
 
   it('stays after a beat with an unknown text', () => {
