@@ -141,7 +141,8 @@ export function dropLaterItem(state: ChatState, { item }: { item: LaterRef }): v
 
 /**
  * Pauses all scheduled posts, because a backup has those that were sent or cancelled since. That includes
- * missed ones that are due after `nowMs`, which could wait again. Only call it on a state outside any cluster.
+ * missed ones that are due after `nowMs`, which could wait again. Only call it on a state outside any
+ * cluster.
  */
 export function pauseScheduledPosts(state: ChatState, nowMs: number): void {
   for (const item of state.later.ascending()) {
