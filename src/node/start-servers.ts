@@ -160,6 +160,7 @@ function statusSourceOf(
     linkProblems: () => node.linkProblems,
     views: replication.machine,
     isContactInDoubt: () => service.contact.isInDoubt,
+    isContactLost: () => service.contact.isLost,
     connections: () => service.connections,
     ircConnections: () => irc.connections,
     alarms: {

@@ -262,6 +262,9 @@ interface PeerStatus {
 /** Provides the HTTP server with the node's status. Called for each request. */
 export interface StatusSource {
   status(): NodeStatus;
-  /** Whether the node has a leader and has caught up. `why` describes the state in either case. */
-  ready(): { readonly ready: boolean; readonly why: string };
+  /**
+   * Whether the node has a leader and has caught up. `why` describes the state in either case.
+   * @param election with `ok`, the node stays ready for as long as an election can take.
+   */
+  ready(election?: 'ok'): { readonly ready: boolean; readonly why: string };
 }

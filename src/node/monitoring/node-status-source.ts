@@ -30,6 +30,8 @@ export interface StatusParts {
   readonly views: ChatViews;
   /** Whether this node's reads are failing, as when only its own packets are dropped. */
   readonly isContactInDoubt: () => boolean;
+  /** Whether they have failed for longer than an election takes. */
+  readonly isContactLost: () => boolean;
   readonly connections: () => number;
   readonly ircConnections: () => number;
   /** The warnings raised by the node's components. */
@@ -83,6 +85,7 @@ const NEARLY_FULL_PERCENT = 90;
 
 const NO_FOLDER = { ready: false, why: 'its data folder is gone: see the alarms in /status' };
 const NO_CONTACT = { ready: false, why: 'the leader does not respond to this node' };
+const RECENT_CONTACT = { ready: true, why: 'this node has reached a leader in the last seconds' };
 
 const startedAt = new Date(performance.timeOrigin).toISOString();
 
@@ -90,9 +93,15 @@ const startedAt = new Date(performance.timeOrigin).toISOString();
 export function statusSource(parts: StatusParts): StatusSource {
   return {
     status: () => statusOf(parts),
-    ready: () => {
+    ready: (election) => {
       if (parts.folder.isGone()) return NO_FOLDER;
-      const readiness = readinessOf(parts.raftStatus());
+
+      // A node that has served before holds its clients' commands until an election is over.
+      const raft = parts.raftStatus();
+      const hasServed = raft.incarnation !== null && raft.standing !== 'recovering';
+      if (election === 'ok' && hasServed && !parts.isContactLost()) return RECENT_CONTACT;
+
+      const readiness = readinessOf(raft);
       return readiness.ready && parts.isContactInDoubt() ? NO_CONTACT : readiness;
     },
   };

@@ -435,8 +435,10 @@ function addMonitoringRoutes(
   });
 
   app.get('/healthz', admits('anyone'), () => ({ alive: true }));
-  app.get('/readyz', admits('anyone'), async (_request, reply) => {
-    const readiness = source.ready();
+  app.get('/readyz', admits('anyone'), async (request, reply) => {
+    // A proxy that acts on a single failed check would otherwise give up all nodes in each election.
+    const { election } = request.query as { readonly election?: unknown };
+    const readiness = source.ready(election === 'ok' ? election : undefined);
     await reply.code(readiness.ready ? 200 : 503).send(readiness);
   });
 

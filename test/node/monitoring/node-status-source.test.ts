@@ -58,6 +58,7 @@ function source(
     raftStatus: () => fullStatus,
     views: viewsWith({}),
     isContactInDoubt: () => false,
+    isContactLost: () => false,
     connections: () => 3,
     ircConnections: () => 1,
     alarms: { list: ['look at this'] },
@@ -184,6 +185,19 @@ describe('statusSource readiness', () => {
       ready: false,
       why: 'the leader does not respond to this node',
     });
+  });
+
+  it('stays true during an election, if the caller accepts one', () => {
+    expect(source({ leader: null }, { isContactInDoubt: () => true }).ready('ok').ready).toBe(true);
+  });
+
+  it.each<[string, Partial<NodeSnapshot>, boolean]>([
+    ['once the contact is lost', {}, true],
+    ['before the node is admitted', { incarnation: null }, false],
+    ['while it recovers', { standing: 'recovering' }, false],
+  ])('is false %s, even if the caller accepts an election', (_, raftStatus, isLost) => {
+    const contact = { isContactInDoubt: () => isLost, isContactLost: () => isLost };
+    expect(source(raftStatus, contact).ready('ok').ready).toBe(false);
   });
 
   it('is true for a healthy node', () => {

@@ -51,6 +51,15 @@ describe('HTTP status routes and errors', () => {
     expect([reply.statusCode, reply.json()]).toEqual([503, { ready: false, why: 'waits for n3' }]);
   });
 
+  it.each([
+    ['?election=ok', 200],
+    ['?election=no', 503],
+    ['', 503],
+  ])('answers /readyz%s with %i during an election', async (query, status) => {
+    const app = appOf({ ...ready, ready: (election) => ({ ready: election === 'ok', why: '' }) });
+    expect((await app.inject(`/readyz${query}`)).statusCode).toBe(status);
+  });
+
   it('lists the members at /metrics/targets only while the node is ready', async () => {
     const memberAt = (id: string, http: string): MemberStatus => ({ ...memberOf(1), id, http });
     const members = [
