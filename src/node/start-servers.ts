@@ -13,7 +13,7 @@ import { Certificate } from '../secrets/certificate.ts';
 import type { StatusSource } from '../status/node-status.ts';
 import type { UploadSource } from '../transport/http/file-routes.ts';
 import { restartCommandOfUp } from '../config/started-by-up.ts';
-import { siteNodes } from '../transport/http/http-gate.ts';
+import { publicUrls, siteNodes } from '../transport/http/http-gate.ts';
 import { startHttpServer, type HttpServer } from '../transport/http/http-server.ts';
 import { CATCH_UP_TIMEOUT_MS } from '../transport/http/timeouts.ts';
 import { GuestList } from '../transport/irc/guest-list.ts';
@@ -27,7 +27,7 @@ import { ReadMarks } from '../transport/irc/read-marks.ts';
 import { TopicSetters } from '../transport/irc/topic-setters.ts';
 import { SocketSlots } from '../transport/socket-slots.ts';
 import { MAX_HANDSHAKES, openTlsListeners } from './listeners.ts';
-import { knownMembers, otherMembers } from './members.ts';
+import { knownMembers, memberAddresses, otherMembers } from './members.ts';
 import { NodeMetrics } from './monitoring/node-metrics.ts';
 import { readMeters, type NodeMeters } from './monitoring/node-meters.ts';
 import { statusSource } from './monitoring/node-status-source.ts';
@@ -291,7 +291,9 @@ async function openHttpServer(
     directNodes: () => siteNodes(knownMembers(node.status().members, config), new Map()),
     restartCommand: restartCommandOfUp(config.dataDir),
     origins: () => [
-      ...knownMembers(node.status().members, config).map(({ http }) => `http://${http}`),
+      // A removed node's open pages can move here, for as long as the configuration lists that node.
+      ...[...node.status().members, ...config.nodes.map(memberAddresses)].map(({ http }) => `http://${http}`),
+      ...publicUrls(config).values(),
       ...config.nodes.flatMap(({ https }) => (https === undefined ? [] : `https://${formatAddress(https)}`)),
     ],
 
