@@ -26,13 +26,14 @@ describe.runIf(hasNamespaces()).for(PROXIES)('failover through $name', (proxy) =
   let posts: { readonly node: Host; readonly path: string | undefined; readonly bytes: number }[];
   /** The node that the proxy has chosen for the sender. */
   let chosen: Host;
-  let fault: 'none' | 'dies-before-reply' | 'frozen' | 'no-majority';
+  let fault: 'none' | 'dies-before-reply' | 'frozen' | 'cut-off' | 'no-majority';
 
   async function startNode(address: string): Promise<void> {
     const node = await network.add(address);
     const server = createServer((incoming, reply) => {
       if (fault === 'frozen' && node === chosen) return;
-      if (fault === 'no-majority' && incoming.url === '/readyz') reply.statusCode = 503;
+      const isUnready = fault === 'no-majority' || (fault === 'cut-off' && node === chosen);
+      if (isUnready && incoming.url!.startsWith('/readyz')) reply.statusCode = 503;
 
       let bytes = 0;
       incoming.on('data', (part: Buffer) => (bytes += part.length));
@@ -111,13 +112,29 @@ describe.runIf(hasNamespaces()).for(PROXIES)('failover through $name', (proxy) =
     expect(await send('/')).toBe('200 /');
   });
 
-  if (proxy.name === 'caddy') {
+  // These two ask a node before each post. HAProxy knows only what its last check found.
+  if (proxy.name !== 'haproxy') {
     it("delivers a post once after a node's process has frozen", async () => {
       fault = 'frozen';
       expect(await send('/hooks/a', SMALL)).toBe('200 /hooks/a');
       expect(posts).toHaveLength(1);
     });
+  }
 
+  if (proxy.name === 'nginx') {
+    it('sends no post to a node that is not ready', async () => {
+      fault = 'cut-off';
+      expect(await send('/hooks/a', SMALL)).toBe('200 /hooks/a');
+      expect(posts.map(({ node }) => node === chosen)).toEqual([false]);
+    });
+
+    it('serves the page while no node is ready, also once all have failed their checks', async () => {
+      fault = 'no-majority';
+      for (let count = 0; count < 4; count++) expect(await send('/')).toBe('200 /');
+    });
+  }
+
+  if (proxy.name === 'caddy') {
     it('refuses posts, but serves the page, while no node is ready', async () => {
       fault = 'no-majority';
       await until('a post is refused', async () => (await send('/hooks/a', SMALL)).startsWith('503'));

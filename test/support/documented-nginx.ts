@@ -28,7 +28,7 @@ export interface NginxAddresses {
 export function documentedNginxConfig(folder: string, { http, https, node }: NginxAddresses): string {
   let example = fromProxyGuide(/```nginx\n(.*?)```/s);
   const replacements: readonly (readonly [RegExp, string])[] = [
-    ...(node === undefined ? [] : [[/(?: +server 192\.\S+;\n)+/, `server ${node};\n`] as const]),
+    ...(node === undefined ? [] : [[/(?: +server 192\..*;\n)+/g, `server ${node};\n`] as const]),
     [/\/var\/log\/nginx/, folder],
     [/listen 80\b/, `listen ${http}`],
     [/listen 443\b/, `listen ${https}`],

@@ -58,10 +58,22 @@ export class Host {
     return program.once('exit', () => this.#programs.delete(program));
   }
 
-  async kill(program: ChildProcess): Promise<void> {
+  /** Signals a program and its children, unless it has ended. */
+  signal(program: ChildProcess, signal: NodeJS.Signals): void {
+    if (this.#programs.has(program)) process.kill(-program.pid!, signal);
+  }
+
+  async kill(program: ChildProcess, signal: NodeJS.Signals = 'SIGKILL'): Promise<void> {
     if (!this.#programs.has(program)) return;
-    process.kill(-program.pid!, 'SIGKILL');
+    this.signal(program, signal);
     await once(program, 'exit');
+  }
+
+  /** Drops the incoming packets that match these options of iptables. Returns a function that ends this. */
+  drop(match: string): () => void {
+    const rule = `INPUT ${match} --jump DROP`.split(' ');
+    this.run('iptables', '--append', ...rule);
+    return () => void this.run('iptables', '--delete', ...rule);
   }
 
   /** Returns a server that listens on this host, but runs in the test's process. */
@@ -130,9 +142,10 @@ export class PrivateNetwork {
     return host;
   }
 
-  /** Drops all packets from and to the host. */
-  silence(host: Host): void {
+  /** Drops all packets from and to the host. Returns a function that ends this. */
+  silence(host: Host): () => void {
     this.#switch.ip(`link set port${host.pid} nomaster`);
+    return () => void this.#switch.ip(`link set port${host.pid} master switch`);
   }
 
   async remove(): Promise<void> {
