@@ -29,6 +29,9 @@ type Fate =
   | { readonly kind: 'failed'; readonly error: HookError; readonly isLogged: boolean }
   | { readonly kind: 'in-doubt' };
 
+/** The log had accepted the command, but dropped it with all later ones. It will never run. */
+const DROPPED = 'dropped';
+
 /**
  * The time for all commands of a post together. It is shorter than Alertmanager's timeout. Gitea gives up
  * after 5 s and never retries, but its message is still posted.
@@ -121,7 +124,11 @@ export class PostSubmitter {
     const fates: Fate[] = [];
     while (fates.length < commands.length && fates.every(({ kind }) => kind === 'stored')) {
       const timeoutMs = Math.max(0, deadlineMs - performance.now());
-      fates.push(...(await Promise.all(this.#startRound(sender, commands.slice(fates.length), timeoutMs))));
+      const round = await Promise.all(this.#startRound(sender, commands.slice(fates.length), timeoutMs));
+
+      // A node that returns from a cut can pass a health check just before it learns that the cluster has
+      // ended its incarnation. It then drops its commands, so the next round submits them again.
+      fates.push(...round.filter((fate) => fate !== DROPPED));
     }
     return fates;
   }
@@ -130,8 +137,12 @@ export class PostSubmitter {
    * Submits as many of the commands as it can, and at least one. They enter the node's queue together, which
    * keeps their order, and lets no other command of this node come between them.
    */
-  #startRound(sender: Sender, commands: readonly PostCommand[], timeoutMs: number): readonly Promise<Fate>[] {
-    const fates: Promise<Fate>[] = [];
+  #startRound(
+    sender: Sender,
+    commands: readonly PostCommand[],
+    timeoutMs: number,
+  ): readonly Promise<Fate | typeof DROPPED>[] {
+    const fates: Promise<Fate | typeof DROPPED>[] = [];
     for (const { body } of commands) {
       // `submit` runs synchronously, and can fail in two ways before it returns. The promise `answer` reports
       // both, but too late to hold back the next command. So each has a flag:
@@ -150,7 +161,8 @@ export class PostSubmitter {
 
       // If earlier commands of this round have filled the queue, the next round tries this one again.
       if (isRefusedAtOnce && fates.length > 0) break;
-      fates.push(answer.then((it) => fateOf(body, it)));
+      const isAccepted = !isRefusedAtOnce;
+      fates.push(answer.then((it) => (isAccepted && it[0] === 'refused' ? DROPPED : fateOf(body, it))));
 
       // The chat may refuse the files and accept the later parts, so these wait for the next round.
       const hasFiles = body.kind === 'post' && body.parts !== undefined;

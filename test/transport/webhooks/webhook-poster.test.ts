@@ -4,7 +4,7 @@
  */
 
 import type { FastifyRequest } from 'fastify';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { refused } from '../../../src/chat/state/result.ts';
 import { CreatorLimits } from '../../../src/transport/webhooks/creator-limits.ts';
 import type { ClientAddresses } from '../../../src/transport/http/http-gate.ts';
@@ -32,6 +32,9 @@ class Node {
   );
   /** Replaces the outcomes of the next commands, which then have no effect. Null lets one run. */
   outcomes: (Parameters<TaskDone> | null)[] = [];
+  /** How many of the next commands are accepted, and then dropped because the node's incarnation ends. */
+  voidedCount = 0;
+  onSubmit = (): void => undefined;
   readonly #senders: HookSenders;
   readonly #poster: HookPoster;
 
@@ -92,6 +95,9 @@ class Node {
 
   #submit(body: ExternalCommand, done: TaskDone): void {
     this.commands.push(body);
+    this.onSubmit();
+    if (this.voidedCount-- > 0) return void setImmediate(() => done('refused'));
+
     const outcome = this.outcomes.shift() ?? null;
     if (outcome === null) setImmediate(() => done('done', this.chat.asNode(body)));
     else done(...outcome);
@@ -145,6 +151,25 @@ describe.each([7, 8])('under version %i, a long post', (version) => {
     await expect(node.post(textOf(11))).rejects.toThrow(/^Nothing was posted: this text needs 11 messages/);
     expect(node.chat.texts).toHaveLength(50);
     expect(node.takeCreatorPosts()).toBe(240 - 50);
+  });
+
+  it('is stored once and in order if its node is just rejoining, and drops it', async () => {
+    const node = new Node(version);
+    node.voidedCount = version === 7 ? 3 : 1;
+    await node.post(textOf(3));
+    expect(node.parts).toBe('0,1,2');
+  });
+
+  it('is not submitted again after its sender was told that it may be lost', async () => {
+    vi.useFakeTimers({ toFake: ['setTimeout', 'performance'] });
+    onTestFinished(() => void vi.useRealTimers());
+    const node = new Node(version);
+    node.voidedCount = 1;
+    node.onSubmit = () => queueMicrotask(() => vi.advanceTimersByTime(60_000));
+
+    await expect(node.post(textOf(1))).rejects.toThrow('It is not known');
+    await new Promise((resolve) => setImmediate(resolve));
+    expect(node.commands).toHaveLength(1);
   });
 
   it('counts as a request for each part if the chat refuses it, because the log has them all', async () => {
