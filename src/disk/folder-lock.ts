@@ -83,7 +83,8 @@ interface HeldLock {
 }
 
 function acquire(folder: string, path: string): HeldLock {
-  const text = JSON.stringify(thisProcess());
+  // The nonce distinguishes two locks of one process.
+  const text = JSON.stringify({ ...thisProcess(), nonce: randomBytes(8).toString('hex') });
 
   // Another process may be starting at the same time, and take or remove the lock between any two calls.
   try {
