@@ -13,6 +13,7 @@ import { requestHttp } from '../../src/cli/api/query-node.ts';
 import { formatAddress } from '../../src/config/address.ts';
 import { THIS_RELEASE } from '../../src/node/release.ts';
 import { Command } from '../support/command.ts';
+import { MachineClocks } from '../support/machine-clocks.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 import { NO_PROBLEMS, checkDelivery } from '../support/delivery-check.ts';
 import {
@@ -33,6 +34,7 @@ import { loginWithCode } from '../releases/recording/version-11.ts';
 import { linesOf, stateOf } from '../releases/snapshot-contents.ts';
 import { contentsOf, unpackData, unpackProgram } from '../releases/stored-release.ts';
 import { WebhookClient } from '../releases/webhook-client.ts';
+import { SETTLING_MS } from '../../src/chat/lasting-offset.ts';
 import type { ChatState } from '../../src/chat/state/chat-state.ts';
 import { webhookShareOf } from '../../src/chat/state/shares.ts';
 import { NEWEST, VERSION_WITH } from '../../src/chat/version-table.ts';
@@ -77,7 +79,9 @@ export function testUpgradeFrom(version: string): void {
     const moved = contents.nodes.map(({ id, peer }) => [peer, cluster.node(id).peer]);
     vi.stubEnv('NODE_OPTIONS', `--import ${MOVED_PEERS}`);
     vi.stubEnv('MOVED_PEERS', JSON.stringify(Object.fromEntries(moved)));
-    for (const id of cluster.ids) cluster.start(id, oldProgram);
+    const clocks = new MachineClocks(cluster.folder);
+    const timedProgram = clocks.programFor(oldProgram);
+    for (const id of cluster.ids) cluster.start(id, timedProgram);
     await cluster.untilReady();
     listener = createCommandClient({
       nodes: cluster.clientNodes('n2'),
@@ -88,6 +92,9 @@ export function testUpgradeFrom(version: string): void {
     plainSender = new PlainSender('person-3', [LISTENER], cluster, 'n3');
     await numberedSender.createAccount();
     await plainSender.createAccount();
+
+    // The stored data is old, and timers wait for five minutes after such an outage. Those pass now.
+    clocks.skip(SETTLING_MS, { errorMs: -SETTLING_MS });
   });
 
   afterAll(async () => {

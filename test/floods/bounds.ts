@@ -54,7 +54,7 @@ const LASTING_SITES = [
   /TokenBucket$/,
   // These have an entry for each account, or for each file on the disk.
   /ConfusableNames|MissedMail/,
-  /UnsentUploads|FileKeeper|DeletedFiles/,
+  /UnsentUploads|FileKeeper|DeletedFiles|CopyChecker\.#modifiedAtMs$/,
   // These keep the newest samples of the disk's space, the newest events, and the newest lines of the log.
   /DiskWatch|RecentEvents|RecentLog/,
   // These have an entry for each name in the code: of a queue's line, or of a kind of result.

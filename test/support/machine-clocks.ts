@@ -41,9 +41,9 @@ export class MachineClocks {
     this.#write({ ...this.#state, errorMs });
   }
 
-  /** Lets time pass at once, on the monotonic clocks too. */
-  skip(ms: number): void {
-    this.#write({ ...this.#state, skippedMs: this.#state.skippedMs + ms });
+  /** Lets time pass at once, on the monotonic clocks too. It can set the error in the same step. */
+  skip(ms: number, { errorMs } = this.#state as { errorMs: number }): void {
+    this.#write({ errorMs, skippedMs: this.#state.skippedMs + ms });
   }
 
   #write(state: { errorMs: number; skippedMs: number }): void {
