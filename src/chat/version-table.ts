@@ -224,6 +224,8 @@ export const VERSIONS = [
       'closedConversations', // A user hides a direct or group conversation until its next message.
       'unsettledCodes', // While a node's date is not settled, wrong codes do not lengthen the delay.
       'revivedPosts', // A post that a wrong clock has failed as missed waits again.
+      'repeatingReminders', // Each occurrence of such a reminder becomes an item of its own.
+      'reminderMessages', // A reminder that was sent has the ID of its message.
     ],
   },
 ] as const satisfies readonly Row[];

@@ -12,6 +12,8 @@ export interface LaterItem {
   readonly repeat: Repeat | null;
   /** The message that is saved, or that the reminder is about; 0 for none. */
   readonly message: number;
+  /** The built-in account's message for a reminder that is `reminded`; 0 if that is unknown. */
+  readonly sentAs: number;
   /** The conversation of a post, and otherwise empty. */
   readonly to: string;
   /** Whether `to` is a deleted account, or a room that the user is no longer in. */
@@ -33,6 +35,7 @@ export function readLaterItem(fields: string): LaterItem {
     due: attribute('due'),
     repeat: parseRepeat(attribute('repeat')),
     message: Number(attribute('message')),
+    sentAs: Number(attribute('sent')),
     to: attribute('to'),
     isGone: attribute('gone') === 'yes',
     failure: reason === undefined ? null : { reason, due: attribute('failed') },

@@ -15,7 +15,7 @@ import {
   word,
   type ValueOf,
 } from '../schema/field.ts';
-import { group, oneOf } from '../schema/group.ts';
+import { addedWithDefault, group, oneOf } from '../schema/group.ts';
 import { initially, record } from '../schema/record.ts';
 import { FAILURE_REASONS } from '../text/later.ts';
 import { VERSION_WITH } from '../version-table.ts';
@@ -53,12 +53,19 @@ export const LaterItem = record(
     dueMs: initially(NO_TIME, whole),
     /** Such as `mon,thu 09:00 Europe/Berlin`, or empty. Only nodes evaluate it. */
     repeat: initially('', text),
-    /** The `dueMs` of the last occurrence that was posted. */
+    /** The `dueMs` of the last occurrence that was sent. */
     postedMs: initially(NO_TIME, whole),
     /** The last occurrence that has failed since the owner changed the item. */
     failure: initially(null, optional(failure)),
+    /** The message of the built-in account by which this reminder was last sent. */
+    sentAs: addedWithDefault<MessageIdOrNone>(NO_MESSAGE, messageOrNone),
+    /** The number of the item that stands for the last occurrence of this repeating reminder, or 0. */
+    occurrence: addedWithDefault(0, whole),
   },
 );
+
+export const newLaterItem = ({ people }: ChatState, owner: AccountIndex): LaterItem =>
+  LaterItem.create({ account: owner, number: people.personOf(owner).laterItemsEver + 1, status: 'saved' });
 
 export type LaterRef = Pick<LaterItem, 'account' | 'number'>;
 export const laterKey = (it: LaterRef): string => `${it.account} ${it.number}`;

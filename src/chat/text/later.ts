@@ -10,7 +10,7 @@ export const MAX_NOTE_BYTES = 1_000;
 export const WEEKDAYS = ['mon', 'tue', 'wed', 'thu', 'fri', 'sat', 'sun'] as const;
 export type Weekday = (typeof WEEKDAYS)[number];
 
-/** When a scheduled post repeats, written as `mon,thu 09:00 Europe/Berlin`. */
+/** When a timer repeats, written as `mon,thu 09:00 Europe/Berlin`. */
 export interface Repeat {
   /** At least one. */
   readonly days: readonly Weekday[];

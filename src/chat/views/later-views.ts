@@ -15,6 +15,8 @@ export interface LaterSummary {
   readonly due?: string;
   readonly repeat?: string;
   readonly message?: number;
+  /** The message of the built-in account, for a reminder that has been sent. */
+  readonly sent?: number;
   readonly to?: string;
   /** Set if `to` is a deleted account, or a room that the owner is no longer in. */
   readonly gone?: true;
@@ -32,7 +34,7 @@ export const laterItemsOf = (state: ChatState, account: AccountIndex): readonly 
 
 function summaryOf(state: ChatState, item: LaterItem): LaterSummary {
   countEntries(1);
-  const { account, number, status, dueMs, repeat, message, target, failure, text } = item;
+  const { account, number, status, dueMs, repeat, message, sentAs, target, failure, text } = item;
   const summary: LaterSummary = {
     number,
     kind: status === 'saved' ? 'saved' : 'reminder',
@@ -40,6 +42,7 @@ function summaryOf(state: ChatState, item: LaterItem): LaterSummary {
     ...(dueMs !== NO_TIME && { due: isoTime(dueMs) }),
     ...(repeat !== '' && { repeat }),
     ...(message !== NO_MESSAGE && { message }),
+    ...(status === 'reminded' && sentAs !== NO_MESSAGE && { sent: sentAs }),
     ...(failure !== null && { reason: failure.reason, failed: isoTime(failure.dueMs) }),
     text,
   };
@@ -49,7 +52,7 @@ function summaryOf(state: ChatState, item: LaterItem): LaterSummary {
   return { ...summary, kind: 'post', to: name ?? target.name, ...(name === null && { gone: true }) };
 }
 
-export type DueTimer = Pick<LaterItem, 'account' | 'number' | 'status' | 'dueMs' | 'repeat'>;
+export type DueTimer = Pick<LaterItem, 'account' | 'number' | 'target' | 'dueMs' | 'repeat'>;
 
 /** The first `limit` timers that are due. It scans the items only if one may be. */
 export function dueTimers(state: ChatState, nowMs: number, limit: number): readonly DueTimer[] {
@@ -70,5 +73,5 @@ export function dueTimers(state: ChatState, nowMs: number, limit: number): reado
   due.sort((a, b) => a.dueMs - b.dueMs || a.number - b.number || a.account - b.account);
   return due
     .slice(0, limit)
-    .map(({ account, number, status, dueMs, repeat }) => ({ account, number, status, dueMs, repeat }));
+    .map(({ account, number, target, dueMs, repeat }) => ({ account, number, target, dueMs, repeat }));
 }

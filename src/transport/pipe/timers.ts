@@ -71,10 +71,11 @@ export function fireCommands(views: ChatViews, clock: Clock): readonly CommandBo
 
   const commands: CommandBody[] = [];
   const nextTimes = new Map<string, number>();
-  for (const { account, number, dueMs, repeat } of timers) {
+  for (const { account, number, target, dueMs, repeat } of timers) {
     // A repeat that is far ahead starts again from now. After an outage, a repeat skips the occurrences that
-    // are too late.
-    const afterMs = dueMs > nowMs ? nowMs : Math.max(dueMs + MIN_REPEAT_GAP_MS, nowMs - MAX_DELAY_MS);
+    // are too late. A reminder is sent however late it is, so one message stands for all of them.
+    const earliestMs = target === null ? nowMs : nowMs - MAX_DELAY_MS;
+    const afterMs = dueMs > nowMs ? nowMs : Math.max(dueMs + MIN_REPEAT_GAP_MS, earliestMs);
 
     const key = repeat && `${repeat} ${afterMs}`;
     const nextMs = nextTimes.get(key) ?? nextOccurrence(repeat, afterMs);

@@ -7,7 +7,7 @@ import { roomOfMember } from '../../rules/rooms.ts';
 import { message, messageOrNone, text } from '../../schema/field.ts';
 import { fault, firstField, isFault } from '../../schema/line.ts';
 import type { ChatState } from '../../state/chat-state.ts';
-import { LaterItem, type PostTarget } from '../../state/later.ts';
+import { newLaterItem, type PostTarget } from '../../state/later.ts';
 import { findAccount } from '../../state/people.ts';
 import type { Account } from '../../state/records.ts';
 import { VERSION_WITH } from '../../version-table.ts';
@@ -27,7 +27,7 @@ export const save = defineCommand('save', {
 
     const existing = state.laterOf.of(caller.index).find((it) => it.message === id);
     if (existing !== undefined) return done('later-saved', { subject: `${existing.number}` }, []);
-    return storeItem(state, caller, { ...newItem(state, caller), message: id });
+    return storeItem(state, caller, { ...newLaterItem(state, caller.index), message: id });
   },
 
   syntax: 'save|17',
@@ -39,7 +39,7 @@ export const save = defineCommand('save', {
   },
 });
 
-/** Sets a reminder of a message, a note or both. */
+/** Sets a reminder of a message, a note or both, once or on chosen weekdays. */
 export const remind = defineCommand('remind', {
   code: 109,
   fields: { timing, message: messageOrNone, text },
@@ -53,7 +53,7 @@ export const remind = defineCommand('remind', {
     const saved = state.laterOf
       .of(caller.index)
       .find((it) => it.message === body.message && it.status === 'saved' && it.text === '');
-    const item = { ...(saved ?? newItem(state, caller)), message: body.message, text: body.text };
+    const item = { ...(saved ?? newLaterItem(state, caller.index)), message: body.message, text: body.text };
     return startTimer(state, caller, item, body.timing);
   },
 
@@ -84,7 +84,12 @@ export const schedule = defineCommand('schedule', {
     const target = findTarget(state, caller, body.to);
     if (isRefusal(target)) return target;
 
-    return startTimer(state, caller, { ...newItem(state, caller), target, text: body.text }, body.timing);
+    return startTimer(
+      state,
+      caller,
+      { ...newLaterItem(state, caller.index), target, text: body.text },
+      body.timing,
+    );
   },
 
   syntax: 'schedule|to|time|text',
@@ -102,9 +107,6 @@ export const schedule = defineCommand('schedule', {
   help: 'send later; with a time like mon,thu 09:00 Europe/Berlin, it repeats',
   slashCommand: null,
 });
-
-const newItem = ({ people }: ChatState, { index }: Readonly<Account>): LaterItem =>
-  LaterItem.create({ account: index, number: people.personOf(index).laterItemsEver + 1, status: 'saved' });
 
 function refuseUnreadable(
   state: ChatState,

@@ -29,12 +29,13 @@ export const changeLater = defineCommand('later-change', {
 
     // Another repeat begins after the occurrence that is due, which would otherwise vanish without a trace.
     const { nowMs, dueMs, repeat } = body.timing;
-    const isDue = item.status === 'waiting' && item.target !== null && item.dueMs <= nowMs;
+    const isDue =
+      item.status === 'waiting' && (item.target !== null || item.repeat !== '') && item.dueMs <= nowMs;
     if (isDue && repeat !== '' && dueMs !== NO_TIME) return storeItem(state, caller, { ...item, repeat });
 
     const hasTime = dueMs !== NO_TIME || repeat !== '';
     if (hasTime || item.message === NO_MESSAGE) return startTimer(state, caller, item, body.timing);
-    return storeItem(state, caller, { ...item, status: 'saved', dueMs: NO_TIME });
+    return storeItem(state, caller, { ...item, status: 'saved', dueMs: NO_TIME, repeat: '' });
   },
 
   syntax: 'later-change|1|time|text',

@@ -4,8 +4,9 @@
  * A second leader's copy is thus harmless, and the log decides a race with a change or a cancellation.
  */
 
+import { NO_MESSAGE } from '../../ids.ts';
 import { changeNothing, defineInternalCommand, type Decision } from '../../rules/command.ts';
-import { withTrim } from '../../rules/limits.ts';
+import { refuseIfFull, withTrim } from '../../rules/limits.ts';
 import { USUAL_BOUNDS, refusalOfChanges } from '../../rules/space.ts';
 import { account, whole } from '../../schema/field.ts';
 import type { Change } from '../../state/changes/change.ts';
@@ -18,6 +19,7 @@ import {
   isIn,
   laterKey,
   missedTimeOf,
+  newLaterItem,
   type LaterItem,
   type PostTarget,
 } from '../../state/later.ts';
@@ -28,6 +30,7 @@ import { refusesWhenFull } from '../../state/when-full.ts';
 import type { BuiltInMessage, FailureReason } from '../../text/later.ts';
 import { VERSION_WITH } from '../../version-table.ts';
 import { sendAsAuthor, sendAsBuiltIn } from './delivery.ts';
+import { MAX_LATER_ITEMS } from './store-item.ts';
 import { timing } from './timing.ts';
 
 const NOTHING = changeNothing({ kind: 'noted' });
@@ -59,17 +62,62 @@ interface Firing {
   readonly nextMs: number;
 }
 
-/** Sends a reminder. It stays in the list until its owner drops it. */
+/** Sends a reminder. */
 function remind(firing: Firing): Decision<never> {
-  const { state, owner, item } = firing;
+  const { state, owner, item, nextMs } = firing;
+  const { repeat } = item;
+
+  if (repeat !== '' && nextMs === NO_TIME) return withItem(NOTHING, failedItem(firing, 'time-zone'));
+  if (onlyMoves(firing)) return withItem(NOTHING, { ...item, dueMs: nextMs });
 
   const sent = attempt(
     firing,
     sendAsBuiltIn(state, owner, { kind: 'reminder', message: item.message, note: item.text }),
   );
-  if (typeof sent !== 'string') return withItem(sent, { ...item, status: 'reminded' });
-  return withItem(NOTHING, { ...item, status: 'failed', failure: { reason: sent, dueMs: item.dueMs } });
+  if (typeof sent === 'string') return withItem(NOTHING, failedItem(firing, sent));
+
+  // A reminder stays in the list until its owner drops it.
+  const sentAs = state.rules >= VERSION_WITH.reminderMessages ? state.nextMessage : NO_MESSAGE;
+  return repeat === ''
+    ? withItem(sent, { ...item, status: 'reminded', sentAs })
+    : withOccurrence(firing, sent, sentAs);
 }
+
+/**
+ * Moves a repeating reminder on, and lists the occurrence as a reminder of its own. Its owner can then drop or
+ * snooze that without changing the repeat.
+ */
+function withOccurrence(firing: Firing, sent: Decision<never>, sentAs: LaterItem['sentAs']): Decision<never> {
+  const { state, owner, item, nextMs } = firing;
+  const { message, text, dueMs } = item;
+  const occurrence: LaterItem = {
+    ...newLaterItem(state, owner.index),
+    status: 'reminded',
+    message,
+    text,
+    dueMs,
+    sentAs,
+  };
+  const next = { ...item, dueMs: nextMs, postedMs: dueMs };
+
+  // It replaces the previous one, unless that was snoozed, so that a vacation does not fill the list.
+  const previous = state.later.get(laterKey({ account: owner.index, number: item.occurrence }));
+  const isReplacing = previous?.status === 'reminded';
+  const cleared = isReplacing ? withChange(sent, { kind: 'dropLaterItem', item: previous }) : sent;
+  const listed = withItem(cleared, occurrence);
+
+  // Without space for the item, only the message is stored.
+  const isListFull = state.laterOf.count(owner.index) >= MAX_LATER_ITEMS || refuseIfFull(state) !== null;
+  if ((isListFull && !isReplacing) || attempt(firing, listed) === 'full') return withItem(sent, next);
+  return withItem(listed, { ...next, occurrence: occurrence.number });
+}
+
+/**
+ * Whether a repeat only moves to its next time. Either a wrong clock has put it far ahead, and was corrected.
+ * Or this occurrence is sent already, and such a correction or a change by the owner has returned to it.
+ */
+const onlyMoves = ({ item: { repeat, dueMs, postedMs }, nowMs }: Firing): boolean =>
+  repeat !== '' && (nowMs < dueMs || dueMs === postedMs);
 
 function post(firing: Firing, target: PostTarget): Decision<never> {
   const { state, owner, item, nowMs, nextMs } = firing;
@@ -86,13 +134,8 @@ function post(firing: Firing, target: PostTarget): Decision<never> {
     return withItem(told, { ...item, status: 'waiting', dueMs: missedMs, failure: null });
   }
 
-  if (repeat !== '') {
-    if (nextMs === NO_TIME) return fail(firing, to, 'time-zone');
-
-    // Two cases only move the timer. A wrong clock has put it far ahead, and was corrected. Or this
-    // occurrence is posted already, and such a correction or a change by the owner has returned to it.
-    if (nowMs < dueMs || dueMs === item.postedMs) return withItem(NOTHING, { ...item, dueMs: nextMs });
-  }
+  if (repeat !== '' && nextMs === NO_TIME) return fail(firing, to, 'time-zone');
+  if (onlyMoves(firing)) return withItem(NOTHING, { ...item, dueMs: nextMs });
 
   const sent = attempt(firing, sendAsAuthor(state, owner, target, item.text));
   if (typeof sent === 'string') return fail(firing, to, sent);
@@ -105,14 +148,15 @@ function post(firing: Firing, target: PostTarget): Decision<never> {
   return withItem(sent, { ...item, dueMs: nextMs, postedMs: dueMs });
 }
 
-/** Records that a post has failed. A repeat goes on if the reason passes without its owner. */
-function fail(firing: Firing, to: string, reason: FailureReason): Decision<never> {
-  const { item, nextMs } = firing;
-  const failed = { ...item, failure: { reason, dueMs: item.dueMs } };
-  const goesOn = item.repeat !== '' && (reason === 'missed' || reason === 'full');
+/** Records that a post has failed, and tells its owner. */
+const fail = (firing: Firing, to: string, reason: FailureReason): Decision<never> =>
+  withItem(tellOwner(firing, { kind: 'failed', to, reason }), failedItem(firing, reason));
 
-  const told = tellOwner(firing, { kind: 'failed', to, reason });
-  return withItem(told, goesOn ? { ...failed, dueMs: nextMs } : { ...failed, status: 'failed' });
+/** The item after a failure. A repeat continues if the reason passes without its owner. */
+function failedItem({ item, nextMs }: Firing, reason: FailureReason): LaterItem {
+  const failed = { ...item, failure: { reason, dueMs: item.dueMs } };
+  const continues = item.repeat !== '' && (reason === 'missed' || reason === 'full');
+  return continues ? { ...failed, dueMs: nextMs } : { ...failed, status: 'failed' };
 }
 
 /** Sends the message if that is possible. The item in Later has the same facts. */

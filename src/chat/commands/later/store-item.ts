@@ -8,6 +8,7 @@ import { NO_TIME, laterKey, type LaterItem } from '../../state/later.ts';
 import type { Account } from '../../state/records.ts';
 import { MAX_NOTE_BYTES } from '../../text/later.ts';
 import { isoTime } from '../../text/search-terms.ts';
+import { VERSION_WITH } from '../../version-table.ts';
 import { ensureBuiltInAccount, sendAsAuthor } from './delivery.ts';
 import { refuseTiming, type Timing } from './timing.ts';
 
@@ -23,7 +24,8 @@ export function startTimer(
   timing: Timing,
 ): Decision<never> {
   const { dueMs, repeat } = timing;
-  if (repeat !== '' && item.target === null) return refuse('only-posts-repeat', '');
+  const mayRepeat = item.target !== null || state.rules >= VERSION_WITH.repeatingReminders;
+  if (repeat !== '' && !mayRepeat) return refuse('only-posts-repeat', '');
 
   // A user who ends a repeat may name the occurrence that was just posted.
   if (repeat === '' && dueMs !== NO_TIME && dueMs === item.postedMs) return refuse('time-passed', '');

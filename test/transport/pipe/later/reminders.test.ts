@@ -5,6 +5,7 @@ import { withoutYielding } from '../../../../src/base/work.ts';
 import { MAX_LATER_ITEMS } from '../../../../src/chat/commands/later/store-item.ts';
 import { builtInMessageIn, builtInText } from '../../../../src/chat/text/later.ts';
 import { exportPage } from '../../../../src/transport/http/admin/person-export.ts';
+import { fireCommands } from '../../../../src/transport/pipe/timers.ts';
 import { ANN } from '../access/guarded-chat.ts';
 import { DAILY, LaterChat, NINE, TEN, rowsOf } from './later-chat.ts';
 import { ChatMachine } from '../../../../src/chat/chat-machine.ts';
@@ -249,4 +250,103 @@ describe('the built-in account', () => {
       );
     },
   );
+});
+
+describe('a reminder under version 12', () => {
+  const FRIDAY_MS = Date.parse(NINE);
+  const dayAtNine = (days: number): string => new Date(FRIDAY_MS + days * DAY_MS).toISOString();
+
+  /** The repeat is item 1, and its first occurrence, which has been sent, is item 2. */
+  function chatWithRepeat(): LaterChat {
+    const chat = new LaterChat(12);
+    chat.ann.must(`remind|${DAILY}||stretch`);
+    chat.waitWithUpkeep(HOUR_MS);
+    return chat;
+  }
+
+  const textOf = (chat: LaterChat, id: number) => chat.machine.exportViews().text(id as never)?.text;
+
+  it('names its message until it is snoozed, and then its next one', () => {
+    const chat = new LaterChat(12);
+    chat.ann.must(`remind|${NINE}||call Bob`);
+    chat.waitWithUpkeep(HOUR_MS);
+    const first = chat.items()[0]!.sentAs;
+    expect(textOf(chat, first)).toBe('Reminder: call Bob');
+
+    chat.ann.must(`later-change|1|${TEN}|call Eve`);
+    expect(chat.items()[0]!.sentAs).toBe(0);
+    chat.waitWithUpkeep(HOUR_MS);
+    expect(textOf(chat, chat.items()[0]!.sentAs)).toBe('Reminder: call Eve');
+  });
+
+  it('names no message under version 11', () => {
+    const chat = chatWithReminder();
+    chat.waitWithUpkeep(HOUR_MS);
+    expect(chat.items()).toMatchObject([{ status: 'reminded', sentAs: 0 }]);
+  });
+
+  it('repeats in private, and lists each occurrence as a reminder of its own', () => {
+    const chat = chatWithRepeat();
+    const [repeat, occurrence] = chat.items();
+    expect(repeat).toMatchObject({ kind: 'reminder', status: 'waiting', due: dayAtNine(1), sentAs: 0 });
+    expect(occurrence).toMatchObject({ status: 'reminded', due: NINE, repeat: null, text: 'stretch' });
+    expect([textOf(chat, occurrence!.sentAs), chat.textsBy('ann')]).toEqual(['Reminder: stretch', []]);
+  });
+
+  it.each(['later-drop|2', `later-change|2|${TEN}|stretch`])('keeps its repeat after %s', (line) => {
+    const chat = chatWithRepeat();
+    const [repeat] = chat.items();
+    chat.ann.must(line);
+    expect(chat.items()[0]).toEqual(repeat);
+  });
+
+  it('replaces an occurrence that was ignored, but not one that is snoozed', () => {
+    const chat = chatWithRepeat();
+    chat.waitWithUpkeep(DAY_MS);
+    expect(chat.items().map(({ number }) => number)).toEqual([1, 3]);
+    expect(chat.ann.ask('later-drop|2')).toBe('no-later-item');
+
+    chat.ann.must(`later-change|3|${dayAtNine(5)}|stretch`);
+    chat.waitWithUpkeep(DAY_MS);
+    expect(chat.items().map(({ number, status }) => `${number} ${status}`)).toEqual([
+      '1 waiting',
+      '3 waiting',
+      '4 reminded',
+    ]);
+  });
+
+  it('comes once for all the days of an outage', () => {
+    const chat = chatWithRepeat();
+    chat.wait(3 * DAY_MS + HOUR_MS / 2);
+    for (let second = 0; second < 5; second += 1) chat.waitWithUpkeep(1_000);
+    expect(chat.textsBy('RemindServ')).toHaveLength(2);
+    expect(chat.items()[0]?.due).toBe(dayAtNine(4));
+  });
+
+  it('still repeats if the list is full', () => {
+    const chat = new LaterChat(12);
+    chat.ann.must(`remind|${DAILY}||stretch`);
+    for (let count = 1; count < MAX_LATER_ITEMS; count += 1) chat.ann.must(`remind|${dayAtNine(9)}||a`);
+
+    chat.waitWithUpkeep(HOUR_MS);
+    chat.waitWithUpkeep(DAY_MS);
+    expect([chat.textsBy('RemindServ').length, chat.items().length]).toEqual([2, MAX_LATER_ITEMS]);
+  });
+
+  it('is sent once by two leaders, and not skipped by a change while it is due', () => {
+    const chat = chatWithRepeat();
+    chat.wait(DAY_MS + 500);
+    chat.ann.must('later-change|1|sat,sun 09:00 UTC|stretch');
+
+    const [command] = fireCommands(chat.machine, { nowMs: () => 0, wallTimeMs: () => FRIDAY_MS + DAY_MS });
+    chat.submit(command!);
+    chat.submit(command!);
+    expect(chat.textsBy('RemindServ')).toHaveLength(2);
+  });
+
+  it('about a message loses its repeat when that is merely saved again', () => {
+    const chat = new LaterChat(12);
+    chat.ann.must(`remind|${DAILY}|${chat.write('news')}|`, 'later-change|1||');
+    expect(chat.items()).toMatchObject([{ kind: 'saved', repeat: null }]);
+  });
 });
