@@ -4,9 +4,9 @@ import { MINUTE_MS } from '../../../base/units.ts';
 
 type Preset = (now: Date) => Date;
 
-const inDays = (now: Date, days: number, hour: number): Date =>
+export const inDays = (now: Date, days: number, hour: number): Date =>
   new Date(now.getFullYear(), now.getMonth(), now.getDate() + days, hour);
-const daysSinceMonday = (now: Date): number => (now.getDay() + 6) % 7;
+export const daysSinceMonday = (now: Date): number => (now.getDay() + 6) % 7;
 
 export const afterMinutes =
   (minutes: number): Preset =>
