@@ -192,8 +192,9 @@ describe('Later (needs Chromium)', () => {
     await item('a detail').getByRole('link').click();
     await message('a detail').waitFor();
 
-    await button('Send later').last().click();
-    await page.getByText('Replies and files can’t be sent later.').waitFor();
+    const reply = page.locator('.composer', { has: page.getByLabel('Your reply') });
+    await reply.waitFor();
+    expect(await button('Send later', reply).count()).toBe(0);
   });
 
   it('schedules a prepared text once, and keeps a repeat in its time zone', async () => {
@@ -206,17 +207,15 @@ describe('Later (needs Chromium)', () => {
     await page.getByText('That time has passed.').waitFor();
     expect(await composer().inputValue()).toBe(typed);
 
-    // The node is silent, and Mia tries again in a second dialog.
+    // The node is silent, and Mia closes the dialog.
     cluster.signal('n1', 'SIGSTOP');
     await page.getByLabel('Repeat on chosen days').check();
     await button('Schedule').dblclick();
     await page.keyboard.press('Escape');
-    await button('Send later').click();
-    await button('One moment…').click();
+    await page.getByText('Your text waits in Later').waitFor();
+    expect(await composer().inputValue()).toBe('');
     cluster.signal('n1', 'SIGCONT');
     await page.getByText('A message is scheduled for').waitFor();
-    await closed();
-    await until('the draft is cleared', async () => (await composer().inputValue()) === '');
     await page.locator('.composer textarea:focus').waitFor();
 
     await onPhone.openConversation(room);

@@ -162,6 +162,13 @@ export async function prepareStops(chat: LivedInChat): Promise<readonly Stop[]> 
     dialog('TimerDialog', 'Remind me', room, messageMenu, press('Remind me')),
     dialog('EmojiPicker', 'emoji', room, press('Emoji')),
     dialog('TimerDialog', 'Send later', room, type('.composer textarea', 'Hello'), press('Send later')),
+    dialog(
+      'TimerDialog',
+      '/remind for a room',
+      room,
+      type('.composer textarea', `/remind ${LONG_ROOM} @alex.kim standup every weekday at 9:30`),
+      press('Send'),
+    ),
     dialog('Lightbox', 'gallery', withPicture, click('.picture')),
     dialog('TimerDialog', 'New reminder', '/later', press('New reminder')),
     dialog('DeleteDialog', 'deleting a scheduled post', '/later', press('Delete')),

@@ -43,18 +43,12 @@ import { postponeKey } from '../ui/type-ahead.ts';
 import { useCompletion } from './completion.tsx';
 import { existingLine, type TargetProps } from './composer-target.ts';
 import { EmojiPicker } from './emoji.tsx';
-import { formatByShortcut, useFormatBar, type Panel } from './format-bar.tsx';
-import {
-  AbsentMembers,
-  NotNotified,
-  sendTyped,
-  useNameQuestion,
-  withResolvedNames,
-  type NameQuestion,
-} from './mentioned.tsx';
+import { MarkupHint, formatByShortcut, useFormatBar, type Panel } from './format-bar.tsx';
+import { sendTyped, useNameQuestion, withResolvedNames, type NameQuestion } from './mentioned.tsx';
+import { NotNotified } from './not-notified.tsx';
 import { lineBreakInFence } from './open-fence.ts';
 import { useSlashCommands } from './slash-commands.tsx';
-import { hasSlackMarkup, pasteLink, typeInto } from './text-editing.ts';
+import { pasteLink, typeInto } from './text-editing.ts';
 import { useTypedEmoji } from './typed-emoji.ts';
 import { hasCommandKey } from '../ui/shortcut-key.ts';
 
@@ -70,8 +64,6 @@ type FieldKeyEvent = KeyboardEvent & { readonly currentTarget: HTMLTextAreaEleme
 export interface ComposerProps extends TargetProps {
   /** The key under which the draft is stored. It names the conversation, or one of its threads. */
   readonly draftKey: string;
-  /** The room to which mentioned people can be invited; null if there is none. */
-  readonly room: string | null;
   readonly session: ChatSession;
   /** The field's placeholder and accessible name. */
   readonly label: string;
@@ -99,7 +91,7 @@ export interface ComposerProps extends TargetProps {
  * it starts a new line. Ctrl+Enter always sends.
  */
 export function Composer(props: ComposerProps): JSX.Element {
-  const { draftKey, conversation, room, session, label, drafts, recentEmoji, people, editing } = props;
+  const { draftKey, conversation, session, label, drafts, recentEmoji, people, editing } = props;
   const field = useRef<HTMLTextAreaElement>(null);
   const [text, setText] = useState(() => drafts.of(draftKey));
   const [caret, setCaret] = useState(0);
@@ -185,17 +177,14 @@ export function Composer(props: ComposerProps): JSX.Element {
         submit();
       }}
     >
-      {room !== null && sent !== null && <NotNotified room={room} sent={sent} session={session} />}
-      {later.hints}
-      {room === null && sent !== null && props.isNew !== true && (
-        <AbsentMembers {...{ conversation, session }} text={sent.text} sentence="notInThisConversation" />
+      {sent !== null && props.isNew !== true && (
+        <NotNotified conversation={conversation} message={sent} stage="sent" session={session} />
       )}
+      {later.hints}
       {commands.statusLine}
       {question.renderLine(commands.submit)}
       <TargetLines {...props} files={files} text={text} />
-      {bytesLeft >= 0 && !isInFence && hasSlackMarkup(text) && (
-        <p class="hint">{say('Here, *one star* is italic. Type **bold** or ~~struck~~.')}</p>
-      )}
+      {bytesLeft >= 0 && !isInFence && <MarkupHint text={text} />}
       {isInFence && hasKeyboard() && (
         <p class="hint" role="status">
           {say('enterInFence', { keys: keyLabel('Ctrl+Enter') })}

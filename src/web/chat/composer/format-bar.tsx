@@ -9,7 +9,7 @@ import { Icon } from '../ui/elements.tsx';
 import { shortcutKey } from '../ui/shortcut-key.ts';
 import { useSteadyValue } from '../ui/steady-value.ts';
 import { toggleBlock, toggleLink, toggleMark, togglePrefix, type Selected } from './formatting.ts';
-import { typeInto } from './text-editing.ts';
+import { hasSlackMarkup, typeInto } from './text-editing.ts';
 
 /** Each format. Its name is also that of its icon and its text. `keys` are pressed with Ctrl or ⌘. */
 const FORMATS = [
@@ -161,3 +161,9 @@ function FormatBar({ field, isWriting }: FormatBarProps): JSX.Element {
     </div>
   );
 }
+
+/** Warns of markup that means something else in Slack. */
+export const MarkupHint = ({ text }: { readonly text: string }): JSX.Element | null =>
+  hasSlackMarkup(text) ? (
+    <p class="hint">{say('Here, *one star* is italic. Type **bold** or ~~struck~~.')}</p>
+  ) : null;

@@ -5,7 +5,9 @@ import { useState } from 'preact/hooks';
 import { escapeText } from '../../../chat/text/visible-text.ts';
 import type { LaterItem } from '../../../client/later.ts';
 import type { ConversationLine } from '../../../client/server-line.ts';
-import { AbsentMembers, useNameQuestion, withResolvedNames } from '../composer/mentioned.tsx';
+import { MarkupHint } from '../composer/format-bar.tsx';
+import { searchMentioned, useNameQuestion, withResolvedNames } from '../composer/mentioned.tsx';
+import { NotNotified } from '../composer/not-notified.tsx';
 import { useTypedEmoji } from '../composer/typed-emoji.ts';
 import { say } from '../i18n/say.ts';
 import { Quote } from '../messages/message.tsx';
@@ -14,31 +16,44 @@ import {
   withStaleMentionsRestored,
   type ShownMentions,
 } from '../model/edited-mentions.ts';
-import {
-  changeCommand,
-  excessBytes,
-  formatWhen,
-  initialWhen,
-  postedText,
-  type When,
-} from '../model/later.ts';
+import { supports } from '../model/features.ts';
+import { changeCommand, excessBytes, postedText } from '../model/later.ts';
 import { conversationName } from '../model/names.ts';
-import type { ResolvedText } from '../model/typed-mentions.ts';
+import type { Proposal } from '../model/remind-command.ts';
+import { resolveMentions, type ResolvedText } from '../model/typed-mentions.ts';
+import { formatWhen, initialWhen, type When } from '../model/when.ts';
 import type { ChatSession } from '../session/chat-session.ts';
 import { Store, useStore } from '../session/store.ts';
 import { announce } from '../ui/announce.ts';
-import { useIsMounted } from '../ui/async-effect.ts';
+import { useDebouncedEffect, useIsMounted } from '../ui/async-effect.ts';
 import { FormActions, useDraftText } from '../ui/dialog-parts.tsx';
 import { Dialog, Problem, isHardwareKey, isImeKey } from '../ui/elements.tsx';
 import { hasCommandKey } from '../ui/shortcut-key.ts';
 import { WhenFields } from './when-fields.tsx';
 
+/** Mentions are checked once the user has stopped typing for this long. */
+const TYPING_PAUSE_MS = 400;
+
+/** A timer that the cluster has stored. */
+export interface Timer {
+  /** The conversation of a post; empty for a reminder. */
+  readonly to: string;
+  /** The time or the repeat, as the protocol writes it. */
+  readonly when: string;
+  readonly message: ResolvedText;
+}
+
 export interface CommonProps {
   readonly session: ChatSession;
   /** Called if Later lists the refused command, because the dialog was closed or the login has ended. */
   readonly onLateRefusal?: (why: string) => void;
-  /** Called when the command is sent. The function that it returns is called at the reply. */
-  readonly onSending?: () => () => void;
+  /**
+   * Takes the text out of the composer, when the command is sent. The function that it returns is called at
+   * the reply, with whether the text goes back.
+   */
+  readonly onSending?: () => (isReturned: boolean) => void;
+  /** Called once the cluster has stored the timer, even if the dialog is closed by then. */
+  readonly onStored?: (timer: Timer) => void;
   readonly onClose: () => void;
 }
 
@@ -50,13 +65,15 @@ interface TimerDialogProps extends CommonProps {
   /** The item that is being changed, and the mentions with which its text was shown. */
   readonly item?: LaterItem;
   readonly mentions?: ShownMentions;
-  readonly choice: When['choice'];
+  /** The fields when the dialog opens. */
+  readonly when: When;
+  /** Set by `/remind`: which words became the time, or why none did. */
+  readonly explanation?: string;
+  readonly mayRepeat: boolean;
   readonly text: string;
   readonly needsText: boolean;
   readonly onText: (text: string) => void;
   readonly commandFor: (when: string, text: string) => string;
-  /** Called once the cluster has stored the timer, even if the dialog is closed by then. */
-  readonly onStored?: ((when: string) => void) | undefined;
   /** Shown above the fields. */
   readonly children?: ComponentChildren;
 }
@@ -65,12 +82,14 @@ interface TimerDialogProps extends CommonProps {
  * The unconfirmed commands, without their times and texts. During a failover, the user may close a dialog and
  * open it again, which must not create a second item.
  */
-const pending = new Store<readonly string[]>([]);
+const pending = new Store<readonly (string | symbol)[]>([]);
 
 /** Asks for a text and a time. The text is prepared like a sent message, and stays after a refusal. */
 export function TimerDialog(props: TimerDialogProps): JSX.Element {
   const { title, kind, to = '', item, mentions = [], text, session, onText, commandFor, onClose } = props;
-  const [when, setWhen] = useState(() => initialWhen(props.choice, item));
+  const [when, setWhen] = useState(props.when);
+  /** The text that is shown while its command waits, because the composer has given it up. */
+  const [sentText, setSentText] = useState<string | null>(null);
   const [problem, setProblem] = useState('');
   const typedEmoji = useTypedEmoji();
   const isMounted = useIsMounted();
@@ -83,6 +102,7 @@ export function TimerDialog(props: TimerDialogProps): JSX.Element {
   const store = async (): Promise<void> => {
     const time = formatWhen(when, item);
     const message = isPost ? postedText(state, typed, item?.text) : typed.trim();
+    if (props.needsText && text.trim() === '') return setProblem(say('textMissing'));
     if (time === null) return setProblem(say('timeIncomplete'));
     if (message === null) return setProblem(say('cannotScheduleCommand'));
 
@@ -93,34 +113,42 @@ export function TimerDialog(props: TimerDialogProps): JSX.Element {
     const excess = excessBytes(kind, resolved.text);
     if (excess > 0) return setProblem(say('tooLong', { n: excess }));
 
+    // The dialog was closed during the search for names, and the composer may have sent the text since.
+    if (props.onSending !== undefined && !isMounted()) return;
+
+    setSentText(text);
     const onReply = props.onSending?.();
     const outcome = await session.command(commandFor(time, resolved.text), isMounted);
-    onReply?.();
-    if (outcome.kind === 'refused')
+    onReply?.(outcome.kind === 'refused' && !outcome.isInLater);
+    if (outcome.kind === 'refused') {
+      setSentText(null);
       return (outcome.isInLater ? props.onLateRefusal : setProblem)?.(outcome.why);
+    }
 
-    props.onStored?.(time);
+    props.onStored?.({ to, when: time, message: resolved });
     if (isMounted()) onClose();
     // The dialog has a log of its own, which goes with it.
     setTimeout(() => announce(say('savedNow')));
   };
 
-  const key = commandFor('', '');
+  // A text that has left the composer cannot be sent again, so a second dialog there has another one.
+  const [id] = useState(Symbol);
+  const key = props.onSending === undefined ? commandFor('', '') : id;
   const isBusy = useStore(pending).includes(key);
-  const lacksText = props.needsText && text.trim() === '';
   const submit = (event?: Event): void => {
     event?.preventDefault();
-    if (lacksText || pending.value.includes(key)) return;
+    if (pending.value.includes(key)) return;
 
     setProblem('');
     pending.change((all) => [...all, key]);
     void store().finally(() => pending.change((all) => all.filter((it) => it !== key)));
   };
 
-  // In a post, Enter begins a new line, because the user has yet to choose the time.
+  // In _Send later_, Enter begins a new line, because the user has yet to choose the time.
+  const doesEnterSave = !isPost || props.explanation !== undefined;
   const onKeyDown = (event: KeyboardEvent): void => {
     if (event.key !== 'Enter' || event.repeat || isImeKey(event)) return;
-    if (hasCommandKey(event) || (!isPost && !event.shiftKey && isHardwareKey(event))) submit(event);
+    if (hasCommandKey(event) || (doesEnterSave && !event.shiftKey && isHardwareKey(event))) submit(event);
   };
 
   return (
@@ -131,8 +159,8 @@ export function TimerDialog(props: TimerDialogProps): JSX.Element {
           {say(isPost ? 'messageText' : 'reminderNote')}
           <textarea
             dir="auto"
-            rows={isPost ? 3 : 2}
-            value={text}
+            rows={doesEnterSave ? 2 : 3}
+            value={sentText ?? text}
             readOnly={isBusy}
             onKeyDown={onKeyDown}
             onInput={(event) => {
@@ -141,38 +169,83 @@ export function TimerDialog(props: TimerDialogProps): JSX.Element {
             }}
           />
         </label>
-        {isPost && (
-          <AbsentMembers conversation={to} text={typed} sentence="willNotBeNotified" session={session} />
-        )}
-        <WhenFields when={when} mayRepeat={isPost} onChange={setWhen} />
+        {isPost && <PostWarnings to={to} text={sentText ?? typed} session={session} />}
+        {props.explanation !== undefined && <p class="typed-time">{props.explanation}</p>}
+        <WhenFields when={when} mayRepeat={props.mayRepeat} onChange={setWhen} />
         {question.renderLine(submit)}
         <Problem text={problem} />
-        <FormActions label={say(isPost ? 'schedule' : 'save')} disabled={lacksText} isBusy={isBusy} />
+        <FormActions label={say(isPost ? 'schedule' : 'save')} isBusy={isBusy}>
+          {isPost && <p>{say('postsIn', { name: conversationName(state, to) })}</p>}
+        </FormActions>
       </form>
     </Dialog>
   );
 }
 
-interface ReminderDialogProps extends CommonProps, Pick<TimerDialogProps, 'onStored'> {
+interface PostWarningsProps {
+  readonly to: string;
+  readonly text: string;
+  readonly session: ChatSession;
+}
+
+/** Shows the composer's warnings while the user types. */
+function PostWarnings({ to, text, session }: PostWarningsProps): JSX.Element {
+  const [message, setMessage] = useState<ResolvedText | null>(null);
+  useDebouncedEffect([text], message === null ? 0 : TYPING_PAUSE_MS, async (isCurrent) => {
+    await searchMentioned(session, text);
+    const { people, userGroups } = session.state.value;
+    if (isCurrent()) setMessage(resolveMentions(text, people, [], userGroups));
+  });
+
+  return (
+    <>
+      {message !== null && (
+        <NotNotified conversation={to} message={message} stage="draft" session={session} />
+      )}
+      <MarkupHint text={text} />
+    </>
+  );
+}
+
+type PostDialogProps = CommonProps &
+  Pick<TimerDialogProps, 'when' | 'explanation' | 'text' | 'onText'> & { readonly to: string };
+
+/** Schedules a new post. */
+export const PostDialog = (props: PostDialogProps): JSX.Element => (
+  <TimerDialog
+    {...props}
+    title={say('sendLaterTo', { name: conversationName(props.session.state.value, props.to) })}
+    kind="post"
+    mayRepeat
+    needsText
+    commandFor={(when, words) => `schedule|${props.to}|${when}|${escapeText(words)}`}
+  />
+);
+
+/** Schedules the post of `/remind #room`. The composer keeps the command, which no edit here changes. */
+export function RoomReminderDialog({
+  note,
+  ...props
+}: CommonProps & Proposal & { readonly to: string }): JSX.Element {
+  const [text, setText] = useState(note);
+  return <PostDialog {...props} text={text} onText={setText} />;
+}
+
+interface ReminderDialogProps extends CommonProps, Partial<Proposal> {
   /** The message that the reminder is about. */
   readonly line?: ConversationLine;
-  readonly note?: string;
-  readonly choice?: When['choice'];
-  /** Schedules the note as a repeating post instead. */
-  readonly onRepeat?: ((note: string) => void) | undefined;
 }
 
 /** Sets a new reminder. */
-export function ReminderDialog({ line, note = '', onRepeat, ...props }: ReminderDialogProps): JSX.Element {
-  const { account } = props.session.state.value;
-  const [text, setText, discardDraft] = useDraftText(`reminder ${account?.name} ${line?.id} ${note}`, note);
-  const onStored = (when: string): void => {
+export function ReminderDialog({ line, note = '', ...props }: ReminderDialogProps): JSX.Element {
+  const state = props.session.state.value;
+  const [text, setText, discardDraft] = useDraftText(
+    `reminder ${state.account?.name} ${line?.id} ${note}`,
+    note,
+  );
+  const onStored = (timer: Timer): void => {
     discardDraft();
-    props.onStored?.(when);
-  };
-  const repeatInstead = (): void => {
-    discardDraft();
-    onRepeat?.(text);
+    props.onStored?.(timer);
   };
 
   return (
@@ -180,7 +253,8 @@ export function ReminderDialog({ line, note = '', onRepeat, ...props }: Reminder
       {...props}
       title={say('newReminder')}
       kind="reminder"
-      choice={props.choice ?? 'in1Hour'}
+      when={props.when ?? initialWhen('in1Hour')}
+      mayRepeat={supports(state, 'repeatingReminders')}
       text={text}
       needsText={line === undefined}
       onStored={onStored}
@@ -188,11 +262,6 @@ export function ReminderDialog({ line, note = '', onRepeat, ...props }: Reminder
       commandFor={(when, words) => `remind|${when}|${line?.id ?? ''}|${escapeText(words)}`}
     >
       {line === undefined ? <p class="soft">{say('reminderHelp')}</p> : <Quote line={line} />}
-      {onRepeat !== undefined && (
-        <button class="as-link" type="button" onClick={repeatInstead}>
-          {say('scheduleRepeat')}
-        </button>
-      )}
     </TimerDialog>
   );
 }
@@ -222,7 +291,8 @@ export function ChangeDialog({ action, ...props }: ChangeDialogProps): JSX.Eleme
       kind={item.kind}
       to={item.to}
       mentions={shown.mentions}
-      choice={action === 'edit' ? storedChoice : 'in1Hour'}
+      when={action === 'edit' ? initialWhen(storedChoice, item) : initialWhen('in1Hour')}
+      mayRepeat={item.kind === 'post' || (action !== 'snooze' && supports(state, 'repeatingReminders'))}
       text={text}
       needsText={item.message === 0}
       onText={setText}

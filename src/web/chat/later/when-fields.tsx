@@ -2,9 +2,9 @@ import type { JSX } from 'preact';
 import { useLayoutEffect, useRef } from 'preact/hooks';
 import { WEEKDAYS, type Repeat, type Weekday } from '../../../chat/text/later.ts';
 import { timeText } from '../account/schedules.tsx';
-import { formatTime } from '../i18n/dates.ts';
+import { dayName, formatTime } from '../i18n/dates.ts';
 import { formatList, locale, say } from '../i18n/say.ts';
-import { PRESETS, type When } from '../model/later.ts';
+import { PRESETS, type When } from '../model/when.ts';
 import { RadioGroup } from '../ui/dialog-parts.tsx';
 import { InputField } from '../ui/elements.tsx';
 
@@ -21,9 +21,9 @@ interface WhenFieldsProps {
   readonly onChange: (when: When) => void;
 }
 
-/** The choice of a suggested time, of any other, or of a weekly repeat. */
+/** The choice of the typed time, of a suggested one, of any other, or of a weekly repeat. */
 export function WhenFields({ when, mayRepeat, onChange }: WhenFieldsProps): JSX.Element {
-  const { choice, custom, repeat } = when;
+  const { choice, typed, custom, repeat } = when;
   const changeRepeat = (change: Partial<Repeat>): void =>
     onChange({ ...when, repeat: { ...repeat, ...change } });
   const toggle = (day: Weekday): void =>
@@ -32,7 +32,7 @@ export function WhenFields({ when, mayRepeat, onChange }: WhenFieldsProps): JSX.
   // On a phone, the fields that a choice adds push the dialog's button off the screen.
   const previous = useRef(choice);
   useLayoutEffect(() => {
-    if (choice !== previous.current && !(choice in PRESETS))
+    if (choice !== previous.current && (choice === 'customTime' || choice === 'repeatWeekly'))
       document.querySelector('.timer .form-actions')?.scrollIntoView({ block: 'nearest' });
     previous.current = choice;
   }, [choice]);
@@ -41,6 +41,7 @@ export function WhenFields({ when, mayRepeat, onChange }: WhenFieldsProps): JSX.
     key,
     say(key, { time: formatTime(PRESETS[key](new Date()).toISOString()) }),
   ]);
+  if (typed !== null) options.unshift(['typedTime', `${dayName(typed)}, ${formatTime(typed)}`]);
   options.push(['customTime', say('customTime')]);
   if (mayRepeat) options.push(['repeatWeekly', say('repeatWeekly')]);
 
@@ -63,7 +64,7 @@ export function WhenFields({ when, mayRepeat, onChange }: WhenFieldsProps): JSX.
       )}
       {choice === 'repeatWeekly' && (
         <>
-          <div class="actions" role="group" aria-label={say('weekdays')}>
+          <div class="weekdays" role="group" aria-label={say('weekdays')}>
             {WEEKDAYS.map((day) => (
               <label key={day} class="check">
                 <input type="checkbox" checked={repeat.days.includes(day)} onChange={() => toggle(day)} />

@@ -532,7 +532,6 @@ function ConversationComposer({ view, target, targetProps, files }: Conversation
   return (
     <Composer
       draftKey={conversation.name}
-      room={isDirectOrGroup(state, name) ? null : conversation.name}
       session={session}
       label={say('messageTo', { name: conversationName(state, conversation.name) })}
       drafts={drafts}

@@ -81,7 +81,6 @@ export function NewGroupView(props: NewGroupViewProps): JSX.Element {
         {...NO_TARGET}
         conversation={draftKey}
         draftKey={draftKey}
-        room={null}
         isNew
         session={session}
         label={say('messageTo', { name: title })}

@@ -16,7 +16,7 @@ import { Gallery } from '../files/gallery.tsx';
 import { sendingFiles } from '../files/sending-files.tsx';
 import { say } from '../i18n/say.ts';
 import { pendingEdits, unconfirmedIn, unreadTotals, type ChatState } from '../model/chat-state.ts';
-import { hasComments, isDirectOrGroup, isRoom, keyOf, type Conversation } from '../model/conversation.ts';
+import { hasComments, isRoom, keyOf, type Conversation } from '../model/conversation.ts';
 import { supports } from '../model/features.ts';
 import { followActionFor } from '../model/following.ts';
 import { mayPreview } from '../model/membership.ts';
@@ -133,7 +133,6 @@ export function ThreadView(props: ThreadViewProps): JSX.Element {
       <Composer
         panel="thread"
         draftKey={draftKey}
-        room={isDirectOrGroup(state, conversation.name) ? null : conversation.name}
         session={session}
         label={say('yourReply')}
         drafts={drafts}

@@ -1,7 +1,7 @@
 /* Later lists a user's saved messages, reminders and scheduled posts. A timer is one of the last two. */
 
 import { DAY_MS, HOUR_MS, MINUTE_MS } from '../../../base/units.ts';
-import { MAX_NOTE_BYTES, WEEKDAYS, formatRepeat, type Repeat } from '../../../chat/text/later.ts';
+import { MAX_NOTE_BYTES, formatRepeat } from '../../../chat/text/later.ts';
 import { localTimeIn } from '../../../chat/text/quiet-hours.ts';
 import { escapeText } from '../../../chat/text/visible-text.ts';
 import type { LaterItem } from '../../../client/later.ts';
@@ -11,7 +11,6 @@ import { isRoom, isText, keyOf } from './conversation.ts';
 import { isMemberOf } from './membership.ts';
 import { readSlashCommand } from './slash-commands.ts';
 import { bytesLeftAfter } from './text-limit.ts';
-import { afterMinutes, browserZone, fieldValueOf, nextMondayAt, tomorrowAt } from './times.ts';
 
 export const needsAttention = ({ status, failure }: LaterItem): boolean =>
   failure !== null || (status !== 'waiting' && status !== 'saved');
@@ -94,59 +93,6 @@ export function quickChanges(
 
   if (status === 'failed') return [['tryAgain', 'now']];
   return kind === 'post' ? [sendNow] : [];
-}
-
-/** The suggested times, by translation key. */
-export const PRESETS = {
-  in20Minutes: afterMinutes(20),
-  in1Hour: afterMinutes(60),
-  tomorrowAt: tomorrowAt(9),
-  mondayAt: nextMondayAt(9),
-} as const;
-
-/** The last words of `/remind` that mean exactly a suggested time. They are English, like the command. */
-const PRESET_ENDINGS = [
-  ['in20Minutes', /(?:^| )in 20 min(?:ute)?s?$/i],
-  ['in1Hour', /(?:^| )in (?:1|an|one) hour$/i],
-  ['tomorrowAt', /(?:^| )(?<!after )tomorrow$/i],
-  ['mondayAt', /(?:^| )(?:on|next) monday$/i],
-] as const;
-
-/** Fills the reminder's dialog from the words after `/remind`. Any other time stays in the note. */
-export function readReminder(words: string): { readonly note: string; readonly choice: When['choice'] } {
-  const note = words.trim().replace(/^me(?: to)?(?: |$)/i, '');
-  const [choice, ending] = PRESET_ENDINGS.find(([, it]) => it.test(note)) ?? ['in1Hour', ''];
-  return { note: note.replace(ending, ''), choice };
-}
-
-/** The fields in which the user chooses a time. */
-export interface When {
-  readonly choice: keyof typeof PRESETS | 'customTime' | 'repeatWeekly';
-  /** The value of a `datetime-local` field. */
-  readonly custom: string;
-  readonly repeat: Repeat;
-}
-
-/** Fills the fields from an item, or with the defaults. A stored repeat keeps its time zone. */
-export const initialWhen = (choice: When['choice'], item?: LaterItem): When => ({
-  choice,
-  custom: fieldValueOf(item?.due ? new Date(item.due) : PRESETS.tomorrowAt(new Date())),
-  repeat: item?.repeat ?? { days: WEEKDAYS.slice(0, 5), time: '09:00', zone: browserZone() },
-});
-
-/** Returns the chosen time as the protocol writes it; null if a field is incomplete. */
-export function formatWhen(
-  { choice, custom, repeat }: When,
-  item?: LaterItem,
-  now = new Date(),
-): string | null {
-  if (choice === 'repeatWeekly')
-    return repeat.days.length > 0 && repeat.time !== '' ? formatRepeat(repeat) : null;
-  if (choice !== 'customTime') return PRESETS[choice](now).toISOString();
-
-  // The field has no seconds. Another time would restart the timer, even of a reminder that has been sent.
-  if (item?.due && custom === fieldValueOf(new Date(item.due))) return item.due;
-  return Number.isNaN(Date.parse(custom)) ? null : new Date(custom).toISOString();
 }
 
 /**

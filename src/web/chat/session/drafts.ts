@@ -64,8 +64,6 @@ export class Drafts {
   readonly #written = new Map<string, string>();
   /** The held texts, by conversation. */
   readonly #held = new Map<string, HeldTexts>();
-  /** The drafts that `suspend` has removed from the storage, by conversation. */
-  readonly #suspended = new Map<string, string>();
   /** Whether the storage has rejected a value. */
   #isFull = false;
   #isStoring = true;
@@ -82,34 +80,25 @@ export class Drafts {
     const typed = stored.startsWith(held) ? stored.slice(held.length) : stored;
 
     // A held text is stored with a newline. After a reload, that would leave an empty line in the composer.
-    return typed.replace(/\n$/, '') || (this.#suspended.get(keyOf(conversation)) ?? '');
+    return typed.replace(/\n$/, '');
   }
 
   save(conversation: string, text: string): void {
-    this.#suspended.delete(keyOf(conversation));
     this.#write(conversation, this.#heldPrefix(conversation) + text);
   }
 
   /**
-   * Keeps an unchanged draft only in this tab, while a saved command carries its text. After a reload, the
-   * user would otherwise send it a second time.
-   * @returns a function that stores the draft again.
+   * Empties a draft whose text a saved command now carries, unless it has changed meanwhile.
+   * @returns a function that puts the text back.
    */
-  suspend(conversation: string, text: string): () => void {
-    if (this.of(conversation).trimEnd() === text.trimEnd()) {
-      this.save(conversation, '');
-      this.#suspended.set(keyOf(conversation), text);
-    }
-    return () => {
-      if (this.#suspended.has(keyOf(conversation))) this.save(conversation, this.of(conversation));
-    };
-  }
+  take(conversation: string, text: string): () => void {
+    if (this.of(conversation).trimEnd() !== text.trimEnd()) return () => undefined;
 
-  /** Empties a draft whose text the cluster has stored, unless the user has changed it meanwhile. */
-  clearIfUnchanged(conversation: string, text: string): void {
-    if (this.of(conversation).trimEnd() !== text.trimEnd()) return;
     this.save(conversation, '');
     this.revision.change((times) => times + 1);
+
+    // `of` drops one final newline, so a typed one is doubled.
+    return () => this.restore(conversation, text.replace(/\n$/, '\n\n'));
   }
 
   /**
@@ -240,7 +229,6 @@ export class Drafts {
     this.stopStoring();
     for (const key of this.#keys()) this.#storage.removeItem(key);
     this.#written.clear();
-    this.#suspended.clear();
   }
 
   #heldPrefix(conversation: string): string {

@@ -41,6 +41,17 @@ export const importScript = <Module>(script: Script): Promise<Module | null> =>
     return Promise.race([imported, timedOut]);
   });
 
+/** Returns a function that imports a module once. After a failure, its next call tries again. */
+export function scriptLoader<Module>(script: Script): () => Promise<Module | null> {
+  let loading: Promise<Module | null> | null = null;
+  return async () => {
+    loading ??= importScript<Module>(script);
+    const loaded = await loading;
+    if (loaded === null) loading = null;
+    return loaded;
+  };
+}
+
 /** Puts a script into the browser's own cache, without running it. */
 export function prefetchScript({ address }: Script): void {
   fetch(address, { priority: 'low' })

@@ -365,7 +365,7 @@ it.each(['this tab', 'another tab'])('no late reply stores a text after a sign-o
   const drafts = new Drafts(storage, 'ann');
   const [sent, refused] = [drafts.hold('ben', 'a caption'), drafts.hold('ben', 'another')];
   drafts.save('#hall', 'a post');
-  const storeAgain = drafts.suspend('#hall', 'a post');
+  const storeAgain = drafts.take('#hall', 'a post');
 
   if (tab === 'this tab') drafts.forget();
   else {

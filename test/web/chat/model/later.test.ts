@@ -8,15 +8,13 @@ import { localText } from '../../../../src/web/chat/model/built-in-messages.ts';
 import { emptyState } from '../../../../src/web/chat/model/chat-state.ts';
 import {
   excessBytes,
-  formatWhen,
   groupLater,
   hasZoneMismatch,
-  initialWhen,
   postedText,
   quickChanges,
-  readReminder,
 } from '../../../../src/web/chat/model/later.ts';
 import { readSlashCommand } from '../../../../src/web/chat/model/slash-commands.ts';
+import { formatWhen, initialWhen } from '../../../../src/web/chat/model/when.ts';
 
 const DUE = '2027-03-01T09:00:17.000Z';
 const REPEAT = 'mon,thu 09:00 Asia/Tokyo';
@@ -65,6 +63,13 @@ describe('the time of a timer', () => {
     expect(formatWhen(initialWhen('repeatWeekly'))).toBe('mon,tue,wed,thu,fri 09:00 Europe/Berlin');
   });
 
+  it.each([
+    ['2027-03-01T10:16', '2027-03-01T11:00'],
+    ['2027-03-01T23:16', '2027-03-01T23:59'],
+  ])('starts today as a custom time, at %s', (now, custom) => {
+    expect(initialWhen('customTime', undefined, new Date(now)).custom).toBe(custom);
+  });
+
   it('keeps its seconds and its time zone in an edit', () => {
     const item = post(`status=waiting;repeat=${REPEAT}`);
     expect(formatWhen(initialWhen('customTime', item), item)).toBe(DUE);
@@ -99,16 +104,6 @@ it('/remind takes all its words as the note, and is unknown before version 11', 
   const read = (rules: number) => readSlashCommand('/remind me at 5', 'ben', { ...emptyState, rules });
   expect(read(11)).toEqual({ kind: 'remind', note: 'me at 5' });
   expect(read(10)).toEqual({ kind: 'unknown', name: 'remind' });
-});
-
-it.each([
-  ['me to call Bob tomorrow', 'call Bob', 'tomorrowAt'],
-  ['me today’s report on Monday', 'today’s report', 'mondayAt'],
-  ['me in 20 minutes', '', 'in20Minutes'],
-  ['meet Bob the day after tomorrow', 'meet Bob the day after tomorrow', 'in1Hour'],
-  ['me to leave at 5', 'leave at 5', 'in1Hour'],
-])('/remind %s suggests the note "%s" and the time %s', (words, note, choice) => {
-  expect(readReminder(words)).toEqual({ note, choice });
 });
 
 it('only the messages of the built-in account are translated, whatever its name', () => {

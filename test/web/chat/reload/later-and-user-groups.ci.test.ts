@@ -216,14 +216,14 @@ describe('an unconfirmed command of Later', () => {
     expect(page.state.refused).toMatchObject([{ text: 'closed' }]);
   });
 
-  it('leaves its text as a draft only in its own tab, until the reply', () => {
+  it('takes its text out of the draft of every tab, until a refusal returns it', () => {
     const storage = new MemoryStorage();
     const drafts = new Drafts(storage, 'ann');
     const texts = () => [drafts, new Drafts(storage, 'ann')].map((it) => it.of('#hall'));
     drafts.save('#hall', 'hello');
 
-    const storeAgain = drafts.suspend('#hall', 'hello');
-    expect(texts()).toEqual(['hello', '']);
+    const storeAgain = drafts.take('#hall', 'hello');
+    expect(texts()).toEqual(['', '']);
     storeAgain();
     expect(texts()).toEqual(['hello', 'hello']);
   });
