@@ -9,6 +9,7 @@ import { createPublicKey, verify } from 'node:crypto';
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { accountIndex, messageId } from '../../src/chat/ids.ts';
 import { PushSender, newPushKey, publicKeyOf, pushTarget } from '../../src/transport/push-notices.ts';
+import { topicHeader } from '../../src/transport/push/payload.ts';
 import { isPublic } from '../../src/transport/public-addresses.ts';
 import { ConnectProxy } from '../support/connect-proxy.ts';
 import { Browser, PushService } from '../support/push-service.ts';
@@ -45,6 +46,27 @@ const subscription = (address = service.addressOf('phone')) => ({
   signIn: null,
 });
 const settings = () => ({ key: KEY, contact: 'mailto:ops@example.org', services: [service.name] });
+
+describe('the topic of a push', () => {
+  it.each([
+    ['fcm.googleapis.com', []],
+    ['jmt17.google.com', []],
+    ['updates.push.services.mozilla.com', ['topic']],
+    ['web.push.apple.com', ['topic']],
+    ['wns2-par02p.notify.windows.com', ['topic']],
+  ])('is left out only for Google: %s gets %j', (host, headers) => {
+    expect(Object.keys(topicHeader(new URL(`https://${host}/phone`), NOTIFICATION))).toEqual(headers);
+  });
+
+  it('is the same within a conversation', async () => {
+    for (const change of [{}, { id: messageId(18) }, { conversation: '#den' }])
+      await sender.send(subscription(), { ...NOTIFICATION, ...change }, settings());
+
+    const [first, second, third] = service.notices.map(({ headers }) => headers['topic']);
+    expect(second).toBe(first);
+    expect(third).not.toBe(first);
+  });
+});
 
 describe('PushSender', () => {
   it("encrypts a notification for its browser, and signs it with the cluster's VAPID key", async () => {

@@ -4,6 +4,7 @@ import { createECDH, createHash, randomBytes } from 'node:crypto';
 import ece from 'http_ece';
 import { firstGraphemes } from '../../chat/text/letters.ts';
 import type { PushNotice } from '../../chat/views/integration-views.ts';
+import { isGoogle } from './services.ts';
 
 const MAX_CHARACTERS = 500;
 /** Every service accepts 4,096 bytes, of which encryption takes 103 (RFC 8291 §4). */
@@ -29,9 +30,16 @@ const jsonBytes = (value: unknown): number => Buffer.byteLength(JSON.stringify(v
 /**
  * One topic per conversation, so that a device that was offline receives only the latest notification of
  * each.
+ *
+ * Google gets none. A topic makes a push "collapsible", and Firebase delivers a burst of 20 such messages to
+ * a device, and then one every three minutes. It also stores only four topics for a device that is offline.
  */
-export const topicOf = ({ account, conversation }: PushNotice): string =>
-  createHash('sha256').update(`${account} ${conversation}`).digest('base64url').slice(0, 32);
+export function topicHeader(url: URL, { account, conversation }: PushNotice): Record<string, string> {
+  if (isGoogle(url)) return {};
+  return {
+    topic: createHash('sha256').update(`${account} ${conversation}`).digest('base64url').slice(0, 32),
+  };
+}
 
 /** Encrypts a text that only one browser can read (RFC 8291). Throws if the browser's key is invalid. */
 export function encryptNotice(

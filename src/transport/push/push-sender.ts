@@ -6,7 +6,7 @@ import type { PushNotice } from '../../chat/views/integration-views.ts';
 import type { OutgoingHttps } from '../outgoing/outgoing-https.ts';
 import { Backoffs } from './backoffs.ts';
 import { callPushService, pushConnections } from './call-service.ts';
-import { encryptNotice, payloadOf, topicOf } from './payload.ts';
+import { encryptNotice, payloadOf, topicHeader } from './payload.ts';
 import { isApple, pushTarget, type PushTarget } from './services.ts';
 import { PushTokens } from './vapid.ts';
 
@@ -90,14 +90,14 @@ export class PushSender {
         'content-type': 'application/octet-stream',
         ttl: String(TTL_S),
         urgency: 'high',
-        topic: topicOf(notice),
+        ...topicHeader(target.url, notice),
       };
       const call = await callPushService(this.#https, target, headers, body, this.#wallTimeMs);
       if (call.kind === 'answered') return this.#afterAnswer(target.url, to, call.status, call.retryAfterMs);
 
       // Without a connection, the whole service is paused. Without a response, only this subscription is,
       // until that has happened for several accounts. A retry is safe even if the service did get this
-      // request. Both notifications have the same tag, so the browser shows only one.
+      // request. Both notifications have the same tag, so the service worker closes the first.
       if (call.kind === 'unreachable') this.#backoffs.pauseService(origin, DEFAULT_BACKOFF_MS);
       else this.#backoffs.onNoAnswer(origin, to, DEFAULT_BACKOFF_MS);
       return {

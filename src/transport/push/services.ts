@@ -1,11 +1,11 @@
 /* The push services that nodes may call. */
 
+const GOOGLE = [/^fcm\.googleapis\.com$/, /^jmt\d{1,3}\.google\.com$/];
 const APPLE = /^([a-z0-9-]+\.)*push\.apple\.com$/;
 
 /** The push services of Chrome, Firefox, Safari and Edge. */
 const SERVICES = [
-  /^fcm\.googleapis\.com$/,
-  /^jmt\d{1,3}\.google\.com$/,
+  ...GOOGLE,
   /^([a-z0-9-]+\.)*push\.services\.mozilla\.com$/,
   APPLE,
   /^([a-z0-9-]+\.)*notify\.windows\.com$/,
@@ -35,6 +35,8 @@ export function pushTarget(address: string, extraServices: readonly string[]): P
 
 export const mayPushTo = (address: string, extraServices: readonly string[]): boolean =>
   pushTarget(address, extraServices) !== null;
+
+export const isGoogle = (url: URL): boolean => GOOGLE.some((host) => host.test(url.hostname));
 
 export const isApple = (url: URL): boolean => APPLE.test(url.hostname);
 
