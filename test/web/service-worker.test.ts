@@ -2,7 +2,7 @@
 
 import { readFileSync } from 'node:fs';
 import { runInNewContext } from 'node:vm';
-import { expect, it, vi } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 
 const SOURCE = readFileSync(new URL('../../src/web/static/service-worker.js', import.meta.url), 'utf8');
 const ORIGIN = 'http://localhost:8001';
@@ -16,6 +16,14 @@ interface Tab {
   readonly url: string;
 }
 
+interface Shown {
+  readonly title: string;
+  readonly body: string;
+  readonly tag: string;
+  readonly silent?: boolean;
+  readonly data: object;
+}
+
 /** Runs the service worker against a fake cache, network and set of tabs. `actions` records its effects. */
 class FakeBrowser {
   readonly cached = new Map<string, Response>();
@@ -23,6 +31,9 @@ class FakeBrowser {
   networkResponse: NetworkResponse = 'nothing';
   tabs: readonly Tab[] = [];
   hasMoved = false;
+  /** False for Safari. */
+  replacesByTag = true;
+  notifications: readonly Shown[] = [];
   readonly timeout = vi.fn();
   readonly #listeners = new Map<string, (event: object) => void>();
 
@@ -40,8 +51,15 @@ class FakeBrowser {
       addEventListener: (name: string, listener: (event: object) => void) =>
         this.#listeners.set(name, listener),
       registration: {
-        showNotification: async (title: string, { data }: { readonly data: object }) =>
-          void this.actions.push(`shows ${title} ${JSON.stringify(data)}`),
+        showNotification: async (title: string, options: Omit<Shown, 'title'>) => {
+          this.actions.push(`shows ${title} ${JSON.stringify(options.data)}`);
+          const others = this.notifications.filter(({ tag }) => !this.replacesByTag || tag !== options.tag);
+          this.notifications = [...others, { ...options, title }];
+        },
+        getNotifications: async ({ tag }: Pick<Shown, 'tag'>) =>
+          this.notifications
+            .filter((it) => it.tag === tag)
+            .map((it) => ({ ...it, close: () => this.#close(it) })),
       },
       clients: {
         matchAll: async () =>
@@ -66,6 +84,13 @@ class FakeBrowser {
     const caches = { open: async () => cache, has: async () => this.hasMoved };
     const AbortSignal = { timeout: this.timeout };
     runInNewContext(SOURCE, { self, caches, fetch, Request, URL, AbortSignal, Promise });
+  }
+
+  /** A browser that replaces notifications also finds the one to close by its tag. */
+  #close(closed: Shown): void {
+    this.notifications = this.notifications.filter((it) =>
+      this.replacesByTag ? it.tag !== closed.tag : it !== closed,
+    );
   }
 
   /** Dispatches an event to the service worker, and waits until it is handled. */
@@ -185,6 +210,41 @@ it("shows a notification that a tab requests, and records the tab's ID in it", a
   // A malformed message is ignored.
   await browser.dispatch('message', { data: null });
   expect(browser.actions).toEqual([`shows ann ${JSON.stringify(NOTIFICATION_DATA)}`]);
+});
+
+describe.each([
+  ['replaces notifications by tag', true],
+  ['stacks them, like Safari', false],
+])('a message has one notification in a browser that %s', (_, replacesByTag) => {
+  const createBrowser = () => Object.assign(new FakeBrowser(), { replacesByTag });
+  const request = (browser: FakeBrowser, body: string, tag = 'conclave-17') =>
+    browser.dispatch('message', { data: { kind: 'tell', title: 'ben', options: { body, tag, data: {} } } });
+
+  it('if two tabs request it', async () => {
+    const browser = createBrowser();
+    await request(browser, 'hi');
+    await request(browser, 'hi');
+    expect(browser.actions).toHaveLength(1);
+  });
+
+  it('after an edit', async () => {
+    const browser = createBrowser();
+    await request(browser, 'other', 'conclave-16');
+    await request(browser, 'hi');
+    await request(browser, 'hello');
+    expect(browser.notifications.map(({ body }) => body)).toEqual(['other', 'hello']);
+  });
+
+  it('after repeated pushes, each of which is shown, and only the first aloud', async () => {
+    const browser = createBrowser();
+    const notice = { account: 'ann', conversation: 'ben', from: 'ben', id: 17, text: 'hi' };
+    await browser.dispatch('push', { data: { json: () => notice } });
+    expect(browser.notifications[0]?.silent).not.toBe(true);
+
+    await browser.dispatch('push', { data: { json: () => notice } });
+    expect(browser.actions).toHaveLength(2);
+    expect(browser.notifications).toMatchObject([{ body: 'hi', silent: true }]);
+  });
 });
 
 it("shows a room's display name in a push notification, and links to its real name", async () => {

@@ -27,11 +27,29 @@ self.addEventListener('fetch', (event) => {
  * notification that is being shown during `getNotifications`. It then stays on the screen, and no script can
  * close it.
  */
-const notify = (title, options) => {
-  const show = () => self.registration.showNotification(title, options);
+const notify = (title, options, cause) => {
+  const show = () => replaceNotification(title, options, cause);
   const { locks } = self.navigator ?? {};
   return locks === undefined ? show() : locks.request('conclave-notifications', show);
 };
+
+/**
+ * Shows a notification in place of those with its tag. Safari replaces none by itself (WebKit bug 258922),
+ * and refuses to close one in its first 30 seconds, so it can still show two.
+ */
+async function replaceNotification(title, options, cause) {
+  const withTag = () => self.registration.getNotifications({ tag: options.tag }).catch(() => []);
+  const earlier = await withTag();
+  if (earlier.length === 0) return self.registration.showNotification(title, options);
+
+  // Every push must show a notification, or Safari ends the subscription.
+  const isShown = earlier.some((it) => it.title === title && it.body === options.body);
+  if (isShown && cause !== 'push') return;
+  await self.registration.showNotification(title, { ...options, silent: true });
+
+  // In a browser that has replaced the earlier one, closing that could close the new one.
+  if ((await withTag()).length > 1) for (const notification of earlier) notification.close();
+}
 
 /**
  * Handles a tab's message. One of the kind `tell` requests a notification, which outlives the tab, and
@@ -43,7 +61,7 @@ self.addEventListener('message', (event) => {
   if (kind !== 'tell') return;
 
   const data = { ...options.data, client: event.source?.id };
-  event.waitUntil(notify(title, { ...options, data }));
+  event.waitUntil(notify(title, { ...options, data }, 'tab'));
 });
 
 /** The default texts of notifications. The page stores their translations in the cache `conclave-words`. */
@@ -61,7 +79,7 @@ async function loadTexts() {
 
 /**
  * Handles a push for a message that no page has shown. A page's notification for the same message has the
- * same tag, so only one appears.
+ * same tag, so this one replaces it.
  */
 self.addEventListener('push', (event) => event.waitUntil(onPush(event)));
 
@@ -79,7 +97,7 @@ async function onPush(event) {
   const title = conversation.startsWith('#')
     ? saidIn.replace(/\{(\w+)\}/g, (_, key) => placeholders[key])
     : from;
-  await notify(title, options);
+  await notify(title, options, 'push');
 }
 
 /**
