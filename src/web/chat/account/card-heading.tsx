@@ -4,7 +4,7 @@ import type { JSX } from 'preact';
 import { useEffect } from 'preact/hooks';
 import { Logo } from '../../shared/logo.tsx';
 import { say } from '../i18n/say.ts';
-import { chatName } from '../model/titles.ts';
+import { chatName, signInTitle } from '../model/titles.ts';
 import type { ChatSession } from '../session/chat-session.ts';
 import { fetchPageSetting } from '../session/page-parameters.ts';
 import { useStore } from '../session/store.ts';
@@ -12,7 +12,8 @@ import { useStore } from '../session/store.ts';
 export function CardHeading({ session }: { readonly session: ChatSession }): JSX.Element {
   const state = useStore(session.state);
   const name = chatName(state);
-  useEffect(() => void (document.title = name), [name]);
+  const title = signInTitle(state);
+  useEffect(() => void (document.title = title), [title]);
 
   // Nodes report a new name only after a login, so the card asks whenever its tab is shown again.
   useEffect(() => {

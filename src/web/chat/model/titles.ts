@@ -1,5 +1,6 @@
 /* What the page calls itself, in its headings and in the title of its tab. */
 
+import { say } from '../i18n/say.ts';
 import type { ChatState } from './chat-state.ts';
 
 /** The team's name, or else the program's. */
@@ -12,3 +13,7 @@ export const chatName = ({ teamName }: Pick<ChatState, 'teamName'>): string => t
  */
 export const tabTitle = (state: Pick<ChatState, 'teamName'>, place: string | null): string =>
   place === null ? chatName(state) : `${place} · ${chatName(state)}`;
+
+/** The title of the tab without a login. If one has ended, the chat must not look merely quiet. */
+export const signInTitle = (state: Pick<ChatState, 'teamName' | 'notice'>): string =>
+  tabTitle(state, state.notice === null ? null : say('signIn'));
