@@ -174,7 +174,7 @@ describe('Later (needs Chromium)', () => {
 
     await openLater();
     await button('Snooze').press('Enter');
-    await enter('');
+    await button('In 1 hour').press('Enter');
     await page.getByTitle('Needs attention').waitFor({ state: 'detached' });
     await run(tom, `delete|${id}`);
     await button('Done', item('no longer available')).press('Enter');
@@ -273,6 +273,7 @@ describe('Later (needs Chromium)', () => {
     await page.keyboard.press('Escape');
     await openLater();
     await item('too early').getByText('Not sent yet').waitFor();
+    await button('More').click();
     await button('Delete').click();
     await button('Delete', dialog()).click();
     await button('One moment…').waitFor();
@@ -299,7 +300,8 @@ describe('Later (needs Chromium)', () => {
     );
     await Promise.all([openLater(), openLater(phone)]);
     const sendOnPhone = async (text: string) => {
-      await button('Jetzt senden', item(text, phone)).tap();
+      await button('Mehr', item(text, phone)).tap();
+      await button('Jetzt senden', phone).tap();
       await item(text, phone).waitFor({ state: 'detached' });
     };
 
@@ -311,7 +313,8 @@ describe('Later (needs Chromium)', () => {
     expect(await dialog().locator('textarea').inputValue()).toBe('better words');
     await page.keyboard.press('Escape');
 
-    await button('Delete', item('second')).click();
+    await button('More', item('second')).click();
+    await button('Delete').click();
     await sendOnPhone('second');
     await button('Delete', dialog()).click();
     await dialog().getByText('Too late.').waitFor();
@@ -325,8 +328,9 @@ describe('Later (needs Chromium)', () => {
       return (await query('later')).includes('|third');
     });
     await item('third').getByText('You were no longer in that room.').waitFor();
-    expect(await item('third').getByRole('button').allInnerTexts()).toEqual(['Copy text', 'Delete']);
     await expectAccessible();
+    await item('third').getByRole('button').click();
+    expect(await dialog().getByRole('button').allInnerTexts()).toEqual(['Copy text', 'Delete']);
   });
 });
 

@@ -1,6 +1,8 @@
 /* What the team has set up over the years: profiles, user groups, webhooks, pins, and the hero's lists. */
 
+import { WEEKDAYS } from '../../../src/chat/text/later.ts';
 import type { Stream } from '../../simulation/world/dice.ts';
+import { until } from '../../support/until.ts';
 import type { Accounts } from './accounts.ts';
 import { DAY_MS } from './past.ts';
 import { ADMIN, BOTS, HERO, MAIN_ROOMS, SUBJECTS, type Team } from './team.ts';
@@ -20,6 +22,9 @@ const SECTIONS = [
   'Finance',
   'Zzz old',
 ];
+
+/** The repeats are due in three days, so that none fires during a test. */
+const REPEAT = `${WEEKDAYS[(new Date().getUTCDay() + 2) % 7]} 09:00 Europe/Berlin`;
 
 export async function setUpHabits(accounts: Accounts, team: Team, random: Stream): Promise<void> {
   for (const bot of BOTS) await accounts.askAll(bot, ['profile|bot|yes', 'join|#alerts']);
@@ -92,7 +97,23 @@ async function fillLater(accounts: Accounts, { heroRooms }: Team, random: Stream
   const posts = MAIN_ROOMS.map(
     (room, index) => `schedule|${room}|${inDays(index + 1)}|${sentence(random, 12)}`,
   );
-  await accounts.askAll(HERO, [...reminders, ...posts]);
+  await accounts.askAll(HERO, [...reminders, ...posts, `schedule|#engineering|${REPEAT}|Time for the demo!`]);
+
+  // The hero has read two reminders, but not cleared them.
+  const about = random.pick(await newestTexts(accounts, '#design'));
+  await accounts.askAll(HERO, [
+    'remind|now||Hand in the travel expenses',
+    `remind|now|${about}|Give feedback`,
+  ]);
+  const due = await until('both reminders are sent', async () => {
+    const sent = (await accounts.ask(HERO, 'later')).filter((line) => line.includes('status=reminded'));
+    return sent.length === 2 && sent;
+  });
+  await accounts.ask(HERO, 'read|RemindServ|999999999');
+
+  // The version in which an item names its message also lets reminders repeat.
+  if (due.some((line) => line.includes(';sent=')))
+    await accounts.ask(HERO, `remind|${REPEAT}||Write the weekly report`);
 }
 
 /** The IDs of the texts among a room's newest lines. */

@@ -61,9 +61,11 @@ export const LISTS: readonly List[] = [
   {
     name: 'Later',
     at: '/later',
+    steps: [press('Saved')],
     shows: '.later a.entry',
     box: '.later .activity',
     detour: [openEntry('.later .activity'), back],
+    change: [press('All')],
   },
   directory('All rooms'),
   directory('All people'),

@@ -125,6 +125,7 @@ export async function prepareStops(chat: LivedInChat): Promise<readonly Stop[]> 
     screen('thread', `${room}/${reply}`, '.thread .message'),
     screen('Activity', '/activity', '.activity a.entry'),
     screen('Later', '/later', '.later a.entry'),
+    screen('reminders', 'RemindServ', '.message .outlined button'),
     screen('search results', '', '.results .found', search('customer')),
     screen('completion of names', '%23general', '.completion li', type('.composer textarea', '@ma')),
     screen('completion of rooms', '%23general', '.completion li', type('.composer textarea', '#cu')),
@@ -171,7 +172,23 @@ export async function prepareStops(chat: LivedInChat): Promise<readonly Stop[]> 
     ),
     dialog('Lightbox', 'gallery', withPicture, click('.picture')),
     dialog('TimerDialog', 'New reminder', '/later', press('New reminder')),
-    dialog('DeleteDialog', 'deleting a scheduled post', '/later', press('Delete')),
+    dialog('TimeMenu', 'Snooze', '/later', press('All'), press('Snooze')),
+    dialog('PostMenu', 'menu of a scheduled post', '/later', press('All'), press('More')),
+    dialog(
+      'DeleteDialog',
+      'deleting a scheduled post',
+      '/later',
+      press('All'),
+      press('More'),
+      press('Delete'),
+    ),
+    dialog(
+      'DeleteDialog',
+      'deleting a repeat',
+      '/later',
+      press(/^Reminders/),
+      press('Delete repeating reminder'),
+    ),
     { ...dialog('AdministrationDialog', 'Administration', '', press('Administration')), isForAdmin: true },
   ];
 }

@@ -8,6 +8,7 @@ const WEEKDAY = new Intl.DateTimeFormat(locale, { weekday: 'long' });
 const DAY = new Intl.DateTimeFormat(locale, { weekday: 'long', day: 'numeric', month: 'long' });
 const DAY_AND_YEAR = new Intl.DateTimeFormat(locale, { day: 'numeric', month: 'long', year: 'numeric' });
 const SHORT_DAY = new Intl.DateTimeFormat(locale, { day: 'numeric', month: 'short' });
+const SHORT_WEEKDAY = new Intl.DateTimeFormat(locale, { weekday: 'short', day: 'numeric', month: 'short' });
 const SHORT_DAY_AND_YEAR = new Intl.DateTimeFormat(locale, {
   day: 'numeric',
   month: 'short',
@@ -41,6 +42,13 @@ export function dayName(time: string, now = new Date()): string {
   if (ago === 0) return say('today');
   if (ago === 1) return say('yesterday');
   return (isSameYear(time, now) ? DAY : DAY_AND_YEAR).format(new Date(time));
+}
+
+/** Returns a past or future time such as `Today, 10:16` or `Mon, Mar 29, 9:00`. */
+export function dayAndTime(time: string, now = new Date()): string {
+  const nearDay = (['tomorrow', 'today', 'yesterday'] as const)[daysAgo(time, now) + 1];
+  const format = isSameYear(time, now) ? SHORT_WEEKDAY : SHORT_DAY_AND_YEAR;
+  return `${nearDay === undefined ? format.format(new Date(time)) : say(nearDay)}, ${formatTime(time)}`;
 }
 
 /** Returns the sidebar's timestamp, which is the time for today, and otherwise the day. */

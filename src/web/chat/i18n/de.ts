@@ -12,6 +12,7 @@ export const texts: Language['texts'] = {
   oneMoment: 'Einen Moment …',
   someoneSaid: '{name}: {text}',
   today: 'Heute',
+  tomorrow: 'Morgen',
   tryAgain: 'Noch einmal versuchen',
   yesterday: 'Gestern',
   // Signing in
@@ -881,6 +882,10 @@ export const texts: Language['texts'] = {
   // Later
   later: 'Später',
   laterSubtitle: 'Nur du siehst diese Liste',
+  laterAll: 'Alle',
+  laterSaved: 'Gespeichert',
+  laterScheduled: 'Geplant',
+  showAllItems: 'Alle {n} anzeigen',
   laterEmpty: 'Noch nichts da. Wähle im Menü einer Nachricht „Für später speichern“ oder „Erinnere mich“, oder die Uhr neben Senden.',
   openLater: 'In „Später“ anzeigen',
   needsAttention: 'Zu erledigen',
@@ -911,6 +916,9 @@ export const texts: Language['texts'] = {
   markDone: 'Erledigt',
   snooze: 'Erneut erinnern',
   resume: 'Fortsetzen',
+  editRepeat: 'Wiederkehrende Erinnerung bearbeiten',
+  deleteRepeat: 'Wiederkehrende Erinnerung löschen',
+  confirmDeleteRepeat: 'Diese Erinnerung mit allen Wiederholungen löschen?',
   dismiss: 'Warnung ausblenden',
   sendNow: 'Jetzt senden',
   sendLater: 'Später senden',

@@ -15,6 +15,7 @@ export const texts = {
   oneMoment: 'One moment…',
   someoneSaid: '{name}: {text}',
   today: 'Today',
+  tomorrow: 'Tomorrow',
   tryAgain: 'Try again',
   yesterday: 'Yesterday',
   // Signing in
@@ -852,6 +853,10 @@ export const texts = {
   // Later
   later: 'Later',
   laterSubtitle: 'Only you see this list',
+  laterAll: 'All',
+  laterSaved: 'Saved',
+  laterScheduled: 'Scheduled',
+  showAllItems: 'Show all {n}',
   laterEmpty: 'Nothing here yet. Choose “Save for later” or “Remind me” in a message’s menu, or the clock beside Send.',
   openLater: 'Show in Later',
   needsAttention: 'Needs attention',
@@ -883,6 +888,9 @@ export const texts = {
   markDone: 'Done',
   snooze: 'Snooze',
   resume: 'Resume',
+  editRepeat: 'Edit repeating reminder',
+  deleteRepeat: 'Delete repeating reminder',
+  confirmDeleteRepeat: 'Delete this reminder and all its repeats?',
   dismiss: 'Dismiss warning',
   sendNow: 'Send now',
   sendLater: 'Send later',

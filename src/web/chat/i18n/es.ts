@@ -12,6 +12,7 @@ export const texts: Language['texts'] = {
   oneMoment: 'Un momento…',
   someoneSaid: '{name}: {text}',
   today: 'Hoy',
+  tomorrow: 'Mañana',
   tryAgain: 'Volver a intentarlo',
   yesterday: 'Ayer',
   // Signing in
@@ -881,6 +882,10 @@ export const texts: Language['texts'] = {
   // Later
   later: 'Más tarde',
   laterSubtitle: 'Solo tú ves esta lista',
+  laterAll: 'Todo',
+  laterSaved: 'Guardados',
+  laterScheduled: 'Programados',
+  showAllItems: 'Mostrar los {n}',
   laterEmpty: 'Aún no hay nada. Elige «Guardar para más tarde» o «Recordármelo» en el menú de un mensaje, o el reloj junto a Enviar.',
   openLater: 'Ver en «Más tarde»',
   needsAttention: 'Requiere atención',
@@ -911,6 +916,9 @@ export const texts: Language['texts'] = {
   markDone: 'Hecho',
   snooze: 'Posponer',
   resume: 'Reanudar',
+  editRepeat: 'Editar el recordatorio periódico',
+  deleteRepeat: 'Eliminar el recordatorio periódico',
+  confirmDeleteRepeat: '¿Eliminar este recordatorio y todas sus repeticiones?',
   dismiss: 'Descartar el aviso',
   sendNow: 'Enviar ahora',
   sendLater: 'Enviar más tarde',

@@ -12,6 +12,7 @@ export const texts: Language['texts'] = {
   oneMoment: 'Un instant…',
   someoneSaid: '{name} : {text}',
   today: 'Aujourd’hui',
+  tomorrow: 'Demain',
   tryAgain: 'Réessayer',
   yesterday: 'Hier',
   // Signing in
@@ -881,6 +882,10 @@ export const texts: Language['texts'] = {
   // Later
   later: 'Plus tard',
   laterSubtitle: 'Personne d’autre ne voit cette liste',
+  laterAll: 'Tout',
+  laterSaved: 'Enregistrés',
+  laterScheduled: 'Programmés',
+  showAllItems: 'Afficher les {n}',
   laterEmpty: 'Rien pour l’instant. Choisissez « Enregistrer pour plus tard » ou « Me le rappeler » dans le menu d’un message, ou l’horloge à côté d’Envoyer.',
   openLater: 'Voir dans « Plus tard »',
   needsAttention: 'À traiter',
@@ -911,6 +916,9 @@ export const texts: Language['texts'] = {
   markDone: 'Terminé',
   snooze: 'Reporter',
   resume: 'Reprendre',
+  editRepeat: 'Modifier le rappel récurrent',
+  deleteRepeat: 'Supprimer le rappel récurrent',
+  confirmDeleteRepeat: 'Supprimer ce rappel et toutes ses répétitions ?',
   dismiss: 'Masquer l’avertissement',
   sendNow: 'Envoyer maintenant',
   sendLater: 'Envoyer plus tard',

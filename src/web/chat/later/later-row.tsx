@@ -1,65 +1,67 @@
-import type { JSX } from 'preact';
+import type { ComponentChildren, JSX } from 'preact';
 import { useContext, useId } from 'preact/hooks';
 import type { LaterItem } from '../../../client/later.ts';
 import { useEmojiCodes } from '../composer/emoji.tsx';
-import { formatDateTime } from '../i18n/dates.ts';
+import { dayAndTime, formatDateTime } from '../i18n/dates.ts';
 import { say, sayWith } from '../i18n/say.ts';
 import { Text } from '../messages/text.tsx';
 import { useWholeTexts } from '../messages/whole-texts.ts';
 import { conversationAddress } from '../model/conversation.ts';
-import { changeCommand, hasZoneMismatch, quickChanges, savedLine } from '../model/later.ts';
+import {
+  changeCommand,
+  dropCommand,
+  hasZoneMismatch,
+  needsAttention,
+  quickChanges,
+  savedLine,
+} from '../model/later.ts';
 import { plainTextWithNames } from '../model/mentions.ts';
 import { conversationName } from '../model/names.ts';
 import { MessageEntry } from '../navigation/message-entry.tsx';
 import type { ChatProps } from '../session/chat-session.ts';
 import { titleOf } from '../session/notifications.ts';
-import { useCopy } from '../ui/clipboard.ts';
 import { oncePerDoubleClick } from '../ui/dialog-parts.tsx';
+import { Icon, IconButton, type IconName } from '../ui/elements.tsx';
 import { Loading } from '../ui/loading.tsx';
 import { NamesContext } from '../ui/names-context.ts';
+import { ReminderButtons, type ItemActions } from './item-sheets.tsx';
 import { repeatText } from './when-fields.tsx';
 
-/** The dialog for an item. `action` is also the translation key of its button. */
-export interface ItemDialog {
-  readonly action: 'edit' | 'snooze' | 'remindMe' | 'delete';
+interface LaterRowProps extends Pick<ChatProps, 'state'> {
   readonly item: LaterItem;
-}
-
-interface LaterRowProps extends ChatProps {
-  readonly item: LaterItem;
-  readonly onDialog: (dialog: ItemDialog) => void;
-  readonly onCommand: (command: string) => Promise<void>;
+  readonly actions: ItemActions;
 }
 
 /** One item of Later, with what the user can do about it. */
-export function LaterRow({ item, state, session, onDialog, onCommand }: LaterRowProps): JSX.Element {
+export function LaterRow({ item, state, actions }: LaterRowProps): JSX.Element {
   const { kind, status, due, repeat, to, isGone, failure, text } = item;
-  const [copyOutcome, copy] = useCopy(text);
   const id = useId();
-  const isPost = kind === 'post';
-
-  // After a click, the next row may move under the pointer.
-  const button = (label: string, action: () => unknown): JSX.Element => (
-    <button type="button" aria-describedby={id} onClick={oncePerDoubleClick(action)}>
-      {label}
-    </button>
+  const controls = { item, actions, describedBy: id };
+  const message = item.message > 0 && (
+    <SavedMessage id={item.message} state={state} session={actions.session} />
   );
-  const opener = (action: ItemDialog['action']): JSX.Element =>
-    button(say(action), () => onDialog({ action, item }));
-  const drop = (): Promise<void> => onCommand(`later-drop|${item.number}`);
+
+  if (kind === 'saved')
+    return (
+      <li>
+        <div class="row-body" id={id}>
+          {message}
+          {text !== '' && <Text text={text} />}
+        </div>
+        <Tools {...controls} />
+      </li>
+    );
 
   const title = conversationName(state, to);
   const name = isGone ? title : <a href={conversationAddress(to)}>{title}</a>;
   return (
-    <li>
+    <IconRow icon={iconOf(item)} isUrgent={needsAttention(item)} tools={<Tools {...controls} />}>
       <div id={id}>
-        {due !== '' && (
-          <p class="soft">
-            {isPost && <>{sayWith('postTo', { name })} · </>}
-            <time dateTime={due}>{formatDateTime(due)}</time>
-            {repeat !== null && ` · ${repeatText(repeat)}`}
-          </p>
-        )}
+        <p class="soft">
+          <time dateTime={due}>{dayAndTime(due)}</time>
+          {kind === 'post' && <> · {sayWith('postTo', { name })}</>}
+          {repeat !== null && ` · ${repeatText(repeat)}`}
+        </p>
         {repeat !== null && hasZoneMismatch(item, Date.now()) && (
           <p class="problem">{say('zoneMismatch', { zone: repeat.zone })}</p>
         )}
@@ -75,21 +77,92 @@ export function LaterRow({ item, state, session, onDialog, onCommand }: LaterRow
         )}
         {isGone && status !== 'failed' && <p class="problem">{say('targetIsGone')}</p>}
         {text !== '' && <Text text={text} />}
-        {item.message > 0 && <SavedMessage id={item.message} state={state} session={session} />}
+        {message}
       </div>
-      <div class="actions">
-        {kind === 'saved' && opener('remindMe')}
-        {kind !== 'saved' && !isGone && opener('edit')}
-        {kind === 'reminder' && status !== 'waiting' && opener('snooze')}
-        {isPost && button(say(copyOutcome ?? 'copyText'), copy)}
-        {quickChanges(item, Date.now()).map(([label, when]) =>
-          button(say(label), () => onCommand(changeCommand(item, when))),
-        )}
-        {isPost ? opener('delete') : button(say(kind === 'saved' ? 'remove' : 'markDone'), drop)}
-      </div>
-    </li>
+      {needsAttention(item) && <Remedies {...controls} />}
+    </IconRow>
   );
 }
+
+function iconOf({ kind, status, repeat, failure }: LaterItem): IconName {
+  if (failure !== null || status === 'paused') return 'warning';
+  if (repeat !== null) return 'repeat';
+  return kind === 'post' ? 'send' : 'bell';
+}
+
+interface IconRowProps {
+  readonly icon: IconName;
+  readonly isUrgent: boolean;
+  readonly tools?: ComponentChildren;
+  readonly children: ComponentChildren;
+}
+
+/** A row with an icon in the place of a message's avatar. */
+export const IconRow = ({ icon, isUrgent, tools, children }: IconRowProps): JSX.Element => (
+  <li>
+    <span class={isUrgent ? 'kind urgent' : 'kind'}>
+      <Icon name={icon} />
+    </span>
+    <div class="row-body">{children}</div>
+    {tools}
+  </li>
+);
+
+interface ControlsProps extends Omit<LaterRowProps, 'state'> {
+  readonly describedBy: string;
+}
+
+/** The icon buttons at the end of a row. A repeat has no _Done_, which belongs to one occurrence. */
+function Tools({ item, actions: { open, run }, describedBy }: ControlsProps): JSX.Element {
+  // After a click, the next row may move under the pointer.
+  const tool = (icon: IconName, label: string, action: (anchor: Element) => void): JSX.Element => (
+    <IconButton
+      {...{ icon, label, describedBy }}
+      onClick={(event) => oncePerDoubleClick(() => action(event.currentTarget))(event)}
+    />
+  );
+  const drop = (): void => run(dropCommand(item));
+  const edit = (): void => open({ kind: 'edit', item });
+
+  const pair = (): readonly [JSX.Element | false, JSX.Element | false] => {
+    if (item.kind === 'saved')
+      return [
+        tool('clock', say('remindMe'), (anchor) => open({ kind: 'time-menu', item, anchor })),
+        tool('close', say('removeFromLater'), drop),
+      ];
+    if (item.kind === 'post')
+      return [
+        !item.isGone && tool('edit', say('edit'), edit),
+        tool('more', say('more'), (anchor) => open({ kind: 'post-menu', item, anchor })),
+      ];
+    if (item.repeat !== null)
+      return [
+        tool('edit', say('editRepeat'), edit),
+        tool('bin', say('deleteRepeat'), () => open({ kind: 'delete', item })),
+      ];
+    return [tool('edit', say('edit'), edit), !needsAttention(item) && tool('saved', say('markDone'), drop)];
+  };
+  return <div class="row-tools">{pair()}</div>;
+}
+
+/** The labelled buttons of an item that needs attention. */
+const Remedies = ({ item, actions, describedBy }: ControlsProps): JSX.Element => (
+  <div class="actions outlined">
+    {quickChanges(item, Date.now()).map(([label, when]) => (
+      <button
+        key={label}
+        type="button"
+        aria-describedby={describedBy}
+        onClick={oncePerDoubleClick(() => actions.run(changeCommand(item, when)))}
+      >
+        {say(label)}
+      </button>
+    ))}
+    {item.kind === 'reminder' && item.repeat === null && (
+      <ReminderButtons {...{ item, actions, describedBy }} />
+    )}
+  </div>
+);
 
 function SavedMessage({ id, state, session }: ChatProps & { readonly id: number }): JSX.Element {
   const { shown, localText } = useContext(NamesContext);
@@ -104,7 +177,7 @@ function SavedMessage({ id, state, session }: ChatProps & { readonly id: number 
       line={line}
       author={shown(line.from)}
       headline={titleOf(state, line.from, line.conversation)}
-      time={formatDateTime(line.time)}
+      time={dayAndTime(line.time)}
       class="found"
     >
       <span class="preview" dir="auto">

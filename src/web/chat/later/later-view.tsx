@@ -3,11 +3,9 @@
 import { Fragment, type JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import type { LaterItem } from '../../../client/later.ts';
-import { Button } from '../../shared/controls.tsx';
 import { say } from '../i18n/say.ts';
-import { RawText } from '../messages/text.tsx';
 import { LATER_ADDRESS, isRoom } from '../model/conversation.ts';
-import { groupLater, needsAttention } from '../model/later.ts';
+import { groupLater, matchesFilter, needsAttention, type LaterFilter } from '../model/later.ts';
 import { IN_LATER } from '../model/outgoing.ts';
 import { BackLink, UnsentSign } from '../navigation/unsent-signs.tsx';
 import type { ChatProps } from '../session/chat-session.ts';
@@ -15,13 +13,26 @@ import { inBatches } from '../session/scheduling.ts';
 import { useStore } from '../session/store.ts';
 import type { UnsentState } from '../session/unsent.ts';
 import { useAsyncEffect, useIsMounted } from '../ui/async-effect.ts';
-import { oncePerDoubleClick } from '../ui/dialog-parts.tsx';
-import { Dialog, Icon, Problem } from '../ui/elements.tsx';
+import { Icon, Problem } from '../ui/elements.tsx';
 import { useKeptScroll } from '../ui/kept-scroll.ts';
 import { Loading } from '../ui/loading.tsx';
-import { LaterRow, type ItemDialog } from './later-row.tsx';
-import { ChangeDialog, ReminderDialog, type CommonProps } from './timer-dialog.tsx';
+import { useItemSheets } from './item-sheets.tsx';
+import { LaterRow } from './later-row.tsx';
+import { laterFilter } from './message-parts.tsx';
+import { ReminderDialog } from './timer-dialog.tsx';
 import { UnsentCommand } from './unsent-commands.tsx';
+
+const FILTER_LABELS = {
+  all: 'laterAll',
+  saved: 'laterSaved',
+  reminder: 'reminders',
+  post: 'laterScheduled',
+} as const;
+
+const chooseFilter = (filter: LaterFilter): void => laterFilter.change(() => filter);
+
+const AttentionDot = ({ items }: { readonly items: readonly LaterItem[] }): JSX.Element | null =>
+  items.some(needsAttention) ? <span class="attention" role="img" title={say('needsAttention')} /> : null;
 
 interface LaterEntryProps {
   readonly items: readonly LaterItem[];
@@ -37,17 +48,17 @@ export const LaterEntry = ({ items, isOpen, unsent }: LaterEntryProps): JSX.Elem
     </span>
     <span class="name">{say('later')}</span>
     <UnsentSign state={unsent} />
-    {items.some(needsAttention) && <span class="attention" role="img" title={say('needsAttention')} />}
+    <AttentionDot items={items} />
   </a>
 );
 
 export function LaterView({ state, session }: ChatProps): JSX.Element {
-  // A dialog has its own copy of an item, which may be sent or removed while it is open.
-  const [dialog, setDialog] = useState<ItemDialog | 'new' | null>(null);
+  const filter = useStore(laterFilter);
+  const [isAdding, setIsAdding] = useState(false);
   const [problem, setProblem] = useState('');
   const isLoaded = useLoading({ state, session });
   const isMounted = useIsMounted();
-  const list = useKeptScroll('later', 'all');
+  const list = useKeptScroll('later', filter);
 
   // A command that is confirmed quickly must not move the rows.
   const waiting = useStore(session.unsent.shown).has(LATER_ADDRESS) ? state.outgoing : [];
@@ -58,17 +69,8 @@ export function LaterView({ state, session }: ChatProps): JSX.Element {
     const outcome = await session.command(command, isMounted);
     if (outcome.kind === 'refused') setProblem(outcome.why);
   };
-
-  const renderDialog = (): JSX.Element | null => {
-    if (dialog === null) return null;
-
-    const common = { session, onClose: () => setDialog(null) };
-    if (dialog === 'new') return <ReminderDialog {...common} />;
-
-    const { action, item } = dialog;
-    if (action === 'delete') return <DeleteDialog {...common} item={item} />;
-    return <ChangeDialog {...common} action={action} item={item} />;
-  };
+  const [actions, sheet] = useItemSheets(session, (command) => void run(command));
+  const groups = groupLater(state.later, filter);
 
   return (
     <section class="conversation later" aria-label={say('later')}>
@@ -78,12 +80,13 @@ export function LaterView({ state, session }: ChatProps): JSX.Element {
           <h2>{say('later')}</h2>
           <p class="soft">{say('laterSubtitle')}</p>
         </div>
-        <button class="as-link read-all" type="button" onClick={() => setDialog('new')}>
+        <button class="as-link read-all" type="button" onClick={() => setIsAdding(true)}>
           {say('newReminder')}
         </button>
       </header>
       <Problem text={problem} />
       <div class="activity" ref={list}>
+        {(state.later.length > 0 || filter !== 'all') && <Filters items={state.later} chosen={filter} />}
         {unsent.length > 0 && (
           <ul>
             {unsent.map((it, at) => (
@@ -91,29 +94,55 @@ export function LaterView({ state, session }: ChatProps): JSX.Element {
             ))}
           </ul>
         )}
-        {state.later.length + unsent.length === 0 && (
+        {groups.length + unsent.length === 0 && (
           <p class="soft hint">{isLoaded ? say('laterEmpty') : <Loading />}</p>
         )}
-        {groupLater(state.later).map(([heading, items]) => (
+        {groups.map(({ heading, items, rest }) => (
           <Fragment key={heading}>
-            <h3 class="date">{say(heading)}</h3>
+            <div class="group">
+              <h3 class="date">{say(heading)}</h3>
+              {rest !== null && (
+                <button type="button" onClick={() => chooseFilter(rest.filter)}>
+                  {say('showAllItems', { n: rest.total })}
+                  <span class="for-readers">: {say(heading)}</span>
+                </button>
+              )}
+            </div>
             <ul>
               {items.map((item) => (
-                <LaterRow
-                  key={item.number}
-                  {...{ item, state, session }}
-                  onDialog={setDialog}
-                  onCommand={run}
-                />
+                <LaterRow key={item.number} item={item} state={state} actions={actions} />
               ))}
             </ul>
           </Fragment>
         ))}
       </div>
-      {renderDialog()}
+      {sheet}
+      {isAdding && (
+        <ReminderDialog
+          session={session}
+          onStored={() => chooseFilter(filter === 'all' ? filter : 'reminder')}
+          onClose={() => setIsAdding(false)}
+        />
+      )}
     </section>
   );
 }
+
+interface FiltersProps {
+  readonly items: readonly LaterItem[];
+  readonly chosen: LaterFilter;
+}
+
+const Filters = ({ items, chosen }: FiltersProps): JSX.Element => (
+  <div class="views filters">
+    {(Object.keys(FILTER_LABELS) as LaterFilter[]).map((it) => (
+      <button key={it} type="button" aria-pressed={it === chosen} onClick={() => chooseFilter(it)}>
+        {say(FILTER_LABELS[it])}
+        {it !== 'all' && <AttentionDot items={items.filter((item) => matchesFilter(item, it))} />}
+      </button>
+    ))}
+  </div>
+);
 
 /** Loads the items, their messages and the people that they name. Returns whether the items have arrived. */
 function useLoading({ state, session }: ChatProps): boolean {
@@ -134,36 +163,4 @@ function useLoading({ state, session }: ChatProps): boolean {
     });
   });
   return isLoaded;
-}
-
-interface DeleteDialogProps extends CommonProps {
-  readonly item: LaterItem;
-}
-
-/** Asks before a scheduled post is deleted, because its text exists nowhere else. */
-function DeleteDialog({ item, session, onClose }: DeleteDialogProps): JSX.Element {
-  const [problem, setProblem] = useState('');
-  const isMounted = useIsMounted();
-
-  const command = `later-drop|${item.number}`;
-  const isBusy = useStore(session.state).outgoing.some((it) => it.command === command);
-  const drop = async (): Promise<void> => {
-    if (isBusy) return;
-    const outcome = await session.command(command, isMounted);
-    if (outcome.kind === 'refused') setProblem(outcome.why);
-    else if (isMounted()) onClose();
-  };
-
-  return (
-    <Dialog title={say('confirmDeletePost')} onClose={onClose}>
-      <RawText text={item.text} />
-      <Problem text={problem} />
-      <div class="form-actions">
-        <Button onClick={onClose}>{say(problem === '' && !isBusy ? 'keepIt' : 'close')}</Button>
-        <Button variant="danger" onClick={oncePerDoubleClick(drop)}>
-          {say(isBusy ? 'oneMoment' : 'delete')}
-        </Button>
-      </div>
-    </Dialog>
-  );
 }

@@ -8,10 +8,20 @@ import { say } from '../i18n/say.ts';
 import { MessageActionsContext } from '../messages/message-actions.ts';
 import { RawText, Text } from '../messages/text.tsx';
 import { LATER_ADDRESS, lineAddress } from '../model/conversation.ts';
+import { wasSentAs, type LaterFilter } from '../model/later.ts';
+import { Store } from '../session/store.ts';
 import { Icon } from '../ui/elements.tsx';
 import { NamesContext } from '../ui/names-context.ts';
 
-export const LaterLink = (): JSX.Element => <a href={LATER_ADDRESS}>{say('openLater')}</a>;
+/** The list's filter. It stays while the user visits a saved message. */
+export const laterFilter = new Store<LaterFilter>('all');
+
+/** Opens Later with this filter, because the last one could hide what the link is about. */
+export const LaterLink = ({ filter = 'all' }: { readonly filter?: LaterFilter }): JSX.Element => (
+  <a href={LATER_ADDRESS} onClick={() => laterFilter.change(() => filter)}>
+    {say('openLater')}
+  </a>
+);
 
 /** Marks a message that is in Later. */
 export function SavedMark({ id }: { readonly id: number }): JSX.Element | null {
@@ -23,23 +33,28 @@ export function SavedMark({ id }: { readonly id: number }): JSX.Element | null {
   );
 }
 
-/** A message of the built-in account, with links to what it is about. */
+/** A message of the built-in account, with links to what it is about, and a due reminder's buttons. */
 export function BuiltInText({ line }: { readonly line: ConversationLine }): JSX.Element {
   const text = useContext(NamesContext).localText(line);
-  const { savedIds, renderSaved } = useContext(MessageActionsContext);
+  const { savedIds, renderSaved, dueReminders, renderReminderButtons } = useContext(MessageActionsContext);
   const parsed = builtInMessageIn(line.text);
   const isReminder = parsed?.kind === 'reminder';
+
+  // A reminder from before version 12 does not name its message, so it can be cleared only in Later.
+  const item = dueReminders.find(({ sentAs }) => sentAs === line.id);
+  const linksToLater = !isReminder || dueReminders.some((it) => it.sentAs === 0 && wasSentAs(it, line.text));
 
   // The user's note may have markup, but the display name of a recipient must stay text.
   return (
     <>
       {isReminder ? <Text text={text} /> : <RawText text={text} />}
       {isReminder && parsed.message > 0 && savedIds.has(parsed.message) && renderSaved(parsed.message)}
-      <p class="actions">
+      <p class="actions outlined">
+        {item !== undefined && renderReminderButtons(item)}
         {isReminder && parsed.message > 0 && (
           <a href={lineAddress('', parsed.message)}>{say('showMessage')}</a>
         )}
-        <LaterLink />
+        {linksToLater && <LaterLink />}
       </p>
     </>
   );

@@ -4,11 +4,13 @@ import type { JSX } from 'preact';
 import { say } from '../i18n/say.ts';
 import { RawText } from '../messages/text.tsx';
 import { DiscardButton } from '../messages/unsent-messages.tsx';
+import { dropCommand } from '../model/later.ts';
 import { conversationName } from '../model/names.ts';
 import type { Outgoing, Refused } from '../model/outgoing.ts';
 import type { ChatProps } from '../session/chat-session.ts';
 import { useCopy } from '../ui/clipboard.ts';
 import { oncePerDoubleClick } from '../ui/dialog-parts.tsx';
+import { IconRow } from './later-row.tsx';
 
 /** The translation keys for each command's title and refusal. */
 const TEXTS = {
@@ -27,7 +29,7 @@ export function UnsentCommand({ unsent, state, session }: UnsentCommandProps): J
   const { command = '', text } = unsent;
   const [verb, target = ''] = command.split('|');
   const [title, failure] = TEXTS[verb as keyof typeof TEXTS];
-  const dropped = state.later.find(({ number }) => command === `later-drop|${number}`);
+  const dropped = state.later.find((item) => command === dropCommand(item));
   const [copyOutcome, copy] = useCopy(text);
 
   const dismiss = (): void => session.sender.dismiss(unsent);
@@ -37,7 +39,7 @@ export function UnsentCommand({ unsent, state, session }: UnsentCommandProps): J
   };
 
   return (
-    <li>
+    <IconRow icon={'why' in unsent ? 'warning' : 'clock'} isUrgent={'why' in unsent}>
       <p class="soft">
         {title === 'sendLaterTo' ? say(title, { name: conversationName(state, target) }) : say(title)}
       </p>
@@ -47,7 +49,7 @@ export function UnsentCommand({ unsent, state, session }: UnsentCommandProps): J
           <p class="problem" role="alert">
             {say(failure, { why: unsent.why })}
           </p>
-          <div class="actions">
+          <div class="actions outlined">
             <button type="button" onClick={oncePerDoubleClick(retry)}>
               {say('tryAgain')}
             </button>
@@ -62,6 +64,6 @@ export function UnsentCommand({ unsent, state, session }: UnsentCommandProps): J
       ) : (
         <p class="soft">{say('unsentYet')}</p>
       )}
-    </li>
+    </IconRow>
   );
 }

@@ -1,6 +1,7 @@
 /* The context through which the rows of messages reach their conversation's popups and commands. */
 
 import { createContext, type JSX } from 'preact';
+import type { LaterItem } from '../../../client/later.ts';
 import type { ConversationLine } from '../../../client/server-line.ts';
 import type { ChatState } from '../model/chat-state.ts';
 
@@ -14,6 +15,9 @@ export interface MessageActions {
   readonly savedIds: ReadonlySet<number>;
   /** Quotes one of them, from any conversation. */
   readonly renderSaved: (id: number) => JSX.Element | null;
+  /** The reminders that were sent, and are still in Later. */
+  readonly dueReminders: readonly LaterItem[];
+  readonly renderReminderButtons: (item: LaterItem) => JSX.Element | null;
   readonly onAuthor: (line: ConversationLine, anchor: Element) => void;
   readonly onMenu: (line: ConversationLine, anchor: Element) => void;
   /** Starts a reply; null if the user may not write here. */
@@ -31,6 +35,8 @@ export const MessageActionsContext = createContext<MessageActions>({
   people: new Map(),
   savedIds: new Set(),
   renderSaved: () => null,
+  dueReminders: [],
+  renderReminderButtons: () => null,
   onAuthor: noop,
   onMenu: noop,
   onReply: noop,

@@ -14,6 +14,7 @@ import { hasReacted, messageAddress } from '../model/conversation.ts';
 import { supports } from '../model/features.ts';
 import type { FollowAction } from '../model/following.ts';
 import { forwardedTexts } from '../model/forward.ts';
+import { dropCommand } from '../model/later.ts';
 import type { WholeLine } from '../model/rows.ts';
 import type { ChatSession } from '../session/chat-session.ts';
 import type { RecentEmoji } from '../session/recent-emoji.ts';
@@ -81,7 +82,7 @@ export function MessageMenu(props: MessageMenuProps): JSX.Element {
   const laterItems = session.state.value.later.filter(({ message }) => message === line.id);
   const toggleSaved = (): void => {
     if (laterItems.length === 0) onCommand(`save|${line.id}`);
-    for (const { number } of laterItems) onCommand(`later-drop|${number}`);
+    for (const item of laterItems) onCommand(dropCommand(item));
   };
 
   /** Returns a click handler that closes the menu and then runs the action. */

@@ -9,6 +9,7 @@ import { useMemo, useRef, useState } from 'preact/hooks';
 import { partsOf } from '../../../chat/text/whole-message.ts';
 import type { ConversationLine } from '../../../client/server-line.ts';
 import { EmojiPicker } from '../composer/emoji.tsx';
+import { ReminderButtons, useItemSheets } from '../later/item-sheets.tsx';
 import { SavedQuote } from '../later/saved-quote.tsx';
 import { ReminderDialog } from '../later/timer-dialog.tsx';
 import type { ChatState } from '../model/chat-state.ts';
@@ -63,6 +64,10 @@ export function useMessageSheets(props: MessageSheetsProps): {
   const mayReact = supports(state, 'repliesAndReactions') && !mayPreview(state, conversation.name);
   const me = state.account?.name ?? '';
 
+  const runCommand = (command: string): void =>
+    void session.command(command, isMounted).then(props.onOutcome);
+  const [itemActions, itemSheet] = useItemSheets(session, runCommand);
+
   // `actions` is memoized, so it reads the reactions from here. They include the pending ones.
   const shownReactions = useRef(conversation.reactions);
   shownReactions.current = conversation.reactions;
@@ -83,6 +88,8 @@ export function useMessageSheets(props: MessageSheetsProps): {
       people: state.people,
       savedIds: new Set(state.later.map(({ message }) => message)),
       renderSaved: (id) => <SavedQuote id={id} session={session} />,
+      dueReminders: state.later.filter(({ status }) => status === 'reminded'),
+      renderReminderButtons: (item) => <ReminderButtons item={item} actions={itemActions} />,
       onAuthor: (line, anchor) => setOpen({ kind: 'author', line, anchor }),
       onMenu: (line, anchor) => setOpen({ kind: 'menu', line, anchor }),
       onPickEmoji: (line, anchor) => setOpen({ kind: 'emoji', line, anchor }),
@@ -92,7 +99,7 @@ export function useMessageSheets(props: MessageSheetsProps): {
     }),
     [mayReact, conversation.name, me, onReply, onThread, state.rooms, state.people, state.later],
   );
-  if (open === null) return { actions, sheet: null };
+  if (open === null) return { actions, sheet: itemSheet };
 
   const { kind, anchor } = open;
   const line = loadedMessage(state, open.line);
@@ -130,7 +137,7 @@ export function useMessageSheets(props: MessageSheetsProps): {
             anchor={anchor}
             me={me}
             onReact={mayReact ? onReact : null}
-            runCommand={(command) => void session.command(command, isMounted).then(props.onOutcome)}
+            runCommand={runCommand}
             onOpen={(next) => setOpen({ kind: next, line, anchor })}
             onClose={onClose}
           />

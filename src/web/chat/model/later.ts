@@ -1,7 +1,7 @@
 /* Later lists a user's saved messages, reminders and scheduled posts. A timer is one of the last two. */
 
 import { DAY_MS, HOUR_MS, MINUTE_MS } from '../../../base/units.ts';
-import { MAX_NOTE_BYTES, formatRepeat } from '../../../chat/text/later.ts';
+import { MAX_NOTE_BYTES, builtInText, formatRepeat } from '../../../chat/text/later.ts';
 import { localTimeIn } from '../../../chat/text/quiet-hours.ts';
 import { escapeText } from '../../../chat/text/visible-text.ts';
 import type { LaterItem } from '../../../client/later.ts';
@@ -36,26 +36,66 @@ export function hasZoneMismatch({ status, due, repeat }: LaterItem, nowMs: numbe
   return !isSkipped;
 }
 
-/** The translation keys of the list's headings, in their order. */
-const HEADINGS = {
-  attention: 'needsAttention',
-  reminder: 'reminders',
-  post: 'scheduledMessages',
-  saved: 'savedForLater',
-} as const;
-type Heading = (typeof HEADINGS)[keyof typeof HEADINGS];
+export type LaterFilter = LaterItem['kind'] | 'all';
+
+export const matchesFilter = ({ kind }: LaterItem, filter: LaterFilter): boolean =>
+  filter === 'all' || filter === kind;
+
+/** The groups of the list in their order, each with the translation key of its heading. */
+const HEADINGS = [
+  ['attention', 'needsAttention'],
+  ['saved', 'savedForLater'],
+  ['reminder', 'reminders'],
+  ['post', 'scheduledMessages'],
+] as const;
+
+/** Without a filter, a kind shows only this many items, so that it does not bury the next one. */
+const OVERVIEW_ITEMS = 5;
+
+interface LaterGroup {
+  readonly heading: (typeof HEADINGS)[number][1];
+  readonly items: readonly LaterItem[];
+  /** The filter that shows the whole group, and its size; null if no item is left out. */
+  readonly rest: { readonly filter: LaterFilter; readonly total: number } | null;
+}
 
 /** Groups the items under their headings. The next timer comes first, and so does the last saved message. */
-export function groupLater(
-  items: readonly LaterItem[],
-): readonly (readonly [Heading, readonly LaterItem[]])[] {
-  const sorted = items.toSorted(
-    (a, b) => a.due.localeCompare(b.due) || (a.kind === 'saved' ? b.number - a.number : a.number - b.number),
-  );
-  return Object.entries(HEADINGS).flatMap(([kind, heading]) => {
+export function groupLater(items: readonly LaterItem[], filter: LaterFilter): readonly LaterGroup[] {
+  const sorted = items
+    .filter((it) => matchesFilter(it, filter))
+    .sort(
+      (a, b) =>
+        a.due.localeCompare(b.due) || (a.kind === 'saved' ? b.number - a.number : a.number - b.number),
+    );
+
+  return HEADINGS.flatMap(([kind, heading]): LaterGroup | [] => {
     const group = sorted.filter((it) => (needsAttention(it) ? 'attention' : it.kind) === kind);
-    return group.length === 0 ? [] : [[heading, group] as const];
+    if (group.length === 0) return [];
+
+    const isWhole = filter !== 'all' || kind === 'attention' || group.length <= OVERVIEW_ITEMS;
+    if (isWhole) return { heading, items: group, rest: null };
+    return { heading, items: group.slice(0, OVERVIEW_ITEMS), rest: { filter: kind, total: group.length } };
   });
+}
+
+/** Whether the built-in account has sent this text for a reminder that is due. */
+export const wasSentAs = ({ status, message, text: note }: LaterItem, text: string): boolean =>
+  status === 'reminded' && builtInText({ kind: 'reminder', message, note }) === text;
+
+/**
+ * Finds the message of a reminder that does not name it, as before version 12; 0 if it is not among the lines.
+ * Several reminders may have the same text, and the newest messages then belong to the newest of them.
+ */
+export function findReminderMessage(
+  item: LaterItem,
+  items: readonly LaterItem[],
+  lines: readonly ConversationLine[],
+): number {
+  const candidates = lines.filter(({ text }) => wasSentAs(item, text));
+  const twins = items
+    .filter((it) => wasSentAs(it, candidates[0]?.text ?? ''))
+    .sort((a, b) => a.due.localeCompare(b.due) || a.number - b.number);
+  return candidates.at(twins.indexOf(item) - twins.length)?.id ?? 0;
 }
 
 /** Returns a saved message as it is now. It is loaded as a quote, which the session keeps current. */
@@ -71,6 +111,8 @@ export function savedLine(
   // A quote may be from an open room that the user has left, whose edits and deletions are not pushed.
   return isMemberOf(rooms.get(keyOf(line.conversation))) && !blocked.has(keyOf(line.from)) ? line : 'hidden';
 }
+
+export const dropCommand = ({ number }: LaterItem): string => `later-drop|${number}`;
 
 export const changeCommand = (item: LaterItem, when: string, text = item.text): string =>
   `later-change|${item.number}|${when}|${escapeText(text)}`;

@@ -143,6 +143,16 @@ export class ReadMarks {
     this.#moveMark(conversation, { line, upTo }, to);
   }
 
+  /** Marks a message as read that the user has handled elsewhere. That covers the earlier ones too. */
+  readThrough(name: string, upTo: number): void {
+    const conversation = this.#conversation(name);
+    if (conversation === undefined || upTo <= conversation.readUpTo) return;
+
+    if (conversation.unreadFrom === 0)
+      return this.#moveMark(conversation, { line: `read|${name}|${upTo}`, upTo, isExplicit: true });
+    this.#moveMarking(conversation, upTo, othersMessagesAfter(conversation, upTo, this.#me)[0]?.id ?? 0);
+  }
+
   /** Marks the whole conversation as read, unless it is already. */
   readAll(name: string): void {
     this.#markOpened(name);

@@ -24,6 +24,7 @@ const PATHS = {
   clip: 'M8 12.5l6.5-6.5a3 3 0 0 1 4.2 4.2L10 19a5 5 0 0 1-7-7l8-8',
   plus: 'M12 5v14M5 12h14',
   clock: 'M12 7v5l3 2M12 3a9 9 0 1 0 0 18 9 9 0 0 0 0-18',
+  repeat: 'M17 3l3 3-3 3M4 11V9a3 3 0 0 1 3-3h13M7 21l-3-3 3-3M20 13v2a3 3 0 0 1-3 3H4',
   warning: 'M12 7.5v5.5M12 16.5h.01M12 3a9 9 0 1 0 0 18 9 9 0 0 0 0-18',
   saved: 'M5 13l4 4L19 7',
   delivered: 'M2 13l4 4L16 7M11 16l1 1L22 7',
@@ -78,12 +79,14 @@ export function Icon({ name }: { readonly name: IconName }): JSX.Element {
 interface IconButtonProps {
   readonly icon: IconName;
   readonly label: string;
+  /** The ID of the element that tells what the button acts on. */
+  readonly describedBy?: string;
   readonly onClick: MouseEventHandler<HTMLButtonElement>;
 }
 
 /** A round button that shows only an icon. Its label is a tooltip, and is read by screen readers. */
-export const IconButton = ({ icon, label, onClick }: IconButtonProps): JSX.Element => (
-  <button class="round" type="button" title={label} onClick={onClick}>
+export const IconButton = ({ icon, label, describedBy, onClick }: IconButtonProps): JSX.Element => (
+  <button class="round" type="button" title={label} aria-describedby={describedBy} onClick={onClick}>
     <Icon name={icon} />
     <span class="for-readers">{label}</span>
   </button>

@@ -25,15 +25,39 @@ afterEach(() => vi.unstubAllEnvs());
 describe('the list of Later', () => {
   it('begins with what needs attention, which includes a repeat that has failed once', () => {
     const [waiting, missed] = [post('status=waiting'), post(`status=waiting;repeat=${REPEAT};reason=missed`)];
-    expect(groupLater([waiting, missed])).toEqual([
-      ['needsAttention', [missed]],
-      ['scheduledMessages', [waiting]],
+    expect(groupLater([waiting, missed], 'all')).toEqual([
+      { heading: 'needsAttention', items: [missed], rest: null },
+      { heading: 'scheduledMessages', items: [waiting], rest: null },
+    ]);
+  });
+
+  it('shows five items of each kind and all that are due, and with a filter all of one kind', () => {
+    const items = [
+      'saved;status=saved',
+      'reminder;status=reminded',
+      'reminder;status=waiting',
+      'post;status=waiting',
+    ]
+      .flatMap((attributes) => Array.from({ length: 20 }, () => attributes))
+      .map((attributes, at) => readLaterItem(`${at + 1}|kind=${attributes}|`));
+    const sizes = (filter: 'all' | 'reminder') =>
+      groupLater(items, filter).map((group) => [group.heading, group.items.length, group.rest]);
+
+    expect(sizes('all')).toEqual([
+      ['needsAttention', 20, null],
+      ['savedForLater', 5, { filter: 'saved', total: 20 }],
+      ['reminders', 5, { filter: 'reminder', total: 20 }],
+      ['scheduledMessages', 5, { filter: 'post', total: 20 }],
+    ]);
+    expect(sizes('reminder')).toEqual([
+      ['needsAttention', 20, null],
+      ['reminders', 20, null],
     ]);
   });
 
   it('has posts with the same time in the order in which they were scheduled', () => {
     const posts = [1, 2].map((number) => ({ ...post('status=waiting'), number }));
-    expect(groupLater(posts)).toEqual([['scheduledMessages', posts]]);
+    expect(groupLater(posts, 'all')).toMatchObject([{ heading: 'scheduledMessages', items: posts }]);
   });
 
   it.each([

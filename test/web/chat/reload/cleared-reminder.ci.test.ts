@@ -1,0 +1,112 @@
+/* Ann has three due reminders, whose messages are unread. She clears them in Later, on one of two devices. */
+
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { VERSION_WITH } from '../../../../src/chat/version-table.ts';
+import { Dice } from '../../../chat/privacy/dice.ts';
+import { NEXT, NEXT_RULES } from '../../../support/next-rules.ts';
+import { Browser } from './browser.ts';
+import { Cluster, START_MS } from './cluster.ts';
+import { rest } from './compare.ts';
+import { Page } from './page.ts';
+
+const DUE_MS = START_MS + 3_600_000;
+const SNOOZED = new Date(DUE_MS + 3_600_000).toISOString();
+
+async function setUp(version: number, notes = ['a|b\\nc', 'call Ben', 'lunch']) {
+  const cluster = new Cluster(NEXT_RULES.slice(0, version));
+  const browser = new Browser(cluster, new Dice(1));
+  onTestFinished(() => browser.restore());
+  cluster.apply('ann', { kind: 'send', to: 'ann', text: 'hi', wallTimeMs: START_MS });
+
+  const signIn = async (): Promise<Page> => {
+    const loaded = await Page.load();
+    void loaded.session.signIn('ann', '');
+    await rest(browser);
+    return loaded;
+  };
+  const phone = await signIn();
+  for (const note of notes) void phone.session.command(`remind|${new Date(DUE_MS).toISOString()}||${note}`);
+  await rest(browser);
+
+  const timing = { nowMs: DUE_MS, dueMs: DUE_MS, repeat: '' };
+  const messages = notes.map((_, at) => {
+    cluster.apply('', {
+      kind: 'fire',
+      account: cluster.accountOf('ann')!,
+      number: at + 1,
+      timing,
+      nextMs: 0,
+    });
+    return cluster.views.last;
+  });
+  cluster.endBatch();
+  const laptop = await signIn();
+
+  const unread = () => [laptop, phone].map(({ state }) => state.conversations.get('remindserv')?.unread);
+  const command = async (line: string): Promise<void> => {
+    const outcome = laptop.session.command(line);
+    await rest(browser);
+    expect(await outcome).toEqual({ kind: 'done' });
+  };
+  expect(unread()).toEqual([notes.length, notes.length]);
+  return { browser, laptop, messages, unread, command };
+}
+
+describe.each([VERSION_WITH.later, NEXT])('clearing a reminder in Later under version %i', (version) => {
+  it('reads its message on every device, and no newer one', async () => {
+    const { unread, command } = await setUp(version);
+    await command('later-drop|1');
+    expect(unread()).toEqual([2, 2]);
+    await command(`later-change|2|${SNOOZED}|call Ben`);
+    expect(unread()).toEqual([1, 1]);
+
+    // The snoozed reminder is not due, and has no unread message.
+    await command('later-drop|2');
+    expect(unread()).toEqual([1, 1]);
+    await command('later-drop|3');
+    expect(unread()).toEqual([0, 0]);
+  });
+
+  it('tells reminders with the same note apart', async () => {
+    const { messages, unread, command } = await setUp(version, ['tea', 'tea', 'tea']);
+    await command(`read|RemindServ|${messages[0]}`);
+    await command('later-drop|1');
+    expect(unread()).toEqual([2, 2]);
+    await command('later-drop|2');
+    expect(unread()).toEqual([1, 1]);
+  });
+
+  it('finds a message that is older than those loaded for the sidebar', async () => {
+    const { unread, command } = await setUp(version, [...'abcdefghijkl']);
+    await command('later-drop|2');
+    expect(unread()).toEqual([10, 10]);
+  });
+
+  it('moves a marking as unread past its message', async () => {
+    const { messages, unread, command } = await setUp(version);
+    await command(`read|RemindServ|${messages[2]}`);
+    await command(`unread|${messages[1]}`);
+    await command('later-drop|1');
+    expect(unread()).toEqual([2, 2]);
+    await command('later-drop|2');
+    expect(unread()).toEqual([1, 1]);
+    await command('later-drop|3');
+    expect(unread()).toEqual([0, 0]);
+  });
+
+  it('reads its message after an outage and a reload', async () => {
+    const { browser, laptop, unread } = await setUp(version);
+    browser.setNetwork('down');
+    void laptop.session.command('later-drop|1');
+    await browser.runTasks();
+    laptop.close();
+
+    const reloaded = await Page.load(laptop.storages);
+    browser.setNetwork('up');
+    await rest(browser);
+    await browser.pass(30_000);
+    await rest(browser);
+    expect(reloaded.state.later).toHaveLength(2);
+    expect(unread()[1]).toBe(2);
+  });
+});
