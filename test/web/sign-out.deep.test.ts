@@ -47,6 +47,38 @@ describe('signing out under version 10 (needs Chromium)', () => {
 
   const isLoggedIn = (clientId: string) => hasLogin(cluster, clientId);
 
+  it("shows an operator's logout in the titles of background tabs, and as one notification", async () => {
+    const mia = await createUser('mia');
+    const { page } = mia;
+    const context = page.context();
+    await context.grantPermissions(['notifications']);
+    const other = (await openTab('mia', context)).page;
+    for (const tab of [page, other])
+      await tab.evaluate(async () => {
+        localStorage.setItem('conclave.notifications', 'on');
+        document.hasFocus = () => false;
+        await navigator.serviceWorker.ready;
+      });
+
+    // Without the lock, getNotifications() can make Chromium lose a notification that is just being shown.
+    const notifications = () =>
+      page.evaluate(async () => {
+        const worker = await navigator.serviceWorker.ready;
+        const shown = await navigator.locks.request('conclave-notifications', () =>
+          worker.getNotifications(),
+        );
+        return shown.map(({ body }) => body);
+      });
+
+    await Command.run(['users', 'logout', mia.name], cluster.folder);
+    for (const tab of [page, other]) await expect.poll(() => tab.title()).toBe('Sign in · Conclave');
+    await expect.poll(notifications).toEqual(['An administrator or an operator has signed you out.']);
+
+    await mia.signIn();
+    await expect.poll(notifications).toEqual([]);
+    await context.close();
+  });
+
   it("signs out other devices but not this browser's tabs, and renews the push subscription", async () => {
     await Command.run(['push', 'on'], cluster.folder);
     await Command.run(['push', 'services', 'localhost:1'], cluster.folder);
