@@ -106,7 +106,7 @@ describe('the list of Later (needs Chromium)', () => {
 
   it('shows the rest of a kind with its filter, which stays until a link leads to Later', async () => {
     const tomorrow = new Date(Date.now() + 86_400_000).toISOString();
-    await run(...[...'1234567'].map((it) => `remind|${tomorrow}||note ${it}`));
+    await run(...[1, 2, 3, 4, 5, 6, 7].map((it) => `remind|${tomorrow}||note ${it}`));
     await run(`schedule|${mia.name}|${tomorrow}|a post`);
     await item('a post').waitFor();
     expect(await item('note').count()).toBe(5);

@@ -175,7 +175,7 @@ describe('Later (needs Chromium)', () => {
     await openLater();
     await button('Snooze').press('Enter');
     await button('In 1 hour').press('Enter');
-    await page.getByTitle('Needs attention').waitFor({ state: 'detached' });
+    await page.locator('.later-entry .attention').waitFor({ state: 'detached' });
     await run(tom, `delete|${id}`);
     await button('Done', item('no longer available')).press('Enter');
     await item('read it').waitFor({ state: 'detached' });

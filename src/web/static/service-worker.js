@@ -40,15 +40,16 @@ const notify = (title, options, cause) => {
 async function replaceNotification(title, options, cause) {
   const withTag = () => self.registration.getNotifications({ tag: options.tag }).catch(() => []);
   const earlier = await withTag();
-  if (earlier.length === 0) return self.registration.showNotification(title, options);
+  const isFirst = earlier.length === 0;
 
   // Every push must show a notification, or Safari ends the subscription.
   const isShown = earlier.some((it) => it.title === title && it.body === options.body);
   if (isShown && cause !== 'push') return;
-  await self.registration.showNotification(title, { ...options, silent: true });
+  await self.registration.showNotification(title, isFirst ? options : { ...options, silent: true });
 
   // In a browser that has replaced the earlier one, closing that could close the new one.
-  if ((await withTag()).length > 1) for (const notification of earlier) notification.close();
+  if (isFirst || (await withTag()).length <= 1) return;
+  for (const notification of earlier) notification.close();
 }
 
 /**

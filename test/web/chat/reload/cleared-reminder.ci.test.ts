@@ -1,6 +1,7 @@
 /* Ann has three due reminders, whose messages are unread. She clears them in Later, on one of two devices. */
 
 import { describe, expect, it, onTestFinished } from 'vitest';
+import { DAY_MS } from '../../../../src/base/units.ts';
 import { VERSION_WITH } from '../../../../src/chat/version-table.ts';
 import { Dice } from '../../../chat/privacy/dice.ts';
 import { NEXT, NEXT_RULES } from '../../../support/next-rules.ts';
@@ -49,7 +50,7 @@ async function setUp(version: number, notes = ['a|b\\nc', 'call Ben', 'lunch']) 
     expect(await outcome).toEqual({ kind: 'done' });
   };
   expect(unread()).toEqual([notes.length, notes.length]);
-  return { browser, laptop, messages, unread, command };
+  return { cluster, browser, laptop, messages, unread, command };
 }
 
 describe.each([VERSION_WITH.later, NEXT])('clearing a reminder in Later under version %i', (version) => {
@@ -77,7 +78,8 @@ describe.each([VERSION_WITH.later, NEXT])('clearing a reminder in Later under ve
   });
 
   it('finds a message that is older than those loaded for the sidebar', async () => {
-    const { unread, command } = await setUp(version, [...'abcdefghijkl']);
+    const notes = Array.from({ length: 12 }, (_, at) => `note ${at}`);
+    const { unread, command } = await setUp(version, notes);
     await command('later-drop|2');
     expect(unread()).toEqual([10, 10]);
   });
@@ -109,4 +111,21 @@ describe.each([VERSION_WITH.later, NEXT])('clearing a reminder in Later under ve
     expect(reloaded.state.later).toHaveLength(2);
     expect(unread()[1]).toBe(2);
   });
+});
+
+it('clearing an occurrence of a repeat reads its message, and leaves the repeat', async () => {
+  const { cluster, browser, laptop, unread, command } = await setUp(NEXT, ['once']);
+  const repeat = 'mon 09:00 UTC';
+  await command(`remind|${repeat}||report`);
+  const dueMs = Date.parse(laptop.state.later[1]!.due);
+  const firing = { account: cluster.accountOf('ann')!, number: 2, nextMs: dueMs + 7 * DAY_MS };
+  cluster.apply('', { kind: 'fire', ...firing, timing: { nowMs: dueMs, dueMs, repeat } });
+  cluster.endBatch();
+  await rest(browser);
+
+  await command('later-drop|1');
+  expect(unread()).toEqual([1, 1]);
+  await command('later-drop|3');
+  expect(unread()).toEqual([0, 0]);
+  expect(laptop.state.later).toMatchObject([{ number: 2, status: 'waiting' }]);
 });

@@ -49,6 +49,8 @@ function logInManyDevices({ chat }: Cluster): void {
   }
 }
 
+const expireLogins = applying(setting('loginDays', '1'), 'a day passes', { kind: 'expire-logins' });
+
 /** Each way, with a part of the sentence that explains it. */
 const ENDINGS = [
   ['a deletion', 'deleted', applying(operate({ kind: 'delete', name: 'ann' }))],
@@ -65,7 +67,7 @@ const ENDINGS = [
     applying({ kind: 'change-password', proof: { kind: 'none' }, passwordHash: 'hash' }),
   ],
   ['another device', 'another device', applying({ kind: 'sign-out', whom: 'others', clients: [] })],
-  ['loginDays', 'expired', applying(setting('loginDays', '1'), 'a day passes', { kind: 'expire-logins' })],
+  ['loginDays', 'expired', expireLogins],
   ['secondFactor=all', 'second factor', applying(setting('secondFactor', '"all"'))],
   [
     'an expired single sign-on',
@@ -79,8 +81,6 @@ const ENDINGS = [
   ],
   ['too many newer clients', 'session has ended', logInManyDevices],
 ] as const;
-
-const EXPIRY = ENDINGS[6][2];
 
 async function setUp() {
   const cluster = new Cluster();
@@ -143,7 +143,7 @@ describe.each(['connected', 'offline'])('a login that ends in background tabs th
 describe('the notification of an ended login', () => {
   it('closes at the next sign-in, and comes again at the next end', async () => {
     const { cluster, tabs, shown, visible, settle, signIn } = await setUp();
-    EXPIRY(cluster);
+    expireLogins(cluster);
     await settle();
     await signIn(tabs[0]);
     expect(visible.size).toBe(0);
@@ -157,7 +157,7 @@ describe('the notification of an ended login', () => {
     const { cluster, browser, shown, settle } = await setUp();
     browser.hasFocus = true;
     onInput();
-    EXPIRY(cluster);
+    expireLogins(cluster);
     await settle();
     expect(shown).toEqual([]);
   });
@@ -169,7 +169,7 @@ describe('the notification of an ended login', () => {
     const { cluster, shared, shown, settle } = await setUp();
     shared.setItem('conclave.notifications', 'off');
     if (choice === 'push') shared.setItem('conclave.push', 'ann');
-    EXPIRY(cluster);
+    expireLogins(cluster);
     await settle();
     expect(shown).toHaveLength(count);
   });
@@ -183,7 +183,7 @@ describe('the notification of an ended login', () => {
       };
 
       if (when === 'before') signOut();
-      EXPIRY(cluster);
+      expireLogins(cluster);
       cluster.endBatch();
       await browser.exchange();
       expect(tabs.map(({ user }) => user)).toEqual(['', '']);
