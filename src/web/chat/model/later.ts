@@ -83,7 +83,7 @@ export const wasSentAs = ({ status, message, text: note }: LaterItem, text: stri
   status === 'reminded' && builtInText({ kind: 'reminder', message, note }) === text;
 
 /**
- * Finds the message of a reminder that does not name it, as before version 12; 0 if it is not among the lines.
+ * Finds the message of a reminder that does not name it, as before version 12; 0 if it is not loaded.
  * Several reminders may have the same text, and the newest messages then belong to the newest of them.
  */
 export function findReminderMessage(

@@ -1,4 +1,4 @@
-/* A due reminder is both an item of Later and a message of the built-in account. Handling one reads the other. */
+/* A due reminder is both an item of Later and a message of the built-in account, and is cleared as one. */
 
 import { linesOf } from '../model/conversation.ts';
 import { findReminderMessage } from '../model/later.ts';

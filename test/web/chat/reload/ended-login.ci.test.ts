@@ -1,4 +1,4 @@
-/* The cluster ends Ann's login in each way that it has. Her browser has two tabs, and allows notifications. */
+/* The cluster ends Ann's login in each way that it has. Her two tabs may show notifications. */
 
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { nodeId } from '../../../../src/base/ordered-log.ts';
