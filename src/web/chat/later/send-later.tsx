@@ -151,12 +151,12 @@ export function useSendLater(props: SendLaterProps): SendLater {
       )}
       {next !== undefined && !isInThread && (
         <p class="hint">
-          {say('scheduledHere', { n: posts.length, time: expiryText(next) })} <LaterLink />
+          {say('scheduledHere', { n: posts.length, time: expiryText(next) })} <LaterLink filter="post" />
         </p>
       )}
       {confirmation !== '' && (
         <p class="hint">
-          {confirmation} <LaterLink />
+          {confirmation} <LaterLink filter={stored?.to === '' ? 'reminder' : 'post'} />
         </p>
       )}
       {unconfirmed > 0 && open === null && (
