@@ -84,8 +84,8 @@ function remind(firing: Firing): Decision<never> {
 }
 
 /**
- * Moves a repeating reminder on, and lists the occurrence as a reminder of its own. Its owner can then drop or
- * snooze that without changing the repeat.
+ * Moves a repeating reminder on, and lists the occurrence as a reminder of its own. Its owner can then drop
+ * or snooze that without changing the repeat.
  */
 function withOccurrence(firing: Firing, sent: Decision<never>, sentAs: LaterItem['sentAs']): Decision<never> {
   const { state, owner, item, nextMs } = firing;
