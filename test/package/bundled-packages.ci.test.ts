@@ -12,6 +12,7 @@ const ROOT = join(import.meta.dirname, '../..');
 const PAGE_PACKAGES = [
   '@noble/hashes',
   '@zxcvbn-ts/language-common',
+  'chrono-node',
   'emojibase-data',
   'gemoji',
   'highlight.js',
