@@ -144,7 +144,7 @@ function DeleteDialog({ item, session, onClose }: SheetProps): JSX.Element {
 interface ReminderButtonsProps {
   readonly item: LaterItem;
   readonly actions: ItemActions;
-  /** The ID of the element that tells which reminder it is. */
+  /** The ID of the element that describes the reminder. */
   readonly describedBy?: string;
 }
 

@@ -3,7 +3,7 @@
  * comment is a reply that appears only in its thread.
  *
  * Activity (the user's list of mentions and replies) knows exactly which replies are unread in the user's own
- * and followed threads. For other threads the cluster stores no more than the last reply that was opened.
+ * and followed threads. For other threads the cluster stores only the last reply that was opened.
  */
 
 import { isMarked, type ReadEntries } from '../../../chat/text/entry-marks.ts';

@@ -31,7 +31,7 @@ export const administratorNames = (people: People): string =>
 export const personMark = (person: Person | undefined): string =>
   [person?.isBot && say('isBot'), person?.isDeactivated && say('deactivated')].filter(Boolean).join(' · ');
 
-/** A name with its `personMark`, for a sentence or an option that has no room for a badge. */
+/** A name with its `personMark`, for a sentence or an option that has no space for a badge. */
 export function markedName(people: People, name: string, shown = shownName(people, name)): string {
   const mark = personMark(people.get(keyOf(name)));
   return mark === '' ? shown : `${shown} (${mark})`;

@@ -1,6 +1,6 @@
 /*
  * Decides which messages of the open thread are unread, and how far the user has read it. `new-replies.ts`
- * says what the cluster knows about that. A comment is a reply that appears only in its thread.
+ * holds what the cluster knows about that. A comment is a reply that appears only in its thread.
  */
 
 import { isMarked, threadMarkOf } from '../../../chat/text/entry-marks.ts';

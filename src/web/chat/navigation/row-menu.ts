@@ -24,7 +24,7 @@ export function useRowMenu(): RowMenu {
   const [open, setOpen] = useState<OpenRowMenu | null>(null);
 
   // The focus returns to the row. If that has moved to another section or is gone, its neighbor takes the
-  // focus, so that the user goes on from the same place in the list.
+  // focus, so that the user continues from the same place in the list.
   const linksNearby = useRef<readonly HTMLElement[]>([]);
   useLayoutEffect(() => {
     if (open !== null) return;

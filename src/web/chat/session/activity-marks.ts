@@ -8,7 +8,7 @@ import { mergeReadEntries, type Activity } from '../model/activity.ts';
 import { keyOf } from '../model/conversation.ts';
 import type { BrowserStorage } from './device-storage.ts';
 
-/** `done` says which entries are read. `muted` lists the IDs of the muted threads. */
+/** `done` marks the entries that are read. `muted` lists the IDs of the muted threads. */
 export type Marks = Pick<Activity, 'done' | 'muted'>;
 
 /** Prefix of the storage key. The account name follows. */

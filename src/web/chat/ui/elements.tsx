@@ -79,7 +79,7 @@ export function Icon({ name }: { readonly name: IconName }): JSX.Element {
 interface IconButtonProps {
   readonly icon: IconName;
   readonly label: string;
-  /** The ID of the element that tells what the button acts on. */
+  /** The ID of the element that describes what the button acts on. */
   readonly describedBy?: string;
   readonly onClick: MouseEventHandler<HTMLButtonElement>;
 }

@@ -45,7 +45,7 @@ interface MenuNotice {
   readonly notice: string;
   /** Shows a text for a moment, and then closes the menu. */
   readonly confirm: (confirmation: string) => void;
-  /** Copies a text, and confirms that. If the browser refuses, the menu says so and stays open. */
+  /** Copies a text, and confirms that. If the browser refuses, the menu shows that and stays open. */
   readonly copy: (confirmation: string, text: string) => void;
 }
 

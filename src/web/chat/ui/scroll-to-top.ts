@@ -3,7 +3,7 @@ import { useLayoutEffect, useRef } from 'preact/hooks';
 
 /**
  * Returns the ref for a scrolling list that starts at its top whenever its content is replaced.
- * @param contentKey says what the list shows, such as the query that filters it.
+ * @param contentKey identifies what the list shows, such as the query that filters it.
  */
 export function useScrollToTop<List extends Element>(contentKey: string): RefObject<List | null> {
   const list = useRef<List>(null);
