@@ -4,6 +4,7 @@ import type { Browser, Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import type { LineClient } from '../support/line-client.ts';
 import { RealCluster } from '../support/real-cluster.ts';
+import { until } from '../support/until.ts';
 import { accessibilityViolations } from './accessibility.ts';
 import { startChromium } from './browsers/installed-browsers.ts';
 import { Person } from './person.ts';
@@ -95,6 +96,29 @@ describe('/remind (needs Chromium)', () => {
 
     expect(await composer().inputValue()).toBe(`/remind ${words}`);
     expect(await query('later')).not.toContain('kind=');
+  });
+
+  it('is not posted by Enter if another text has landed above it', async () => {
+    const text = 'a caption\n/remind me to see the doctor';
+    await composer().fill(text);
+    await page.keyboard.press('Enter');
+    await page.getByText('/remind works only at the start').waitFor();
+
+    expect(await composer().inputValue()).toBe(text);
+    expect(await query(`history|${here}`)).not.toContain('doctor');
+  });
+
+  it('does not offer a note again that already waits in Later', async () => {
+    await remind('me tomorrow', 1);
+    await dialog().locator('textarea').fill('see the doctor');
+    cluster.signal('n1', 'SIGSTOP');
+    await page.keyboard.press('Enter');
+    await until('the command has left the composer', async () => (await composer().inputValue()) === '');
+    await page.keyboard.press('Escape');
+    await dialog().waitFor({ state: 'detached' });
+
+    await remind('me tomorrow', 1);
+    expect(await dialog().locator('textarea').inputValue()).toBe('');
   });
 
   it('preselects nothing without its script, and loads it at the next use', async () => {

@@ -97,6 +97,15 @@ export function useSlashCommands(props: SlashCommandsProps): {
     }
 
     const command = isEdit ? null : readSlashCommand(text, conversation, session.state.value);
+
+    // A text that returns to the composer, such as the caption of a failed upload, can land above a `/remind`.
+    if (command === null && !isEdit && /\n\/remind\s/i.test(text))
+      return setFeedback({
+        text: say('remindIsNotFirst'),
+        button: { label: say('sendAsMessage'), onClick: () => post(text) },
+        forText: text,
+      });
+
     if (command === null) return post(text);
     if (command.kind === 'post') return post(command.text);
     if (command.kind === 'remind') return props.onRemind(command.note);

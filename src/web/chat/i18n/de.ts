@@ -903,6 +903,7 @@ export const texts: Language['texts'] = {
   noTypedTime: 'Es wurde keine eindeutige Zeit erkannt. Wähle eine.',
   cannotRepeatReminder: 'Persönliche Erinnerungen lassen sich in diesem Chat noch nicht wiederholen. Wähle einen einzelnen Zeitpunkt.',
   cannotRemindOthers: 'Du kannst dich (/remind mich) oder einen Raum (/remind #raum) erinnern. Plane für eine Person eine Direktnachricht.',
+  remindIsNotFirst: '/remind wirkt nur am Anfang. Als Nachricht würde dieser ganze Text gesendet.',
   cannotRemindRoom: '{name} ist kein Raum, in dem du Mitglied bist und schreiben darfst. Beginne eine private Erinnerung mit /remind mich.',
   remindNeedsConnection: 'Noch nicht verbunden. Versuch die Erinnerung gleich noch einmal.',
   textMissing: 'Schreib zuerst einen Text.',

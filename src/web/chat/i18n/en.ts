@@ -874,6 +874,7 @@ export const texts = {
   noTypedTime: 'No clear time was recognized. Choose one.',
   cannotRepeatReminder: 'Personal reminders can’t repeat in this chat yet. Choose a single time.',
   cannotRemindOthers: 'You can remind yourself (/remind me) or a room (/remind #room). To remind a person, schedule a direct message.',
+  remindIsNotFirst: '/remind works only at the start. As a message, this whole text would be posted.',
   cannotRemindRoom: '{name} is not a room that you have joined and can post in. For a private reminder, begin with /remind me.',
   remindNeedsConnection: 'Not connected yet. Try the reminder again in a moment.',
   textMissing: 'Write a text first.',

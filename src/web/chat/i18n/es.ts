@@ -903,6 +903,7 @@ export const texts: Language['texts'] = {
   noTypedTime: 'No se ha reconocido una hora clara. Elige una.',
   cannotRepeatReminder: 'Los recordatorios personales aún no se pueden repetir en este chat. Elige un solo momento.',
   cannotRemindOthers: 'Puedes crear un recordatorio para ti (/remind me) o para una sala (/remind #sala). Para otra persona, programa un mensaje directo.',
+  remindIsNotFirst: '/remind solo funciona al principio. Como mensaje, se publicaría todo este texto.',
   cannotRemindRoom: '{name} no es una sala a la que pertenezcas y en la que puedas escribir. Para un recordatorio privado, empieza por /remind me.',
   remindNeedsConnection: 'Aún no hay conexión. Vuelve a intentar el recordatorio en un momento.',
   textMissing: 'Escribe primero un texto.',

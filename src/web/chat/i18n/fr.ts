@@ -903,6 +903,7 @@ export const texts: Language['texts'] = {
   noTypedTime: 'Aucun horaire clair n’a été reconnu. Choisissez-en un.',
   cannotRepeatReminder: 'Les rappels personnels ne peuvent pas encore se répéter dans ce chat. Choisissez un seul horaire.',
   cannotRemindOthers: 'Un rappel s’adresse à vous (/remind moi) ou à un salon (/remind #salon). Pour une autre personne, programmez un message privé.',
+  remindIsNotFirst: '/remind ne fonctionne qu’au début. En tant que message, tout ce texte serait publié.',
   cannotRemindRoom: '{name} n’est pas un salon dont vous êtes membre et où vous pouvez écrire. Pour un rappel privé, commencez par /remind moi.',
   remindNeedsConnection: 'Pas encore de connexion. Réessayez le rappel dans un instant.',
   textMissing: 'Écrivez d’abord un texte.',

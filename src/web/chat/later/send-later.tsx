@@ -50,7 +50,13 @@ interface SendLater {
 
 type OpenDialog =
   | { readonly kind: 'send-later' }
-  | { readonly kind: 'remind'; readonly room: string | null; readonly proposal: Proposal };
+  /** `typed` is the command as it was in the composer, whose text may change behind the dialog. */
+  | {
+      readonly kind: 'remind';
+      readonly typed: string;
+      readonly room: string | null;
+      readonly proposal: Proposal;
+    };
 
 export function useSendLater(props: SendLaterProps): SendLater {
   const { conversation, draftKey, session, drafts, text, onText } = props;
@@ -96,13 +102,13 @@ export function useSendLater(props: SendLaterProps): SendLater {
     }
 
     const proposal = proposeTimer(command, session.state.value, reader?.readTime, new Date());
-    setOpen({ kind: 'remind', room: command.room, proposal });
+    setOpen({ kind: 'remind', typed: text, room: command.room, proposal });
   };
 
   const common = {
     session,
     onSending: () => {
-      const putBack = drafts.take(draftKey, text);
+      const putBack = drafts.take(draftKey, open?.kind === 'remind' ? open.typed : text);
       setLateRefusal('');
       setUnconfirmed((count) => count + 1);
       return (isReturned: boolean) => {

@@ -248,9 +248,23 @@ export function ReminderDialog({ line, note = '', ...props }: ReminderDialogProp
     props.onStored?.(timer);
   };
 
+  // A note that waits in Later must not fill the next dialog too.
+  const { onSending } = props;
+  const whileSending = onSending && {
+    onSending: () => {
+      const onReply = onSending();
+      discardDraft();
+      return (isReturned: boolean) => {
+        onReply(isReturned);
+        if (isReturned) setText(text);
+      };
+    },
+  };
+
   return (
     <TimerDialog
       {...props}
+      {...whileSending}
       title={say('newReminder')}
       kind="reminder"
       when={props.when ?? initialWhen('in1Hour')}

@@ -79,7 +79,10 @@ export function MessageMenu(props: MessageMenuProps): JSX.Element {
     confirm(say('savedToNotes'));
   };
 
-  const laterItems = session.state.value.later.filter(({ message }) => message === line.id);
+  // A repeat is deleted only in Later, which asks first.
+  const allItems = session.state.value.later.filter(({ message }) => message === line.id);
+  const laterItems = allItems.filter(({ repeat }) => repeat === null);
+  const isOnlyRepeated = allItems.length > 0 && laterItems.length === 0;
   const toggleSaved = (): void => {
     if (laterItems.length === 0) onCommand(`save|${line.id}`);
     for (const item of laterItems) onCommand(dropCommand(item));
@@ -146,11 +149,13 @@ export function MessageMenu(props: MessageMenuProps): JSX.Element {
       )}
       {onRemind !== null && (
         <>
-          <Item
-            icon="bookmark"
-            label={say(laterItems.length > 0 ? 'removeFromLater' : 'saveForLater')}
-            onClick={closeAndRun(toggleSaved)}
-          />
+          {!isOnlyRepeated && (
+            <Item
+              icon="bookmark"
+              label={say(laterItems.length > 0 ? 'removeFromLater' : 'saveForLater')}
+              onClick={closeAndRun(toggleSaved)}
+            />
+          )}
           <Item icon="clock" label={say('remindMe')} onClick={onRemind} />
         </>
       )}

@@ -88,13 +88,15 @@ export class Drafts {
   }
 
   /**
-   * Empties a draft whose text a saved command now carries, unless it has changed meanwhile.
+   * Removes a text that a saved command now carries from its draft, unless it has changed meanwhile. What
+   * `restore` has put above it stays.
    * @returns a function that puts the text back.
    */
   take(conversation: string, text: string): () => void {
-    if (this.of(conversation).trimEnd() !== text.trimEnd()) return () => undefined;
+    const [draft, lastLines] = [`\n${this.of(conversation).trimEnd()}`, `\n${text.trimEnd()}`];
+    if (!draft.endsWith(lastLines)) return () => undefined;
 
-    this.save(conversation, '');
+    this.save(conversation, draft.slice(1, -lastLines.length));
     this.revision.change((times) => times + 1);
 
     // `of` drops one final newline, so a typed one is doubled.

@@ -400,3 +400,15 @@ it('hasDraft is true for a text or an unfinished edit, but not for whitespace', 
   drafts.save('zoe', ' ');
   expect(['ben', '#hut', 'zoe', '#den'].filter((name) => drafts.hasDraft(name))).toEqual(['ben', '#hut']);
 });
+
+it.each([
+  ['/remind me to call', ''],
+  ['a caption\n/remind me to call', 'a caption'],
+  ['a text from another tab', 'a text from another tab'],
+  ['see /remind me to call', 'see /remind me to call'],
+])('a saved command takes only its own text from the draft %j', (draft, rest) => {
+  const drafts = new Drafts(new MemoryStorage(), 'ann');
+  drafts.save('#hall', draft);
+  drafts.take('#hall', '/remind me to call');
+  expect(drafts.of('#hall')).toBe(rest);
+});
