@@ -66,12 +66,14 @@ export function testUpgradeFrom(version: string): void {
   /** The chat in the stored data, before any node has run on it. */
   let storedChat: ChatState;
   let cluster: RealCluster;
+  let clocks: MachineClocks;
   let listener: CommandClient;
   let numberedSender: NumberedSender;
   let plainSender: PlainSender;
 
   beforeAll(async () => {
     cluster = await RealCluster.prepare();
+    clocks = new MachineClocks(cluster.folder);
     unpackData(version, cluster.folder);
     storedChat = stateOf(piecesOf((await openCopy(cluster.dataDir('n1'), 'n1', cluster.ids)).machine));
 
@@ -79,9 +81,7 @@ export function testUpgradeFrom(version: string): void {
     const moved = contents.nodes.map(({ id, peer }) => [peer, cluster.node(id).peer]);
     vi.stubEnv('NODE_OPTIONS', `--import ${MOVED_PEERS}`);
     vi.stubEnv('MOVED_PEERS', JSON.stringify(Object.fromEntries(moved)));
-    const clocks = new MachineClocks(cluster.folder);
-    const timedProgram = clocks.programFor(oldProgram);
-    for (const id of cluster.ids) cluster.start(id, timedProgram);
+    for (const id of cluster.ids) cluster.start(id, oldProgram);
     await cluster.untilReady();
     listener = createCommandClient({
       nodes: cluster.clientNodes('n2'),
@@ -92,9 +92,6 @@ export function testUpgradeFrom(version: string): void {
     plainSender = new PlainSender('person-3', [LISTENER], cluster, 'n3');
     await numberedSender.createAccount();
     await plainSender.createAccount();
-
-    // The stored data is old, and timers wait for five minutes after such an outage. Those pass now.
-    clocks.skip(SETTLING_MS, { errorMs: -SETTLING_MS });
   });
 
   afterAll(async () => {
@@ -108,7 +105,7 @@ export function testUpgradeFrom(version: string): void {
   async function upgrade(id: string): Promise<void> {
     expect(await cluster.kill(id, 'SIGTERM')).toEqual({ code: 0, signal: null });
     await untilNextAcknowledged([numberedSender, plainSender]);
-    await startUnderLoad([numberedSender, plainSender], cluster, id);
+    await startUnderLoad([numberedSender, plainSender], cluster, id, clocks.program);
     await cluster.untilNodeReady(id);
     await untilNextAcknowledged([numberedSender, plainSender]);
   }
@@ -326,7 +323,18 @@ export function testUpgradeFrom(version: string): void {
       expect(history).not.toContain('heating');
     });
 
+  if (hasVersion11)
+    it('accepts the code of a stored second factor', async () => {
+      await expectOk(new Dialogue(await cluster.connect('n1')), loginWithCode('otp', 'lin1'));
+    });
+
+  // This comes after the test of codes, because it disturbs the nodes' readings of each other's clocks.
   it('sends the scheduled post of a stored user', async () => {
+    // The stored data is old, and timers wait after such an outage. That time passes now, but the date stays.
+    clocks.skip(2 * SETTLING_MS, { errorMs: -2 * SETTLING_MS });
+    for (const id of cluster.ids)
+      await until(`${id} has a settled date`, async () => (await cluster.status(id))?.isDateSettled);
+
     const wayne = await logIn('wayne', 'n3');
     await expectOk(wayne, 'schedule|#private|now|on time');
 
@@ -334,11 +342,6 @@ export function testUpgradeFrom(version: string): void {
       (await wayne.ask('history|#private')).join().includes('on time'),
     );
   });
-
-  if (hasVersion11)
-    it('accepts the code of a stored second factor', async () => {
-      await expectOk(new Dialogue(await cluster.connect('n1')), loginWithCode('otp', 'lin1'));
-    });
 
   describe('with a snapshot of the newest rules', () => {
     let snapshot: ChatState;
