@@ -98,7 +98,7 @@ export function useSlashCommands(props: SlashCommandsProps): {
 
     const command = isEdit ? null : readSlashCommand(text, conversation, session.state.value);
 
-    // A text that returns to the composer, such as the caption of a failed upload, can land above a `/remind`.
+    // A text that returns to the composer, such as a failed upload's caption, can land above a `/remind`.
     if (command === null && !isEdit && /\n\/remind\s/i.test(text))
       return setFeedback({
         text: say('remindIsNotFirst'),
