@@ -33,11 +33,12 @@ const OPTIONAL: Record<
   'raft.snapshots.heavyLoadShare': true,
 };
 
-/** The options that no run varies, each with the reason. All are rules for a single line or address. */
+/** The options that no run varies, each with the reason. Most are rules for a single line or address. */
 const NOT_VARIED: Readonly<Record<string, string>> = {
   'pipe.maxLineBytes': 'no client sends a line near the lowest limit',
   'pipe.ownMachine': 'no client has a loopback address',
   'pipe.openAccounts': 'the only listener is on loopback, and the clients need their open accounts',
+  'pipe.cutOffAfterMs': 'only a real node checks its contact to the leader',
   'pipe.ircAddress': 'no client speaks IRC',
   'pipe.clientLimits.trustedProxies': 'no client uses a proxy',
   'pipe.clientLimits.accountsPerHour': 'the clients need their accounts, and a run lasts seconds',
