@@ -233,6 +233,7 @@ export const VERSIONS = [
       'guardedAddresses', // Changing the email address can need a recent sign-in, and voids emailed links.
       'botAccounts', // An operator creates an account that only an app password opens.
       'providerChecks', // Single sign-on can check a token's signature, and demand the provider's factor.
+      'guests', // An account that sees only its rooms, and the people in them.
     ],
   },
 ] as const satisfies readonly Row[];

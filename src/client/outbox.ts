@@ -82,7 +82,7 @@ export const isSignInForm = (line: string): boolean =>
 
 /** Matches a line with a secret. A test compares this list with the commands that declare `holdsSecret`. */
 const WITH_SECRET =
-  /^\s*(?:0|1|admin\s*\|\s*invite(?:-team)?|app|enter|hello|hook|invitation|pass|password|push|register|sign-out|verify|vouch)\s*(?:\||$)/i;
+  /^\s*(?:0|1|admin\s*\|\s*invite(?:-team|-guest)?|app|enter|hello|hook|invitation|pass|password|push|register|sign-out|verify|vouch)\s*(?:\||$)/i;
 
 /**
  * Whether a command may contain a password, a secret code or a client ID. Such lines are left out where

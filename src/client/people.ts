@@ -106,6 +106,8 @@ export interface Person {
   readonly isDeactivated?: true;
   /** Present if they are an administrator. Needs version 7 of the rules. */
   readonly isAdministrator?: true;
+  /** Present if they see only their own rooms, and the people in them. Needs version 12 of the rules. */
+  readonly isGuest?: true;
   /** Present while their notifications are paused, also by quiet hours. Needs version 8 of the rules. */
   readonly isPaused?: true;
 }
@@ -124,6 +126,7 @@ export function readPerson(fields: string): Person {
     ...(attribute('builtin') === 'yes' && { isBuiltIn: true }),
     ...(attribute('deactivated') === 'yes' && { isDeactivated: true }),
     ...(attribute('admin') === 'yes' && { isAdministrator: true }),
+    ...(attribute('guest') === 'yes' && { isGuest: true }),
     ...(attribute('paused') === 'yes' && { isPaused: true }),
     ...optional('statusUntil', attribute('until')),
     ...optional('picture', attribute('picture')),

@@ -25,6 +25,8 @@ export interface Room {
   readonly members: number;
   /** How many of the members are webhooks' bots, if there are any. From version 8 of the rules on. */
   readonly hooks?: number;
+  /** How many of the members are guests, if there are any. Needs version 12 of the rules. */
+  readonly guests?: number;
   /**
    * The account's basic role in the room. It is `member` for a room operator, and `none` for a banned
    * account. See also `rank`.
@@ -62,6 +64,8 @@ export interface Member {
   /** A member who may write where only operators may. */
   readonly isSpeaker: boolean;
   readonly isOnline: boolean;
+  /** Present for a guest. Needs version 12 of the rules. */
+  readonly isGuest?: true;
   /** The ID of their picture, which nodes serve at `/files/ID/picture`. From version 6 of the rules on. */
   readonly picture?: string;
 }
@@ -145,6 +149,7 @@ export function readRoom(fields: string): Room {
     entry: attribute('entry') === 'invited' ? 'invited' : 'open',
     members: Number(attribute('members')),
     ...(attribute('hooks') !== '' && { hooks: Number(attribute('hooks')) }),
+    ...(attribute('guests') !== '' && { guests: Number(attribute('guests')) }),
     role,
     rank: rank === 'operator' || rank === 'banned' ? rank : role,
     past: attribute('shows') === 'all' ? 'shown' : 'hidden',
@@ -169,7 +174,16 @@ export function readMember(fields: string): Member {
   const rank = attribute('rank') === 'operator' ? 'operator' : role;
   const isOnline = attribute('online') === 'yes';
   const isSpeaker = attribute('speaks') === 'yes';
-  return { name, displayName, role, rank, isSpeaker, isOnline, ...optional('picture', attribute('picture')) };
+  return {
+    name,
+    displayName,
+    role,
+    rank,
+    isSpeaker,
+    isOnline,
+    ...(attribute('guest') === 'yes' && { isGuest: true }),
+    ...optional('picture', attribute('picture')),
+  };
 }
 
 /** Parses `eve|is=invited`. */

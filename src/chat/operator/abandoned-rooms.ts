@@ -19,6 +19,7 @@ import { findAccount } from '../state/people.ts';
 import { VERSION_WITH } from '../version-table.ts';
 import { withRoomPrefix } from './hook.ts';
 import { defineOperatorCommand, optionalText, requiredText } from './operator-command.ts';
+import { refuseGuest } from '../rules/guests.ts';
 
 /** Restores an abandoned room. `name` is its new owner, and an empty `newName` keeps the room's name. */
 export const restoreRoom = defineOperatorCommand('restore-room', {
@@ -73,6 +74,7 @@ function refuseOwner(state: ChatState, owner: Readonly<Account>, room: string): 
   return (
     refusePostingBot(state, owner) ??
     refuseDeactivated(state, owner) ??
+    refuseGuest(state, owner) ??
     refuseIfTooManyRooms(state, owner, room)
   );
 }

@@ -25,6 +25,7 @@ import {
   withAccount,
   type OperatorOutcome,
 } from './operator-command.ts';
+import { refuseGuest } from '../rules/guests.ts';
 
 const APP_NAME = 'bot';
 
@@ -87,8 +88,8 @@ const convert = withAccount<Bot>((state, account, { key }) => {
   const { index, name } = account;
   const before = state.people.personOf(index);
 
-  const botRefusal = refusePostingBot(state, account);
-  if (botRefusal !== null) return botRefusal;
+  const refusal = refusePostingBot(state, account) ?? refuseGuest(state, account);
+  if (refusal !== null) return refusal;
   if (before.isAdministrator) return refuse('administrator-stays', name);
   // A banned user's identity must stay known, or it would get a new account.
   if (before.ban !== null) return refuse('is-deactivated', name);

@@ -13,6 +13,7 @@ import { revokeInvitationsBy } from './invite.ts';
 import { defineOperatorCommand, withAccount } from './operator-command.ts';
 import { endLoginsWithoutFactor } from '../rules/end-logins.ts';
 import { factorPolicyOf } from '../state/second-factors.ts';
+import { refuseGuest } from '../rules/guests.ts';
 
 /** Grants the role. Anybody can log in to an account without a password, so such an account is refused. */
 export const grantAdmin = defineOperatorCommand('grant-admin', {
@@ -22,8 +23,8 @@ export const grantAdmin = defineOperatorCommand('grant-admin', {
     const { index, name, passwordHash } = account;
     const person = state.people.personOf(index);
 
-    const botRefusal = refusePostingBot(state, account);
-    if (botRefusal !== null) return botRefusal;
+    const refusal = refusePostingBot(state, account) ?? refuseGuest(state, account);
+    if (refusal !== null) return refusal;
     if (person.ban !== null) return refuse('is-deactivated', name);
 
     // `NO_PASSWORD` is a hash that no password matches. It disables passwords, as for single sign-on.

@@ -25,6 +25,7 @@ import { clear } from './clear.ts';
 import { deletePerson } from './delete.ts';
 import { deleteMessages } from './delete-messages.ts';
 import { exportPerson } from './export.ts';
+import { makeGuest, makeMember } from './guests.ts';
 import { hook } from './hook.ts';
 import { invite } from './invite.ts';
 import { inviteTeam } from './invite-team.ts';
@@ -81,6 +82,8 @@ export const OPERATOR_COMMANDS = {
   settings,
   'grant-admin': grantAdmin,
   'revoke-admin': revokeAdmin,
+  'make-guest': makeGuest,
+  'make-member': makeMember,
   owner,
   'require-sso': requireSso,
   'unlink-sso': unlinkSso,
@@ -134,8 +137,9 @@ export function decideOperatorCommand(
   // is audited.
   if ('result' in outcome) return outcome;
 
-  const { subject, changes, note = '', count = 0 } = outcome;
-  const audit = auditChange(state, { by: operator, what: command.kind, subject, note, administrator });
+  const { subject, changes, note = '', count = 0, guestRoom } = outcome;
+  const entry = { by: operator, what: command.kind, subject, note, administrator };
+  const audit = auditChange(state, { ...entry, ...(guestRoom !== undefined && { guestRoom }) });
   return { result: operatorResult(subject, count), changes: [...changes, audit] };
 }
 

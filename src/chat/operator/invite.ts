@@ -1,6 +1,11 @@
 import { DAY_MS } from '../../base/units.ts';
 import type { AccountIndex } from '../ids.ts';
-import { refuse, type Decision } from '../rules/command.ts';
+import { isRefusal, refuse, type Decision } from '../rules/command.ts';
+import { mayInviteGuest, refuseIfSignUpIsOpen } from '../rules/guests.ts';
+import { findRoom, refuseUnprivileged } from '../rules/rooms.ts';
+import type { Room } from '../state/conversation.ts';
+import { isRoomVisible } from '../state/conversation-tables.ts';
+import { withRoomPrefix } from './hook.ts';
 import { added, type ValuesOf } from '../schema/group.ts';
 import { account, digest, text, whole } from '../schema/field.ts';
 import type { Change } from '../state/changes/change.ts';
@@ -10,13 +15,20 @@ import { MAX_RECIPIENT_CHARACTERS, toRecipients } from '../state/invited-address
 import { isOn } from '../state/login-and-mail.ts';
 import { MAX_INVITATIONS, type Invitation } from '../state/people.ts';
 import { VERSION_WITH } from '../version-table.ts';
-import { optionalText, number, defineOperatorCommand, type OperatorOutcome } from './operator-command.ts';
+import {
+  optionalText,
+  number,
+  defineOperatorCommand,
+  type OperatorOutcome,
+  type Parameter,
+} from './operator-command.ts';
 import { clampTime } from '../state/clamp-time.ts';
 
 /**
  * `key` is the digest of the invitation's secret code, `uses` how many accounts it can create, and `forMs`
  * how long it is valid. `inviter` is set only if a user, and not an operator, creates it. `to` has
- * the addresses to which the node emails the code, separated by commas.
+ * the addresses to which the node emails the code, separated by commas. With `guestRoom`, the invitation
+ * creates guests of the room with that name.
  */
 const fields = {
   key: digest,
@@ -25,6 +37,7 @@ const fields = {
   note: text,
   inviter: added(account),
   to: added(text),
+  guestRoom: added(text),
 };
 
 /**
@@ -33,8 +46,11 @@ const fields = {
  */
 export function createInvitation(
   state: ChatState,
-  { key, uses, forMs, note, inviter, to }: ValuesOf<typeof fields>,
+  { key, uses, forMs, note, inviter, to, guestRoom }: ValuesOf<typeof fields>,
 ): OperatorOutcome | Decision<never> {
+  const room = guestRoom === undefined ? null : findGuestRoom(state, guestRoom, inviter ?? 0);
+  if (room !== null && isRefusal(room)) return room;
+
   const { invitations, invitationsEver } = state.people;
   const stale = [...invitations.values()].filter(({ uses, untilMs }) => uses === 0 || untilMs < state.atMs);
   if (invitations.size - stale.length >= MAX_INVITATIONS)
@@ -50,6 +66,7 @@ export function createInvitation(
     subject: `${number}`,
     note,
     count: number,
+    guestRoom: room?.name,
     changes: [
       ...stale.map((it): Change => ({ kind: 'dropInvitation', number: it.number })),
       {
@@ -62,10 +79,28 @@ export function createInvitation(
           note,
           inviter: inviter ?? 0,
           ...addressFields,
+          ...(room !== null && { guestRoom: room.index }),
         },
       },
     ],
   };
+}
+
+/** Returns the room if this user may invite a guest to it, and otherwise a refusal. */
+function findGuestRoom(
+  state: ChatState,
+  name: string,
+  inviter: AccountIndex | 0,
+): Readonly<Room> | Decision<never> {
+  const refusal = refuseIfSignUpIsOpen(state);
+  if (refusal !== null) return refusal;
+
+  const room = findRoom(state, name);
+  if (room !== null && mayInviteGuest(room, inviter)) return room;
+
+  // An administrator must not learn that a private room exists.
+  const isKnown = room !== null && inviter !== 0 && isRoomVisible(state, inviter, name);
+  return isKnown ? refuseUnprivileged({ ...room, name }, 'not-an-operator') : refuse('no-room', name);
 }
 
 const recipientFields = (
@@ -109,15 +144,21 @@ export const invite = defineOperatorCommand('invite', {
       ...optionalText('email addresses to send it to; all get the same code, with one use for each address'),
       type: 'addresses' as const,
     },
+    guest: {
+      type: 'room',
+      description: 'create guests, who see only this room',
+      sinceVersion: VERSION_WITH.guests,
+    } as Parameter<string | undefined>,
   },
   secret: 'code',
   returnsCount: true,
-  toFields: ({ uses, days, note, to }, key, rules) => ({
+  toFields: ({ uses, days, note, to, guest }, key, rules) => ({
     key,
     uses: maxAccounts(uses, to),
     forMs: days * DAY_MS,
     note,
     ...addressedIfSupported(to, rules),
+    ...(guest !== undefined && { guestRoom: withRoomPrefix(guest) }),
   }),
   formatReply: ({ count, secret, page }, { uses, days, to }) => {
     const accounts = maxAccounts(uses, to);

@@ -25,6 +25,8 @@ export interface OperatorOutcome {
   readonly note?: string;
   /** How many items the command affected. */
   readonly count?: number;
+  /** The name of the room to which the command has invited a guest. */
+  readonly guestRoom?: string | undefined;
 }
 
 /**
@@ -34,10 +36,11 @@ export interface OperatorOutcome {
 export interface Parameter<Value> {
   /**
    * How the value is parsed. `note` is any text, `word` is one of `words`, and `addresses` is a list of email
-   * addresses. A `hook-code` replaces the secret that the node would generate.
+   * addresses. A `hook-code` replaces the secret that the node would generate. A `room` is a name that may be
+   * missing, but not empty.
    */
   readonly type:
-    'new-name' | 'note' | 'addresses' | 'number' | 'word' | 'time' | 'secret' | 'hook-code' | 'flag';
+    'new-name' | 'note' | 'addresses' | 'number' | 'word' | 'time' | 'secret' | 'hook-code' | 'flag' | 'room';
   /** The default value. */
   readonly defaultValue?: Value;
   /** The highest value of a number. */

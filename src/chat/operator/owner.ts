@@ -1,26 +1,48 @@
 import { refuse } from '../rules/command.ts';
-import { findRoom, refuseAsOwner, roomLine } from '../rules/rooms.ts';
+import {
+  addMember,
+  findRoom,
+  refuseAsOwner,
+  refuseIfNoSpaceToJoin,
+  refuseOwnership,
+  roomLine,
+} from '../rules/rooms.ts';
 import { text } from '../schema/field.ts';
-import { isBeingImported } from '../state/conversation.ts';
+import { isBeingImported, lacksActiveOwner, memberOf } from '../state/conversation.ts';
+import { guestCountIn } from '../state/guests.ts';
 import { VERSION_WITH } from '../version-table.ts';
 import { withRoomPrefix } from './hook.ts';
 import { defineOperatorCommand, requiredText, withAccount } from './operator-command.ts';
 
-/** The operator command that makes a member the owner of a room. */
+/**
+ * The operator command that makes a member the owner of a room. If the room has guests and no active owner,
+ * it may have no other member who could invite one. An operator can then name any user, who joins it.
+ */
 export const owner = defineOperatorCommand('owner', {
   sinceVersion: VERSION_WITH.administrators,
   fields: { room: text, name: text },
-  decide: withAccount((state, account, { room: roomName }) => {
+  decide: withAccount((state, account, { room: roomName }, source) => {
     const room = findRoom(state, roomName);
     // A group conversation has no owner, and a room that is being imported is still hidden.
     if (room === null || room.groupAccounts !== null || isBeingImported(room))
       return refuse('no-room', roomName);
-    const refusal = refuseAsOwner(state, room, account);
+
+    // An administrator's command comes from a connection, and must not let anybody read more.
+    const isFromOperator = source.at.number === 0;
+    const isOutsider = memberOf(room, account.index) === null;
+    const joins =
+      isFromOperator && isOutsider && lacksActiveOwner(state, room) && guestCountIn(state, room) > 0;
+    const refusal = joins
+      ? (refuseOwnership(state, account) ?? refuseIfNoSpaceToJoin(state, room, account))
+      : refuseAsOwner(state, room, account);
     if (refusal !== null) return refusal;
 
     return {
       note: room.name,
       changes: [
+        ...(joins
+          ? [addMember(state, room.index, account.index), roomLine(room.index, account, 'joined', '')]
+          : []),
         { kind: 'setOwner', room: room.index, owner: account.index },
         // The new owner is the author of the announcement, because an operator has no account.
         roomLine(room.index, account, 'owner', account.name),

@@ -1,6 +1,8 @@
 import { word } from '../schema/field.ts';
 import { REGISTRATIONS } from '../state/people.ts';
 import { oneOfWords, defineOperatorCommand } from './operator-command.ts';
+import { refuse } from '../rules/command.ts';
+import { hasGuests } from '../state/guests.ts';
 
 const MESSAGES = {
   open: 'Anybody can create an account now.',
@@ -11,10 +13,11 @@ const MESSAGES = {
 /** Sets who may create an account. */
 export const registration = defineOperatorCommand('registration', {
   fields: { registration: word(...REGISTRATIONS) },
-  decide: (_state, { registration }) => ({
-    subject: registration,
-    changes: [{ kind: 'setRegistration', registration }],
-  }),
+  decide(state, { registration }) {
+    if (registration === 'open' && hasGuests(state))
+      return refuse('has-guests', '', state.people.guests.size);
+    return { subject: registration, changes: [{ kind: 'setRegistration', registration }] };
+  },
 
   method: 'POST',
   path: '/registration',

@@ -11,7 +11,14 @@
  * a bot account that is a member of the room.
  */
 
-import { NO_MESSAGE, messageId, type AccountIndex, type ConversationIndex, type MessageId } from '../ids.ts';
+import {
+  NO_MESSAGE,
+  accountIndex,
+  messageId,
+  type AccountIndex,
+  type ConversationIndex,
+  type MessageId,
+} from '../ids.ts';
 import { timeOfLine } from '../state/changes/lines.ts';
 import type { Change } from '../state/changes/change.ts';
 import type { ChatState } from '../state/chat-state.ts';
@@ -39,6 +46,9 @@ import { GROUPS_PER_ROOM } from './limits.ts';
 import { isWorthKeeping, type Leaver } from './abandoned-rooms.ts';
 import { refusesWhenFull } from '../state/when-full.ts';
 import { isBuiltIn, isPostingBot } from '../state/posting-bots.ts';
+import { guestCountIn, isGuest } from '../state/guests.ts';
+import { roomEventText } from '../text/room-events.ts';
+import { refuseGuest } from './guests.ts';
 
 type ReadonlyAccount = Readonly<Account>;
 
@@ -59,6 +69,10 @@ export const roomLine = (
   room,
   line: { kind, sender: author.index, from: author.name, about: NO_MESSAGE, text },
 });
+
+/** The line that follows a guest's join. Every client shows it, so nobody writes there unaware. */
+export const guestLine = (room: Room['index'], guest: Pick<Account, 'index' | 'name'>): Change =>
+  roomLine(room, guest, 'room', roomEventText({ kind: 'guest' }));
 
 /**
  * The change that makes an account a member, as of the line that records the join. `linesBefore` is the
@@ -111,8 +125,11 @@ export function leaveChanges(
     { kind: 'setMembership', room: room.index, account: member.index, membership },
   ];
 
-  const nextOwner = room.owner === member.index ? nextOwnerOf(state, room) : null;
-  if (nextOwner !== null) changes.push({ kind: 'setOwner', room: room.index, owner: nextOwner });
+  // A guest owns no room, so one with only guests is left without an owner.
+  if (room.owner === member.index) {
+    const owner = nextOwnerOf(state, room) ?? (guestCountIn(state, room) > 0 ? accountIndex(0) : null);
+    if (owner !== null) changes.push({ kind: 'setOwner', room: room.index, owner });
+  }
 
   const remainingMembers = room.members - 1;
   const bots = hooksOfRoom(state, room.index).filter(({ account }) => account !== member.index);
@@ -249,7 +266,7 @@ export const refuseDeactivated = (state: ChatState, account: ReadonlyAccount): D
 
 /**
  * The refusal if the account cannot become the room's owner; null if it can. It must be a member, and neither
- * banned ("deactivated") nor a webhook's bot.
+ * banned ("deactivated"), a guest nor a webhook's bot.
  */
 export function refuseAsOwner(
   state: ChatState,
@@ -257,9 +274,14 @@ export function refuseAsOwner(
   account: ReadonlyAccount,
 ): Decision<never> | null {
   if (memberOf(room, account.index) === null) return refuse('no-member', account.name);
-  if (state.people.personOf(account.index).ban !== null) return refuse('is-deactivated', account.name);
-  return refusePostingBot(state, account);
+  return refuseOwnership(state, account);
 }
+
+/** The refusal if the account can own no room at all; null if it can. */
+export const refuseOwnership = (state: ChatState, account: ReadonlyAccount): Decision<never> | null =>
+  state.people.personOf(account.index).ban === null
+    ? (refusePostingBot(state, account) ?? refuseGuest(state, account))
+    : refuse('is-deactivated', account.name);
 
 /**
  * Chooses the next owner of the room. A deactivated member inherits it only if no active one remains.
@@ -268,7 +290,7 @@ export function refuseAsOwner(
  * account is the last resort: when it leaves in turn, it can pass the room on to a user who has joined
  * meanwhile.
  */
-function nextOwnerOf(state: ChatState, room: Readonly<Room>): AccountIndex | null {
+export function nextOwnerOf(state: ChatState, room: Readonly<Room>): AccountIndex | null {
   const isDeleted = (account: AccountIndex): boolean => state.people.departures.has(account);
   const isActive = (account: AccountIndex): boolean => !isDeleted(account) && !isPassedOver(state, account);
   return (
@@ -279,7 +301,7 @@ function nextOwnerOf(state: ChatState, room: Readonly<Room>): AccountIndex | nul
   );
 }
 
-/** The qualifying member who has been in the room longest, excluding the owner and webhook bots. */
+/** The qualifying member who has been in the room longest, excluding the owner, guests and webhook bots. */
 function longestMember(
   state: ChatState,
   room: Readonly<Room>,
@@ -288,7 +310,7 @@ function longestMember(
   let longest: { readonly account: AccountIndex; readonly since: MessageId } | null = null;
   for (const [account, membership] of room.memberships) {
     if (membership.kind !== 'member' || account === room.owner || state.hooks.has(account)) continue;
-    if (!qualifies(account, membership.rank)) continue;
+    if (isGuest(state, account) || !qualifies(account, membership.rank)) continue;
     if (longest === null || membership.since < longest.since) longest = { account, since: membership.since };
   }
   return longest?.account ?? null;
@@ -333,7 +355,7 @@ function refuseEntry(
 }
 
 /** The refusal if the room has too many members, or the account too many rooms; null if neither has. */
-function refuseIfNoSpaceToJoin(
+export function refuseIfNoSpaceToJoin(
   state: ChatState,
   room: Readonly<Room>,
   caller: ReadonlyAccount,
@@ -396,7 +418,9 @@ export function memberForOwner(
   const person = findAccount(state, name);
   if (person === undefined) return refuse('no-person', name);
   if (memberOf(room, person.index) === null) return refuse('no-member', person.name);
-  return refusePostingBot(state, person) ?? refuseDeactivated(state, person) ?? { room, person };
+  const refusal =
+    refusePostingBot(state, person) ?? refuseDeactivated(state, person) ?? refuseGuest(state, person);
+  return refusal ?? { room, person };
 }
 
 /** The refusal if the account cannot be in another room, or in another group conversation; null if it can. */

@@ -167,6 +167,7 @@ export const Room = record(
     entry,
     /** How much history members may read. */
     shows,
+    /** 0 for a group conversation, during an import, and if only guests could have inherited the room. */
     owner: account,
     topic: initially('', text),
     /** The number of members. */
@@ -306,9 +307,9 @@ export function sideOf({ first, second }: Readonly<Pair>, account: AccountIndex)
 export const otherSide = ({ first, second }: Readonly<Pair>, account: AccountIndex): Side =>
   first.account === account ? second : first;
 
-/** Whether the account is an operator or the owner of the room. */
+/** Whether the account is an operator or the owner of the room. 0 is no account, and owns nothing. */
 export const isOperatorOf = (room: Readonly<Room>, account: AccountIndex): boolean =>
-  room.owner === account || memberOf(room, account)?.rank === 'operator';
+  (room.owner === account && account !== 0) || memberOf(room, account)?.rank === 'operator';
 
 export type Member = Extract<RoomMembership, { readonly kind: 'member' }>;
 
@@ -357,7 +358,7 @@ export function membershipIn(
   return isValid ? membership : withoutInvitation(membership);
 }
 
-/** Whether the room's owner is banned or deleted. A group conversation needs no owner. */
+/** Whether the room's owner is banned, deleted or missing. A group conversation needs no owner. */
 export const lacksActiveOwner = ({ accounts, people }: ChatState, room: Readonly<Room>): boolean =>
   room.groupAccounts === null &&
   !isBeingImported(room) &&

@@ -11,6 +11,7 @@
 import {
   account,
   accountOrNone,
+  conversation,
   digest,
   flag,
   messageOrNone,
@@ -129,8 +130,8 @@ export const Person = record(
     /** Whether an administrator set `ban`, and not an operator. Only then may an administrator lift it. */
     isBanByAdministrator: addedWithDefault(false, flag),
     /**
-     * How often a ban of this user was lifted. Their invitations to rooms store this count, so that one from
-     * before a ban stays void after the ban is lifted (`membershipIn`).
+     * How often a ban of this user was lifted, or they became a guest. Their invitations to rooms store this
+     * count, so that one from before a ban stays void after the ban is lifted (`membershipIn`).
      */
     liftedBans: addedWithDefault(0, whole),
     /** The generation of links in which `ssoIdentity` was linked (`sso-links.ts`). */
@@ -152,6 +153,8 @@ export const Person = record(
     hasLostFactor: addedWithDefault(false, flag),
     /** How many items the user has ever added to Later. */
     laterItemsEver: addedWithDefault(0, whole),
+    /** Whether the user sees only their own rooms, and the people in them (`guests.ts`). */
+    isGuest: addedWithDefault(false, flag),
   },
 );
 
@@ -238,6 +241,8 @@ export const Invitation = record(
     hasSpareUses: added(flag),
     /** Set if email was on when it was created, so that its `recipients` may have got one. */
     wasEmailOn: added(flag),
+    /** Set if it creates a guest, who joins this room. */
+    guestRoom: added(conversation),
   },
 );
 
@@ -282,6 +287,8 @@ export const AUDIT_KINDS = [
   'add-bot',
   'sso-signature',
   'sso-factor',
+  'make-guest',
+  'make-member',
 ] as const;
 export type AuditKind = (typeof AUDIT_KINDS)[number];
 
@@ -308,6 +315,8 @@ export const AuditEntry = record(
     isSignUp: added(flag),
     /** Set if `add` or `revoke` is about a member of the user group that `note` names. */
     isUserGroup: added(flag),
+    /** The name of the room, if `invite` has invited a guest. */
+    guestRoom: added(text),
   },
 );
 
@@ -358,6 +367,8 @@ export class PeopleTables implements PeopleScalars {
   readonly bySlackId;
   /** The administrators, all under the key 0. */
   readonly administrators;
+  /** The guests, each under its own account. */
+  readonly guests;
   readonly invitations;
   /** Invitations by the user who created them. */
   readonly invitationsBy;
@@ -384,6 +395,7 @@ export class PeopleTables implements PeopleScalars {
     );
     this.bySlackId = this.persons.indexedBy((it) => slackIdOf(it.origin));
     this.administrators = this.persons.indexedBy((it) => (it.isAdministrator ? 0 : null));
+    this.guests = this.persons.indexedBy((it) => (it.isGuest ? it.account : null));
 
     // The operator command `invite` does not check that its `inviter` exists, so released rules can store an
     // orphan. It is harmless, because `register` refuses an invitation whose inviter is gone.

@@ -323,6 +323,25 @@ export const REFUSALS = {
     'denied',
     '{subject} is an administrator, and cannot be a bot: revoke that role first',
   ],
+  'not-for-guests': ['denied', 'guests cannot do that'],
+  'guest-on-irc': ['denied', 'guests cannot use IRC: open the web page instead'],
+  /** `subject`: the account, here and in the next four. */
+  'is-guest': ['denied', '{subject} is a guest, and that is only for members'],
+  'operators-admit': ['denied', '{subject} is a guest, whom only operators of the room can admit'],
+  'guest-apart': ['denied', '{subject} is a guest, who can talk only with the people of one of their rooms'],
+  'bot-stays': ['denied', '{subject} is a bot, and cannot be a guest'],
+  'administrator-is-member': [
+    'denied',
+    '{subject} is an administrator, and cannot be a guest: revoke that role first',
+  ],
+  'sign-up-open': [
+    'denied',
+    'sign-up is open, so a guest could create a full account: an operator must first run conclave users registration invited',
+  ],
+  'has-guests': [
+    'denied',
+    'open sign-up would let guests create full accounts: first delete all guests ({limit}), or make them members',
+  ],
 } as const satisfies Readonly<Record<string, readonly [ReplyCode, string, string?]>>;
 
 export type Refusal = keyof typeof REFUSALS;

@@ -5,6 +5,7 @@
 const SENTENCES = {
   renamed: 'renamed {from} to {to}',
   added: 'added {name} to the room',
+  guest: 'is here as a guest',
   'made-operator': 'made {name} an operator',
   'made-member': 'made {name} a member like others',
   opened: 'opened the room to everybody',

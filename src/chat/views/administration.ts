@@ -22,7 +22,7 @@ import { shownAuditEntry } from './audit-entries.ts';
 import { displayField, fieldIf, hookLine, isoTime, singleLineText } from './format-lines.ts';
 import { mapInSteps, sortInSteps } from './in-steps.ts';
 import { usageReport, type SenderUsage } from './limit-usage.ts';
-import { hookSummary } from './room-views.ts';
+import { hookSummary, roomIndexFor } from './room-views.ts';
 import { SpaceRefusals } from './space-refusals.ts';
 import { isPostingBot } from '../state/posting-bots.ts';
 
@@ -59,7 +59,11 @@ export function* administrationList(
     case 'people':
       return yield* accountLines(state);
     case 'invitations':
-      return yield* sorted(people.invitations.values(), (it) => invitationLine(state, it), newestFirst);
+      return yield* sorted(
+        people.invitations.values(),
+        (it) => invitationLine(state, account, it),
+        newestFirst,
+      );
     case 'webhooks':
       return yield* sorted(hooksByRoom(state), (it) => webhookLine(state, it));
     case 'rooms':
@@ -117,6 +121,7 @@ function accountLine(state: ChatState, index: AccountIndex): string | null {
     `bot=${person.isBot ? 'yes' : 'no'}`,
     hasRecords && `created=${isoTime(person.createdMs)}`,
     person.isAdministrator && 'admin=yes',
+    person.isGuest && 'guest=yes',
     person.ban !== null && 'deactivated=yes',
     hasRecords && person.loginMs === 0 && 'login=never',
     person.mail === '' && 'address=none',
@@ -149,7 +154,7 @@ function* ownerCandidates(state: ChatState, name: string): Pausing<readonly stri
 }
 
 /** `7|left=1;until=2026-01-31T12:00:00.000Z;by=ann|note`; null if the invitation is used up or expired. */
-function invitationLine(state: ChatState, invitation: Invitation): string | null {
+function invitationLine(state: ChatState, viewer: AccountIndex, invitation: Invitation): string | null {
   const { number, uses, untilMs, inviter, note } = invitation;
   if (uses === 0 || untilMs < state.atMs) return null;
 
@@ -157,7 +162,18 @@ function invitationLine(state: ChatState, invitation: Invitation): string | null
   const until = isoTime(wallTimeNow(state) + untilMs - state.atMs);
   // An operator's invitation has the inviter 0.
   const by = inviter === 0 ? undefined : state.accounts.get(inviter)?.name;
-  return `${number}|left=${uses};until=${until}${fieldIf('by', by)}${fieldIf('email', emailStatusOf(invitation))}|${singleLineText(note)}`;
+  const optional =
+    fieldIf('by', by) + fieldIf('email', emailStatusOf(invitation)) + guestFields(state, viewer, invitation);
+  return `${number}|left=${uses};until=${until}${optional}|${singleLineText(note)}`;
+}
+
+/** `;guest=yes;room=#acme` for a guest's invitation. The room is left out if it is hidden from the viewer. */
+function guestFields(state: ChatState, viewer: AccountIndex, { guestRoom }: Invitation): string {
+  if (guestRoom === undefined) return '';
+
+  const room = state.conversations.table.get(guestRoom);
+  const isVisible = room?.kind === 'room' && roomIndexFor(state, viewer, room.name) === guestRoom;
+  return isVisible ? `;guest=yes;room=${room.name}` : ';guest=yes';
 }
 
 /** Yields each webhook once for each of its rooms. */
@@ -201,6 +217,7 @@ function* nearLimitLines(state: ChatState, refusals: SpaceRefusals): Pausing<rea
 /** The notes of other actions can hold email addresses and settings. */
 const ACTIONS_WITH_SHOWN_NOTES: ReadonlySet<string> = new Set([
   'invite',
+  'invite-guest',
   'ban',
   'hook',
   'unhook',

@@ -14,13 +14,15 @@ const SUFFIXED_OPERATOR = /^(.*), (backup|limits)$/s;
 export const NOTE_PREFIX = 'no invitation: ';
 
 export type EncodedAction = 'backup' | 'limits';
-type ShownAction = AuditEntry['what'] | EncodedAction | 'sign-up' | 'user-group-add' | 'user-group-remove';
+type ShownAction =
+  AuditEntry['what'] | EncodedAction | 'sign-up' | 'invite-guest' | 'user-group-add' | 'user-group-remove';
 
 /** Converts an audit entry for display. In an entry, `by` is the operator and `what` is the action. */
 export function shownAuditEntry(
   entry: AuditEntry,
 ): Omit<AuditEntry, 'what'> & { readonly what: ShownAction } {
   if (entry.isSignUp === true) return { ...entry, what: 'sign-up' };
+  if (entry.guestRoom !== undefined) return { ...entry, what: 'invite-guest' };
   if (entry.isUserGroup === true)
     return { ...entry, what: entry.what === 'add' ? 'user-group-add' : 'user-group-remove' };
 

@@ -121,6 +121,8 @@ export interface RoomSummary {
   readonly members: number;
   /** How many of the members are webhooks' bots. Set only if there are any. */
   readonly hooks?: number | undefined;
+  /** How many of the members are guests. Set only if there are any. */
+  readonly guests?: number | undefined;
   readonly topic: string;
   /** The caller's membership in the room. */
   readonly role: 'owner' | 'member' | 'invited' | 'none';
@@ -150,6 +152,7 @@ export interface MemberSummary {
   /** Whether the member may post even if posting is restricted to room operators. */
   readonly speaks: boolean;
   readonly isOnline: boolean;
+  readonly isGuest?: true;
   /** Empty if the member has none. */
   readonly displayName: string;
   /** The ID of their picture's file. */

@@ -203,7 +203,7 @@ function roomLineForProgram(room: RoomSummary): string {
   fields += participantsField(room) + displayField(room) + fieldIf('by', room.invitedBy);
   fields += fieldIf('added', room.addedBy);
   if (room.isUnopened) fields += ';opened=no';
-  fields += fieldIf('hooks', room.hooks?.toString());
+  fields += fieldIf('hooks', room.hooks?.toString()) + fieldIf('guests', room.guests?.toString());
 
   return `${name}|${fields}|${encodeDeviceText(topic)}`;
 }
@@ -214,6 +214,7 @@ function roomLineForPerson(room: RoomSummary): string {
   const kindText = room.talk === null ? entryText : 'a talk';
 
   let words = `${kindText}, ${members} in it`;
+  if (room.guests !== undefined) words += ` with ${room.guests} ${room.guests === 1 ? 'guest' : 'guests'}`;
   words += rank === null ? OWN_ROLE[role] : OWN_RANK[rank];
   if (invitedBy !== undefined) words += ` by ${invitedBy}`;
   if (room.addedBy !== undefined) words += `, added by ${room.addedBy}`;
@@ -231,12 +232,14 @@ export const memberLine = (member: MemberSummary, reader: 'program' | 'person'):
     let title = speaks ? ', speaker' : '';
     if (role === 'owner') title = ', owner';
     else if (isOperator) title = ', operator';
+    if (member.isGuest) title += ', guest';
     return `[${withDisplayName(name, displayName)}${title}${isOnline ? ', online' : ''}]`;
   }
 
   let fields = `role=${role};online=${yesOrNo(isOnline)}`;
   if (isOperator) fields += ';rank=operator';
   if (speaks) fields += ';speaks=yes';
+  if (member.isGuest) fields += ';guest=yes';
   fields += fieldIf('picture', member.picture);
 
   return displayName === '' ? `${name}|${fields}` : `${name}|${fields}|${singleLineText(displayName)}`;
@@ -273,6 +276,7 @@ function profileForProgram(profile: PublicProfile, own: PrivateProfile): string 
   const fields = [`online=${yesOrNo(profile.isOnline)}`, `bot=${yesOrNo(profile.isBot)}`];
   if (profile.isBuiltIn === true) fields.push('builtin=yes');
   if (profile.isAdministrator === true) fields.push('admin=yes');
+  if (profile.isGuest === true) fields.push('guest=yes');
   if (profile.isDeactivated === true) fields.push('deactivated=yes');
   if (profile.isPaused === true) fields.push('paused=yes');
   if (statusUntilMs !== undefined) fields.push(`until=${isoTime(statusUntilMs)}`);
@@ -299,6 +303,7 @@ function profileForPerson(profile: PublicProfile, own: PrivateProfile): string {
   const details: string[] = [];
   if (profile.isBot) details.push('bot');
   if (profile.isAdministrator === true) details.push('administrator');
+  if (profile.isGuest === true) details.push('guest');
   if (profile.isDeactivated === true) details.push('deactivated');
   if (profile.isOnline) details.push('online');
   if (profile.isPaused === true) details.push('notifications paused');

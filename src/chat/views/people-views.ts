@@ -47,6 +47,7 @@ import {
 import { awaitsLink } from '../state/sso-links.ts';
 import { teamNameOf } from '../state/team-name.ts';
 import { AccessViews } from './access-views.ts';
+import { GuestViews } from './guest-views.ts';
 import type { HookSummary } from './conversation-types.ts';
 import { hookSummary } from './room-views.ts';
 import { endOfQuietHours } from '../text/quiet-hours.ts';
@@ -65,6 +66,7 @@ import { isImposedBy } from '../rules/full-purges.ts';
 import { logOut } from '../rules/end-logins.ts';
 import { isFactorRequired } from '../state/second-factors.ts';
 import { isBuiltIn, isPostingBot } from '../state/posting-bots.ts';
+import { guestCountIn } from '../state/guests.ts';
 
 /** A webhook, for an operator. */
 export interface WebhookSummary extends HookSummary {
@@ -84,11 +86,13 @@ export interface WebhookSummary extends HookSummary {
 export interface RoomListing {
   /** The name, including the `#`. */
   readonly address: string;
-  /** Null if the owner's account is deleted. */
+  /** Null if the room has none, or the owner's account is deleted. */
   readonly owner: string | null;
   /** False if the owner is banned or deleted. */
   readonly ownerActive: boolean;
   readonly members: number;
+  /** How many of the members are guests. Set only if there are any. */
+  readonly guests?: number;
   readonly entry: RoomEntry;
 }
 
@@ -346,6 +350,10 @@ export class PeopleViews {
     return new AccessViews(this.#state);
   }
 
+  get guests(): GuestViews {
+    return new GuestViews(this.#state);
+  }
+
   /** The server for outgoing email, or null. */
   get mailServer(): MailServer | null {
     return mailServerOf(this.#state);
@@ -367,7 +375,15 @@ export class PeopleViews {
     if (room?.kind !== 'room' || room.groupAccounts !== null || room.members === 0) return null;
     const owner = accounts.get(room.owner)?.name ?? null;
     const ownerActive = owner !== null && people.personOf(room.owner).ban === null;
-    return { address: room.name, owner, ownerActive, members: room.members, entry: room.entry };
+    const guests = guestCountIn(this.#state, room);
+    return {
+      address: room.name,
+      owner,
+      ownerActive,
+      members: room.members,
+      ...(guests > 0 && { guests }),
+      entry: room.entry,
+    };
   }
 
   /** The abandoned room with this index, if there is one. */
@@ -498,6 +514,7 @@ export interface PublicProfile {
   readonly isBot: boolean;
   readonly isOnline: boolean;
   readonly isAdministrator?: true;
+  readonly isGuest?: true;
   /** Set for the account that sends reminders. */
   readonly isBuiltIn?: true;
   /** Set if the account is banned. */
@@ -608,7 +625,7 @@ export function publicProfileByName(state: ChatState, name: string): PublicProfi
 }
 
 function publicProfileOf(state: ChatState, { index, name }: Readonly<Account>): PublicProfile {
-  const { displayName, status, statusUntilMs, away, isBot, isAdministrator, ban } =
+  const { displayName, status, statusUntilMs, away, isBot, isAdministrator, isGuest, ban } =
     state.people.personOf(index);
   const hasExpiry = statusUntilMs !== 0 && status !== '';
   const isExpired = hasExpiry && statusUntilMs <= wallTimeNow(state);
@@ -622,6 +639,7 @@ function publicProfileOf(state: ChatState, { index, name }: Readonly<Account>): 
     isBot,
     isOnline: state.presence.online.has(index),
     ...(isAdministrator && { isAdministrator }),
+    ...(isGuest && { isGuest }),
     ...(isBuiltIn(state, index) && { isBuiltIn: true }),
     ...(ban !== null && { isDeactivated: true }),
   };

@@ -44,6 +44,7 @@ import { MAX_NAME_UNITS, nameResolver } from '../text/names.ts';
 import { VERSION_WITH } from '../version-table.ts';
 import { mapInSteps, sortInSteps } from './in-steps.ts';
 import type { Access, MessageReader } from './message-reader.ts';
+import { guestCountIn, isGuest } from '../state/guests.ts';
 
 /** Open rooms, and rooms that the account is in or invited to. */
 export function* roomsFor(state: ChatState, account: AccountIndex): Pausing<readonly RoomSummary[]> {
@@ -204,6 +205,7 @@ function summaryFor(state: ChatState, room: Readonly<Room>, account: AccountInde
     shows,
     members,
     hooks: hooks === 0 ? undefined : hooks,
+    guests: guestCountIn(state, room) || undefined,
     topic,
     role,
     rank,
@@ -343,6 +345,7 @@ function memberSummary(state: ChatState, room: Readonly<Room>, index: AccountInd
     isOperator: !isOwner && membership.rank === 'operator',
     speaks: membership.speaks,
     isOnline: state.presence.online.has(index),
+    ...(isGuest(state, index) && { isGuest: true }),
     displayName: state.people.personOf(index).displayName,
     picture: state.pictures.get(index)?.file.id,
   };

@@ -83,7 +83,7 @@ export function addPeople(
 
   // With this option, `invitations create` runs the operator command `invite-team`.
   if (operatorCommands.some(({ kind }) => kind === 'invite-team'))
-    verbOf('invitations', 'create')?.addOption(new Option('--each', EACH_HELP).conflicts('uses'));
+    verbOf('invitations', 'create')?.addOption(new Option('--each', EACH_HELP).conflicts(['uses', 'guest']));
 
   groups
     .get('users')

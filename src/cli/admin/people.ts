@@ -132,15 +132,21 @@ export async function listRooms(options: ListOptions & { readonly abandoned?: bo
     return EXIT.ok;
   }
 
-  const rows = rooms.map(({ address, owner, members, entry, ownerActive }) => [
-    address,
-    visibleText(owner ?? '-'),
-    `${members}`,
-    entry,
-    ownerActive ? '' : `the owner is ${owner === null ? 'deleted' : 'banned'}`,
+  const rows = rooms.map((room) => [
+    room.address,
+    visibleText(room.owner ?? '-'),
+    `${room.members}`,
+    room.entry,
+    roomNote(room),
   ]);
   print(alignTable(['ROOM', 'OWNER', 'MEMBERS', 'ENTRY', 'NOTE'], rows, NUMERIC_COLUMNS));
   return EXIT.ok;
+}
+
+function roomNote({ owner, ownerActive, guests }: RoomListing): string {
+  const missing = guests === undefined ? 'the owner is deleted' : 'no owner';
+  const ownerNotes = ownerActive ? [] : [owner === null ? missing : 'the owner is banned'];
+  return [...ownerNotes, ...(guests === undefined ? [] : [counted(guests, 'guest')])].join('; ');
 }
 
 /** `conclave audit list`: prints the audit log of operator actions, newest last. */
@@ -156,12 +162,12 @@ export async function showJournal(options: ListOptions): Promise<number> {
   }
 
   const declarations = Object.values((await import('../../chat/operator/index.ts')).OPERATOR_COMMANDS);
-  const rows = journal.map(({ atMs, by: operator, what, subject, note, administrator }) => [
+  const rows = journal.map(({ atMs, by: operator, what, subject, note, administrator, guestRoom }) => [
     new Date(atMs).toISOString().slice(0, 19).replace('T', ' '),
     visibleText(operator) + (administrator === undefined ? '' : ' (administrator)'),
     auditedCommand({ what, subject, administrator }, declarations),
     visibleText(subject),
-    visibleText(note),
+    visibleText(guestRoom === undefined ? note : `${guestRoom} ${note}`),
   ]);
   print(alignTable(['TIME (UTC)', 'OPERATOR', 'DID', 'TO', 'NOTE'], rows, NUMERIC_COLUMNS));
   return EXIT.ok;
@@ -217,12 +223,15 @@ export async function showInvitations(options: ClusterOptions): Promise<number> 
       readonly uses: number;
       readonly note: string;
       readonly email?: keyof typeof EMAIL_NOTES;
+      readonly guestRoom?: string | null;
     }[];
   }>(options, '/invitations');
-  const rows = invitations.map(({ number, uses, note, email }) => [
+  const rows = invitations.map(({ number, uses, note, email, guestRoom }) => [
     `${number}`,
     `${uses}`,
-    visibleText(note) + (email === undefined ? '' : EMAIL_NOTES[email]),
+    (guestRoom === undefined ? '' : `guest of ${guestRoom ?? 'a deleted room'}${note && ': '}`) +
+      visibleText(note) +
+      (email === undefined ? '' : EMAIL_NOTES[email]),
   ]);
   print(alignTable(['NO', 'LEFT', 'NOTE'], rows, NUMERIC_COLUMNS));
   return EXIT.ok;

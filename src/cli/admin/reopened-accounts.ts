@@ -2,6 +2,7 @@
 
 import { withoutYielding } from '../../base/work.ts';
 import { banAdvice } from '../../chat/text/expired-accounts.ts';
+import { NEWEST, VERSION_WITH } from '../../chat/version-table.ts';
 import type { SavedChat } from '../../node/backups/saved-chat.ts';
 
 /**
@@ -30,7 +31,7 @@ export function describeReopened(
 export const accessRightsReminder = (source: string): readonly string[] => [
   `Access rights are as of ${source}. Before users connect, repeat any later changes:`,
   '  bans, deleted accounts, password changes, sign-outs, removals from rooms, revoked invitations and webhooks, closed registration, fileAccess,',
-  '  secondFactor, loginDays, sso require.',
+  `  secondFactor, loginDays, sso require${NEWEST < VERSION_WITH.guests ? '' : ', users make-guest'}.`,
   "Second factors that were set up later are lost, and removed ones are back. For each account with a later factor-added or factor-removed in the old nodes' logs, run:",
   '  npx --no conclave users reset-password NAME --remove-factor',
 ];

@@ -15,6 +15,7 @@ const spellingOf = ({ usage }: DeclaredOperatorCommand): string => usage.replace
 const UNDECLARED_SPELLINGS: ReadonlyMap<string, string> = new Map([
   ['delete-messages', 'messages delete'],
   ['invite-team', 'invitations create --each'],
+  ['invite-guest', 'invitations create --guest'],
   ['renew-secret', 'sso renew-secret'],
   ['add-imported', 'import'],
   ['revoke-imported', 'import'],

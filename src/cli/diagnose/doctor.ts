@@ -212,7 +212,7 @@ async function fetchUnlinked(
 
 /**
  * Lists the accounts that are not linked, although single sign-on is required. That is information and
- * not a problem, because guests may have no account at the provider. Pure.
+ * not a problem, because contractors may have no account at the provider. Pure.
  */
 export function unlinkedNote(unlinked: UnlinkedReport | null): readonly string[] {
   if (unlinked === null || unlinked.count === 0) return [];

@@ -13,6 +13,7 @@ import {
   filesNeedLogin,
   type WaysIn,
 } from '../../config/file-access.ts';
+import { guestWarnings } from '../../config/guest-warnings.ts';
 import { isLoopbackHost } from '../../config/ip-address.ts';
 import { ADVERTISED } from '../../config/load-config.ts';
 import { publicUrlIn } from '../../config/shared-settings.ts';
@@ -54,7 +55,7 @@ export const checkExposure = (exposure: Exposure): readonly string[] => [
   ...unencryptedFiles(exposure),
 ];
 
-/** Suggests that files require a login, or warns if that login keeps nobody out. */
+/** Suggests that files require a login, and warns of settings that undo that login or the limits of guests. */
 export function checkFileAccess(
   exposure: Exposure,
   up: readonly Pick<NodeStatus, 'versions'>[],
@@ -65,8 +66,8 @@ export function checkFileAccess(
 
   const suggestion = `Anybody who has a file's URL can open it, including former users. To require a login: ${REQUIRE_FILE_LOGIN}`;
   return {
-    known: filesNeedLogin(shared) ? [] : [suggestion],
-    warnings: fileLoginWarnings(shared, exposure),
+    known: filesNeedLogin(shared) || exposure.guests !== undefined ? [] : [suggestion],
+    warnings: [...fileLoginWarnings(shared, exposure), ...guestWarnings(shared, exposure)],
   };
 }
 

@@ -11,6 +11,7 @@ import type { Connection, PendingRequest, Steps } from './connection.ts';
 import type { PipeContext } from './pipe-context.ts';
 import type { PipeService } from './pipe-service.ts';
 import { invitationKeyOf } from './secret-hashes.ts';
+import { GUEST_HISTORY } from '../../chat/rules/guests.ts';
 
 type AdminRequest = Extract<Request, { readonly kind: 'administer' }>;
 
@@ -64,13 +65,22 @@ export function* administer(
     return { ...conversationReply(result), before };
   }
 
-  if (action.kind === 'invite' && isMailAddress(asciiAddress(action.note))) {
-    const outcome = accountMail?.invite(asciiAddress(action.note), action.code, listener.languages, facts);
-    // The result's `action` selects the text of the reply.
-    if (outcome === 'sent') return { ...result, action: 'admin-invite-emailed' };
-  }
+  if (action.kind !== 'invite') return result;
 
-  return result;
+  // The result's `action` selects the text of the reply.
+  const address = asciiAddress(action.note);
+  const isEmailed =
+    isMailAddress(address) && accountMail?.invite(address, action.code, listener.languages, facts) === 'sent';
+  const invited = isEmailed ? { ...result, action: 'admin-invite-emailed' } : result;
+
+  const room =
+    action.guestRoom === undefined ? null : views.conversations()?.room(sender.account, action.guestRoom);
+  if (!room) return invited;
+  const reply = conversationReply(invited);
+  return {
+    ...reply,
+    text: `${reply.text} [it makes a guest of ${room.name}, who ${GUEST_HISTORY[room.shows]}]`,
+  };
 }
 
 /** Returns the action as the log stores it. Secret codes enter the log only as a hash. */
@@ -91,6 +101,7 @@ function forLog(action: AdminRequest['action'], rules: number) {
     forMs: 0,
     note: action.note,
     ...recipient,
+    ...(action.guestRoom !== undefined && { guestRoom: action.guestRoom }),
   };
 }
 

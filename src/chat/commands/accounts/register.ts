@@ -6,6 +6,7 @@
 import { auditChange } from '../../rules/audit.ts';
 import {
   defineCommand,
+  isRefusal,
   refuse,
   changeNothing,
   type Decision,
@@ -18,6 +19,9 @@ import {
   signUpChanges,
   type NewAccount,
 } from '../../rules/new-accounts.ts';
+import { mayInviteGuest, refuseIfSignUpIsOpen } from '../../rules/guests.ts';
+import { refuseIfNoSpaceForLine } from '../../rules/limits.ts';
+import { addMember, guestLine, roomLine } from '../../rules/rooms.ts';
 import { digest, optional, text } from '../../schema/field.ts';
 import { fault, firstField } from '../../schema/line.ts';
 import type { Change } from '../../state/changes/change.ts';
@@ -44,18 +48,54 @@ function decideRegister(state: ChatState, source: CommandSource, body: Register)
   if (refusal !== null) return refusal;
   if (isMentionAllName(name)) return changeNothing({ kind: 'name-taken', name });
 
+  const admission = admitGuest(state, invitation, body);
+  if (isRefusal(admission)) return admission;
+
   // The account does not get the email address that the invitation was sent to. The inviter knows the code
   // too, so using it does not prove that one owns the address.
-  const person = { ...newPerson(state), invitedBy: invitation.inviter, ...inviteeFields(state, invitation) };
+  const isGuest = invitation.guestRoom !== undefined;
+  const person = {
+    ...newPerson(state),
+    isGuest,
+    invitedBy: invitation.inviter,
+    ...inviteeFields(state, invitation),
+  };
   return {
     result: { kind: 'created', name },
     changes: [
       ...signUpChanges(state, source, body, person),
+      ...admission,
       countUse(invitation),
       ...revokeDuplicatesOf(state, invitation),
       ...auditSignUp(state, invitation, name),
     ],
   };
+}
+
+/** The changes that put a new guest into the invitation's room. A member's invitation has none. */
+function admitGuest(
+  state: ChatState,
+  { guestRoom, inviter }: Invitation,
+  { name, passwordHash }: NewAccount,
+): readonly Change[] | Decision<never> {
+  if (guestRoom === undefined) return [];
+
+  // The room may be gone by now, or the inviter may have lost their rank there.
+  const room = state.conversations.table.get(guestRoom);
+  if (room?.kind !== 'room' || !mayInviteGuest(room, inviter)) return refuse('no-invitation', '');
+
+  const { roomMembers } = state.conversations.limits;
+  if (room.members >= roomMembers) return refuse('room-full', room.name, roomMembers);
+  if (passwordHash === null) return refuse('needs-password', '');
+  const refusal = refuseIfSignUpIsOpen(state) ?? refuseIfNoSpaceForLine(state);
+  if (refusal !== null) return refusal;
+
+  const guest = { index: state.nextAccount, name };
+  return [
+    addMember(state, room.index, guest.index),
+    roomLine(room.index, guest, 'joined', ''),
+    guestLine(room.index, guest),
+  ];
 }
 
 const findValidInvitation = (state: ChatState, key: string): Invitation | undefined =>

@@ -32,7 +32,7 @@ export type Action =
  */
 type TypedAction =
   | Exclude<Action, { readonly kind: 'invite' | 'invite-team' }>
-  | { readonly kind: 'invite'; readonly code: string; readonly note: string }
+  | { readonly kind: 'invite'; readonly code: string; readonly note: string; readonly guestRoom?: string }
   | { readonly kind: 'invite-team'; readonly seed: string; readonly addresses: readonly string[] };
 
 export const actionCodec = oneOf('administratorAction', {
@@ -50,6 +50,9 @@ const USAGE =
 /** `invite-team` is newer than the other actions. Until its version, it is refused like an unknown action. */
 export const INVITE_TEAM_EXTENSION = { sinceVersion: VERSION_WITH.teamInvitations, ifUnsupported: USAGE };
 
+/** `invite-guest` is logged as `invite` with the field `guestRoom`. */
+export const INVITE_GUEST_EXTENSION = { sinceVersion: VERSION_WITH.guests, ifUnsupported: USAGE };
+
 /** Parses an action's word and its one or two arguments, as in `ban|ann|spam`. */
 export function parseAction(rest: string | null): TypedAction | Fault {
   const [word, fields] = firstField(rest);
@@ -58,6 +61,7 @@ export function parseAction(rest: string | null): TypedAction | Fault {
   const kind = word.toLowerCase();
 
   if (kind === 'invite-team') return parseInviteTeam(first, second);
+  if (kind === 'invite-guest') return parseInviteGuest(first, remainder);
   if (second.length > MAX_NOTE_LENGTH)
     return fault(refusalText('too-long', { subject: 'the text', limit: MAX_NOTE_LENGTH }));
 
@@ -80,6 +84,16 @@ export function parseAction(rest: string | null): TypedAction | Fault {
     default:
       return fault(USAGE);
   }
+}
+
+function parseInviteGuest(code: string, rest: string | null): TypedAction | Fault {
+  const [room, remainder] = firstField(rest);
+  const note = remainder?.trim() ?? '';
+  if (CODE_PATTERN.test(code) && room !== '' && note.length <= MAX_NOTE_LENGTH)
+    return { kind: 'invite', code, note, guestRoom: withRoomPrefix(room) };
+
+  const usage = `admin|invite-guest takes 16 to 128 random letters and digits, a room, and a note of up to ${MAX_NOTE_LENGTH} characters`;
+  return fault(usage, INVITE_GUEST_EXTENSION);
 }
 
 /** One invalid address fails the whole list, so that nobody is left out unnoticed. */

@@ -32,6 +32,7 @@ import { operatorResult } from '../../state/result.ts';
 import { VERSION_WITH } from '../../version-table.ts';
 import { VALID_MS, invitationsOfUsers } from '../accounts/invitation.ts';
 import {
+  INVITE_GUEST_EXTENSION,
   INVITE_TEAM_EXTENSION,
   actionCodec,
   parseAction,
@@ -70,10 +71,19 @@ export const administer = defineCommand('administer', {
       isUsedBy: ({ action }) => action.kind === 'invite' && action.to !== undefined,
       ifUnsupported: 'an invitation cannot store its addresses yet',
     },
+    {
+      ...INVITE_GUEST_EXTENSION,
+      isUsedBy: ({ action }) => action.kind === 'invite' && action.guestRoom !== undefined,
+      helpRow: { line: 'admin|invite-guest|CODE|#room', help: 'invite a guest to a room that you moderate' },
+    },
   ],
 
   syntax: 'admin|ban|name|reason',
-  holdsSecret: ['admin|invite|code|note', 'admin|invite-team|seed|addresses'],
+  holdsSecret: [
+    'admin|invite|code|note',
+    'admin|invite-team|seed|addresses',
+    'admin|invite-guest|code|#room|note',
+  ],
   parse(rest) {
     const action = parseAction(rest);
     return isFault(action) ? action : { action };

@@ -73,5 +73,10 @@ export const runOperatorCommand = defineInternalCommand('operate', {
       isUsedBy: ({ command }) => command.kind === 'require-sso' && command.required === 'all',
       ifUnsupported: 'single sign-on cannot be required of all accounts yet',
     },
+    {
+      sinceVersion: VERSION_WITH.guests,
+      isUsedBy: ({ command }) => command.kind === 'invite' && command.guestRoom !== undefined,
+      ifUnsupported: 'an invitation cannot create guests yet',
+    },
   ],
 });

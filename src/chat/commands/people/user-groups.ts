@@ -18,6 +18,7 @@ import { defineQuery, listAnswer } from '../../views/query.ts';
 import type { UserGroupSummary } from '../../views/user-groups.ts';
 import { refuseAsAdministrator } from '../administration/administer.ts';
 import { BUILT_IN_NAME } from '../later/delivery.ts';
+import { refuseGuest } from '../../rules/guests.ts';
 
 const MAX_USER_GROUPS = 100;
 const MAX_MEMBERS = 50;
@@ -83,6 +84,7 @@ function refuseJoining(state: ChatState, user: Readonly<Account>, name: string):
   const refusal =
     refusePostingBot(state, user) ??
     refuseDeactivated(state, user) ??
+    refuseGuest(state, user) ??
     (members === 0 ? refuseNewUserGroup(state, name) : null);
   if (refusal !== null) return refusal;
 

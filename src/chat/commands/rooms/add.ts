@@ -6,7 +6,7 @@
 import { YOU_ADDED } from '../../../base/released-phrases.ts';
 import { causedBy } from '../../rules/caused-lines.ts';
 import { defineCommand, isRefusal, refuse, withSharedReply } from '../../rules/command.ts';
-import { addMember, doneInRoom, roomLine } from '../../rules/rooms.ts';
+import { addMember, doneInRoom, guestLine, roomLine } from '../../rules/rooms.ts';
 import { text } from '../../schema/field.ts';
 import type { AccountIndex } from '../../ids.ts';
 import type { ChatState } from '../../state/chat-state.ts';
@@ -15,6 +15,8 @@ import { mayHaveLeft } from '../../state/left-rooms.ts';
 import { roomEventText } from '../../text/room-events.ts';
 import { VERSION_WITH } from '../../version-table.ts';
 import { decideInvitation, findInvitee } from './invite.ts';
+import { GUEST_HISTORY, guestOutcome } from '../../rules/guests.ts';
+import { isGuest } from '../../state/guests.ts';
 
 /** A user who has not opened this many rooms from one adder is only invited to that adder's next ones. */
 const MAX_UNOPENED_ROOMS = 10;
@@ -40,18 +42,31 @@ export const add = defineCommand('add', {
     // The first line is an ordinary join, from which every client updates its lists. The second one names
     // the adder, and is the new member's first unread line.
     const joining = addMember(state, room.index, person.index);
-    return doneInRoom(state, room.index, 'added', room.name, person.name, [
-      { ...joining, membership: { ...joining.membership, invitedBy: caller.index, addition: 'unopened' } },
-      // The join is in the new member's name, but its space counts against the adder.
-      ...causedBy(state, caller.index, [roomLine(room.index, person, 'joined', '')]),
-      roomLine(room.index, caller, 'room', roomEventText({ kind: 'added', name: person.name })),
-    ]);
+    const addsGuest = isGuest(state, person.index);
+    return doneInRoom(
+      state,
+      room.index,
+      addsGuest ? guestOutcome('added', room) : 'added',
+      room.name,
+      person.name,
+      [
+        { ...joining, membership: { ...joining.membership, invitedBy: caller.index, addition: 'unopened' } },
+        // The join is in the new member's name, but its space counts against the adder.
+        ...causedBy(state, caller.index, [roomLine(room.index, person, 'joined', '')]),
+        roomLine(room.index, caller, 'room', roomEventText({ kind: 'added', name: person.name })),
+        ...(addsGuest ? causedBy(state, caller.index, [guestLine(room.index, person)]) : []),
+      ],
+    );
   },
 
   syntax: 'add|#room|name',
   help: 'add a user to a room; one who has left it is only invited',
   slashCommand: null,
-  replies: { added: `${YOU_ADDED} {name} to {subject}` },
+  replies: {
+    added: `${YOU_ADDED} {name} to {subject}`,
+    'added-guest-all': `${YOU_ADDED} the guest {name} to {subject}; they ${GUEST_HISTORY.all}`,
+    'added-guest-joining': `${YOU_ADDED} the guest {name} to {subject}; they ${GUEST_HISTORY.joining}`,
+  },
 });
 
 /** Whether the person gets an invitation instead of being added. */

@@ -11,6 +11,7 @@ import { NO_MESSAGE, type AccountIndex } from '../../ids.ts';
 import {
   isBarred,
   isBlocked,
+  isOperatorOf,
   membershipIn,
   type Room,
   type RoomMembership,
@@ -20,10 +21,12 @@ import type { ChatState } from '../../state/chat-state.ts';
 import { findAccount } from '../../state/people.ts';
 import type { Account } from '../../state/records.ts';
 import { VERSION_WITH } from '../../version-table.ts';
+import { GUEST_HISTORY, guestOutcome } from '../../rules/guests.ts';
+import { isGuest } from '../../state/guests.ts';
 
 /**
  * Invites a user to a room. Any member may invite, even a user who was removed before. A banned user must be
- * unbanned first.
+ * unbanned first, and only a room operator may invite a guest.
  */
 export const invite = defineCommand('invite', {
   code: 13,
@@ -44,7 +47,11 @@ export const invite = defineCommand('invite', {
     help: 'invite a user to this room',
     helpPage: 'rooms',
   },
-  replies: { invited: 'you invited {name} to {subject}' },
+  replies: {
+    invited: 'you invited {name} to {subject}',
+    'invited-guest-all': `you invited the guest {name} to {subject}; they ${GUEST_HISTORY.all}`,
+    'invited-guest-joining': `you invited the guest {name} to {subject}; they ${GUEST_HISTORY.joining}`,
+  },
 });
 
 /** A user whom the caller may invite to a room. `membership` is the user's status there until now. */
@@ -71,6 +78,8 @@ export function findInvitee(
   if (membership?.kind === 'member') return refuse('member-already', invitee.name);
   const refusal = refusePostingBot(state, invitee) ?? refuseDeactivated(state, invitee);
   if (refusal !== null) return refusal;
+  if (isGuest(state, invitee.index) && !isOperatorOf(room, caller.index))
+    return refuse('operators-admit', invitee.name);
   if (membership?.kind === 'banned') return refuse('banned-there', invitee.name);
   if (isBlocked(state, invitee.index, caller.index)) return refuse('blocked-by', invitee.name);
 
@@ -82,7 +91,7 @@ export function decideInvitation(
   state: ChatState,
   caller: Readonly<Account>,
   { room, invitee, membership }: Invitee,
-): Decision<'invited'> {
+): Decision<'invited' | `invited-guest-${Room['shows']}`> {
   // A room may have only so many "outsiders": users who are invited, removed or banned.
   const space = makeSpaceForOutsider(state, room, invitee.index);
   if (isRefusal(space)) return space;
@@ -109,7 +118,8 @@ export function decideInvitation(
 
   // The notification goes into the two users' direct conversation, and must not predate its last line.
   const pair = state.conversations.pairOf(caller.index, invitee.index);
-  return doneInRoom(state, pair, 'invited', room.name, invitee.name, changes);
+  const outcome = isGuest(state, invitee.index) ? guestOutcome('invited', room) : 'invited';
+  return doneInRoom(state, pair, outcome, room.name, invitee.name, changes);
 }
 
 /** The record of an invitation. `previous` is the invitee's status in the room until now. */

@@ -1,8 +1,16 @@
 import { defineCommand, isRefusal } from '../../rules/command.ts';
-import { NO_CONVERSATION, doneInRoom, roomLine, addMember, roomToJoin } from '../../rules/rooms.ts';
+import {
+  NO_CONVERSATION,
+  doneInRoom,
+  guestLine,
+  roomLine,
+  addMember,
+  roomToJoin,
+} from '../../rules/rooms.ts';
 import { text } from '../../schema/field.ts';
 import { memberOf } from '../../state/conversation.ts';
 import { VERSION_WITH } from '../../version-table.ts';
+import { isGuest } from '../../state/guests.ts';
 
 /** Joins a room. A user who was removed from it (`barred`) needs an invitation, even if the room is open. */
 export const join = defineCommand('join', {
@@ -21,6 +29,7 @@ export const join = defineCommand('join', {
     return doneInRoom(state, room.index, 'joined', room.name, '', [
       addMember(state, room.index, caller.index),
       roomLine(room.index, caller, 'joined', ''),
+      ...(isGuest(state, caller.index) ? [guestLine(room.index, caller)] : []),
     ]);
   },
 

@@ -28,6 +28,7 @@ import { isOperatorOf, memberOf, membershipIn, type Member, type Room } from '..
 import { findAccount } from '../../state/people.ts';
 import type { Account } from '../../state/records.ts';
 import { VERSION_WITH } from '../../version-table.ts';
+import { refuseGuest } from '../../rules/guests.ts';
 
 const RANKS = ['operator', 'member', 'banned', 'none', 'speaker'] as const;
 type RequestedRank = (typeof RANKS)[number];
@@ -189,6 +190,8 @@ function setRank(
   // A deactivated member can lose a right, but gains none.
   const deactivated = requested === 'member' ? null : refuseDeactivated(state, target);
   if (deactivated !== null) return deactivated;
+  const guestRefusal = requested === 'operator' ? refuseGuest(state, target) : null;
+  if (guestRefusal !== null) return guestRefusal;
 
   // Making an operator a speaker changes nothing, because an operator may write anyway.
   const speaks = requested === 'speaker' && membership.rank !== 'operator';

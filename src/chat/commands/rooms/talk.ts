@@ -7,6 +7,7 @@ import { causedBy } from '../../rules/caused-lines.ts';
 import { defineCommand, isRefusal, refuse, type Decision } from '../../rules/command.ts';
 import {
   doneInRoom,
+  guestLine,
   isPassedOver,
   refusePostingBot,
   roomLine,
@@ -23,6 +24,7 @@ import { isBlocked, memberOf, type Room } from '../../state/conversation.ts';
 import { findAccount } from '../../state/people.ts';
 import type { Account } from '../../state/records.ts';
 import { VERSION_WITH } from '../../version-table.ts';
+import { isGuest } from '../../state/guests.ts';
 
 type ReadonlyAccount = Readonly<Account>;
 
@@ -110,7 +112,10 @@ function createGroup(
   const [, firstOther] = people;
   if (isBlockedByAll && firstOther !== undefined) return refuse('blocked-by', firstOther.name);
 
-  const refusal = refuseIfInTooManyGroups(state, caller, toAdd) ?? checkGroupQuota(state, caller.index);
+  const refusal =
+    refuseIntroduction(state, people) ??
+    refuseIfInTooManyGroups(state, caller, toAdd) ??
+    checkGroupQuota(state, caller.index);
   if (refusal !== null) return refusal;
 
   const index = state.conversations.next;
@@ -140,8 +145,26 @@ function reopenGroup(
   const absent = people.filter(({ index }) => memberOf(group, index) === null);
   const toAdd = withoutBlockers(state, caller, absent).filter(({ index }) => !isPassedOver(state, index));
 
-  const refusal = refuseIfInTooManyGroups(state, caller, toAdd);
+  const introduction = toAdd.length === 0 ? null : refuseIntroduction(state, people);
+  const refusal = introduction ?? refuseIfInTooManyGroups(state, caller, toAdd);
   return refusal ?? addMembers(state, caller, group.index, group.name, toAdd);
+}
+
+/**
+ * A conversation with a guest needs a room that all its people are in, so that it introduces nobody. The
+ * caller is in that room too, so the refusal reveals no hidden membership.
+ */
+function refuseIntroduction(state: ChatState, people: readonly ReadonlyAccount[]): Decision<never> | null {
+  const guest = people.find(({ index }) => isGuest(state, index));
+  if (guest === undefined) return null;
+
+  const hasEverybody = (index: Room['index']): boolean => {
+    const room = state.conversations.table.get(index);
+    return room?.kind === 'room' && people.every((it) => memberOf(room, it.index) !== null);
+  };
+  return state.conversations.joinedRooms(guest.index).some(hasEverybody)
+    ? null
+    : refuse('guest-apart', guest.name);
 }
 
 const withoutBlockers = (
@@ -173,6 +196,7 @@ function addMembers(
   const changes: readonly Change[] = [
     ...toAdd.map(({ index }) => addMember(state, room, index)),
     ...toAdd.map((it) => roomLine(room, it, 'joined', '')),
+    ...toAdd.filter(({ index }) => isGuest(state, index)).map((it) => guestLine(room, it)),
   ];
 
   // The lines are in the members' names, but their space counts against the caller.

@@ -50,6 +50,7 @@ import { setPicture } from '../activity-marks-and-pictures.ts';
 import { VERSION_WITH } from '../../version-table.ts';
 import { nodeId } from '../../../base/ordered-log.ts';
 import type { SignIn } from '../sign-ins.ts';
+import { isGuest, reportGuestCounts } from '../guests.ts';
 
 /** Creates the account with the next index. */
 export function createAccount(
@@ -99,6 +100,7 @@ export function deleteAccount(
 
   if (state.rules >= VERSION_WITH.forgottenDetails) state.people.forgetNotesAbout(current);
   if (state.userGroupsByAccount.count(index) > 0) state.pendingChanges.userGroups();
+  if (isGuest(state, index)) reportGuestCounts(state, index);
 
   // The picture goes first, because only `setPicture` tells the nodes to delete its file.
   setPicture(state, { account: index, file: null });

@@ -50,6 +50,7 @@ import { markDevicesDirty, markReaderDirty } from '../presence.ts';
 import { abandonRoom } from './abandoned-rooms.ts';
 import { refusesWhenFull } from '../when-full.ts';
 import { canTakePart } from '../posting-bots.ts';
+import { isGuest } from '../guests.ts';
 
 /**
  * Adds a direct message to the conversation, and sends it to the recipient. It counts against the sender's
@@ -397,6 +398,9 @@ export function setMembership(
   if (hasLeft && state.presence.online.has(account)) markReaderDirty(state, account);
   state.presence.roomChanged(state, index, account);
   state.pendingChanges.marks(account, index);
+
+  // The list of rooms has the number of guests, which no line reports.
+  if (isMember !== wasMember && isGuest(state, account)) state.pendingChanges.roomSettings(index);
 
   if (room.members === 0) closeRoom(state, index);
 }

@@ -16,6 +16,7 @@ import {
   type Registration,
 } from '../people.ts';
 import type { ActivityMarks } from '../activity-marks-and-pictures.ts';
+import { reportGuestCounts } from '../guests.ts';
 
 /** Records that a deleted account still has to leave its rooms, which takes several commands. */
 export function beginDeparture(
@@ -58,6 +59,12 @@ export function setPerson(state: ChatState, { person }: { person: Person }): voi
   const hasBanChanged = (before.ban === null) !== (person.ban === null);
   if (hasBanChanged || before.isAdministrator !== person.isAdministrator)
     pendingChanges.profile(person.account, ['rights']);
+
+  if (before.isGuest !== person.isGuest) {
+    pendingChanges.profile(person.account, ['isGuest']);
+    pendingChanges.listChanged(person.account);
+    reportGuestCounts(state, person.account);
+  }
 
   // These fields are private, so only the account's own devices learn of a change.
   if (PRIVATE_FIELDS.some((field) => before[field] !== person[field]))

@@ -12,6 +12,7 @@ import { banAdvice } from '../../../chat/text/expired-accounts.ts';
 import { VERSION_WITH } from '../../../chat/version-table.ts';
 import type { PeopleViews, PersonSummary } from '../../../chat/views/people-views.ts';
 import { OPEN_SIGN_UP_WARNING, storedFilesNeedLogin } from '../../../config/file-access.ts';
+import { describeGuestInvitation, describeNewGuest } from './guest-notes.ts';
 import {
   describeEnrolment,
   describeFactorAfterReset,
@@ -26,6 +27,9 @@ export type Consequences = (after: PeopleViews) => Lines | Promise<Lines>;
 
 const BOT_WITH_ADDRESS =
   'WARNING: This account is a bot. The owner of that address can now set a password and a second factor for it.';
+
+const GUESTS_SHUT_OUT =
+  'WARNING: This shuts out the guests too, unless the provider admits them. With "sso require on", they keep their passwords.';
 
 export const NO_CONSEQUENCES: Consequences = () => [];
 
@@ -57,6 +61,15 @@ export function watchConsequences(command: OperatorCommand, before: PeopleViews)
     }
     case 'grant-admin':
       return (after) => describePromotion(command.name, after);
+    case 'invite':
+      return (after) =>
+        command.guestRoom === undefined ? [] : describeGuestInvitation(command.guestRoom, after);
+    case 'make-guest': {
+      const owned = before.roomsOwnedBy(command.name);
+      return (after) => describeNewGuest(command.name, owned, after);
+    }
+    case 'require-sso':
+      return ({ guests }) => (command.required === 'all' && guests.count > 0 ? [GUESTS_SHUT_OUT] : []);
     case 'ban':
     case 'delete': {
       const lines = describeInvitations(command.name, before, command.kind);

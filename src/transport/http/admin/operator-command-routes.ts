@@ -232,6 +232,8 @@ function parameterSchema({ type, max = 0, defaultValue, words = [] }: Parameter<
       });
     case 'note':
       return typeof defaultValue === 'string' ? NOTE.default(defaultValue) : NOTE;
+    case 'room':
+      return NOTE.min(1, { error: 'must be the name of a room' }).optional();
     case 'flag':
       return z.boolean({ error: 'must be true or false' }).default(false);
     case 'addresses':

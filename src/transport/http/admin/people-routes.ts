@@ -56,9 +56,15 @@ export function addPeopleRoutes(
 }
 
 /** Who can get a login. */
-export const waysIn = async ({ registration, access }: PeopleViews): Promise<WaysIn> => ({
+export const waysIn = async ({ registration, access, guests, provider }: PeopleViews): Promise<WaysIn> => ({
   registration,
   withoutPassword: await runView(access.withoutPassword()),
+  ...(guests.count > 0 && {
+    guests: {
+      providerAdmits: provider === null ? undefined : provider.only || 'everyone',
+      needProvider: access.isSsoRequiredOfAll,
+    },
+  }),
 });
 
 export interface UnlinkedReport extends UnlinkedAccounts {
@@ -75,7 +81,7 @@ const unlinkedReport = async (views: PeopleViews): Promise<UnlinkedReport> => ({
 function addShortReads(app: FastifyInstance, requests: PeopleRequests): void {
   app.get('/registration', admits('operators'), (_request, reply) => requests.handleRead(reply, waysIn));
   app.get('/invitations', admits('operators'), (_request, reply) =>
-    requests.handleRead(reply, ({ invitations, access }) => {
+    requests.handleRead(reply, ({ invitations, access, guests }) => {
       const usedByLeavers = access.invitationsUsedByLeavers();
       return {
         invitations: invitations.map((it) => ({
@@ -83,6 +89,7 @@ function addShortReads(app: FastifyInstance, requests: PeopleRequests): void {
           uses: it.uses,
           note: it.note,
           email: emailStatusOf(it),
+          guestRoom: guests.roomOf(it),
           ...(usedByLeavers.has(it.number) && { usedByLeaver: true }),
         })),
       };

@@ -220,6 +220,7 @@ export const toApiUser = (person: PersonSummary) => ({
   unreadByOthers: person.unreadByOthers,
   unreadBytes: person.unreadBytes,
   ...(person.isAdministrator && { role: 'administrator' }),
+  ...(person.isGuest && { role: 'guest' }),
   ...(person.inviter !== undefined && { invitedBy: person.inviter }),
   ...(person.picture !== undefined && { picture: person.picture }),
 });

@@ -22,8 +22,8 @@ interface Body {
   readonly note: string;
 }
 
-// The parameters are those of a single invitation, except that each of these has one use.
-const { uses: _, ...parameters } = invite.parameters ?? {};
+// The parameters are those of a single invitation, except that each of these creates one member.
+const { uses: _, guest: __, ...parameters } = invite.parameters ?? {};
 const BodySchema = (bodySchema(parameters) as z.ZodType<Body>).refine(
   ({ to }) => to !== '' && addressesIn(to).length <= MAX_INVITEES,
   { path: ['to'], error: `must have 1 to ${MAX_INVITEES} addresses. Split a longer list` },

@@ -236,6 +236,7 @@ export const texts: Language['texts'] = {
   addedOthers: '{name} hat {other} hinzugefügt',
   joined: { one: '{names} ist beigetreten', other: '{names} sind beigetreten' },
   left: '{name} ist gegangen',
+  isHereAsGuest: '{name} ist als Gast hier',
   madeMember: '{name} hat {other} die Moderation entzogen',
   madeOperator: '{name} hat {other} zum Moderator gemacht',
   openedRoom: '{name} hat den Raum für alle geöffnet',

@@ -241,6 +241,7 @@ export const texts = {
   addedOthers: '{name} added {other}',
   joined: { one: '{names} joined', other: '{names} joined' },
   left: '{name} left',
+  isHereAsGuest: '{name} is here as a guest',
   madeMember: '{name} removed {other} as moderator',
   madeOperator: '{name} made {other} a moderator',
   openedRoom: '{name} opened the room to everyone',

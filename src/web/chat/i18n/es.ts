@@ -236,6 +236,7 @@ export const texts: Language['texts'] = {
   addedOthers: '{name} ha añadido a {other}',
   joined: { one: '{names} ha entrado', other: '{names} han entrado' },
   left: '{name} ha salido',
+  isHereAsGuest: '{name} está aquí como invitado',
   madeMember: '{name} ha quitado a {other} el rol de moderador',
   madeOperator: '{name} ha nombrado moderador a {other}',
   openedRoom: '{name} ha abierto la sala a todo el mundo',

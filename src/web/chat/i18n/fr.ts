@@ -236,6 +236,7 @@ export const texts: Language['texts'] = {
   addedOthers: '{name} a ajouté {other}',
   joined: { one: '{names} a rejoint le salon', other: '{names} ont rejoint le salon' },
   left: '{name} est parti',
+  isHereAsGuest: '{name} est ici en tant qu’invité',
   madeMember: '{name} a retiré à {other} le rôle de modérateur',
   madeOperator: '{name} a fait de {other} un modérateur',
   openedRoom: '{name} a ouvert le salon à tout le monde',

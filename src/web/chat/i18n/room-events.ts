@@ -7,6 +7,7 @@ import { say } from './say.ts';
 /** The translation key for each kind of room event. */
 const TRANSLATION_KEYS = {
   added: 'addedOthers',
+  guest: 'isHereAsGuest',
   'made-operator': 'madeOperator',
   'made-member': 'madeMember',
   opened: 'openedRoom',

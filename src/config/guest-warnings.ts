@@ -1,0 +1,38 @@
+/* The advice about settings under which a guest can get a member's account, or keep access to files. */
+
+import { REQUIRE_FILE_LOGIN, filesNeedLogin, type WaysIn } from './file-access.ts';
+
+/** Returns one sentence for each such setting, if the chat has guests. */
+export function guestWarnings(
+  shared: Readonly<Record<string, unknown>>,
+  { guests, withoutPassword = [] }: WaysIn,
+): readonly string[] {
+  if (guests === undefined) return [];
+
+  const warnings: string[] = [];
+  if (shared['openAccounts'] !== 'nowhere')
+    warnings.push(
+      'openAccounts allows new accounts without a password, and a guest could log in to one. To require a password: npx --no conclave settings openAccounts=nowhere',
+    );
+  if (withoutPassword.length > 0)
+    warnings.push(
+      `A guest can log in to an account that has no password, such as ${withoutPassword.join(', ')}. To give it one: npx --no conclave users reset-password NAME`,
+    );
+  if (guests.providerAdmits === 'everyone')
+    warnings.push(
+      "A guest with an account at the provider of single sign-on gets a member's account by signing in there. To admit only your team, repeat the setup with --only CLAIM=VALUE",
+    );
+  else if (guests.providerAdmits !== undefined)
+    warnings.push(
+      `A guest gets a member's account by single sign-on if the provider gives them the claim ${guests.providerAdmits}. Check there that no guest has it`,
+    );
+  if (guests.needProvider === true)
+    warnings.push(
+      'Under "sso require all", guests cannot sign up, or log in with a password. To allow that: npx --no conclave sso require on',
+    );
+  if (!filesNeedLogin(shared))
+    warnings.push(
+      `A deactivated guest can still open the files whose URLs they have. To require a login: ${REQUIRE_FILE_LOGIN}`,
+    );
+  return warnings;
+}

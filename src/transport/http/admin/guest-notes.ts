@@ -1,0 +1,57 @@
+/* The lines in replies to operators about what a guest can see. */
+
+import { runView } from '../../../base/run-view.ts';
+import { GUEST_HISTORY } from '../../../chat/rules/guests.ts';
+import type { PeopleViews } from '../../../chat/views/people-views.ts';
+import { counted } from '../../../chat/views/query.ts';
+
+type Lines = readonly string[];
+
+const ASK_DOCTOR = 'To find settings that let guests see more: npx --no conclave doctor';
+
+/** Describes a new invitation for a guest of this room. */
+export function describeGuestInvitation(roomName: string, views: PeopleViews): Lines {
+  const room = views.guests.room(roomName);
+  if (room === null) return [];
+
+  const closed =
+    'WARNING: No invitation works while sign-up is closed. To allow it: npx --no conclave users registration invited';
+  return [
+    `It makes a guest of ${room.name}, who ${GUEST_HISTORY[room.shows]}.`,
+    ...(views.registration === 'closed' ? [closed] : []),
+    ...(views.access.isSsoRequiredOfAll ? ['WARNING: No invitation works under "sso require all".'] : []),
+    ASK_DOCTOR,
+  ];
+}
+
+/** Describes what a former member still has. `owned` are the rooms that they owned before. */
+export async function describeNewGuest(
+  nameOrId: string,
+  owned: ReturnType<PeopleViews['roomsOwnedBy']>,
+  views: PeopleViews,
+): Promise<Lines> {
+  const person = views.byName(nameOrId);
+  if (person === null) return [];
+
+  const rooms = await runView(views.guests.roomsOf(person.account));
+  const roomLines = rooms.map(({ name, otherGuests }) =>
+    otherGuests === 0 ? `  ${name}` : `  ${name}, with ${counted(otherGuests, 'other guest')}`,
+  );
+  const remaining =
+    rooms.length === 0
+      ? [`${person.name} is in no room. A moderator can add them to one.`]
+      : [`${person.name} still reads these conversations, with their history:`, ...roomLines];
+
+  const owners = owned.map(({ index, name }) => {
+    const owner = views.roomAt(index)?.owner ?? null;
+    return owner === null
+      ? `${name} has no owner now. To choose one: npx --no conclave rooms owner ${name.slice(1)} NAME`
+      : `${owner} now owns ${name}.`;
+  });
+
+  // A code without recipients may be published, so the command has not revoked it.
+  const usable = views.invitations.find((it) => it.number === person.usedInvitation && !it.guestRoom);
+  const secondAccount = `WARNING: This user can sign up as a member with invitation ${usable?.number}. To end it: npx --no conclave invitations delete ${usable?.number}`;
+
+  return [...remaining, ...owners, ...(usable === undefined ? [] : [secondAccount]), ASK_DOCTOR];
+}
