@@ -3,6 +3,8 @@
  * second factor, and records the sign-in. `versions.ts` runs it on the decision of a command's own rule, so
  * the password or link is already known to be right, and a refusal here discards all that rule's changes.
  *
+ * It also keeps guests off IRC, whose commands show all users and rooms.
+ *
  * It recognizes a login by its result. So a new way in needs a code, unless this file exempts it.
  */
 
@@ -20,6 +22,7 @@ import {
 } from './rules/second-factors.ts';
 import type { Change } from './state/changes/change.ts';
 import type { ChatState } from './state/chat-state.ts';
+import { isGuest } from './state/guests.ts';
 import { isSsoRequiredOfAll, providerOf } from './state/login-and-mail.ts';
 import { isTooOld } from './state/login-lifetime.ts';
 import { findAccount } from './state/people.ts';
@@ -52,6 +55,8 @@ export function checkSignIn(
   if (result.kind !== 'logged-in' && result.kind !== 'created') return decision;
   const existing = findAccount(state, result.name);
   const account = existing?.index ?? state.nextAccount;
+
+  if (body.kind === 'attach' && isGuest(state, account)) return refuse('guest-on-irc', '');
 
   // An app password and a login code come from an earlier sign-in.
   if (body.kind === 'log-in-app') return decision;

@@ -8,6 +8,7 @@
 import { LOGGED_COMMANDS, type ChatCommand, type CommandBody } from './commands/index.ts';
 import {
   changeNothing,
+  refuse,
   sourceOf,
   type Command,
   type Rule,
@@ -27,6 +28,7 @@ import { checkSignIn } from './sign-in-check.ts';
 import { withinSpace } from './space-check.ts';
 import { hideRoomInRefusal } from './rules/rooms.ts';
 import type { ChatState } from './state/chat-state.ts';
+import { isGuest } from './state/guests.ts';
 import type { ConnectionRef, Client, StoredResult } from './state/records.ts';
 import { NEWEST, VERSION_WITH } from './version-table.ts';
 import { NO_MAIL, type ChatResult } from './state/result.ts';
@@ -116,11 +118,12 @@ const hidePrivateRooms =
  * - `node`: a node's own command. It must have the connection number 0.
  * - `connection`: a connection that opens or closes. Nothing is checked.
  * - `anyone`: any connection. A client's numbered request is decided only once (`decideRequest`).
- * - `account`: like `anyone`, but the connection must be logged in, and the rule receives its account.
+ * - `account`: like `anyone`, but the connection must be logged in, and the rule receives its account. A
+ *   guest is refused before the rule runs, so that the refusal depends on no name in the command.
  *
  * For the last two, `withTrim` adds a step of removing old history, if one is due.
  */
-function withSenderChecks({ sender, needsSpaceFor }: Command, rule: AnyRule): Decide {
+function withSenderChecks({ sender, forGuests, needsSpaceFor }: Command, rule: AnyRule): Decide {
   switch (sender) {
     case 'node':
       return (state, ref, _, body) =>
@@ -145,6 +148,7 @@ function withSenderChecks({ sender, needsSpaceFor }: Command, rule: AnyRule): De
         const decision = decideRequest(state, source, () => {
           const account = source.login === null ? undefined : state.accounts.get(source.login);
           if (account === undefined) return changeNothing({ kind: 'not-logged-in' });
+          if (forGuests === 'refused' && isGuest(state, account.index)) return refuse('not-for-guests', '');
 
           const full = needsSpaceFor === 'line' ? refuseIfNoSpaceForLine(state) : null;
           return full ?? rule(state, account as never, body, source);

@@ -241,3 +241,17 @@ describe('the rules of the linter for clocks', () => {
     expect(Object.values(rejectedIn(deterministic, ['export const a = Math.random();']))).toEqual([1, 1, 1]);
   });
 });
+
+describe('the rule of the linter around the lookup of accounts', () => {
+  it("rejects findAccount wherever a user's request is decided or answered", () => {
+    const files = ['rules', 'views', 'commands/people'].map((folder) => `src/chat/${folder}/new.ts`);
+    const exempt = 'src/chat/operator/new.ts';
+    const lines = [
+      "export { findAccount } from '../state/people.ts';",
+      "export { nameKey } from '../state/people.ts';",
+    ];
+
+    const expected = { ...Object.fromEntries(files.map((file) => [file, 1])), [exempt]: 0 };
+    expect(rejectedIn([...files, exempt], lines)).toEqual(expected);
+  });
+});

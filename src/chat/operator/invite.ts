@@ -124,6 +124,12 @@ export const addressedIfSupported = (to: string, rules: number): { readonly to?:
 export const revokeInvitationsBy = ({ people }: ChatState, inviter: AccountIndex): readonly Change[] =>
   people.invitationsBy.of(inviter).map(({ number }) => ({ kind: 'dropInvitation', number }));
 
+const guestParameter: Parameter<string | undefined> = {
+  type: 'room',
+  description: 'create guests, who see only this room',
+  sinceVersion: VERSION_WITH.guests,
+};
+
 /**
  * The operator command that creates an invitation to sign up. In `formatReply`, `count` is the invitation's
  * number.
@@ -144,11 +150,7 @@ export const invite = defineOperatorCommand('invite', {
       ...optionalText('email addresses to send it to; all get the same code, with one use for each address'),
       type: 'addresses' as const,
     },
-    guest: {
-      type: 'room',
-      description: 'create guests, who see only this room',
-      sinceVersion: VERSION_WITH.guests,
-    } as Parameter<string | undefined>,
+    guest: guestParameter,
   },
   secret: 'code',
   returnsCount: true,

@@ -394,7 +394,7 @@ export function statusNotices(account: AccountIndex, views: ConversationViews): 
 
   const marks = activityMarksNotice(views.activityMarks(account));
   const later = views.hasLaterItems(account) ? LATER_NOTICE : '';
-  const userGroups = views.hasUserGroups ? USER_GROUPS_NOTICE : '';
+  const userGroups = views.hasUserGroups(account) ? USER_GROUPS_NOTICE : '';
   return `!rules|${views.rules}\n${teamNotice(views.teamName)}${marks}${later}${userGroups}`;
 }
 /** Asks a device to fetch the user groups again. A `!rules` that it does not follow means there are none. */

@@ -1,14 +1,16 @@
 /* The rule that `block` and `unblock` share. */
 
 import { indexAbove } from '../state/containers/message-lists.ts';
-import { blocksOf, type Block } from '../state/conversation.ts';
+import { blocksOf, isBlocked, type Block } from '../state/conversation.ts';
 import type { ChatState } from '../state/chat-state.ts';
+// oxlint-disable-next-line no-restricted-imports -- `setBlock` checks `knows` itself
 import { findAccount } from '../state/people.ts';
 import type { Account } from '../state/records.ts';
 import { done, refuse, type Decision } from './command.ts';
 import { refuseIfFull } from './limits.ts';
 import type { AccountIndex, MessageId } from '../ids.ts';
 import { VERSION_WITH } from '../version-table.ts';
+import { knows } from '../state/guests.ts';
 
 /**
  * Blocks or unblocks a person. A block covers the message IDs above `after` and up to `upTo`, which is null
@@ -28,7 +30,12 @@ export function setBlock<const Action extends 'blocked' | 'unblocked'>(
   action: Action,
 ): Decision<Action> {
   const person = findAccount(state, name);
-  if (person === undefined) return refuse('no-person', name);
+
+  // A guest may no longer know a user whom they have blocked, and must still be able to lift that.
+  const isKnown =
+    person !== undefined &&
+    (knows(state, caller.index, person.index) || isBlocked(state, caller.index, person.index));
+  if (!isKnown) return refuse('no-person', name);
   if (person.index === caller.index) return refuse('not-yourself', person.name);
 
   // A deleted account has no name by which it could be unblocked, so its block ends now.

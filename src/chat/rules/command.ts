@@ -70,6 +70,17 @@ type RulesSpec<Sender extends SenderKind, Body, Action extends string> =
       readonly decide?: never;
     };
 
+/**
+ * Whether a guest (`state/guests.ts`) may send a request. If so, it must find people with `findKnown`, and
+ * rooms with the helpers of `rules/rooms.ts` or through a view.
+ */
+export type GuestAccess = 'allowed' | 'refused';
+
+/** A guest can log out, so only a command that needs a login can refuse them. */
+interface GuestSpec<Sender extends SenderKind> {
+  readonly forGuests: Sender extends 'account' ? GuestAccess : 'allowed';
+}
+
 /** The part of a command's declaration that describes its entry in the log. */
 interface LogSpec<Sender extends SenderKind, Fields extends Codecs> {
   /** The command's code in the log. Never reused. */
@@ -166,6 +177,7 @@ export interface Command<Body = unknown> {
   readonly code: number;
   readonly codec: Codec<Body>;
   readonly sender: SenderKind;
+  readonly forGuests: GuestAccess;
   readonly needsSpaceFor: 'line' | null;
   /** The version that introduced the command, and so its oldest rule. */
   readonly sinceVersion: number;
@@ -205,7 +217,9 @@ export function defineInternalCommand<
   Fields extends Codecs,
 >(
   kind: Kind,
-  declared: LogSpec<Sender, Fields> & RulesSpec<Sender, ValuesOf<Fields>, never>,
+  declared: LogSpec<Sender, Fields> &
+    RulesSpec<Sender, ValuesOf<Fields>, never> &
+    (Sender extends 'account' ? GuestSpec<Sender> : unknown),
 ): Command<BodyOf<Kind, Fields>> {
   return buildCommand(kind, declared);
 }
@@ -224,6 +238,7 @@ export function defineCommand<
   kind: Kind,
   declared: LogSpec<Sender, Fields> &
     RulesSpec<Sender, ValuesOf<Fields>, NoInfer<Action>> &
+    GuestSpec<NoInfer<Sender>> &
     ProtocolSpec<Typed, Action>,
 ): ProtocolCommand<BodyOf<Kind, Fields>, { readonly kind: Kind } & Typed> {
   const { fields, syntax, help, slashCommand, scope, runsAlone, bindsConnectionTo, numbered } = declared;
@@ -255,10 +270,11 @@ export function defineCommand<
 /** Builds the part that all commands have, with or without a protocol line. */
 function buildCommand<Kind extends string, Sender extends SenderKind, Fields extends Codecs>(
   kind: Kind,
-  declared: LogSpec<Sender, Fields> & RulesSpec<Sender, ValuesOf<Fields>, string>,
+  declared: LogSpec<Sender, Fields> &
+    RulesSpec<Sender, ValuesOf<Fields>, string> & { readonly forGuests?: GuestAccess },
 ): Command<BodyOf<Kind, Fields>> {
   type Body = BodyOf<Kind, Fields>;
-  const { code, fields, sender, needsSpaceFor = null, extensions = [] } = declared;
+  const { code, fields, sender, forGuests = 'allowed', needsSpaceFor = null, extensions = [] } = declared;
   const rules = declared.rules ?? [{ sinceVersion: declared.sinceVersion, decide: declared.decide }];
 
   return {
@@ -266,6 +282,7 @@ function buildCommand<Kind extends string, Sender extends SenderKind, Fields ext
     code,
     codec: codecOf(kind, { kind: constant(kind), ...fields }) as Codec<Body>,
     sender,
+    forGuests,
     needsSpaceFor,
     sinceVersion: Math.min(...rules.map((it) => it.sinceVersion)),
     rules: rules as unknown as readonly VersionedRule<SenderKind, Body>[],

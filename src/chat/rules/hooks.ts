@@ -13,6 +13,7 @@ import type { ChatState } from '../state/chat-state.ts';
 import { wallTimeNow } from '../state/conversation-tables.ts';
 import type { Room } from '../state/conversation.ts';
 import { newWebhookLimit, newWebhooksOf } from '../state/new-webhooks.ts';
+// oxlint-disable-next-line no-restricted-imports -- it finds only a webhook's bot, for members
 import { Person, findAccount, isTaken } from '../state/people.ts';
 import type { Account } from '../state/records.ts';
 import {

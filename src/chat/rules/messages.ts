@@ -3,11 +3,11 @@
 import { isBlocked } from '../state/conversation.ts';
 import { timeOfLine, type NewLine } from '../state/changes/lines.ts';
 import type { ChatState } from '../state/chat-state.ts';
-import { findAccount } from '../state/people.ts';
 import type { Account } from '../state/records.ts';
 import { done, isRefusal, refuse, type Decision } from './command.ts';
 import { refusePostingBot, roomLine, roomToWriteIn } from './rooms.ts';
 import { NO_MESSAGE } from '../ids.ts';
+import { findKnown } from '../state/guests.ts';
 
 /**
  * Adds a line to a room or a direct conversation. `to` is `#room`, or the name or ID of an account. In a
@@ -30,7 +30,7 @@ export function addLineTo<const Action extends string>(
     return done(action, { subject: room.name, id, wallTimeMs }, [roomLine(room.index, caller, kind, text)]);
   }
 
-  const person = findAccount(state, to);
+  const person = findKnown(state, caller.index, to);
   if (person === undefined) return refuse('no-person', to);
   const botRefusal = refusePostingBot(state, person);
   if (botRefusal !== null) return botRefusal;

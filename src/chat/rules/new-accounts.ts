@@ -3,6 +3,7 @@
 import type { Change } from '../state/changes/change.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { wallTimeNow } from '../state/conversation-tables.ts';
+// oxlint-disable-next-line no-restricted-imports -- the user has no account yet
 import { Person, findAccount, isTaken, nameKey } from '../state/people.ts';
 import { changeNothing, type Decision, type CommandSource } from './command.ts';
 import { refuseIfNoSpaceForAccount } from './limits.ts';

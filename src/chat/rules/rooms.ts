@@ -35,7 +35,6 @@ import {
   type RoomMembership,
 } from '../state/conversation.ts';
 import type { LineKind } from '../state/messages/message-codec.ts';
-import { findAccount } from '../state/people.ts';
 import type { Account } from '../state/records.ts';
 import { causedBy } from './caused-lines.ts';
 import { done, isRefusal, refuse, type Decision, type CommandSource } from './command.ts';
@@ -46,7 +45,7 @@ import { GROUPS_PER_ROOM } from './limits.ts';
 import { isWorthKeeping, type Leaver } from './abandoned-rooms.ts';
 import { refusesWhenFull } from '../state/when-full.ts';
 import { isBuiltIn, isPostingBot } from '../state/posting-bots.ts';
-import { guestCountIn, isGuest } from '../state/guests.ts';
+import { findKnown, guestCountIn, isConfined, isGuest } from '../state/guests.ts';
 import { roomEventText } from '../text/room-events.ts';
 import { refuseGuest } from './guests.ts';
 
@@ -334,16 +333,18 @@ export function roomToJoin(
   const status = membershipIn(state, room, caller.index)?.kind ?? 'none';
   if (status === 'member') return room;
 
-  return refuseEntry(room, caller, status) ?? refuseIfNoSpaceToJoin(state, room, caller) ?? room;
+  return refuseEntry(state, room, caller, status) ?? refuseIfNoSpaceToJoin(state, room, caller) ?? room;
 }
 
 /** The refusal if a user with this status in the room has no right to join it; null if they have. */
 function refuseEntry(
+  state: ChatState,
   room: Readonly<Room>,
   caller: ReadonlyAccount,
   status: 'invited' | 'barred' | 'banned' | 'none',
 ): Decision<never> | null {
   if (status === 'invited') return null;
+  if (isConfined(state, caller.index)) return refuse('not-invited', room.name);
   if (status === 'banned') return refuse('banned-from', room.name);
   // A user who was removed needs an invitation, even if the room is open.
   if (status === 'barred') return refuse('not-invited', room.name);
@@ -415,7 +416,7 @@ export function memberForOwner(
   if (isRefusal(room)) return room;
   if (room.owner !== caller.index) return refuseUnprivileged(room, 'not-the-owner');
 
-  const person = findAccount(state, name);
+  const person = findKnown(state, caller.index, name);
   if (person === undefined) return refuse('no-person', name);
   if (memberOf(room, person.index) === null) return refuse('no-member', person.name);
   const refusal =
@@ -515,7 +516,7 @@ export function memberToRemove(
   const room = roomOfOperator(state, caller, roomName);
   if (isRefusal(room)) return room;
 
-  const person = findAccount(state, name);
+  const person = findKnown(state, caller.index, name);
   if (person === undefined) return refuse('no-person', name);
   const membership = memberOf(room, person.index);
   if (membership === null) return refuse('no-member', person.name);

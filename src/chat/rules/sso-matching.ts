@@ -5,6 +5,7 @@
  */
 
 import type { ChatState } from '../state/chat-state.ts';
+// oxlint-disable-next-line no-restricted-imports -- the user has no account yet
 import { findAccount, mailKey, type Person } from '../state/people.ts';
 import { awaitsLink, formerIssuerOf, isFoundByAddress, isLinked } from '../state/sso-links.ts';
 import { refuse, type Decision } from './command.ts';

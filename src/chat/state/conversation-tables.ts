@@ -20,7 +20,8 @@ import {
   type MessageIdOrNone,
 } from '../ids.ts';
 import { CowMap, RecordTable, type FrozenMap } from './containers/copy-on-write.ts';
-import { findAccount, nameKey } from './people.ts';
+import { findKnown, isConfined, isOpenTo } from './guests.ts';
+import { nameKey } from './people.ts';
 import {
   DEFAULT_CONVERSATION_LIMITS,
   conversationLimits,
@@ -548,7 +549,7 @@ export function findConversation(
     return memberOf(room, account) === null ? 'not-a-member' : room;
   }
 
-  const other = findAccount(state, name)?.index ?? deletedAccount(state, account, name);
+  const other = findKnown(state, account, name)?.index ?? deletedAccount(state, account, name);
   if (other === null) return 'no-person';
   const index = conversations.pairOf(account, other);
   return (index === undefined ? undefined : conversations.table.get(index)) ?? 'no-conversation';
@@ -563,15 +564,23 @@ function deletedAccount(state: ChatState, account: AccountIndex, name: string): 
   return pair !== undefined && nameFor(state, account, pair) === name ? other : null;
 }
 
-/**
- * Whether the room exists and is visible to the account. Invitation-only rooms are hidden unless it is a
- * member, invited or banned.
- */
+/** Whether the room exists and is visible to the account. */
 export function isRoomVisible(state: ChatState, account: AccountIndex, name: string): boolean {
   const { conversations } = state;
   const index = conversations.findRoom(name);
   const room = index === undefined ? undefined : conversations.table.get(index);
-  return room?.kind === 'room' && (room.entry === 'open' || membershipIn(state, room, account) !== undefined);
+  return room?.kind === 'room' && knowsOfRoom(state, account, room);
+}
+
+/**
+ * Invitation-only rooms are hidden unless the account is a member, invited, removed or banned. A guest can be
+ * banned from a room that nobody has admitted them to, so for them only the first two count.
+ */
+export function knowsOfRoom(state: ChatState, account: AccountIndex, room: Readonly<Room>): boolean {
+  if (isOpenTo(state, room, account)) return true;
+
+  const status = membershipIn(state, room, account)?.kind;
+  return isConfined(state, account) ? status === 'member' || status === 'invited' : status !== undefined;
 }
 
 /** Converts cluster time, the replicated monotonic clock, to wall-clock time. */

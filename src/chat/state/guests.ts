@@ -1,7 +1,8 @@
 /*
  * A guest is an account that sees only the rooms to which a room operator has admitted it, and only the
  * people with whom it shares a conversation. `MessageReader` guards messages for everybody. This file guards
- * the names and the existence of rooms and people.
+ * the names and the existence of rooms (`isOpenTo`) and of people (`knows`). A third gate is `forGuests` in
+ * the declaration of each command and query.
  *
  * The rules never let a guest be an administrator, a bot, a room's owner or operator, or in a user group. So
  * the code for those rights needs no check of its own. Sign-up is never open while a guest exists.
@@ -11,11 +12,57 @@ import { countEntries } from '../../base/work.ts';
 import type { AccountIndex } from '../ids.ts';
 import type { ChatState } from './chat-state.ts';
 import { memberOf, type Room } from './conversation.ts';
+import { findAccount } from './people.ts';
+import type { Account } from './records.ts';
+import { VERSION_WITH } from '../version-table.ts';
 
 export const hasGuests = ({ people }: ChatState): boolean => people.guests.size > 0;
 
 export const isGuest = ({ people }: ChatState, account: AccountIndex): boolean =>
   people.guests.size > 0 && people.guests.count(account) > 0;
+
+/**
+ * Whether the account sees only what a guest does. A deleted one may have been a guest, and a view that has
+ * paused can outlast its account. The index 0 stands for a user without any rooms.
+ */
+export const isConfined = (state: ChatState, account: AccountIndex): boolean =>
+  state.rules >= VERSION_WITH.guests &&
+  (isGuest(state, account) || (account !== 0 && state.accounts.get(account) === undefined));
+
+/** Whether the account may see and join the room without an invitation. To a guest, every room is private. */
+export const isOpenTo = (state: ChatState, room: Readonly<Room>, account: AccountIndex): boolean =>
+  room.entry === 'open' && !isConfined(state, account);
+
+/** Whether the account may learn of the other one. A guest must share a conversation with it. */
+export const knows = (state: ChatState, account: AccountIndex, other: AccountIndex): boolean =>
+  !isConfined(state, account) ||
+  account === other ||
+  state.conversations.pairOf(account, other) !== undefined ||
+  shareRoom(state, account, other);
+
+/** The account with this name or ID. To a guest, a stranger is missing. */
+export function findKnown(
+  state: ChatState,
+  viewer: AccountIndex,
+  nameOrId: string,
+): Readonly<Account> | undefined {
+  const found = findAccount(state, nameOrId);
+  return found !== undefined && knows(state, viewer, found.index) ? found : undefined;
+}
+
+/**
+ * Whether two accounts share a room. It scans the rooms of the account that has fewer, and no member lists.
+ */
+export function shareRoom(state: ChatState, account: AccountIndex, other: AccountIndex): boolean {
+  const ours = state.conversations.of(account);
+  const theirs = state.conversations.of(other);
+  for (const index of ours.length < theirs.length ? ours : theirs) {
+    const room = state.conversations.table.get(index);
+    if (room?.kind === 'room' && memberOf(room, account) !== null && memberOf(room, other) !== null)
+      return true;
+  }
+  return false;
+}
 
 /** How many members of the room are guests. It scans the members or all guests, whichever are fewer. */
 export function guestCountIn(state: ChatState, room: Readonly<Room>): number {

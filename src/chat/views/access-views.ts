@@ -19,7 +19,7 @@ import { NO_PASSWORD, pushServices } from '../state/settings-and-hooks.ts';
 import { formerIssuerOf, isFoundByAddress, isLinked, linkCount, pastIssuers } from '../state/sso-links.ts';
 import { idOfName } from '../text/account-ids.ts';
 import type { ExpiredAccount, ExpiredAccounts } from '../text/expired-accounts.ts';
-import type { Decision } from '../rules/command.ts';
+import { refuse, type Decision } from '../rules/command.ts';
 import { endOldLogins } from '../rules/end-logins.ts';
 import {
   refuseIfLockedOut,
@@ -35,6 +35,7 @@ import { isNewUser, type VerifiedIdentity } from '../rules/sso-matching.ts';
 import { VERSION_WITH } from '../version-table.ts';
 import { loginDaysOf } from '../state/login-lifetime.ts';
 import { isBuiltIn, isPostingBot } from '../state/posting-bots.ts';
+import { isGuest } from '../state/guests.ts';
 
 const MAX_NAMED = 100;
 const MAX_WITHOUT_PASSWORD = 10;
@@ -83,13 +84,14 @@ export class AccessViews {
     return endOldLogins(this.#state, this.#clusterTimeAt(wallTimeMs)).length > 0;
   }
 
-  /** The refusal of the account's right password without a code; null if that logs in. */
+  /** The refusal of the account's right password on IRC, which takes no code; null if that logs in. */
   refusalOfPassword(index: AccountIndex): Decision<never>['result'] | null {
     const state = this.#state;
     const account = state.accounts.get(index);
     if (account === undefined) return null;
 
     const refusal =
+      (isGuest(state, index) ? refuse('guest-on-irc', '') : null) ??
       refuseIfSsoRequired(state, state.people.personOf(index)) ??
       refuseIfLockedOut(state, account) ??
       (account.passwordHash === null ? refuseOpenAccount(state) : refuseUnlinkedPassword(state)) ??

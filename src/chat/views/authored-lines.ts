@@ -18,6 +18,7 @@ import type { ChatState } from '../state/chat-state.ts';
 import type { MailboxEntry } from '../state/changes/mailbox.ts';
 import { isPinned } from '../state/message-metadata.ts';
 import { isText, type LineHead } from '../state/messages/message-codec.ts';
+// oxlint-disable-next-line no-restricted-imports -- only operators read these views
 import { findAccount, nameKey } from '../state/people.ts';
 import { refused, type Refused } from '../state/result.ts';
 import { isoTime } from '../text/search-terms.ts';

@@ -9,8 +9,8 @@ import { countEntries } from '../../base/work.ts';
 import { NO_MESSAGE, messageId, type AccountIndex, type MessageId } from '../ids.ts';
 import { Turn, budgets } from '../state/budgets.ts';
 import type { ChatState } from '../state/chat-state.ts';
-import { membershipIn, type Conversation } from '../state/conversation.ts';
-import { nameFor } from '../state/conversation-tables.ts';
+import { type Conversation } from '../state/conversation.ts';
+import { knowsOfRoom, nameFor } from '../state/conversation-tables.ts';
 import type { StoredFile } from '../state/message-metadata.ts';
 import { isText } from '../state/messages/message-codec.ts';
 import type { Line } from './conversation-types.ts';
@@ -116,7 +116,7 @@ const RENAMED_BY_IMPORT = /\.old\d*$/;
 function knownName(state: ChatState, account: AccountIndex, conversation: Readonly<Conversation>): string {
   if (conversation.kind === 'pair') return nameFor(state, account, conversation);
 
-  const isVisible = conversation.entry === 'open' || membershipIn(state, conversation, account) !== undefined;
+  const isVisible = knowsOfRoom(state, account, conversation);
   const { index, name, formerName, hadOtherName } = conversation;
   const wasRenamed = formerName !== '' || hadOtherName || RENAMED_BY_IMPORT.test(name);
   return isVisible || !wasRenamed ? name : `#~${index}`;

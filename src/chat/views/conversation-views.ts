@@ -64,7 +64,6 @@ import {
   roomIndexFor,
   roomNamesOf,
   roomsFor,
-  shareRoom,
   storedEmoji,
 } from './room-views.ts';
 import { ActivityIndexer } from './activity-index.ts';
@@ -89,6 +88,8 @@ import {
 } from './conversation-types.ts';
 import { isText, type LineHead } from '../state/messages/message-codec.ts';
 import { dueTimers, laterItemsOf, type DueTimer, type LaterSummary } from './later-views.ts';
+import { findKnown, hasGuests, isConfined, shareRoom } from '../state/guests.ts';
+import { accountsKnownTo } from './known-people.ts';
 
 /**
  * Read-only access to the current conversations, for the code that serves connections. It is a facade: most
@@ -99,6 +100,8 @@ import { dueTimers, laterItemsOf, type DueTimer, type LaterSummary } from './lat
  *
  * A method that returns `Pausing` is a generator. It yields so that the event loop can run, and the state
  * may change at each `yield`. All other methods return at once.
+ *
+ * `guest-safe-views.ts` lists what each member may show a guest.
  */
 export class ConversationViews {
   readonly #state: ChatState;
@@ -424,13 +427,13 @@ export class ConversationViews {
   }
 
   /** Searches for people by a part of their name. */
-  findPeople(query: PeopleQuery): Pausing<FoundPeople> {
-    return findPeople(this.#state, query);
+  findPeople(account: AccountIndex, query: PeopleQuery): Pausing<FoundPeople> {
+    return findPeople(this.#state, account, query);
   }
 
   /** Returns a user's public profile, by name or ID. */
-  publicProfile(name: string): PublicProfile | null {
-    return publicProfileByName(this.#state, name);
+  publicProfile(account: AccountIndex, name: string): PublicProfile | null {
+    return publicProfileByName(this.#state, account, name);
   }
 
   /** A message and its replies. Null if the account does not see it. */
@@ -575,8 +578,9 @@ export class ConversationViews {
     );
   }
 
-  get hasUserGroups(): boolean {
-    return this.#state.userGroupMembers.size > 0;
+  /** Whether `userGroups` lists any. A guest sees none. */
+  hasUserGroups(account: AccountIndex): boolean {
+    return this.#state.userGroupMembers.size > 0 && !this.isConfined(account);
   }
 
   userGroups(account: AccountIndex): Pausing<readonly UserGroupSummary[]> {
@@ -587,10 +591,31 @@ export class ConversationViews {
     return this.#state.presence.online.size;
   }
 
-  /** The sorted names of the users who are online. */
-  *online(): Pausing<readonly string[]> {
-    const names = yield* mapInSteps(this.#state.presence.online, (account) => this.accountName(account));
+  /** The sorted names of the users who are online, and whom the account knows. */
+  *online(account: AccountIndex): Pausing<readonly string[]> {
+    const known = this.isConfined(account) ? yield* accountsKnownTo(this.#state, account) : null;
+    const online = known?.filter((it) => this.isOnline(it)) ?? this.#state.presence.online;
+    const names = yield* mapInSteps(online, (it) => this.accountName(it));
     return yield* sortInSteps(names, (a, b) => (a < b ? -1 : 1));
+  }
+
+  get hasGuests(): boolean {
+    return hasGuests(this.#state);
+  }
+
+  /** Whether the account sees only what a guest does. */
+  isConfined(account: AccountIndex): boolean {
+    return isConfined(this.#state, account);
+  }
+
+  /** Whether the account may learn of the user with this name. */
+  knows(account: AccountIndex, name: string): boolean {
+    return findKnown(this.#state, account, name) !== undefined;
+  }
+
+  /** The names of the accounts that a guest knows, the oldest first. */
+  *namesKnownTo(guest: AccountIndex): Pausing<readonly string[]> {
+    return yield* mapInSteps(yield* accountsKnownTo(this.#state, guest), (it) => this.accountName(it));
   }
 
   accountName(account: AccountIndex): string | null {

@@ -25,6 +25,7 @@ import { endOfQuietHours } from '../text/quiet-hours.ts';
 import { FLAG, isCrossed, isText } from '../state/messages/message-codec.ts';
 import { HERE, withoutHere } from '../text/mentions.ts';
 import type { Line } from './conversation-types.ts';
+// oxlint-disable-next-line no-restricted-imports -- `hasAccount` serves webhooks
 import { findAccount } from '../state/people.ts';
 import { laterPartsOf } from '../state/post-parts.ts';
 import { activityMarksOf } from '../state/activity-marks-and-pictures.ts';

@@ -38,6 +38,7 @@ import {
   withFileStatus,
   type Viewer,
 } from './visibility.ts';
+import { isOpenTo } from '../state/guests.ts';
 
 /** What an account may read in one conversation. */
 export type Access = Omit<Viewer, 'state' | 'edits'>;
@@ -301,7 +302,7 @@ export class MessageReader {
  */
 function newcomerIn(state: ChatState, account: AccountIndex, index: ConversationIndex): Viewer | null {
   const room = state.conversations.table.get(index);
-  if (room?.kind !== 'room' || room.entry !== 'open' || room.shows !== 'all') return null;
+  if (room?.kind !== 'room' || !isOpenTo(state, room, account) || room.shows !== 'all') return null;
 
   const caller = state.accounts.get(account);
   if (caller === undefined || refuseIfNoSpaceForLine(state) !== null) return null;

@@ -27,6 +27,7 @@ import {
 } from '../state/login-and-mail.ts';
 import { wallTimeNow, wallTimeOf } from '../state/conversation-tables.ts';
 import {
+  // oxlint-disable-next-line no-restricted-imports -- `PeopleViews` is for operators
   findAccount,
   mailKey,
   type AuditEntry,
@@ -66,7 +67,8 @@ import { isImposedBy } from '../rules/full-purges.ts';
 import { logOut } from '../rules/end-logins.ts';
 import { isFactorRequired } from '../state/second-factors.ts';
 import { isBuiltIn, isPostingBot } from '../state/posting-bots.ts';
-import { guestCountIn } from '../state/guests.ts';
+import { findKnown, guestCountIn, isConfined } from '../state/guests.ts';
+import { accountsKnownTo } from './known-people.ts';
 
 /** A webhook, for an operator. */
 export interface WebhookSummary extends HookSummary {
@@ -590,37 +592,44 @@ const MAX_FOUND = 100;
 const MAX_SCANNED = 10_000;
 
 /** People with these words in one of their names, in the order in which their accounts were created. */
-export function* findPeople(state: ChatState, { words, after }: PeopleQuery): Pausing<FoundPeople> {
-  const { accounts, nameList } = state;
+export function* findPeople(
+  state: ChatState,
+  viewer: AccountIndex,
+  { words, after }: PeopleQuery,
+): Pausing<FoundPeople> {
   if (words.startsWith('@')) {
-    const exactMatch = publicProfileByName(state, words.slice(1));
+    const exactMatch = publicProfileByName(state, viewer, words.slice(1));
     return { people: exactMatch === null ? [] : [exactMatch], next: SCAN_COMPLETE };
   }
 
-  const found: PublicProfile[] = [];
-  const pageUpTo = (index: number): FoundPeople => ({
-    people: found,
-    next: index < nameList.length ? index : SCAN_COMPLETE,
-  });
+  // A guest's search scans only the accounts that they know.
+  const known = isConfined(state, viewer)
+    ? (yield* accountsKnownTo(state, viewer)).filter((it) => it > after)
+    : null;
+  const remaining = known?.length ?? state.nameList.length - after;
 
+  const people: PublicProfile[] = [];
   const turn = new Turn();
-  const end = Math.min(nameList.length, after + MAX_SCANNED);
-  for (let index = after + 1; index <= end; index += 1) {
+  for (let scanned = 1; scanned <= remaining; scanned += 1) {
     while (turn.isOver()) yield;
-    const account = accounts.get(accountIndex(index));
-    if (account === undefined) continue;
+    const index = known?.[scanned - 1] ?? accountIndex(after + scanned);
+    const account = state.accounts.get(index);
+    const profile = account && publicProfileOf(state, account);
+    if (profile && [profile.name, profile.displayName].some((name) => foldForSearch(name).includes(words)))
+      people.push(profile);
 
-    const profile = publicProfileOf(state, account);
-    if (![profile.name, profile.displayName].some((name) => foldForSearch(name).includes(words))) continue;
-    found.push(profile);
-    if (found.length === MAX_FOUND) return pageUpTo(index);
+    const isPageFull = people.length === MAX_FOUND || scanned === MAX_SCANNED;
+    if (isPageFull && scanned < remaining) return { people, next: index };
   }
-
-  return pageUpTo(end);
+  return { people, next: SCAN_COMPLETE };
 }
 
-export function publicProfileByName(state: ChatState, name: string): PublicProfile | null {
-  const account = findAccount(state, name);
+export function publicProfileByName(
+  state: ChatState,
+  viewer: AccountIndex,
+  name: string,
+): PublicProfile | null {
+  const account = findKnown(state, viewer, name);
   return account === undefined ? null : publicProfileOf(state, account);
 }
 

@@ -5,7 +5,7 @@
  */
 
 import type { Pausing } from '../../base/cold-store.ts';
-import type { Help } from '../rules/command.ts';
+import type { GuestAccess, Help } from '../rules/command.ts';
 import type { SlashCommands } from '../rules/slash-command.ts';
 import { lineReader, type LineReader } from '../schema/line.ts';
 import type { AccountIndex } from '../ids.ts';
@@ -13,12 +13,13 @@ import type { Refusal } from '../state/result.ts';
 import type { ConversationViews } from './conversation-views.ts';
 import type { Line } from './conversation-types.ts';
 import { fieldsOf, historyLine } from './format-lines.ts';
+import type { GuestSafeViews } from './guest-safe-views.ts';
 import type { ReadScope } from './message-reader.ts';
 
 /** What a query's handler gets: the calling account, and the views that answer it. */
-export interface QueryContext {
+export interface QueryContext<Views = GuestSafeViews> {
   /** The current state. It may change at each `yield`. */
-  readonly views: ConversationViews;
+  readonly views: Views;
   readonly account: AccountIndex;
   /** The name of the app password with which the caller logged in, if any. */
   readonly appPassword?: string;
@@ -58,10 +59,22 @@ export type Answer =
  */
 export type AnswerOrGenerator = Answer | Pausing<Answer>;
 
-type QueryHandler<Args> = (context: QueryContext, args: Args) => AnswerOrGenerator;
+type QueryHandler<Args, Views> = (context: QueryContext<Views>, args: Args) => AnswerOrGenerator;
 
 /** The declaration of a query. */
-interface QueryOptions<Args> {
+type QueryOptions<Args> = CommonOptions<Args> &
+  (HandlerOptions<Args, 'allowed', GuestSafeViews> | HandlerOptions<Args, 'refused', ConversationViews>);
+
+interface HandlerOptions<Args, Access extends GuestAccess, Views> {
+  /** Only a query that refuses guests can use all views. */
+  readonly forGuests: Access;
+  /**
+   * `by-node` if the answer needs more than the chat's state. `transport/pipe/answers.ts` then produces it.
+   */
+  readonly answer: QueryHandler<Args, Views> | 'by-node';
+}
+
+interface CommonOptions<Args> {
   /** The syntax of the request, with the placeholders of `schema/line.ts`. */
   readonly syntax: string;
   /** A custom parser, for a line that those placeholders cannot describe. */
@@ -70,19 +83,16 @@ interface QueryOptions<Args> {
   readonly sinceVersion: number;
   readonly help: Help;
   readonly slashCommand: SlashCommands;
-  /**
-   * `by-node` if the answer needs more than the chat's state. `transport/pipe/answers.ts` then produces it.
-   */
-  readonly answer: QueryHandler<Args> | 'by-node';
 }
 
 /**
  * A request that only reads. A node answers it from its own copy of the state, and it never enters the log.
  */
-export interface Query<Args = unknown> {
+export interface Query<Args = unknown, Views = ConversationViews> {
   readonly kind: string;
   readonly sinceVersion: number;
-  readonly answer: QueryHandler<Args> | 'by-node';
+  readonly forGuests: GuestAccess;
+  readonly answer: QueryHandler<Args, Views> | 'by-node';
   /** The request's syntax and help in the pipe protocol. */
   readonly protocol: {
     readonly syntax: string;
@@ -102,12 +112,14 @@ export function defineQuery<const Kind extends string, Args extends object = obj
     sinceVersion,
     help,
     slashCommand,
+    forGuests,
     answer,
   }: QueryOptions<Args>,
 ): Query<{ readonly kind: Kind } & Args> {
   return {
     kind,
     sinceVersion,
+    forGuests,
     answer,
     protocol: {
       syntax,

@@ -20,7 +20,6 @@ import {
 import { findConversation, isRoomVisible, nameFor } from '../state/conversation-tables.ts';
 import { MAX_PER_KEY, areAlike, lookOf } from '../text/look-alikes.ts';
 import { isUnclear, lookAlikes } from '../text/unclear-names.ts';
-import { findAccount } from '../state/people.ts';
 import type { Refusal } from '../state/result.ts';
 import { hookOf, hooksOfRoom, type Hook } from '../state/settings-and-hooks.ts';
 import type {
@@ -44,7 +43,7 @@ import { MAX_NAME_UNITS, nameResolver } from '../text/names.ts';
 import { VERSION_WITH } from '../version-table.ts';
 import { mapInSteps, sortInSteps } from './in-steps.ts';
 import type { Access, MessageReader } from './message-reader.ts';
-import { guestCountIn, isGuest } from '../state/guests.ts';
+import { findKnown, guestCountIn, isConfined, isGuest, isOpenTo } from '../state/guests.ts';
 
 /** Open rooms, and rooms that the account is in or invited to. */
 export function* roomsFor(state: ChatState, account: AccountIndex): Pausing<readonly RoomSummary[]> {
@@ -61,7 +60,7 @@ export function roomCountFor(state: ChatState, account: AccountIndex): number {
   let count = 0;
   for (const index of conversations.roomIndexes()) {
     const room = conversations.table.get(index);
-    if (room?.kind === 'room' && (room.entry !== 'invited' || roleIn(state, room, account) !== 'none'))
+    if (room?.kind === 'room' && (isOpenTo(state, room, account) || roleIn(state, room, account) !== 'none'))
       count += 1;
   }
   return count;
@@ -107,6 +106,9 @@ export function lookAlikeRoom(
   name: string,
   own = '',
 ): string | null {
+  // A guest can name no room, and the rules' refusal of that reveals nothing.
+  if (isConfined(state, account)) return null;
+
   const renamed = roomNamed(state, own);
   // For a non-member, the result must not show whether `own` is the room that looks alike.
   const ownIndex = renamed !== null && memberOf(renamed, account) !== null ? renamed.index : undefined;
@@ -135,7 +137,8 @@ export function lookAlikeRoom(
 export function roomTitleFor(state: ChatState, account: AccountIndex, room: Readonly<Room>): string | null {
   if (room.displayName === '') return null;
 
-  const isKnown = (it: Readonly<Room>): boolean => it.entry === 'open' || memberOf(it, account) !== null;
+  const isKnown = (it: Readonly<Room>): boolean =>
+    isOpenTo(state, it, account) || memberOf(it, account) !== null;
   const others = roomsLike(state, `#${room.displayName}`).filter(
     (it) => it.index !== room.index && isKnown(it),
   );
@@ -181,13 +184,13 @@ function roomNamed({ conversations }: ChatState, name: string): Readonly<Room> |
 const SUMMARY_UNITS = 7;
 
 /**
- * Null if the room is hidden from the account: it is by invitation, and the account is neither in it nor
+ * Null if the room is hidden from the account: it is not open to the account, which is neither in it nor
  * invited.
  */
 function summaryFor(state: ChatState, room: Readonly<Room>, account: AccountIndex): RoomSummary | null {
   const { name, entry, shows, members, topic, writes, topics } = room;
   const role = roleIn(state, room, account);
-  if (role === 'none' && entry === 'invited') return null;
+  if (role === 'none' && !isOpenTo(state, room, account)) return null;
 
   countEntries(SUMMARY_UNITS);
   const member = memberOf(room, account);
@@ -267,20 +270,6 @@ export const participantsIn = (
     : groupAccounts.flatMap((id) => (id === account ? [] : (accounts.get(id)?.name ?? []))).toSorted();
 
 /**
- * Whether two accounts share a room. It scans the rooms of the account that has fewer, and no member lists.
- */
-export function shareRoom(state: ChatState, account: AccountIndex, other: AccountIndex): boolean {
-  const ours = state.conversations.of(account);
-  const theirs = state.conversations.of(other);
-  for (const index of ours.length < theirs.length ? ours : theirs) {
-    const room = state.conversations.table.get(index);
-    if (room?.kind === 'room' && memberOf(room, account) !== null && memberOf(room, other) !== null)
-      return true;
-  }
-  return false;
-}
-
-/**
  * Finds a conversation by this account's name for it, or returns the refusal. A room that is hidden from the
  * account is reported as not existing.
  */
@@ -328,7 +317,7 @@ export function memberByName(
   name: string,
 ): MemberSummary | null {
   const room = conversationFor(state, account, roomName);
-  const member = findAccount(state, name);
+  const member = findKnown(state, account, name);
   return typeof room === 'string' || room.kind !== 'room' || member === undefined
     ? null
     : memberSummary(state, room, member.index);

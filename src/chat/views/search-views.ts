@@ -9,7 +9,7 @@ import { messageId, type ConversationIndex, type MessageId } from '../ids.ts';
 import { SCAN_COMPLETE, budgets } from '../state/budgets.ts';
 import type { Shortlist } from '../state/messages/cold-messages.ts';
 import { FLAG } from '../state/messages/message-codec.ts';
-import { findAccount } from '../state/people.ts';
+import { findKnown } from '../state/guests.ts';
 import type { Refusal } from '../state/result.ts';
 import { countCopy, countEntries } from '../../base/work.ts';
 import { containsLink } from '../text/has-link.ts';
@@ -183,7 +183,7 @@ export class Matcher {
   /** The names after `from:`. If there are any, one of them must be the author's. */
   readonly #from: readonly string[];
   /**
-   * The names after `from:` that no account has. Only these match an author whose account is gone. The user
+   * The names after `from:` that no known account has. Only these match an author whose account is gone. The user
    * may also have meant the literal text `from:name`, so lines that contain it pass the filter too.
    */
   readonly #unknownNames: readonly string[];
@@ -198,7 +198,7 @@ export class Matcher {
     this.#words = [...words.toSorted((a, b) => b.length - a.length), ...(hasFile ? [HAS_FILE] : [])];
     this.keyWord = this.#words[0] ?? '';
     this.#from = from;
-    this.#unknownNames = from.filter((name) => findAccount(reader.state, name) === undefined);
+    this.#unknownNames = from.filter((name) => findKnown(reader.state, reader.account, name) === undefined);
   }
 
   /** Returns the searchable text of a line, if the reader may read it. */

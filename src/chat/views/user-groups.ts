@@ -4,6 +4,7 @@ import type { AccountIndex } from '../ids.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { nameKey } from '../state/people.ts';
 import { mapInSteps } from './in-steps.ts';
+import { isConfined } from '../state/guests.ts';
 
 export interface UserGroupSummary {
   readonly name: string;
@@ -12,12 +13,11 @@ export interface UserGroupSummary {
   readonly members: readonly string[];
 }
 
-/** All user groups and their members, both sorted by name. */
-export function userGroupsFor(
-  { accounts, userGroupsByName }: ChatState,
-  account: AccountIndex,
-): Pausing<readonly UserGroupSummary[]> {
-  return mapInSteps(userGroupsByName.fields().toSorted(), (key) => {
+/** All user groups and their members, both sorted by name. A guest sees none. */
+export function userGroupsFor(state: ChatState, account: AccountIndex): Pausing<readonly UserGroupSummary[]> {
+  const { accounts, userGroupsByName } = state;
+  const keys = isConfined(state, account) ? [] : userGroupsByName.fields().toSorted();
+  return mapInSteps(keys, (key) => {
     // The last member may have left while this view was paused.
     const members = userGroupsByName.of(key);
     if (members[0] === undefined) return null;

@@ -55,7 +55,7 @@ export const checkExposure = (exposure: Exposure): readonly string[] => [
   ...unencryptedFiles(exposure),
 ];
 
-/** Suggests that files require a login, and warns of settings that undo that login or the limits of guests. */
+/** Suggests that files require a login, and warns of settings that undo it or the limits of guests. */
 export function checkFileAccess(
   exposure: Exposure,
   up: readonly Pick<NodeStatus, 'versions'>[],

@@ -276,8 +276,8 @@ function tagsOf(session: IrcSession, line: Line, index = 0): Readonly<Record<str
  * Returns the profile of the user with exactly this name. `views.publicProfile` also accepts account IDs such
  * as `ann123`, which are not nicks.
  */
-export function profileOf({ views }: IrcSession, name: string): PublicProfile | null {
-  const profile = views.publicProfile(name);
+export function profileOf({ views, account }: IrcSession, name: string): PublicProfile | null {
+  const profile = views.publicProfile(account, name);
   return profile !== null && isSameName(profile.name, name) ? profile : null;
 }
 

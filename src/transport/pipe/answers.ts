@@ -32,6 +32,7 @@ import type { ConversationQuery } from '../../chat/protocol/requests.ts';
 import { refused } from '../../chat/state/result.ts';
 import { LIST_ALL_PREFIX, LIST_MATCHED_PREFIX } from '../../chat/text/read-replies.ts';
 import type { FrozenNames } from '../../chat/views/chat-views.ts';
+import type { ConversationViews } from '../../chat/views/conversation-views.ts';
 import type { Answer, AnswerOrGenerator, QueryContext } from '../../chat/views/query.ts';
 import { issueFileKey } from '../file-keys.ts';
 import { maxUploadBytes } from '../file-size-limits.ts';
@@ -62,8 +63,13 @@ const COMPILING_STEPS = 10_000;
 const HANDLERS = new Map(
   QUERIES.map(({ kind, answer }) => [
     kind,
-    answer as ((context: QueryContext, args: ConversationQuery) => AnswerOrGenerator) | 'by-node',
+    answer as
+      ((context: QueryContext<ConversationViews>, args: ConversationQuery) => AnswerOrGenerator) | 'by-node',
   ]),
+);
+
+const NOT_FOR_GUESTS: ReadonlySet<string> = new Set(
+  QUERIES.filter(({ forGuests }) => forGuests === 'refused').map(({ kind }) => kind),
 );
 
 /** An answer that is being produced piece by piece. */
@@ -306,6 +312,8 @@ export class Answers {
       const account = login?.account?.index;
       if (login === undefined || account === undefined || views.conversations() === null)
         return pending.answer(NOT_LOGGED_IN);
+      if (NOT_FOR_GUESTS.has(query.kind) && views.conversations()?.isConfined(account) === true)
+        return pending.answer(conversationReply(refused('not-for-guests', '')));
       if (query.kind === 'upload') return this.#answerUpload(connection, pending, account, query.bytes);
 
       const { app: appPassword, loginDeadlineMs, signInId } = login;
@@ -333,7 +341,7 @@ export class Answers {
     // `isLate` tells a handler that half of the request's time is used up.
     const lateAtMs = clock.nowMs() + options.commandTimeoutMs / 2;
     const reader = tag === null ? 'person' : 'program';
-    const context: QueryContext = {
+    const context: QueryContext<ConversationViews> = {
       get views() {
         const current = views.conversations();
         if (current === null) throw new TypeError('the rules have no conversations any more');
@@ -363,7 +371,7 @@ export class Answers {
   }
 
   /** Runs a query's generator to its end, and yields an empty piece at each of its pauses. */
-  *#pausesAsPieces(answering: Pausing<Answer>): Generator<string, Answer> {
+  *#pausesAsPieces<Result>(answering: Pausing<Result>): Generator<string, Result> {
     for (let step = answering.next(); ; step = answering.next()) {
       if (step.done === true) return step.value;
       // A pause yields the disk reads that it waits for, or nothing if it only lets other work run.
@@ -483,10 +491,32 @@ export class Answers {
 
   #readNames(connection: Connection, pending: PendingRequest, pattern: Pattern | null): void {
     this.#service.reads.start(connection, pending, () => {
+      const { node, views } = this.#context;
+      const login = views.connection(node, connection.number);
+      const account = login?.account?.index;
+      const conversations = views.conversations();
+
+      // A guest could log out to ask, and a proxy can make even a loopback port public.
+      if (account === undefined && conversations?.hasGuests === true)
+        return pending.answer(
+          login?.client === 'replaced' ? replyTo(pending.request, { kind: 'replaced' }) : NOT_LOGGED_IN,
+        );
+
       pending.progress = { kind: 'listing' };
-      const names = this.#context.views.freezeNames();
-      this.#enqueue({ connection, pending, pieces: nameListPieces(names, pending, pattern) });
+      const pieces =
+        account !== undefined && conversations?.isConfined(account) === true
+          ? this.#knownNamePieces(conversations.namesKnownTo(account), pending, pattern)
+          : nameListPieces(views.freezeNames(), pending, pattern);
+      this.#enqueue({ connection, pending, pieces });
     });
+  }
+
+  *#knownNamePieces(
+    names: Pausing<FrozenNames>,
+    pending: PendingRequest,
+    pattern: Pattern | null,
+  ): Generator<string, string | Reply> {
+    return yield* nameListPieces(yield* this.#pausesAsPieces(names), pending, pattern);
   }
 }
 

@@ -366,7 +366,7 @@ export class ChangeNotices {
   /** Connections with pending notices that can be written now. A reply must not be interrupted. */
   readonly #ready = new Set<Connection>();
   readonly #budget: TimeBudget;
-  /** Caches the presence text, which is identical for all watching connections. */
+  /** Caches the presence text, which is identical for all watching connections of members. */
   readonly #presenceTexts = new WeakMap<ChangeSet, Map<typeof presenceLine, string>>();
 
   constructor(service: PipeService) {
@@ -485,33 +485,52 @@ export class ChangeNotices {
 
     // These come first, because the other notices may be about a new account with the same name.
     if (connection.isDevice && connection.feed !== null)
-      for (const [name, lastLine] of changes.deletedAccounts) yield deletedNotice(name, lastLine);
+      yield* deletionNotices(connection.feed.account as AccountIndex, changes, views);
 
-    if (connection.watchesPeople && this.#isLoggedIn(connection))
-      yield* this.#presenceFor(connection, changes, views);
+    const viewer = connection.watchesPeople ? this.#loginOf(connection) : undefined;
+    if (viewer !== undefined) yield* this.#presenceFor(connection, viewer, changes, views);
     if (connection.isDevice && connection.feed !== null)
       yield* noticesFor(connection.feed.account as AccountIndex, changes, views);
   }
 
   /** Only logged-in connections get presence notices. */
-  #isLoggedIn({ number }: Connection): boolean {
+  #loginOf({ number }: Connection): AccountIndex | undefined {
     const { node, views } = this.#service.context;
-    return (views.connection(node, number)?.account ?? null) !== null;
+    return views.connection(node, number)?.account?.index;
   }
 
   /** Yields presence notices, and for clients also notices of profile changes and pauses. */
-  *#presenceFor(connection: Connection, changes: NodeChanges, views: ConversationViews): Generator<string> {
+  *#presenceFor(
+    connection: Connection,
+    viewer: AccountIndex,
+    changes: NodeChanges,
+    views: ConversationViews,
+  ): Generator<string> {
+    // A stranger's notice is empty, but counts as one of the batch, so that the turn can end.
+    const isConfined = views.isConfined(viewer);
+    const ifKnown = (name: string, notice: string): string =>
+      !isConfined || views.knows(viewer, name) ? notice : '';
+
     const isProgram = connection.role.kind === 'client';
     for (const [account, parts] of isProgram ? changes.profiles : []) {
       const name = views.accountName(account);
       // The IRC service needs to know which part has changed.
       const changedParts = connection.listener.by === 'irc' ? `|${[...parts].join(',')}` : '';
-      if (name !== null) yield profileNotice(`${name}${changedParts}`);
+      if (name !== null) yield ifKnown(name, profileNotice(`${name}${changedParts}`));
     }
-    for (const name of isProgram ? changes.pauses : []) yield pausedNotice(name, this.pauses.has(name));
+    for (const name of isProgram ? changes.pauses : [])
+      yield ifKnown(name, pausedNotice(name, this.pauses.has(name)));
 
-    // The text is built once for each change set and format, and then shared by all connections.
     const format = isProgram ? presenceNotice : presenceLine;
+    if (isConfined) {
+      for (const account of changes.presence) {
+        const name = views.accountName(account);
+        if (name !== null) yield ifKnown(name, format(name, views.isOnline(account)));
+      }
+      return;
+    }
+
+    // The text is built once for each change set and format, and then shared by all members' connections.
     const textByFormat = this.#presenceTexts.get(changes) ?? new Map<typeof presenceLine, string>();
     this.#presenceTexts.set(changes, textByFormat);
     let text = textByFormat.get(format);
@@ -544,6 +563,21 @@ const isListening = ({ watchesPeople, isDevice, feed }: Connection): boolean =>
   watchesPeople || (isDevice && feed !== null);
 
 /**
+ * Yields the notices of deleted accounts. The state no longer shows whether a guest has met them, so a guest
+ * gets no name, and reloads everything.
+ */
+function* deletionNotices(
+  account: AccountIndex,
+  { deletedAccounts }: ChangeSet,
+  views: ConversationViews,
+): Generator<string> {
+  if (deletedAccounts.size === 0) return;
+
+  if (views.isConfined(account)) yield CHANGED_NOTICE + RELOAD_ALL_NOTICE;
+  else for (const [name, lastLine] of deletedAccounts) yield deletedNotice(name, lastLine);
+}
+
+/**
  * Yields the notices for a device of this account. In `changes`, `history` means that the history limits,
  * the version of the rules or the team's name have changed, and `everything` that the details are unknown.
  * `CHANGED_NOTICE` tells the device to fetch its list of conversations again.
@@ -552,7 +586,7 @@ function* noticesFor(account: AccountIndex, changes: ChangeSet, views: Conversat
   if (changes.history) yield historyNotice(views);
   if (changes.history || changes.everything) yield statusNotices(account, views);
   else if (changes.activityMarks.has(account)) yield activityMarksNotice(views.activityMarks(account));
-  if (changes.userGroups) yield USER_GROUPS_NOTICE;
+  if (changes.userGroups && !views.isConfined(account)) yield USER_GROUPS_NOTICE;
 
   let hasListChanged = changes.everything || changes.listChanged.has(account);
   for (const [room, senders] of changes.roomEvents) {

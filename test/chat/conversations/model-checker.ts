@@ -78,9 +78,9 @@ export class ModelChecker {
 
     const accounts = [...state.accounts.values()];
     const online = accounts.filter(({ index }) => isOnline(state, index));
-    expectEqual(blocking(views).online(), online.map(({ name }) => name).sort());
     for (const { index, name } of accounts) {
       const account = accountIndex(index);
+      expectEqual(blocking(views).online(account), online.map((it) => it.name).sort());
       if (state.quotas !== null)
         expectEqual(this.chat.machine.people()?.at(index)?.unreadByOthers, state.quotas.unread(index));
 

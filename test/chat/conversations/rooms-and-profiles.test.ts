@@ -224,7 +224,7 @@ describe('user profiles', () => {
      * end.
      */
     const findPeople = (words: string, after = 0) =>
-      finished(users.views.findPeople({ words: foldForSearch(words), after }));
+      finished(users.views.findPeople(users.account('ann'), { words: foldForSearch(words), after }));
 
     expect(findPeople('müll')).toEqual({
       people: [

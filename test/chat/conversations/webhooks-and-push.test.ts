@@ -42,9 +42,9 @@ describe('webhooks', () => {
       text: 'disk full',
     });
     expect(lobbyMembers(users)).toEqual(['alerts-bot', 'ann', 'bob']);
-    expect(finished(users.views.findPeople({ words: 'alerts', after: 0 })).people).toMatchObject([
-      { isBot: true },
-    ]);
+    expect(
+      finished(users.views.findPeople(users.account('ann'), { words: 'alerts', after: 0 })).people,
+    ).toMatchObject([{ isBot: true }]);
     expect(hooksOf(users)).toMatchObject([{ name: 'alerts', bot: 'alerts-bot', by: 'ann' }]);
   });
 

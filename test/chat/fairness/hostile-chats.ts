@@ -10,6 +10,7 @@
 import fc from 'fast-check';
 import { ChatMachine } from '../../../src/chat/chat-machine.ts';
 import type { CommandBody } from '../../../src/chat/commands/index.ts';
+import type { OperatorCommand } from '../../../src/chat/operator/index.ts';
 import { messageId, type AccountIndex, type MessageId } from '../../../src/chat/ids.ts';
 import {
   DEFAULT_CONVERSATION_LIMITS,
@@ -20,7 +21,7 @@ import type { ChatResult } from '../../../src/chat/state/result.ts';
 import { textWithFile } from '../../../src/chat/text/file-address.ts';
 import { NEXT_RULES } from '../../support/next-rules.ts';
 import { withTicket } from '../../support/with-ticket.ts';
-import { Chat, logout, n1, send, type TestConnection } from '../harness.ts';
+import { Chat, checkedLogin, logout, n1, send, type TestConnection } from '../harness.ts';
 
 export const HOSTILE = 'eve';
 export const BYSTANDER = 'bob';
@@ -153,6 +154,7 @@ const BYSTANDERS = {
     after: (chat) =>
       chat.inEachRoom((room) => chat.eve({ kind: 'rank', room, name: BYSTANDER, rank: 'banned' })),
   },
+  'is a guest': { after: (chat) => chat.makeGuest(BYSTANDER) },
 } satisfies Record<string, BystanderSteps>;
 
 interface BystanderSteps {
@@ -242,8 +244,7 @@ export class HostileChat {
     const crowd = Array.from({ length: size }, (_, at) => this.person(at));
     for (const name of ['ann', BYSTANDER, HOSTILE, ...crowd])
       this.#connections.set(name, this.chat.createUser(name, n1, name === HOSTILE ? 'hash' : null));
-    const grant = { kind: 'grant-admin', name: HOSTILE } as const;
-    this.chat.do({ node: n1, number: 0 }, { kind: 'operate', operator: 'root', command: grant });
+    this.#operate({ kind: 'grant-admin', name: HOSTILE });
 
     // Set up the common room.
     this.do('ann', { kind: 'found', room: COMMON_ROOM, entry: 'open', shows: 'all' });
@@ -271,6 +272,19 @@ export class HostileChat {
     before?.(this);
     for (const flood of shape.floods) this.flood(flood, size);
     after?.(this);
+  }
+
+  #operate(command: OperatorCommand): void {
+    const { kind } = this.chat.do({ node: n1, number: 0 }, { kind: 'operate', operator: 'root', command });
+    if (kind !== 'ordered') throw new Error(`${command.kind}: ${kind}`);
+  }
+
+  /** A guest needs a password, and is logged out by the change. */
+  makeGuest(name: string): void {
+    this.do(name, { kind: 'change-password', proof: { kind: 'none' }, passwordHash: 'hash' });
+    this.#operate({ kind: 'registration', registration: 'invited' });
+    this.#operate({ kind: 'make-guest', name });
+    this.do(name, checkedLogin(this.chat, `${name}123`, true));
   }
 
   /** Sends more commands of a flood, to each of eve's conversations in turn. */

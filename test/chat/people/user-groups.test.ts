@@ -109,7 +109,7 @@ describe('members of a user group', () => {
 
     expect(change('devs', true)).toMatchObject({ kind: 'refused' });
     expect(change('oncall', false).kind).toBe('done');
-    expect(chat.machine.conversations()?.hasUserGroups).toBe(false);
+    expect(chat.machine.conversations()?.hasUserGroups(1 as never)).toBe(false);
   });
 
   it('have only their own memberships in their export', () => {

@@ -47,7 +47,11 @@ const CONVERSATION_CALLS: Calls<ConversationViews> = {
   read: { exempt: 'It returns the result of other methods.' },
   rules: 'getter',
   teamName: 'getter',
-  hasUserGroups: 'getter',
+  hasUserGroups: (views, { account }) => views.hasUserGroups(account),
+  hasGuests: 'getter',
+  isConfined: (views, { account }) => views.isConfined(account),
+  knows: (views, { account, name }) => views.knows(account, name),
+  namesKnownTo: (views, { account, finish }) => finish(views.namesKnownTo(account)),
   whenFull: 'getter',
   limits: 'getter',
   activityBacklog: 'getter',
@@ -128,8 +132,8 @@ const CONVERSATION_CALLS: Calls<ConversationViews> = {
   signIns: (views, { account }) => views.signIns(account),
   administration: (views, { account, room, finish }) =>
     ADMINISTRATION_LISTS.map((list) => finish(views.administration(account, { list, room }))),
-  findPeople: (views, { finish }) => finish(views.findPeople({ words: '', after: 0 })),
-  publicProfile: (views, { name }) => views.publicProfile(name),
+  findPeople: (views, { account, finish }) => finish(views.findPeople(account, { words: '', after: 0 })),
+  publicProfile: (views, { account, name }) => views.publicProfile(account, name),
   privateProfile: (views, { account }) => views.privateProfile(account),
   marks: (views, { account, indexes, finish }) =>
     [...indexes, ...views.conversationsOf(account)].map((it) => finish(views.marks(account, it))),
@@ -144,7 +148,7 @@ const CONVERSATION_CALLS: Calls<ConversationViews> = {
   leftRooms: (views, { account, finish }) => finish(views.leftRooms(account)),
   blocked: (views, { account, finish }) => finish(views.blocked(account)),
   userGroups: (views, { account, finish }) => finish(views.userGroups(account)),
-  online: (views, { finish }) => finish(views.online()),
+  online: (views, { account, finish }) => finish(views.online(account)),
   accountName: (views, { other }) => views.accountName(other),
   isOnline: (views, { other }) => views.isOnline(other),
 };

@@ -63,7 +63,7 @@ class BlockingViews {
     return withoutYielding(this.#views.blocked(account));
   }
 
-  online() {
-    return withoutYielding(this.#views.online());
+  online(account: AccountIndex) {
+    return withoutYielding(this.#views.online(account));
   }
 }

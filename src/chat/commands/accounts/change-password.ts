@@ -13,6 +13,7 @@ export const changePassword = defineCommand('change-password', {
   code: 26,
   fields: { proof: loginProof, passwordHash: text },
   sender: 'account',
+  forGuests: 'allowed',
   sinceVersion: VERSION_WITH.passwordChanges,
   decide(state, account, { proof, passwordHash }, source) {
     const refusal = refuseIfAppPassword(source);

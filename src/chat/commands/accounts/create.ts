@@ -61,6 +61,7 @@ export const create = defineCommand('create', {
   code: 1,
   fields: { name: text, passwordHash: optional(text), ...factorFields },
   sender: 'anyone',
+  forGuests: 'allowed',
   extensions: FACTOR_EXTENSIONS,
   rules: [
     { sinceVersion: VERSION_WITH.reservedNameAll, decide: decideCreate },

@@ -1,7 +1,13 @@
 /* Deleting an account: `5|ann123`. For deleting a message, see `messages/delete-message.ts`. */
 
 import { leaveSomeRooms } from '../../rules/departures.ts';
-import { changeNothing, defineCommand, type Decision, type CommandSource } from '../../rules/command.ts';
+import {
+  changeNothing,
+  defineCommand,
+  refuse,
+  type Decision,
+  type CommandSource,
+} from '../../rules/command.ts';
 import { refuseIfAppPassword, mayUse, refuseIfOpenAndShutOut } from '../../rules/logins.ts';
 import { text } from '../../schema/field.ts';
 import type { ChatState } from '../../state/chat-state.ts';
@@ -29,6 +35,10 @@ function decideDeleteAccount(
   const hasPassword = account.passwordHash !== null;
   const refusal = hasPassword ? refuseIfAppPassword(source) : refuseIfOpenAndShutOut(state, source, account);
   if (refusal !== null) return refusal;
+
+  // The next single sign-on with this identity would create a member.
+  const { isGuest, ssoIdentity } = state.people.personOf(account.index);
+  if (isGuest && ssoIdentity !== '') return refuse('not-for-guests', '');
 
   if (hasUnreadMessages(source, account)) return changeNothing({ kind: 'mailbox-not-empty' });
 
@@ -70,6 +80,7 @@ export const deleteAccount = defineCommand('delete', {
   code: 7,
   fields: { id: text },
   sender: 'anyone',
+  forGuests: 'allowed',
   rules: [
     { sinceVersion: VERSION_WITH.bansWithoutLogin, decide: decideDeleteAccount },
     { sinceVersion: VERSION_WITH.accounts, decide: deleteBeforeVersion4 },

@@ -29,6 +29,7 @@ export const invitation = defineCommand('invitation', {
   /** `key` is a digest of the code. */
   fields: { key: digest },
   sender: 'account',
+  forGuests: 'refused',
   sinceVersion: VERSION_WITH.userInvitations,
   decide(state, { index: inviter, name }, { key }, source) {
     const refusal = refuseIfAppPassword(source) ?? refuseIfFull(state);

@@ -9,6 +9,7 @@ export const list = defineQuery('list', {
   syntax: '2',
   parse: (rest) => ({ pattern: rest === null || rest.trim() === '' ? null : rest.trim() }),
   sinceVersion: VERSION_WITH.accounts,
+  forGuests: 'allowed',
   help: 'list all accounts; 2|pattern lists those that match, as in 2|J.*',
   slashCommand: {
     usage: '/list [PATTERN]',

@@ -128,6 +128,7 @@ export const register = defineCommand('register', {
   code: 28,
   fields: { invitation: digest, name: text, passwordHash: optional(text), ...factorFields },
   sender: 'anyone',
+  forGuests: 'allowed',
   extensions: FACTOR_EXTENSIONS,
   rules: [
     { sinceVersion: VERSION_WITH.reservedNameAll, decide: decideRegister },

@@ -9,19 +9,23 @@ import { nameKey } from '../../state/people.ts';
 import type { Account } from '../../state/records.ts';
 import { WELCOME, welcomeRooms } from '../../state/settings-and-hooks.ts';
 import { VERSION_WITH } from '../../version-table.ts';
+import { isOpenTo } from '../../state/guests.ts';
 
 /**
  * Joins a new account to the welcome rooms. Interactive clients send this after creating an account, and bots
- * do not. Rooms that are full or need an invitation are skipped, and missing ones are created.
+ * do not. A guest joins none. Rooms that are full or need an invitation are skipped, and missing ones are
+ * created.
  */
 export const welcome = defineCommand('welcome', {
   code: 54,
   fields: {},
   sender: 'account',
+  forGuests: 'allowed',
   sinceVersion: VERSION_WITH.welcomeRooms,
   needsSpaceFor: 'line',
   decide(state, caller) {
-    const names = state.people.personOf(caller.index).isBot ? [] : welcomeRooms(state);
+    const { isBot, isGuest } = state.people.personOf(caller.index);
+    const names = isBot || isGuest ? [] : welcomeRooms(state);
 
     // The state does not show the rooms that this command joins and creates until the rule has returned, so
     // count them here.
@@ -86,6 +90,6 @@ function mayCreate(state: ChatState, caller: ReadonlyAccount, name: string, pend
 
 function canJoin(state: ChatState, caller: ReadonlyAccount, room: Readonly<Room>): boolean {
   const membership = membershipIn(state, room, caller.index)?.kind ?? 'none';
-  const mayJoin = membership === 'invited' || (membership === 'none' && room.entry === 'open');
+  const mayJoin = membership === 'invited' || (membership === 'none' && isOpenTo(state, room, caller.index));
   return mayJoin && room.members < state.conversations.limits.roomMembers;
 }

@@ -66,6 +66,7 @@ export const activityRead = defineCommand('activity-read', {
   code: 88,
   fields: { message, only: flag },
   sender: 'account',
+  forGuests: 'allowed',
   rules: [
     { sinceVersion: VERSION_WITH.threadMarks, decide: decideActivityRead },
     { sinceVersion: VERSION_WITH.activityMarks, decide: activityReadBeforeVersion12 },
@@ -94,6 +95,7 @@ export const threadRead = defineCommand('thread-read', {
   code: 115,
   fields: { thread: message, message },
   sender: 'account',
+  forGuests: 'allowed',
   sinceVersion: VERSION_WITH.threadMarks,
   decide(state, caller, { thread, message: id }) {
     // A mark beyond the last message would hide future replies. One before the thread would cover nothing.
@@ -134,6 +136,7 @@ export const mute = defineCommand('mute', {
   code: 89,
   fields: { message, muted: flag },
   sender: 'account',
+  forGuests: 'allowed',
   sinceVersion: VERSION_WITH.activityMarks,
   decide(state, caller, { message: id, muted: isMuted }) {
     const marks = activityMarksOf(state, caller.index);

@@ -81,6 +81,7 @@ export const activity = defineQuery<'activity', PageArgs & { readonly watch: boo
       : { below, watch, noWait };
   },
   sinceVersion: VERSION_WITH.activity,
+  forGuests: 'allowed',
   help: null,
   slashCommand: null,
   answer(ctx, { below, watch, noWait }) {
@@ -107,6 +108,7 @@ const listQuery = <Of extends 'unread' | 'threads'>(of: Of, sinceVersion: number
         : { below, noWait };
     },
     sinceVersion,
+    forGuests: 'allowed',
     help: null,
     slashCommand: null,
     answer(ctx, { below, noWait }) {

@@ -22,6 +22,7 @@ export const chats = defineQuery<'chats', { readonly noWait: boolean }>('chats',
     return fields.length === 0 ? { noWait } : fault('chats takes nothing but nowait, as in chats|nowait');
   },
   sinceVersion: VERSION_WITH.conversations,
+  forGuests: 'allowed',
   help: { coveredBy: 'search|words' },
   slashCommand: {
     usage: '/chats',

@@ -16,6 +16,7 @@ export const close = defineCommand('close', {
   code: 116,
   fields: { conversation: text, message },
   sender: 'account',
+  forGuests: 'allowed',
   sinceVersion: VERSION_WITH.closedConversations,
   decide(state, caller, { conversation, message: id }) {
     const target = findConversation(state, caller.index, conversation);

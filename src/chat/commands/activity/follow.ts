@@ -30,6 +30,7 @@ export const follow = defineCommand('follow', {
   code: 100,
   fields: { message, follows: flag },
   sender: 'account',
+  forGuests: 'allowed',
   sinceVersion: VERSION_WITH.followedThreads,
   decide(state, caller, { message: id, follows }) {
     const marks = activityMarksOf(state, caller.index);

@@ -30,6 +30,7 @@ export const read = defineCommand('read', {
     seen: addedWithDefault(false, flag),
   },
   sender: 'account',
+  forGuests: 'allowed',
   sinceVersion: VERSION_WITH.conversations,
   decide(state, caller, { conversation, message: id, seen }) {
     const target = findConversation(state, caller.index, conversation);
@@ -73,6 +74,7 @@ export const unread = defineCommand('unread', {
   code: 73,
   fields: { message },
   sender: 'account',
+  forGuests: 'allowed',
   sinceVersion: VERSION_WITH.markAsUnread,
   decide(state, caller, { message: from }) {
     const target = findVisibleMessage(state, caller, from);

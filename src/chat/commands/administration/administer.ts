@@ -26,6 +26,7 @@ import type { ChatState } from '../../state/chat-state.ts';
 import { lacksActiveOwner } from '../../state/conversation.ts';
 import { wallTimeNow } from '../../state/conversation-tables.ts';
 import { isOn, isSsoRequiredOfAll } from '../../state/login-and-mail.ts';
+// oxlint-disable-next-line no-restricted-imports -- guests are refused
 import { findAccount } from '../../state/people.ts';
 import type { Account } from '../../state/records.ts';
 import { operatorResult } from '../../state/result.ts';
@@ -49,6 +50,7 @@ export const administer = defineCommand('administer', {
   code: 97,
   fields: { action: actionCodec },
   sender: 'account',
+  forGuests: 'refused',
   sinceVersion: VERSION_WITH.administrators,
   decide(state, caller, { action }, source) {
     const refusal = refuseAsAdministrator(state, caller, source) ?? refuseAction(state, action);

@@ -25,6 +25,7 @@ export const administration = defineQuery<'administration', AdministrationQuery>
     return { list, room: room === null ? '' : withRoomPrefix(room.trim()) };
   },
   sinceVersion: VERSION_WITH.administrators,
+  forGuests: 'refused',
   help: 'list the administrators; for them also people, invitations, webhooks, rooms, members|#room, limits and audit',
   slashCommand: null,
   *answer({ views, account, appPassword = '' }, query) {

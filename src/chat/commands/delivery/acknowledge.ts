@@ -9,6 +9,7 @@ export const acknowledge = defineCommand('acknowledge', {
   code: 9,
   fields: { message },
   sender: 'anyone',
+  forGuests: 'allowed',
   sinceVersion: VERSION_WITH.clients,
   decide(state, source, { message: id }) {
     // A device is a client that receives all of its account's conversations.

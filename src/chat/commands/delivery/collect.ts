@@ -55,6 +55,7 @@ export const collect = defineCommand('collect', {
   code: 5,
   fields: { id: text },
   sender: 'anyone',
+  forGuests: 'allowed',
   rules: [
     { sinceVersion: VERSION_WITH.bansWithoutLogin, decide: decideCollect },
     { sinceVersion: VERSION_WITH.mailboxes, decide: collectBeforeVersion4 },

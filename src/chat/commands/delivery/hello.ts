@@ -62,6 +62,7 @@ export const hello = defineCommand('hello', {
   fields: helloFields,
   extensions: HELLO_EXTENSIONS,
   sender: 'connection',
+  forGuests: 'allowed',
   sinceVersion: VERSION_WITH.clients,
   decide: (state, source, body) => helloAs('program', state, source, body),
 

@@ -10,6 +10,7 @@ import { counted, defineQuery } from '../../views/query.ts';
 export const attachment = defineQuery<'attachment', { readonly message: MessageId }>('attachment', {
   syntax: 'attachment|17',
   sinceVersion: VERSION_WITH.files,
+  forGuests: 'allowed',
   help: null,
   slashCommand: null,
   *answer(context, { message }) {

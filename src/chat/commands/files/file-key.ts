@@ -5,6 +5,7 @@ import { defineQuery } from '../../views/query.ts';
 export const fileKey = defineQuery('file-key', {
   syntax: 'file-key',
   sinceVersion: VERSION_WITH.fileLogins,
+  forGuests: 'allowed',
   help: null,
   slashCommand: null,
   answer: 'by-node',

@@ -27,7 +27,6 @@ import type { Change } from '../../state/changes/change.ts';
 import { timeOfLine } from '../../state/changes/lines.ts';
 import type { ChatState } from '../../state/chat-state.ts';
 import { MessageMetadata, fileLimits, storedFile, type StoredFile } from '../../state/message-metadata.ts';
-import { findAccount } from '../../state/people.ts';
 import { fileWithId } from '../../state/activity-marks-and-pictures.ts';
 import type { Account } from '../../state/records.ts';
 import { NOT_A_REPLY, sendDirect } from '../messages/send.ts';
@@ -35,6 +34,7 @@ import type { AccountIndex, MessageId } from '../../ids.ts';
 import { VERSION_WITH } from '../../version-table.ts';
 import { replyTo } from '../messages/reply.ts';
 import { refusesWhenFull } from '../../state/when-full.ts';
+import { findKnown } from '../../state/guests.ts';
 
 /** The fraction by which files may exceed their limit until older ones have been removed. */
 const MAX_OVERSHOOT = 1 / 8;
@@ -48,6 +48,7 @@ export const file = defineCommand('file', {
   code: 46,
   fields: { to: name, text: textInPlace, file: storedFile, ticket: uploadTicket },
   sender: 'account',
+  forGuests: 'allowed',
   sinceVersion: VERSION_WITH.files,
   extensions: TICKET_EXTENSION,
   needsSpaceFor: 'line',
@@ -151,7 +152,7 @@ export function sendTo(
     return withSharedReply(said);
   }
 
-  const recipient = findAccount(state, to);
+  const recipient = findKnown(state, caller.index, to);
   if (recipient === undefined) return changeNothing({ kind: 'no-recipient', to });
   return sendDirect(state, caller, recipient, NOT_A_REPLY, text);
 }
@@ -163,6 +164,7 @@ export const answer = defineCommand('answer', {
   code: 74,
   fields: { message, text: textInPlace, file: storedFile, ticket: uploadTicket },
   sender: 'account',
+  forGuests: 'allowed',
   sinceVersion: VERSION_WITH.fileReplies,
   extensions: TICKET_EXTENSION,
   needsSpaceFor: 'line',

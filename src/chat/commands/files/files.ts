@@ -52,6 +52,7 @@ export const files = defineCommand('files', {
     seenUpTo: seenLine,
   },
   sender: 'account',
+  forGuests: 'allowed',
   sinceVersion: VERSION_WITH.multiFileMessages,
   extensions: [TICKET_EXTENSION, SEEN_EXTENSION],
   needsSpaceFor: 'line',

@@ -7,6 +7,7 @@ import { defineQuery } from '../../views/query.ts';
 export const quota = defineQuery('quota', {
   syntax: 'quota',
   sinceVersion: VERSION_WITH.files,
+  forGuests: 'allowed',
   help: { coveredBy: 'file|#lobby|ID|caption' },
   slashCommand: null,
   answer({ views, account, reader }) {

@@ -17,6 +17,7 @@ export const upload = defineQuery<'upload', { readonly bytes: number }>('upload'
       : { bytes };
   },
   sinceVersion: VERSION_WITH.files,
+  forGuests: 'allowed',
   help: { coveredBy: 'file|#lobby|ID|caption' },
   slashCommand: null,
   answer: 'by-node',

@@ -27,6 +27,7 @@ export const find = defineQuery('find', {
     return { terms, hasLink, conversation: conversation === '' ? null : conversation, before };
   },
   sinceVersion: VERSION_WITH.conversations,
+  forGuests: 'allowed',
   help: 'search by time, also in imported history, and with has:link',
   slashCommand: null,
   *answer(ctx, { terms, hasLink, conversation, before }) {

@@ -23,6 +23,7 @@ export const history = defineQuery('history', {
     return { conversation, query };
   },
   sinceVersion: VERSION_WITH.conversations,
+  forGuests: 'allowed',
   help: 'read what was said before, with somebody or in a #room',
   slashCommand: {
     usage: '/history [NAME]',

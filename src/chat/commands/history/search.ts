@@ -30,6 +30,7 @@ export const search = defineQuery('search', {
     };
   },
   sinceVersion: VERSION_WITH.conversations,
+  forGuests: 'allowed',
   help: 'find something in your conversations, also with from:ann after:2026-03-01 before:2026-04-01 has:file; chats lists them',
   slashCommand: {
     usage: '/search WORDS',

@@ -6,6 +6,7 @@ import { VERSION_WITH } from '../../version-table.ts';
 export const show = defineQuery<'show', { readonly message: MessageId }>('show', {
   syntax: 'show|17',
   sinceVersion: VERSION_WITH.repliesAndReactions,
+  forGuests: 'allowed',
   help: { coveredBy: 'reply|17|text' },
   slashCommand: null,
   *answer(context, { message }) {

@@ -25,6 +25,7 @@ export const thread = defineQuery<'thread', ThreadQuery>('thread', {
     return { message: messageId(id), after };
   },
   sinceVersion: VERSION_WITH.repliesAndReactions,
+  forGuests: 'allowed',
   help: { coveredBy: 'reply|17|text' },
   slashCommand: {
     usage: '/thread [NAME]',

@@ -8,18 +8,19 @@ import { message, messageOrNone, text } from '../../schema/field.ts';
 import { fault, firstField, isFault } from '../../schema/line.ts';
 import type { ChatState } from '../../state/chat-state.ts';
 import { newLaterItem, type PostTarget } from '../../state/later.ts';
-import { findAccount } from '../../state/people.ts';
 import type { Account } from '../../state/records.ts';
 import { VERSION_WITH } from '../../version-table.ts';
 import { findVisibleMessage } from '../messages/visible-message.ts';
 import { startTimer, storeItem } from './store-item.ts';
 import { parseWhen, timing } from './timing.ts';
+import { findKnown } from '../../state/guests.ts';
 
 /** Saves a message, unless Later has it. Only its ID is stored, so the item outlives no access to it. */
 export const save = defineCommand('save', {
   code: 108,
   fields: { message },
   sender: 'account',
+  forGuests: 'allowed',
   sinceVersion: VERSION_WITH.later,
   decide(state, caller, { message: id }) {
     const refusal = refuseUnreadable(state, caller, id);
@@ -44,6 +45,7 @@ export const remind = defineCommand('remind', {
   code: 109,
   fields: { timing, message: messageOrNone, text },
   sender: 'account',
+  forGuests: 'allowed',
   sinceVersion: VERSION_WITH.later,
   decide(state, caller, body) {
     const refusal = body.message === NO_MESSAGE ? null : refuseUnreadable(state, caller, body.message);
@@ -79,6 +81,7 @@ export const schedule = defineCommand('schedule', {
   code: 110,
   fields: { to: text, timing, text },
   sender: 'account',
+  forGuests: 'allowed',
   sinceVersion: VERSION_WITH.later,
   decide(state, caller, body) {
     const target = findTarget(state, caller, body.to);
@@ -124,6 +127,6 @@ function findTarget(state: ChatState, caller: Readonly<Account>, to: string): Po
     return isRefusal(room) ? room : { kind: 'room', room: room.index, name: room.name };
   }
 
-  const user = findAccount(state, to);
+  const user = findKnown(state, caller.index, to);
   return user === undefined ? refuse('no-person', to) : { kind: 'user', user: user.index, name: user.name };
 }

@@ -18,6 +18,7 @@ export const changeLater = defineCommand('later-change', {
   code: 111,
   fields: { number: whole, timing, text },
   sender: 'account',
+  forGuests: 'allowed',
   sinceVersion: VERSION_WITH.later,
   decide(state, caller, { number, ...body }) {
     const before = state.later.get(laterKey({ account: caller.index, number }));
@@ -65,6 +66,7 @@ export const dropLater = defineCommand('later-drop', {
   code: 112,
   fields: { number: whole },
   sender: 'account',
+  forGuests: 'allowed',
   sinceVersion: VERSION_WITH.later,
   decide(state, caller, { number }) {
     const item = state.later.get(laterKey({ account: caller.index, number }));

@@ -13,6 +13,7 @@ import { NO_PASSWORD } from '../../state/settings-and-hooks.ts';
 import { webhookShareOf } from '../../state/shares.ts';
 import { builtInText, type BuiltInMessage } from '../../text/later.ts';
 import { NOT_A_REPLY, sendDirect, sendToRoom } from '../messages/send.ts';
+import { knows } from '../../state/guests.ts';
 
 /** Sign-up refuses names that end like those of IRC's services, so this one is nearly always free. */
 export const BUILT_IN_NAME = 'RemindServ';
@@ -56,7 +57,8 @@ export function sendAsAuthor(
 ): Decision<never> {
   if (target.kind === 'user') {
     const recipient = state.accounts.get(target.user);
-    if (recipient === undefined) return refuse('no-person', target.name);
+    if (recipient === undefined || !knows(state, author.index, recipient.index))
+      return refuse('no-person', target.name);
     return readingOnlySeen(state, NO_MESSAGE, sendDirect(state, author, recipient, NOT_A_REPLY, text));
   }
 

@@ -9,6 +9,7 @@ import { defineQuery, listAnswer } from '../../views/query.ts';
 export const later = defineQuery('later', {
   syntax: 'later',
   sinceVersion: VERSION_WITH.later,
+  forGuests: 'allowed',
   help: 'list saved messages, reminders and scheduled posts; later-change|1|time|text, later-drop|1',
   slashCommand: null,
   answer: ({ views, account, reader }) =>

@@ -33,6 +33,7 @@ export const app = defineCommand('app', {
   /** `name` names the program, and `key` is a digest of the password. */
   fields: { name: text, key: digest },
   sender: 'account',
+  forGuests: 'refused',
   sinceVersion: VERSION_WITH.loginSettings,
   decide(state, account, { name, key }, source) {
     const refusal = refuseIfAppPassword(source) ?? refuseIfFull(state);
@@ -86,6 +87,7 @@ export const unapp = defineCommand('unapp', {
   code: 76,
   fields: { name: text },
   sender: 'account',
+  forGuests: 'allowed',
   sinceVersion: VERSION_WITH.loginSettings,
   decide(state, account, { name }, source) {
     const refusal = refuseIfAppPassword(source);
@@ -113,6 +115,7 @@ export const unapp = defineCommand('unapp', {
 export const apps = defineQuery('apps', {
   syntax: 'apps',
   sinceVersion: VERSION_WITH.loginSettings,
+  forGuests: 'allowed',
   help: { coveredBy: 'app|name|code' },
   slashCommand: { usage: '/apps', line: 'apps', help: 'list your app passwords', helpPage: 'people' },
   answer: ({ views, account, reader }) =>

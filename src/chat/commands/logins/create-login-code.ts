@@ -20,6 +20,7 @@ export const createLoginCode = defineCommand('make-pass', {
   /** `key`: a digest of the code. */
   fields: { key: digest },
   sender: 'account',
+  forGuests: 'allowed',
   sinceVersion: VERSION_WITH.people,
   decide(state, account, { key }, source) {
     const refusal = refuseIfAppPassword(source);

@@ -13,6 +13,7 @@ export const enter = defineCommand('enter', {
   code: 31,
   fields: { id: text, key: digest },
   sender: 'anyone',
+  forGuests: 'allowed',
   sinceVersion: VERSION_WITH.people,
   decide(state, source, { id, key }) {
     const account = accountWithId(state, id);

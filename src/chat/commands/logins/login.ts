@@ -64,6 +64,7 @@ export const login = defineCommand('login', {
   code: 2,
   fields: { id: text, proof: loginProof, ...factorFields },
   sender: 'anyone',
+  forGuests: 'allowed',
   extensions: [
     MOVE_EXTENSION,
     {

@@ -16,6 +16,7 @@ const MAX_ID_LENGTH = 200;
 export const signIns = defineQuery('sign-ins', {
   syntax: 'sign-ins',
   sinceVersion: VERSION_WITH.signInLists,
+  forGuests: 'allowed',
   help: 'list where you are signed in; end-sign-in|id signs one out',
   slashCommand: null,
   answer: ({ views, account, appPassword = '', signInId, reader }) =>
@@ -28,6 +29,7 @@ export const signOutOne = defineCommand('end-sign-in', {
   code: 117,
   fields: { id: text },
   sender: 'account',
+  forGuests: 'allowed',
   sinceVersion: VERSION_WITH.signInLists,
   decide(state, account, { id }, source) {
     const refusal = refuseIfAppPassword(source);

@@ -27,6 +27,7 @@ export const signOut = defineCommand('sign-out', {
   /** `clients`: the keys of the client IDs, which are secrets. */
   fields: { whom: word('others', 'clients'), clients: list(client) },
   sender: 'anyone',
+  forGuests: 'allowed',
   sinceVersion: VERSION_WITH.signOuts,
   decide: (state, source, { whom, clients }) =>
     whom === 'others' ? signOutOthers(state, source, clients) : signOutClients(state, clients),

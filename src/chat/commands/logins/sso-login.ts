@@ -70,6 +70,7 @@ export const ssoLogin = defineCommand('vouch', {
     ...factorFields,
   },
   sender: 'anyone',
+  forGuests: 'allowed',
   sinceVersion: VERSION_WITH.loginSettings,
   decide(state, source, identity) {
     if (providerOf(state) === null) return refuse('no-provider', '');

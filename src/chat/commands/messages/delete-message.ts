@@ -131,6 +131,7 @@ export const deleteMessage = defineCommand('erase', {
   code: 18,
   fields: { message },
   sender: 'account',
+  forGuests: 'allowed',
   rules: [
     { sinceVersion: VERSION_WITH.deletionByOperators, decide: decideDeleteMessage },
     { sinceVersion: VERSION_WITH.pins, decide: deleteInVersion4 },

@@ -81,6 +81,7 @@ export const edit = defineCommand('edit', {
   code: 17,
   fields: { message, text },
   sender: 'account',
+  forGuests: 'allowed',
   needsSpaceFor: 'line',
   rules: [
     { sinceVersion: VERSION_WITH.messageMetadata, decide: decideEdit },

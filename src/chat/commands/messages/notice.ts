@@ -11,6 +11,7 @@ export const notice = defineCommand('notice', {
   code: 41,
   fields: { to: text, text: textInPlace },
   sender: 'account',
+  forGuests: 'allowed',
   sinceVersion: VERSION_WITH.notices,
   needsSpaceFor: 'line',
   decide: (state, caller, { to, text: words }) =>

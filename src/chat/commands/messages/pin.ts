@@ -16,6 +16,7 @@ export const pin = defineCommand('pin', {
   code: 44,
   fields: { message },
   sender: 'account',
+  forGuests: 'allowed',
   sinceVersion: VERSION_WITH.pins,
   decide(state, caller, { message: id }) {
     const target = findReactableMessage(state, caller, id);

@@ -18,6 +18,7 @@ export const react = defineCommand('react', {
   code: 42,
   fields: { message, emoji: text },
   sender: 'account',
+  forGuests: 'allowed',
   sinceVersion: VERSION_WITH.repliesAndReactions,
   decide(state, caller, { message: id, emoji }) {
     const target = findReactableMessage(state, caller, id);

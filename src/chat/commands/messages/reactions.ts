@@ -26,6 +26,7 @@ export const reactions = defineQuery('reactions', {
     return { conversation, between: { first, last } };
   },
   sinceVersion: VERSION_WITH.repliesAndReactions,
+  forGuests: 'allowed',
   help: { coveredBy: 'react|17|emoji' },
   slashCommand: {
     usage: '/reactions',

@@ -28,10 +28,10 @@ import type { MessageId } from '../../ids.ts';
 import { isBlocked } from '../../state/conversation.ts';
 import type { ChatState } from '../../state/chat-state.ts';
 import { onlineConnection } from '../../state/presence.ts';
-import { findAccount } from '../../state/people.ts';
 import type { Account, ConnectionRef } from '../../state/records.ts';
 import type { ChatResult } from '../../state/result.ts';
 import { VERSION_WITH } from '../../version-table.ts';
+import { findKnown } from '../../state/guests.ts';
 
 interface Send {
   /** A name, an account ID, or a room. */
@@ -56,7 +56,7 @@ function decideSend(
   const clockUpdate = clockUpdateFor(state, source.at.node, wallTimeMs);
   if (to.startsWith('#')) return sendToRoom(state, sender, to, text, clockUpdate);
 
-  const recipient = findAccount(state, to);
+  const recipient = findKnown(state, sender.index, to);
   if (recipient === undefined) return changeNothing({ kind: 'no-recipient', to });
   return sendDirect(state, sender, recipient, NOT_A_REPLY, text, clockUpdate);
 }
@@ -137,6 +137,7 @@ export const send = defineCommand('send', {
   code: 4,
   fields: { to: name, wallTimeMs: whole, text: textInPlace, seenUpTo: seenLine },
   sender: 'account',
+  forGuests: 'allowed',
   extensions: SEEN_EXTENSION,
   rules: [
     {
@@ -182,7 +183,7 @@ function sendInVersion2(
   const clockUpdate = clockUpdateFor(state, source.at.node, wallTimeMs);
   if (to.startsWith('#')) return sendToRoom(state, sender, to, text, clockUpdate);
 
-  const recipient = findAccount(state, to);
+  const recipient = findKnown(state, sender.index, to);
   if (recipient === undefined) return changeNothing({ kind: 'no-recipient', to });
   if (isBlocked(state, recipient.index, sender.index)) return refuse('blocked-by', recipient.name);
   const full = refuseIfMailboxFull(state, recipient) ?? refuseIfNoSpaceForLine(state);
@@ -202,7 +203,7 @@ function sendInVersion1(
   sender: Readonly<Account>,
   { to, wallTimeMs, text }: Send,
 ): Decision<never> {
-  const recipient = findAccount(state, to);
+  const recipient = findKnown(state, sender.index, to);
   if (recipient === undefined) return changeNothing({ kind: 'no-recipient', to });
   const full = refuseIfMailboxFull(state, recipient) ?? refuseIfNoSpaceForLine(state);
   if (full !== null) return full;

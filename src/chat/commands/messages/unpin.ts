@@ -10,6 +10,7 @@ export const unpin = defineCommand('unpin', {
   code: 45,
   fields: { message },
   sender: 'account',
+  forGuests: 'allowed',
   sinceVersion: VERSION_WITH.pins,
   decide(state, caller, { message: id }) {
     const target = findReactableMessage(state, caller, id);

@@ -11,6 +11,7 @@ export const unreact = defineCommand('unreact', {
   code: 43,
   fields: { message, emoji: text },
   sender: 'account',
+  forGuests: 'allowed',
   sinceVersion: VERSION_WITH.repliesAndReactions,
   decide(state, caller, { message: id, emoji }) {
     const target = findVisibleMessage(state, caller, id);

@@ -37,6 +37,7 @@ export const mail = defineCommand('mail', {
   code: 78,
   fields: {},
   sender: 'account',
+  forGuests: 'allowed',
   sinceVersion: VERSION_WITH.loginSettings,
   decide: (state, { index }, _body, source) =>
     refuseIfAppPassword(source) ??

@@ -20,6 +20,7 @@ export const notify = defineCommand('notify', {
   code: 51,
   fields: { conversation: text, level: word(...LEVELS) },
   sender: 'account',
+  forGuests: 'allowed',
   sinceVersion: VERSION_WITH.notificationLevels,
   decide(state, caller, { conversation: conversationName, level }) {
     const target = findConversation(state, caller.index, conversationName);
@@ -71,6 +72,7 @@ export const star = defineCommand('star', {
   code: 72,
   fields: { conversation: text, star: flag },
   sender: 'account',
+  forGuests: 'allowed',
   sinceVersion: VERSION_WITH.favourites,
   decide(state, caller, { conversation: conversationName, star: wantsStar }) {
     const target = findConversation(state, caller.index, conversationName);

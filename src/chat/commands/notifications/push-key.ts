@@ -5,6 +5,7 @@ import { VERSION_WITH } from '../../version-table.ts';
 export const pushKey = defineQuery<'push-key'>('push-key', {
   syntax: 'push-key',
   sinceVersion: VERSION_WITH.pushNotifications,
+  forGuests: 'allowed',
   help: null,
   slashCommand: null,
   // The node's transport builds the answer itself.

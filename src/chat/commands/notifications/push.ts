@@ -25,6 +25,7 @@ export const push = defineCommand('push', {
   code: 63,
   fields: { address: text, key: text, auth: text },
   sender: 'account',
+  forGuests: 'allowed',
   sinceVersion: VERSION_WITH.pushNotifications,
   decide(state, { index, name }, { address, key, auth }, source) {
     if (!isPushOn(state)) return refuse('push-off', '');

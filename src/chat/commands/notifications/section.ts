@@ -15,6 +15,7 @@ export const section = defineCommand('section', {
   code: 107,
   fields: { conversation: text, name: text },
   sender: 'account',
+  forGuests: 'allowed',
   sinceVersion: VERSION_WITH.sections,
   decide(state, caller, { conversation, name }) {
     const target = findConversation(state, caller.index, conversation);

@@ -8,6 +8,7 @@ export const unpush = defineCommand('unpush', {
   code: 64,
   fields: { address: text },
   sender: 'account',
+  forGuests: 'allowed',
   sinceVersion: VERSION_WITH.pushNotifications,
   decide: (state, { index, name }, { address }) =>
     done(

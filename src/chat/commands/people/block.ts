@@ -8,6 +8,7 @@ export const block = defineCommand('block', {
   code: 20,
   fields: { name: text },
   sender: 'account',
+  forGuests: 'allowed',
   sinceVersion: VERSION_WITH.blocks,
   decide: (state, caller, { name }) => setBlock(state, caller, name, 'blocked'),
 

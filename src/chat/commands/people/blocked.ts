@@ -5,6 +5,7 @@ import { VERSION_WITH } from '../../version-table.ts';
 export const blocked = defineQuery('blocked', {
   syntax: 'blocked',
   sinceVersion: VERSION_WITH.blocks,
+  forGuests: 'allowed',
   help: { coveredBy: 'block|name' },
   slashCommand: {
     usage: '/blocked',

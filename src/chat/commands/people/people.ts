@@ -30,6 +30,7 @@ export const people = defineQuery<'people', PeopleQuery>('people', {
       : { words: foldForSearch(search), after };
   },
   sinceVersion: VERSION_WITH.profiles,
+  forGuests: 'allowed',
   help: { coveredBy: 'profile|name|words' }, // No help row of its own: that of `profile` explains it.
   slashCommand: {
     usage: '/people [WORDS]',
@@ -38,7 +39,7 @@ export const people = defineQuery<'people', PeopleQuery>('people', {
     helpPage: 'people',
   },
   *answer({ views, account, reader, isPaused, loginDeadlineMs }, query) {
-    const { people, next } = yield* views.findPeople(query);
+    const { people, next } = yield* views.findPeople(account, query);
 
     const ownName = views.accountName(account);
     const summary = counted(people.length, 'person', 'people');

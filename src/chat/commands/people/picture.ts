@@ -26,6 +26,7 @@ export const picture = defineCommand('picture', {
   code: 90,
   fields: { file: optional(storedFile), ticket: uploadTicket },
   sender: 'account',
+  forGuests: 'allowed',
   sinceVersion: VERSION_WITH.profilePictures,
   extensions: TICKET_EXTENSION,
   decide(state, caller, { file, ticket }) {

@@ -3,6 +3,7 @@
 import { defineCommand, done, refuse } from '../../rules/command.ts';
 import { text, word } from '../../schema/field.ts';
 import { fault, type Fault } from '../../schema/line.ts';
+// oxlint-disable-next-line no-restricted-imports -- a display name must differ from all accounts' names
 import { findAccount, type Profile } from '../../state/people.ts';
 import { isValidQuietHours } from '../../text/quiet-hours.ts';
 import { MAX_DATE_MS, isoTime, parseUtcTime } from '../../text/search-terms.ts';
@@ -49,6 +50,7 @@ export const profile = defineCommand('profile', {
   code: 50,
   fields: { part: word(...PARTS), words: text },
   sender: 'account',
+  forGuests: 'allowed',
   sinceVersion: VERSION_WITH.profiles,
   decide(state, caller, { part, words }) {
     const action = words === '' ? (`${part}-cleared` as const) : (`${part}-set` as const);
@@ -64,6 +66,7 @@ export const profile = defineCommand('profile', {
 
     switch (part) {
       case 'name': {
+        // This confirms a guessed name to a guest, who could otherwise pose as that user.
         const namesake = findAccount(state, words);
         if (namesake !== undefined && namesake.index !== caller.index)
           return refuse('name-of-another', words);
@@ -84,6 +87,7 @@ export const profile = defineCommand('profile', {
         return setPublic({ away: words }, wordsOrName);
 
       case 'bot':
+        if (person.isGuest && words !== '') return refuse('not-for-guests', '');
         return setPublic({ isBot: words !== '' }, caller.name);
 
       case 'hours':

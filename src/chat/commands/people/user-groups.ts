@@ -8,6 +8,7 @@ import { flag, text } from '../../schema/field.ts';
 import { fault } from '../../schema/line.ts';
 import type { Change } from '../../state/changes/change.ts';
 import type { ChatState } from '../../state/chat-state.ts';
+// oxlint-disable-next-line no-restricted-imports -- guests are refused
 import { findAccount, nameKey } from '../../state/people.ts';
 import type { Account } from '../../state/records.ts';
 import { userGroupMemberKey } from '../../state/user-groups.ts';
@@ -29,6 +30,7 @@ export const userGroup = defineCommand('user-group', {
   code: 114,
   fields: { userGroup: text, name: text, isMember: flag },
   sender: 'account',
+  forGuests: 'refused',
   sinceVersion: VERSION_WITH.userGroups,
   decide(state, caller, { userGroup: typed, name: userName, isMember }, source) {
     const user = findAccount(state, userName);
@@ -111,6 +113,7 @@ function refuseNewUserGroup(state: ChatState, name: string): Decision<never> | n
 export const userGroups = defineQuery('user-groups', {
   syntax: 'user-groups',
   sinceVersion: VERSION_WITH.userGroups,
+  forGuests: 'allowed',
   help: { coveredBy: 'user-group|oncall|name|yes' },
   slashCommand: null,
   *answer({ views, account, reader }) {

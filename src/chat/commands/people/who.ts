@@ -15,10 +15,11 @@ export const who = defineQuery<'who', { readonly watch: 'on' | 'off' | null }>('
     return { watch: typed };
   },
   sinceVersion: VERSION_WITH.presence,
+  forGuests: 'allowed',
   help: 'list who is online',
   slashCommand: { usage: '/who', line: 'who', help: 'list who is online', helpPage: 'people' },
-  *answer({ views, reader, watchPeople }, { watch }) {
-    if (watch === null) return namesAnswer(yield* views.online(), 'online', reader);
+  *answer({ views, account, reader, watchPeople }, { watch }) {
+    if (watch === null) return namesAnswer(yield* views.online(account), 'online', reader);
     watchPeople(watch);
     return {
       lines: [],

@@ -25,6 +25,7 @@ export const add = defineCommand('add', {
   code: 99,
   fields: { room: text, name: text },
   sender: 'account',
+  forGuests: 'refused',
   sinceVersion: VERSION_WITH.addedMembers,
   needsSpaceFor: 'line',
   decide(state, caller, body) {

@@ -42,6 +42,7 @@ export const createRoom = defineCommand('found', {
     displayName: added(text),
   },
   sender: 'account',
+  forGuests: 'refused',
   needsSpaceFor: 'line',
   rules: [
     { sinceVersion: VERSION_WITH.quotas, decide: decideCreateRoom },

@@ -18,11 +18,10 @@ import {
 } from '../../state/conversation.ts';
 import type { Change } from '../../state/changes/change.ts';
 import type { ChatState } from '../../state/chat-state.ts';
-import { findAccount } from '../../state/people.ts';
 import type { Account } from '../../state/records.ts';
 import { VERSION_WITH } from '../../version-table.ts';
 import { GUEST_HISTORY, guestOutcome } from '../../rules/guests.ts';
-import { isGuest } from '../../state/guests.ts';
+import { findKnown, isGuest } from '../../state/guests.ts';
 
 /**
  * Invites a user to a room. Any member may invite, even a user who was removed before. A banned user must be
@@ -32,6 +31,7 @@ export const invite = defineCommand('invite', {
   code: 13,
   fields: { room: text, name: text },
   sender: 'account',
+  forGuests: 'refused',
   sinceVersion: VERSION_WITH.rooms,
   needsSpaceFor: 'line',
   decide(state, caller, body) {
@@ -72,7 +72,7 @@ export function findInvitee(
   // The participants of a group conversation (a `talk`, stored as a room with `groupAccounts`) are fixed.
   if (room.groupAccounts !== null) return refuse('talk-stays', room.name);
 
-  const invitee = findAccount(state, name);
+  const invitee = findKnown(state, caller.index, name);
   if (invitee === undefined) return refuse('no-person', name);
   const membership = membershipIn(state, room, invitee.index);
   if (membership?.kind === 'member') return refuse('member-already', invitee.name);

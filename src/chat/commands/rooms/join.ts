@@ -17,6 +17,7 @@ export const join = defineCommand('join', {
   code: 11,
   fields: { room: text },
   sender: 'account',
+  forGuests: 'allowed',
   sinceVersion: VERSION_WITH.rooms,
   needsSpaceFor: 'line',
   decide(state, caller, { room: name }) {

@@ -18,6 +18,7 @@ export const leave = defineCommand('leave', {
   code: 12,
   fields: { room: text },
   sender: 'account',
+  forGuests: 'allowed',
   rules: [
     { sinceVersion: VERSION_WITH.declinedInvitations, decide: leaveOrDecline },
     { sinceVersion: VERSION_WITH.rooms, decide: leaveRoom },

@@ -6,6 +6,7 @@ import { VERSION_WITH } from '../../version-table.ts';
 export const members = defineQuery<'members', { readonly room: string }>('members', {
   syntax: 'members|#room',
   sinceVersion: VERSION_WITH.rooms,
+  forGuests: 'allowed',
   help: 'list who is in a room; 3|#room|text says something there',
   slashCommand: {
     usage: '/members',

@@ -9,6 +9,7 @@ import { VERSION_WITH } from '../../version-table.ts';
 export const outsiders = defineQuery<'outsiders', { readonly room: string }>('outsiders', {
   syntax: 'outsiders|#room',
   sinceVersion: VERSION_WITH.ranks,
+  forGuests: 'refused',
   help: null,
   slashCommand: {
     usage: '/outsiders',

@@ -25,10 +25,10 @@ import type { Change } from '../../state/changes/change.ts';
 import { roomEventText } from '../../text/room-events.ts';
 import type { ChatState } from '../../state/chat-state.ts';
 import { isOperatorOf, memberOf, membershipIn, type Member, type Room } from '../../state/conversation.ts';
-import { findAccount } from '../../state/people.ts';
 import type { Account } from '../../state/records.ts';
 import { VERSION_WITH } from '../../version-table.ts';
 import { refuseGuest } from '../../rules/guests.ts';
+import { findKnown } from '../../state/guests.ts';
 
 const RANKS = ['operator', 'member', 'banned', 'none', 'speaker'] as const;
 type RequestedRank = (typeof RANKS)[number];
@@ -48,6 +48,7 @@ export const rank = defineCommand('rank', {
   code: 53,
   fields: { room: text, name: text, rank: word(...RANKS) },
   sender: 'account',
+  forGuests: 'refused',
   rules: [
     {
       sinceVersion: VERSION_WITH.ranksByOperators,
@@ -151,7 +152,7 @@ function decideRank(
 > {
   const room = roomOfMember(state, caller, roomName);
   if (isRefusal(room)) return room;
-  const target = findAccount(state, name);
+  const target = findKnown(state, caller.index, name);
   if (target === undefined) return refuse('no-person', name);
 
   switch (requested) {

@@ -14,6 +14,7 @@ export const remove = defineCommand('remove', {
   code: 14,
   fields: { room: text, name: text },
   sender: 'account',
+  forGuests: 'refused',
   rules: [
     { sinceVersion: VERSION_WITH.ranks, decide: decideRemove },
     { sinceVersion: VERSION_WITH.rooms, decide: removeBeforeVersion4 },

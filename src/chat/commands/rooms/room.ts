@@ -71,6 +71,7 @@ export const room = defineCommand('room', {
   code: 52,
   fields: { room: text, setting: word(...SETTINGS), to: text },
   sender: 'account',
+  forGuests: 'refused',
   sinceVersion: VERSION_WITH.roomSettings,
   needsSpaceFor: 'line',
   decide(state, caller, { room: roomName, setting, to }) {

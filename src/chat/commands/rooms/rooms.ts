@@ -11,6 +11,7 @@ export const rooms = defineQuery<'rooms', { readonly room?: string }>('rooms', {
     return lineReader(syntax)(rest);
   },
   sinceVersion: VERSION_WITH.rooms,
+  forGuests: 'allowed',
   help: { coveredBy: 'create|#room' },
   slashCommand: {
     usage: '/rooms',

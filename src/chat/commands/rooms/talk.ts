@@ -21,10 +21,9 @@ import { accountIndex, type AccountIndex } from '../../ids.ts';
 import type { Change } from '../../state/changes/change.ts';
 import type { ChatState } from '../../state/chat-state.ts';
 import { isBlocked, memberOf, type Room } from '../../state/conversation.ts';
-import { findAccount } from '../../state/people.ts';
 import type { Account } from '../../state/records.ts';
 import { VERSION_WITH } from '../../version-table.ts';
-import { isGuest } from '../../state/guests.ts';
+import { findKnown, isGuest } from '../../state/guests.ts';
 
 type ReadonlyAccount = Readonly<Account>;
 
@@ -40,6 +39,7 @@ export const openGroup = defineCommand('talk', {
   code: 71,
   fields: { names: list(text) },
   sender: 'account',
+  forGuests: 'refused',
   sinceVersion: VERSION_WITH.groupConversations,
   needsSpaceFor: 'line',
   decide(state, caller, { names }) {
@@ -74,7 +74,7 @@ function findParticipants(
 ): readonly ReadonlyAccount[] | Decision<never> {
   const people = new Map<AccountIndex, ReadonlyAccount>([[caller.index, caller]]);
   for (const name of names) {
-    const person = findAccount(state, name);
+    const person = findKnown(state, caller.index, name);
     if (person === undefined) return refuse('no-person', name);
     const botRefusal = refusePostingBot(state, person);
     if (botRefusal !== null) return botRefusal;

@@ -14,8 +14,8 @@
  *    `transport/pipe/recurring-commands.ts`.
  *
  * Write its rule:
- * 4. Append new refusals to `REFUSALS` (`text/refusals.ts`). The usual replies are in `replies` below, and
- *    only those of the protocol's part 1 are in `protocol/replies.ts`.
+ * 4. Decide `forGuests`. Append new refusals to `REFUSALS` (`text/refusals.ts`). The usual replies are in
+ *    `replies` below, and only those of the protocol's part 1 are in `protocol/replies.ts`.
  * 5. To store something, follow `state/records.ts`. To show it, add a query (`pins.ts`), or extend its type
  *    in `views` and its text in `views/format-lines.ts`.
  * 6. Announce it in the conversation with `addLineTo` or `roomLine`. Every client shows a line of the kind
@@ -52,6 +52,7 @@ export const topic = defineCommand('topic', {
   code: 16,
   fields: { room: text, topic: text },
   sender: 'account',
+  forGuests: 'allowed',
   sinceVersion: VERSION_WITH.rooms,
   needsSpaceFor: 'line',
   decide(state, caller, { room: name, topic: newTopic }) {

@@ -8,6 +8,7 @@ export const transferOwnership = defineCommand('hand-on', {
   code: 15,
   fields: { room: text, name: text },
   sender: 'account',
+  forGuests: 'refused',
   sinceVersion: VERSION_WITH.rooms,
   decide(state, caller, body) {
     const found = memberForOwner(state, caller, body);

@@ -19,6 +19,7 @@ export const hook = defineCommand('hook', {
   /** `key`: a digest of the code. */
   fields: { room: text, name: text, key: digest, isStrict: added(flag) },
   sender: 'account',
+  forGuests: 'refused',
   sinceVersion: VERSION_WITH.webhooks,
   needsSpaceFor: 'line',
   decide(state, caller, body) {

@@ -6,6 +6,7 @@ import { VERSION_WITH } from '../../version-table.ts';
 export const hooks = defineQuery<'hooks', { readonly room: string }>('hooks', {
   syntax: 'hooks|#room',
   sinceVersion: VERSION_WITH.webhooks,
+  forGuests: 'refused',
   help: { coveredBy: 'hook|#room|name|code' },
   slashCommand: {
     usage: '/hooks',

@@ -13,6 +13,7 @@ export const unhook = defineCommand('unhook', {
   code: 61,
   fields: { room: text, name: text },
   sender: 'account',
+  forGuests: 'refused',
   sinceVersion: VERSION_WITH.webhooks,
   decide(state, caller, { room: roomName, name }) {
     const room = roomOfOperator(state, caller, roomName);

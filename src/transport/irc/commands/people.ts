@@ -156,7 +156,7 @@ function* forMatchingUsers(
     return;
   }
 
-  const online = yield* session.views.online();
+  const online = yield* session.views.online(session.account);
   session.chargeWork(online.length);
 
   const matches = matcherOf(mask === '0' ? '*' : mask);

@@ -171,7 +171,10 @@ function inviteByAnyName(session: IrcSession, [name, ...rest]: readonly string[]
 }
 
 function* inviteByDisplayName(session: IrcSession, typed: string, rest: readonly string[]): IrcJob {
-  const { people, next } = yield* session.views.findPeople({ words: foldForSearch(typed), after: 0 });
+  const { people, next } = yield* session.views.findPeople(session.account, {
+    words: foldForSearch(typed),
+    after: 0,
+  });
   // `next` is the account at which the search has stopped, or 0 if it has examined them all.
   const isComplete = next === SCAN_COMPLETE;
   session.chargeWork(isComplete ? session.context.chat.counts().accounts : next);

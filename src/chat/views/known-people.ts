@@ -1,0 +1,36 @@
+import type { Pausing } from '../../base/cold-store.ts';
+import { countEntries } from '../../base/work.ts';
+import type { AccountIndex } from '../ids.ts';
+import { Turn } from '../state/budgets.ts';
+import type { ChatState } from '../state/chat-state.ts';
+import { memberOf, otherSide } from '../state/conversation.ts';
+import { sortInSteps } from './in-steps.ts';
+
+/**
+ * The accounts that a guest `knows`, the oldest first. Some may be deleted. They are collected from the
+ * guest's conversations, so that neither the work nor a cursor depends on strangers.
+ */
+export function* accountsKnownTo(
+  { conversations }: ChatState,
+  guest: AccountIndex,
+): Pausing<readonly AccountIndex[]> {
+  const known = new Set([guest]);
+  const turn = new Turn();
+
+  for (const index of conversations.of(guest).slice()) {
+    while (turn.isOver()) yield;
+    countEntries(1);
+
+    const conversation = conversations.table.get(index);
+    if (conversation?.kind === 'pair') known.add(otherSide(conversation, guest).account);
+    if (conversation?.kind !== 'room' || memberOf(conversation, guest) === null) continue;
+
+    for (const [account, { kind }] of Array.from(conversation.memberships)) {
+      while (turn.isOver()) yield;
+      countEntries(1);
+      if (kind === 'member') known.add(account);
+    }
+  }
+
+  return yield* sortInSteps([...known], (a, b) => a - b);
+}
