@@ -1,9 +1,11 @@
 import github from 'emojibase-data/en/shortcodes/github.json' with { type: 'json' };
 import iamcal from 'emojibase-data/en/shortcodes/iamcal.json' with { type: 'json' };
+import joypixels from 'emojibase-data/en/shortcodes/joypixels.json' with { type: 'json' };
 
 /*
  * Converts between emoji and their shortcodes, such as `tada`. Slack and Mattermost both use the names of the
- * `iamcal` emoji data, and Mattermost also accepts GitHub's. The tables are built when the module loads.
+ * `iamcal` emoji data, and Mattermost also accepts GitHub's. Rocket.Chat uses JoyPixels'. The tables are
+ * built when the module loads.
  */
 
 /** Mattermost's skin tones, in the order of their code points. */
@@ -31,14 +33,20 @@ const EMOJI_FORM = '\ufe0f';
  */
 const TONE_BASE = /(?!(?<=\u200d)\u{1f91d})(\p{Emoji_Modifier_Base})\ufe0f?/gu;
 
+/**
+ * Matches the names of JoyPixels that are left out. It has each flag under its country code too, which would
+ * change texts such as `:no:` and `00:bb:10`. A name with Mattermost's skin tones is found by its base.
+ */
+const UNUSED_JOYPIXELS_NAME = /^[a-z]{2}$|_skin_tone$/;
+
 const withoutModifiers = (emoji: string): string => emoji.replaceAll(EMOJI_FORM, '').replace(TONES, '');
 
 const emojisByName = new Map<string, string>();
 const namesByEmoji = new Map<string, string>();
 
 // Each set maps hexadecimal code points, such as `1F389` or `1F1F3-1F1F4`, to one name or a list of names.
-// `iamcal` comes last, so that its names win.
-for (const shortcodes of [github, iamcal])
+// If two sets give a name different meanings, the later set wins.
+for (const shortcodes of [joypixels, github, iamcal])
   for (const [codes, aliases] of Object.entries(shortcodes)) {
     const characters = String.fromCodePoint(...codes.split('-').map((code) => Number.parseInt(code, 16)));
     const isTextByDefault = !/\p{Emoji_Presentation}/u.test(characters) && !codes.includes('-');
@@ -46,7 +54,8 @@ for (const shortcodes of [github, iamcal])
 
     const [first = '', ...others] = [aliases].flat();
     if (shortcodes === iamcal) namesByEmoji.set(withoutModifiers(emoji), first);
-    for (const name of [first, ...others]) emojisByName.set(name, emoji);
+    for (const name of [first, ...others])
+      if (shortcodes !== joypixels || !UNUSED_JOYPIXELS_NAME.test(name)) emojisByName.set(name, emoji);
   }
 
 /** The emoji for `tada`, `clap::skin-tone-2` or `clap_light_skin_tone`. Undefined for a custom emoji. */

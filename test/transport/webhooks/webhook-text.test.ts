@@ -241,6 +241,7 @@ describe('postedText', () => {
   it.each([
     [{ text: '*:fire: Down* :+1::skin-tone-2: :own:' }, '**🔥 Down** 👍🏻 :own:'],
     [':fire: plain', '🔥 plain'],
+    [{ text: ':slight_smile: :no:' }, '🙂 :no:'],
     [{ text: '`:x:` https://a.example/:x:/ fe80::a:b:1' }, '`:x:` https://a.example/:x:/ fe80::a:b:1'],
     [{ blocks: [{ type: 'plain_text', text: ':fire:', emoji: false }] }, ':\u034ffire:'],
   ])('converts the emoji codes in the prose of %j', async (body, text) => {
