@@ -138,8 +138,36 @@ class Records {
       // A record has its fields under the name of its type, as in `{"type":"user","user":{…}}`. Only
       // `version` has them at the top.
       const kind = textOf(record['type']);
-      onRecord(kind, kind === 'version' ? record : fieldsOf(record[kind]), lineNumber);
+      const fields = kind === 'version' ? record : fieldsOf(record[kind]);
+      const fault = recordFault(kind, fields);
+      if (fault === null) onRecord(kind, fields, lineNumber);
+      else note(fault);
     }
+  }
+}
+
+/** Why a record cannot be read, as the end of a sentence; null if it can. Posts are checked later. */
+function recordFault(kind: string, fields: Fields): string | null {
+  switch (kind) {
+    case 'user':
+    case 'bot':
+      return textOf(fields['username']) === '' ? 'has no username' : null;
+    case 'channel':
+      return textOf(fields['name']) === '' ? 'has no name' : null;
+    case 'direct_channel':
+      return directKey(membersIn(fields)) === '' ? 'has no members' : null;
+    case 'version':
+    case 'role':
+    case 'scheme':
+    case 'team':
+    case 'emoji':
+    case 'post':
+    case 'direct_post':
+      return null;
+    case '':
+      return 'has no type';
+    default:
+      return `has the unknown type "${truncatedName(kind)}"`;
   }
 }
 
@@ -233,7 +261,7 @@ class DirectoryBuilder {
         this.#addDirect(membersIn(record));
         return;
       default:
-      // Roles and custom emoji are not imported.
+      // Roles and custom emoji are not imported, and posts are read in the second pass.
     }
   }
 
@@ -299,7 +327,6 @@ class DirectoryBuilder {
 
   #addChannel(record: Fields): void {
     const channelName = textOf(record['name']);
-    if (channelName === '') return;
 
     // Tools that convert other chats to this format write no team record, because they import into an
     // existing team.
@@ -345,7 +372,6 @@ class DirectoryBuilder {
 
   #addPerson(record: Fields, kind: 'user' | 'bot'): void {
     const name = textOf(record['username']);
-    if (name === '') return;
     const id = name.toLowerCase();
 
     const conclaveProps = this.isConclaveExport ? fieldsOf(record['conclave']) : {};

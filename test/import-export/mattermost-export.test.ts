@@ -151,7 +151,45 @@ describe('reading a Mattermost export', () => {
       'import.jsonl, line 8 has no time',
       'import.jsonl, line 9 is for a room that is not in the export',
       'import.jsonl, line 10 is empty',
+      'import.jsonl, line 11 has no type',
       'import.jsonl, line 13 has no time',
+    ]);
+  });
+
+  it('reports records of an unknown type, and those that name no user or room', async () => {
+    const archive = await openExport(
+      { ...post('lost'), type: 'Post' },
+      { type: 'direct-post' },
+      { ...user('dan'), type: 'USER' },
+      { type: 'user', User: { username: 'eve' } },
+      { type: 'bot', bot: {} },
+      channel(''),
+      { type: 'direct_channel', direct_channel: { users: ['ann', 'ben'] } },
+      { type: 'role', role: { name: 'auditor' } },
+      { type: 'emoji', emoji: { name: 'parrot' } },
+    );
+
+    await linesIn(archive);
+    expect(archive.notes.hasLostContent).toBe(true);
+    expect(archive.notes.malformedSamples).toEqual([
+      'import.jsonl, line 7 has the unknown type "Post"',
+      'import.jsonl, line 8 has the unknown type "direct-post"',
+      'import.jsonl, line 9 has the unknown type "USER"',
+      'import.jsonl, line 10 has no username',
+      'import.jsonl, line 11 has no username',
+      'import.jsonl, line 12 has no name',
+      'import.jsonl, line 13 has no members',
+    ]);
+  });
+
+  it("converts Rocket.Chat's emoji names in texts and reactions", async () => {
+    const reactions = ['slight_smile', 'upside_down', 'hugging'].map((name) => ({
+      user: 'ben',
+      emoji_name: name,
+    }));
+    const archive = await openExport(post(':flag_no: :thumbsup_tone2: 00:bb:10', { reactions }));
+    expect(await linesIn(archive)).toMatchObject([
+      { text: '🇳🇴 👍🏼 00:bb:10', reactions: [{ emoji: '🙂' }, { emoji: '🙃' }, { emoji: '🤗' }] },
     ]);
   });
 
