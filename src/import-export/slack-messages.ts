@@ -325,6 +325,8 @@ interface Place {
   readonly threadFields: Pick<ArchiveLine, 'isComment' | 'missingRootMs'>;
   /** The timestamp of the thread whose root it becomes; null if there is none. */
   readonly beginsThread: string | null;
+  /** Its timestamp, if it is in no thread; otherwise null. */
+  readonly standsAloneAt: string | null;
   /** The ID of the file that it shares; null if there is none. */
   readonly sharesFile: string | null;
 }
@@ -333,6 +335,13 @@ interface Place {
 class ThreadTracker {
   /** The line number of each thread's root, by the thread's timestamp. */
   readonly #rootLines = new Map<string, number>();
+  /**
+   * The times in seconds of the messages that are in no thread, ascending, and their line numbers. Each may
+   * be a root after all: in a folder of merged exports, it may have been exported before its first reply.
+   * These are most of a room's messages, and two arrays of numbers take far less memory than a map.
+   */
+  readonly #loneTimes: number[] = [];
+  readonly #loneLines: number[] = [];
   /** The number of the line that shared each file, by file ID. */
   readonly #fileLines = new Map<string, number>();
   /** The timestamps of the threads whose root is not imported. Their first reply becomes the root. */
@@ -343,7 +352,7 @@ class ThreadTracker {
     // `thread_ts` is the timestamp of the thread's root, also in the root itself.
     const thread = textOf(message['thread_ts']);
     const isReply = thread !== '' && thread !== time;
-    const rootLine = isReply ? this.#rootLines.get(thread) : undefined;
+    const rootLine = isReply ? (this.#rootLines.get(thread) ?? this.#loneLineAt(thread)) : undefined;
     const replacesRoot = isReply && rootLine === undefined;
     if (replacesRoot) this.#rootless.add(thread);
 
@@ -360,13 +369,39 @@ class ThreadTracker {
         ...(this.#rootless.has(thread) && { missingRootMs: millisecondsOf(thread) }),
       },
       beginsThread: thread === time || replacesRoot ? thread : null,
+      standsAloneAt: thread === '' ? time : null,
       sharesFile: fileId === '' || commentsOnFile ? null : fileId,
     };
   }
 
-  record({ beginsThread, sharesFile }: Place, firstLine: number): void {
+  record({ beginsThread, standsAloneAt, sharesFile }: Place, firstLine: number): void {
     if (beginsThread !== null) this.#rootLines.set(beginsThread, firstLine);
+    if (standsAloneAt !== null) this.#addLoneLine(standsAloneAt, firstLine);
     if (sharesFile !== null) this.#fileLines.set(sharesFile, firstLine);
+  }
+
+  #addLoneLine(time: string, line: number): void {
+    if (Number(time) >= (this.#loneTimes.at(-1) ?? 0)) {
+      this.#loneTimes.push(Number(time));
+      this.#loneLines.push(line);
+      return;
+    }
+
+    // The day files of two exports can overlap. The few messages that are then out of order go into the map.
+    if (!this.#rootLines.has(time)) this.#rootLines.set(time, line);
+  }
+
+  /** Finds the first message with this timestamp that is in no thread, by a binary search. */
+  #loneLineAt(time: string): number | undefined {
+    const seconds = Number(time);
+    let low = 0;
+    let high = this.#loneTimes.length;
+    while (low < high) {
+      const middle = (low + high) >>> 1;
+      if ((this.#loneTimes[middle] ?? Infinity) < seconds) low = middle + 1;
+      else high = middle;
+    }
+    return this.#loneTimes[low] === seconds ? this.#loneLines[low] : undefined;
   }
 }
 
@@ -389,11 +424,16 @@ function typedText({ text, subtype, comment, file, files }: Fields): string {
   return whole.replace(/^<@[^<>]+> (?:uploaded|shared) a file: <[^<>]+>(?: and commented: |$)/, '');
 }
 
-/** Slack's summary of a linked page, as opposed to a forwarded message or an attachment of a bot. */
-const isLinkPreview = (attachment: Fields): boolean =>
-  textOf(attachment['original_url'] ?? attachment['from_url']) !== '' &&
-  attachment['is_share'] !== true &&
-  attachment['is_msg_unfurl'] !== true;
+/** The fields that hold the link of a preview. The last is in the previews of apps, such as GitHub's. */
+const PREVIEW_URL_FIELDS = ['original_url', 'from_url', 'app_unfurl_url'];
+
+/** A summary of a linked page, as opposed to a forwarded message or an attachment of a bot. */
+function isLinkPreview(attachment: Fields): boolean {
+  if (attachment['is_share'] === true || attachment['is_msg_unfurl'] === true) return false;
+  return (
+    attachment['is_app_unfurl'] === true || PREVIEW_URL_FIELDS.some((it) => textOf(attachment[it]) !== '')
+  );
+}
 
 const hasLayout = ({ attachments, blocks }: Fields): boolean =>
   listOf(attachments).length > 0 || listOf(blocks).some((block) => fieldsOf(block)['type'] !== 'rich_text');

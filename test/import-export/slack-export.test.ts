@@ -299,6 +299,25 @@ describe('reading a Slack export', () => {
       'https://a.example',
     ],
     [
+      "an app's link preview",
+      {
+        text: '<https://a.example>',
+        attachments: [{ is_app_unfurl: true, app_unfurl_url: 'https://a.example', title: 'Issue' }],
+      },
+      'https://a.example',
+    ],
+    [
+      "an app's link preview that has only one of its two marks",
+      {
+        text: 'see',
+        attachments: [
+          { is_app_unfurl: true, title: 'Issue' },
+          { app_unfurl_url: 'https://a.example', title: 'Code' },
+        ],
+      },
+      'see',
+    ],
+    [
       'the summary of a bot',
       {
         bot_id: 'B1',

@@ -100,6 +100,24 @@ describe('importing again after a release that made other lines', () => {
     expect(await runImport(withFooter('long '.repeat(4_000)))).toMatchObject({ lines: 0 });
   });
 
+  it.each([
+    ['is the last one', []],
+    ['is followed by one of the same millisecond', [message(1, 'next')]],
+    ['is followed by a later one', [message(2, 'next')]],
+  ])("recognizes a message that was stored in parts with an app's preview, and %s", async (_, others) => {
+    // Without its mark, the preview is kept, as releases up to 1.1.0 did.
+    const withPreview = (mark: object): object =>
+      message(1, 'link', 4, { attachments: [{ text: 'code '.repeat(4_000), ...mark }] });
+    await runImport(exportOf(withPreview({}), ...others));
+    const before = storedWords();
+    expect(before.slice(0, 3)).toEqual(['link', 'code', 'code']);
+
+    const again = exportOf(withPreview({ is_app_unfurl: true }), ...others, message(3, 'a', 1, replyTo(1)));
+    expect(await dryRunIn(chat, again)).toBe('');
+    await runImport(again);
+    expect(storedWords()).toEqual([...before, 'a in link']);
+  });
+
   it('links a new reply to a parent that was stored at another millisecond', async () => {
     await runImport(exportOf(message(1, 'long', ONE_LINE), message(1, 'root', 4, replyTo(1))));
     await runImport(

@@ -89,6 +89,26 @@ describe('import of Slack threads', () => {
     expect(lines).toEqual(['A1', 'between', 'A2 in A1']);
   });
 
+  it('links replies to a root that was exported before its first reply', async () => {
+    const roots = [1, 2, 3, 4, 5].map((second) => message(second, `R${second}`));
+    const replies = [5, 1, 3, 1].map((root, at) => message(10 + at, `A${at}`, root));
+    const merged = slackWith({ 'general/2020-09-13.json': roots, 'general/2020-09-14.json': replies });
+    expect((await runImport(merged)).slice(5)).toEqual(['A0 in R5', 'A1 in R1', 'A2 in R3', 'A3 in R1']);
+  });
+
+  it('links a reply to such a root if the day files overlap', async () => {
+    const merged = slackWith({
+      'general/2020-09-13.json': [message(1, 'R1'), message(3, 'R3')],
+      'general/2020-09-14.json': [
+        message(2, 'R2'),
+        message(3, 'R3', 3),
+        message(4, 'A', 2),
+        message(5, 'B', 3),
+      ],
+    });
+    expect(await runImport(merged)).toEqual(['R1', 'R2', 'R3', 'A in R2', 'B in R3']);
+  });
+
   it('continues a thread whose root came with an earlier export', async () => {
     await runImport(slack(message(1, 'root'), message(3, 'other')));
     // The A replies belong to the imported root. The root of the B replies, second 2, is in neither export.
