@@ -41,6 +41,7 @@ import { roomEventIn, type RoomEvent } from '../text/room-events.ts';
 import { VERSION_WITH } from '../version-table.ts';
 import { refusesWhenFull } from '../state/when-full.ts';
 import { numberedRoomName } from '../text/numbered-room-name.ts';
+import { isGuest } from '../state/guests.ts';
 import { isPostingBot } from '../state/posting-bots.ts';
 
 /** An account in an export. */
@@ -51,6 +52,7 @@ export interface PersonForExport {
   readonly isBot: boolean;
   readonly isPostingBot: boolean;
   readonly isBanned: boolean;
+  readonly isGuest: boolean;
   /**
    * The email address that an operator or an import set. Empty if there is none, or if the user entered it.
    */
@@ -79,6 +81,10 @@ export interface ImportFacts {
   readonly takesUpdates?: true;
   /** Present if the cluster stores the name that each room has in the export. */
   readonly takesOldNames?: true;
+  /** Present if the cluster has the role of a guest. */
+  readonly takesGuests?: true;
+  /** Present if the cluster has that role, but refuses guests because anybody can sign up. */
+  readonly isSignUpOpen?: true;
   /** Present under `whenFull=refuse`, where no limit on size deletes anything. */
   readonly refusesWhenFull?: true;
   /** Present while the lines and files of deleted conversations still take space. */
@@ -122,6 +128,7 @@ export interface KnownPerson {
   /** Nodes before 0.6.0 omit `mail` and `isBanned`. */
   readonly mail?: string;
   readonly isBanned?: boolean;
+  readonly isGuest?: true;
 }
 
 /** Who can read and write an imported room. */
@@ -214,6 +221,7 @@ export class ExportViews {
         displayName,
         isBot,
         ...rights,
+        isGuest: isGuest(this.#state, index),
         givenMail: isMailFromOperator ? mail : '',
       };
     }
@@ -311,6 +319,10 @@ export class ExportViews {
     return this.#state.rules >= VERSION_WITH.oldRoomNames;
   }
 
+  get supportsGuests(): boolean {
+    return this.#state.rules >= VERSION_WITH.guests;
+  }
+
   /** Whether those of the files that are not stored yet fit `filesMB`. An import drops any that do not. */
   hasSpaceFor(files: readonly StoredFile[]): boolean {
     const stored = this.#state.files;
@@ -343,6 +355,8 @@ export class ExportViews {
       ...(this.#state.rules >= VERSION_WITH.historyOnDisk && { isTextExempt: true }),
       ...(this.supportsImportUpdates && { takesUpdates: true }),
       ...(this.supportsOldNames && { takesOldNames: true }),
+      ...(this.supportsGuests && { takesGuests: true }),
+      ...(this.supportsGuests && this.#state.people.registration === 'open' && { isSignUpOpen: true }),
       ...(refusesWhenFull(this.#state) && { refusesWhenFull: true }),
       ...(conversations.ended.length > 0 && { isDeleting: true }),
       ...(reservedNames.length > 0 && { reservedNames }),
@@ -374,7 +388,11 @@ export class ExportViews {
     for (let index = 1; index < this.#state.nextAccount; index += 1) {
       const account = index === people.builtInAccount ? undefined : accounts.get(accountIndex(index));
       const { origin, mail, ban } = people.personOf(accountIndex(index));
-      yield account && { account: account.index, name: account.name, origin, mail, isBanned: ban !== null };
+      const rights = {
+        isBanned: ban !== null,
+        ...(isGuest(this.#state, accountIndex(index)) && ({ isGuest: true } as const)),
+      };
+      yield account && { account: account.index, name: account.name, origin, mail, ...rights };
     }
   }
 

@@ -44,6 +44,7 @@ import {
   type Member,
 } from '../../state/conversation.ts';
 import { wallTimeNow } from '../../state/conversation-tables.ts';
+import { isGuest } from '../../state/guests.ts';
 import { fileLimits, storedFile } from '../../state/message-metadata.ts';
 import { nameKey } from '../../state/people.ts';
 import { fileWithId } from '../../state/activity-marks-and-pictures.ts';
@@ -53,7 +54,7 @@ import { groupName } from '../rooms/talk.ts';
 import { refusesWhenFull } from '../../state/when-full.ts';
 import { canTakePart } from '../../state/posting-bots.ts';
 
-/** The owner of a room that has none yet, and the sender of a line whose author has no account. */
+/** The owner of a room that has none, and the sender of a line whose author has no account. */
 const NO_ACCOUNT = accountIndex(0);
 
 /** The conversation to create if it does not exist yet. */
@@ -86,8 +87,9 @@ const line = group('importedLine', {
 });
 
 /**
- * The members and settings that a room gets when its import is complete. The first active member owns it.
- * A room whose import was completed earlier only gains the members who have no membership record there yet.
+ * The members and settings that a room gets when its import is complete. The first active member who is not
+ * a guest owns it. A room whose import was completed earlier only gains the members who have no membership
+ * record there yet.
  */
 const roomSetupField = group('roomSetup', {
   members: list(group('importedMember', { account, rank: word('member', 'speaker', 'operator') })),
@@ -458,12 +460,17 @@ function completeRoom(
   // An account with any status in the room keeps it, so an import lifts no ban.
   const hasStatus = (account: AccountIndex): boolean =>
     room !== undefined && membershipIn(state, room, account) !== undefined;
-  const ranks = new Map(members.map((it) => [it.account, it.rank]));
+  // A guest is never a room operator. If the export has that rank, they keep the right to post, as a speaker.
+  const ranks = new Map(
+    members.map(({ account, rank }) => [
+      account,
+      rank === 'operator' && isGuest(state, account) ? 'speaker' : rank,
+    ]),
+  );
   const newMembers = Array.from(ranks, ([account, rank]) => ({ account, rank })).filter(
     ({ account }) => canTakePart(state, account) && !hasStatus(account),
   );
-  const [firstMember] = newMembers;
-  if (firstMember === undefined) return [];
+  if (newMembers.length === 0) return [];
 
   // The members join as of the last imported line. This command gives its `lineCount` lines the IDs from
   // `nextMessage` on, and no ID is below 1.
@@ -485,8 +492,10 @@ function completeRoom(
   // No line reports the new members, so the room's members are notified directly.
   if (wasCompleted) return changes.length === 0 ? [] : [...changes, { kind: 'notifyMembers', room: index }];
 
-  const owner = admitted.find(({ account }) => !isPassedOver(state, account)) ?? firstMember;
-  if (!isGroup) changes.push({ kind: 'setOwner', room: index, owner: owner.account });
+  // A room that has only guests gets no owner.
+  const candidates = admitted.map(({ account }) => account).filter((account) => !isGuest(state, account));
+  const owner = candidates.find((account) => !isPassedOver(state, account)) ?? candidates[0] ?? NO_ACCOUNT;
+  if (!isGroup) changes.push({ kind: 'setOwner', room: index, owner });
   changes.push({ kind: 'setRoom', room: index, to: settings });
   return changes;
 }

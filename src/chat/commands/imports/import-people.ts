@@ -1,8 +1,9 @@
 import { defineInternalCommand } from '../../rules/command.ts';
+import { refuseIfSignUpIsOpen } from '../../rules/guests.ts';
 import { isAppOnlyBot } from '../../state/login-and-mail.ts';
 import { displayNameFor } from '../../rules/new-accounts.ts';
-import { accountOrNone, list, text, whole, type ValueOf } from '../../schema/field.ts';
-import { group } from '../../schema/group.ts';
+import { accountOrNone, flag, list, text, whole, type ValueOf } from '../../schema/field.ts';
+import { added, group } from '../../schema/group.ts';
 import { accountIndex, type AccountIndex } from '../../ids.ts';
 import type { Change } from '../../state/changes/change.ts';
 import type { ChatState } from '../../state/chat-state.ts';
@@ -38,11 +39,27 @@ type ImportedUser = ValueOf<typeof importedUser>;
  */
 export const importPeople = defineInternalCommand('bring-people', {
   code: 82,
-  /** `operator` names the operator, and `from` the export, for the audit log. */
-  fields: { operator: text, from: text, people: list(importedUser) },
+  fields: {
+    /** `operator` names the operator, and `from` the export, for the audit log. */
+    operator: text,
+    from: text,
+    people: list(importedUser),
+    /** Creates the accounts as guests. An existing account is then linked only if it is a guest's. */
+    asGuests: added(flag),
+  },
   sender: 'node',
   sinceVersion: VERSION_WITH.imports,
-  decide(state, _node, { operator, from: exportName, people: users }) {
+  extensions: [
+    {
+      sinceVersion: VERSION_WITH.guests,
+      isUsedBy: ({ asGuests }) => asGuests !== undefined,
+      ifUnsupported: 'this cluster does not support guests yet',
+    },
+  ],
+  decide(state, _node, { operator, from: exportName, people: users, asGuests = false }) {
+    const refusal = asGuests ? refuseIfSignUpIsOpen(state) : null;
+    if (refusal !== null) return refusal;
+
     const { accounts, people, limits } = state;
     const importedOrigins = new Set(Array.from(people.persons.values(), ({ origin }) => origin));
     // The state does not show the accounts of this batch until the rule has returned, so track them here.
@@ -58,6 +75,7 @@ export const importPeople = defineInternalCommand('bring-people', {
 
       const existing = accounts.get(accountIndex(account));
       if (existing !== undefined) {
+        if (asGuests && !people.personOf(existing.index).isGuest) continue;
         changes.push(linkToAccount(state, user, existing.index));
         linkedCount += 1;
         continue;
@@ -68,14 +86,20 @@ export const importPeople = defineInternalCommand('bring-people', {
       const canCreate = account === 0 && !isTaken(state, name) && !nameKeys.some((it) => newNameKeys.has(it));
       if (!canCreate || accounts.size + createdCount >= limits.accounts) continue;
 
-      changes.push(...createAccountFor(state, user, accountIndex(state.nextAccount + createdCount)));
+      changes.push(
+        ...createAccountFor(state, user, {
+          account: accountIndex(state.nextAccount + createdCount),
+          isGuest: asGuests,
+        }),
+      );
       for (const it of nameKeys) newNameKeys.add(it);
       createdCount += 1;
     }
 
     const count = linkedCount + createdCount;
     const subject = `${count} ${count === 1 ? 'person' : 'people'}`;
-    const audit = auditChange(state, { by: operator, what: 'add', subject, note: `from ${exportName}` });
+    const note = `from ${exportName}${asGuests ? ', as guests' : ''}`;
+    const audit = auditChange(state, { by: operator, what: 'add', subject, note });
     return {
       result: operatorResult(subject, count),
       changes: count === 0 ? [] : [...changes, audit],
@@ -93,10 +117,15 @@ function linkToAccount(state: ChatState, { origin, mail }: ImportedUser, index: 
   return { kind: 'setPerson', person: { ...person, ...newMailFields, origin } };
 }
 
-/** The changes that create an account with a one-time password. `index` is the one that it will get. */
-function createAccountFor(state: ChatState, user: ImportedUser, index: AccountIndex): readonly Change[] {
+/** The changes that create an account with a one-time password. It will get the index `account`. */
+function createAccountFor(
+  state: ChatState,
+  user: ImportedUser,
+  { account, isGuest }: Pick<Person, 'account' | 'isGuest'>,
+): readonly Change[] {
   const person = {
-    ...Person.create({ account: index }),
+    ...Person.create({ account }),
+    isGuest,
     ...mailFields(user.mail),
     createdMs: wallTimeNow(state),
     oneTimePasswordUntilMs: Math.min(state.atMs + user.forMs, MAX_DATE_MS),

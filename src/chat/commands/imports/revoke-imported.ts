@@ -19,11 +19,13 @@ import type { ChatState } from '../../state/chat-state.ts';
 import {
   inviterOf,
   isBeingImported,
+  memberOf,
   membershipIn,
   type Member,
   type Room,
   type RoomMembership,
 } from '../../state/conversation.ts';
+import { isGuest } from '../../state/guests.ts';
 import { roomEventText, type RoomEvent } from '../../text/room-events.ts';
 import { operatorResult } from '../../state/result.ts';
 import { auditChange } from '../../rules/audit.ts';
@@ -34,6 +36,9 @@ export const MAX_REVOKED = 100;
 
 /** The author of the resulting event lines in the room. It has no account. */
 const EVENT_AUTHOR = { index: accountIndex(0), name: 'an operator' };
+
+/** The owner of a room that has only guests. */
+const NO_OWNER = accountIndex(0);
 
 /** `rank` is the highest rank that the account may keep. `none` removes it from the room. */
 const revokedMember = group('revoked', { account, rank: word('none', 'member', 'speaker') });
@@ -63,8 +68,13 @@ export const revokeImported = defineInternalCommand('revoke-imported', {
 
     // The owner is chosen first, because whoever owns the room afterwards keeps all their rights.
     const maxRanks = maxRanksIn(state, room, members);
-    const owner = chooseOwner(state, room, (it) => maxRanks.get(it) !== 'none');
+    const stays = (it: AccountIndex): boolean => maxRanks.get(it) !== 'none';
+    const owner = chooseOwner(state, room, stays);
     maxRanks.delete(owner);
+
+    // A room is deleted when its last member leaves, so one without an owner keeps a guest.
+    if (owner === NO_OWNER && !memberIndexes(state, room).some(stays))
+      maxRanks.delete(memberIndexes(state, room)[0] ?? NO_OWNER);
     const { memberChanges, changedNames, removed } = lowerRanks(state, room, maxRanks);
 
     const changes: Change[] = [...withdrawInvitations(state, room, removed)];
@@ -179,10 +189,18 @@ function revocationChanges(
   return demotionChanges(room, person, membership, maxRank === 'speaker');
 }
 
+/** The room's members, without webhook bots and deleted accounts. */
+const memberIndexes = (state: ChatState, room: Readonly<Room>): readonly AccountIndex[] =>
+  [...room.memberships.keys()]
+    .filter(
+      (it) => memberOf(room, it) !== null && state.accounts.get(it) !== undefined && !state.hooks.has(it),
+    )
+    .sort((a, b) => a - b);
+
 /**
  * Returns the owner, or else the room operator or member who has been there longest and stays.
- * Deactivated members come last. If nobody stays, the owner is kept, because a room is deleted when its last
- * member leaves.
+ * Deactivated members come last. If only guests stay, the room has no owner. If nobody stays, the owner is
+ * kept, because a room is deleted when its last member leaves.
  */
 function chooseOwner(
   state: ChatState,
@@ -191,10 +209,12 @@ function chooseOwner(
 ): AccountIndex {
   if (stays(room.owner)) return room.owner;
 
-  const mayOwn = (index: AccountIndex): boolean =>
-    stays(index) && state.accounts.get(index) !== undefined && !state.hooks.has(index);
-  const candidates = [...room.memberships].flatMap(([index, membership]) => {
-    if (membership.kind !== 'member' || !mayOwn(index)) return [];
+  const staying = memberIndexes(state, room).filter(stays);
+  if (staying.length === 0) return room.owner;
+
+  const candidates = staying.flatMap((index) => {
+    const membership = memberOf(room, index);
+    if (membership === null || isGuest(state, index)) return [];
     return [{ index, priority: membership.rank === 'operator' ? 0 : 1, since: membership.since }];
   });
 
@@ -204,7 +224,7 @@ function chooseOwner(
   );
   const firstActive = sorted.find(({ index }) => !isPassedOver(state, index));
   const best = firstActive ?? sorted[0];
-  return best?.index ?? room.owner;
+  return best?.index ?? NO_OWNER;
 }
 
 /**

@@ -163,6 +163,7 @@ const BatchBody = z.strictObject({
 /**
  * The body of `POST /import/people`. `from` is the origin of the source chat. `account` is an existing
  * account to link to the person, or 0 to create one. `forMs` is how long its one-time password is valid.
+ * `asGuests` creates all the accounts as guests.
  */
 const PeopleBody = z.strictObject({
   from: shortString,
@@ -179,6 +180,7 @@ const PeopleBody = z.strictObject({
       }),
     )
     .max(500),
+  asGuests: z.literal(true).optional(),
 });
 
 /** The body of `POST /import/undo`: the origins of the source chat, and of the conversations to remove. */
@@ -212,6 +214,11 @@ const NO_SPACE_FOR_FILES: ImportAnswer = {
   message: 'The files do not fit the limit filesMB.',
   why: 'full',
 };
+const SIGN_UP_OPEN = {
+  code: 'refused',
+  message:
+    'Guests cannot be imported while sign-up is open. Run npx --no conclave users registration invited.',
+} as const;
 const IMPORTS_UNSUPPORTED = {
   code: 'refused',
   needsUpgrade: true,
@@ -319,10 +326,13 @@ class ImportRequests {
   async importPeople(request: FastifyRequest, reply: FastifyReply): Promise<unknown> {
     const body = this.#parseBody(request, reply, PeopleBody);
     if (body === null) return reply;
+    if (body.asGuests === true && !this.#source.exportViews().supportsGuests)
+      return send(reply, UPDATES_UNSUPPORTED);
 
     this.#log(request);
     const result = await this.#submit(reply, { kind: 'bring-people', operator: request.operator, ...body });
     if (result === null) return reply;
+    if (result.kind === 'refused' && result.why === 'sign-up-open') return send(reply, SIGN_UP_OPEN);
 
     const count = isSuccess(result) ? result.count : 0;
     return reply.send({ code: 'done', message: `Imported ${count}.`, count });

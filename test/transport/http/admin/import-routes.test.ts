@@ -16,7 +16,7 @@ import {
 } from '../../../../src/secrets/cluster-keys.ts';
 import { startHttpServer } from '../../../../src/transport/http/http-server.ts';
 import { addImportRoutes } from '../../../../src/transport/http/admin/import-routes.ts';
-import { Chat } from '../../../chat/harness.ts';
+import { Chat, chatWithNextRules, n1 } from '../../../chat/harness.ts';
 import { adminSourceWith } from './stub-admin-source.ts';
 import { statusWith } from '../stub-status.ts';
 
@@ -90,6 +90,23 @@ it('POST /import?files=required refuses a batch whose file the rules would drop'
   expect(answer.json()).toMatchObject({ why: 'full', message: expect.stringContaining('filesMB') });
 });
 
+it('POST /import/people refuses guests while sign-up is open, and names the fix', async () => {
+  const app = fastify().decorateRequest('operator', 'root');
+  const source = adminSourceWith();
+  const chat = chatWithNextRules();
+  const imports: typeof source.imports = {
+    ...source.imports,
+    exportViews: () => chat.machine.exportViews(),
+    importBatch: (command, done) => done('done', chat.do({ node: n1, number: 0 }, command)),
+  };
+  addImportRoutes(app, imports, source);
+
+  const body = { from: 'slack', people: [], asGuests: true };
+  const answer = await app.inject({ method: 'POST', url: '/import/people', body });
+  await app.close();
+  expect([answer.statusCode, answer.body]).toEqual([409, expect.stringContaining('registration invited')]);
+});
+
 it('POST /import validates a batch in a later event loop turn than it parses it', async () => {
   const app = fastify();
   const events: string[] = [];
@@ -122,6 +139,8 @@ it.each([
   [7, '/import', { ...BATCH, oldName: 'ops' }, 409],
   [8, '/import', { ...BATCH, oldName: 'ops' }, 503],
   [8, '/import', { ...BATCH, oldName: 'x'.repeat(161) }, 400],
+  [11, '/import/people', { from: 'slack', people: [] }, 503],
+  [11, '/import/people', { from: 'slack', people: [], asGuests: true }, 409],
 ])('submits only imports that cluster version %i supports: %s %j', async (version, path, body, status) => {
   const secret = newSecret();
   const machine = new ChatMachine();
