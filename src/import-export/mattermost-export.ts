@@ -384,7 +384,7 @@ class DirectoryBuilder {
       name: truncatedName(conclaveProps['name']) || truncatedName(name),
       displayName: truncatedName(record['nickname']) || fullName || truncatedName(record['display_name']),
       mail: mail.endsWith(PLACEHOLDER_DOMAIN) ? '' : mail,
-      category: kind === 'bot' || conclaveProps['bot'] === true ? 'bot' : categoryOf(record, teams),
+      category: kind === 'bot' ? 'bot' : (conclaveCategoryOf(conclaveProps) ?? categoryOf(record, teams)),
     });
 
     if (hasRole(record, 'system_admin')) this.#systemAdmins.push(id);
@@ -419,6 +419,12 @@ class DirectoryBuilder {
     const kind = memberIds.length > 2 ? 'group' : 'direct';
     this.#rooms.set(id, { id, kind, name: '', topic: '', members: memberIds, ...ROOM_DEFAULTS });
   }
+}
+
+/** The category of a user whom `conclave export` has to write as deactivated; null for all others. */
+function conclaveCategoryOf({ bot, guest }: Fields): ArchivePerson['category'] | null {
+  if (bot === true) return 'bot';
+  return guest === true ? 'guest' : null;
 }
 
 /** Classifies a user as deactivated (`left`), a guest, external, or a regular member (`here`). */

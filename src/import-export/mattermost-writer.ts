@@ -45,6 +45,8 @@ export interface ExportSummary {
   readonly withHiddenHistory: readonly string[];
   /** Rooms in which only operators post. Mattermost ignores that. */
   readonly moderated: readonly string[];
+  /** Active guests who are in no room. They were written as deactivated users. */
+  readonly guestsWithoutRoom: readonly string[];
 }
 
 export interface ExportSource {
@@ -202,6 +204,7 @@ class RecordWriter {
   #messageCount = 0;
   #fileCount = 0;
   readonly #missingFileIds = new Set<string>();
+  readonly #guestsWithoutRoom: string[] = [];
 
   constructor(source: ExportSource) {
     this.#source = source;
@@ -241,6 +244,7 @@ class RecordWriter {
       // If `opensFrom` is set, new members can read the history only from that message on.
       withHiddenHistory: roomNames(({ shows, opensFrom }) => shows === 'joining' || opensFrom > NO_MESSAGE),
       moderated: roomNames(({ writes }) => writes === 'operators'),
+      guestsWithoutRoom: this.#guestsWithoutRoom,
     };
   }
 
@@ -277,9 +281,17 @@ class RecordWriter {
     return this.#users.get(userKey(account, name))?.username ?? '';
   }
 
-  /** Whether every active user may join the room. A user who was banned or removed (`barred`) may not. */
+  #isGuest(account: AccountIndex): boolean {
+    return this.#users.get(account)?.person?.isGuest === true;
+  }
+
+  /**
+   * Whether every active user may join the room. A user who was banned or removed (`barred`) may not. Guests
+   * do not count, because they cannot join a public channel either.
+   */
   #isPublic({ entry, memberships }: Readonly<Room>): boolean {
-    const isActive = (account: AccountIndex): boolean => this.#users.get(account)?.person?.isBanned === false;
+    const isActive = (account: AccountIndex): boolean =>
+      this.#users.get(account)?.person?.isBanned === false && !this.#isGuest(account);
     const excludesSomeone = [...memberships].some(
       ([account, { kind }]) => (kind === 'banned' || kind === 'barred') && isActive(account),
     );
@@ -359,7 +371,8 @@ class RecordWriter {
     const byAccount = new Map<number | string, object[]>();
     for (const room of this.#rooms)
       for (const account of this.#chat.membersOf(room)) {
-        const roles = this.#chat.isOperator(room, account) ? 'channel_user channel_admin' : 'channel_user';
+        const ownRole = this.#isGuest(account) ? 'channel_guest' : 'channel_user';
+        const roles = this.#chat.isOperator(room, account) ? `${ownRole} channel_admin` : ownRole;
         const memberships = byAccount.get(account) ?? [];
         memberships.push({ name: this.#channelNames.get(room.index), roles, ...rankProps(room, account) });
         byAccount.set(account, memberships);
@@ -369,11 +382,18 @@ class RecordWriter {
 
   /** A user's record. Former users, banned users and webhooks are marked as deactivated. */
   #user({ username, name, person }: User, email: string, memberships: readonly object[]): object {
-    const isDeactivated = person === null || person.isBanned || person.isPostingBot;
-    const channels = [{ name: DEFAULT_CHANNEL, roles: 'channel_user' }, ...memberships];
+    // Mattermost aborts its import at a guest without a channel, so that one becomes a deactivated user.
+    const role = person?.isGuest === true && memberships.length > 0 ? 'guest' : 'user';
+    const isGuestWithoutRoom = person?.isGuest === true && !person.isBanned && memberships.length === 0;
+    if (isGuestWithoutRoom) this.#guestsWithoutRoom.push(person.name);
+
+    const isDeactivated = person === null || person.isBanned || person.isPostingBot || isGuestWithoutRoom;
+    const channels =
+      role === 'guest' ? memberships : [{ name: DEFAULT_CHANNEL, roles: 'channel_user' }, ...memberships];
     const conclaveProps = {
       ...(name !== username && { name }),
       ...(person?.isPostingBot === true && { bot: true }),
+      ...(isGuestWithoutRoom && { guest: true }),
     };
 
     const user = {
@@ -384,10 +404,10 @@ class RecordWriter {
       first_name: '',
       last_name: '',
       position: '',
-      roles: 'system_user',
+      roles: `system_${role}`,
       locale: null,
       delete_at: isDeactivated ? Date.now() : 0,
-      teams: [{ name: this.#team, roles: 'team_user', channels }],
+      teams: [{ name: this.#team, roles: `team_${role}`, channels }],
       ...(Object.keys(conclaveProps).length > 0 && { conclave: conclaveProps }),
     };
     return { type: 'user', user };

@@ -53,14 +53,18 @@ export async function exportCommand(backup: string, file: string): Promise<numbe
   );
   if (missing.size > 0) warnOfMissingFiles(missing, checked, folder);
 
-  // Rooms with restrictions that Mattermost's format cannot express, and the consequence of each.
+  // Rooms and guests with restrictions that Mattermost's format cannot express, and the consequence of each.
   const lostRestrictions = [
     [exported.closed, 'exported as private channels, because the format has no bans or removals'],
     [exported.withHiddenHistory, 'after an import, members can read messages from before they joined'],
     [exported.moderated, 'in Mattermost, every member can post until you moderate the channel'],
+    [
+      exported.guestsWithoutRoom,
+      'exported as deactivated users, because a guest needs a channel in Mattermost. Activating them there makes them members',
+    ],
   ] as const;
-  for (const [roomNames, effect] of lostRestrictions)
-    if (roomNames.length > 0) printError(`warning: ${truncatedList(roomNames)}: ${effect}.`);
+  for (const [names, effect] of lostRestrictions)
+    if (names.length > 0) printError(`warning: ${truncatedList(names)}: ${effect}.`);
 
   // Absent files are no failure, because a script may export a backup without its folder of files.
   return checked.damaged.some(({ id }) => missing.has(id)) ? EXIT.failed : EXIT.ok;
