@@ -70,6 +70,8 @@ export function buildProgram(
     // Suggest `help`, because npx consumes a --help that directly follows the program's name.
     .showHelpAfterError(rewriteCommands('(for usage, run npx --no conclave help)'));
 
+  const newestRules = release?.rules.length ?? NEWEST;
+
   // Subcommands inherit exitOverride when they are created, so it must be set first.
   addStartCommands(program, finish, release);
   addDiagnosisCommands(program, finish);
@@ -77,10 +79,9 @@ export function buildProgram(
   addMachineCommands(program, finish);
   addClusterCommands(program, finish);
   addBackupCommands(program, finish);
-  addImportExport(program, finish);
+  addImportExport(program, finish, newestRules);
   addKeysCommands(program, finish);
 
-  const newestRules = release?.rules.length ?? NEWEST;
   const supported = offeredCommands(operatorCommands, newestRules);
   addPeople(program, finish, withAdminOptions, supported);
   addMessages(program, finish, withAdminOptions);

@@ -2,6 +2,7 @@
 
 import { type Command, CommanderError, InvalidArgumentError, Option } from 'commander';
 import { parsePositive } from '../base/whole-number.ts';
+import { VERSION_WITH } from '../chat/version-table.ts';
 import type { Finish } from './admin/people-commands.ts';
 import type { BackupOptions } from './admin/backup.ts';
 import type { NightlyOptions } from './admin/nightly-backup.ts';
@@ -108,8 +109,8 @@ function addRecover(program: Command, finish: Finish): void {
     );
 }
 
-/** Adds `import` and `export`. */
-export function addImportExport(program: Command, finish: Finish): void {
+/** Adds `import` and `export`. @param newestRules the newest version of the rules that this program has. */
+export function addImportExport(program: Command, finish: Finish, newestRules: number): void {
   const importing = program
     .command('import')
     .description('import a Slack or Mattermost export (a dry run without --yes)')
@@ -132,6 +133,12 @@ export function addImportExport(program: Command, finish: Finish): void {
     )
     .option('--undo', 'remove the rooms of an earlier import (a dry run without --yes)')
     .option('--read-mb <n>', 'size limit for one JSON file or line of the export, in MB', wholeNumber, 100);
+
+  if (newestRules >= VERSION_WITH.guests)
+    importing.option(
+      '--as-guests <names>',
+      'like --guests, but they see only their own rooms and conversations',
+    );
 
   withAdminOptions(importing)
     .option('--keep-access', 'do not take away rights that people have lost since an earlier import')

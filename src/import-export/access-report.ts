@@ -2,6 +2,7 @@ import { visibleText } from '../chat/text/visible-text.ts';
 import type { AccessReview, Exposure, StaleAccount } from './access.ts';
 import type { Archive, ArchivePerson } from './archive.ts';
 import type { Gap } from './earlier-import.ts';
+import { guestLines } from './guest-roles.ts';
 import { NOTHING_LOST, lostRightsReport, type LostRights } from './lost-rights.ts';
 import type { NewMembers } from './new-members.ts';
 import type { Plan, PlannedRoom } from './plan.ts';
@@ -56,9 +57,10 @@ export function accessReport(
       ...roomAccess(plan),
       ...sharedMail(plan, commands),
     ]),
+    ...section('guests', guestLines(plan)),
     ...section('revokes', lostRightsReport(differences?.lost ?? NOTHING_LOST, archive.format)),
     ...section('members', memberLines(differences?.newMembers ?? [], archive)),
-    ...section('fix access', differences === null ? [] : accessFixes(archive, differences, commands)),
+    ...section('fix access', differences === null ? [] : accessFixes(archive, plan, differences, commands)),
     ...section('appends', lateMessageLines(differences?.gaps ?? [])),
     ...section('cannot add', skippedMessageLines(differences?.gaps ?? [], commands)),
     ...section('check', uncertainEndLines(differences?.gaps ?? [])),
@@ -82,12 +84,15 @@ function peopleWithoutAccount({ people }: Archive, plan: Plan): readonly string[
     ...listPeople('guest', 'Guests get no account'),
     ...listPeople('external', 'People from outside the workspace get no account'),
   ];
-  return lines.length === 0
-    ? []
-    : [
-        ...lines,
-        'With an account, they could join every open room. To allow that, add --guests NAME,NAME or --guests all.',
-      ];
+  if (lines.length === 0) return [];
+
+  const asGuests = 'To admit them to their own rooms only, add --as-guests NAME,NAME or --as-guests all.';
+  const account = plan.supportsGuests === true ? "a member's account" : 'an account';
+  return [
+    ...lines,
+    ...(plan.supportsGuests === true ? [asGuests] : []),
+    `With ${account}, they could join every open room. To allow that, add --guests NAME,NAME or --guests all.`,
+  ];
 }
 
 /**
@@ -104,13 +109,15 @@ function roomAccess(plan: Plan): readonly string[] {
   const noLongerPublic = withMembers.filter(
     ({ source, entry }) => source.kind === 'open' && entry !== 'open',
   );
+  const ownerOf = ({ members }: PlannedRoom): string | undefined =>
+    members.find((id) => !plan.guests.has(id));
+  const ownerless = withMembers.filter((room) => ownerOf(room) === undefined);
   const withFallbackOwner = withMembers.filter(
-    ({ source, hasFallbackOwner }) => hasFallbackOwner && source.name !== '',
+    (room) => room.hasFallbackOwner && room.source.name !== '' && ownerOf(room) !== undefined,
   );
 
   const nameOnly = ({ name }: PlannedRoom): string => name;
-  const nameAndOwner = ({ name, members }: PlannedRoom): string =>
-    `${name} (${plan.person(members[0] ?? '')})`;
+  const nameAndOwner = (room: PlannedRoom): string => `${room.name} (${plan.person(ownerOf(room) ?? '')})`;
   const listLine = (title: string, listed: readonly PlannedRoom[], label = nameOnly): readonly string[] =>
     listed.length === 0 ? [] : [`${title}: ${truncatedList(listed.map(label))}`];
 
@@ -123,6 +130,7 @@ function roomAccess(plan: Plan): readonly string[] {
       withFallbackOwner,
       nameAndOwner,
     ),
+    ...listLine('Without an owner, because all members are guests', ownerless),
   ];
 }
 
@@ -167,6 +175,7 @@ const STALE_ACCOUNT_TEXT: Readonly<Record<StaleAccount['category'], string>> = {
 /** Lists where the cluster grants more access than the export, with the commands that fix it. */
 function accessFixes(
   { format }: Archive,
+  plan: Plan,
   { review, joined }: Differences,
   commands: CommandFormatter,
 ): readonly string[] {
@@ -179,21 +188,32 @@ function accessFixes(
 
   return [
     ...(review.isIncomplete ? [notChecked] : []),
-    ...accountFixes(review.accounts, commands),
+    ...accountFixes(review.accounts, plan, commands),
     ...roomFixes(review, joined, format, commands),
     ...ownerLines,
   ];
 }
 
 /** Lists the accounts that should not exist, each with the command that bans it. */
-function accountFixes(accounts: readonly StaleAccount[], commands: CommandFormatter): readonly string[] {
+function accountFixes(
+  accounts: readonly StaleAccount[],
+  { supportsGuests }: Plan,
+  commands: CommandFormatter,
+): readonly string[] {
   const lines = accounts.flatMap(({ name, category }) => [
     `${name} ${STALE_ACCOUNT_TEXT[category]}:`,
     indented(commands.cluster('users ban', name)),
   ]);
 
-  const hasGuests = accounts.some(({ category }) => category === 'guest' || category === 'external');
-  return hasGuests ? [...lines, 'To keep such an account instead, add --guests NAME.'] : lines;
+  if (!accounts.some(({ category }) => category === 'guest' || category === 'external')) return lines;
+
+  return [
+    ...lines,
+    'To keep such an account instead, add --guests NAME.',
+    ...(supportsGuests === true
+      ? [`To confine it to its rooms: ${commands.cluster('users make-guest NAME')}`]
+      : []),
+  ];
 }
 
 /**

@@ -1,5 +1,6 @@
 import type { ImportFacts, KnownPerson, KnownRoom, RoomAccess } from '../chat/views/export-views.ts';
 import type { Archive, ArchivePerson, ArchiveRoom } from './archive.ts';
+import { isGuestOrExternal } from './guest-roles.ts';
 import { originOf, type Plan, type PlannedRoom } from './plan.ts';
 
 /*
@@ -61,6 +62,16 @@ export interface AccessReview {
  * is fixed.
  */
 export const isLeaking = ({ isOpen, outsiders }: Exposure): boolean => isOpen || outsiders.length > 0;
+
+/** The owner of a room that has only guests. */
+export const NO_OWNER = 0;
+
+/**
+ * The member who stays if all would be removed, because a room is deleted with its last member. That is the
+ * owner, or else the oldest account.
+ */
+export const lastMemberOf = ({ owner, members }: RoomAccess): number =>
+  owner === NO_OWNER ? Math.min(...members) : owner;
 
 /**
  * Some exports list no members of a private channel. An empty list then means that the members are unknown.
@@ -142,13 +153,12 @@ class AccessReviewer {
     if (plannedRoom === undefined) return null;
 
     const hasUnknownMembers = !listsMembers(plannedRoom.source) || !this.#listsPeople;
-    const isOpenInExport = plannedRoom.entry === 'open';
     const exposure = {
       room,
       access,
-      isOpen: access.entry === 'open' && !isOpenInExport,
+      isOpen: access.entry === 'open' && plannedRoom.entry !== 'open',
       isWritable: access.writes !== 'nobody' && plannedRoom.source.writes === 'nobody',
-      outsiders: isOpenInExport || hasUnknownMembers ? [] : this.#outsidersOf(access, plannedRoom.source),
+      outsiders: hasUnknownMembers ? [] : this.#outsidersOf(access, plannedRoom),
       hasUnknownMembers,
     };
     return isLeaking(exposure) || exposure.isWritable ? exposure : null;
@@ -157,11 +167,15 @@ class AccessReviewer {
   /** Returns the room's members and invited users who have no access to `source` in the export. */
   #outsidersOf(
     { members, invited, invitedBy = [], entry: clusterEntry }: RoomAccess,
-    source: ArchiveRoom,
+    { source, entry }: PlannedRoom,
   ): readonly KnownPerson[] {
     const memberIds = new Set(source.members);
     const hasAccess = (account: KnownPerson | undefined): boolean => {
       const person = this.#personOf(account);
+
+      // An open room keeps out only those who are guests on both sides, if the export lists its members.
+      const isGuestInBoth = account?.isGuest === true && person !== undefined && isGuestOrExternal(person);
+      if (entry === 'open' && (!isGuestInBoth || memberIds.size === 0)) return true;
       if (person === undefined || person.category === 'left') return false;
 
       // Everybody in a public channel's team has access to it, even without being a member.
@@ -177,10 +191,14 @@ class AccessReviewer {
         .map(([invitee]) => invitee),
     );
 
+    // So are guests who signed up in the cluster, with an invitation that a room operator created.
+    const isLocalGuest = ({ isGuest, origin }: KnownPerson): boolean =>
+      clusterEntry !== 'open' && isGuest === true && origin === '';
+
     return [...members, ...invited]
       .filter((account) => !invitedInCluster.has(account))
       .flatMap((account) => this.#accounts.get(account) ?? [])
-      .filter((account) => account.isBanned !== true && !hasAccess(account));
+      .filter((account) => account.isBanned !== true && !isLocalGuest(account) && !hasAccess(account));
   }
 
   /** Reports an imported account that can log in, although this export would not create it. */
@@ -189,6 +207,9 @@ class AccessReviewer {
 
     const person = this.#personOf(account);
     if (person === undefined) return { name: account.name, category: 'missing' };
+
+    // A guest's account grants nothing beyond its rooms, and those are checked one by one.
+    if (account.isGuest === true && person.category !== 'left') return null;
     return this.#plan.admitted.has(person.id) ? null : { name: account.name, category: person.category };
   }
 

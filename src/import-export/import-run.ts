@@ -55,6 +55,8 @@ export type BatchResult =
   /** `message` is the node's sentence about the limit. */
   | { readonly kind: 'full'; readonly message?: string };
 
+export type AccountRole = 'member' | 'guest';
+
 /** The cluster that an export is imported into. Every operation is safe to repeat. */
 export interface ImportTarget {
   /** Reads the cluster's current accounts, rooms and limits. */
@@ -63,6 +65,7 @@ export interface ImportTarget {
   createAccounts(
     people: readonly PlannedPerson[],
     from: string,
+    role: AccountRole,
     onProgress: (people: number) => void,
   ): Promise<void>;
   importBatch(batch: Batch): Promise<BatchResult>;
@@ -198,10 +201,7 @@ export class ImportRun {
     this.#mustBeComplete = mode === 'complete';
 
     const newcomers = this.#plan.people.filter(({ status }) => status !== 'known');
-    if (newcomers.length > 0)
-      await this.#target.createAccounts(newcomers, this.#archive.origin, (people) =>
-        this.#onProgress({ people }),
-      );
+    await this.#createAccounts(newcomers);
 
     // The cluster's state is read only now, so that it has the new accounts.
     const facts = await this.#target.readFacts();
@@ -245,6 +245,17 @@ export class ImportRun {
       await updateRoom(this.#target, room, { opening: null, oldName });
 
     return this.#resultWith(finalFacts);
+  }
+
+  /** Guests come first, so that nothing is written if the cluster refuses them. */
+  async #createAccounts(newcomers: readonly PlannedPerson[]): Promise<void> {
+    for (const role of ['guest', 'member'] as const) {
+      const group = newcomers.filter(({ source }) => this.#plan.guests.has(source.id) === (role === 'guest'));
+      if (group.length > 0)
+        await this.#target.createAccounts(group, this.#archive.origin, role, (people) =>
+          this.#onProgress({ people }),
+        );
+    }
   }
 
   /** Finds the account of each person of the export, and chooses author names for those who have none. */
@@ -458,7 +469,7 @@ export class ImportRun {
 
       const line = await this.#linkToEarlierThread(withStoredParent(lines.lineAt(at), earlier), progress);
       const author = this.#authorOf(line);
-      if (author.account !== NO_ACCOUNT && this.#plan.admitted.has(line.by))
+      if (author.account !== NO_ACCOUNT && this.#mayJoinUnlisted(line.by))
         progress.authors.add(author.account);
 
       const file = await this.#fileOf(line, progress.planned.source).catch(async (error: unknown) => {
@@ -556,12 +567,9 @@ export class ImportRun {
     const hasListedAccounts = hasMemberList && members.size > 0;
     const accounts = new Set([...members.keys(), ...(hasListedAccounts ? [] : authors)]);
 
-    // `plan.admitted` has the export's IDs of all people whom the import may put into rooms.
     if (accounts.size === 0) {
-      const [anyAccount = NO_ACCOUNT] = [...this.#plan.admitted].flatMap(
-        (id) => this.#accountsByPersonId.get(id) ?? [],
-      );
-      accounts.add(anyAccount);
+      const anybody = [...this.#plan.admitted].find((id) => this.#mayJoinUnlisted(id));
+      accounts.add(this.#accountsByPersonId.get(anybody ?? '') ?? NO_ACCOUNT);
     }
 
     const { shows, writes, topics } = source;
@@ -572,6 +580,11 @@ export class ImportRun {
       writes,
       topics,
     };
+  }
+
+  /** Whether this person may become a member of an open room that does not list them. Guests may not. */
+  #mayJoinUnlisted(id: string): boolean {
+    return this.#plan.admitted.has(id) && !this.#plan.guests.has(id);
   }
 
   /**

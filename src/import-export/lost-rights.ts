@@ -1,7 +1,7 @@
 import { MAX_REVOKED } from '../chat/commands/imports/revoke-imported.ts';
 import type { RoomEvent } from '../chat/text/room-events.ts';
 import type { ImportFacts, KnownPerson, KnownRoom, RoomAccess } from '../chat/views/export-views.ts';
-import { reviewAccess, type Exposure } from './access.ts';
+import { lastMemberOf, reviewAccess, type Exposure } from './access.ts';
 import type { Archive } from './archive.ts';
 import { endsBeforeEarlierImport, type ReadClusterLines } from './earlier-import.ts';
 import { endsWithImport } from './imported-times.ts';
@@ -253,13 +253,12 @@ export function afterRevoking(facts: ImportFacts, { rooms, banned }: LostRights)
       const removed = new Set(
         revocation.members.filter(({ rank }) => rank === 'none').map(({ account }) => account),
       );
-      // A room that would lose all its members keeps its owner.
       const staying = access.members.filter((it) => !removed.has(it));
       const newAccess: RoomAccess = {
         ...access,
         entry: revocation.closes ? 'invited' : access.entry,
         writes: revocation.archives ? 'nobody' : access.writes,
-        members: staying.length > 0 ? staying : [access.owner],
+        members: staying.length > 0 ? staying : [lastMemberOf(access)],
         invited: access.invited.filter((it) => !removed.has(it)),
       };
       return { ...room, access: newAccess };

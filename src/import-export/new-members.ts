@@ -1,6 +1,7 @@
 /*
  * A team can import a newer export of a chat that it has imported before. This file finds the people who have
- * joined a private channel in between. Open rooms are skipped, because users can join them by themselves.
+ * joined a private channel in between. In open rooms it finds only guests, because others can join these
+ * by themselves.
  */
 
 import type { ImportFacts, KnownPerson, KnownRoom } from '../chat/views/export-views.ts';
@@ -56,10 +57,11 @@ export function findNewMembers(
     const isPrivateInBoth = entry !== 'open' && room.access.entry === 'invited';
     // A room whose import was interrupted gets all its members when that import is completed.
     const isImportUnfinished = room.isComing;
-    if (!isPrivateInBoth || isImportUnfinished) return [];
+    if (isImportUnfinished) return [];
 
     const present = new Set([...room.access.members, ...room.access.invited]);
     const people = members
+      .filter((id) => isPrivateInBoth || (entry === 'open' && plan.guests.has(id)))
       .flatMap((id) => accounts.get(originOf(archive, { id })) ?? [])
       .filter(({ account, isBanned }) => isBanned !== true && !present.has(account));
     if (people.length === 0) return [];

@@ -13,6 +13,7 @@ import { accountName, displayNameFault } from '../chat/text/visible-text.ts';
 import { mailKey } from '../chat/state/people.ts';
 import type { ImportFacts, KnownPerson, KnownRoom } from '../chat/views/export-views.ts';
 import type { Archive, ArchivePerson, ArchiveRoom, NameLookup } from './archive.ts';
+import { chooseGuests, compareRoles, guestsNamed, type GuestRoles } from './guest-roles.ts';
 
 /** The operator's choices for name conflicts and guests. */
 export interface Choices {
@@ -25,6 +26,8 @@ export interface Choices {
   readonly takeNames: boolean;
   /** Guests and external people who get an account, by their names in the export. `all` admits every one. */
   readonly guests?: readonly string[];
+  /** Like `guests`, but these people get a guest's account instead of a member's. */
+  readonly asGuests?: readonly string[];
 }
 
 /** The plan for a person or room. */
@@ -74,7 +77,7 @@ export interface PlannedRoom extends Planned<ArchiveRoom>, RoomMembers {
  * What an import will create or reuse, and under which names. `planFor` computes it before anything is
  * changed.
  */
-export interface Plan extends NameLookup {
+export interface Plan extends NameLookup, GuestRoles {
   readonly people: readonly PlannedPerson[];
   /**
    * The IDs of the people who are put into rooms. Others may still have an account from an earlier import.
@@ -83,6 +86,8 @@ export interface Plan extends NameLookup {
   readonly rooms: readonly PlannedRoom[];
   /** Whether the cluster supports repeated imports, display names and reactions without an account. */
   readonly supportsUpdates?: boolean;
+  /** Whether the cluster has the role of a guest. */
+  readonly supportsGuests?: boolean;
   /**
    * Existing accounts that have the name of a person in the export, and may or may not belong to that person.
    */
@@ -115,25 +120,27 @@ export const originOf = (
  */
 export function planFor(
   archive: Pick<Archive, 'origin' | 'replacementIds' | 'people' | 'unlistedNames' | 'rooms'>,
-  facts: Pick<ImportFacts, 'people' | 'rooms' | 'takesUpdates' | 'reservedNames'>,
+  facts: Pick<ImportFacts, 'people' | 'rooms' | 'takesUpdates' | 'takesGuests' | 'reservedNames'>,
   choices: Choices,
 ): Plan {
-  // Who gets an account, and who of them may own a room.
-  const guests = new Set(choices.guests?.map((name) => name.toLowerCase()));
-  const isChosenGuest = ({ name, category }: ArchivePerson): boolean =>
-    (category === 'guest' || category === 'external') &&
-    (guests.has('all') || guests.has(name.toLowerCase()));
-  // `here` marks the active, regular members of the workspace.
+  // Who gets an account. `here` marks the active, regular members of the workspace.
   const regulars = archive.people.filter(({ category }) => category === 'here').map(({ id }) => id);
-  const admitted = new Set([...regulars, ...archive.people.filter(isChosenGuest).map(({ id }) => id)]);
-  const banned = new Set(facts.people.filter(({ isBanned }) => isBanned).map(({ origin }) => origin));
-  const eligibleOwners = new Set(regulars.filter((id) => !banned.has(originOf(archive, { id }))));
-
+  const asMembers = guestsNamed(archive.people, choices.guests ?? []);
+  const asGuests = chooseGuests(archive.people, choices.asGuests ?? [], asMembers);
+  const chosen = new Set([...regulars, ...asMembers, ...asGuests]);
   const { people, ambiguousNames, mailChanges } = planPeople(
     archive,
     facts,
     choices.samePersonNames ?? [],
-    admitted,
+    chosen,
+  );
+
+  // Who is put into rooms, and who of them may own one.
+  const { mismatched, ...roles } = compareRoles(people, asGuests, facts.people);
+  const admitted = new Set([...chosen].filter((id) => !mismatched.has(id)));
+  const banned = new Set(facts.people.filter(({ isBanned }) => isBanned).map(({ origin }) => origin));
+  const eligibleOwners = new Set(
+    regulars.filter((id) => admitted.has(id) && !asGuests.has(id) && !banned.has(originOf(archive, { id }))),
   );
   const personNames = namesForMentions(archive, people, facts.people);
 
@@ -150,8 +157,10 @@ export function planFor(
   return {
     people: withSharedMail(people, facts.people),
     admitted,
+    ...roles,
     rooms: facts.takesUpdates === true ? withDisplayNames(rooms, facts.rooms) : rooms,
     supportsUpdates: facts.takesUpdates === true,
+    supportsGuests: facts.takesGuests === true,
     ambiguousNames,
     mailChanges,
     conflictingRooms,

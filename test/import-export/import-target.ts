@@ -26,6 +26,7 @@ const NODE: TestConnection = { node: n1, number: 0 };
 export interface ImportChoices {
   readonly same?: readonly string[] | null;
   readonly guests?: readonly string[];
+  readonly asGuests?: readonly string[];
   /** Simulates a lost connection after this many batches. */
   readonly maxBatches?: number;
   /** Simulates an earlier release whose first batch ended after this many lines, and was its last. */
@@ -51,7 +52,7 @@ const importTargetFor = (
   return {
     readFacts: async () => chat.machine.exportViews().facts(),
     linesOf: linesOf(chat),
-    async createAccounts(people, from) {
+    async createAccounts(people, from, role) {
       const accounts = people.map(({ source, name, status, hasSharedMail }) => ({
         origin: originOf(archive, source),
         account: accountIndex(
@@ -68,7 +69,13 @@ const importTargetFor = (
         passwordHash: 'x',
         forMs: 1,
       }));
-      chat.do(NODE, { kind: 'bring-people', operator: 'root', from, people: accounts });
+      chat.do(NODE, {
+        kind: 'bring-people',
+        operator: 'root',
+        from,
+        people: accounts,
+        ...(role === 'guest' && { asGuests: true }),
+      });
     },
     async importBatch(batch: Batch) {
       batches += 1;
@@ -92,11 +99,15 @@ const importTargetFor = (
 const linesOf = (chat: Chat) => async (origin: string) => chat.machine.exportViews().importedLines(origin, 0);
 
 /** The report on access and earlier imports that a dry run prints. */
-export async function dryRunIn(chat: Chat, path: string): Promise<string> {
+export async function dryRunIn(chat: Chat, path: string, choices: ImportChoices = {}): Promise<string> {
   const view = chat.machine.exportViews();
   const facts = view.facts();
   const archive = withEarlierOrigin(await openArchive(path, READ_BYTES), facts);
-  const plan = planFor(archive, facts, { samePersonNames: null, takeNames: false });
+  const plan = planFor(archive, facts, {
+    ...choices,
+    samePersonNames: choices.same ?? null,
+    takeNames: false,
+  });
   const found = await survey(archive, plan, () => undefined);
   const lost = await findLostRights(archive, found, plan, facts, linesOf(chat));
   const after = afterRevoking(facts, lost);
@@ -125,13 +136,13 @@ export async function importInto(
   choices: ImportChoices = {},
 ): Promise<ImportResult> {
   const facts = chat.machine.exportViews().facts();
-  const { same: samePersonNames = null, guests = [] } = choices;
+  const { same: samePersonNames = null, guests = [], asGuests = [] } = choices;
   const archive = withReusedNames(
     withEarlierOrigin(await openArchive(path, READ_BYTES), facts),
     facts,
     samePersonNames ?? [],
   );
-  const plan = planFor(archive, facts, { samePersonNames, guests, takeNames: false });
+  const plan = planFor(archive, facts, { samePersonNames, guests, asGuests, takeNames: false });
   const found = await survey(archive, plan, () => undefined);
   try {
     const lost = await findLostRights(archive, found, plan, facts, linesOf(chat));

@@ -14,7 +14,13 @@ import type { Readable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { DAY_MS } from '../../base/units.ts';
 import type { Archive, ArchiveFile, ArchivePerson } from '../../import-export/archive.ts';
-import type { Batch, BatchResult, ImportTarget, UploadedFile } from '../../import-export/import-run.ts';
+import type {
+  AccountRole,
+  Batch,
+  BatchResult,
+  ImportTarget,
+  UploadedFile,
+} from '../../import-export/import-run.ts';
 import type { Revocation, RightsTarget } from '../../import-export/lost-rights.ts';
 import { originOf, type PlannedPerson } from '../../import-export/plan.ts';
 import { NOT_IN_EXPORT, isSkip, overLimit, type Skip } from '../../import-export/skipped-files.ts';
@@ -112,6 +118,7 @@ export class ImportCluster implements ImportTarget, RightsTarget {
   async createAccounts(
     people: readonly PlannedPerson[],
     chatOrigin: string,
+    role: AccountRole,
     onProgress: (people: number) => void,
   ): Promise<void> {
     const noPasswordHash = '';
@@ -139,7 +146,11 @@ export class ImportCluster implements ImportTarget, RightsTarget {
       }
 
       if (rows.length > 0) this.welcomeFile = await writeWelcome(rows, '.');
-      await this.#request('/import/people', { from: chatOrigin, people: batch });
+      await this.#request('/import/people', {
+        from: chatOrigin,
+        people: batch,
+        ...(role === 'guest' && { asGuests: true }),
+      });
     }
   }
 

@@ -10,7 +10,7 @@
 
 import { MIB } from '../../base/units.ts';
 import { accessReport, type Differences } from '../../import-export/access-report.ts';
-import { reviewAccess, type AccessReview, type Exposure } from '../../import-export/access.ts';
+import { NO_OWNER, reviewAccess, type AccessReview, type Exposure } from '../../import-export/access.ts';
 import type { Archive, ArchiveFile } from '../../import-export/archive.ts';
 import { closingLines, leftOutSection, obstacles, type Forecast } from '../../import-export/completeness.ts';
 import {
@@ -39,6 +39,7 @@ import {
   lossSections,
   dryRunReport,
   sameNamePrompt,
+  section,
   type CommandFormatter,
 } from '../../import-export/report.ts';
 import { openArchive, survey, type Survey } from '../../import-export/survey.ts';
@@ -49,11 +50,12 @@ import { RequestError } from '../api/query-node.ts';
 import { shellQuote } from '../../base/shell-quote.ts';
 import { CliError, EXIT, printError, printLines } from '../output.ts';
 import { readAsOperator } from '../admin/people.ts';
+import { guestObstacles, refuseBothRoles } from './guest-options.ts';
 import { ImportCluster, WELCOME_DAYS } from './import-cluster.ts';
 import { deleteTemporaryAccounts, restrictRooms } from './restrict-rooms.ts';
 import { undoImport } from './undo-import.ts';
 
-/** The command's options. The names in `same`, `guests` and `restrict` are separated by commas. */
+/** The command's options. Lists of names are separated by commas. */
 export interface ImportOptions extends ClusterOptions {
   /** Carry out the import or the undo. Without it, the command only prints a report. */
   readonly yes?: boolean;
@@ -63,6 +65,8 @@ export interface ImportOptions extends ClusterOptions {
   readonly same?: string;
   /** The export's guests who get an account, or `all`. */
   readonly guests?: string;
+  /** The people who get a guest's account, or `all` for the export's guests whom `guests` does not name. */
+  readonly asGuests?: string;
   /** The rooms from which to remove the access that the export does not grant. */
   readonly restrict?: string;
   /** An imported room keeps its name, and an existing room with that name is renamed. */
@@ -144,15 +148,21 @@ const splitNames = (list: string): readonly string[] =>
     .map((name) => name.trim())
     .filter((name) => name !== '');
 
-function choicesOf({ people }: Archive, { same, guests = '', takeNames }: ImportOptions): Choices {
+function choicesOf({ people }: Archive, options: ImportOptions): Choices {
   const knownNames = new Set(['all', ...people.map(({ name }) => name.toLowerCase())]);
-  const unknown = splitNames(guests).filter((name) => !knownNames.has(name.toLowerCase()));
-  if (unknown.length > 0) throw new CliError(`--guests: the export has nobody called ${unknown.join(', ')}.`);
-  return {
-    samePersonNames: same === undefined ? null : splitNames(same),
-    guests: splitNames(guests),
-    takeNames: takeNames === true,
+  const namesIn = (option: string, list = ''): readonly string[] => {
+    const unknown = splitNames(list).filter((name) => !knownNames.has(name.toLowerCase()));
+    if (unknown.length > 0)
+      throw new CliError(`${option}: the export has nobody called ${unknown.join(', ')}.`);
+    return splitNames(list);
   };
+
+  const guests = namesIn('--guests', options.guests);
+  const asGuests = namesIn('--as-guests', options.asGuests);
+  refuseBothRoles(guests, asGuests);
+
+  const samePersonNames = options.same === undefined ? null : splitNames(options.same);
+  return { samePersonNames, guests, asGuests, takeNames: options.takeNames === true };
 }
 
 /** Builds the follow-up commands that reports suggest, with this run's options. */
@@ -166,6 +176,7 @@ function followUpCommands(file: string, options: ImportOptions): CommandFormatte
   const target = flagsFor('config', 'data', 'ask');
   const choices = [
     flagsFor('same', 'guests'),
+    options.asGuests === undefined ? '' : ` --as-guests ${shellQuote(options.asGuests)}`,
     options.takeNames === true ? ' --take-names' : '',
     options.keepAccess === true ? ' --keep-access' : '',
     options.files === false ? ' --no-files' : '',
@@ -216,6 +227,12 @@ async function importOrDryRun(job: Job, cluster: ImportCluster, facts: ImportFac
   if (options.yes === true && needsSameOption(job))
     throw new CliError(`nothing was imported. ${sameNamePrompt(plan)}`);
 
+  const guestProblems = guestObstacles(plan, facts, job.commands);
+  if (options.yes === true && guestProblems.length > 0)
+    throw new CliError(
+      ['nothing was imported, because --as-guests cannot be applied.', ...guestProblems].join('\n'),
+    );
+
   return withSurvey(job, async (surveyed) => {
     const lost =
       options.keepAccess === true
@@ -238,10 +255,11 @@ async function importOrDryRun(job: Job, cluster: ImportCluster, facts: ImportFac
     };
     if (options.yes === true) return importAndReport(job, cluster, forecast, differences);
 
-    const next = facts.takes ? howToImport(job, forecast) : `Note that ${IMPORTS_UNSUPPORTED}`;
+    const next = facts.takes ? howToImport(job, forecast, guestProblems) : `Note that ${IMPORTS_UNSUPPORTED}`;
     printLines(
       ...reportLines(job, surveyed, facts, differences),
       ...leftOutSection(forecast.filesLeftOut),
+      ...section('cannot admit', guestProblems),
       '',
       `Nothing was changed. ${next}`,
     );
@@ -316,9 +334,10 @@ async function areAllGone(files: readonly FileLeftOut[], cluster: ImportCluster)
 const needsSameOption = ({ plan, options }: Job): boolean =>
   plan.ambiguousNames.length > 0 && options.same === undefined;
 
-function howToImport(job: Job, forecast: Forecast): string {
+function howToImport(job: Job, forecast: Forecast, guestProblems: readonly string[]): string {
   const { commands } = job;
-  const warning = obstacles(forecast, commands).length > 0 ? 'Fix the problems above first. ' : '';
+  const hasProblems = obstacles(forecast, commands).length + guestProblems.length > 0;
+  const warning = hasProblems ? 'Fix the problems above first. ' : '';
   return needsSameOption(job)
     ? `${warning}To import them as different people: ${commands.importAgain(`--same nobody ${COMPLETE_IMPORT}`)}`
     : `${warning}To import: ${commands.importAgain(COMPLETE_IMPORT)}`;
@@ -517,6 +536,11 @@ function warnOfExcessAccess(
 ): void {
   if (isOpen || isWritable)
     printError(`warning: ${room.name} could not be changed. Its owner can change it in the room's menu.`);
+
+  if (access.owner === NO_OWNER && outsiders.length > 0)
+    printError(
+      `warning: ${room.name} has no owner. Give it one with: ${commands.cluster('rooms owner ROOM NAME')}`,
+    );
 
   for (const { name, account } of outsiders) {
     const fix = account === access.owner ? `${name} owns it and must leave it` : 'Its owner can remove them';

@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import { idOfName } from '../../chat/text/account-ids.ts';
-import type { Exposure } from '../../import-export/access.ts';
+import { NO_OWNER, lastMemberOf, type Exposure } from '../../import-export/access.ts';
 import { addMembers } from '../../import-export/import-run.ts';
 import { createClient } from '../../client/create-client.ts';
 import { ClientError } from '../../client/requests.ts';
@@ -19,7 +19,7 @@ const GIVE_UP_AFTER_MS = 30_000;
  * excess: the room is open to all, is writable, or has outsiders (members that the export lacks).
  * Only a room operator (a moderator) can change this, so a temporary account joins each room with that rank,
  * and sends the chat protocol's commands, whose fields are separated by `|`. Members see its actions. It
- * cannot remove the owner or another room operator.
+ * cannot remove the owner or another room operator, and does not remove the last member.
  * @throws {CliError} if the cluster cannot be reached.
  */
 export async function restrictRooms(
@@ -48,11 +48,12 @@ export async function restrictRooms(
     // its name followed by `123`.
     await client.command(`0|${idOfName(name)}|${password}|${randomBytes(18).toString('hex')}`);
 
-    for (const { room, access, isOpen, isWritable, outsiders } of rooms) {
+    for (const exposure of rooms) {
+      const { room, access, isOpen, isWritable } = exposure;
       await addMembers(cluster, room, [{ account, rank: 'operator' }]);
       if (isOpen) await client.command(`room|${room.name}|entry|invited`);
       // An outsider who is only invited loses the invitation (rank `none`). A member is removed.
-      for (const outsider of outsiders)
+      for (const outsider of removable(exposure))
         await client.command(
           access.invited.includes(outsider.account)
             ? `rank|${room.name}|${outsider.name}|none`
@@ -72,6 +73,13 @@ export async function restrictRooms(
     await client.close(0);
     await deleteTemporaryAccounts(cluster).finally(stopListening);
   }
+}
+
+/** The outsiders to remove. A room without an owner keeps one, if it would otherwise be deleted. */
+function removable({ access, outsiders }: Exposure): Exposure['outsiders'] {
+  const leaving = new Set(outsiders.map(({ account }) => account));
+  const wouldEnd = access.owner === NO_OWNER && access.members.every((it) => leaving.has(it));
+  return wouldEnd ? outsiders.filter(({ account }) => account !== lastMemberOf(access)) : outsiders;
 }
 
 export async function deleteTemporaryAccounts(cluster: ImportCluster): Promise<void> {
