@@ -38,6 +38,7 @@ import { copyOf } from './snapshot/snapshot-helpers.ts';
 import { expectEqual } from '../support/expect-equal.ts';
 import { abandonedRoomsOf } from './cleanup-makers.ts';
 import { watchFactors } from './random-factors.ts';
+import { checkGuests } from './guest-invariants.ts';
 
 const SMALL_LIMITS = {
   mailboxMessages: 30,
@@ -145,6 +146,7 @@ it('replicas agree on random commands, and deleting all accounts leaves no data'
         const checkFactors = watchFactors(chat, state, step);
         const result = applyStep(chat, step);
         if (checkFactors()) reached.add('a login with a code');
+        if (checkGuests(state)) reached.add('a guest in a room');
         expectEqual(applyStep(replica, step), result, JSON.stringify(step));
         expectEqual(replica.machine.stateHash(), chat.machine.stateHash(), JSON.stringify(step));
         if (step.kind === 'command' && isSuccess(result)) reached.add(kindOf(step.body));
@@ -187,6 +189,7 @@ it('replicas agree on random commands, and deleting all accounts leaves no data'
     randomRuns(240),
     [
       'a login with a code',
+      'a guest in a room',
       ...COMMAND_KINDS,
       ...new ChatState().tables.types.map(({ item }) => `restored record ${item}`),
     ],

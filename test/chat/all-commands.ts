@@ -481,6 +481,7 @@ export class AllCommands {
           passwordHash: 'brought',
           forMs: HOUR_MS,
         })),
+        ...(this.#oneIn(4) && { asGuests: true }),
       }),
     };
   }

@@ -49,6 +49,8 @@ export interface RealClusterOptions {
   readonly tls?: { readonly certFile: string; readonly keyFile: string };
   /** The cluster secret, which authenticates nodes and operators. */
   readonly secret?: string;
+  /** The address of the client and HTTP ports, if it is not 127.0.0.1. */
+  readonly host?: string | undefined;
   /** The URL for browsers, if it is not each node's own address. */
   readonly publicUrl?: string;
   /** Whether the nodes listen for IRC clients. */
@@ -108,14 +110,14 @@ export class RealCluster {
     const reserved = new ReservedPorts();
     const portsPerNode = PLAIN_PORTS + (tls === undefined ? 0 : TLS_PORTS) + (irc ? 1 : 0);
     const ports = await reserved.take(count * portsPerNode);
-    const at = (index: number): string => `127.0.0.1:${ports[index]}`;
+    const at = (index: number, host = '127.0.0.1'): string => `${host}:${ports[index]}`;
     const nodes = Array.from({ length: count }, (_, index) => {
       const first = index * portsPerNode;
       const plain = {
         id: `n${index + 1}`,
         peer: at(first),
-        client: at(first + 1),
-        http: at(first + 2),
+        client: at(first + 1, options.host),
+        http: at(first + 2, options.host),
         publicUrl,
         ...(irc ? { irc: at(first + portsPerNode - 1) } : {}),
       };

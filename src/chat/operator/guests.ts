@@ -37,12 +37,12 @@ export const makeGuest = defineOperatorCommand('make-guest', {
     return {
       count: 1,
       changes: [
+        { kind: 'setPerson', person },
         ...endLogins(state, account, 'operator', null),
         ...revokeInvitationsBy(state, index),
         ...revokeInvitationsFor(state, before),
         ...leaveAllUserGroups(state, index),
         ...endRightsInRooms(state, index),
-        { kind: 'setPerson', person },
       ],
     };
   }),

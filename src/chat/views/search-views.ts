@@ -183,8 +183,8 @@ export class Matcher {
   /** The names after `from:`. If there are any, one of them must be the author's. */
   readonly #from: readonly string[];
   /**
-   * The names after `from:` that no known account has. Only these match an author whose account is gone. The user
-   * may also have meant the literal text `from:name`, so lines that contain it pass the filter too.
+   * The names after `from:` that no known account has. Only these match an author whose account is gone.
+   * The user may also have meant the literal text `from:name`, so lines that contain it pass the filter too.
    */
   readonly #unknownNames: readonly string[];
   readonly #needsLink: boolean;

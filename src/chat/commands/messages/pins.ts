@@ -8,8 +8,8 @@
  *    builds lines as the reader takes them.
  * 3. It reads the state through a method of `ConversationViews`. A view reads messages through a
  *    `MessageReader`. If its work grows with the chat, it is a generator whose loops begin with
- *    `while (reader.turn.isOver()) yield;`. The state may change at each `yield`. Decide `forGuests`, and list
- *    a new view in `views/guest-safe-views.ts`.
+ *    `while (reader.turn.isOver()) yield;`. The state may change at each `yield`. Decide `forGuests`, and
+ *    list a new view in `views/guest-safe-views.ts`.
  * 4. List it in `index.ts`, in the order of `help`. `transport/pipe/answers.ts` handles ReadIndex and fair
  *    scheduling.
  * 5. Test its answer, and add a line to `test/chat/all-queries.ts`. A new method of the views needs a call in

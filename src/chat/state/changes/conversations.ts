@@ -397,7 +397,10 @@ export function setMembership(
   const hasLeft = wasMember && !isMember;
   if (hasLeft && state.presence.online.has(account)) markReaderDirty(state, account);
   state.presence.roomChanged(state, index, account);
-  state.pendingChanges.marks(account, index);
+
+  // A guest must not notice a ban from a room that is hidden from them.
+  const wasOrIsVisible = [before, membership].some((it) => it?.kind === 'member' || it?.kind === 'invited');
+  if (wasOrIsVisible || !isGuest(state, account)) state.pendingChanges.marks(account, index);
 
   // The list of rooms has the number of guests, which no line reports.
   if (isMember !== wasMember && isGuest(state, account)) state.pendingChanges.roomSettings(index);

@@ -146,6 +146,13 @@ const WAYS_OUT: Record<string, WayOut> = {
     file: 'operator/add-bot',
     run: ({ chat }) => chat.operate({ kind: 'add-bot', name: 'ann', key: 'b'.repeat(32), converts: true }),
   },
+  'users make-guest': {
+    file: 'operator/guests',
+    run({ chat }) {
+      chat.operate({ kind: 'registration', registration: 'invited' });
+      chat.operate({ kind: 'make-guest', name: 'ann' });
+    },
+  },
 
   'ending a sign-in': {
     file: 'commands/logins/sign-ins',

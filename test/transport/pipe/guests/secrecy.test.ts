@@ -67,7 +67,7 @@ describe('a guest', () => {
   });
 
   it('does not learn of a room from a ban, also by repeating the command after a logout', () => {
-    chat.ann.must('rank|#general|gus|banned');
+    expect(pushedDuring(chat.gus, () => chat.ann.must('rank|#general|gus|banned'))).toEqual([]);
     expectLikeMissing('join|NAME', '#general', '#missing');
     expectLikeMissing('history|NAME', '#general', '#missing');
 
