@@ -16,7 +16,7 @@ import { restartCommandOfUp } from '../config/started-by-up.ts';
 import { publicUrls, siteNodes } from '../transport/http/http-gate.ts';
 import { startHttpServer, type HttpServer } from '../transport/http/http-server.ts';
 import { CATCH_UP_TIMEOUT_MS } from '../transport/http/timeouts.ts';
-import { GuestList } from '../transport/irc/guest-list.ts';
+import { IrcRecords } from '../transport/irc/irc-records.ts';
 import type { IrcContext } from '../transport/irc/irc-context.ts';
 import { IrcCounts } from '../transport/irc/irc-counts.ts';
 import { applyIrcEvents } from '../transport/irc/irc-events.ts';
@@ -133,7 +133,7 @@ function ircContextOf({ config, self, release, replication, files, site }: NodeP
     get site() {
       return site();
     },
-    guestList: new GuestList(),
+    records: new IrcRecords(),
     topics: new TopicSetters(),
     readMarks: new ReadMarks(),
     localClients: new LocalClients(),

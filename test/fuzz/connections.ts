@@ -122,7 +122,7 @@ export class IrcConnection extends Connection {
     super(addresses, 'irc', transport);
   }
 
-  /** Logs in with all capabilities. Without a password, it registers a guest that has none. */
+  /** Logs in with all capabilities. Without a password, it gets a temporary account. */
   async logIn(nick: string, password: string | null): Promise<this> {
     const login =
       password === null ? [] : [`CAP REQ :${Object.keys(CAPABILITIES).join(' ')}`, `PASS ${password}`];

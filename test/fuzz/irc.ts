@@ -9,8 +9,10 @@ import { TRANSPORTS, type IrcConnection } from './connections.ts';
 import type { Example, Protocol } from './request-fuzzer.ts';
 import { PASSWORD, type Scene } from './scene.ts';
 
-/** A visitor has not registered. The guest has no capabilities, and the room's operator has all. */
-const SENDERS = ['visitor', 'guest', 'room operator'] as const;
+/**
+ * A visitor has not registered. The temporary account has no capabilities, and the room's operator has all.
+ */
+const SENDERS = ['visitor', 'temporary account', 'room operator'] as const;
 type Sender = (typeof SENDERS)[number];
 
 /** The fields of one or more lines. They are joined by spaces. */
@@ -25,7 +27,7 @@ const FORMS: Readonly<Record<string, readonly string[]>> = {
   AUTHENTICATE: ['CAP REQ sasl\nAUTHENTICATE PLAIN\nAUTHENTICATE {saslLogin}'],
   PASS: ['PASS {password}\nNICK {user}\nUSER {user}@phone 0 * :Ann'],
   NICK: ['NICK {newName}'],
-  USER: ['NICK {newName}\nUSER guest 0 * :Guest'],
+  USER: ['NICK {newName}\nUSER passer 0 * :Somebody'],
   REGISTER: ['NICK {newName}\nREGISTER * * {password}'],
   PING: ['@label=a PING token'],
   PONG: ['PONG 1'],
@@ -110,7 +112,7 @@ function exampleOf(form: string, command: string): Example<Lines, Sender> {
 }
 
 async function connectAs(scene: Scene, sender: Sender): Promise<IrcConnection> {
-  if (sender === 'guest') return scene.connectIrc().logIn(scene.node.newName('guest'), null);
+  if (sender === 'temporary account') return scene.connectIrc().logIn(scene.node.newName('passer'), null);
 
   const { name } = await scene.user();
   return scene.connectIrc().logIn(name, PASSWORD);

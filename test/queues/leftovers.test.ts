@@ -62,19 +62,22 @@ describe('the meter of a connection', () => {
   it.each([
     ['refused', 'PRIVMSG #tea :'],
     ['welcome', 'MONITOR + '],
-  ] as const)('covers what an IRC session keeps where guests are %s, of %s', (guests, command) => {
-    const chat = new PipeHarness();
-    const client = new SimulatedIrcClient(chat);
-    client.guests = guests;
+  ] as const)(
+    'covers what an IRC session keeps where temporary accounts are %s, of %s',
+    (temporaryAccounts, command) => {
+      const chat = new PipeHarness();
+      const client = new SimulatedIrcClient(chat);
+      client.temporaryAccounts = temporaryAccounts;
 
-    const texts = ['a', 'b', 'c'].map((letter) => letter.repeat(400));
-    client.send('NICK ann', 'USER ann 0 * :ann', ...texts.map((text) => command + text));
-    for (let turn = 0; turn < 20; turn += 1) {
-      client.turn();
-      chat.advance(10);
-    }
+      const texts = ['a', 'b', 'c'].map((letter) => letter.repeat(400));
+      client.send('NICK ann', 'USER ann 0 * :ann', ...texts.map((text) => command + text));
+      for (let turn = 0; turn < 20; turn += 1) {
+        client.turn();
+        chat.advance(10);
+      }
 
-    expect(client.received).toContain(' 001 ');
-    expect(client.session.heldBytes).toSatisfy((bytes: number) => bytes >= 1_200 && bytes < 2_400);
-  });
+      expect(client.received).toContain(' 001 ');
+      expect(client.session.heldBytes).toSatisfy((bytes: number) => bytes >= 1_200 && bytes < 2_400);
+    },
+  );
 });

@@ -35,7 +35,7 @@ const TABLES = {
   'http-rate-limits': 'HTTP rate limits',
   'webhook-creators': "limits of webhooks' creators",
   'push-backoffs': 'push backoffs',
-  'irc-guests': 'IRC guests',
+  'irc-guests': 'IRC temporary accounts',
   'irc-quits': 'IRC quits',
   'irc-reasons': 'IRC reasons',
   'irc-read-marks': 'IRC read marks',

@@ -9,9 +9,9 @@ import type { IrcSession, Person } from './session.ts';
 
 /*
  * Logins, nick changes and new accounts for IRC clients.
- * `session.person` is the logged-in user, or null before a login. A guest is a client with a temporary
- * account that has no password. A mask is IRC's `nick!user@host`. Three-digit strings are IRC numeric
- * replies, and strings such as `join|#room` are commands of the pipe protocol, the chat's own line protocol.
+ * `session.person` is the logged-in user, or null before a login. A temporary account has no password, and
+ * ends with its connection. A mask is IRC's `nick!user@host`. Three-digit strings are IRC numeric replies,
+ * and strings such as `join|#room` are commands of the pipe protocol, the chat's own line protocol.
  * A `Flow` is a coroutine that waits for the chat's replies with `yield*`.
  */
 
@@ -47,7 +47,7 @@ export const loginErrorText = (reply: ChatReply): string =>
   reply.code === 'not-found' ? 'Wrong name or password' : errorText(reply);
 
 /**
- * Logs in a client that has no login yet, or is a guest.
+ * Logs in a client that has no login yet, or has a temporary account.
  * @param sendReply writes the reply, which must precede the welcome or the new nick. It gets null on success,
  *   or else the reason of the failure.
  */
@@ -65,33 +65,34 @@ export function* logIn(session: IrcSession, login: Login, sendReply: (reason: st
     return registration.proceed();
   }
 
-  // A guest must not take over another guest's account.
+  // A client must not take over another client's temporary account.
   if (session.context.chat.credentialById(idOfName(login.account))?.passwordHash === null)
-    return sendReply(`${login.account} is a guest. Enter the name and password of your account`);
+    return sendReply(`${login.account} is a temporary account. Enter the name and password of your account`);
 
   const { mask } = session;
-  const reply = yield* replaceGuest(session, person, registration.attach(login));
+  const reply = yield* replaceTemporary(session, person, registration.attach(login));
   if (reply.code !== 'ok') return sendReply(loginErrorText(reply));
   sendReply(null);
   return announceNick(session, mask);
 }
 
 /**
- * Handles `NICK` after the welcome. Only a guest can change its nick, which moves it to a new guest account.
+ * Handles `NICK` after the welcome. Only a client with a temporary account can change its nick, which moves
+ * it to a new such account.
  */
 export function* changeNick(session: IrcSession, nick: string): Flow {
   const { person, mask, registration } = session;
   if (person === null || nick === person.name) return undefined;
 
-  // Names ignore case, so the new account of a guest could not exist beside its present one.
+  // Names ignore case, so the new temporary account could not exist beside the present one.
   if (session.isMe(nick))
     return session.reply('447', `Your nick stays ${person.name}, because its case cannot be changed`);
 
   if (profileOf(session, nick) !== null) return session.reply('433', nick, 'Nickname is already in use');
-  if (!person.isGuest) return yield* refuseNick(session, person, nick);
+  if (!person.isTemporary) return yield* refuseNick(session, person, nick);
   if (!NEW_NICK.test(nick)) return session.reply('432', nick, NEW_NICK_HINT);
 
-  const reply = yield* replaceGuest(session, person, registration.createGuest(nick));
+  const reply = yield* replaceTemporary(session, person, registration.createTemporary(nick));
   return reply.code === 'ok' ? announceNick(session, mask) : session.reply('432', nick, errorText(reply));
 }
 
@@ -112,24 +113,24 @@ function* refuseNick(session: IrcSession, { name }: Person, nick: string): Flow 
 }
 
 /**
- * Moves a guest to another account, in the same rooms. Others see the guest quit. After a success,
- * `announceNick` must follow.
+ * Moves a client from its temporary account to another, in the same rooms. Others see the first one quit.
+ * After a success, `announceNick` must follow.
  * @param login runs on a second connection to the chat, because the pipe service allows one client per
  *   connection.
  */
-function* replaceGuest(session: IrcSession, guest: Person, login: Flow<ChatReply>): Flow<ChatReply> {
+function* replaceTemporary(session: IrcSession, temporary: Person, login: Flow<ChatReply>): Flow<ChatReply> {
   const { rooms, feed, links, mask } = session;
 
   // Pause the delivery of messages, and open the second connection. After a success, `announceNick` resumes
   // the delivery.
   feed.hold();
   links.add();
-  session.formerGuest = guest;
+  session.formerPerson = temporary;
 
   const reply = yield* login;
   if (reply.code !== 'ok') {
-    session.formerGuest = null;
-    // The newest connection comes first, so this returns to the guest's.
+    session.formerPerson = null;
+    // The newest connection comes first, so this returns to the temporary account's.
     links.dropFirst();
     // A denied login may have received the messages of its device, if an app password had logged that in.
     if (reply.code === 'denied') feed.discardBuffered();
@@ -137,17 +138,17 @@ function* replaceGuest(session: IrcSession, guest: Person, login: Flow<ChatReply
     return reply;
   }
 
-  // A client cannot merge two members of a room. So it is sent a PART (`forget`) for each of the guest's
-  // rooms that the account is already in. The account then joins the guest's other rooms.
+  // A client cannot merge two members of a room. So it is sent a PART (`forget`) for each of its rooms that
+  // the new account is already in. That account then joins the other rooms.
   const joinedRooms = new Set(session.views.roomNamesOf(session.account).map((name) => name.toLowerCase()));
   for (const room of rooms.all) if (joinedRooms.has(room.toLowerCase())) rooms.forget(room, mask);
   for (const room of rooms.all) yield* request(session, `join|${room}`);
 
-  yield* wait<void>((done) => session.endGuest(guest, `is ${session.nick} now`, done));
+  yield* wait<void>((done) => session.endTemporary(temporary, `is ${session.nick} now`, done));
   return reply;
 }
 
-/** Sends a former guest its new nick and rooms. */
+/** Sends a client that has switched accounts its new nick and rooms. */
 function announceNick(session: IrcSession, formerMask: string): void {
   const { rooms, feed, watch, nick } = session;
   session.answer({ source: formerMask, command: 'NICK', params: [nick] });
@@ -159,25 +160,25 @@ function announceNick(session: IrcSession, formerMask: string): void {
 
 /**
  * Records that this user's client has quit, and notifies the other nodes. Calls back once they have been
- * notified. The event is `gone` for a guest, whose account is deleted, and `quit` for anyone else.
+ * notified. The event is `gone` for a temporary account, which is deleted, and `quit` for anyone else.
  */
 export function recordQuit(
   session: IrcSession,
-  { name, index, isGuest }: Person,
+  { name, index, isTemporary }: Person,
   reason: string,
   callback?: () => void,
 ): void {
-  const { guestList, localClients, clock, otherNodes } = session.context;
+  const { records, localClients, clock, otherNodes } = session.context;
   const profile = profileOf(session, name);
   const realName = profile === null ? name : realNameOf(session, profile);
   const departure = { name, account: index, user: session.userOf(name), realName, why: reason };
   const atMs = clock.wallTimeMs();
 
-  if (isGuest) {
-    guestList.leave({ ...departure, atMs });
-    localClients.notifyGuestLeft(name);
-  } else guestList.quit({ ...departure, atMs });
-  otherNodes.broadcast({ kind: isGuest ? 'gone' : 'quit', ...departure }, callback);
+  if (isTemporary) {
+    records.leave({ ...departure, atMs });
+    localClients.notifyTemporaryLeft(name);
+  } else records.quit({ ...departure, atMs });
+  otherNodes.broadcast({ kind: isTemporary ? 'gone' : 'quit', ...departure }, callback);
 }
 
 // ---- new accounts ----
@@ -188,7 +189,7 @@ export function* register(session: IrcSession, account: string, password: string
   const name = account === '*' ? (person?.name ?? registration.nick ?? '') : account;
   const refuse = (code: string, reason: string): void => session.fail('REGISTER', code, name, reason);
 
-  if (person?.isGuest === false) return refuse('ALREADY_AUTHENTICATED', 'You are already logged in');
+  if (person?.isTemporary === false) return refuse('ALREADY_AUTHENTICATED', 'You are already logged in');
   if (registration.nick !== null && !isSameName(name, person?.name ?? registration.nick))
     return refuse('ACCOUNT_NAME_MUST_BE_NICK', 'The account name must be your nick');
   if (!NEW_NICK.test(name)) return refuse('BAD_ACCOUNT_NAME', NEW_NICK_HINT);
@@ -197,7 +198,7 @@ export function* register(session: IrcSession, account: string, password: string
     if (reply.code !== 'ok')
       return refuse(REGISTER_ERROR_CODES[reply.code] ?? 'TEMPORARILY_UNAVAILABLE', errorText(reply));
     session.answer({ command: 'REGISTER', params: ['SUCCESS', name, 'Your account is ready'] });
-    if (session.person?.isGuest === false)
+    if (session.person?.isTemporary === false)
       session.reply('900', session.mask, name, `You are now logged in as ${name}`);
   });
 }
@@ -219,7 +220,7 @@ export function* createAccount(
   sendReply: (reply: ChatReply) => void,
 ): Flow {
   const { person, registration } = session;
-  if (person !== null) return sendReply(yield* promoteGuest(session, person, password));
+  if (person !== null) return sendReply(yield* makePermanent(session, person, password));
 
   yield* waitUntilCaughtUp(session);
   // Pipe command `1` creates an account.
@@ -236,19 +237,19 @@ export function* createAccount(
   return registration.proceed();
 }
 
-/** Gives a guest's account a password, so that it outlives the connection. */
-function* promoteGuest(session: IrcSession, guest: Person, password: string): Flow<ChatReply> {
+/** Gives a temporary account a password, so that it outlives the connection. */
+function* makePermanent(session: IrcSession, temporary: Person, password: string): Flow<ChatReply> {
   const { context } = session;
   // The empty field is the old password.
   const reply = yield* requestWithRetries(session, `password||${password}`);
   if (reply.code !== 'ok') return reply;
 
-  // The connection keeps its guest client ID. That ID can be derived from the nick, so the account's next
-  // client finds it and continues at the same read position.
-  session.person = { ...guest, isGuest: false };
-  context.guestList.forget(guest.name);
-  context.localClients.notifyRegistered(guest.name);
-  context.otherNodes.broadcast({ kind: 'account', name: guest.name });
+  // The connection keeps its client ID. That ID can be derived from the nick, so the account's next client
+  // finds it and continues at the same read position.
+  session.person = { ...temporary, isTemporary: false };
+  context.records.forget(temporary.name);
+  context.localClients.notifyRegistered(temporary.name);
+  context.otherNodes.broadcast({ kind: 'account', name: temporary.name });
   session.requestInBackground('welcome');
   return reply;
 }

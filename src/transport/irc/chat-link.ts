@@ -1,8 +1,7 @@
 /*
  * IRC commands are translated into the chat's own line protocol, the pipe protocol, whose server is the "pipe
  * service". `ChatLink` is one in-process connection to it, and `ChatLinks` holds those of one IRC client.
- * `handlePush` routes the lines that the service sends without a request. A guest is an IRC client with a
- * temporary account.
+ * `handlePush` routes the lines that the service sends without a request.
  */
 
 import { idOfName } from '../../chat/text/account-ids.ts';
@@ -182,10 +181,10 @@ export class ChatLink implements ChatListener {
   }
 
   /**
-   * Deletes a guest's account, and closes the connection. Acknowledges all messages first, because unread
+   * Deletes a temporary account, and closes the connection. Acknowledges all messages first, because unread
    * ones would prevent the deletion.
    */
-  endGuest(name: string, onDeleted: () => void = () => undefined): void {
+  endTemporary(name: string, onDeleted: () => void = () => undefined): void {
     this.#onPush = () => undefined;
     // Pipe command `6` acknowledges messages up to an ID, and `5` deletes an account.
     this.request(`6|${Number.MAX_SAFE_INTEGER}`, () => undefined);
@@ -231,8 +230,8 @@ export class ChatLink implements ChatListener {
 }
 
 /**
- * One IRC client's connections to the pipe service. The first is in use. There are two while a guest switches
- * to another account, because each connection can have only one client.
+ * One IRC client's connections to the pipe service. The first is in use. There are two while it switches from
+ * a temporary account to another, because each connection can have only one client.
  */
 export class ChatLinks {
   readonly #open: () => ChatLink;
@@ -268,10 +267,10 @@ export class ChatLinks {
     this.#links = [second];
   }
 
-  /** Deletes the account of the guest on the older connection. */
-  endGuest(name: string, callback: () => void = () => undefined): void {
+  /** Deletes the temporary account on the older connection. */
+  endTemporary(name: string, callback: () => void = () => undefined): void {
     const [first, older] = this.#links;
-    older?.endGuest(name, () => {
+    older?.endTemporary(name, () => {
       this.#links = [first];
       callback();
     });
@@ -357,9 +356,9 @@ export function handlePush(session: IrcSession, push: ChatPush): void {
       return;
     case 'logged-out':
       // Ignore it while a login is still pending, because it then concerns an earlier login of the same
-      // device. `person` is the logged-in user, and `formerGuest` the guest that is switching to an account.
-      // During a first login both are null, and while a guest logs in both are that guest.
-      if (session.person === session.formerGuest) return;
+      // device. `person` is the logged-in user, and `formerPerson` the temporary account that is being left.
+      // During a first login both are null, and during a switch both are the temporary account.
+      if (session.person === session.formerPerson) return;
       session.close(LOGOUT_MESSAGES[notice.reason] ?? 'you were logged out');
       return;
     case 'shutdown':

@@ -15,7 +15,7 @@ import { withoutLiteralMarks } from '../../chat/text/literal-mark.ts';
 import { roomEventIn, type RoomEvent } from '../../chat/text/room-events.ts';
 import type { Line } from '../../chat/views/conversation-types.ts';
 import { isSameName, timeTag } from './irc-context.ts';
-import { guestNamed } from './guest-list.ts';
+import { temporaryAccountNamed } from './irc-records.ts';
 import { firstCharacters, textCapacity, toIrc, toMultiline, type ServerLine } from './irc-line.ts';
 import { CONCATENATED, MULTILINE } from './ircv3.ts';
 import { actions, reasonFor } from './reasons.ts';
@@ -281,7 +281,7 @@ export function profileOf({ views, account }: IrcSession, name: string): PublicP
   return profile !== null && isSameName(profile.name, name) ? profile : null;
 }
 
-/** Returns `name` if that account has a password. Returns null for guests and other accounts without one. */
+/** Returns `name` if that account has a password, and otherwise null, as for a temporary account. */
 export function accountOf({ context }: IrcSession, name: string): string | null {
   const hash = context.chat.credentialById(idOfName(name))?.passwordHash ?? null;
   return hash === null ? null : name;
@@ -295,10 +295,10 @@ export function awayText({ away, isOnline }: PublicProfile): string | null {
 
 /**
  * Returns IRC's real name. An account uses its display name, because its clients may send different real
- * names. A guest falls back to the one from `USER`.
+ * names. A temporary account falls back to the one from `USER`.
  */
 export const realNameOf = ({ context }: IrcSession, { name, displayName }: PublicProfile): string =>
-  displayName === '' ? (guestNamed(context, name)?.realName ?? name) : displayName;
+  displayName === '' ? (temporaryAccountNamed(context, name)?.realName ?? name) : displayName;
 
 /**
  * A connection caches each message's last known reactions, to find out which one has changed. This bound fits

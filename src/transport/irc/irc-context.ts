@@ -2,7 +2,7 @@ import type { AccountIndex } from '../../chat/ids.ts';
 import { idOfName } from '../../chat/text/account-ids.ts';
 import type { ChatViews } from '../../chat/views/chat-views.ts';
 import type { PipeClock } from '../pipe/pipe-context.ts';
-import type { GuestList } from './guest-list.ts';
+import type { IrcRecords } from './irc-records.ts';
 import type { ReadMarks } from './read-marks.ts';
 import type { TopicSetters } from './topic-setters.ts';
 import type { LocalClients } from './local-clients.ts';
@@ -31,7 +31,7 @@ export interface IrcContext {
   readonly page: string | null;
   /** The URL at which browsers reach this node, for links to files; null if it is unknown. */
   readonly site: string | null;
-  readonly guestList: GuestList;
+  readonly records: IrcRecords;
   readonly topics: TopicSetters;
   readonly readMarks: ReadMarks;
   readonly localClients: LocalClients;

@@ -7,6 +7,9 @@ import { raiseReadMark } from './read-marks.ts';
  * the log, so they may get lost.
  */
 
+/** The kind of the event for a new temporary account. Nodes of other releases depend on this word. */
+export const TEMPORARY_CONNECTED = 'guest';
+
 const text = z.string().max(1_000);
 /** A number that nodes before 0.7.1 do not send: the index of an account or a room, or the ID of a line. */
 const optionalId = z.number().optional();
@@ -18,13 +21,13 @@ const IrcEventSchema = z.discriminatedUnion('kind', [
    * line before the action.
    */
   z.object({ kind: z.literal('why'), deed: text, why: text, after: optionalId }),
-  /** A guest has connected (`guest`) or left (`gone`). A guest is a temporary account without a password. */
-  z.object({ kind: z.literal('guest'), ...person }),
+  /** A temporary account has connected, or has left (`gone`). */
+  z.object({ kind: z.literal(TEMPORARY_CONNECTED), ...person }),
   z.object({ kind: z.literal('gone'), ...person, why: text }),
   /** An account's client has quit. */
   z.object({ kind: z.literal('quit'), ...person, why: text }),
   z.object({ kind: z.literal('invited'), by: text, name: text, room: text, roomIndex: optionalId }),
-  /** A guest has registered a permanent account. */
+  /** A temporary account has got a password. */
   z.object({ kind: z.literal('account'), name: text }),
   /** A user has read a conversation up to this time. */
   z.object({ kind: z.literal('read'), account: text, conversation: text, timeMs: z.number() }),
@@ -34,29 +37,29 @@ export type IrcEvent = Readonly<z.infer<typeof IrcEventSchema>>;
 
 /** Applies events from another node. Unknown events from newer releases are ignored. */
 export function applyIrcEvents(context: IrcContext, body: string): void {
-  const { guestList, localClients, clock } = context;
+  const { records, localClients, clock } = context;
   const atMs = clock.wallTimeMs();
 
   for (const ircEvent of parseIrcEvents(body))
     switch (ircEvent.kind) {
       case 'why':
-        guestList.setReason(ircEvent.deed, ircEvent.why, clock.nowMs(), ircEvent.after);
+        records.setReason(ircEvent.deed, ircEvent.why, clock.nowMs(), ircEvent.after);
         break;
-      case 'guest':
-        guestList.enter(ircEvent);
+      case TEMPORARY_CONNECTED:
+        records.enter(ircEvent);
         break;
       case 'gone':
-        guestList.leave({ ...ircEvent, atMs });
-        localClients.notifyGuestLeft(ircEvent.name);
+        records.leave({ ...ircEvent, atMs });
+        localClients.notifyTemporaryLeft(ircEvent.name);
         break;
       case 'quit':
-        guestList.quit({ ...ircEvent, atMs });
+        records.quit({ ...ircEvent, atMs });
         break;
       case 'invited':
         localClients.notifyInvited(ircEvent);
         break;
       case 'account':
-        guestList.forget(ircEvent.name);
+        records.forget(ircEvent.name);
         localClients.notifyRegistered(ircEvent.name);
         break;
       case 'read':

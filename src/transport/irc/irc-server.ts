@@ -2,8 +2,7 @@
  * Accepts IRC connections, and shares the node's time and memory among them. `IrcServer` runs the connections
  * in rotation, and `IrcConnection` joins one socket to its session, with backpressure. `session.ts` holds one
  * client's protocol state, and `commands/` has the command handlers.
- * A session does its work through the "pipe service", the server of the chat's own line protocol. A guest is
- * a temporary account without a password.
+ * A session does its work through the "pipe service", the server of the chat's own line protocol.
  */
 
 import { Socket, createServer, type AddressInfo, type Server } from 'node:net';
@@ -17,7 +16,7 @@ import type { PipeListener } from '../pipe/pipe-context.ts';
 import type { PipeServer } from '../pipe/pipe-server.ts';
 import type { ChatListener, OpenChat } from './chat-link.ts';
 import type { IrcContext } from './irc-context.ts';
-import { POLL_EVERY_MS, AbandonedGuests } from './abandoned-guests.ts';
+import { POLL_EVERY_MS, AbandonedAccounts } from './abandoned-accounts.ts';
 import { LOGIN_TIMEOUT_MS } from './registration.ts';
 import { IrcSession } from './session.ts';
 import type { CloseTiming, SessionOutput } from './session-output.ts';
@@ -53,9 +52,9 @@ const CLOSE_INTERVAL_MS = 100;
 export interface IrcServerParts {
   readonly context: IrcContext;
   readonly pipe: PipeServer;
-  /** From where guests may connect. This is the setting for accounts without a password, and may change. */
+  /** Where temporary accounts are allowed, by the setting for accounts without a password. It may change. */
   readonly openAccounts: 'loopback' | 'everywhere' | 'nowhere';
-  /** Whether this node is the leader, which deletes the abandoned guest accounts of all nodes. */
+  /** Whether this node is the leader, which deletes the abandoned temporary accounts of all nodes. */
   readonly isLeader: () => boolean;
 }
 
@@ -84,15 +83,15 @@ export class IrcServer {
   #isRunScheduled = false;
   readonly #servers: Server[] = [];
   #timer: NodeJS.Timeout | null = null;
-  readonly #abandonedGuests: AbandonedGuests;
-  readonly #guestCleanupTimer: NodeJS.Timeout;
+  readonly #abandonedAccounts: AbandonedAccounts;
+  readonly #cleanupTimer: NodeJS.Timeout;
   /** How many clients were disconnected, because they stalled or buffered too much. */
   #droppedCount = 0;
 
   constructor(parts: IrcServerParts) {
     this.#parts = parts;
-    this.#abandonedGuests = new AbandonedGuests(parts.context.chat);
-    this.#guestCleanupTimer = setInterval(() => this.deleteAbandonedGuests(), POLL_EVERY_MS).unref();
+    this.#abandonedAccounts = new AbandonedAccounts(parts.context.chat);
+    this.#cleanupTimer = setInterval(() => this.deleteAbandonedAccounts(), POLL_EVERY_MS).unref();
   }
 
   get connections(): number {
@@ -146,8 +145,9 @@ export class IrcServer {
       return toChat;
     };
 
-    const guestPolicy = (): 'welcome' | 'refused' => (this.#allowsGuests(accepted) ? 'welcome' : 'refused');
-    const connection = new IrcConnection(context, stream, connectToChat, guestPolicy, () =>
+    const temporaryPolicy = (): 'welcome' | 'refused' =>
+      this.#allowsTemporary(accepted) ? 'welcome' : 'refused';
+    const connection = new IrcConnection(context, stream, connectToChat, temporaryPolicy, () =>
       this.#wake(connection),
     );
     this.#connections.add(connection);
@@ -155,7 +155,7 @@ export class IrcServer {
     stream.on('close', () => this.#forget(connection));
   }
 
-  #allowsGuests(accepted: IrcAccepted): boolean {
+  #allowsTemporary(accepted: IrcAccepted): boolean {
     const { openAccounts } = this.#parts;
     return openAccounts === 'everywhere' || (openAccounts === 'loopback' && accepted.reach === 'loopback');
   }
@@ -172,7 +172,7 @@ export class IrcServer {
 
   /** Stops accepting connections, and closes the existing ones one by one, oldest first. */
   async close(): Promise<void> {
-    clearInterval(this.#guestCleanupTimer);
+    clearInterval(this.#cleanupTimer);
     for (const server of this.#servers) server.close();
     this.#parts.context.otherNodes.close();
 
@@ -191,11 +191,11 @@ export class IrcServer {
       await new Promise((resolve) => setTimeout(resolve, TICK_EVERY_MS));
   }
 
-  /** Deletes the accounts of guests who disconnected without their account being deleted. */
-  deleteAbandonedGuests(): void {
+  /** Deletes the temporary accounts that their disconnected clients have left behind. */
+  deleteAbandonedAccounts(): void {
     const { context, pipe, isLeader } = this.#parts;
     if (!isLeader() || !context.isCurrent()) return;
-    const names = this.#abandonedGuests.scan(context.clock.nowMs());
+    const names = this.#abandonedAccounts.scan(context.clock.nowMs());
     if (names.length === 0) return;
 
     const [toChat, serviceSide] = duplexPair();
@@ -296,7 +296,7 @@ class IrcConnection implements SessionOutput {
   /** Puts this connection into the server's run queue, from which `work` is called. */
   readonly #onWork: () => void;
   readonly #onError: (error: unknown) => void;
-  readonly #guestPolicy: () => 'welcome' | 'refused';
+  readonly #temporaryPolicy: () => 'welcome' | 'refused';
   #isCorked = false;
   /** The number of unsent bytes at the last tick. */
   #unsentBytes = 0;
@@ -307,10 +307,10 @@ class IrcConnection implements SessionOutput {
     context: IrcContext,
     stream: Duplex,
     connectToChat: (onClose: () => void) => Duplex,
-    guests: () => 'welcome' | 'refused',
+    temporaryAccounts: () => 'welcome' | 'refused',
     onWork: () => void,
   ) {
-    this.#guestPolicy = guests;
+    this.#temporaryPolicy = temporaryAccounts;
     this.#stream = stream;
     this.#connectToChat = connectToChat;
     this.#onWork = onWork;
@@ -388,8 +388,8 @@ class IrcConnection implements SessionOutput {
     return this.#stream.writableLength > MAX_OUTPUT_BYTES;
   }
 
-  get guests(): 'welcome' | 'refused' {
-    return this.#guestPolicy();
+  get temporaryAccounts(): 'welcome' | 'refused' {
+    return this.#temporaryPolicy();
   }
 
   /** Corks the stream, so that lines written in the same tick go out together. */

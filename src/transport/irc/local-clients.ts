@@ -31,7 +31,7 @@ export class LocalClients {
     }
   }
 
-  /** Notifies the clients that have `account-notify` that a guest has registered a permanent account. */
+  /** Notifies the clients that have `account-notify` that a temporary account has got a password. */
   notifyRegistered(name: string): void {
     for (const session of this.#othersWith('account-notify', name))
       if (session.watch.isInterestedIn(name))
@@ -49,8 +49,8 @@ export class LocalClients {
         session.rooms.pushReadMark(conversation);
   }
 
-  /** Notifies the clients that monitor a guest (a temporary account) who has left. */
-  notifyGuestLeft(name: string): void {
+  /** Notifies the clients that monitor a temporary account whose client has left. */
+  notifyTemporaryLeft(name: string): void {
     for (const session of this.#sessions) session.watch.gone(name);
   }
 

@@ -110,7 +110,7 @@ interface QueuedEvent {
 /**
  * The send queue for one node. It has one request in flight at a time, and batches the events that arrive
  * meanwhile. Senders share its space, but do not take turns, because the order of their events matters: a
- * guest's name may pass from one user to another.
+ * temporary account's name may pass from one user to another.
  */
 class NodeQueue {
   readonly #to: NodeId;

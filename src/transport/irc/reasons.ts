@@ -35,15 +35,15 @@ const keyOf = (account: AccountIndex, action: string): string => `by ${account} 
  * command waits.
  */
 export function shareReason(session: IrcSession, action: string, text: string, callback: () => void): void {
-  const { guestList, clock } = session.context;
+  const { records, clock } = session.context;
   const key = keyOf(session.account, action);
   const why = fromIrc(text) ?? '';
   // The action's line does not exist yet, so the reason applies only to lines after the newest one.
   const after = session.views.last;
 
-  // `guestList` holds all IRC data that the chat does not store. An empty reason clears an earlier one, and
+  // `records` holds all IRC data that the chat does not store. An empty reason clears an earlier one, and
   // changes nothing if there is none. The event calls the key `deed`.
-  const hasChanged = guestList.setReason(key, why, clock.nowMs(), after);
+  const hasChanged = records.setReason(key, why, clock.nowMs(), after);
   if (hasChanged) session.notifyOtherNodes({ kind: 'why', deed: key, why, after }, callback);
   else callback();
 }
@@ -59,5 +59,5 @@ export function reasonFor({ context }: IrcSession, { name, line }: Actor, action
   const account = accountNamed(context.chat, name);
   if (account === undefined) return '';
 
-  return context.guestList.reasonFor(keyOf(account, action), context.clock.nowMs(), line);
+  return context.records.reasonFor(keyOf(account, action), context.clock.nowMs(), line);
 }

@@ -74,7 +74,7 @@ export class Receipts {
     this.#sentUpTo = after;
     this.#confirmedUpTo = after;
     this.#othersUpTo = after;
-    // A PING can only be pending if the client has just switched from a guest account. It was about that
+    // A PING can only be pending if the client has just switched from a temporary account. It was about that
     // account's lines.
     this.#pingedUpTo = null;
     this.#mentionIds = [];
@@ -174,24 +174,24 @@ export class Receipts {
   }
 
   /**
-   * Whether lines can be acknowledged without a PING. A guest (a temporary account) never returns, and a
-   * client with the IRCv3 capability `chathistory` fetches what it missed. Its direct messages still need
-   * proof, because senders see a receipt.
+   * Whether lines can be acknowledged without a PING. A temporary account never returns, and a client with
+   * the IRCv3 capability `chathistory` fetches what it missed. Its direct messages still need proof, because
+   * senders see a receipt.
    */
   get #canSkipPing(): boolean {
     const { person, capabilities } = this.#session;
-    if (person?.isGuest === true) return true;
+    if (person?.isTemporary === true) return true;
     return capabilities.has('draft/chathistory') && this.#directUpTo <= this.#confirmedUpTo;
   }
 
   /**
    * Whether the acknowledgement of room lines can wait. The feed of a client with `chathistory` begins at the
-   * newest line, whatever was acknowledged. A guest may switch accounts, and its IDs would then acknowledge
-   * the other account's messages.
+   * newest line, whatever was acknowledged. A temporary account's client may switch accounts, and its IDs
+   * would then acknowledge the other account's messages.
    */
   get #canPostpone(): boolean {
     const { person, capabilities } = this.#session;
-    return person?.isGuest === false && capabilities.has('draft/chathistory');
+    return person?.isTemporary === false && capabilities.has('draft/chathistory');
   }
 
   #confirm(upTo: number): void {

@@ -5,9 +5,10 @@ import type { ChatReply } from './chat-link.ts';
 import { errorText } from './error-text.ts';
 import { abort, request, requestWithRetries, run, waitUntilCaughtUp, type Flow } from './flow.ts';
 import { isSameName } from './irc-context.ts';
-import type { Guest } from './guest-list.ts';
+import { TEMPORARY_CONNECTED } from './irc-events.ts';
+import type { TemporaryAccount } from './irc-records.ts';
 import { firstCharacters, fromIrc } from './irc-line.ts';
-import { guestId } from './abandoned-guests.ts';
+import { temporaryId } from './abandoned-accounts.ts';
 import {
   NEW_NICK,
   NEW_NICK_HINT,
@@ -45,8 +46,8 @@ const DELETED_DURING_LOGIN: ChatReply = {
  * Handles IRC connection registration (`PASS`, `NICK`, `USER`, SASL), from the client's first line to the
  * welcome. It ends in one of three ways:
  * - The client logs in to an account, and `session.person` is set.
- * - It becomes a guest, which is a temporary account without a password.
- * - Where guests are not allowed, it is welcomed as `unauthenticated`, and must identify to NickServ.
+ * - It gets a temporary account, which has no password and ends with the connection.
+ * - Where those are not allowed, it is welcomed as `unauthenticated`, and must identify to NickServ.
  * Three-digit strings are IRC numeric replies. Strings such as `attach|…` are commands of the pipe protocol,
  * the chat's own line protocol. A `Flow` is a coroutine that waits for their replies.
  */
@@ -57,7 +58,7 @@ export class Registration {
   /** Whether the client has sent `NICK` at all, even with a nick that was refused. */
   #hasRequestedNick = false;
   /** The names from `USER`; null until that arrives. */
-  #user: Pick<Guest, 'user' | 'realName'> | null = null;
+  #user: Pick<TemporaryAccount, 'user' | 'realName'> | null = null;
   #password: string | null = null;
   /** Whether capability negotiation is in progress. `CAP END` finishes it. */
   #isNegotiating = false;
@@ -112,7 +113,7 @@ export class Registration {
     return this.#session.person !== null || this.#password !== null || this.#isNegotiating;
   }
 
-  /** Handles `USER`. Its names are shown only for guests. */
+  /** Handles `USER`. Its names are shown only for temporary accounts. */
   handleUser(user: string, realName: string): void {
     // Keep only the characters that are safe in `nick!user@host`, and only the part before an `@`.
     const [name = ''] = user
@@ -153,7 +154,7 @@ export class Registration {
     yield* waitUntilCaughtUp(this.#session);
     if (this.nick === null) return;
     if (this.#password !== null) yield* this.#logInWithPassword(this.nick, this.#password);
-    else yield* this.#enterAsGuest(this.nick);
+    else yield* this.#enterWithoutPassword(this.nick);
   }
 
   // ---- AUTHENTICATE ----
@@ -164,7 +165,7 @@ export class Registration {
    */
   authenticate(text: string): void {
     const session = this.#session;
-    if (session.person?.isGuest === false) return session.reply('907', 'You have already authenticated');
+    if (session.person?.isTemporary === false) return session.reply('907', 'You have already authenticated');
     if (!session.capabilities.has('sasl')) return session.reply('904', 'Request the capability sasl first');
 
     if (text === '*') {
@@ -242,7 +243,7 @@ export class Registration {
     return nickLogin ?? namedLogin;
   }
 
-  // ---- PASS, and guests ----
+  // ---- PASS, and temporary accounts ----
 
   *#logInWithPassword(nick: string, text: string): Flow {
     const session = this.#session;
@@ -265,19 +266,19 @@ export class Registration {
   }
 
   /**
-   * Admits a client without a password. It creates a guest account, or takes over an offline account that has
-   * no password.
+   * Admits a client without a password. It creates a temporary account, or takes over an offline account that
+   * has no password.
    */
-  *#enterAsGuest(nick: string): Flow {
+  *#enterWithoutPassword(nick: string): Flow {
     const session = this.#session;
-    if (session.guests === 'refused') return this.#welcomeUnauthenticated(nick);
+    if (session.temporaryAccounts === 'refused') return this.#welcomeUnauthenticated(nick);
 
     const refuse = (numeric: '432' | '433', reason: string): void => {
       this.nick = null;
       session.reply(numeric, nick, reason);
     };
 
-    // The client may have just quit as this guest on another node, which this one may not have applied yet.
+    // The client may have just quit under this nick on another node, which this one may not have applied yet.
     if (this.#isOnline(nick) && !this.#hasCaughtUp) {
       this.#hasCaughtUp = true;
       yield* wait<void>((done) => session.waitFor(session.context.catchUp, done));
@@ -291,7 +292,7 @@ export class Registration {
 
     const login =
       credential === undefined
-        ? this.createGuest(nick)
+        ? this.createTemporary(nick)
         : this.attach({ account: nick, device: '', password: '' });
     const reply = yield* login;
     if (reply.code === 'ok') return this.proceed();
@@ -301,16 +302,16 @@ export class Registration {
   }
 
   /**
-   * Creates a guest account. The connection first says `hello` as a device (a client that receives all its
-   * account's conversations), with 1 as its first command number. If it did that after creating the account,
-   * other users would see the guest leave and return.
+   * Creates a temporary account. The connection first says `hello` as a device (a client that receives all
+   * its account's conversations), with 1 as its first command number. If it did that after creating the
+   * account, other users would see the account leave and return.
    */
-  *createGuest(nick: string): Flow<ChatReply> {
+  *createTemporary(nick: string): Flow<ChatReply> {
     const session = this.#session;
     const { context } = session;
     yield* this.#requireRooms();
 
-    const helloReply = yield* requestWithRetries(session, `hello|${guestId(context, nick)}|1|device`);
+    const helloReply = yield* requestWithRetries(session, `hello|${temporaryId(context, nick)}|1|device`);
     if (helloReply.code !== 'ok') return helloReply;
     session.links.first.becomeClient(1);
 
@@ -321,14 +322,14 @@ export class Registration {
 
     const index = context.chat.credentialById(idOfName(nick))?.account;
     if (index === undefined) return DELETED_DURING_LOGIN;
-    session.person = { name: nick, index, isGuest: true };
+    session.person = { name: nick, index, isTemporary: true };
     this.receivedUpTo = session.views.last;
 
     // The chat does not store the names from `USER`, so every node is given them here.
     const { user = '', realName = '' } = this.#user ?? {};
-    const guest = { name: nick, account: index, user: user || nick, realName: realName || nick };
-    context.guestList.enter(guest);
-    yield* wait<void>((done) => session.notifyOtherNodes({ kind: 'guest', ...guest }, done));
+    const temporary = { name: nick, account: index, user: user || nick, realName: realName || nick };
+    context.records.enter(temporary);
+    yield* wait<void>((done) => session.notifyOtherNodes({ kind: TEMPORARY_CONNECTED, ...temporary }, done));
     return created;
   }
 
@@ -348,7 +349,7 @@ export class Registration {
     const name = fields.get('name');
     if (index === undefined || name === undefined) return DELETED_DURING_LOGIN;
 
-    session.person = { name, index, isGuest: false };
+    session.person = { name, index, isTemporary: false };
     session.links.first.becomeClient(Number(fields.get('next')));
     this.receivedUpTo = Number(fields.get('after'));
     return reply;

@@ -1,7 +1,7 @@
 /*
  * What one IRC client has been sent about rooms (`RoomList`) and about other users' presence
  * (`PresenceWatch`). Generators are jobs, which yield to other clients. A mask is IRC's `nick!user@host`, and
- * a guest is a temporary account that is deleted when its client leaves.
+ * a temporary account is one that is deleted when its client leaves.
  * Three-digit strings are IRC numeric replies: 332 is a topic, 333 who set it, 353 a member list, and 730 and
  * 731 report monitored users as online and offline.
  */
@@ -206,14 +206,14 @@ export class RoomList {
   }
 
   /**
-   * The quit message for a deleted account's departure. Earlier guests may have had the same name, so the
-   * guest is identified by the index of the account that the line is from.
+   * The quit message for a deleted account's departure. Earlier temporary accounts may have had the same
+   * name, so this one is identified by the index of the account that the line is from.
    */
   #quitMessageOf({ id, from }: Line): string {
     const { views, account, context } = this.#session;
     const sender = views.originOf(account, id)?.sender ?? null;
-    const guest = context.guestList.pastGuests(from).find((past) => past.account === sender);
-    return guest?.why ?? 'the account was deleted';
+    const temporary = context.records.departures(from).find((past) => past.account === sender);
+    return temporary?.why ?? 'the account was deleted';
   }
 
   /** Records that a deleted account's name is in use again, so that its next deletion produces a QUIT. */
@@ -421,14 +421,14 @@ export class PresenceWatch {
   changed(name: string, presence: 'online' | 'offline'): void {
     const session = this.#session;
     if (session.state !== 'open' || session.isMe(name)) return;
-    // A departed guest may have been reported as offline already.
+    // A deleted temporary account may have been reported as offline already.
     if (this.has(name) && (presence === 'online' || this.#online.has(name.toLowerCase())))
       this.#sendPresence(name, presence);
     if (session.capabilities.has('away-notify') && this.sharesRoom(name)) this.#sendAway(name);
   }
 
   /**
-   * Reports deleted accounts, such as departed guests, as offline. The chat sends no presence notices for
+   * Reports deleted accounts, such as temporary ones, as offline. The chat sends no presence notices for
    * them.
    */
   tick(): void {
@@ -437,7 +437,7 @@ export class PresenceWatch {
         this.#sendPresence(name, 'offline');
   }
 
-  /** Reports a guest who has left as offline. */
+  /** Reports a deleted temporary account as offline. */
   gone(name: string): void {
     if (this.#online.has(name.toLowerCase())) this.#sendPresence(name, 'offline');
   }

@@ -18,5 +18,5 @@ export interface SessionOutput {
   /** Whether the client reads more slowly than lines arrive. */
   readonly isFull: boolean;
   /** Whether accounts without a password may be created here. */
-  readonly guests: 'welcome' | 'refused';
+  readonly temporaryAccounts: 'welcome' | 'refused';
 }

@@ -15,7 +15,7 @@ import { Capabilities, MultilineInput, Responses } from './ircv3.ts';
 import { ChatLinks, handlePush, type ChatReply } from './chat-link.ts';
 import { dispatch } from './commands/index.ts';
 import { Feed } from './feed.ts';
-import { guestNamed } from './guest-list.ts';
+import { temporaryAccountNamed } from './irc-records.ts';
 import { HOST, isSameName, type IrcContext } from './irc-context.ts';
 import type { IrcEvent } from './irc-events.ts';
 import {
@@ -59,8 +59,8 @@ const IDLE_PING_MS = 120_000;
 export interface Person {
   readonly name: string;
   readonly index: AccountIndex;
-  /** A guest has a temporary account without a password, which is deleted when the connection ends. */
-  readonly isGuest: boolean;
+  /** A temporary account has no password, and is deleted when the connection ends. */
+  readonly isTemporary: boolean;
 }
 
 /**
@@ -80,10 +80,8 @@ export class IrcSession {
   readonly #multiline = new MultilineInput(this);
   readonly openedAtMs: number;
   person: Person | null = null;
-  /**
-   * The previous guest identity, on the older chat connection, while the client switches to another account.
-   */
-  formerGuest: Person | null = null;
+  /** The temporary account on the older chat connection, while the client switches to another account. */
+  formerPerson: Person | null = null;
   /** Whether the client has replied or reacted to a message by its ID. */
   hasReplied = false;
   /**
@@ -179,8 +177,8 @@ export class IrcSession {
     this.#runDelayed(nowMs);
     this.#checkSilence(nowMs);
 
-    // The feed is held (paused) while a guest switches accounts, among other times. The next two ticks must
-    // wait then, because their commands would use up command numbers on the new chat connection.
+    // The feed is held (paused) while the client switches accounts, among other times. The next two ticks
+    // must wait then, because their commands would use up command numbers on the new chat connection.
     if (!this.feed.isHeld) {
       if (this.state === 'open') this.rooms.tick(nowMs);
       this.feed.tick(nowMs);
@@ -215,13 +213,13 @@ export class IrcSession {
   }
 
   /** Whether accounts without a password may be created here. */
-  get guests(): 'welcome' | 'refused' {
-    return this.#output.guests;
+  get temporaryAccounts(): 'welcome' | 'refused' {
+    return this.#output.temporaryAccounts;
   }
 
   #handleEndedLink(): void {
-    // A guest that switches accounts has a second chat connection. If only that one was lost, the client
-    // stays a guest.
+    // A client that switches accounts has a second chat connection. If only that one was lost, the client
+    // keeps its temporary account.
     if (this.links.failEndedLink() === 'all') this.close('this node is restarting or unavailable');
   }
 
@@ -416,8 +414,8 @@ export class IrcSession {
    * connection would get unconfirmed lines again.
    */
   closeGracefully(why: string, quitMessage = why): void {
-    // A guest has no next connection, and a client that reads nothing would not see the PING.
-    const hasAccount = this.state === 'open' && this.person?.isGuest === false;
+    // A temporary account has no next connection, and a client that reads nothing would not see the PING.
+    const hasAccount = this.state === 'open' && this.person?.isTemporary === false;
     if (!hasAccount || this.feed.receipts.isAllConfirmed || this.#output.isFull) {
       this.close(why, quitMessage);
       return;
@@ -430,8 +428,8 @@ export class IrcSession {
 
   /** Closes the session at the client's request. */
   quit(why: string, quitMessage: string): void {
-    // A guest may reconnect with its nick as soon as the connection closes, so its account must be gone then.
-    if (this.person?.isGuest === true) this.close(why, quitMessage, 'after-chat');
+    // The client may reconnect as soon as the connection closes, so a temporary account must be gone then.
+    if (this.person?.isTemporary === true) this.close(why, quitMessage, 'after-chat');
     else this.closeGracefully(why, quitMessage);
   }
 
@@ -445,45 +443,46 @@ export class IrcSession {
 
   /**
    * Ends the session, announces the quit, and closes the chat connections. During a switch of accounts there
-   * can be two guest accounts to delete, `person` and `formerGuest`.
+   * can be two temporary accounts to delete, `person` and `formerPerson`.
    */
   #teardown(why: string, timing: CloseTiming): void {
     if (this.state === 'ended') return;
     this.state = 'ended';
     this.#jobs.drop();
-    const { person, formerGuest, context } = this;
+    const { person, formerPerson, context } = this;
     context.localClients.close(this);
 
-    if (person?.isGuest === false) {
+    if (person?.isTemporary === false) {
       this.feed.receipts.acknowledgePostponed();
       recordQuit(this, person, why);
     }
 
-    // Until the login of a switch has succeeded, `person` and `formerGuest` are the same guest.
-    const guests: Person[] = [];
-    if (person?.isGuest === true) guests.push(person);
-    if (formerGuest?.isGuest === true && formerGuest !== person) guests.push(formerGuest);
+    // Until the login of a switch has succeeded, `person` and `formerPerson` are the same account.
+    const temporaryAccounts: Person[] = [];
+    if (person?.isTemporary === true) temporaryAccounts.push(person);
+    if (formerPerson?.isTemporary === true && formerPerson !== person) temporaryAccounts.push(formerPerson);
 
-    // Deleting a guest's account shows as its QUIT, so the other nodes need the quit messages first. That is
-    // why `endLinks`, which deletes the accounts, runs only once the last guest's quit has been broadcast.
+    // Deleting a temporary account shows as its QUIT, so the other nodes need the quit messages first. That
+    // is why `endLinks`, which deletes the accounts, runs only once the last quit has been broadcast.
     const endLinks = (): void => {
-      if (this.formerGuest !== null) this.links.endGuest(this.formerGuest.name);
-      if (person?.isGuest === true && person !== formerGuest) this.links.first.endGuest(person.name);
+      if (this.formerPerson !== null) this.links.endTemporary(this.formerPerson.name);
+      if (person?.isTemporary === true && person !== formerPerson) this.links.first.endTemporary(person.name);
       this.links.end();
     };
-    if (guests.length === 0) endLinks();
-    for (const guest of guests) recordQuit(this, guest, why, guest === guests.at(-1) ? endLinks : undefined);
+    if (temporaryAccounts.length === 0) endLinks();
+    for (const temporary of temporaryAccounts)
+      recordQuit(this, temporary, why, temporary === temporaryAccounts.at(-1) ? endLinks : undefined);
 
     this.#output.end(timing);
   }
 
-  /** Deletes the client's former guest account. The client's next command waits for that. */
-  endGuest(guest: Person, why: string, callback: () => void): void {
+  /** Deletes the client's former temporary account. The client's next command waits for that. */
+  endTemporary(temporary: Person, why: string, callback: () => void): void {
     this.#pendingOperations += 1;
-    recordQuit(this, guest, why, () => {
-      // Clear this first, because another guest may take the name a moment later.
-      this.formerGuest = null;
-      this.links.endGuest(guest.name, () => {
+    recordQuit(this, temporary, why, () => {
+      // Clear this first, because another client may take the name a moment later.
+      this.formerPerson = null;
+      this.links.endTemporary(temporary.name, () => {
         this.#pendingOperations -= 1;
         callback();
       });
@@ -528,9 +527,11 @@ export class IrcSession {
     return name.includes(' ') ? this.context.server : `${name}!${this.userOf(name)}@${HOST}`;
   }
 
-  /** The `user` part of a hostmask. It is what a guest sent in `USER`, and the nick for anyone else. */
+  /**
+   * The `user` part of a hostmask. It comes from `USER` for a temporary account, and is otherwise the nick.
+   */
   userOf(name: string): string {
-    return guestNamed(this.context, name)?.user ?? name;
+    return temporaryAccountNamed(this.context, name)?.user ?? name;
   }
 
   isMe(name: string): boolean {

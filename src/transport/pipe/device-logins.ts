@@ -15,7 +15,7 @@ import { nameOfId } from '../../chat/text/account-ids.ts';
 import { labelField, toLabel } from './client-labels.ts';
 import { clientKeyOf } from './secret-hashes.ts';
 import type { Connection, PendingRequest, Steps } from './connection.ts';
-import { guestClientKeyOf } from './guest-ids.ts';
+import { temporaryClientKeyOf } from './temporary-ids.ts';
 import type { PipeService } from './pipe-service.ts';
 
 /** The device names (slots) that are assigned to an account's clients which give no name of their own. */
@@ -166,11 +166,12 @@ export class DeviceLogins {
 
     const furthest = Math.max(...slots.map(({ receivedUpTo }) => receivedUpTo));
     if (furthest > NO_MESSAGE) return { ...device, receivedUpTo: furthest };
-    // An account that began as a guest (an IRC client without a password) inherits the guest's position.
-    const guestKey = guestClientKeyOf(views, nameOfId(id), account);
+    // An account that began as a temporary one on IRC inherits the position of its client from then.
+    const temporaryKey = temporaryClientKeyOf(views, nameOfId(id), account);
     return {
       ...device,
-      receivedUpTo: guestKey === null ? NO_MESSAGE : (views.client(guestKey)?.receivedUpTo ?? NO_MESSAGE),
+      receivedUpTo:
+        temporaryKey === null ? NO_MESSAGE : (views.client(temporaryKey)?.receivedUpTo ?? NO_MESSAGE),
     };
   }
 

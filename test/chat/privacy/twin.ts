@@ -12,7 +12,7 @@ import { commandWordOf } from '../../../src/chat/schema/line.ts';
 import { budgets } from '../../../src/chat/state/budgets.ts';
 import type { ConnectionRef } from '../../../src/chat/state/records.ts';
 import type { ChatResult } from '../../../src/chat/state/result.ts';
-import { GuestList } from '../../../src/transport/irc/guest-list.ts';
+import { IrcRecords } from '../../../src/transport/irc/irc-records.ts';
 import { isSameName } from '../../../src/transport/irc/irc-context.ts';
 import { LocalClients } from '../../../src/transport/irc/local-clients.ts';
 import { ReadMarks } from '../../../src/transport/irc/read-marks.ts';
@@ -123,7 +123,7 @@ export class Twin {
     });
     this.#irc = {
       clock,
-      guestList: new GuestList(),
+      records: new IrcRecords(),
       topics: new TopicSetters(),
       readMarks: new ReadMarks(),
       localClients: new LocalClients(),

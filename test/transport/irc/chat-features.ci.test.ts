@@ -2,7 +2,7 @@
  * The chat's features as IRC clients see them. Most tests share one chat, so each uses its own room and
  * nicks.
  *
- * A guest is a user without a password. `CS` and `NS` are short for ChanServ and NickServ. `IrcChat.start(5)`
+ * A temporary account has no password. `CS` and `NS` are short for ChanServ and NickServ. `IrcChat.start(5)`
  * starts a separate chat on version 5 of the chat rules, and `NEWEST` is the newest version.
  *
  * IRC reply numbers: 301 user is away, 306 marked as away, 324 room modes, 366 end of member list (JOIN is
@@ -25,8 +25,8 @@ afterAll(() => chat.stop());
 
 const TAGS = 'message-tags echo-message';
 
-/** Connects two guests and joins them to a room. The first one owns it. */
-async function joinTwoGuests(
+/** Connects two temporary accounts and joins them to a room. The first one owns it. */
+async function joinTwo(
   room: string,
   names: readonly [string, string],
   capabilities = '',
@@ -43,7 +43,7 @@ async function joinTwoGuests(
 }
 
 test('NOTICE is relayed as a notice, and never gets an error reply', async () => {
-  const [ann, bob] = (await joinTwoGuests('#notices', ['ann1', 'bob1'])) as [IrcClient, IrcClient];
+  const [ann, bob] = (await joinTwo('#notices', ['ann1', 'bob1'])) as [IrcClient, IrcClient];
   ann.send('NOTICE #notices :from a bot', 'NOTICE nobody :hi', 'NOTICE bob1 :and in private', 'PING end');
   await bob.until(/^:ann1!ann1@conclave NOTICE #notices :from a bot$/);
   await bob.until(/^:ann1!ann1@conclave NOTICE bob1 :and in private$/);
@@ -52,7 +52,7 @@ test('NOTICE is relayed as a notice, and never gets an error reply', async () =>
 });
 
 test('a room operator appointed by the owner can set invite-only, ban, unban and kick', async () => {
-  const [ann, bob] = (await joinTwoGuests('#ranks', ['ann2', 'bob2'])) as [IrcClient, IrcClient];
+  const [ann, bob] = (await joinTwo('#ranks', ['ann2', 'bob2'])) as [IrcClient, IrcClient];
   bob.send('MODE #ranks +i');
   await bob.until(/ 482 bob2 #ranks /);
 
@@ -97,14 +97,14 @@ test('a room operator appointed by the owner can set invite-only, ban, unban and
 });
 
 test('members see MODE +o for the new owner when the owner leaves', async () => {
-  const [ann, bob] = (await joinTwoGuests('#heirs', ['ann3', 'bob3'])) as [IrcClient, IrcClient];
+  const [ann, bob] = (await joinTwo('#heirs', ['ann3', 'bob3'])) as [IrcClient, IrcClient];
   ann.send('PART #heirs');
   await bob.until(/ PART #heirs$/);
   await bob.until(/^:\S+ MODE #heirs \+o bob3$/);
 });
 
 test('AWAY and SETNAME reach other users and show in WHO, USERHOST and WHOIS', async () => {
-  const [ann, bob] = (await joinTwoGuests('#away', ['ann4', 'bob4'], 'away-notify setname')) as [
+  const [ann, bob] = (await joinTwo('#away', ['ann4', 'bob4'], 'away-notify setname')) as [
     IrcClient,
     IrcClient,
   ];
@@ -129,7 +129,7 @@ test('AWAY and SETNAME reach other users and show in WHO, USERHOST and WHOIS', a
 });
 
 test('replies, reactions and deletions carry the ID of their message', async () => {
-  const [ann, bob] = (await joinTwoGuests('#tags', ['ann5', 'bob5'], `${TAGS} draft/message-redaction`)) as [
+  const [ann, bob] = (await joinTwo('#tags', ['ann5', 'bob5'], `${TAGS} draft/message-redaction`)) as [
     IrcClient,
     IrcClient,
   ];
@@ -155,7 +155,7 @@ test('replies, reactions and deletions carry the ID of their message', async () 
 });
 
 test('a room rename arrives as RENAME with draft/channel-rename, else as PART and JOIN', async () => {
-  const [ann, bob] = (await joinTwoGuests('#before', ['ann6', 'bob6'])) as [IrcClient, IrcClient];
+  const [ann, bob] = (await joinTwo('#before', ['ann6', 'bob6'])) as [IrcClient, IrcClient];
   const lee = await chat.logIn('lee6', { capabilities: 'draft/channel-rename' });
   lee.send('JOIN #before');
   await lee.until(/ 366 /);
@@ -171,22 +171,22 @@ test('a room rename arrives as RENAME with draft/channel-rename, else as PART an
   await lee.until(/ PRIVMSG #after :what was under way arrives$/);
 });
 
-test('a new account joins #general automatically, but a guest does not', async () => {
+test('a new account joins #general automatically, but a temporary account does not', async () => {
   const ownChat = await IrcChat.start();
   const kim = await ownChat.connect();
   kim.send('NICK kim7', 'REGISTER * * secret-of-kim', 'USER kim 0 * kim');
   await kim.until(/ 422 /);
   await kim.until(/^:kim7!kim7@conclave JOIN #general$/);
 
-  const guest = await ownChat.logIn('guest7');
-  guest.send('PING end');
-  await guest.until(/ PONG /);
-  expect(guest.lines.some((line) => line.includes(' JOIN '))).toBe(false);
+  const temporary = await ownChat.logIn('passer7');
+  temporary.send('PING end');
+  await temporary.until(/ PONG /);
+  expect(temporary.lines.some((line) => line.includes(' JOIN '))).toBe(false);
   await ownChat.stop();
 });
 
-test("a guest's QUIT is shown once, not once per shared room", async () => {
-  const [ann, bob] = (await joinTwoGuests('#quits', ['ann8', 'bob8'])) as [IrcClient, IrcClient];
+test("a temporary account's QUIT is shown once, not once per shared room", async () => {
+  const [ann, bob] = (await joinTwo('#quits', ['ann8', 'bob8'])) as [IrcClient, IrcClient];
   ann.send('JOIN #quits-too');
   await ann.until(/ 366 ann8 #quits-too /);
   bob.send('JOIN #quits-too');
@@ -200,13 +200,13 @@ test("a guest's QUIT is shown once, not once per shared room", async () => {
 });
 
 test('a link to a missing file is shown as its name and size', async () => {
-  const [ann, bob] = (await joinTwoGuests('#files', ['ann10', 'bob10'])) as [IrcClient, IrcClient];
+  const [ann, bob] = (await joinTwo('#files', ['ann10', 'bob10'])) as [IrcClient, IrcClient];
   ann.send(`PRIVMSG #files :look /files/${'0123456789abcdef'.repeat(2)}/photo.jpg?bytes=81234`);
   await bob.until(/ PRIVMSG #files :look photo.jpg \(81 kB\) is gone$/);
 });
 
 test('control characters in PART and KICK reasons are escaped', async () => {
-  const [ann, bob] = (await joinTwoGuests('#reasons', ['ann11', 'bob11'])) as [IrcClient, IrcClient];
+  const [ann, bob] = (await joinTwo('#reasons', ['ann11', 'bob11'])) as [IrcClient, IrcClient];
   const eve = await chat.connect();
   eve.send('NICK eve11', 'USER eve 0 * :Eve', 'JOIN #reasons', 'PART #reasons :\u{1b}[2Jbye');
   expect(await bob.until(/^:eve11\S+ PART /)).toContain('\\u{1b}[2Jbye');
@@ -215,7 +215,7 @@ test('control characters in PART and KICK reasons are escaped', async () => {
 });
 
 test('backslashes in messages are unchanged, and control characters are escaped', async () => {
-  const [ann, bob] = (await joinTwoGuests('#texts', ['ann9', 'bob9'], 'draft/chathistory')) as [
+  const [ann, bob] = (await joinTwo('#texts', ['ann9', 'bob9'], 'draft/chathistory')) as [
     IrcClient,
     IrcClient,
   ];
@@ -231,7 +231,7 @@ test('backslashes in messages are unchanged, and control characters are escaped'
 });
 
 test("a reply quotes its parent message, unless the recipient's client has used reply tags", async () => {
-  const [ann, bob] = (await joinTwoGuests('#answers', ['ann12', 'bob12'])) as [IrcClient, IrcClient];
+  const [ann, bob] = (await joinTwo('#answers', ['ann12', 'bob12'])) as [IrcClient, IrcClient];
   const eve = await chat.logIn('eve12', { capabilities: TAGS });
   eve.send('JOIN #answers', 'PRIVMSG #answers :lunch at noon, or is that too early for all of you today?');
   const [, id] = /msgid=(\d+)/.exec(await eve.until(/ PRIVMSG #answers /)) ?? [];
@@ -257,14 +257,14 @@ test("a reply quotes its parent message, unless the recipient's client has used 
 });
 
 test("KICK without a reason has the kicker's nick as its reason", async () => {
-  const [ann, bob] = (await joinTwoGuests('#kicks', ['ann13', 'bob13'])) as [IrcClient, IrcClient];
+  const [ann, bob] = (await joinTwo('#kicks', ['ann13', 'bob13'])) as [IrcClient, IrcClient];
   ann.send('KICK #kicks bob13');
   await bob.until(/^:ann13!ann13@conclave KICK #kicks bob13 ann13$/);
   await ann.until(/^:ann13!ann13@conclave KICK #kicks bob13 ann13$/);
 });
 
 test('a kicked user can rejoin in the first turn after the kick', async () => {
-  const [ann, bob] = (await joinTwoGuests('#rejoin', ['ann31', 'bob31'])) as [IrcClient, IrcClient];
+  const [ann, bob] = (await joinTwo('#rejoin', ['ann31', 'bob31'])) as [IrcClient, IrcClient];
   const { machine } = chat;
   const { account } = machine.credentialById('ann31123')!;
 
@@ -290,7 +290,7 @@ test('a kicked user can rejoin in the first turn after the kick', async () => {
 });
 
 test('the server replies to CTCP requests for a user, refuses DCC, and relays neither', async () => {
-  const [ann, bob] = (await joinTwoGuests('#programs', ['ann14', 'bob14'])) as [IrcClient, IrcClient];
+  const [ann, bob] = (await joinTwo('#programs', ['ann14', 'bob14'])) as [IrcClient, IrcClient];
   const sendCtcp = (request: string): void => ann.send(`PRIVMSG bob14 :\u{1}${request}\u{1}`);
 
   // CTCP requests are messages between `\u{1}` characters, which a client normally answers by itself.
@@ -330,7 +330,7 @@ test('the away status survives a new login, and its text is truncated between gr
 });
 
 test('missed messages arrive in a chathistory batch, so that bots can ignore old commands', async () => {
-  const [ann] = (await joinTwoGuests('#missed', ['ann16', 'bob16'])) as [IrcClient, IrcClient];
+  const [ann] = (await joinTwo('#missed', ['ann16', 'bob16'])) as [IrcClient, IrcClient];
   const bot = await chat.connect();
   bot.send('NICK bot16', 'REGISTER * * secret-of-bot', 'USER bot 0 * bot');
   await bot.until(/ 422 /);
@@ -456,7 +456,7 @@ test('modes +m, +t and +v restrict writing and topic changes in rules version 5'
 });
 
 test('code fences are dropped for plain clients, and a reaction becomes a NOTICE to the author', async () => {
-  const [ann, bob] = (await joinTwoGuests('#code', ['ann17', 'bob17'])) as [IrcClient, IrcClient];
+  const [ann, bob] = (await joinTwo('#code', ['ann17', 'bob17'])) as [IrcClient, IrcClient];
   const eve = await chat.logIn('eve17', { capabilities: `${TAGS} batch draft/multiline` });
   eve.send('JOIN #code');
   await eve.until(/ 366 /);
@@ -482,7 +482,7 @@ test('code fences are dropped for plain clients, and a reaction becomes a NOTICE
 });
 
 test('a kicked user can rejoin, and MARKREAD never moves backwards', async () => {
-  const [ann, bob] = (await joinTwoGuests('#back', ['ann18', 'bob18'], 'draft/read-marker')) as [
+  const [ann, bob] = (await joinTwo('#back', ['ann18', 'bob18'], 'draft/read-marker')) as [
     IrcClient,
     IrcClient,
   ];

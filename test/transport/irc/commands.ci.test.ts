@@ -1,6 +1,6 @@
 /*
  * Checks the reply to each IRC command. Ann sends the commands. She and bob, a bot, are in #tea and #milk. A
- * guest is a user without a password.
+ * temporary account has no password.
  *
  * IRC reply numbers: 366 end of member list (JOIN is done), 422 no MOTD (registration is done).
  */
@@ -157,7 +157,7 @@ test('LIST handles a mask of 150 wildcards without hanging', async () => {
   expect(await replyTo(`LIST ${'*a'.repeat(150)}b`)).toHaveLength(2);
 });
 
-test('JOIN, PRIVMSG, WHOIS and WHO show the account of a registered user, and none for a guest', async () => {
+test('JOIN, PRIVMSG, WHOIS and WHO show the account of a registered user, and none for a temporary account', async () => {
   const reader = await chat.logIn('cleo', { capabilities: 'account-tag extended-join' });
   reader.send('JOIN #accounts');
   await reader.until(/^:cleo!cleo@conclave JOIN #accounts \* cleo$/);
@@ -169,7 +169,7 @@ test('JOIN, PRIVMSG, WHOIS and WHO show the account of a registered user, and no
   await reader.until(/^@account=dora :dora!dora@conclave JOIN #accounts dora dora$/);
   await reader.until(/^@account=dora :dora!dora@conclave PRIVMSG #accounts hi$/);
 
-  // `%na` selects the nick and the account, which is 0 for a guest.
+  // `%na` selects the nick and the account, which is 0 for a temporary account.
   reader.send('WHOIS dora', 'WHO #accounts %na');
   await reader.until(/ 330 cleo dora dora :is logged in as$/); // 330: logged in as
   await reader.until(/ 354 cleo cleo 0$/); // 354: extended WHO reply
@@ -180,10 +180,10 @@ test('members with invite-notify see invitations that others send', async () => 
   const reader = await chat.logIn('eric', { capabilities: 'invite-notify' });
   reader.send('JOIN #tea');
   await reader.until(/ 366 /);
-  const guest = await chat.logIn('fern');
+  const temporary = await chat.logIn('fern');
   ann.send('INVITE fern #tea');
   await reader.until(/^:ann!ann@conclave INVITE fern #tea$/);
-  await guest.until(/^:ann!ann@conclave INVITE fern #tea$/);
+  await temporary.until(/^:ann!ann@conclave INVITE fern #tea$/);
 });
 
 test('CAP LS without a version omits values after CAP LS 302, and CAP END aborts SASL', async () => {
@@ -215,7 +215,7 @@ test("an account's hostmask and real name ignore the values in USER", async () =
   await second.until(/ 302 paul otto=\+otto@conclave$/); // 302: USERHOST reply
 });
 
-test("a guest's hostmask and real name come from USER", async () => {
+test("a temporary account's hostmask and real name come from USER", async () => {
   const first = await chat.connect();
   first.send('NICK hugo', 'USER ~hh-1@home 0 * :Hugo H.');
   await first.until(/ 422 /);
@@ -265,24 +265,24 @@ test('RENAME and REDACT relay their reasons, and RENAME may change only the case
   await owner.until(new RegExp(`^:jana!jana@conclave REDACT #new ${id + 1} typo$`));
 });
 
-test("REGISTER makes a guest's account permanent, and notifies clients with account-notify", async () => {
+test('REGISTER makes a temporary account permanent, and notifies clients with account-notify', async () => {
   const reader = await chat.logIn('lena', { capabilities: 'account-notify' });
-  const guest = await chat.logIn('mila');
-  for (const client of [reader, guest]) {
+  const temporary = await chat.logIn('mila');
+  for (const client of [reader, temporary]) {
     client.send('JOIN #keepers');
     await client.until(/ 366 /);
   }
 
   // The password contains `|`, the separator of the chat's own protocol, and spaces.
-  guest.send('REGISTER * * :x|secret of mila', 'REGISTER * * again');
-  await guest.until(/ REGISTER SUCCESS mila :/);
-  await guest.until(/ 900 mila mila!mila@conclave mila :/); // 900: logged in
-  await guest.until(/ FAIL REGISTER ALREADY_AUTHENTICATED mila :/);
+  temporary.send('REGISTER * * :x|secret of mila', 'REGISTER * * again');
+  await temporary.until(/ REGISTER SUCCESS mila :/);
+  await temporary.until(/ 900 mila mila!mila@conclave mila :/); // 900: logged in
+  await temporary.until(/ FAIL REGISTER ALREADY_AUTHENTICATED mila :/);
   await reader.until(/^:mila!mila@conclave ACCOUNT mila$/);
 
   // The account and its room outlast the connection.
-  guest.send('QUIT');
-  await guest.closed();
+  temporary.send('QUIT');
+  await temporary.closed();
   const again = await chat.connect();
   again.send('PASS :x|secret of mila', 'NICK mila', 'USER mila 0 * mila');
   await again.until(/ JOIN #keepers$/);

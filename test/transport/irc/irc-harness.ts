@@ -4,7 +4,7 @@ import { IrcCounts } from '../../../src/transport/irc/irc-counts.ts';
 import { LocalClients } from '../../../src/transport/irc/local-clients.ts';
 import { TopicSetters } from '../../../src/transport/irc/topic-setters.ts';
 import { ReadMarks } from '../../../src/transport/irc/read-marks.ts';
-import { GuestList } from '../../../src/transport/irc/guest-list.ts';
+import { IrcRecords } from '../../../src/transport/irc/irc-records.ts';
 import { IrcServer } from '../../../src/transport/irc/irc-server.ts';
 import { within } from '../../support/until.ts';
 import { CLOCK, serveChat, type ServedChat } from '../../support/served-chat.ts';
@@ -48,7 +48,7 @@ export class IrcChat {
         startedAtMs: Date.now(),
         page: null,
         site: 'http://chat.example:8001',
-        guestList: new GuestList(),
+        records: new IrcRecords(),
         topics: new TopicSetters(),
         readMarks: new ReadMarks(),
         localClients: new LocalClients(),
@@ -103,7 +103,7 @@ export class IrcChat {
     return client;
   }
 
-  /** Connects and registers a client, as a guest unless a password is given. */
+  /** Connects and registers a client, with a temporary account unless a password is given. */
   async logIn(nick: string, { password = '', capabilities = '' } = {}): Promise<IrcClient> {
     const client = await this.connect();
     if (capabilities !== '') client.send(`CAP REQ :${capabilities}`);

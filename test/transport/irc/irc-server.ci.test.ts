@@ -1,5 +1,5 @@
 /*
- * Tests the IRC server on real sockets. A guest is a user without a password. The server sends a PING after
+ * Tests the IRC server on real sockets. A temporary account has no password. The server sends a PING after
  * messages, and the client's PONG is a receipt that confirms them.
  *
  * IRC reply numbers: 366 end of member list (JOIN is done), 422 no MOTD (registration is done), 464 wrong
@@ -176,12 +176,12 @@ test('CHATHISTORY selects messages by ID and by timestamp', async () => {
   await pat.until(/FAIL CHATHISTORY INVALID_TARGET LATEST #nowhere/);
 });
 
-test("a guest's account is deleted on QUIT", async () => {
-  const guest = await chat.logIn('guest7');
-  guest.send('QUIT :bye');
-  await guest.until(/^ERROR :Closing link: quit: bye$/);
-  await guest.closed();
-  await expect.poll(() => chat.machine.credentialById('guest7123')).toBe(undefined);
+test('a temporary account is deleted on QUIT', async () => {
+  const temporary = await chat.logIn('passer7');
+  temporary.send('QUIT :bye');
+  await temporary.until(/^ERROR :Closing link: quit: bye$/);
+  await temporary.closed();
+  await expect.poll(() => chat.machine.credentialById('passer7123')).toBe(undefined);
 });
 
 test('the internal attach command is rejected on the pipe protocol port', async () => {

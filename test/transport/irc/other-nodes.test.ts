@@ -1,5 +1,6 @@
 /*
- * Nodes broadcast IRC events that are not in the log, such as the reason for a PART or a guest's real name.
+ * Nodes broadcast IRC events that are not in the log, such as the reason for a PART or a temporary account's
+ * real name.
  */
 
 import { expect, test, vi } from 'vitest';
@@ -9,7 +10,7 @@ import { applyIrcEvents, type IrcEvent } from '../../../src/transport/irc/irc-ev
 import { OtherNodes } from '../../../src/transport/irc/other-nodes.ts';
 import { LocalClients } from '../../../src/transport/irc/local-clients.ts';
 import { ReadMarks, findReadMark } from '../../../src/transport/irc/read-marks.ts';
-import { GuestList } from '../../../src/transport/irc/guest-list.ts';
+import { IrcRecords } from '../../../src/transport/irc/irc-records.ts';
 
 const N2 = nodeId('n2');
 const N3 = nodeId('n3');
@@ -99,10 +100,10 @@ test('broadcast calls back at once and sends nothing after close', () => {
 });
 
 test('applyIrcEvents applies valid events, and ignores malformed or unknown ones', () => {
-  const guestList = new GuestList();
+  const records = new IrcRecords();
   const context = {
     chat: { credentialById: (id: string) => (id === 'ann123' ? { account: 1 } : null) },
-    guestList,
+    records,
     localClients: new LocalClients(),
     readMarks: new ReadMarks(),
     clock: { nowMs: () => 0, wallTimeMs: () => 1_000 },
@@ -110,8 +111,8 @@ test('applyIrcEvents applies valid events, and ignores malformed or unknown ones
   for (const body of ['', '{', 'null', '{"kind":"why"}', '[1,null,{"kind":"weather"},{"kind":"gone"}]'])
     applyIrcEvents(context, body);
 
-  // In order: an unknown kind, an overlong reason, a valid reason, a guest who connects and quits, and a
-  // read mark.
+  // In order: an unknown kind, an overlong reason, a valid reason, a temporary account that connects and
+  // quits, and a read mark.
   applyIrcEvents(
     context,
     JSON.stringify([
@@ -125,15 +126,15 @@ test('applyIrcEvents applies valid events, and ignores malformed or unknown ones
   );
 
   // The second argument is the present time, because reasons expire.
-  expect(guestList.reasonFor('leaves ann #tea', 1_000)).toBe('enough');
-  expect(guestList.reasonFor('leaves bob #tea', 1_000)).toBe('');
-  expect(guestList.guest('dora')).toBeUndefined();
-  expect(guestList.pastGuests('dora')).toEqual([
+  expect(records.reasonFor('leaves ann #tea', 1_000)).toBe('enough');
+  expect(records.reasonFor('leaves bob #tea', 1_000)).toBe('');
+  expect(records.temporaryAccount('dora')).toBeUndefined();
+  expect(records.departures('dora')).toEqual([
     { kind: 'gone', name: 'Dora', user: 'd', realName: 'Dora', why: 'Quit: bye', atMs: 1_000 },
   ]);
   expect(findReadMark(context, 'ann', 'bob~2')).toBe(900);
 
   // An empty reason clears the stored one.
   applyIrcEvents(context, JSON.stringify([{ ...PART_REASON, why: '' }]));
-  expect(guestList.reasonFor('leaves ann #tea', 1_000)).toBe('');
+  expect(records.reasonFor('leaves ann #tea', 1_000)).toBe('');
 });

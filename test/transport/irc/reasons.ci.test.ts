@@ -152,12 +152,12 @@ describe.each([
     expect(ann.received).toMatch(new RegExp(` REDACT #board :?${id}\r\n`));
   });
 
-  it("is shown for a guest's QUIT, but not for a later account of the same name", async () => {
+  it("is shown for a temporary account's QUIT, but not for a later account of the same name", async () => {
     const { nodes, ann, addMember } = await openBoard();
     await nodes.ask(ann, 'JOIN #hall');
-    const guest = await nodes.connectGuest('max', node);
-    await nodes.ask(guest, 'JOIN #hall');
-    await nodes.ask(guest, 'QUIT :my words');
+    const temporary = await nodes.connectTemporary('max', node);
+    await nodes.ask(temporary, 'JOIN #hall');
+    await nodes.ask(temporary, 'QUIT :my words');
     expect(ann.received).toContain(' QUIT :Quit: my words\r\n');
 
     const max = addMember('max');

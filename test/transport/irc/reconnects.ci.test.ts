@@ -13,7 +13,7 @@ import { IrcCounts } from '../../../src/transport/irc/irc-counts.ts';
 import { LocalClients } from '../../../src/transport/irc/local-clients.ts';
 import { TopicSetters } from '../../../src/transport/irc/topic-setters.ts';
 import { ReadMarks } from '../../../src/transport/irc/read-marks.ts';
-import { GuestList } from '../../../src/transport/irc/guest-list.ts';
+import { IrcRecords } from '../../../src/transport/irc/irc-records.ts';
 import { IrcSession } from '../../../src/transport/irc/session.ts';
 import { randomRuns } from '../../support/test-depth.ts';
 import { PipeHarness, type SimulatedConnection } from '../pipe/pipe-harness.ts';
@@ -45,7 +45,7 @@ type Dice = (sides: number) => number;
 class Reader {
   readonly #harness: PipeHarness;
   readonly #roll: Dice;
-  readonly #guestList = new GuestList();
+  readonly #records = new IrcRecords();
   #session: IrcSession | null = null;
   #pipe: SimulatedConnection | null = null;
   /** The session's commands that have not reached the chat yet. */
@@ -102,7 +102,7 @@ class Reader {
         startedAtMs: 0,
         page: null,
         site: null,
-        guestList: this.#guestList,
+        records: this.#records,
         topics: new TopicSetters(),
         readMarks: new ReadMarks(),
         localClients: new LocalClients(),
@@ -119,7 +119,7 @@ class Reader {
           return { write: (text) => this.#toChat.push(text), end: () => undefined };
         },
         end: () => undefined,
-        guests: 'refused',
+        temporaryAccounts: 'refused',
         get isFull() {
           return isFull();
         },

@@ -19,7 +19,7 @@ describe('NICK', () => {
     const nodes = new SimulatedIrcNodes();
     nodes.signUp('ann');
 
-    for (const client of [await nodes.connectGuest('alice'), await nodes.logIn('ann')]) {
+    for (const client of [await nodes.connectTemporary('alice'), await nodes.logIn('ann')]) {
       const { nick } = client.session;
       expect(await nodes.ask(client, `NICK ${nick.toUpperCase()}`)).toBe(
         `:n1.conclave 447 ${nick} :Your nick stays ${nick}, because its case cannot be changed\r\n`,
@@ -56,7 +56,7 @@ describe('MODE', () => {
       created + LATER_SECONDS,
     );
 
-    const outsider = await nodes.connectGuest('zoe');
+    const outsider = await nodes.connectTemporary('zoe');
     expect(await nodes.ask(outsider, 'MODE #milk')).toMatch(/^\S+ 324 zoe #milk :?\+n\r\n$/);
   });
 

@@ -8,13 +8,13 @@
  *
  * IRC reply numbers: 311 user, 312 time of the last quit, 333 topic setter, 341 invitation sent.
  *
- * A client in `nodes.paused` does no work. `nodes.connectGuest` connects a guest (a user without a password)
- * with the user name "visitor" and the real name "A Visitor". `nodes.receive(node, event)` delivers an event
- * as if another node had sent it.
+ * A client in `nodes.paused` does no work. `nodes.connectTemporary` connects a client without a password with
+ * the user name "visitor" and the real name "A Visitor". `nodes.receive(node, event)` delivers an event as if
+ * another node had sent it.
  */
 
 import { describe, expect, it } from 'vitest';
-import { AbandonedGuests } from '../../../src/transport/irc/abandoned-guests.ts';
+import { AbandonedAccounts } from '../../../src/transport/irc/abandoned-accounts.ts';
 import { SimulatedIrcNodes } from './simulated-irc-nodes.ts';
 
 /** A read mark, as `MARKREAD` sets and shows it. Without one, `MARKREAD` shows `*`. */
@@ -75,15 +75,15 @@ describe.each([
     expect((await nodes.logIn('ann')).received).not.toContain(MARK);
   });
 
-  it('the names of an abandoned guest do not pass to a later account', async () => {
+  it('the names of an abandoned temporary account do not pass to a later account', async () => {
     const nodes = new SimulatedIrcNodes();
     nodes.signUp('ann');
     const ann = await nodes.logIn('ann');
-    const guest = await nodes.connectGuest('max', node);
+    const temporary = await nodes.connectTemporary('max', node);
     expect(await nodes.ask(ann, 'WHOIS max')).toContain(' 311 ann max visitor conclave * :A Visitor');
 
-    nodes.paused.add(guest);
-    guest.crashNode();
+    nodes.paused.add(temporary);
+    temporary.crashNode();
     nodes.harness.connect().send('5|max123');
     nodes.signUp('max');
     expect(await nodes.ask(ann, 'WHOIS max')).toMatch(/ 311 ann max max conclave \* :?max\r/);
@@ -123,16 +123,16 @@ describe.each([
   });
 });
 
-it("a guest's real name from a node of release 0.7.0 is shown until an account takes the nick", async () => {
+it("a temporary account's real name from a node of release 0.7.0 is shown until an account takes the nick", async () => {
   const nodes = new SimulatedIrcNodes();
   nodes.signUp('ann');
   const ann = await nodes.logIn('ann');
-  const guest = nodes.harness.createUser('max');
+  const temporary = nodes.harness.createUser('max');
 
   nodes.receive(0, { kind: 'guest', name: 'max', user: 'visitor', realName: 'A Visitor' });
   expect(await nodes.ask(ann, 'WHOIS max')).toContain('A Visitor');
 
-  guest.send('5|max123');
+  temporary.send('5|max123');
   nodes.signUp('max');
   expect(await nodes.ask(ann, 'WHOIS max')).not.toContain('A Visitor');
 });
@@ -150,19 +150,19 @@ it('a client that is in a room gets a JOIN for a later room of the same name, an
   expect(ann.received).toContain(' PART #tea :my words');
 });
 
-it('AbandonedGuests spares a later account with the name of a guest', async () => {
+it('AbandonedAccounts spares a later account with the name of a temporary account', async () => {
   const nodes = new SimulatedIrcNodes();
   const { harness } = nodes;
-  // A guest is recognized by its client ID, which is derived from this secret of the cluster.
+  // A temporary account is recognized by its client ID, which is derived from this secret of the cluster.
   harness.n1.service.nodeCommands.submit(
     { kind: 'sign-uploads', key: 'a-secret-of-the-cluster-for-tests' },
     () => undefined,
   );
   await nodes.settle();
 
-  (await nodes.connectGuest('max')).crashNode();
-  const abandoned = new AbandonedGuests(harness.cluster.machine);
-  // A guest counts as abandoned when a later scan still finds it without a connection.
+  (await nodes.connectTemporary('max')).crashNode();
+  const abandoned = new AbandonedAccounts(harness.cluster.machine);
+  // A temporary account counts as abandoned when a later scan still finds it without a connection.
   abandoned.scan(0);
   expect(abandoned.scan(10_000)).toEqual(['max']);
 

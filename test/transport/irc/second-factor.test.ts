@@ -22,9 +22,12 @@ function exchange(client: SimulatedIrcClient, ...lines: readonly string[]): stri
   return client.received;
 }
 
-function connect(lines: readonly string[], guests: 'welcome' | 'refused' = 'refused'): SimulatedIrcClient {
+function connect(
+  lines: readonly string[],
+  temporaryAccounts: 'welcome' | 'refused' = 'refused',
+): SimulatedIrcClient {
   const client = new SimulatedIrcClient(chat.harness);
-  client.guests = guests;
+  client.temporaryAccounts = temporaryAccounts;
   exchange(client, ...lines);
   return client;
 }
@@ -91,15 +94,15 @@ describe('refused IRC login', () => {
     expect(LOGINS.PASS('secret').session.state).toBe('ended');
   });
 
-  it('loses no message that a guest receives meanwhile', () => {
-    const guest = connect(greeting('zoe'), 'welcome');
+  it('loses no message that a temporary account receives meanwhile', () => {
+    const temporary = connect(greeting('zoe'), 'welcome');
     chat.harness.n1.passwords = 'by-hand';
-    exchange(guest, 'NS IDENTIFY ann secret');
+    exchange(temporary, 'NS IDENTIFY ann secret');
     chat.type('ben', '3|zoe|meanwhile');
-    exchange(guest);
+    exchange(temporary);
 
     chat.harness.n1.passwords = 'at-once';
-    expect(exchange(guest)).toMatch(/has a second factor.*meanwhile/s);
+    expect(exchange(temporary)).toMatch(/has a second factor.*meanwhile/s);
   });
 
   it('does not reveal the factor after a wrong password', () => {
@@ -108,9 +111,9 @@ describe('refused IRC login', () => {
 
   it.each([
     ['a client without a login', 'refused'],
-    ['a guest', 'welcome'],
-  ] as const)('gives %s nothing of a device that it has already taken', (_, guests) => {
-    const refused = connect(greeting('zoe'), guests);
+    ['a temporary account', 'welcome'],
+  ] as const)('gives %s nothing of a device that it has already taken', (_, temporaryAccounts) => {
+    const refused = connect(greeting('zoe'), temporaryAccounts);
     LOGINS.PASS(APP_PASSWORD);
     chat.type('ben', '3|ann|for your eyes, before');
 
@@ -133,7 +136,7 @@ describe.each([
   ['sso require all', requireSso, /sign in with Example.*app password/],
 ])('IRC sign-up under %s', (_, restrict, advice) => {
   it.each([
-    ['as a guest', () => connect(greeting('zoe'), 'welcome')],
+    ['with a temporary account', () => connect(greeting('zoe'), 'welcome')],
     ['by NickServ', () => connect([...greeting('zoe'), 'NS REGISTER secret'])],
     ['by REGISTER', () => connect(['CAP LS', ...greeting('zoe'), 'REGISTER * * secret'])],
   ])('%s is refused with advice', (_, signUp) => {
@@ -171,8 +174,8 @@ describe('IRC with loginDays', () => {
   });
 
   it.each([
-    ['a guest', [], []],
-    ['a guest who has registered', ['NS REGISTER secret'], ['PASS secret']],
+    ['a temporary account', [], []],
+    ['a temporary account that has registered', ['NS REGISTER secret'], ['PASS secret']],
   ])('disconnects %s, who can return at once', (_, commands, credentials) => {
     const first = connect([...greeting('zoe'), ...commands], 'welcome');
     chat.type('ben', '3|zoe|unread');

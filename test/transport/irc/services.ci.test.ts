@@ -1,6 +1,6 @@
 /*
- * NickServ and ChanServ. A guest has a temporary account. A visitor has connected without a password where
- * guests are refused, and can only log in or register.
+ * NickServ and ChanServ. A visitor has connected without a password where temporary accounts are refused, and
+ * can only log in or register.
  *
  * IRC reply numbers: 001 welcome, 221 user modes, 311 WHOIS user, 366 end of member list (JOIN is done).
  */
@@ -138,54 +138,54 @@ test('only 30 commands are queued for a visitor, and the rest get 451', () => {
   expect(client.session.heldBytes).toBeLessThan(20_000);
 });
 
-test("IDENTIFY moves a guest to its account, keeping the guest's rooms", async () => {
+test('IDENTIFY moves a client from its temporary account to its own, keeping the rooms', async () => {
   const owner = await register('ann1');
   owner.send('JOIN #already');
   await owner.until(/ 366 ann1 #already /);
   const bob = await chat.logIn('bob1');
-  const guest = await chat.logIn('ann1_');
-  for (const client of [bob, guest]) {
+  const temporary = await chat.logIn('ann1_');
+  for (const client of [bob, temporary]) {
     client.send('JOIN #already,#both');
     await client.until(/ 366 \S+ #both /);
   }
 
-  guest.send('PRIVMSG NickServ :IDENTIFY ann1 wrong');
-  await guest.until(/ NOTICE ann1_ :Wrong name or password$/);
-  guest.send('PRIVMSG #both :still a guest');
-  await bob.until(/^:ann1_!ann1_@conclave PRIVMSG #both :still a guest$/);
+  temporary.send('PRIVMSG NickServ :IDENTIFY ann1 wrong');
+  await temporary.until(/ NOTICE ann1_ :Wrong name or password$/);
+  temporary.send('PRIVMSG #both :still temporary');
+  await bob.until(/^:ann1_!ann1_@conclave PRIVMSG #both :still temporary$/);
 
-  // The account ann1 is in #already, but only the guest is in #both. The account joins it, and the guest
-  // quits.
-  guest.send('PRIVMSG NickServ :IDENTIFY ann1 secret-of-ann1');
-  await guest.until(/^:ann1_!ann1_@conclave PART #already$/);
-  await guest.until(/ NOTICE ann1_ :You are logged in as ann1$/);
-  await guest.until(/^:ann1_!ann1_@conclave NICK ann1$/);
-  await guest.until(/^:ann1!ann1@conclave JOIN #already$/);
+  // The account ann1 is in #already, but only the temporary account is in #both. The account joins it, and
+  // the temporary account quits.
+  temporary.send('PRIVMSG NickServ :IDENTIFY ann1 secret-of-ann1');
+  await temporary.until(/^:ann1_!ann1_@conclave PART #already$/);
+  await temporary.until(/ NOTICE ann1_ :You are logged in as ann1$/);
+  await temporary.until(/^:ann1_!ann1_@conclave NICK ann1$/);
+  await temporary.until(/^:ann1!ann1@conclave JOIN #already$/);
   await bob.until(/^:ann1!ann1@conclave JOIN #both$/);
   await bob.until(/^:ann1_!ann1_@conclave QUIT :is ann1 now$/);
 
   // The connection now receives and sends as ann1.
   bob.send('PRIVMSG #both :hello', 'PRIVMSG ann1 :and you');
-  await guest.until(/^:bob1!bob1@conclave PRIVMSG #both hello$/);
-  await guest.until(/^:bob1!bob1@conclave PRIVMSG ann1 :and you$/);
-  guest.send('PRIVMSG #both :I am');
+  await temporary.until(/^:bob1!bob1@conclave PRIVMSG #both hello$/);
+  await temporary.until(/^:bob1!bob1@conclave PRIVMSG ann1 :and you$/);
+  temporary.send('PRIVMSG #both :I am');
   await bob.until(/^:ann1!ann1@conclave PRIVMSG #both :I am$/);
 });
 
-test('a guest can change to a free, valid nick, but not to a taken one', async () => {
+test('a temporary account can change to a free, valid nick, but not to a taken one', async () => {
   await register('cleo2');
-  const [bob, guest] = [await chat.logIn('bob2'), await chat.logIn('dora2')];
-  for (const client of [bob, guest]) {
+  const [bob, temporary] = [await chat.logIn('bob2'), await chat.logIn('dora2')];
+  for (const client of [bob, temporary]) {
     client.send('JOIN #nicks');
     await client.until(/ 366 \S+ #nicks /);
   }
-  guest.send('NICK cleo2', 'NICK bob2', 'NICK 2dora', 'NICK Dora2', 'NICK emma2');
-  await guest.until(/ 433 dora2 cleo2 /); // 433: nick in use
-  await guest.until(/ 433 dora2 bob2 /); // 433: nick in use
-  await guest.until(/ 432 dora2 2dora /); // 432: invalid nick
-  await guest.until(/^:dora2!dora2@conclave NICK emma2$/);
+  temporary.send('NICK cleo2', 'NICK bob2', 'NICK 2dora', 'NICK Dora2', 'NICK emma2');
+  await temporary.until(/ 433 dora2 cleo2 /); // 433: nick in use
+  await temporary.until(/ 433 dora2 bob2 /); // 433: nick in use
+  await temporary.until(/ 432 dora2 2dora /); // 432: invalid nick
+  await temporary.until(/^:dora2!dora2@conclave NICK emma2$/);
   await bob.until(/^:dora2!dora2@conclave QUIT :is emma2 now$/);
-  guest.send('PRIVMSG #nicks :hi');
+  temporary.send('PRIVMSG #nicks :hi');
   await bob.until(/^:emma2!dora2@conclave PRIVMSG #nicks hi$/);
 
   // The old nick is free again.

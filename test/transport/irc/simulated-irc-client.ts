@@ -5,7 +5,7 @@ import type { IrcContext } from '../../../src/transport/irc/irc-context.ts';
 import { LocalClients } from '../../../src/transport/irc/local-clients.ts';
 import { TopicSetters } from '../../../src/transport/irc/topic-setters.ts';
 import { ReadMarks } from '../../../src/transport/irc/read-marks.ts';
-import { GuestList } from '../../../src/transport/irc/guest-list.ts';
+import { IrcRecords } from '../../../src/transport/irc/irc-records.ts';
 import type { ChatListener } from '../../../src/transport/irc/chat-link.ts';
 import { LOGIN_TIMEOUT_MS } from '../../../src/transport/irc/registration.ts';
 import { IrcSession } from '../../../src/transport/irc/session.ts';
@@ -34,7 +34,7 @@ export class SimulatedIrcClient {
   /** Whether the node has caught up with the log. */
   isCurrent = true;
   /** Whether accounts without a password may be created. */
-  guests: 'welcome' | 'refused' = 'refused';
+  temporaryAccounts: 'welcome' | 'refused' = 'refused';
   /** The last receipt (`PONG` line) that the client has sent. */
   lastReceipt = '';
   #received = '';
@@ -51,7 +51,7 @@ export class SimulatedIrcClient {
   ) {
     this.#harness = harness;
     const isFull = (): boolean => this.#unread !== null && this.#unread > MAX_BUFFERED;
-    const guests = (): 'welcome' | 'refused' => this.guests;
+    const temporaryAccounts = (): 'welcome' | 'refused' => this.temporaryAccounts;
     this.session = new IrcSession(
       {
         chat,
@@ -64,7 +64,7 @@ export class SimulatedIrcClient {
         startedAtMs: 0,
         page: null,
         site: null,
-        guestList: new GuestList(),
+        records: new IrcRecords(),
         topics: new TopicSetters(),
         readMarks: new ReadMarks(),
         localClients: new LocalClients(),
@@ -86,8 +86,8 @@ export class SimulatedIrcClient {
           return { write: (text) => pipe.sendRaw(text), end: () => undefined };
         },
         end: () => undefined,
-        get guests() {
-          return guests();
+        get temporaryAccounts() {
+          return temporaryAccounts();
         },
         get isFull() {
           return isFull();

@@ -1,5 +1,5 @@
 import { nodeId } from '../../../src/base/ordered-log.ts';
-import { GuestList } from '../../../src/transport/irc/guest-list.ts';
+import { IrcRecords } from '../../../src/transport/irc/irc-records.ts';
 import type { IrcContext } from '../../../src/transport/irc/irc-context.ts';
 import { applyIrcEvents, type IrcEvent } from '../../../src/transport/irc/irc-events.ts';
 import { LocalClients } from '../../../src/transport/irc/local-clients.ts';
@@ -25,7 +25,7 @@ export class SimulatedIrcNodes {
   readonly paused = new Set<SimulatedIrcClient>();
   readonly #clients: SimulatedIrcClient[] = [];
   readonly #shared = [0, 1].map((node) => ({
-    guestList: new GuestList(),
+    records: new IrcRecords(),
     topics: new TopicSetters(),
     readMarks: new ReadMarks(),
     localClients: new LocalClients(),
@@ -62,9 +62,9 @@ export class SimulatedIrcNodes {
     return this.#start(node, (client) => client.logIn(name));
   }
 
-  connectGuest(name: string, node = 0): Promise<SimulatedIrcClient> {
+  connectTemporary(name: string, node = 0): Promise<SimulatedIrcClient> {
     return this.#start(node, (client) => {
-      client.guests = 'welcome';
+      client.temporaryAccounts = 'welcome';
       client.send(`NICK ${name}`, 'USER visitor 0 * :A Visitor', 'CAP END');
     });
   }

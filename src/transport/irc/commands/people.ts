@@ -1,7 +1,7 @@
 /*
  * The IRC commands about users. Strings such as `profile|away|lunch` are commands of the pipe protocol, the
  * chat's own line protocol. Generators yield to let other clients run, and `when: 'open'` means that a
- * command needs a login. A guest is a temporary account without a password.
+ * command needs a login.
  * Three-digit strings are IRC numeric replies. Those whose text does not explain them are:
  * - 301 away message, 302 USERHOST, 303 ISON, 352 WHO, 354 WHOX
  * - in WHOIS: 311 user, 312 server, 319 rooms, 320 status; in WHOWAS: 314 user
@@ -218,7 +218,7 @@ function* sendWhois(session: IrcSession, profile: PublicProfile): IrcJob {
   if (profile.status !== '') session.reply('320', name, profile.status);
 }
 
-/** Shows past guests with this nick. For an account it shows the account, even while that is online. */
+/** Shows past temporary accounts with this nick, or else the permanent one, even while it is online. */
 function whowas(session: IrcSession, [name, count]: readonly string[]): void {
   if (name === undefined || name === '') {
     session.reply('431', 'No nickname given');
@@ -227,29 +227,29 @@ function whowas(session: IrcSession, [name, count]: readonly string[]): void {
 
   const hasPassword = accountOf(session, name) !== null;
   const profile = hasPassword ? profileOf(session, name) : null;
-  if (profile === null) sendPastGuests(session, name, parseWhole(count ?? '', { notation: 'any' }) ?? 0);
+  if (profile === null) sendDepartures(session, name, parseWhole(count ?? '', { notation: 'any' }) ?? 0);
   else sendLastQuit(session, name, profile);
 
   session.reply('369', name, 'End of WHOWAS');
 }
 
-/** Sends the latest `max` guests who had this nick, or all of them if `max` is 0. */
-function sendPastGuests(session: IrcSession, name: string, max: number): void {
-  const { guestList, server } = session.context;
-  const pastGuests = guestList.pastGuests(name);
-  if (pastGuests.length === 0) session.reply('406', name, 'There was no such nickname');
+/** Sends the latest `max` temporary accounts that had this nick, or all of them if `max` is 0. */
+function sendDepartures(session: IrcSession, name: string, max: number): void {
+  const { records, server } = session.context;
+  const departures = records.departures(name);
+  if (departures.length === 0) session.reply('406', name, 'There was no such nickname');
 
-  for (const guest of max > 0 ? pastGuests.slice(0, max) : pastGuests) {
-    session.reply('314', guest.name, guest.user, HOST, '*', guest.realName);
-    session.reply('312', guest.name, server, new Date(guest.atMs).toISOString());
+  for (const temporary of max > 0 ? departures.slice(0, max) : departures) {
+    session.reply('314', temporary.name, temporary.user, HOST, '*', temporary.realName);
+    session.reply('312', temporary.name, server, new Date(temporary.atMs).toISOString());
   }
 }
 
 /** Sends an account's names, and the time at which one of its clients last quit, if this node knows it. */
 function sendLastQuit(session: IrcSession, name: string, profile: PublicProfile): void {
-  const { guestList, server, chat } = session.context;
+  const { records, server, chat } = session.context;
   const account = accountNamed(chat, name);
-  const quit = account === undefined ? undefined : guestList.lastQuit(account);
+  const quit = account === undefined ? undefined : records.lastQuit(account);
   const serverInfo = quit === undefined ? NETWORK : new Date(quit.atMs).toISOString();
 
   session.reply('314', profile.name, profile.name, HOST, '*', realNameOf(session, profile));

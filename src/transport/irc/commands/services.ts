@@ -16,8 +16,8 @@ import { VERSION_WITH } from '../../../chat/version-table.ts';
 /*
  * Emulates NickServ and ChanServ, which IRC users and bots expect. Their commands map to chat commands, or
  * suggest an alternative. Messages to them may contain passwords, so they are never forwarded or stored.
- * `session.person` is the logged-in user, or null before a login. A guest is a temporary account without a
- * password. Strings such as `owner|#room|ann` are commands of the chat's own line protocol.
+ * `session.person` is the logged-in user, or null before a login. Strings such as `owner|#room|ann` are
+ * commands of the chat's own line protocol.
  */
 
 const SERVICES = ['NickServ', 'ChanServ'] as const;
@@ -150,7 +150,7 @@ export function askForPassword(session: IrcSession, nick: string): void {
  */
 function identify({ session, say, rest }: ServiceCall): void {
   const { person, context } = session;
-  if (person?.isGuest === false) {
+  if (person?.isTemporary === false) {
     say(`You are logged in as ${person.name}`);
     return;
   }
@@ -176,7 +176,7 @@ function registerNick({ session, say, rest, words }: ServiceCall): void {
   const hasEmail = words.length === 2 && isMailAddress(secondWord);
   const password = hasEmail ? firstWord : rest;
 
-  if (person?.isGuest === false) say(`${nick} is your account already`);
+  if (person?.isTemporary === false) say(`${nick} is your account already`);
   else if (password === '') say('The password is missing: REGISTER password');
   else if (!NEW_NICK.test(nick)) say(`${NEW_NICK_HINT}. Choose one with /nick first`);
   else {
@@ -202,11 +202,11 @@ const capitalize = (words: string): string => `${words.slice(0, 1).toUpperCase()
 
 /**
  * On other networks GHOST disconnects a dead connection that holds the nick. Here it only logs in, if the
- * client is a guest or has no login.
+ * client has a temporary account or no login.
  */
 function ghost(call: ServiceCall): void {
   const { session, say, words } = call;
-  const canLogIn = session.person?.isGuest !== false;
+  const canLogIn = session.person?.isTemporary !== false;
   if (canLogIn && words.length > 1) identify(call);
   else say('Not needed: several of your clients can be connected at once');
 }
@@ -218,7 +218,7 @@ function info({ session, say, words: [requestedNick = session.nick] }: ServiceCa
     return;
   }
   const { name } = profile;
-  const kind = accountOf(session, name) === null ? 'a guest' : 'an account';
+  const kind = accountOf(session, name) === null ? 'a temporary account' : 'an account';
   const away = awayText(profile);
   say(
     `${name} is ${kind}, called ${realNameOf(session, profile)}`,
@@ -270,7 +270,7 @@ const NICKSERV_COMMANDS: readonly ServiceCommand[] = [
   {
     words: ['STATUS'],
     usage: 'nick',
-    does: 'for bots: shows whether a user is logged in (3) or a guest (1)',
+    does: 'for bots: shows whether a user is logged in (3) or has a temporary account (1)',
     run: ({ session, say, words }) => {
       for (const name of words.length === 0 ? [session.nick] : words.slice(0, MAX_STATUS_NICKS))
         say(`STATUS ${name} ${statusLevelOf(session, name)}`);

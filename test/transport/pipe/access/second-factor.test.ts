@@ -5,7 +5,7 @@ import { SEED, STEP_MS } from '../../../support/authenticator.ts';
 import { APP_PASSWORD } from '../administered-chat.ts';
 import { NEXT } from '../../../support/next-rules.ts';
 import { ANN, GuardedChat, NEW_SEED } from './guarded-chat.ts';
-import { AbandonedGuests, guestId } from '../../../../src/transport/irc/abandoned-guests.ts';
+import { AbandonedAccounts, temporaryId } from '../../../../src/transport/irc/abandoned-accounts.ts';
 
 let chat: GuardedChat;
 beforeEach(() => {
@@ -307,17 +307,17 @@ it('an administrator cannot send a password link that would be refused', () => {
   expect(ben.ask('admin|password-link|ann')).toBe('uses-sso');
 });
 
-it('the leader does not keep trying to delete an IRC guest who is shut out', () => {
+it('the leader does not keep trying to delete a temporary account of IRC that is shut out', () => {
   const { harness } = chat.base;
   harness.n1.service.nodeCommands.submit({ kind: 'sign-uploads', key: 'key' }, () => undefined);
   harness.settle();
-  const id = guestId({ chat: chat.machine, newId: () => 'any' }, 'gus');
+  const id = temporaryId({ chat: chat.machine, newId: () => 'any' }, 'gus');
   chat.caller('device', id).must('1|gus').connection.drop();
-  const guests = new AbandonedGuests(chat.machine);
-  expect([guests.scan(0), guests.scan(60_000)]).toEqual([[], ['gus']]);
+  const temporaryAccounts = new AbandonedAccounts(chat.machine);
+  expect([temporaryAccounts.scan(0), temporaryAccounts.scan(60_000)]).toEqual([[], ['gus']]);
 
   chat.set('secondFactor', 'all');
-  expect(guests.scan(61_000)).toEqual([]);
+  expect(temporaryAccounts.scan(61_000)).toEqual([]);
 });
 
 describe('move-factor', () => {

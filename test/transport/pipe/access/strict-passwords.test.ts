@@ -30,9 +30,13 @@ function pipe(chat: GuardedChat, ...lines: readonly string[]): string {
   return caller.reply;
 }
 
-function irc(chat: GuardedChat, guests: 'welcome' | 'refused', ...lines: readonly string[]): string {
+function irc(
+  chat: GuardedChat,
+  temporaryAccounts: 'welcome' | 'refused',
+  ...lines: readonly string[]
+): string {
   const client = new SimulatedIrcClient(chat.base.harness);
-  client.guests = guests;
+  client.temporaryAccounts = temporaryAccounts;
   for (const line of lines) {
     client.send(line);
     for (let turns = 0; turns < 20; turns += 1) client.turn();
@@ -61,7 +65,11 @@ const WAYS: readonly Way[] = [
   ['an emailed link', 'ann', async (chat, it) => pipe(chat, `0|ann123|${await chat.emailedTicket()}|${it}`)],
   ["IRC's REGISTER", 'ben', (chat, it) => irc(chat, 'refused', 'CAP LS', 'NICK ben', `REGISTER * * ${it}`)],
   ["NickServ's REGISTER", 'ben', (chat, it) => irc(chat, 'refused', ...greeting('ben'), `NS REGISTER ${it}`)],
-  ["a guest's REGISTER", 'ben', (chat, it) => irc(chat, 'welcome', ...greeting('ben'), `NS REGISTER ${it}`)],
+  [
+    "a temporary account's REGISTER",
+    'ben',
+    (chat, it) => irc(chat, 'welcome', ...greeting('ben'), `NS REGISTER ${it}`),
+  ],
   [
     "NickServ's SET PASSWORD",
     'ann',

@@ -1,8 +1,8 @@
 /*
- * A guest is an IRC user without a password. It gets a temporary account, which is deleted when it leaves.
+ * An IRC user without a password gets a temporary account, which is deleted when it leaves.
  *
- * The IRC server reaches the chat through pipe protocol connections (`ChatLinks`). A session has two while a
- * guest switches accounts. Loops over `turns` interrupt an operation after each possible number of steps.
+ * The IRC server reaches the chat through pipe protocol connections (`ChatLinks`). A session has two while
+ * the client switches accounts. Loops over `turns` interrupt an operation after each possible step.
  *
  * IRC reply numbers: 004 server info, 366 end of member list (JOIN is done).
  */
@@ -10,14 +10,14 @@
 import { expect, test, vi } from 'vitest';
 import { RULES } from '../../../src/chat/versions.ts';
 import { ChatLinks, type ChatListener } from '../../../src/transport/irc/chat-link.ts';
-import { AbandonedGuests, guestId } from '../../../src/transport/irc/abandoned-guests.ts';
+import { AbandonedAccounts, temporaryId } from '../../../src/transport/irc/abandoned-accounts.ts';
 import { LineClient } from '../../support/line-client.ts';
 import { until } from '../../support/until.ts';
 import { PipeHarness } from '../pipe/pipe-harness.ts';
 import { IrcChat } from './irc-harness.ts';
 import { SimulatedIrcClient, newId } from './simulated-irc-client.ts';
 
-/** Sets the cluster secret from which the client IDs of guests are derived. */
+/** Sets the cluster secret from which the client IDs of temporary accounts are derived. */
 const SET_SIGNING_KEY = { kind: 'sign-uploads', key: 'a-secret-of-the-cluster-for-tests' } as const;
 
 /** Runs the chat and the client for this many steps of 100 ms. */
@@ -28,9 +28,9 @@ function settle(harness: PipeHarness, client: SimulatedIrcClient, turns = 20): v
   }
 }
 
-function connectGuest(harness: PipeHarness, nick: string): SimulatedIrcClient {
+function connectTemporary(harness: PipeHarness, nick: string): SimulatedIrcClient {
   const client = new SimulatedIrcClient(harness);
-  client.guests = 'welcome';
+  client.temporaryAccounts = 'welcome';
   client.send(`NICK ${nick}`, `USER ${nick} 0 * :${nick}`, 'JOIN #tea', 'JOIN #milk');
   settle(harness, client);
   expect(client.received).toContain(` 366 ${nick} #milk `);
@@ -38,13 +38,13 @@ function connectGuest(harness: PipeHarness, nick: string): SimulatedIrcClient {
 }
 
 test.each(['NICK gina', 'PRIVMSG NickServ :IDENTIFY ann secret'])(
-  "a guest's account is deleted if it disconnects during %s",
+  'a temporary account is deleted if it disconnects during %s',
   (line) => {
     for (let turns = 0; turns < 12; turns += 1) {
-      // flora is a guest, and ann has an account.
+      // flora has a temporary account, and ann a permanent one.
       const harness = new PipeHarness();
       harness.connect().send('1|ann|secret', 'create|#tea', 'bye');
-      const client = connectGuest(harness, 'flora');
+      const client = connectTemporary(harness, 'flora');
 
       client.send(line);
       settle(harness, client, turns);
@@ -60,7 +60,7 @@ test.each(['NICK gina', 'PRIVMSG NickServ :IDENTIFY ann secret'])(
   },
 );
 
-test('a guest can IDENTIFY with a password that changed since the last IRC login', () => {
+test('a temporary account can IDENTIFY with a password that changed since the last IRC login', () => {
   const harness = new PipeHarness();
   harness.connect().send('1|ann|secret', 'create|#tea', 'bye');
   const earlierClient = new SimulatedIrcClient(harness).logIn('ann');
@@ -73,7 +73,7 @@ test('a guest can IDENTIFY with a password that changed since the last IRC login
   expect(earlierClient.received).toMatch(/ERROR .*you were logged out/);
   earlierClient.disconnect();
 
-  const client = connectGuest(harness, 'flora');
+  const client = connectTemporary(harness, 'flora');
   client.send('PRIVMSG NickServ :IDENTIFY ann another');
   settle(harness, client);
   expect(client.received).toMatch(/ NOTICE flora :You are logged in as ann\r\n/);
@@ -102,8 +102,9 @@ test('ChatLinks reports the end of its last connection, whichever of two ends fi
     // Drop the surviving connection, so that only the ended one remains.
     if (first === 'old') links.dropFirst();
     else {
-      // The old connection closes once the chat has answered the two commands that delete its guest.
-      links.endGuest('flora');
+      // The old connection closes once the chat has answered the two commands that delete its temporary
+      // account.
+      links.endTemporary('flora');
       for (const tag of [1, 2]) listeners[0]?.received(`#${tag}|ok|\n`);
       while (links.hasLine) links.processLine();
     }
@@ -114,7 +115,7 @@ test('ChatLinks reports the end of its last connection, whichever of two ends fi
 
 test('modes and ChanServ commands of rules version 5 are not offered in version 4', () => {
   const harness = new PipeHarness({}, {}, RULES.slice(0, 4));
-  const client = connectGuest(harness, 'flora');
+  const client = connectTemporary(harness, 'flora');
   client.send('CS HELP', 'VERSION', 'MODE #tea +m');
   settle(harness, client);
   // Both lists of modes lack m, t and v.
@@ -125,21 +126,21 @@ test('modes and ChanServ commands of rules version 5 are not offered in version 
   expect(client.received).toContain('This mode needs a cluster upgrade');
 });
 
-test('AbandonedGuests finds only the guest whose node crashed, even during registration', () => {
+test('AbandonedAccounts finds only the temporary account whose node crashed, even during registration', () => {
   for (let turns = 0; turns < 12; turns += 1) {
     const harness = new PipeHarness();
     harness.n1.service.nodeCommands.submit(SET_SIGNING_KEY, () => undefined);
-    // mason has no password and no connection either, but he is not a guest.
+    // mason has no password and no connection either, but his account is not temporary.
     harness.createUser('mason').drop();
     harness.connect().send('1|ann|secret', 'bye');
     const { machine } = harness.cluster;
-    const abandoned = new AbandonedGuests(machine);
+    const abandoned = new AbandonedAccounts(machine);
 
     const client = new SimulatedIrcClient(harness);
-    client.guests = 'welcome';
+    client.temporaryAccounts = 'welcome';
     client.send('NICK flora', 'USER flora 0 * :flora');
     settle(harness, client, turns);
-    // `scan(nowMs)` lists the guests that it has found without a connection for 10 seconds.
+    // `scan(nowMs)` lists the temporary accounts that it has found without a connection for 10 seconds.
     expect(abandoned.scan(0)).toEqual([]);
 
     // If the crash comes early, flora's account does not exist yet.
@@ -151,11 +152,11 @@ test('AbandonedGuests finds only the guest whose node crashed, even during regis
   }
 });
 
-test('AbandonedGuests checks an account again only after its clients have changed', () => {
+test('AbandonedAccounts checks an account again only after its clients have changed', () => {
   const harness = new PipeHarness();
   harness.n1.service.nodeCommands.submit(SET_SIGNING_KEY, () => undefined);
   const { machine } = harness.cluster;
-  const abandoned = new AbandonedGuests(machine);
+  const abandoned = new AbandonedAccounts(machine);
   const isOwnClient = vi.spyOn(machine, 'isOwnClient');
   const checksAnybody = (): boolean => {
     isOwnClient.mockClear();
@@ -173,41 +174,44 @@ test('AbandonedGuests checks an account again only after its clients have change
 
   harness
     .connect()
-    .send(`hello|${guestId({ chat: machine, newId }, 'mason')}|1|device`, '#1|0|mason123', 'bye');
+    .send(`hello|${temporaryId({ chat: machine, newId }, 'mason')}|1|device`, '#1|0|mason123', 'bye');
   expect(checksAnybody()).toBe(true);
   expect(abandoned.scan(60_000)).toEqual(['mason']);
 });
 
-test('an abandoned guest account is deleted although its mailbox is not empty', async () => {
+test('an abandoned temporary account is deleted although its mailbox is not empty', async () => {
   const chat = await IrcChat.start();
   chat.node.submit(SET_SIGNING_KEY, () => undefined);
   const ann = await LineClient.connect({ host: '127.0.0.1', port: chat.pipePort });
   ann.send('1|ann');
   await until('the signing key is stored', () => chat.machine.files()?.uploadKey !== null);
 
-  // Create a guest as the IRC server does, but close the connection without deleting the account.
-  const id = guestId({ chat: chat.machine, newId }, 'flora');
+  // Create a temporary account as the IRC server does, but close the connection without deleting the account.
+  const id = temporaryId({ chat: chat.machine, newId }, 'flora');
   const flora = await LineClient.connect({ host: '127.0.0.1', port: chat.pipePort });
   flora.write(`hello|${id}|1|device\n#1|1|flora\n#2|create|#tea\nbye\n`);
   await flora.closed;
   ann.send('3|flora|are you there?');
   await until('the message is in the mailbox', () => chat.machine.counts().messages > 0);
 
-  // The first scan notices the guest, and the second finds it still without a connection.
-  chat.ircServer.deleteAbandonedGuests();
+  // The first scan notices the temporary account, and the second finds it still without a connection.
+  chat.ircServer.deleteAbandonedAccounts();
   chat.advance(60_000);
-  chat.ircServer.deleteAbandonedGuests();
-  await until('the guest account is deleted', () => chat.machine.credentialById('flora123') === undefined);
+  chat.ircServer.deleteAbandonedAccounts();
+  await until(
+    'the temporary account is deleted',
+    () => chat.machine.credentialById('flora123') === undefined,
+  );
   expect(chat.machine.credentialById('ann123')).toBeDefined();
   await chat.stop();
 });
 
-test('a guest who registers receives missed messages at the next login', () => {
+test('a temporary account that registers receives missed messages at the next login', () => {
   const harness = new PipeHarness();
   harness.n1.service.nodeCommands.submit(SET_SIGNING_KEY, () => undefined);
   const ann = harness.createUser('ann');
   ann.send('create|#tea');
-  const client = connectGuest(harness, 'flora');
+  const client = connectTemporary(harness, 'flora');
   client.send('PRIVMSG NickServ :REGISTER secret');
   settle(harness, client);
 

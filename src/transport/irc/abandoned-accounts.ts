@@ -2,24 +2,24 @@ import type { AccountIndex, ClientKey } from '../../chat/ids.ts';
 import { idOfName } from '../../chat/text/account-ids.ts';
 import type { ChatViews } from '../../chat/views/chat-views.ts';
 import { clientKeyOf } from '../pipe/secret-hashes.ts';
-import { guestClientKeyOf, guestIdsOf } from '../pipe/guest-ids.ts';
+import { temporaryClientKeyOf, temporaryIdsOf } from '../pipe/temporary-ids.ts';
 import type { IrcContext } from './irc-context.ts';
 
 /*
- * A guest is an IRC client without a password, which gets a temporary account. That account is deleted when
- * the connection ends. The deletion can fail if the node dies, or the client leaves while the account is
- * being created. The leader then deletes the account a little later. It recognizes such accounts by their
- * client IDs, which are derived from the nick and a cluster secret.
+ * An IRC client without a password gets a temporary account. That account is deleted when the connection
+ * ends. The deletion can fail if the node dies, or the client leaves while the account is being created. The
+ * leader then deletes the account a little later. It recognizes such accounts by their client IDs, which are
+ * derived from the nick and a cluster secret.
  */
 
 /**
- * Picks a client ID for a guest. A nick has several possible guest IDs, and this takes an unused one at
+ * Picks a client ID for a temporary account. A nick has several possible IDs, and this takes an unused one at
  * random, so that two nodes admitting the same nick at once rarely collide. If all are in use, it returns a
  * random ID.
  */
-export function guestId({ chat, newId }: Pick<IrcContext, 'chat' | 'newId'>, nick: string): string {
+export function temporaryId({ chat, newId }: Pick<IrcContext, 'chat' | 'newId'>, nick: string): string {
   const randomId = newId();
-  const free = [...guestIdsOf(chat, nick)].filter((id) => chat.client(clientKeyOf(id)) === undefined);
+  const free = [...temporaryIdsOf(chat, nick)].filter((id) => chat.client(clientKeyOf(id)) === undefined);
   if (free.length === 0) return randomId;
 
   // The first 32 bits of the random ID's hash serve as the random number.
@@ -28,24 +28,24 @@ export function guestId({ chat, newId }: Pick<IrcContext, 'chat' | 'newId'>, nic
 }
 
 export const POLL_EVERY_MS = 1_000;
-/** The grace period, in which the guest's own node or the next client with this nick may clean up first. */
+/** The grace period, in which the account's own node or the next client with this nick may clean up first. */
 const GRACE_PERIOD_MS = 10_000;
 /**
  * One scan examines at most `MAX_NAMES` accounts, and checks for at most `MAX_CHECKS` whether they are
- * guests. That check takes a millisecond of hashing.
+ * temporary. That check takes a millisecond of hashing.
  */
 const MAX_NAMES = 1_000;
 const MAX_CHECKS = 8;
 /** The most accounts deleted at a time. */
 const MAX_DELETIONS_PER_SCAN = 50;
 
-/** Finds the accounts of guests who have disconnected, by scanning all accounts in batches. */
-export class AbandonedGuests {
+/** Finds the temporary accounts whose clients have disconnected, by scanning all accounts in batches. */
+export class AbandonedAccounts {
   readonly #chat: ChatViews;
-  /** When each guest's account was first seen without a connection. Another account may take its name. */
+  /** When each temporary account was first seen offline. Another account may take its name. */
   readonly #offlineSince = new Map<string, { readonly account: AccountIndex; readonly sinceMs: number }>();
-  /** The names that proved to be no guests, by their account's list of clients. Entries die with it. */
-  readonly #nonGuests = new WeakMap<readonly ClientKey[], string>();
+  /** The names of accounts that proved permanent, by their lists of clients. Entries die with the list. */
+  readonly #permanentNames = new WeakMap<readonly ClientKey[], string>();
   #nextNameIndex = 0;
 
   constructor(chat: ChatViews) {
@@ -56,7 +56,7 @@ export class AbandonedGuests {
   scan(nowMs: number): readonly string[] {
     this.#scanNextBatch(nowMs);
 
-    // Forget a guest that has come back, got a password or been deleted. The others are due after a while.
+    // Forget an account that is back, has a password now, or is deleted. The others are due after a while.
     const due: string[] = [];
     for (const [name, { account, sinceMs }] of this.#offlineSince)
       if (this.#offlineAccountWithoutPassword(name) !== account) this.#offlineSince.delete(name);
@@ -75,12 +75,12 @@ export class AbandonedGuests {
       const account = this.#offlineAccountWithoutPassword(name);
       if (account === null) continue;
 
-      // A guest is recognized by its name and its client, so the result holds until one of them changes.
+      // The result depends on the account's name and clients, so it holds until one of them changes.
       const clients = this.#chat.ownClientsOf(account);
-      if (clients.length === 0 || this.#nonGuests.get(clients) === name) continue;
+      if (clients.length === 0 || this.#permanentNames.get(clients) === name) continue;
 
       hashesLeft -= 1;
-      if (guestClientKeyOf(this.#chat, name, account) === null) this.#nonGuests.set(clients, name);
+      if (temporaryClientKeyOf(this.#chat, name, account) === null) this.#permanentNames.set(clients, name);
       else this.#offlineSince.set(name, { account, sinceMs: nowMs });
     }
 

@@ -1,5 +1,5 @@
 /*
- * A guest's nick is free once its connection has closed after a QUIT.
+ * A temporary account's nick is free once its connection has closed after a QUIT.
  *
  * IRC reply numbers: 001 welcome, 433 nick in use.
  */
@@ -10,7 +10,7 @@ import { PipeHarness } from '../pipe/pipe-harness.ts';
 import { IrcChat, type IrcClient } from './irc-harness.ts';
 import { SimulatedIrcClient } from './simulated-irc-client.ts';
 
-describe("a guest's QUIT", () => {
+describe("a temporary account's QUIT", () => {
   let chat: IrcChat;
   afterEach(() => chat.stop());
 
@@ -69,14 +69,14 @@ describe('a node that finds a nick in use', () => {
     };
 
     for (const client of [first, second]) {
-      client.guests = 'welcome';
+      client.temporaryAccounts = 'welcome';
       client.send('NICK flora', 'USER flora 0 * :flora');
       settle();
     }
     return { first, second, catchUps, settle };
   }
 
-  it('admits the guest if the nick is free once it has caught up', () => {
+  it('admits the temporary account if the nick is free once it has caught up', () => {
     const { first, second, catchUps, settle } = connectTwice();
     first.send('QUIT');
     settle();

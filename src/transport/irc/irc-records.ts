@@ -5,10 +5,10 @@ import { idOfName } from '../../chat/text/account-ids.ts';
 import type { IrcContext } from './irc-context.ts';
 
 /**
- * The names that a guest (a client with a temporary account) sent in `NICK` and `USER`. Regular accounts use
- * their profile instead.
+ * The names that the client of a temporary account sent in `NICK` and `USER`. Regular accounts use their
+ * profile instead.
  */
-export interface Guest {
+export interface TemporaryAccount {
   readonly name: string;
   /** The account's index, as another account can take the name. Nodes before 0.7.1 do not send it. */
   readonly account?: number | undefined;
@@ -17,7 +17,7 @@ export interface Guest {
 }
 
 /** A person who has left, for `WHOWAS`. */
-interface Departure extends Guest {
+interface Departure extends TemporaryAccount {
   readonly atMs: number;
   /** The quit message, as others have seen it. */
   readonly why: string;
@@ -32,10 +32,10 @@ interface Reason {
   readonly after: number;
 }
 
-/** The memory for the table of guests, and again for that of quits. Each fits over 10,000 usual entries. */
+/** The memory for temporary accounts, and again for quits. Each table fits over 10,000 usual entries. */
 const MAX_BYTES = 6 * MIB;
 /** How many names are kept for `WHOWAS`. */
-const MAX_PAST_GUESTS = 200;
+const MAX_DEPARTURES = 200;
 /** How long a reason is kept. */
 const REASON_TTL_MS = 10_000;
 
@@ -46,34 +46,38 @@ const REASON_TTL_MS = 10_000;
 const bytesOf = (entry: object): number => 300 + 2 * JSON.stringify(entry).length;
 
 /**
- * Holds IRC data that the chat does not store. Besides guests' names, that is every user's last quit message,
- * and the reasons given for parts, kicks, renames and deletions.
+ * Holds IRC data that the chat does not store. Besides the names of temporary accounts, that is every user's
+ * last quit message, and the reasons given for parts, kicks, renames and deletions.
  */
-export class GuestList {
-  readonly #guests = new BoundedCache<string, Guest>('IRC guests', MAX_BYTES, bytesOf);
-  #pastGuests: readonly Departure[] = [];
+export class IrcRecords {
+  readonly #temporaryAccounts = new BoundedCache<string, TemporaryAccount>(
+    'IRC temporary accounts',
+    MAX_BYTES,
+    bytesOf,
+  );
+  #departures: readonly Departure[] = [];
   /** The last quit of each account, by its index. */
   readonly #quits = new BoundedCache<number, Departure>('IRC quits', MAX_BYTES, bytesOf);
   readonly #reasons = new BoundedCache<string, Reason>('IRC reasons', 2 ** 18, bytesOf);
 
-  enter(guest: Guest): void {
-    this.#guests.set(structuredClone(guest.name.toLowerCase()), structuredClone(guest));
+  enter(temporary: TemporaryAccount): void {
+    this.#temporaryAccounts.set(structuredClone(temporary.name.toLowerCase()), structuredClone(temporary));
   }
 
-  /** Returns the last guest with this name. Its account may be gone, which `guestNamed` checks. */
-  guest(name: string): Guest | undefined {
-    return this.#guests.get(name.toLowerCase());
+  /** Returns the last one with this name. It may be deleted by now, which `temporaryAccountNamed` checks. */
+  temporaryAccount(name: string): TemporaryAccount | undefined {
+    return this.#temporaryAccounts.get(name.toLowerCase());
   }
 
-  /** Removes a guest, for example because its account has got a password. */
+  /** Removes a temporary account, for example because it has got a password. */
   forget(name: string): void {
-    this.#guests.delete(name.toLowerCase());
+    this.#temporaryAccounts.delete(name.toLowerCase());
   }
 
-  /** Removes a guest whose account is deleted, and records it for `WHOWAS`. */
-  leave(guest: Departure): void {
-    this.forget(guest.name);
-    this.#pastGuests = [structuredClone(guest), ...this.#pastGuests].slice(0, MAX_PAST_GUESTS);
+  /** Removes a temporary account that is deleted, and records it for `WHOWAS`. */
+  leave(temporary: Departure): void {
+    this.forget(temporary.name);
+    this.#departures = [structuredClone(temporary), ...this.#departures].slice(0, MAX_DEPARTURES);
   }
 
   /** Records that an account's client has quit. */
@@ -103,10 +107,10 @@ export class GuestList {
     return nowMs - reason.atMs < REASON_TTL_MS ? reason.why : '';
   }
 
-  /** Returns the past guests with this name, the most recent first. */
-  pastGuests(name: string): readonly Departure[] {
+  /** Returns the past temporary accounts with this name, the most recent first. */
+  departures(name: string): readonly Departure[] {
     const key = name.toLowerCase();
-    return this.#pastGuests.filter((guest) => guest.name.toLowerCase() === key);
+    return this.#departures.filter((temporary) => temporary.name.toLowerCase() === key);
   }
 
   /** The last quit of one of this account's clients. */
@@ -116,16 +120,19 @@ export class GuestList {
 }
 
 /**
- * Returns the guest that has this name now. A guest whose node crashed stays on the list after its account is
+ * Returns the temporary account that has this name now. One whose node crashed stays on the list after it is
  * deleted, and another account may have the name by now.
  */
-export function guestNamed({ guestList, chat }: IrcContext, name: string): Guest | undefined {
-  const guest = guestList.guest(name);
-  if (guest === undefined) return undefined;
+export function temporaryAccountNamed(
+  { records, chat }: IrcContext,
+  name: string,
+): TemporaryAccount | undefined {
+  const temporary = records.temporaryAccount(name);
+  if (temporary === undefined) return undefined;
 
   const owner = chat.credentialById(idOfName(name));
-  // Without an index, any account that has no password may be this guest.
+  // Without an index, any account that has no password may be this one.
   const isCurrent =
-    guest.account === undefined ? owner?.passwordHash === null : owner?.account === guest.account;
-  return isCurrent ? guest : undefined;
+    temporary.account === undefined ? owner?.passwordHash === null : owner?.account === temporary.account;
+  return isCurrent ? temporary : undefined;
 }
