@@ -268,7 +268,9 @@ export class Feed {
       case 'edited':
       case 'notice':
       case 'edit':
-        return this.#canShowMessage(line) ? lines : [];
+        if (!this.#canShowMessage(line)) return [];
+        session.guestNotices.beforeMessage(conversation);
+        return lines;
 
       case 'removal':
         // This user was removed from the room in `text`, by the room operator in `from`.

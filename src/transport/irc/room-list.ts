@@ -81,6 +81,7 @@ export class RoomList {
   *#refreshLater(): IrcJob {
     yield;
     this.refresh();
+    yield* this.#session.guestNotices.refresh();
   }
 
   /** Sends JOIN and PART for the rooms that the account has joined or left meanwhile. */
@@ -253,6 +254,7 @@ export class RoomList {
       session.answer(yield* readView(session, () => this.#readMarkLine(room.name)));
     if (!capabilities.has('no-implicit-names') && !capabilities.has('draft/no-implicit-names'))
       yield* this.names(room.name);
+    yield* session.guestNotices.afterJoin(room.name);
   }
 
   #record({ name }: RoomSummary): void {

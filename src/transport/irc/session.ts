@@ -15,6 +15,7 @@ import { Capabilities, MultilineInput, Responses } from './ircv3.ts';
 import { ChatLinks, handlePush, type ChatReply } from './chat-link.ts';
 import { dispatch } from './commands/index.ts';
 import { Feed } from './feed.ts';
+import { GuestNotices } from './guest-notices.ts';
 import { temporaryAccountNamed } from './irc-records.ts';
 import { HOST, isSameName, type IrcContext } from './irc-context.ts';
 import type { IrcEvent } from './irc-events.ts';
@@ -77,6 +78,7 @@ export class IrcSession {
   readonly feed: Feed;
   readonly watch: PresenceWatch;
   readonly reactions: Reactions;
+  readonly guestNotices = new GuestNotices(this);
   readonly #multiline = new MultilineInput(this);
   readonly openedAtMs: number;
   person: Person | null = null;

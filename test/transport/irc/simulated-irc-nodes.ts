@@ -18,7 +18,7 @@ const CAPABILITIES = [
 
 /** Two simulated nodes, 0 and 1. The IRC clients of each share its caches, and the nodes exchange events. */
 export class SimulatedIrcNodes {
-  readonly harness = new PipeHarness();
+  readonly harness: PipeHarness;
   /** The events that the nodes have sent to each other. */
   readonly sent: IrcEvent[] = [];
   /** Clients that do no work, like one whose socket is full. */
@@ -39,6 +39,10 @@ export class SimulatedIrcNodes {
       nowMs: () => 0,
     }),
   }));
+
+  constructor(harness = new PipeHarness()) {
+    this.harness = harness;
+  }
 
   /** The ID of the newest line. */
   get last(): number {

@@ -172,6 +172,7 @@ function sendTo(
     const away = awayText(profile);
     if (away !== null) session.reply('301', profile.name, away);
   };
+  if (command === 'PRIVMSG') session.guestNotices.beforeMessage(target);
   session.requestAndEcho(`${chatCommand}|${escapeText(text)}`, onRefused, reportIfAway);
 }
 
@@ -377,6 +378,7 @@ function* history(session: IrcSession, params: readonly string[]): IrcJob {
   if (ids === null)
     return fail('INVALID_PARAMS', verb, 'Use LATEST, BEFORE, AFTER, AROUND, BETWEEN or TARGETS');
 
+  session.guestNotices.beforeMessage(target);
   yield* inBatch(session, ['chathistory', target], ids, (id) => {
     const line = session.views.line(session.account, id);
     return line === null ? [] : conversationLines(session, line);

@@ -4,7 +4,7 @@
  * command needs a login.
  * Three-digit strings are IRC numeric replies. Those whose text does not explain them are:
  * - 301 away message, 302 USERHOST, 303 ISON, 352 WHO, 354 WHOX
- * - in WHOIS: 311 user, 312 server, 319 rooms, 320 status; in WHOWAS: 314 user
+ * - in WHOIS: 311 user, 312 server, 319 rooms, 320 guest or status; in WHOWAS: 314 user
  * - in MONITOR: 730 online, 731 offline, 732 list
  */
 
@@ -14,6 +14,7 @@ import { accountOf, awayText, profileOf, realNameOf } from '../conversation-line
 import { HOST, NETWORK, accountNamed } from '../irc-context.ts';
 import { firstCharacters, fromIrc, wrapWords } from '../irc-line.ts';
 import { errorText } from '../error-text.ts';
+import { IS_GUEST } from '../guest-notices.ts';
 import { MAX_WATCHED, prefixOf } from '../room-list.ts';
 import { serviceNamed } from './services.ts';
 import { isThisServer, splitList, matcherOf, refuse, type IrcJob, type Commands } from './command.ts';
@@ -215,6 +216,7 @@ function* sendWhois(session: IrcSession, profile: PublicProfile): IrcJob {
   if (away !== null) session.reply('301', name, away);
   if (profile.isBot) session.reply('335', name, 'is a bot');
   if (accountOf(session, name) !== null) session.reply('330', name, name, 'is logged in as');
+  if (profile.isGuest) session.reply('320', name, IS_GUEST);
   if (profile.status !== '') session.reply('320', name, profile.status);
 }
 

@@ -218,7 +218,8 @@ function info({ session, say, words: [requestedNick = session.nick] }: ServiceCa
     return;
   }
   const { name } = profile;
-  const kind = accountOf(session, name) === null ? 'a temporary account' : 'an account';
+  const accountKind = accountOf(session, name) === null ? 'a temporary account' : 'an account';
+  const kind = profile.isGuest ? 'a guest' : accountKind;
   const away = awayText(profile);
   say(
     `${name} is ${kind}, called ${realNameOf(session, profile)}`,
