@@ -155,17 +155,24 @@ const RANK_SUFFIXES: Readonly<Record<Room['rank'], string>> = {
   none: '',
 };
 
+const formatGuestCount = (guests: number): string => `${guests} ${guests === 1 ? 'guest' : 'guests'}`;
+
+/** Formats the line that reports a room's number of guests. */
+export const formatGuestNotice = (room: string, guests: number): string =>
+  guests === 0 ? `${room} has no guests now` : `${room} has ${formatGuestCount(guests)}; /members shows who`;
+
 /** For each command, the function that formats one line of its reply. */
 const FORMATTERS: Readonly<Record<string, (fields: string, context: LineContext) => string>> = {
   rooms: (fields) => {
-    const { name, displayName = '', members, entry, rank, topic } = readRoom(fields);
+    const { name, displayName = '', members, guests, entry, rank, topic } = readRoom(fields);
     const topicPart = topic === '' ? '' : `: ${safeLine(topic)}`;
     const memberCount = `${members} ${members === 1 ? 'member' : 'members'}`;
-    return `${withDisplayName(name, displayName)}  ${memberCount}${entry === 'open' ? '' : ', private'}${RANK_SUFFIXES[rank]}${topicPart}`;
+    const guestCount = guests === undefined ? '' : ` (${formatGuestCount(guests)})`;
+    return `${withDisplayName(name, displayName)}  ${memberCount}${guestCount}${entry === 'open' ? '' : ', private'}${RANK_SUFFIXES[rank]}${topicPart}`;
   },
   members: (fields) => {
-    const { name, displayName, rank, isOnline } = readMember(fields);
-    return `${withDisplayName(name, displayName)}${rank === 'member' ? '' : `, ${rank}`}${isOnline ? ', online' : ''}`;
+    const { name, displayName, rank, isGuest, isOnline } = readMember(fields);
+    return `${withDisplayName(name, displayName)}${rank === 'member' ? '' : `, ${rank}`}${isGuest ? ', guest' : ''}${isOnline ? ', online' : ''}`;
   },
   outsiders: (fields) => {
     const { name, is } = readOutsider(fields);
@@ -186,8 +193,14 @@ const FORMATTERS: Readonly<Record<string, (fields: string, context: LineContext)
     return `${name}  ${unread === 0 ? 'all read' : `${unread} unread`}${mentionCount}${muted}, ${formatLocalTime(time)}`;
   },
   people: (fields) => {
-    const { name, displayName, status, away, isOnline, isBot } = readPerson(fields);
-    const facts = [isBot ? 'bot' : '', isOnline ? 'online' : '', away === '' ? '' : `away: ${away}`, status];
+    const { name, displayName, status, away, isOnline, isBot, isGuest } = readPerson(fields);
+    const facts = [
+      isGuest ? 'guest' : '',
+      isBot ? 'bot' : '',
+      isOnline ? 'online' : '',
+      away === '' ? '' : `away: ${away}`,
+      status,
+    ];
     const words = facts.filter((fact) => fact !== '').map(safeLine);
     return [withDisplayName(name, displayName), ...words].join(', ');
   },

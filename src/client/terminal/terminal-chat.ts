@@ -11,6 +11,7 @@ import { createInterface } from 'node:readline';
 import type { Readable, Writable } from 'node:stream';
 import { idOfName, nameOfId } from '../../chat/text/account-ids.ts';
 import { readEntriesIn } from '../../chat/text/entry-marks.ts';
+import { roomEventIn } from '../../chat/text/room-events.ts';
 import {
   createCommandClient,
   type ClientOptions,
@@ -374,8 +375,9 @@ class InteractiveChat {
 
     // Skip the events for the user's own joins and for their removals of others. The reply to a join has
     // confirmed it, and a removal also appears in the room.
-    const isAlreadyReported =
-      ['removal', 'joined'].includes(line.kind) && isSameName(line.from, this.#ownName);
+    const isJoin =
+      line.kind === 'joined' || (line.kind === 'room' && roomEventIn(line.text)?.kind === 'guest');
+    const isAlreadyReported = (isJoin || line.kind === 'removal') && isSameName(line.from, this.#ownName);
     const isOnScreen = conversations.wasSentHere(line.id) || isAlreadyReported;
     if (!isOnScreen) {
       const style = conversations.addressesUser(line, this.#ownName) ? this.#highlighted : this.#style;

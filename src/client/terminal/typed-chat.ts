@@ -26,6 +26,7 @@ import { requestWithCode, signInAdvice } from './second-factor.ts';
 import { escapeTextField, helpFor, isAboutConversations } from './slash-commands.ts';
 import {
   isAnswered,
+  formatGuestNotice,
   formatReplyFields,
   formatPlainReply,
   quoted,
@@ -89,6 +90,8 @@ export class TypedChat {
   #previousLine = '';
   /** The recipient of the last message, if they were offline. */
   #offlineRecipient: string | null = null;
+  /** The number of guests that was last printed for the open room. */
+  #shownGuests = 0;
 
   constructor(client: LineSender, output: ChatOutput, conversations = new Conversations()) {
     this.#client = client;
@@ -206,9 +209,30 @@ export class TypedChat {
     }
 
     this.conversations.currentName = name;
+    this.#shownGuests = 0;
     // After a join or create, the reply has already named the room.
     if (setupCommand === null) this.#output.printHint(`you are talking to ${await this.#describeUser(name)}`);
+    await this.#showGuests();
     return text === '' ? 'answered' : this.#send(`3|${name}|${text}`, 'delivery');
+  }
+
+  /**
+   * Shows a person the number of guests in the open room, unless it is known already. In a direct
+   * conversation, `#describeUser` marks a guest.
+   */
+  async #showGuests(): Promise<void> {
+    const name = this.currentConversation;
+    if (name?.startsWith('#') !== true || this.#output.mode !== 'person' || this.#client.as !== 'device')
+      return;
+
+    // An older cluster may refuse this query, and the user may open another conversation meanwhile.
+    const reply = await this.#request(`rooms|${name}`);
+    const [fields] = reply?.code === 'ok' ? reply.lines : [];
+    if (fields === undefined || !isSameName(name, this.currentConversation)) return;
+
+    const { guests = 0 } = readRoom(fields);
+    if (guests !== this.#shownGuests) this.#output.print(formatGuestNotice(name, guests));
+    this.#shownGuests = guests;
   }
 
   /** Returns the name with the user's profile, such as an away message. */
@@ -392,7 +416,10 @@ export class TypedChat {
   /** Handles a change of reactions, read marks or notification levels. */
   onChange(change: Change): void {
     if (change.kind === 'read') this.conversations.clearUnread(change.conversation, change.upTo);
-    if (change.kind === 'chats') void this.#background.run('chats', () => this.#fetchChats());
+    if (change.kind === 'chats') {
+      void this.#background.run('chats', () => this.#fetchChats());
+      void this.#background.run('guests', () => this.#showGuests());
+    }
     if (change.kind === 'gap') {
       this.conversations.resetShownRange(null);
       this.#output.printHint(
@@ -576,7 +603,13 @@ export class TypedChat {
   async #sendRaw(line: string): Promise<LineOutcome> {
     const reply = await this.#requestWithCode(line);
     this.#updateLastSent(line, reply);
-    return this.#printReply(reply, 'reply');
+    const outcome = this.#printReply(reply, 'reply');
+
+    // A guest's invitation has put them into a room.
+    const hasSignedUp = outcome === 'answered' && line.startsWith('register|');
+    if (hasSignedUp && this.#output.mode === 'person' && this.#client.as === 'device')
+      await this.openOnlyRoom();
+    return outcome;
   }
 
   /** If the command sends a message, makes that the one for `/edit` and `/undo`, even if it has failed. */
