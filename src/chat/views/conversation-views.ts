@@ -593,8 +593,9 @@ export class ConversationViews {
 
   /** The sorted names of the users who are online, and whom the account knows. */
   *online(account: AccountIndex): Pausing<readonly string[]> {
-    const known = this.isConfined(account) ? yield* accountsKnownTo(this.#state, account) : null;
-    const online = known?.filter((it) => this.isOnline(it)) ?? this.#state.presence.online;
+    const online = this.isConfined(account)
+      ? yield* accountsKnownTo(this.#state, account, (it) => this.isOnline(it))
+      : this.#state.presence.online;
     const names = yield* mapInSteps(online, (it) => this.accountName(it));
     return yield* sortInSteps(names, (a, b) => (a < b ? -1 : 1));
   }

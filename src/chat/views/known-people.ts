@@ -4,7 +4,7 @@ import type { AccountIndex } from '../ids.ts';
 import { Turn } from '../state/budgets.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { memberOf, otherSide } from '../state/conversation.ts';
-import { sortInSteps } from './in-steps.ts';
+import { mapInSteps, sortInSteps } from './in-steps.ts';
 
 /**
  * The accounts that a guest `knows`, the oldest first. Some may be deleted. They are collected from the
@@ -13,6 +13,7 @@ import { sortInSteps } from './in-steps.ts';
 export function* accountsKnownTo(
   { conversations }: ChatState,
   guest: AccountIndex,
+  isWanted: (account: AccountIndex) => boolean = () => true,
 ): Pausing<readonly AccountIndex[]> {
   const known = new Set([guest]);
   const turn = new Turn();
@@ -25,12 +26,13 @@ export function* accountsKnownTo(
     if (conversation?.kind === 'pair') known.add(otherSide(conversation, guest).account);
     if (conversation?.kind !== 'room' || memberOf(conversation, guest) === null) continue;
 
-    for (const [account, { kind }] of Array.from(conversation.memberships)) {
+    for (const account of Array.from(conversation.memberships.keys())) {
       while (turn.isOver()) yield;
       countEntries(1);
-      if (kind === 'member') known.add(account);
+      if (memberOf(conversation, account) !== null) known.add(account);
     }
   }
 
-  return yield* sortInSteps([...known], (a, b) => a - b);
+  const wanted = yield* mapInSteps(known, (account) => (isWanted(account) ? account : null));
+  return yield* sortInSteps(wanted, (a, b) => a - b);
 }

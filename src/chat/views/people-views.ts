@@ -603,9 +603,7 @@ export function* findPeople(
   }
 
   // A guest's search scans only the accounts that they know.
-  const known = isConfined(state, viewer)
-    ? (yield* accountsKnownTo(state, viewer)).filter((it) => it > after)
-    : null;
+  const known = isConfined(state, viewer) ? yield* accountsKnownTo(state, viewer, (it) => it > after) : null;
   const remaining = known?.length ?? state.nameList.length - after;
 
   const people: PublicProfile[] = [];

@@ -2,6 +2,8 @@
 
 import { plainText } from '../../../src/chat/bytes/byte-writer.ts';
 import type { CommandBody } from '../../../src/chat/commands/index.ts';
+import type { Action } from '../../../src/chat/commands/administration/admin-actions.ts';
+import type { OperatorCommand } from '../../../src/chat/operator/index.ts';
 import { OBSERVER, PASSWORD_HASH, PUSH_KEY } from './run.ts';
 
 /** Whether the observer could not log in again. The property in `omissions` covers such commands. */
@@ -16,8 +18,17 @@ export function locksOutObserver(body: CommandBody): boolean {
 export const withKnownPassword = (body: CommandBody): CommandBody =>
   'passwordHash' in body && body.passwordHash !== null ? { ...body, passwordHash: PASSWORD_HASH } : body;
 
-/** Removes the options of imports that the reference model lacks, and gives `sign-push` a valid key. */
+/** The reference model has no guests. The property in `omissions` has them. */
+function withoutGuests<Command extends OperatorCommand | Action>(command: Command): Command {
+  if (command.kind === 'make-guest') return { ...command, kind: 'make-member' };
+  return command.kind === 'invite' ? { ...command, guestRoom: undefined } : command;
+}
+
+/** Removes what the reference model lacks, and gives `sign-push` a valid key. */
 export function withinModel(body: CommandBody): CommandBody {
+  if (body.kind === 'operate') return { ...body, command: withoutGuests(body.command) };
+  if (body.kind === 'administer') return { ...body, action: withoutGuests(body.action) };
+  if (body.kind === 'bring-people') return { ...body, asGuests: undefined };
   if (body.kind === 'sign-push') return { ...body, key: PUSH_KEY };
   if (body.kind === 'revoke-imported')
     return { ...body, archives: false, members: body.members.map((it) => ({ ...it, rank: 'none' })) };
