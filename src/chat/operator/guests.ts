@@ -4,7 +4,7 @@ import { accountIndex, type AccountIndex } from '../ids.ts';
 import { changeNothing, refuse, type Decision } from '../rules/command.ts';
 import { endLogins } from '../rules/end-logins.ts';
 import { refuseIfSignUpIsOpen } from '../rules/guests.ts';
-import { afterInvitation, nextOwnerOf } from '../rules/rooms.ts';
+import { afterInvitation, guestLine, nextOwnerOf } from '../rules/rooms.ts';
 import { leaveAllUserGroups } from '../rules/user-groups.ts';
 import { text } from '../schema/field.ts';
 import type { Change } from '../state/changes/change.ts';
@@ -43,6 +43,10 @@ export const makeGuest = defineOperatorCommand('make-guest', {
         ...revokeInvitationsFor(state, before),
         ...leaveAllUserGroups(state, index),
         ...endRightsInRooms(state, index),
+        ...state.conversations
+          .joinedRooms(index)
+          .toSorted((a, b) => a - b)
+          .map((room) => guestLine(room, account)),
       ],
     };
   }),

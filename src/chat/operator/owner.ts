@@ -39,6 +39,7 @@ export const owner = defineOperatorCommand('owner', {
 
     return {
       note: room.name,
+      count: joins ? 1 : 0,
       changes: [
         ...(joins
           ? [addMember(state, room.index, account.index), roomLine(room.index, account, 'joined', '')]
@@ -56,5 +57,6 @@ export const owner = defineOperatorCommand('owner', {
   help: 'make a member the owner of a room',
   parameters: { name: requiredText('the new owner, who must be in the room') },
   toFields: ({ room, name }) => ({ room: withRoomPrefix(room), name }),
-  formatReply: ({ subject }, { room }) => `${subject} now owns ${withRoomPrefix(room)}.`,
+  formatReply: ({ subject, count }, { room }) =>
+    `${subject} ${count === 0 ? '' : 'has joined and '}now owns ${withRoomPrefix(room)}.`,
 });

@@ -3,7 +3,7 @@
 import type { AccountIndex } from '../ids.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { isOperatorOf, type Room } from '../state/conversation.ts';
-import { isGuest } from '../state/guests.ts';
+import { guestCountIn, isGuest } from '../state/guests.ts';
 import type { Account } from '../state/records.ts';
 import { refuse, type Decision } from './command.ts';
 
@@ -22,14 +22,32 @@ export const refuseGuest = (state: ChatState, account: Readonly<Account>): Decis
 export const mayInviteGuest = (room: Readonly<Room>, inviter: AccountIndex | 0): boolean =>
   room.members > 0 && room.groupAccounts === null && (inviter === 0 || isOperatorOf(room, inviter));
 
-/** The outcome of admitting a guest, whose reply says whether they can read the room's history. */
-export const guestOutcome = <const Action extends string>(
-  action: Action,
-  { shows }: Readonly<Room>,
-): `${Action}-guest-${Room['shows']}` => `${action}-guest-${shows}`;
+/** What a new guest of a room gets to see: its history, by the setting `shows`, and other guests. */
+export type Exposure = `${Room['shows']}${'' | '-with-guests'}`;
 
-/** How a reply describes a guest's access to history, by the room's setting `shows`. */
-export const GUEST_HISTORY: Readonly<Record<Room['shows'], string>> = {
+export const exposureOf = (shows: Room['shows'], guests = 0): Exposure =>
+  guests > 0 ? `${shows}-with-guests` : shows;
+
+/** The end of a sentence about such a guest. Each reply to an admission has one. */
+export const EXPOSURES: Readonly<Record<Exposure, string>> = {
   all: 'can read its earlier messages',
+  'all-with-guests': 'can read its earlier messages, and will meet its other guests',
   joining: 'cannot read its earlier messages',
+  'joining-with-guests': 'cannot read its earlier messages, but will meet its other guests',
 };
+
+/** The outcome of a command that admits a guest to the room. */
+export const guestOutcome = <const Action extends string>(
+  state: ChatState,
+  action: Action,
+  room: Readonly<Room>,
+): `${Action}-guest-${Exposure}` => `${action}-guest-${exposureOf(room.shows, guestCountIn(state, room))}`;
+
+/** The reply templates of those outcomes. `start` is their subject and verb, such as `you invited`. */
+export const guestReplies = <const Action extends string>(action: Action, start: string) =>
+  Object.fromEntries(
+    Object.entries(EXPOSURES).map(([exposure, words]) => [
+      `${action}-guest-${exposure}`,
+      `${start} the guest {name} to {subject}; they ${words}`,
+    ]),
+  ) as Readonly<Record<`${Action}-guest-${Exposure}`, string>>;

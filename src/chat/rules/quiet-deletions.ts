@@ -8,6 +8,7 @@ import { NO_MESSAGE } from '../ids.ts';
 import type { Change } from '../state/changes/change.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { takenOfRest } from '../state/space.ts';
+import { roomEventText } from '../text/room-events.ts';
 import type { Decision } from './command.ts';
 import { demandOf } from './demand.ts';
 
@@ -35,7 +36,8 @@ function replaceAnnouncement(change: Change): readonly Change[] {
   if ('line' in change && change.line.kind === 'deletion' && change.line.about !== NO_MESSAGE)
     return [{ kind: 'eraseTexts', messages: [change.line.about] }];
 
-  if (change.kind === 'addRoomLine' && change.line.kind === 'left')
-    return [{ kind: 'notifyMembers', room: change.room }];
-  return [change];
+  if (change.kind !== 'addRoomLine') return [change];
+  const { kind, text } = change.line;
+  const isAboutMember = kind === 'left' || (kind === 'room' && text === roomEventText({ kind: 'guest' }));
+  return isAboutMember ? [{ kind: 'notifyMembers', room: change.room }] : [change];
 }

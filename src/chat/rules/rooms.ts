@@ -69,7 +69,7 @@ export const roomLine = (
   line: { kind, sender: author.index, from: author.name, about: NO_MESSAGE, text },
 });
 
-/** The line that follows a guest's join. Every client shows it, so nobody writes there unaware. */
+/** The line that announces a guest. Every client shows it, so nobody writes there unaware. */
 export const guestLine = (room: Room['index'], guest: Pick<Account, 'index' | 'name'>): Change =>
   roomLine(room, guest, 'room', roomEventText({ kind: 'guest' }));
 

@@ -44,6 +44,7 @@ export const FAILURES = {
   'time-zone': 'its time zone is unknown',
   reset: 'an operator has reset your account',
   'sso-expired': 'your single sign-on had expired',
+  stranger: 'you no longer share a conversation with that user',
 } as const;
 export type FailureReason = keyof typeof FAILURES;
 export const FAILURE_REASONS = Object.keys(FAILURES) as readonly FailureReason[];

@@ -1,8 +1,10 @@
 import type { Pausing } from '../../base/cold-store.ts';
 import type { AccountIndex } from '../ids.ts';
+import { exposureOf, type Exposure } from '../rules/guests.ts';
 import { findRoom } from '../rules/rooms.ts';
 import type { ChatState } from '../state/chat-state.ts';
-import { memberOf, type Room } from '../state/conversation.ts';
+import { memberOf } from '../state/conversation.ts';
+import { nameFor } from '../state/conversation-tables.ts';
 import { guestCountIn } from '../state/guests.ts';
 import type { Invitation } from '../state/people.ts';
 import { mapInSteps, sortInSteps } from './in-steps.ts';
@@ -23,8 +25,9 @@ export class GuestViews {
     return people.guests.size + invited.length;
   }
 
-  room(name: string): Pick<Room, 'name' | 'shows'> | null {
-    return findRoom(this.#state, name);
+  room(name: string): { readonly name: string; readonly exposure: Exposure } | null {
+    const room = findRoom(this.#state, name);
+    return room && { name: room.name, exposure: exposureOf(room.shows, guestCountIn(this.#state, room)) };
   }
 
   /** The name of the room of a guest's invitation; null if the room is gone, and undefined for a member's. */
@@ -35,14 +38,17 @@ export class GuestViews {
     return room?.kind === 'room' && room.members > 0 ? room.name : null;
   }
 
-  /** A guest's rooms and group conversations, sorted by name. */
-  *roomsOf(guest: AccountIndex): Pausing<readonly { readonly name: string; readonly otherGuests: number }[]> {
-    const { conversations } = this.#state;
-    const rooms = yield* mapInSteps(conversations.of(guest), (index) => {
-      const room = conversations.table.get(index);
-      if (room?.kind !== 'room' || memberOf(room, guest) === null) return null;
-      return { name: room.name, otherGuests: guestCountIn(this.#state, room) - 1 };
+  /** A guest's rooms, group conversations and direct conversations, sorted by name. */
+  *conversationsOf(
+    guest: AccountIndex,
+  ): Pausing<readonly { readonly name: string; readonly otherGuests: number }[]> {
+    const state = this.#state;
+    const all = yield* mapInSteps(state.conversations.of(guest), (index) => {
+      const found = state.conversations.table.get(index);
+      if (found?.kind === 'pair') return { name: nameFor(state, guest, found), otherGuests: 0 };
+      if (found === undefined || memberOf(found, guest) === null) return null;
+      return { name: found.name, otherGuests: guestCountIn(state, found) - 1 };
     });
-    return yield* sortInSteps(rooms, (a, b) => (a.name < b.name ? -1 : 1));
+    return yield* sortInSteps(all, (a, b) => (a.name < b.name ? -1 : 1));
   }
 }

@@ -11,7 +11,7 @@ import type { Connection, PendingRequest, Steps } from './connection.ts';
 import type { PipeContext } from './pipe-context.ts';
 import type { PipeService } from './pipe-service.ts';
 import { invitationKeyOf } from './secret-hashes.ts';
-import { GUEST_HISTORY } from '../../chat/rules/guests.ts';
+import { EXPOSURES, exposureOf } from '../../chat/rules/guests.ts';
 
 type AdminRequest = Extract<Request, { readonly kind: 'administer' }>;
 
@@ -79,7 +79,7 @@ export function* administer(
   const reply = conversationReply(invited);
   return {
     ...reply,
-    text: `${reply.text} [it makes a guest of ${room.name}, who ${GUEST_HISTORY[room.shows]}]`,
+    text: `${reply.text} [it makes a guest of ${room.name}, who ${EXPOSURES[exposureOf(room.shows, room.guests)]}]`,
   };
 }
 

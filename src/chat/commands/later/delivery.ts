@@ -57,8 +57,8 @@ export function sendAsAuthor(
 ): Decision<never> {
   if (target.kind === 'user') {
     const recipient = state.accounts.get(target.user);
-    if (recipient === undefined || !knows(state, author.index, recipient.index))
-      return refuse('no-person', target.name);
+    if (recipient === undefined) return refuse('no-person', target.name);
+    if (!knows(state, author.index, recipient.index)) return refuse('no-conversation', target.name);
     return readingOnlySeen(state, NO_MESSAGE, sendDirect(state, author, recipient, NOT_A_REPLY, text));
   }
 

@@ -171,6 +171,7 @@ const REASONS: Partial<Record<Refusal, FailureReason>> = {
   'nobody-writes': 'archived',
   'operators-write': 'read-only',
   'no-person': 'no-recipient',
+  'no-conversation': 'stranger',
   'blocked-by': 'blocked',
 };
 

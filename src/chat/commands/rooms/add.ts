@@ -15,7 +15,7 @@ import { mayHaveLeft } from '../../state/left-rooms.ts';
 import { roomEventText } from '../../text/room-events.ts';
 import { VERSION_WITH } from '../../version-table.ts';
 import { decideInvitation, findInvitee } from './invite.ts';
-import { GUEST_HISTORY, guestOutcome } from '../../rules/guests.ts';
+import { guestOutcome, guestReplies } from '../../rules/guests.ts';
 import { isGuest } from '../../state/guests.ts';
 
 /** A user who has not opened this many rooms from one adder is only invited to that adder's next ones. */
@@ -47,7 +47,7 @@ export const add = defineCommand('add', {
     return doneInRoom(
       state,
       room.index,
-      addsGuest ? guestOutcome('added', room) : 'added',
+      addsGuest ? guestOutcome(state, 'added', room) : 'added',
       room.name,
       person.name,
       [
@@ -65,8 +65,7 @@ export const add = defineCommand('add', {
   slashCommand: null,
   replies: {
     added: `${YOU_ADDED} {name} to {subject}`,
-    'added-guest-all': `${YOU_ADDED} the guest {name} to {subject}; they ${GUEST_HISTORY.all}`,
-    'added-guest-joining': `${YOU_ADDED} the guest {name} to {subject}; they ${GUEST_HISTORY.joining}`,
+    ...guestReplies('added', YOU_ADDED),
   },
 });
 

@@ -20,7 +20,7 @@ import type { Change } from '../../state/changes/change.ts';
 import type { ChatState } from '../../state/chat-state.ts';
 import type { Account } from '../../state/records.ts';
 import { VERSION_WITH } from '../../version-table.ts';
-import { GUEST_HISTORY, guestOutcome } from '../../rules/guests.ts';
+import { guestOutcome, guestReplies, type Exposure } from '../../rules/guests.ts';
 import { findKnown, isGuest } from '../../state/guests.ts';
 
 /**
@@ -49,8 +49,7 @@ export const invite = defineCommand('invite', {
   },
   replies: {
     invited: 'you invited {name} to {subject}',
-    'invited-guest-all': `you invited the guest {name} to {subject}; they ${GUEST_HISTORY.all}`,
-    'invited-guest-joining': `you invited the guest {name} to {subject}; they ${GUEST_HISTORY.joining}`,
+    ...guestReplies('invited', 'you invited'),
   },
 });
 
@@ -91,7 +90,7 @@ export function decideInvitation(
   state: ChatState,
   caller: Readonly<Account>,
   { room, invitee, membership }: Invitee,
-): Decision<'invited' | `invited-guest-${Room['shows']}`> {
+): Decision<'invited' | `invited-guest-${Exposure}`> {
   // A room may have only so many "outsiders": users who are invited, removed or banned.
   const space = makeSpaceForOutsider(state, room, invitee.index);
   if (isRefusal(space)) return space;
@@ -118,7 +117,7 @@ export function decideInvitation(
 
   // The notification goes into the two users' direct conversation, and must not predate its last line.
   const pair = state.conversations.pairOf(caller.index, invitee.index);
-  const outcome = isGuest(state, invitee.index) ? guestOutcome('invited', room) : 'invited';
+  const outcome = isGuest(state, invitee.index) ? guestOutcome(state, 'invited', room) : 'invited';
   return doneInRoom(state, pair, outcome, room.name, invitee.name, changes);
 }
 

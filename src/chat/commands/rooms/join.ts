@@ -10,7 +10,7 @@ import {
 import { text } from '../../schema/field.ts';
 import { memberOf } from '../../state/conversation.ts';
 import { VERSION_WITH } from '../../version-table.ts';
-import { isGuest } from '../../state/guests.ts';
+import { guestCountIn, isGuest } from '../../state/guests.ts';
 
 /** Joins a room. A user who was removed from it (`barred`) needs an invitation, even if the room is open. */
 export const join = defineCommand('join', {
@@ -25,9 +25,10 @@ export const join = defineCommand('join', {
     if (isRefusal(room)) return room;
 
     const isMember = memberOf(room, caller.index) !== null;
-    if (isMember) return doneInRoom(state, NO_CONVERSATION, 'joined', room.name, '', []);
+    const outcome = guestCountIn(state, room) > 0 ? 'joined-with-guests' : 'joined';
+    if (isMember) return doneInRoom(state, NO_CONVERSATION, outcome, room.name, '', []);
 
-    return doneInRoom(state, room.index, 'joined', room.name, '', [
+    return doneInRoom(state, room.index, outcome, room.name, '', [
       addMember(state, room.index, caller.index),
       roomLine(room.index, caller, 'joined', ''),
       ...(isGuest(state, caller.index) ? [guestLine(room.index, caller)] : []),
@@ -43,5 +44,5 @@ export const join = defineCommand('join', {
     help: 'join a room',
     helpPage: 'rooms',
   },
-  replies: { joined: 'you are in {subject}' },
+  replies: { joined: 'you are in {subject}', 'joined-with-guests': 'you are in {subject}, which has guests' },
 });

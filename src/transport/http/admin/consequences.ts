@@ -76,10 +76,7 @@ export function watchConsequences(command: OperatorCommand, before: PeopleViews)
       return () => lines;
     }
     case 'registration':
-      return ({ registration, sharedSettings }) =>
-        registration === 'open' && storedFilesNeedLogin(sharedSettings)
-          ? [`WARNING: ${OPEN_SIGN_UP_WARNING}`]
-          : [];
+      return (after) => (after.registration === 'open' ? describeOpenSignUp(after) : []);
     case 'purge':
       return (after) => describePurgedBot(command.name, after);
     case 'push-services': {
@@ -90,6 +87,11 @@ export function watchConsequences(command: OperatorCommand, before: PeopleViews)
       return NO_CONSEQUENCES;
   }
 }
+
+const describeOpenSignUp = ({ sharedSettings, guests }: PeopleViews): Lines => [
+  ...(storedFilesNeedLogin(sharedSettings) ? [`WARNING: ${OPEN_SIGN_UP_WARNING}`] : []),
+  ...(guests.count > 0 ? ['WARNING: The invitations for guests do not work while sign-up is open.'] : []),
+];
 
 async function describeSetup(previous: Provider | null, views: PeopleViews): Promise<Lines> {
   const { provider } = views;

@@ -1,7 +1,7 @@
 /* The lines in replies to operators about what a guest can see. */
 
 import { runView } from '../../../base/run-view.ts';
-import { GUEST_HISTORY } from '../../../chat/rules/guests.ts';
+import { EXPOSURES } from '../../../chat/rules/guests.ts';
 import type { PeopleViews } from '../../../chat/views/people-views.ts';
 import { counted } from '../../../chat/views/query.ts';
 
@@ -17,7 +17,7 @@ export function describeGuestInvitation(roomName: string, views: PeopleViews): L
   const closed =
     'WARNING: No invitation works while sign-up is closed. To allow it: npx --no conclave users registration invited';
   return [
-    `It makes a guest of ${room.name}, who ${GUEST_HISTORY[room.shows]}.`,
+    `It makes a guest of ${room.name}, who ${EXPOSURES[room.exposure]}.`,
     ...(views.registration === 'closed' ? [closed] : []),
     ...(views.access.isSsoRequiredOfAll ? ['WARNING: No invitation works under "sso require all".'] : []),
     ASK_DOCTOR,
@@ -33,14 +33,14 @@ export async function describeNewGuest(
   const person = views.byName(nameOrId);
   if (person === null) return [];
 
-  const rooms = await runView(views.guests.roomsOf(person.account));
-  const roomLines = rooms.map(({ name, otherGuests }) =>
+  const conversations = await runView(views.guests.conversationsOf(person.account));
+  const listed = conversations.map(({ name, otherGuests }) =>
     otherGuests === 0 ? `  ${name}` : `  ${name}, with ${counted(otherGuests, 'other guest')}`,
   );
   const remaining =
-    rooms.length === 0
-      ? [`${person.name} is in no room. A moderator can add them to one.`]
-      : [`${person.name} still reads these conversations, with their history:`, ...roomLines];
+    conversations.length === 0
+      ? [`${person.name} has no conversation. A moderator can add them to one.`]
+      : [`${person.name} still reads these conversations, with their history:`, ...listed];
 
   const owners = owned.map(({ index, name }) => {
     const owner = views.roomAt(index)?.owner ?? null;

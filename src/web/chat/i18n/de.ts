@@ -994,6 +994,7 @@ export const texts: Language['texts'] = {
   'failure:not-a-member': 'Du warst nicht mehr in diesem Raum.',
   'failure:archived': 'Dieser Raum war archiviert.',
   'failure:read-only': 'Du durftest in diesem Raum nicht schreiben.',
+  'failure:stranger': 'Du hast mit dieser Person keine gemeinsame Unterhaltung mehr.',
   'failure:no-recipient': 'Dieses Konto wurde gelöscht.',
   'failure:sso-expired': 'Dein Single Sign-on war abgelaufen.',
   'failure:blocked': 'Der Absender war blockiert.',

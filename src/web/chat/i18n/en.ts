@@ -966,6 +966,7 @@ export const texts = {
   'failure:not-a-member': 'You were no longer in that room.',
   'failure:archived': 'That room was archived.',
   'failure:read-only': 'You weren’t allowed to post in that room.',
+  'failure:stranger': 'You no longer share a conversation with that person.',
   'failure:no-recipient': 'That account was deleted.',
   'failure:sso-expired': 'Your single sign-on had expired.',
   'failure:blocked': 'The sender was blocked.',

@@ -994,6 +994,7 @@ export const texts: Language['texts'] = {
   'failure:not-a-member': 'Ya no estabas en esa sala.',
   'failure:archived': 'Esa sala estaba archivada.',
   'failure:read-only': 'No podías escribir en esa sala.',
+  'failure:stranger': 'Ya no compartes ninguna conversación con esa persona.',
   'failure:no-recipient': 'Esa cuenta se eliminó.',
   'failure:sso-expired': 'Tu inicio de sesión único había caducado.',
   'failure:blocked': 'El remitente estaba bloqueado.',

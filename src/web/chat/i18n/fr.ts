@@ -994,6 +994,7 @@ export const texts: Language['texts'] = {
   'failure:not-a-member': 'Vous n’étiez plus dans ce salon.',
   'failure:archived': 'Ce salon était archivé.',
   'failure:read-only': 'Vous ne pouviez pas écrire dans ce salon.',
+  'failure:stranger': 'Vous n’avez plus de conversation en commun avec cette personne.',
   'failure:no-recipient': 'Ce compte a été supprimé.',
   'failure:sso-expired': 'Votre authentification unique avait expiré.',
   'failure:blocked': 'L’expéditeur était bloqué.',

@@ -112,20 +112,28 @@ describe('a member', () => {
   it.each([
     ['an addition', () => chat.ann.must('add|#general|gus')],
     ['a join', () => chat.ann.must('invite|#general|gus') && chat.gus.must('join|#general')],
+    ['make-guest', () => chat.operate({ kind: 'make-guest', name: 'ben' })],
     ['a sign-up', () => chat.inviteGuest('new', '#general')],
-  ])('is told at once that a guest has entered the room by %s', (_title, enter) => {
+  ])('is told at once of a new guest in the room, after %s', (_title, enter) => {
     const pushed = pushedDuring(chat.sam, enter);
     expect(pushed).toContain('!changed|');
     expect(pushed.join('\n')).toContain('|room|0|is here as a guest');
   });
 
-  it('admits a guest only as a room operator, and is told about the history', () => {
+  it('is told on joining that the room has guests', () => {
+    chat.ann.must('invite|#acme|sam');
+    expect(chat.sam.must('join|#acme').reply).toContain('[you are in #acme, which has guests]');
+  });
+
+  it('admits a guest only as a room operator, and is told what they will see', () => {
     for (const line of ['add|#general|gus', 'invite|#general|gus'])
       expect(chat.ben.ask(line)).toBe('operators-admit');
 
     chat.ann.must('rank|#general|ben|operator');
-    expect(chat.ben.must('invite|#general|gus').reply).toContain('they can read its earlier messages');
-    expect(chat.ann.must('add|#rival|gus').reply).toContain('they cannot read its earlier messages');
+    expect(chat.ben.must('invite|#general|gus').reply).toContain('they can read its earlier messages]');
+    expect(chat.ann.must('add|#rival|gus').reply).toContain(
+      'they cannot read its earlier messages, but will meet its other guests]',
+    );
   });
 
   it('cannot introduce a guest to anybody by a group conversation', () => {
@@ -190,6 +198,22 @@ describe('make-guest', () => {
     const rooms = rowsOf(chat.logIn('ben'), 'rooms');
     expect(rooms.map((it) => it.split('|')[0])).toEqual(['#acme', '#alone', '#general', '#own']);
     expect(rooms.join()).not.toMatch(/owner|operator/);
+  });
+
+  it('works in a full chat, where it only omits its line', () => {
+    const { nodeCommands } = chat.base.harness.n1.service;
+    const stored = chat.machine.counts().messages;
+    nodeCommands.submit({ kind: 'when-full', mode: 'refuse' }, () => undefined);
+    nodeCommands.submit(
+      { kind: 'limit-chat', storedMessages: stored, memoryMB: null, accounts: null, mailboxMessages: null },
+      () => undefined,
+    );
+    chat.base.harness.settle();
+    expect(chat.ann.ask('3|#acme|hello')).toBe('chat-full');
+
+    expect(pushedDuring(chat.ann, () => makeGuest('ben'))).toContain('!changed|');
+    expect(roomLine('#acme')).toContain('guests=2');
+    expect(chat.machine.counts().messages).toBe(stored);
   });
 
   it('refuses bots and administrators, but not a user who only claims to be a bot', () => {

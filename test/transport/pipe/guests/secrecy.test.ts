@@ -135,7 +135,7 @@ describe('a guest', () => {
 
     expect(rowsOf(chat.gus, 'history|gus')).toHaveLength(1);
     expect(namesOf(chat.ben, 'chats')).not.toContain('gus');
-    expect(rowsOf(chat.gus, 'later').join()).toContain('no-recipient');
+    expect(rowsOf(chat.gus, 'later').join()).toContain('stranger');
   });
 
   it('gets reminders', () => {
