@@ -11,6 +11,7 @@ import { idInReply } from './requests.ts';
 import {
   Outbox,
   changesLogin,
+  createsAccount,
   isSignInForm,
   loginEffect,
   needsConfirmedReplies,
@@ -262,6 +263,7 @@ export class ClientSession {
       return;
     }
 
+    this.#shown.checkTime(id, Date.parse(message.time));
     const novelty = isConversationLine(message)
       ? this.#shown.recordDevicePush(id, nowMs, message.conversation.startsWith('#') ? 'room' : 'direct')
       : this.#shown.recordPush(id, nowMs);
@@ -285,6 +287,7 @@ export class ClientSession {
     const text = "The client's session has expired. The command may have run, and will not be retried.";
     for (const command of inDoubt) this.#replyToUser(command, 'expired', text);
     this.#settleLogin({ kind: 'changed', login: null }, nowMs);
+    this.#shown.sessionExpired();
     this.#emit({ kind: 'expired', uncertain: inDoubt.map(({ line }) => line), wasLoggedInAs });
   }
 
@@ -499,7 +502,7 @@ export class ClientSession {
     let outcome: LoginOutcome = { kind: 'unchanged' };
     // The ID is empty for a login in which only the reply names the account.
     if (code === 'ok' && effect.kind === 'login')
-      outcome = { kind: 'changed', login: effect.id || idInReply(text) };
+      outcome = { kind: createsAccount(line) ? 'created' : 'changed', login: effect.id || idInReply(text) };
     if (code === 'ok' && deletesOwnAccount) outcome = { kind: 'changed', login: null };
     const ownership = this.#settleLogin(outcome, nowMs);
 
@@ -522,7 +525,7 @@ export class ClientSession {
     if (lines.length === 0) return ownership;
     // If an account's login has ended, the lines are dropped. After a logout, nobody is left to show them to.
     // After a switch to another account, they could belong to either.
-    if (outcome.kind === 'changed' && previousLogin !== null)
+    if (outcome.kind !== 'unchanged' && previousLogin !== null)
       return outcome.login === null ? 'clear' : 'unclear';
     for (const line of lines) this.onPush(line, nowMs);
     return ownership;

@@ -19,8 +19,11 @@ type State =
  */
 export class Inbox {
   readonly #queued = new Map<number, PushedMessage>();
-  /** Messages that a reader has taken but not finished. They are ignored if they arrive again. */
-  readonly #inProgress = new Set<number>();
+  /**
+   * The times of the messages that a reader has taken but not finished, by ID. They are ignored if they
+   * arrive again. A message with such an ID and another time is from a chat that was set up again.
+   */
+  readonly #inProgress = new Map<number, string>();
   readonly #readers = new Set<Reader>();
   #state: State = { kind: 'open' };
 
@@ -30,8 +33,8 @@ export class Inbox {
   }
 
   add(message: PushedMessage): void {
-    if (this.#inProgress.has(message.id) || this.#queued.has(message.id) || this.#state.kind === 'closed')
-      return;
+    const isRepeat = this.#inProgress.get(message.id) === message.time || this.#queued.has(message.id);
+    if (isRepeat || this.#state.kind === 'closed') return;
 
     const [reader] = this.#readers;
     if (reader === undefined) {
@@ -39,7 +42,7 @@ export class Inbox {
       return;
     }
     this.#readers.delete(reader);
-    this.#inProgress.add(message.id);
+    this.#inProgress.set(message.id, message.time);
     reader.resolve(message);
   }
 
@@ -61,7 +64,7 @@ export class Inbox {
     const [message] = this.#queued.values();
     if (message !== undefined) {
       this.#queued.delete(message.id);
-      this.#inProgress.add(message.id);
+      this.#inProgress.set(message.id, message.time);
       return Promise.resolve(message);
     }
 

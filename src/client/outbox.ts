@@ -73,6 +73,10 @@ export function changesLogin(line: string): boolean {
   return loginEffect(line).kind !== 'none';
 }
 
+/** Whether a command signs up. It then logs in as an account that did not exist before. */
+export const createsAccount = (line: string): boolean =>
+  /^\s*(?:1|register)\s*\|/i.test(line.replace(FACTOR_PREFIX, ''));
+
 /**
  * Whether a line is one of the protocol's `SIGN_IN_FORMS`. These are never stored, because one has the seed
  * of a second factor, and the codes and tickets in all of them expire within minutes.

@@ -23,7 +23,7 @@ export interface PushedMessage {
   readonly id: number;
   /** The sender's name. */
   readonly from: string;
-  /** When it was sent, as an ISO-8601 time. For display only. */
+  /** When it was sent, as an ISO-8601 time. It never changes, but a later message can have an earlier one. */
   readonly time: string;
   /** The text as sent, with control characters escaped. */
   readonly text: string;

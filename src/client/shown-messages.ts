@@ -1,4 +1,5 @@
 import { NO_MESSAGE } from '../chat/ids.ts';
+import { PushTimes } from './push-times.ts';
 
 /**
  * The maximum number of message IDs that are remembered. It is far more than a typical mailbox leaves
@@ -10,7 +11,9 @@ const MAX_REMEMBERED = 20_000;
 export type LoginOutcome =
   | { readonly kind: 'unchanged' }
   /** The client is now logged in as this account; null: logged out. */
-  | { readonly kind: 'changed'; readonly login: string | null };
+  | { readonly kind: 'changed'; readonly login: string | null }
+  /** The client has created this account, and is logged in as it. */
+  | { readonly kind: 'created'; readonly login: string };
 
 /**
  * The content of the protocol command `6|id`, which acknowledges this message and those before it, so that
@@ -25,7 +28,7 @@ export interface Acknowledgement {
 /**
  * Tracks which pushed messages were shown to the user, and which may be acknowledged to the cluster. Until it
  * is acknowledged, a message is pushed again after a reconnect or a later login, and is deduplicated here by
- * ID.
+ * ID. `checkTime` keeps the IDs of a former chat at the same address from hiding new messages.
  *
  * An acknowledgement covers what was pushed up to that message *for the current login*. So a message is
  * acknowledged only if it was certainly pushed for that login, on this connection. That excludes messages
@@ -63,6 +66,11 @@ export class ShownMessages {
    * the account that it belongs to. Unlike `#login`, that account is kept after a logout.
    */
   #cursor: { readonly login: string | null; readonly last: number };
+  readonly #times: PushTimes;
+  /** Whether the session has expired, and no push has shown since whether the chat is still the same. */
+  #mayBeNewChat = false;
+  /** Where the cursor was before `checkTime` moved it back. */
+  #rewoundFrom: number = NO_MESSAGE;
   /** For a device, the highest ID that the cluster has accepted as acknowledged during this login. */
   #acknowledgedUpTo: number = NO_MESSAGE;
   /** The messages that arrived while the login was uncertain; null when it is certain. */
@@ -87,6 +95,7 @@ export class ShownMessages {
   ) {
     this.#isDevice = isDevice;
     this.#shown = new Set(shown);
+    this.#times = new PushTimes(shown);
     this.#login = login;
     // Without explicit reads, all lines up to the newest saved ID were shown, so the cursor starts there.
     // With them, an older line may still be unread, so only the saved IDs themselves are skipped.
@@ -115,6 +124,37 @@ export class ShownMessages {
     // `#shown` may hold acknowledged lines, because they can still arrive on this connection. A later run
     // resumes after them, and so does not need their IDs.
     return [...this.#shown].filter((id) => id > this.#acknowledgedUpTo && !this.#unread.has(id));
+  }
+
+  /** Called when the cluster does not know the client. It has evicted the client, or is another cluster. */
+  sessionExpired(): void {
+    this.#mayBeNewChat = true;
+  }
+
+  /**
+   * Must be called before a push is recorded. If the message is certainly new although its ID looks old, the
+   * chat was set up again. This then forgets what would hide the message.
+   */
+  checkTime(id: number, timeMs: number): void {
+    const familiarity = this.#times.record(id, timeMs);
+    if (familiarity === 'unknown') return;
+
+    const mayBeNewChat = this.#mayBeNewChat;
+    this.#mayBeNewChat = false;
+
+    // A line that was skipped in a gap can move the cursor back within one chat. Those after it are repeats.
+    if (familiarity === 'pushed-before') {
+      if (id <= this.#rewoundFrom) this.#shown.add(id);
+      return;
+    }
+
+    this.#forget(id);
+    if (!mayBeNewChat || !this.#isDevice || id > this.#cursor.last) return;
+
+    // The old IDs must not be saved either, because the next run would resume after the highest one.
+    this.#forgetReadUpTo(Infinity);
+    this.#rewoundFrom = Math.max(this.#rewoundFrom, this.#cursor.last);
+    this.#cursor = { ...this.#cursor, last: NO_MESSAGE };
   }
 
   /**
@@ -193,10 +233,15 @@ export class ShownMessages {
 
     const previousLogin = this.#login;
     this.#login = outcome.login;
-    if (outcome.login !== null && outcome.login.toLowerCase() !== this.#cursor.login?.toLowerCase()) {
+
+    // A new account has been shown nothing, even if it has the name of the last one, as in a new chat.
+    const isCreated = outcome.kind === 'created';
+    const hasOtherName = outcome.login?.toLowerCase() !== this.#cursor.login?.toLowerCase();
+    if (outcome.login !== null && (isCreated || hasOtherName)) {
       // Two accounts can get the same line of a room, so a device must not skip what the other one was shown.
-      if (this.#isDevice && this.#cursor.login !== null) this.#forgetReadUpTo(Infinity);
+      if (this.#isDevice && (isCreated || this.#cursor.login !== null)) this.#forgetReadUpTo(Infinity);
       this.#cursor = { login: outcome.login, last: NO_MESSAGE };
+      this.#rewoundFrom = NO_MESSAGE;
     }
     this.#acknowledgedUpTo = NO_MESSAGE;
     this.#inDoubt.clear();
@@ -298,8 +343,9 @@ export class ShownMessages {
     this.#unread.clear();
     for (const id of ids) this.#shown.delete(id);
     // Move the cursor back, so that they are not skipped when they are pushed again.
-    const last = ids.reduce((lowest, id) => Math.min(lowest, id - 1), this.#cursor.last);
-    this.#cursor = { ...this.#cursor, last };
+    const beforeUnread = ids.reduce((lowest, id) => Math.min(lowest, id - 1), Infinity);
+    this.#cursor = { ...this.#cursor, last: Math.min(this.#cursor.last, beforeUnread) };
+    this.#rewoundFrom = Math.min(this.#rewoundFrom, beforeUnread);
     this.#onWithdrawn?.(ids);
     return 'some';
   }

@@ -18,7 +18,7 @@ export class HarnessDevice {
   nowMs = 0;
   /** While this is set, nothing that it writes reaches a node. */
   isMuted = false;
-  readonly #chat: PipeHarness;
+  #chat: PipeHarness;
   readonly #options: ClientMachineOptions;
   #machine!: ClientMachine;
   #link: { readonly attempt: number; readonly connection: SimulatedConnection } | null = null;
@@ -99,6 +99,13 @@ export class HarnessDevice {
     const attempt = this.#link?.attempt;
     this.#drop();
     if (attempt !== undefined) this.#handle({ kind: 'disconnected', attempt, why: 'connection reset' });
+  }
+
+  /** Replaces the chat with another one at the same addresses. */
+  moveTo(chat: PipeHarness): void {
+    this.#chat = chat;
+    this.cut();
+    this.pass(this.#options.backoffMaxMs);
   }
 
   /** Ends the client without a goodbye, and starts it from its saved state. */

@@ -33,6 +33,9 @@ describe('Inbox', () => {
     inbox.markFinished(1);
     inbox.add(message(1));
     expect((await inbox.next())?.id).toBe(1);
+
+    inbox.add({ ...message(1), time: 'in a new chat' });
+    expect(inbox.size).toBe(1);
   });
 
   it("rejects with the interruption's error once it is empty, until it is reopened", async () => {

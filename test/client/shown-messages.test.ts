@@ -66,6 +66,24 @@ describe('ShownMessages on a device', () => {
     expect(tracker.acknowledgement()?.id).toBe(11);
   });
 
+  it.each([
+    ['no line twice after one that was skipped', [5_998, 5_999, 6_000], 0, [5_998]],
+    ['no line twice whose time it has dropped', [1, 2], 0, []],
+    ['the lines of a new chat whose IDs had times that it has dropped', [1, 2], 10_000, [1, 2]],
+  ])('shows %s, once its session has expired', (_, ids, laterMs, expected) => {
+    const tracker = new ShownMessages([], 'w1');
+    const isShown = (id: number, timeMs: number): boolean => {
+      tracker.checkTime(id, timeMs);
+      return tracker.recordDevicePush(id, 0) === 'new';
+    };
+
+    // The times fall, as if the clock was corrected again and again.
+    for (let id = 1; id <= 6_000; id += 1) if (id !== 5_998) isShown(id, -id);
+    tracker.acknowledged(tracker.acknowledgement()!, 0);
+    tracker.sessionExpired();
+    expect(ids.filter((id) => isShown(id, laterMs - id))).toEqual(expected);
+  });
+
   it('shows an unread line again after a new login to the same account', () => {
     const tracker = new ShownMessages([], 'w1', () => undefined);
     for (const id of [3, 4, 5]) tracker.recordDevicePush(id, 0);
