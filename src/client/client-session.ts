@@ -455,7 +455,8 @@ export class ClientSession {
 
     if (command.purpose.kind === 'acknowledge') {
       const acknowledgement = command.purpose.what;
-      if (code === 'ok') this.#shown.acknowledged(acknowledgement, nowMs);
+      const reply = command.doubt === 'possible' ? 'stored' : 'fresh';
+      if (code === 'ok') this.#shown.acknowledged(acknowledgement, nowMs, reply);
       else this.#shown.notAcknowledged(acknowledgement, nowMs);
       return NO_ACTION;
     }

@@ -297,11 +297,19 @@ export class ShownMessages {
     return { id, covers: read.filter((readId) => readId <= id) };
   }
 
-  /** Called when the cluster accepts the acknowledgement. Forgets the messages that cannot come again. */
-  acknowledged({ id: upTo, covers }: Acknowledgement, nowMs: number): void {
-    // A program's acknowledgement has no effect if its message was deleted between two connections. The reply
-    // does not say so, which leaves a doubt unless that message was pushed on this connection.
-    if (!this.#isDevice && !this.#acknowledgeable.has(upTo)) {
+  /**
+   * Called when the cluster accepts the acknowledgement. Forgets the messages that cannot come again.
+   * @param reply `stored` if an earlier attempt may have run, so that this may be a copy of its reply.
+   */
+  acknowledged(
+    { id: upTo, covers }: Acknowledgement,
+    nowMs: number,
+    reply: 'fresh' | 'stored' = 'fresh',
+  ): void {
+    // A program's acknowledgement has no effect if its message was deleted, or taken by another reader,
+    // between two connections. The reply does not say so. It proves the effect only if the message was pushed
+    // on this connection, and the command has run there too.
+    if (!this.#isDevice && (reply === 'stored' || !this.#acknowledgeable.has(upTo))) {
       for (const id of covers) this.#inDoubt.add(id);
       return;
     }
