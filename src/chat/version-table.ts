@@ -234,6 +234,7 @@ export const VERSIONS = [
       'botAccounts', // An operator creates an account that only an app password opens.
       'providerChecks', // Single sign-on can check a token's signature, and demand the provider's factor.
       'guests', // An account that sees only its rooms, and the people in them.
+      'returnedReads', // A plain connection that is logged out returns what its `4` has not delivered.
     ],
   },
 ] as const satisfies readonly Row[];

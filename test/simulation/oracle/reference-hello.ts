@@ -34,7 +34,7 @@ export function hello(
   // A plain connection loses its login when it becomes a client's.
   if (clientOf(state, known) === undefined) {
     const login = loginOf(state, known);
-    if (login !== null) endSession(state, login);
+    if (login !== null) endSession(state, login, 'itself');
   }
   const connection = connectionAt(state, node, number);
 

@@ -37,8 +37,11 @@ export function loginOf(state: ReferenceState, connection: RefConnection | undef
   return connection.status === 'client' ? (clientOf(state, connection)?.account ?? null) : connection.account;
 }
 
-/** Ends the account's one login that is not a device's. Pushed messages return to the mailbox. */
-export function endSession(state: ReferenceState, account: number): void {
+/**
+ * Ends the account's one login that is not a device's. Pushed messages return to the mailbox. From version 12
+ * on, so do those that a plain connection has read from it, unless that connection ends the login itself.
+ */
+export function endSession(state: ReferenceState, account: number, by: 'itself' | 'others' = 'others'): void {
   const owner = state.accounts.get(account);
   const session = owner?.session ?? null;
   if (owner === undefined || session === null) return;
@@ -49,7 +52,8 @@ export function endSession(state: ReferenceState, account: number): void {
   const connection = at === null ? undefined : state.connections.get(at);
   if (connection === undefined) return;
   if (session.kind === 'connection') connection.account = null;
-  returnToMailboxes(state, connection, (it) => it.by === 'push');
+  const losesReads = state.conversations?.hasVersion12 === true && client === undefined && by === 'others';
+  returnToMailboxes(state, connection, (it) => it.by === 'push' || (losesReads && it.account === account));
 }
 
 /** Logs in the connection, or its client if it has one. `app`: the name of the app password used, if any. */
@@ -70,7 +74,7 @@ export function logIn(
   }
 
   // Apart from devices, an account has one login at a time, and so has a connection.
-  if (before !== null) endSession(state, before);
+  if (before !== null) endSession(state, before, 'itself');
   endSession(state, account);
   const owner = state.accounts.get(account);
   if (owner === undefined) return;

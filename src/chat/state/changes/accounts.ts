@@ -41,6 +41,7 @@ import {
   returnAll,
   returnHeld,
   returnPushes,
+  returnPushesAndReads,
 } from './mailbox.ts';
 import { hookRoomKey, inEachRoom } from '../settings-and-hooks.ts';
 import type { ChatState } from '../chat-state.ts';
@@ -217,10 +218,18 @@ export function endSession(
       it.signIn = null;
       it.loggedOutBecause = because;
     });
-    returnPushes(state, session.at);
+
+    // A connection that is logged out from elsewhere may be dead, and its reply to `4` lost. Those messages
+    // must return now, or the next login reads newer ones first. One that ends its own login is alive, and
+    // still gets that reply.
+    const mayBeDead = because !== null && state.rules >= VERSION_WITH.returnedReads;
+    if (mayBeDead) returnPushesAndReads(state, session.at, account);
+    else returnPushes(state, session.at);
     return;
   }
 
+  // A client keeps what its `4` holds. It gets that reply by repeating the request, even after a logout, so
+  // it would get the messages twice if they returned.
   state.alterClient(session.client, (it) => {
     it.account = null;
     it.app = '';

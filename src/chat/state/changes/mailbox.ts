@@ -154,6 +154,11 @@ export function returnPushes(state: ChatState, at: ConnectionRef): void {
   returnEntries(state, at, (entry) => entry.by === 'push');
 }
 
+/** Returns a connection's undelivered pushes, and what it has fetched of this account, to the mailboxes. */
+export function returnPushesAndReads(state: ChatState, at: ConnectionRef, account: AccountIndex): void {
+  returnEntries(state, at, (entry) => entry.by === 'push' || entry.account === account);
+}
+
 /** Returns all messages in flight to a connection to their mailboxes. */
 export function returnAll(state: ChatState, at: ConnectionRef): void {
   returnEntries(state, at, () => true);
