@@ -2,8 +2,17 @@ import { ClientMachine } from '../../src/client/client-machine.ts';
 import type { ClientEffect, ClientInput, ClientMachineOptions } from '../../src/client/client-types.ts';
 import type { SavedState } from '../../src/client/saved-state.ts';
 import type { PushedMessage } from '../../src/client/server-line.ts';
-import type { PipeHarness, SimulatedConnection } from '../transport/pipe/pipe-harness.ts';
+import type { HarnessNode, PipeHarness, SimulatedConnection } from '../transport/pipe/pipe-harness.ts';
 import { clientOptions, threeNodes } from './driven-client.ts';
+
+/** What a client needs of a connection. */
+export interface Link extends Partial<
+  Pick<SimulatedConnection, 'isClosed' | 'stopReading' | 'resumeReading'>
+> {
+  sendRaw(text: string): void;
+  readRaw(): string;
+  drop(): void;
+}
 
 /** Runs a `ClientMachine` as a device on the two nodes of a `PipeHarness`. Only the test moves bytes. */
 export class HarnessDevice {
@@ -11,6 +20,8 @@ export class HarnessDevice {
   readonly handled: string[] = [];
   /** The lines that it has sent, without their numbers. */
   readonly sent: string[] = [];
+  /** The lines of all replies. */
+  readonly replyLines: string[] = [];
   readonly notices: string[] = [];
   /** The ranges of IDs that the nodes have announced to skip. */
   readonly gaps: { readonly after: number; readonly upTo: number }[] = [];
@@ -21,9 +32,11 @@ export class HarnessDevice {
   #chat: PipeHarness;
   readonly #options: ClientMachineOptions;
   #machine!: ClientMachine;
-  #link: { readonly attempt: number; readonly connection: SimulatedConnection } | null = null;
+  #link: { readonly attempt: number; readonly connection: Link } | null = null;
   #unread: PushedMessage[] = [];
   #requests = 0;
+  /** Opens its next connections. */
+  connect = (node: HarnessNode): Link => node.connectRaw();
 
   constructor(chat: PipeHarness, options: Partial<ClientMachineOptions> = {}) {
     this.#chat = chat;
@@ -62,7 +75,7 @@ export class HarnessDevice {
     for (const [, after, upTo] of text.matchAll(/^!gap\|(\d+)\|(\d+)/gm))
       this.gaps.push({ after: Number(after), upTo: Number(upTo) });
     if (text !== '') this.#handle({ kind: 'bytes', attempt, bytes: new TextEncoder().encode(text) });
-    if (connection.isClosed && this.#link?.attempt === attempt) this.cut();
+    if (connection.isClosed === true && this.#link?.attempt === attempt) this.cut();
     return text !== '';
   }
 
@@ -87,11 +100,11 @@ export class HarnessDevice {
 
   /** Keeps the node's output buffer for this connection from draining, until `resume`. */
   stall(): void {
-    this.#link?.connection.stopReading();
+    this.#link?.connection.stopReading?.();
   }
 
   resume(): void {
-    this.#link?.connection.resumeReading();
+    this.#link?.connection.resumeReading?.();
   }
 
   /** Breaks the connection, after which the client tries the other node. */
@@ -133,7 +146,7 @@ export class HarnessDevice {
     if (effect.kind === 'disconnect') this.#drop();
     if (effect.kind === 'connect') {
       const node = effect.node.id === 'n1' ? this.#chat.n1 : this.#chat.n2;
-      this.#link = { attempt: effect.attempt, connection: node.connectRaw() };
+      this.#link = { attempt: effect.attempt, connection: this.connect(node) };
     }
     if (effect.kind === 'write') {
       this.sent.push(
@@ -147,6 +160,7 @@ export class HarnessDevice {
 
     if (effect.kind !== 'event') return;
     const { event } = effect;
+    if (event.kind === 'reply') this.replyLines.push(...event.reply.lines, event.reply.text);
     if (event.kind === 'notice') this.notices.push(event.name);
     if (event.kind === 'withdrawn') this.#unread = this.#unread.filter(({ id }) => !event.ids.includes(id));
     if (event.kind !== 'message') return;
