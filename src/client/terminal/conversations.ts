@@ -70,6 +70,19 @@ export class Conversations {
   /** Displayed replies that `takeShownMention` has not checked yet, by ID. */
   readonly #shownReplies = new Map<number, ConversationLine>();
 
+  /** Forgets everything. After the session has expired, names and IDs may be those of another chat. */
+  clear(): void {
+    this.currentName = null;
+    this.lastSent = null;
+    this.accountName = null;
+    this.readEntries = null;
+    this.#muted = new Set();
+
+    const byConversation = [this.#unread, this.#shownRanges, this.#firstUnread];
+    const byId = [this.#shown, this.#shownReactions, this.#shownReplies, this.#sentIds];
+    for (const cache of [...byConversation, ...byId]) cache.clear();
+  }
+
   /** Conversations with their unread counts, highest first. */
   get unread(): readonly (readonly [name: string, count: number])[] {
     return Array.from(this.#unread, ([name, { count }]) => [name, count] as const).sort(

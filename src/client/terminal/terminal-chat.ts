@@ -198,6 +198,7 @@ class InteractiveChat {
         if (status.kind === 'connected') this.#onConnected();
       },
       onExpired: (expiry) => {
+        this.#conversations.clear();
         printers.onExpired?.(expiry);
         this.#showPrompt();
       },
@@ -524,7 +525,7 @@ const REPORT_LOSS_AFTER_MS = 1_500;
 function statusPrinters(
   chatOutput: Pick<ChatOutput, 'print' | 'printHint' | 'printError'>,
 ): Pick<CommandClientOptions, 'onFallback' | 'onStatus' | 'onNotice' | 'onExpired' | 'onLateReply'> {
-  const reporter = new StatusReporter();
+  let reporter = new StatusReporter();
   let lossTimer: NodeJS.Timeout | undefined;
   const printIfAny = (line: string | null): void => {
     if (line !== null) chatOutput.printHint(line);
@@ -543,6 +544,9 @@ function statusPrinters(
       if (name === 'logged-out') chatOutput.printHint(`you have been logged out: ${logoutReasonText(why)}`);
     },
     onExpired({ uncertain, wasLoggedInAs }) {
+      // The next connection must not be reported with "nothing was lost".
+      reporter = new StatusReporter();
+
       const pendingText =
         uncertain.length === 0
           ? 'no command was pending'

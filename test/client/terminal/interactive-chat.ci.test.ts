@@ -174,3 +174,28 @@ it('opens the only room after signing up, after a login, and with the login of a
   await third.shows('first words');
   await third.quit();
 });
+
+it('shows the messages of a chat that was set up again, and nothing of the old one', async () => {
+  const [before, after] = await Promise.all([serveChat(), serveChat()]);
+  onTestFinished(() => after.stop());
+  const nodes = [before, after].map(({ port }) => ({ id: `n${port}`, host: '127.0.0.1', port }));
+  const inOrder = { nodes, begin: 'with-the-first' };
+  const terminal = fakeTerminal(inOrder);
+  await terminal.type('uma', 'uma is a new account');
+  await terminal.type('', 'uma → #general');
+  await terminal.type('one\rtwo\rthree\r/list', 'Showing all accounts');
+  await before.stop();
+  await terminal.shows(`connected to n${after.port}`);
+
+  const sender = createClient({ nodes: [after.address] });
+  onTestFinished(async () => void (await sender.close()));
+  await sender.createAccount('uma');
+  await sender.createAccount('vic');
+  for (const text of ['<0>', '<1>', '<2>', '<3>', '<4>']) await sender.send('uma', text);
+  await terminal.type('uma', 'Password for uma');
+  await terminal.type('', '<4>');
+  await terminal.quit();
+
+  expect(terminal.texts()).toHaveLength(5);
+  expect(terminal.screen().split('has expired').at(-1)).not.toMatch(/#general|nothing was lost/);
+});
