@@ -370,7 +370,7 @@ export class ClientMachine {
       case 'gap':
         return this.#session.shown.linesSkipped();
       case 'logged-out':
-        return this.#session.shown.loggedOut();
+        return this.#session.onLogoutNotice();
       case 'replaced':
         // With the text `forgotten`, no other connection has taken over: the cluster has dropped the client.
         return this.#applyAction({ kind: text === 'forgotten' ? 'expired' : 'replaced' });

@@ -92,6 +92,8 @@ export class ClientSession {
   #repliesSinceHello = 0;
   /** A ping confirms only the replies below this number. See `pingFloor`. */
   #confirmBelow = FLOOR_OF_USED_CLIENT;
+  /** Whether this connection has reported a logout. */
+  #hasLogoutNotice = false;
 
   constructor(options: ClientMachineOptions, emit: (event: ClientEvent) => void) {
     this.#options = options;
@@ -270,7 +272,13 @@ export class ClientSession {
     if (novelty === 'new') this.#emit({ kind: 'message', message });
   }
 
+  onLogoutNotice(): void {
+    this.#hasLogoutNotice = true;
+    this.#shown.loggedOut();
+  }
+
   connectionLost(): void {
+    this.#hasLogoutNotice = false;
     this.#deferredLines = [];
     this.#outbox.connectionLost();
     this.#shown.connectionLost();
@@ -470,7 +478,7 @@ export class ClientSession {
 
     if (command.purpose.kind === 'lookup') this.#onLookupReply(command, code, text);
     this.#replyToUser(command, code, text);
-    return changesLogin(command.line) ? this.#onLoginReply(command.line, code, text, nowMs) : NO_ACTION;
+    return changesLogin(command.line) ? this.#onLoginReply(command, code, text, nowMs) : NO_ACTION;
   }
 
   /** Advances the pending edits that wait for this lookup. */
@@ -494,7 +502,7 @@ export class ClientSession {
    * Applies the reply to a command that may have changed the login: a login, the deletion of an account, or
    * `bye`.
    */
-  #onLoginReply(line: string, code: string, text: string, nowMs: number): LinkAction {
+  #onLoginReply({ line, doubt }: NumberedCommand, code: string, text: string, nowMs: number): LinkAction {
     const effect = loginEffect(line);
     const previousLogin = this.#shown.login;
 
@@ -508,7 +516,12 @@ export class ClientSession {
     const ownership = this.#settleLogin(outcome, nowMs);
 
     if (effect.kind === 'bye' && code === 'ok') return { kind: 'said-bye' };
-    return ownership === 'unclear' ? { kind: 'reconnect' } : NO_ACTION;
+
+    // The reply to a resent login may be a stored one, and the notice of a logout may be newer. A new
+    // connection repeats that notice if it still holds.
+    const mayHaveEnded =
+      code === 'ok' && effect.kind === 'login' && doubt === 'possible' && this.#hasLogoutNotice;
+    return ownership === 'unclear' || mayHaveEnded ? { kind: 'reconnect' } : NO_ACTION;
   }
 
   /**

@@ -74,6 +74,21 @@ describe.each(['program', 'device'] as const)('a resent acknowledgement of a %s'
   );
 });
 
+it('a client whose login has ended before its stored reply arrives knows that it is logged out', () => {
+  const { chat, ann } = setUp({ as: 'program' });
+  ann.connect = (node) => {
+    const link = node.connectRaw();
+    const read = link.readRaw.bind(link);
+    return Object.assign(link, { readRaw: () => read().replace(/^#.*\n/m, '') });
+  };
+  ann.cut();
+  ann.run('0|bob123');
+  ann.connect = (node) => node.connectRaw();
+  chat.connect().send('0|bob123');
+  ann.pass(pingMs);
+  expect(ann.saved).toMatchObject({ login: null, unanswered: [] });
+});
+
 describe('acknowledgements of a device', () => {
   it('wait for any length of time while only a few lines of rooms have arrived', () => {
     const { ann, write } = setUp();
