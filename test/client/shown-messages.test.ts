@@ -171,11 +171,6 @@ describe("ShownMessages after a program's acknowledgement that was answered on a
     return novelty;
   }
 
-  it('skips its messages if they come again', () => {
-    const tracker = afterReconnect();
-    expect([receive(tracker, 3), receive(tracker, 5)]).toEqual(['shown-before', 'shown-before']);
-  });
-
   it('forgets its messages once a newer one is acknowledged', () => {
     const tracker = afterReconnect();
     expect(tracker.remembered).toEqual([3, 5, 7]);

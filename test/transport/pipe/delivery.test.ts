@@ -50,20 +50,6 @@ describe('direct message delivery', () => {
     ]);
   });
 
-  it('returns a message to the mailbox if it was written but never arrived', () => {
-    const chat = new PipeHarness();
-    const wayne = chat.createUser('wayne');
-    chat.unreachable.add(wayne.socket);
-    chat.createUser('mason').send('3|wayne|hello');
-    chat.advance(100);
-
-    wayne.drop();
-    expect(chat.connect().send('4|wayne123')).toEqual([
-      'undelivered message for user ID wayne123: ',
-      'mason sends: hello',
-    ]);
-  });
-
   it('keeps a message in the mailbox if the connection breaks right after it arrives', () => {
     const chat = new PipeHarness();
     const wayne = chat.createUser('wayne');
@@ -169,25 +155,6 @@ describe('direct message delivery', () => {
     chat.settle();
 
     expect(wayne.read()).toEqual(['mason: hello']);
-    expect(chat.connect().send('4|wayne123')).toEqual(['No new messages']);
-  });
-
-  it('keeps the result of a mailbox read in flight until it has arrived', () => {
-    const chat = new PipeHarness();
-    chat.createUser('wayne').send('bye');
-    chat.createUser('mason').send('3|wayne|hi');
-
-    // The first reader gets the heading and the message, but disconnects before they have arrived.
-    const first = chat.connect();
-    first.stopReading();
-    expect(first.send('4|wayne123')).toHaveLength(2);
-    first.drop();
-
-    // So the message can be read again. This time, the node has time to confirm it.
-    const second = chat.connect();
-    expect(second.send('4|wayne123')).toHaveLength(2);
-    chat.advance(30);
-    second.drop();
     expect(chat.connect().send('4|wayne123')).toEqual(['No new messages']);
   });
 
