@@ -109,8 +109,20 @@ function* deleteWithReason(stage: Stage): Steps {
 export function* signUp(stage: Stage, name: string): Steps {
   const known = OTHERS.filter((it) => stage.accountOf(it) !== null);
   yield stage.operate({ kind: 'registration', registration: 'open' });
-  yield stage.command(ANONYMOUS, { kind: 'create', name, passwordHash: PASSWORD_HASH }, true);
+
+  // Sign-up cannot be opened while a guest exists.
+  if (stage.twin.machine.people()!.registration !== 'open') yield* register(stage, name);
+  else yield stage.command(ANONYMOUS, { kind: 'create', name, passwordHash: PASSWORD_HASH }, true);
   for (const to of known) yield stage.command(name, { kind: 'send', to, text: 'hi', wallTimeMs: 0 }, true);
+}
+
+/** Creates an account with an operator's invitation. With `guestRoom`, it is a guest in that room. */
+export function* register(stage: Stage, name: string, guestRoom?: string): Steps {
+  const key = `for ${name} after ${stage.twin.lastId}`;
+  const invitation = { key, uses: 1, forMs: VALID_FOR_MS, note: '', ...(guestRoom && { guestRoom }) };
+  yield stage.operate({ kind: 'registration', registration: 'invited' });
+  yield stage.operate({ kind: 'invite', ...invitation });
+  yield stage.command(ANONYMOUS, { kind: 'register', invitation: key, name, passwordHash: PASSWORD_HASH });
 }
 
 function* admit(stage: Stage, name: string): Steps {
@@ -255,6 +267,7 @@ function* operate(stage: Stage): Steps {
   for (const name of OTHERS) {
     const credential = stage.twin.machine.credentialById(`${name}123`);
     if (credential?.passwordHash !== PASSWORD_HASH) yield* replaceUser(stage, name);
+    else if (stage.isGuest(name)) yield stage.operate({ kind: 'make-member', name });
   }
 }
 

@@ -80,6 +80,11 @@ export class Stage {
     return this.twin.machine.credentialById(`${name}123`)?.account ?? null;
   }
 
+  isGuest(name: string): boolean {
+    const account = this.accountOf(name);
+    return account !== null && this.twin.machine.people()!.at(account)!.isGuest;
+  }
+
   isIn(name: string, conversation = this.focus): boolean {
     return conversation !== undefined && isMember(conversation.outline, this.accountOf(name));
   }
