@@ -6,7 +6,7 @@
 import { ADMINISTRATION_LISTS } from '../../../src/chat/views/administration.ts';
 import type { Pause } from '../../../src/base/cold-store.ts';
 import type { ChatMachine } from '../../../src/chat/chat-machine.ts';
-import { conversationIndex, messageId } from '../../../src/chat/ids.ts';
+import { accountIndex, conversationIndex, messageId } from '../../../src/chat/ids.ts';
 import type { AccountIndex, ConversationIndex, MessageId } from '../../../src/chat/ids.ts';
 import { searchTerms } from '../../../src/chat/text/search-terms.ts';
 import type { ConversationViews } from '../../../src/chat/views/conversation-views.ts';
@@ -35,6 +35,9 @@ type Calls<Views> = {
 
 const late = (): boolean => true;
 const DIRECTIONS = ['before', 'after'] as const;
+/** Their order depends on the entries that were removed, and no reply shows it. */
+const ownIndexes = (views: ConversationViews, account: AccountIndex): readonly ConversationIndex[] =>
+  views.conversationsOf(account).toSorted((a, b) => a - b);
 
 const CONVERSATION_CALLS: Calls<ConversationViews> = {
   isViewOf: { exempt: 'It compares two states.' },
@@ -94,7 +97,7 @@ const CONVERSATION_CALLS: Calls<ConversationViews> = {
 
   conversationsOf: (views, { account }) => views.conversationsOf(account),
   chat: (views, { account, indexes, finish }) =>
-    [...indexes, ...views.conversationsOf(account)].map((it) => finish(views.chat(account, it))),
+    [...indexes, ...ownIndexes(views, account)].flatMap((it) => finish(views.chat(account, it)) ?? []),
   fullChat: (views, { account, indexes, finish }) =>
     indexes.map((it) => [finish(views.fullChat(account, it)), finish(views.fullChat(account, it, 'unseen'))]),
   readUpTo: (views, { account, conversation }) => views.readUpTo(account, conversation),
@@ -116,7 +119,7 @@ const CONVERSATION_CALLS: Calls<ConversationViews> = {
 
   rooms: (views, { account, finish }) => finish(views.rooms(account)),
   roomCount: (views, { account }) => views.roomCount(account),
-  roomNamesOf: (views, { account }) => views.roomNamesOf(account),
+  roomNamesOf: (views, { account }) => views.roomNamesOf(account).toSorted(),
   roomIndex: (views, { account, room }) => views.roomIndex(account, room),
   room: (views, { account, room }) => views.room(account, room),
   resolveRoom: (views, { account, room }) =>
@@ -136,7 +139,7 @@ const CONVERSATION_CALLS: Calls<ConversationViews> = {
   publicProfile: (views, { account, name }) => views.publicProfile(account, name),
   privateProfile: (views, { account }) => views.privateProfile(account),
   marks: (views, { account, indexes, finish }) =>
-    [...indexes, ...views.conversationsOf(account)].map((it) => finish(views.marks(account, it))),
+    [...indexes, ...ownIndexes(views, account)].flatMap((it) => finish(views.marks(account, it)) ?? []),
   members: (views, { account, room, finish }) => finish(views.members(account, room)),
   attachedFile: (views, { account, messages }) => messages.map((id) => views.attachedFile(account, id)),
   fileQuota: (views, { account }) => views.fileQuota(account),
@@ -174,6 +177,7 @@ const INTEGRATION_CALLS: Calls<IntegrationViews> = {
   subscriptions: (views, { account }) => views.subscriptions(account),
 };
 
+const NO_SUCH_ACCOUNT = accountIndex(1_000);
 const INDEXES = Array.from({ length: 10 }, (_, at) => conversationIndex(at + 1));
 
 /** Yields the name and the result of each method. */
@@ -187,7 +191,7 @@ export function* callViews(
   const args: Arguments = {
     ...drawn,
     account,
-    other: machine.credentialById(`${drawn.name}123`)?.account ?? account,
+    other: machine.credentialById(`${drawn.name}123`)?.account ?? NO_SUCH_ACCOUNT,
     message: messageId(drawn.message),
     messages: Array.from({ length: drawn.count }, (_, at) => messageId(drawn.message + at)),
     indexes: INDEXES,

@@ -10,6 +10,12 @@ const SIGNS: readonly (readonly [situation: string, channel: string, line: RegEx
   ['reason of a departure', 'IRC', / (?:PART \S+|KICK \S+ \S+) (?!:no reason)/],
   ['setter of a topic', 'IRC', / 333 /],
   ['name that is taken', 'device reply', /^#\d+\|taken\|/],
+  ['line of a guest', 'device line', /is here as a guest/],
+  ['group conversation', 'device line', /#[\w-]+~\d/],
+  ['room with a guest', 'device reply', /guests=/],
+  ['reminder', 'device line', /RemindServ/],
+  ['refused login on IRC', 'IRC', / 904 /],
+  ['list without a login', 'list (anonymous)', /./],
   ['post', 'HTTP', /"ts":"|"create_at":/],
   ['reply in a thread', 'HTTP', /"thread_ts":|"root_id":"p/],
   ['post with a file', 'HTTP', /"permalink":|"file_ids":\["/],
@@ -31,10 +37,16 @@ const LIST_ENTRIES: Readonly<Record<string, RegExp>> = {
 };
 
 export function* situationsIn(comparison: PlanComparison): Generator<string> {
-  const { steps, observations, differences, aimedSteps, hasSeenUnfinishedDeletion } = comparison;
+  const { steps, observations, differences, aimedSteps, strangers, hasSeenUnfinishedDeletion } = comparison;
   yield* differences;
   if (hasSeenUnfinishedDeletion) yield 'unfinished deletion';
   for (const step of aimedSteps) yield* requestsIn(step);
+  for (const name of strangers) yield `stranger ${name}`;
+  for (const step of steps) {
+    if (step.kind === 'snapshot') yield 'snapshot';
+    if (step.kind === 'line' && step.line.split(/[^a-z]+/i).some((it) => strangers.includes(it)))
+      yield* requestsIn(step).map((it) => `${it} about a stranger`);
+  }
 
   const lockedOutAt = steps.findIndex(({ kind }) => kind === 'locked-out');
   for (const { channel, lines, step: at } of observations) {

@@ -18,6 +18,8 @@ export interface Version {
 
 export type Viewer =
   | { readonly kind: 'user'; readonly account: AccountIndex; readonly isAdministrator: boolean }
+  /** A guest learns of a room only while it is a member or is invited, even if the room is open. */
+  | { readonly kind: 'guest'; readonly account: AccountIndex }
   /** A user who has lost access to `account`. It may know what anybody knows who signs up. */
   | { readonly kind: 'locked-out'; readonly account: AccountIndex }
   /** The holder of a webhook's code. `bot` is null while the code is not valid. */
@@ -41,17 +43,21 @@ export interface Disclosure {
   readonly facts: readonly unknown[];
 }
 
+/** What both twins have in common about an account. */
+export interface People {
+  /** Whether it exists, and is not banned. */
+  readonly isActive: (account: AccountIndex) => boolean;
+  readonly isGuest: (account: AccountIndex) => boolean;
+}
+
 const NOTHING: Disclosure = { level: 'nothing', facts: [] };
 
-/**
- * @param inquiry null if the viewer sends nothing in this step, and only receives what is pushed to it.
- * @param isActive whether an account exists, and is not banned.
- */
+/** @param inquiry null if the viewer sends nothing in this step, and only receives what is pushed to it. */
 export function disclose(
   version: Version,
   viewer: Viewer,
   inquiry: Inquiry | null,
-  isActive: (account: AccountIndex) => boolean,
+  people: People,
 ): Disclosure {
   const { outline, stepCount } = version;
   const withoutTexts: Disclosure = { level: 'nothing', facts: [stepCount] };
@@ -63,8 +69,16 @@ export function disclose(
   // A member receives everything. After a logout, a repeated read of the mailbox still shows whether a
   // direct message has been edited or deleted.
   if (isMember(outline, viewer.account)) {
-    if (viewer.kind === 'user') return { level: 'messages', facts: [stepCount] };
+    if (viewer.kind !== 'locked-out') return { level: 'messages', facts: [stepCount] };
     if (outline.settings === null) return withoutTexts;
+  }
+
+  if (viewer.kind === 'guest') {
+    const status = outline.statuses[viewer.account];
+    if (status?.kind !== 'invited') return NOTHING;
+    return inquiry === null
+      ? { level: 'name', facts: [status] }
+      : { level: 'topic', facts: [status, ...summaryOf(outline, people)] };
   }
 
   // A user is notified of an invitation, a removal and a ban. Anything else needs a request.
@@ -72,9 +86,10 @@ export function disclose(
   const status = account === null ? undefined : outline.statuses[account];
   const parts: Disclosure[] =
     status === undefined ? [] : [{ level: status.kind === 'invited' ? 'name' : 'nothing', facts: [status] }];
-  if (inquiry !== null) parts.push(toNonMember(version, account, inquiry), ofTakenNames(outline, inquiry));
+  if (inquiry !== null)
+    parts.push(toNonMember(version, account, inquiry, people), ofTakenNames(outline, inquiry));
   if (inquiry?.isAdministration === true && viewer.kind === 'user' && viewer.isAdministrator)
-    parts.push(toAdministrator(version, isActive));
+    parts.push(toAdministrator(version, people));
 
   return {
     level: LEVELS.findLast((level) => parts.some((it) => it.level === level)) ?? 'nothing',
@@ -86,8 +101,9 @@ function toNonMember(
   { outline, stepCount }: Version,
   account: AccountIndex | null,
   { isPreview }: Inquiry,
+  people: People,
 ): Disclosure {
-  const { names, settings, statuses, members, participants } = outline;
+  const { names, settings, statuses, participants } = outline;
   if (settings === null) return NOTHING;
   const status = account === null ? undefined : statuses[account]?.kind;
 
@@ -96,12 +112,20 @@ function toNonMember(
   if (isPreview && mayJoin && settings.shows === 'all') return { level: 'messages', facts: [stepCount] };
 
   if (settings.entry === 'open' || status === 'invited')
-    return { level: 'topic', facts: [names, settings, members.length] };
+    return { level: 'topic', facts: summaryOf(outline, people) };
 
   // A user who was removed or banned, or has left a group, gets another refusal than for a missing room.
   const knowsOfRoom = status !== undefined || participants.some((it) => it === account);
   return knowsOfRoom ? { level: 'nothing', facts: names.map((it) => it.toLowerCase()) } : NOTHING;
 }
+
+/** What the list of rooms shows of one that the viewer may join. */
+const summaryOf = ({ names, settings, members }: Outline, { isGuest }: People): readonly unknown[] => [
+  names,
+  settings,
+  members.length,
+  members.filter(isGuest).length,
+];
 
 /** Trying to take a name shows whether a room has it, or one that looks alike. */
 function ofTakenNames({ names }: Outline, { claimedNames }: Inquiry): Disclosure {
@@ -113,10 +137,7 @@ function ofTakenNames({ names }: Outline, { claimedNames }: Inquiry): Disclosure
 }
 
 /** The lists show the rooms that have a webhook, and the members of those without an active owner. */
-function toAdministrator(
-  { outline, postCount }: Version,
-  isActive: (account: AccountIndex) => boolean,
-): Disclosure {
+function toAdministrator({ outline, postCount }: Version, { isActive }: People): Disclosure {
   const { names, settings, members, bots, participants } = outline;
   if (settings === null || participants.length > 0) return NOTHING;
 

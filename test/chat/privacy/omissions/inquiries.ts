@@ -30,6 +30,8 @@ export function inquiryOf(step: Step, claimedBefore: readonly string[]): Inquiry
     case 'connect':
     case 'export':
     case 'http':
+    case 'query':
+    case 'views':
       return PLAIN_INQUIRY;
     default:
       return null;

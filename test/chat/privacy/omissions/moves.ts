@@ -60,7 +60,7 @@ const WITH_REASON: readonly Kind[] = ['erase', 'room', 'remove', 'leave'];
 const NEEDS_OWNER: readonly Kind[] = ['room', 'remove', 'rank', 'pin', 'hook', 'unhook', 'hand-on'];
 
 /** A program must send its commands itself, because a login on a plain connection would end its own. */
-function commandOf(stage: Stage, by: string, body: CommandBody): Step {
+export function commandOf(stage: Stage, by: string, body: CommandBody): Step {
   const { observer } = stage;
   const isProgram = by === OBSERVER && observer.kind === 'user' && observer.client === 'program';
   return isProgram ? typed(stage, observer, pipeLineOf(stage, body)) : stage.command(by, body);
@@ -125,7 +125,7 @@ export function* register(stage: Stage, name: string, guestRoom?: string): Steps
   yield stage.command(ANONYMOUS, { kind: 'register', invitation: key, name, passwordHash: PASSWORD_HASH });
 }
 
-function* admit(stage: Stage, name: string): Steps {
+export function* admit(stage: Stage, name: string): Steps {
   const room = stage.address;
   const isAdded = stage.twin.machine.rulesVersion >= VERSION_WITH.addedMembers && stage.dice.oneIn(3);
   yield* act(stage, stage.owner, { kind: isAdded ? 'add' : 'invite', room, name });
@@ -240,7 +240,7 @@ function* deleteRoom(stage: Stage, isLong: boolean): Steps {
 }
 
 /** Deletes a user, and lets a new one take the name. */
-function* replaceUser(stage: Stage, name: string): Steps {
+export function* replaceUser(stage: Stage, name: string): Steps {
   yield { kind: 'disconnect', by: name };
   yield stage.operate({ kind: 'delete', name });
   yield* signUp(stage, name);

@@ -17,7 +17,7 @@
  *    receive, the twins would differ.
  * 5. Everything that the observer receives must be equal.
  *
- * There are three kinds of observer:
+ * `guests.ci.test.ts` has a guest as the observer. This file has three other kinds:
  * - A user or an administrator sends every query, and IRC's commands with reasons. It also sends the commands
  *   of a logged-in user, except `change-password` and `mail`.
  * - A user who has lost access sends its numbered commands again, after each way in `lockouts.ts`.
@@ -38,50 +38,27 @@
  * lists, ordinary users request them too, while the twins differ in the notes of invitations.
  */
 
-import process from 'node:process';
-import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { QUERIES } from '../../../../src/chat/commands/index.ts';
 import { VERSION_WITH } from '../../../../src/chat/version-table.ts';
 import { NEXT } from '../../../support/next-rules.ts';
-import { IS_DEEP } from '../../../support/test-depth.ts';
 import { Twin } from '../twin.ts';
-import { comparePlan } from './compare-plan.ts';
-import { situationsIn } from './coverage.ts';
 import { LOCKOUTS } from './lockouts.ts';
 import { MOVES } from './moves.ts';
-import { EXITS, HOLDER_TARGETS, plans, type Plan, type Scenario, type User } from './plan.ts';
+import { EXITS, HOLDER_TARGETS, type Scenario, type User } from './plan.ts';
+import { EMPTY, USER, expectTwinsToAgree, movesInParts } from './passes.ts';
 import { SLACK_METHODS } from './probes.ts';
 import { TYPED_KINDS } from './protocol-lines.ts';
-import { SEED } from '../../../support/seed.ts';
 
-/** In each pass, every test runs its scenarios once. */
-const PASSES = Number(process.env['PRIVACY_ROUNDS'] ?? (IS_DEEP ? 12 : 1));
-/** If this many further passes miss a situation, the generator no longer produces it. */
-const MAX_EXTRA_PASSES = 60;
-
-const USER: User = { kind: 'user', credential: 'password', client: 'device', isAdministrator: false };
 const ADMINISTRATOR: User = { ...USER, isAdministrator: true };
 /** The last version whose private rooms the nodes must hide, because its rules do not. */
 const OLD_RULES = VERSION_WITH.hiddenRooms - 1;
 const EVERY_MOVE = Object.keys(MOVES);
-const PARTS = 3;
 /**
  * The moves that put hidden rooms on an administrator's lists. They get plans without the operator's other
  * commands, because both twins need all rooms of a user who is deleted.
  */
 const LISTING_MOVES = ['a webhook in several rooms', 'an owner is deactivated'];
-const EMPTY = { rules: NEXT, hasPredecessor: false, moves: [], sweep: null, lockout: null } as const;
-
-/**
- * Divides all moves among a few plans, differently in each pass. In one long plan, the observer would come to
- * know most rooms in the end, and the second twin could omit little.
- */
-function movesInParts(pass: number): readonly (readonly string[])[] {
-  const shuffled = fc.shuffledSubarray(EVERY_MOVE, { minLength: EVERY_MOVE.length });
-  const [moves = []] = fc.sample(shuffled, { seed: SEED + pass, numRuns: 1 });
-  return Array.from({ length: PARTS }, (_, part) => moves.filter((_, at) => at % PARTS === part));
-}
 
 /** The scenarios of each lockout, one for each credential that it ends. */
 const LOCKOUT_SCENARIOS = Object.entries(LOCKOUTS).flatMap(([lockout, { against }]) =>
@@ -92,36 +69,11 @@ const LOCKOUT_SCENARIOS = Object.entries(LOCKOUTS).flatMap(([lockout, { against 
   })),
 );
 
-/** Runs the scenarios of each pass, and adds passes until they have reached the `required` situations. */
-async function expectTwinsToAgree(
-  scenariosOf: (pass: number) => readonly Scenario[],
-  required: readonly string[],
-): Promise<void> {
-  const reached = new Set<string>();
-  const twinsAgree = async (plan: Plan): Promise<void> => {
-    const comparison = await comparePlan(plan);
-    if (comparison.leak !== null) throw new Error(comparison.leak);
-    for (const situation of situationsIn(comparison)) reached.add(situation);
-  };
-
-  const missing = (): readonly string[] => required.filter((it) => !reached.has(it));
-  for (let pass = 0; pass < PASSES || (missing().length > 0 && pass < PASSES + MAX_EXTRA_PASSES); pass += 1)
-    for (const [at, scenario] of scenariosOf(pass).entries())
-      await fc.assert(fc.asyncProperty(plans(scenario), twinsAgree), {
-        seed: SEED * 1_000_000 + pass * 100 + at,
-        numRuns: 1,
-        includeErrorInReport: true,
-        // `npm run mutants` needs only the verdict.
-        endOnFailure: process.env['TEST_SHRINKING'] === 'off',
-      });
-  expect(missing(), 'no run covers these').toEqual([]);
-}
-
 describe('privacy of what is hidden entirely', () => {
   it('a user receives the same without hidden rooms, refused commands and those of outsiders', async () => {
     await expectTwinsToAgree(
       (pass) => [
-        ...movesInParts(pass).map((moves, at) => ({
+        ...movesInParts(EVERY_MOVE, pass).map((moves, at) => ({
           ...EMPTY,
           observer: USER,
           moves,
@@ -175,7 +127,7 @@ describe('privacy of what is hidden entirely', () => {
         {
           ...EMPTY,
           observer: ADMINISTRATOR,
-          moves: pass % 2 === 0 ? ['operator commands'] : movesInParts(pass)[0]!,
+          moves: pass % 2 === 0 ? ['operator commands'] : movesInParts(EVERY_MOVE, pass)[0]!,
           sweep: 'never in it',
         },
         ...[ADMINISTRATOR, withApp, USER].map((observer) => ({ ...EMPTY, observer, moves: LISTING_MOVES })),

@@ -16,10 +16,18 @@ import type { AccountIndex } from '../../../../src/chat/ids.ts';
 import { OBSERVER, type CommandStep, type GapStep, type Step } from '../run.ts';
 import type { Applied, Twin } from '../twin.ts';
 import { ABSENT, hasName, type Conversation, type Conversations, type Outline } from './conversations.ts';
-import { LEVELS, disclose, type Inquiry, type Level, type Viewer, type Version } from './disclosure.ts';
+import {
+  LEVELS,
+  disclose,
+  type Inquiry,
+  type Level,
+  type People,
+  type Viewer,
+  type Version,
+} from './disclosure.ts';
 import { conversationsNamedBy, isEffective, isOutsider } from './effects.ts';
 import { inquiryOf } from './inquiries.ts';
-import type { Observer } from './plan.ts';
+import { isGuest, type Observer } from './plan.ts';
 import { HOLDER_BOT } from './probes.ts';
 import { withOtherNote, withOtherSecrets, withOtherSpelling, withOtherTexts } from './variations.ts';
 
@@ -159,6 +167,7 @@ export class Omissions {
 
     const account = this.#account!;
     if (isLockedOut) return { kind: 'locked-out', account };
+    if (isGuest(this.#observer)) return { kind: 'guest', account };
     // An app password never carries the role.
     const isAdministrator = this.#isAdministrator && this.#observer.credential !== 'app password';
     return { kind: 'user', account, isAdministrator };
@@ -169,13 +178,16 @@ export class Omissions {
     const viewer = this.#viewer;
     if (viewer === null) return;
 
-    const isActive = (account: AccountIndex): boolean => this.#machine.people()!.at(account)?.ban === null;
+    const people: People = {
+      isActive: (account) => this.#machine.people()!.at(account)?.ban === null,
+      isGuest: (account) => this.#machine.people()!.at(account)?.isGuest === true,
+    };
     for (const track of this.#tracks.values()) {
-      const first = disclose(track.first, viewer, inquiry, isActive);
+      const first = disclose(track.first, viewer, inquiry, people);
       this.#markReadable(track, first.level);
       if (track.first === track.second) continue;
 
-      const second = disclose(track.second, viewer, inquiry, isActive);
+      const second = disclose(track.second, viewer, inquiry, people);
       if (JSON.stringify(first.facts) !== JSON.stringify(second.facts)) this.#keep(track);
     }
   }
@@ -271,8 +283,8 @@ const isFromWebhook = ({ kind }: Applied['body']): boolean => kind === 'post' ||
 /** Whether the command can change the accounts, the webhooks, the limits or the audit log. */
 function hasPublicEffect({ sender, body }: Applied): boolean {
   if (sender === null) return !isFromWebhook(body) && body.kind !== 'bring';
-  // The first timer creates the built-in account.
-  return ['hook', 'unhook', 'administer', 'delete', 'remind', 'schedule'].includes(body.kind);
+  // The first timer creates the built-in account, and later commands name a saved message by its number.
+  return ['hook', 'unhook', 'administer', 'delete', 'remind', 'schedule', 'save'].includes(body.kind);
 }
 
 /**

@@ -10,10 +10,14 @@ export interface User {
   readonly client: NumberedKind;
   /** If set, it has the role for most of the run. */
   readonly isAdministrator: boolean;
+  /** If set, it is a guest: by an invitation, or by `make-guest` after a life as a member. */
+  readonly guest?: 'invited' | 'converted';
 }
 
 /** A `holder` has no account, and knows the code of one webhook. */
 export type Observer = User | { readonly kind: 'holder' };
+
+export const isGuest = (observer: Observer): boolean => observer.kind === 'user' && 'guest' in observer;
 
 /** The ways in which a user's membership of a room ends. */
 export const EXITS = ['banned', 'removed', 'left'] as const;
@@ -31,9 +35,9 @@ export interface Scenario {
   readonly rules: number;
   /** Whether another account has the observer's name first. */
   readonly hasPredecessor: boolean;
-  /** What happens while the observer has its access, in any order. Each is a key of `MOVES`. */
+  /** What happens while the observer has its access, in any order: keys of `MOVES` or `GUEST_MOVES`. */
   readonly moves: readonly string[];
-  /** If set, a user then aims one request of every kind at a private room. This is its past there. */
+  /** If set, a user then aims one request of every kind at a hidden room. This is its past there. */
   readonly sweep: 'never in it' | Exit | null;
   /** If set, a holder then sends each name and ID of such a room to each route. */
   readonly target?: (typeof HOLDER_TARGETS)[number];

@@ -5,8 +5,8 @@ import { ADMINISTRATION_LISTS } from '../../../../src/chat/views/administration.
 import { PREVIEW_KINDS } from '../../all-queries.ts';
 import { OBSERVER, type Step } from '../run.ts';
 import { inquiryOf } from './inquiries.ts';
-import type { User } from './plan.ts';
-import { TYPED_KINDS, drawAnyIrcLine, everyIrcLine, pipeLineOf } from './protocol-lines.ts';
+import { isGuest, type User } from './plan.ts';
+import { CODE, TYPED_KINDS, drawAnyIrcLine, everyIrcLine, pipeLineOf } from './protocol-lines.ts';
 import type { Stage, Steps } from './stage.ts';
 
 /** The webhook whose code the holder knows. */
@@ -63,7 +63,7 @@ export function* probeAsUser(stage: Stage, user: User, count: number): Steps {
 
   const roleWeight = user.isAdministrator ? 8 : 1;
   const weights = {
-    irc: 10,
+    irc: isGuest(user) ? 1 : 10,
     command: 10,
     query: 8,
     preview: 2,
@@ -76,15 +76,19 @@ export function* probeAsUser(stage: Stage, user: User, count: number): Steps {
       kind === 'irc'
         ? { kind, by: OBSERVER, line: drawAnyIrcLine(stage, OBSERVER) }
         : typed(stage, user, lines[kind]());
-    if (!claimsName(step) || dice.oneIn(4)) yield step;
+    if (!claimsName(user, step) || (!isGuest(user) && dice.oneIn(4))) yield step;
   }
 }
 
 /**
  * Whether the step tries to give a name to a room. That rightly shows whether a room has the name, so the
- * second twin then needs that room, and all earlier requests about it prove less.
+ * second twin then needs that room, and all earlier requests about it prove less. A guest can name no
+ * room, but a display name that it chooses shows whether a user has that name.
  */
-const claimsName = (step: Step): boolean => (inquiryOf(step, [])?.claimedNames.length ?? 0) > 0;
+const claimsName = (user: User, step: Step): boolean =>
+  isGuest(user)
+    ? step.kind === 'line' && /profile\|name\|ann/i.test(step.line)
+    : (inquiryOf(step, [])?.claimedNames.length ?? 0) > 0;
 
 /**
  * Asks for the list of rooms. The second twin gets all of a room's steps up to the first request that may
@@ -120,7 +124,60 @@ export function* sendEveryRequest(stage: Stage, user: User): Steps {
     ...lines.map((line) => typed(stage, user, line)),
     ...everyIrcLine(stage, OBSERVER).map((line): Step => ({ kind: 'irc', by: OBSERVER, line })),
   ];
-  yield* steps.filter((step) => !claimsName(step));
+  yield* steps.filter((step) => !claimsName(user, step));
+}
+
+/** Sends requests that name this user, also in place of a room: `count` of them, or else all. */
+export function* aimAtPerson(stage: Stage, user: User, name: string, count?: number): Steps {
+  const { dice, queries } = stage;
+  const drawn = [{ name }, { name, room: name }].flatMap((aim) => {
+    stage.aim = aim;
+    const commands = TYPED_KINDS.map((kind) => pipeLineOf(stage, stage.draw(OBSERVER, kind)));
+    return [...commands, ...queries.kinds.map((kind) => queries.next(kind))];
+  });
+  stage.aim = null;
+
+  // The last spelling has a Cyrillic letter.
+  const spellings = [name.toUpperCase(), `${name}123`, `${name}\u200d`, name.replace('a', '\u0430')];
+  const lines = [
+    ...drawn.filter((line) => line.includes(name)),
+    ...spellings.flatMap((it) => [`3|${it}|cake`, `history|${it}`]),
+    `2|${name}`,
+    `2|${name[0]}.*`,
+    `people|${name}`,
+    `people|@${name}`,
+    ...['search', 'find'].flatMap((word) => [`${word}|cake from:${name}`, `${word}|cake|${name}`]),
+    `talk|${name},${stage.member()}`,
+    `seen|0|3|${name}|cake`,
+    `schedule|${name}|mon 09:00 UTC|cake`,
+  ];
+  if (count !== undefined) {
+    for (let left = count; left > 0; left -= 1) yield typed(stage, user, dice.pick(...lines));
+    return;
+  }
+
+  // A search takes `from:name` as a text if no account has that name.
+  yield typed(stage, user, `3|${OBSERVER}|cake from:${name}`);
+  // The last two may end the connection's login.
+  for (const line of [...lines, `enter|${name}123|${CODE}`, `expect|${name}123`])
+    yield typed(stage, user, line);
+  yield* connectAll(stage, user);
+}
+
+/** Lists people in every way, with small pages and without a login too, and calls every view. */
+export function* listAsGuest(stage: Stage, user: User): Steps {
+  const { dice, pools } = stage;
+  for (const line of ['2', 'people', 'who', 'rooms']) {
+    const as = line === '2' ? dice.pick('anonymous', 'program') : dice.pick('direct', 'late', 'program');
+    const isPaged = line !== 'rooms' && dice.oneIn(2);
+    yield isPaged
+      ? { kind: 'query', by: OBSERVER, line, as, budgetSeed: dice.below(1e6) }
+      : typed(stage, user, line);
+  }
+
+  const [name, room] = [pools.name(), pools.room()];
+  const where = { name, room, conversation: dice.pick(name, room), message: pools.message(), count: 3 };
+  yield { kind: 'views', by: OBSERVER, ...where, word: pools.word(), timeMs: pools.timeMs(), max: 5 };
 }
 
 /** Sends every query about one of the observer's own rooms, on which hidden ones must have no effect. */

@@ -17,6 +17,7 @@ import {
   PUSH_KEY,
   type Step,
 } from '../run.ts';
+import { GUEST_MOVES, becomeGuest, exportAfterExit } from './guest-moves.ts';
 import { MAX_REQUESTS, probeAsHolder, probeEveryRoute } from './holder-probes.ts';
 import { drawImported, importUser } from './imports.ts';
 import { APP, LOCKOUTS } from './lockouts.ts';
@@ -33,18 +34,21 @@ import {
   signUp,
   write,
 } from './moves.ts';
-import type { Plan, User } from './plan.ts';
+import { isGuest, type Plan, type User } from './plan.ts';
 import {
+  aimAtPerson,
+  claimName,
   connectAll,
   connectOthers,
   learnWhatIsKnown,
+  listAsGuest,
   probeAsUser,
   queryOwnRoom,
   sendEveryRequest,
   typed,
 } from './probes.ts';
 import { ACCOUNT_KINDS, CODE, pipeLineOf } from './protocol-lines.ts';
-import { OUTSIDER, type Stage, type Steps } from './stage.ts';
+import { OUTSIDER, STRANGER, type Stage, type Steps } from './stage.ts';
 
 /** The requests in one round. */
 const REQUESTS_OF_USER = 12;
@@ -114,8 +118,11 @@ export class Script {
   *#observeUser(user: User): Steps {
     const stage = this.#stage;
     const passwordHash = user.credential === 'no password' ? null : PASSWORD_HASH;
-    yield stage.command(ANONYMOUS, { kind: 'create', name: OBSERVER, passwordHash });
-    yield { kind: 'observe', password: this.#password };
+    if (isGuest(user)) yield* becomeGuest(stage, user);
+    else {
+      yield stage.command(ANONYMOUS, { kind: 'create', name: OBSERVER, passwordHash });
+      yield { kind: 'observe', password: this.#password };
+    }
 
     const account = stage.accountOf(OBSERVER)!;
     yield stage.command(NODE, { kind: 'set-mail', account, mail: 'eve@example.org' });
@@ -129,6 +136,7 @@ export class Script {
     yield stage.command(OBSERVER, user.credential === 'app password' ? app : subscription);
     yield { kind: 'disconnect', by: OBSERVER };
     yield* connectAll(stage, user);
+    if (isGuest(user)) yield* exportAfterExit(stage, user);
   }
 
   get #password(): string {
@@ -139,7 +147,7 @@ export class Script {
   *#round({ move, seed }: Plan['rounds'][number]): Steps {
     const stage = this.#stage;
     const dice = (stage.dice = new Dice(seed));
-    yield* MOVES[move]!(stage);
+    yield* (MOVES[move] ?? GUEST_MOVES[move]!)(stage);
     yield* this.#probe();
     yield* this.#liftBans();
 
@@ -163,15 +171,12 @@ export class Script {
   *#sweep(user: User, past: NonNullable<Plan['sweep']>): Steps {
     const stage = this.#stage;
     stage.dice = new Dice(this.#plan.seed + 1);
-    if (past === 'never in it') yield* createRoom(stage, 'invited');
+    // An open room must be as hidden from a guest as a private one is from a member.
+    const entry = isGuest(user) ? 'open' : 'invited';
+    if (past === 'never in it') yield* createRoom(stage, entry);
     else {
       stage.focusOnRoom((room) => isObservers(stage, room));
-      yield stage.command(stage.owner, {
-        kind: 'room',
-        room: stage.address,
-        setting: 'entry',
-        to: 'invited',
-      });
+      yield stage.command(stage.owner, { kind: 'room', room: stage.address, setting: 'entry', to: entry });
       yield* shutOut(stage, past);
       yield* learnWhatIsKnown(stage);
     }
@@ -186,6 +191,11 @@ export class Script {
     yield typed(stage, user, `unblock|${owner}`);
 
     yield* sendEveryRequest(stage, user);
+    if (!isGuest(user)) return;
+
+    yield* claimName(stage, user);
+    yield* listAsGuest(stage, user);
+    yield* aimAtPerson(stage, user, STRANGER);
   }
 
   *#sweepAsHolder(target: NonNullable<Plan['target']>): Steps {
@@ -206,6 +216,7 @@ export class Script {
     const { observer } = this.#plan;
     if (observer.kind === 'user') yield* probeAsUser(this.#stage, observer, REQUESTS_OF_USER);
     else yield* probeAsHolder(this.#stage, this.#routes, REQUESTS_OF_HOLDER);
+    if (observer.kind === 'user' && isGuest(observer)) yield* listAsGuest(this.#stage, observer);
   }
 
   *#liftBans(): Steps {

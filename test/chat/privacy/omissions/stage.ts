@@ -14,7 +14,7 @@ import { Dice } from '../dice.ts';
 import { NODE, OBSERVER, OTHERS, STEP_MS, type CommandStep, type Step } from '../run.ts';
 import type { Twin } from '../twin.ts';
 import { ABSENT, isMember, type Conversation, type Conversations } from './conversations.ts';
-import type { Observer } from './plan.ts';
+import { isGuest, type Observer } from './plan.ts';
 
 /** A part of a run. The code after a `yield` sees the effects of that step. */
 export type Steps = Generator<Step, void>;
@@ -25,6 +25,10 @@ type OperatorCommand = Extract<CommandBody, { readonly kind: 'operate' }>['comma
 export const OUTSIDER = 'mal';
 /** A user who shares no room with the observer. */
 export const STRANGER = 'sam';
+/** A guest in a room that the observer is not in. */
+export const RIVAL = 'ray';
+/** A user who shares one room with the observer for a while. */
+export const ACQUAINTANCE = 'ida';
 /** There are few names, so that they are reused. Each has an `o`, which looks like a zero. */
 export const ROOM_NAMES = [
   '#board',
@@ -54,6 +58,8 @@ export class Stage {
   dice = new Dice(0);
   /** The conversation that most steps are about at present. It may have been deleted. */
   focus: Conversation | undefined;
+  /** If set, the pools return these values instead of drawing them. */
+  aim: { readonly name: string; readonly room?: string } | null = null;
   /** The lines up to this ID belong to the set-up, and no step deletes them. */
   setUpEndsAt = 0;
   readonly #commands: AllCommands;
@@ -129,8 +135,8 @@ export class Stage {
   // ---- pools ----
 
   readonly pools: QueryPools = {
-    name: () => this.#name(),
-    room: () => (this.#isGuessing ? this.#guessedRoom() : this.address),
+    name: () => this.aim?.name ?? this.#name(),
+    room: () => this.aim?.room ?? (this.#isGuessing ? this.#guessedRoom() : this.address),
     message: () => this.#message(),
     word: () => this.dice.pick(...WORDS),
     timeMs: () => this.twin.wallTimeMs - STEP_MS * this.dice.below(200),
@@ -150,6 +156,8 @@ export class Stage {
     const isInvitation =
       !this.#isGuessing && (this.#drawing?.kind === 'invite' || this.#drawing?.kind === 'add');
     if (dice.oneIn(15) && !isInvitation) return OBSERVER;
+    if (this.#isGuessing && isGuest(this.observer) && dice.oneIn(3))
+      return dice.pick(STRANGER, RIVAL, 'pager-bot');
     return dice.oneIn(2) ? this.member() : dice.pick(...OTHERS);
   }
 
