@@ -13,6 +13,7 @@ import { operatingBugs } from './operating.ts';
 import { pipeAndClientBugs } from './pipe-and-client.ts';
 import { preVoteBugs } from './pre-vote.ts';
 import { privacyBugs } from './privacy.ts';
+import { guestBugs } from './guests.ts';
 import { queueBugs } from './queues.ts';
 import { readBugs } from './reads.ts';
 import { replicationBugs } from './replication.ts';
@@ -45,6 +46,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...uploadBugs,
   ...queueBugs,
   ...privacyBugs,
+  ...guestBugs,
   ...openPageBugs,
   ...operatingBugs,
   ...floodBugs,
