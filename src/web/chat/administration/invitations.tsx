@@ -5,9 +5,10 @@ import { Button } from '../../shared/controls.tsx';
 import { InviteColleague } from '../account/invite-colleague.tsx';
 import { formatDateTime } from '../i18n/dates.ts';
 import { say } from '../i18n/say.ts';
-import { shownName } from '../model/names.ts';
+import { conversationName, shownName } from '../model/names.ts';
 import { isSsoRequiredOfAll, pageSetting } from '../session/page-parameters.ts';
 import type { Account } from './accounts.ts';
+import { InviteGuest } from './invite-guest.tsx';
 import { Invite } from './invite.tsx';
 import { FollowUp, List, RevocableRow, useList, type Entry, type TabProps } from './parts.tsx';
 
@@ -22,7 +23,8 @@ const canSendEmail = (): boolean => pageSetting('mail') !== null;
 
 /**
  * The Invitations tab. A line is `7|left=1;until=TIME;by=ann;email=sent|note`. It has no `by` for an
- * operator, and no `email` unless it is for one address.
+ * operator, and no `email` unless it is for one address. A guest's has `guest=yes`, and `room=#name` unless
+ * that room is hidden from the user.
  */
 export function Invitations(tab: TabProps): JSX.Element {
   // A revocation does not reload the list. The invitation stays in it, to show the outcome.
@@ -39,6 +41,7 @@ export function Invitations(tab: TabProps): JSX.Element {
       ) : (
         <Invite {...tab} onChange={reload} />
       )}
+      <InviteGuest {...tab} onChange={reload} />
       {canSendEmail() && unsent > 0 && (
         <p class="notice">
           {say('emailsNotSent', { n: unsent })} <Button onClick={reload}>{say('checkAgain')}</Button>
@@ -55,7 +58,12 @@ function entryOf(line: string, tab: TabProps): Entry {
 
   const title = [say('invitationNumber', { number }), note.join('|')].filter(Boolean).join(': ');
   const emailText = EMAIL_TEXTS.get(field('email'));
+  const guest =
+    field('room') === ''
+      ? say('guest')
+      : say('guestOf', { room: conversationName(tab.state, field('room')) });
   const details = [
+    ...(field('guest') === 'yes' ? [guest] : []),
     field('by') === ''
       ? say('byOperator')
       : say('invitedBy', { name: shownName(tab.state.people, field('by')) }),

@@ -1,4 +1,4 @@
-/* The rooms whose owner is deactivated or deleted. A line is `#room|members=3;owner=ann;display=…`. */
+/* The rooms without an active owner. A line is `#room|members=3;owner=ann;display=…`. */
 
 import type { JSX } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
@@ -26,7 +26,7 @@ interface OwnerlessRoom {
   readonly name: string;
   readonly title: string;
   readonly members: number;
-  /** Empty if the owner's account was deleted. */
+  /** Empty if the room has no owner, or their account was deleted. */
   readonly owner: string;
 }
 

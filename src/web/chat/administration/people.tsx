@@ -8,6 +8,7 @@ import { DEBOUNCE_MS } from '../navigation/directory.tsx';
 import { usePeopleSearch } from '../ui/async-effect.ts';
 import { InputField } from '../ui/elements.tsx';
 import type { Account } from './accounts.ts';
+import { InviteGuest } from './invite-guest.tsx';
 import { Invite } from './invite.tsx';
 import { NotLoaded, Rows, useList, type TabProps } from './parts.tsx';
 import { PersonRow } from './person-row.tsx';
@@ -18,6 +19,7 @@ const BY_NAME = new Intl.Collator(locale);
 /** The filters, by the keys of their labels. */
 const FILTERS = {
   allAccounts: () => true,
+  guests: (it) => it.isGuest === true,
   deactivatedAccounts: (it) => it.isDeactivated === true,
   neverSignedIn: (it) => it.hasNeverSignedIn === true,
   noEmailAddress: (it) => it.lacksAddress === true,
@@ -80,6 +82,7 @@ export function People({ accounts, isLoading, ...tab }: PeopleProps): JSX.Elemen
   return (
     <>
       <Invite {...tab} />
+      <InviteGuest {...tab} />
       <InputField label={say('findPeople')} type="search" value={query} onText={setQuery} />
       {accounts !== null && <Filters accounts={searchMatches} chosen={filter} onChoose={chooseFilter} />}
       {isPartial && wanted === '' && <p class="soft">{say('searchForOthers')}</p>}
@@ -102,9 +105,11 @@ interface FiltersProps {
 /** The choice of a filter. Each shows how many of the accounts it leaves. */
 function Filters({ accounts, chosen, onChoose }: FiltersProps): JSX.Element {
   const group = useId();
+  const hasGuests = chosen === 'guests' || accounts.some(FILTERS.guests);
+  const filters = (Object.keys(FILTERS) as Filter[]).filter((it) => it !== 'guests' || hasGuests);
   return (
     <div class="filters" role="radiogroup" aria-label={say('filterPeople')}>
-      {(Object.keys(FILTERS) as Filter[]).map((filter) => (
+      {filters.map((filter) => (
         <label key={filter}>
           <input type="radio" name={group} checked={filter === chosen} onChange={() => onChoose(filter)} />
           {say(filter)} <b>{accounts.filter(FILTERS[filter]).length.toLocaleString(locale)}</b>

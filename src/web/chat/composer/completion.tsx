@@ -276,8 +276,7 @@ function useChoices(
   const findChoices = (): readonly Choice[] => {
     if (typedWord === null) return [];
     const { word } = typedWord;
-    if (kind === 'command')
-      return commandChoices(word.toLowerCase(), conversation, session.state.value.rules);
+    if (kind === 'command') return commandChoices(word.toLowerCase(), conversation, session.state.value);
     if (kind === 'person') return personChoices(session.state.value, conversation, mentionables, typedWord);
     if (kind === 'room') return findNames(rooms, word, MAX_SHOWN).map((room) => roomChoice(room, title));
     return findEmoji(emoji, word, MAX_SHOWN).map(emojiChoice);
@@ -316,11 +315,13 @@ export function personChoices(
   const found = findMentions(active, word);
 
   const rank = ({ text }: Choice): number => personRank(state.people, text.slice(1));
+  const markedChoice = (one: Mentionable): Choice => ({
+    ...personChoice(one),
+    mark: <PersonMark people={state.people} name={one.name} />,
+  });
   const people = [
-    ...found
-      .filter((one) => !isEveryone(one))
-      .map((one) => ({ ...personChoice(one), mark: <PersonMark people={state.people} name={one.name} /> })),
-    ...findOutsiders(state, conversation, members, word).map((one) => ({ ...personChoice(one), note })),
+    ...found.filter((one) => !isEveryone(one)).map(markedChoice),
+    ...findOutsiders(state, conversation, members, word).map((one) => ({ ...markedChoice(one), note })),
     ...state.userGroups.filter(({ name }) => keyOf(name).includes(keyOf(word))).map(userGroupChoice),
   ].sort((a, b) => rank(a) - rank(b));
   // The options that notify everyone get no `names`, so they are never preselected, and Enter cannot notify a
@@ -405,8 +406,8 @@ const userGroupChoice = (userGroup: UserGroup): Choice => ({
  * Returns the slash commands that start with the word. An exact match comes first, under the alias that was
  * typed.
  */
-const commandChoices = (word: string, conversation: string, rules: number): readonly Choice[] =>
-  SLASH_COMMANDS.filter((it) => isAvailable(it, rules))
+const commandChoices = (word: string, conversation: string, state: ChatState): readonly Choice[] =>
+  SLASH_COMMANDS.filter((it) => isAvailable(it, state))
     .flatMap((command): Choice | [] => {
       const names: readonly string[] = command.names;
       const name = names.find((alias) => alias === word) ?? names.find((alias) => alias.startsWith(word));

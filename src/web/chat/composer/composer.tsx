@@ -13,13 +13,14 @@
  */
 
 import type { ComponentChildren, JSX, RefObject } from 'preact';
-import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
+import { useEffect, useId, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { contentOf } from '../../../chat/text/whole-message.ts';
 import { FileButton, pasteFiles, type FileField } from '../files/file-field.tsx';
 import { say } from '../i18n/say.ts';
 import { useSendLater } from '../later/send-later.tsx';
 import { Quote } from '../messages/message.tsx';
 import { withStaleMentionsRestored, type ShownMentions } from '../model/edited-mentions.ts';
+import { needsGuestWarning } from '../model/guests.ts';
 import type { Mentionable } from '../model/names.ts';
 import { bytesLeftAfter } from '../model/text-limit.ts';
 import { resolveMentions, type ResolvedText } from '../model/typed-mentions.ts';
@@ -44,6 +45,7 @@ import { useCompletion } from './completion.tsx';
 import { existingLine, type TargetProps } from './composer-target.ts';
 import { EmojiPicker } from './emoji.tsx';
 import { MarkupHint, formatByShortcut, useFormatBar, type Panel } from './format-bar.tsx';
+import { GuestNotice } from './guest-notice.tsx';
 import { sendTyped, useNameQuestion, withResolvedNames, type NameQuestion } from './mentioned.tsx';
 import { NotNotified } from './not-notified.tsx';
 import { lineBreakInFence } from './open-fence.ts';
@@ -80,8 +82,8 @@ export interface ComposerProps extends TargetProps {
    */
   readonly onEditPrevious: (event: KeyboardEvent) => void;
   readonly panel?: Panel;
-  /** Set if the first message will create the conversation. */
-  readonly isNew?: true;
+  /** Set if the first message will create a group conversation. It lists the other people. */
+  readonly newGroup?: readonly string[];
   /** Shown below the field. */
   readonly children?: ComponentChildren;
 }
@@ -94,6 +96,7 @@ export function Composer(props: ComposerProps): JSX.Element {
   const { draftKey, conversation, session, label, drafts, recentEmoji, people, editing } = props;
   const field = useRef<HTMLTextAreaElement>(null);
   const [text, setText] = useState(() => drafts.of(draftKey));
+  const noticeId = useId();
   const [caret, setCaret] = useState(0);
   const trackCaret = ({ selectionEnd }: HTMLTextAreaElement): void => setCaret(selectionEnd);
   const changeText = (typed: string): void => {
@@ -138,7 +141,11 @@ export function Composer(props: ComposerProps): JSX.Element {
     session,
     onPost: post,
     onRemind: later.remind,
-    onPostTo: (to, words) => sendTyped(session, drafts, to, words, { emojiList }),
+    // The user has not seen the other conversation's warning about guests, so the text waits below it.
+    onPostTo: (to, words) =>
+      needsGuestWarning(session.state.value, to)
+        ? drafts.restore(to, words)
+        : sendTyped(session, drafts, to, words, { emojiList }),
     onType: (typed) => {
       changeText(typed);
       setCaret(typed.length);
@@ -177,7 +184,7 @@ export function Composer(props: ComposerProps): JSX.Element {
         submit();
       }}
     >
-      {sent !== null && props.isNew !== true && (
+      {sent !== null && props.newGroup === undefined && (
         <NotNotified conversation={conversation} message={sent} stage="sent" session={session} />
       )}
       {later.hints}
@@ -191,6 +198,12 @@ export function Composer(props: ComposerProps): JSX.Element {
         </p>
       )}
       {files?.attached}
+      <GuestNotice
+        id={noticeId}
+        to={props.newGroup ?? [conversation]}
+        session={session}
+        isWriting={text !== '' || hasFiles}
+      />
       <div class="row">
         {completion.list}
         <div class="field-and-tools">
@@ -200,6 +213,7 @@ export function Composer(props: ComposerProps): JSX.Element {
             rows={1}
             dir="auto"
             aria-label={label}
+            aria-describedby={noticeId}
             placeholder={label}
             value={text}
             onInput={(event) => {

@@ -6,10 +6,11 @@ import { mentions, mentionedNames } from '../../../chat/text/mentions.ts';
 import { say, formatList } from '../i18n/say.ts';
 import { groupMembersOf, isDirectOrGroup, keyOf } from '../model/conversation.ts';
 import { supports } from '../model/features.ts';
+import { hasMemberRights, isGuest, mayAdmitGuests } from '../model/guests.ts';
 import { isDeactivated } from '../model/roles.ts';
 import type { ResolvedText } from '../model/typed-mentions.ts';
 import { membersMentionedIn } from '../model/user-groups.ts';
-import { addOrInvite } from '../rooms/add-people.ts';
+import { addOrInvite, guestWarning } from '../rooms/add-people.ts';
 import { sentenceOf } from '../rooms/person-field.tsx';
 import type { ChatSession } from '../session/chat-session.ts';
 import { useAsyncEffect } from '../ui/async-effect.ts';
@@ -63,9 +64,12 @@ function InRoom({ conversation: room, message, stage, session }: NotNotifiedProp
   });
 
   // People with an open invitation can still be added.
-  const canAdd = supports(session.state.value, 'addedMembers');
+  const state = session.state.value;
+  const canAdd = supports(state, 'addedMembers');
   const absent = [...outsiders, ...invited];
-  const offered = canAdd ? absent : outsiders;
+  const mayBringIn = (name: string): boolean =>
+    isGuest(state.people, name) ? mayAdmitGuests(state.rooms.get(keyOf(room))) : hasMemberRights(state);
+  const offered = (canAdd ? absent : outsiders).filter(mayBringIn);
 
   const bringIn = async (): Promise<void> => {
     const outcomes = await Promise.all(offered.map((name) => addOrInvite(session, room, name)));
@@ -97,6 +101,7 @@ function InRoom({ conversation: room, message, stage, session }: NotNotifiedProp
       say(isSent ? 'nobodyWasNotified' : 'nobodyWillBeNotified', {
         names: formatList(unknown.map((word) => `@${word}`)),
       }),
+    guestWarning(state, room, offered),
   ].filter(Boolean);
   if (sentences.length === 0 && report === '') return null;
 

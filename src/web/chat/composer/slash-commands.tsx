@@ -11,7 +11,7 @@ import { personWordsIn, readSlashCommand, type Effect, type CommandError } from 
 import { resolverFor } from '../model/names.ts';
 import { markedName } from '../model/roles.ts';
 import { expandUserGroups, userGroupNamed } from '../model/user-groups.ts';
-import { addOrInvite } from '../rooms/add-people.ts';
+import { addOrInvite, guestWarning } from '../rooms/add-people.ts';
 import { leaveWarning } from '../rooms/conversation-dialogs.tsx';
 import { sentenceOf } from '../rooms/person-field.tsx';
 import { loadWebhookBots } from '../rooms/webhook-bots.ts';
@@ -37,7 +37,7 @@ interface SlashCommandsProps {
   readonly session: ChatSession;
   /** Sends a message, and clears the field. */
   readonly onPost: (text: string) => void;
-  /** Sends a message to another conversation. */
+  /** Sends a message to another conversation, or makes it the draft there if guests would read it. */
   readonly onPostTo: (conversation: string, text: string) => void;
   /** Opens the dialog for a new reminder. */
   readonly onRemind: (note: string) => void;
@@ -234,7 +234,7 @@ async function sendCommands(submission: Submission, lines: readonly string[], op
   goTo(submission, open);
 }
 
-/** Adds people at once. For a user group, it names the members, and offers the button that adds them. */
+/** Adds people at once. For a user group or a guest, it says what that means, and offers a button. */
 async function invite(submission: Submission, typedNames: readonly string[]): Promise<void> {
   const { conversation, session, setFeedback } = submission;
   setFeedback({ text: say('oneMoment') });
@@ -242,9 +242,12 @@ async function invite(submission: Submission, typedNames: readonly string[]): Pr
   const hasUserGroup = typedNames.some((name) => userGroupNamed(session.state.value.userGroups, name));
   const present = hasUserGroup ? (await session.members(conversation)).map(({ name }) => name) : [];
   const expanded = expandUserGroups(session.state.value, typedNames, present);
-  if (expanded === null) return addPeople(submission, typedNames);
+  const names = expanded?.names ?? typedNames;
+  const report = [expanded?.report, guestWarning(session.state.value, conversation, names)]
+    .filter(Boolean)
+    .join(' ');
+  if (report === '') return addPeople(submission, names);
 
-  const { names, report } = expanded;
   const button = { label: say('add'), onClick: () => void addPeople(submission, names) };
   setFeedback({ text: report, ...(names.length > 0 && { button }) });
 }
@@ -291,18 +294,14 @@ function goTo(submission: Submission, conversation: string): void {
 /** Explains what leaving means, and offers the button that does it. */
 async function confirmLeaving(submission: Submission): Promise<void> {
   const { conversation, session, setFeedback } = submission;
-  const { rooms } = session.state.value;
-  const room = rooms.get(keyOf(conversation));
+  const room = session.state.value.rooms.get(keyOf(conversation));
 
   // A room's `talk` is null for a named room, and set for a group conversation.
-  let text = say('leavingGroup');
-  if (room?.talk === null) {
-    setFeedback({ text: say('oneMoment') });
-    text = leaveWarning(room, rooms, (await loadWebhookBots(room, session)).size);
-  }
+  setFeedback({ text: say('oneMoment') });
+  const webhooks = room?.talk === null ? (await loadWebhookBots(room, session)).size : 0;
 
   setFeedback({
-    text,
+    text: leaveWarning(room, session.state.value, webhooks),
     button: {
       label: say('leave'),
       onClick: () => void sendCommands(submission, [`leave|${conversation}`], ''),

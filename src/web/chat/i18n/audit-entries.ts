@@ -35,6 +35,8 @@ const ABOUT_ACCOUNT: ReadonlySet<string> = new Set([
   'export',
   'grant-admin',
   'log-out',
+  'make-guest',
+  'make-member',
   'owner',
   'password-link',
   'purge',
@@ -88,5 +90,11 @@ export function readAuditEntry(line: string, nameAt: NameAt = (account) => accou
     note,
     action,
   });
-  return { number, time, sentence, accounts, note: action === 'ban' || action === 'invite' ? note : '' };
+  return {
+    number,
+    time,
+    sentence,
+    accounts,
+    note: ['ban', 'invite', 'invite-guest'].includes(action) ? note : '',
+  };
 }

@@ -74,7 +74,7 @@ export function useSendLater(props: SendLaterProps): SendLater {
 
   const isInThread = props.panel === 'thread';
   const isNewText = props.editing === null && props.replyId === 0 && props.files?.hasFiles !== true;
-  const maySchedule = supports(state, 'later') && isNewText && !isInThread && props.isNew !== true;
+  const maySchedule = supports(state, 'later') && isNewText && !isInThread && props.newGroup === undefined;
 
   const sendLater = async (): Promise<void> => {
     await props.emojiList;

@@ -6,6 +6,7 @@ import { escapeText } from '../../../chat/text/visible-text.ts';
 import type { LaterItem } from '../../../client/later.ts';
 import type { ConversationLine } from '../../../client/server-line.ts';
 import { MarkupHint } from '../composer/format-bar.tsx';
+import { GuestNotice } from '../composer/guest-notice.tsx';
 import { searchMentioned, useNameQuestion, withResolvedNames } from '../composer/mentioned.tsx';
 import { NotNotified } from '../composer/not-notified.tsx';
 import { useTypedEmoji } from '../composer/typed-emoji.ts';
@@ -199,6 +200,7 @@ function PostWarnings({ to, text, session }: PostWarningsProps): JSX.Element {
 
   return (
     <>
+      <GuestNotice to={[to]} session={session} isWriting />
       {message !== null && (
         <NotNotified conversation={to} message={message} stage="draft" session={session} />
       )}

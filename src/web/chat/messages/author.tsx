@@ -9,11 +9,13 @@ import { formatDateTime, formatTime } from '../i18n/dates.ts';
 import { say } from '../i18n/say.ts';
 import type { ChatState } from '../model/chat-state.ts';
 import { conversationAddress, keyOf } from '../model/conversation.ts';
+import { isGuestUser } from '../model/guests.ts';
 import { accountLabel } from '../model/roles.ts';
 import { pauseText } from '../model/schedules.ts';
 import { Popup } from '../ui/dialog-parts.tsx';
 import { Avatar } from '../ui/elements.tsx';
 import { NamesContext } from '../ui/names-context.ts';
+import { GuestMark } from '../ui/person-mark.tsx';
 import { MessageActionsContext } from './message-actions.ts';
 
 interface MessageHeaderProps {
@@ -42,6 +44,7 @@ export function MessageHeader({ line, isShown }: MessageHeaderProps): JSX.Elemen
       >
         {shown(from)}
         {isBot(from) && <span class="bot">{say('bot')}</span>}
+        {!line.isAuthorGone && <GuestMark people={people} name={from} />}
       </button>{' '}
       {status && (
         <span class="author-status" title={status}>
@@ -77,6 +80,8 @@ interface AuthorCardProps {
 export function AuthorCard({ name, anchor, state, onClose }: AuthorCardProps): JSX.Element {
   const shown = useContext(NamesContext).shown(name);
   const person = state.people.get(keyOf(name));
+  // A guest has no profile of an author who has left their rooms, and cannot write to them.
+  const mayWrite = person !== undefined || !isGuestUser(state);
 
   return (
     <Popup label={say('aboutPerson', { name: shown })} anchor={anchor} onClose={onClose}>
@@ -87,9 +92,11 @@ export function AuthorCard({ name, anchor, state, onClose }: AuthorCardProps): J
           <p class="soft" dir="auto">
             {person && aboutPerson(person)}
           </p>
-          <a href={conversationAddress(name)} onClick={onClose}>
-            {say('Write a direct message')}
-          </a>
+          {mayWrite && (
+            <a href={conversationAddress(name)} onClick={onClose}>
+              {say('Write a direct message')}
+            </a>
+          )}
         </div>
       </div>
     </Popup>

@@ -7,6 +7,7 @@ import { locale, say } from '../i18n/say.ts';
 import type { ChatState } from '../model/chat-state.ts';
 import { isRoom, keyOf, groupMembersOf, type Conversation } from '../model/conversation.ts';
 import { supports } from '../model/features.ts';
+import { isGuestUser } from '../model/guests.ts';
 import { isMemberOf } from '../model/membership.ts';
 import { displayName, groupInitials, conversationName } from '../model/names.ts';
 import { isBuiltIn, isDeactivated } from '../model/roles.ts';
@@ -20,6 +21,7 @@ import { pauseText } from '../model/schedules.ts';
 import { Lock, PausedSign } from '../ui/badges.tsx';
 import { Popup } from '../ui/dialog-parts.tsx';
 import { Avatar, Icon, IconButton } from '../ui/elements.tsx';
+import { GuestMark } from '../ui/person-mark.tsx';
 
 /** A tab of the dialog about a room or a person. */
 export type DetailsTab = 'about' | 'people';
@@ -55,7 +57,8 @@ export function ConversationHeader({
   // A person's title is the plain display name, because the account name is shown beside it.
   const isAccount = !isRoom(name) && formerNameIn(name) === null;
   const title = isAccount ? displayName(state.people, name) : shown;
-  const subtitle = isUnknown ? say('unknownAccount') : subtitleOf(name, state);
+  const unknownText = say(isGuestUser(state) ? 'notInYourRooms' : 'unknownAccount');
+  const subtitle = isUnknown ? unknownText : subtitleOf(name, state);
 
   // A room that the user has not joined has details too, but neither a list of members nor notifications.
   const isParticipant = onDetails !== null && (!isRoom(name) || isMemberOf(room));
@@ -91,6 +94,7 @@ export function ConversationHeader({
             </p>
           )}
         </div>
+        {!isRoom(name) && <GuestMark people={state.people} name={name} />}
         {memberCount !== null && (
           <MembersButton count={memberCount} onDetails={isParticipant ? onDetails : null} />
         )}

@@ -8,6 +8,7 @@ import { Button } from '../../shared/controls.tsx';
 import { say, sayWith } from '../i18n/say.ts';
 import { unconfirmedIn, type ChatState } from '../model/chat-state.ts';
 import { isRoom, keyOf, linesOf, type Conversation } from '../model/conversation.ts';
+import { hasMemberRights } from '../model/guests.ts';
 import { isMemberOf, maySetTopic } from '../model/membership.ts';
 import { conversationName } from '../model/names.ts';
 import type { ChatProps } from '../session/chat-session.ts';
@@ -34,7 +35,9 @@ export function ConversationIntro(props: ConversationIntroProps): JSX.Element {
       </strong>
       <p>{introText(conversation, state)}</p>
       <div class="next-steps">
-        {isOpenForSetup(room) && <Button onClick={() => onDetails('people')}>{say('addPeople')}</Button>}
+        {isOpenForSetup(room) && hasMemberRights(state) && (
+          <Button onClick={() => onDetails('people')}>{say('addPeople')}</Button>
+        )}
         {isOpenForSetup(room) && room.topic === '' && maySetTopic(room) && (
           <Button onClick={() => onDetails('about')}>{say('Set a topic')}</Button>
         )}
@@ -70,7 +73,7 @@ const isNotes = ({ name }: Conversation, { account }: ChatState): boolean =>
  * cannot know whether older messages have expired, so no text claims that the conversation began here.
  */
 function introText(conversation: Conversation, state: ChatState): ComponentChildren {
-  const isAlone = state.people.size < 2 && state.online.size < 2;
+  const isAlone = hasMemberRights(state) && state.people.size < 2 && state.online.size < 2;
   if (isAlone && isLoopback()) return say('firstUserHint');
   if (isAlone) return sayWith('inviteOthersHint', { address: <b>{location.origin}</b> });
 

@@ -1,11 +1,12 @@
 import type { JSX } from 'preact';
 import { useRef, useState } from 'preact/hooks';
 import { wholeText } from '../../../chat/text/whole-message.ts';
+import { GuestNotice } from '../composer/guest-notice.tsx';
 import { useNameQuestion, withResolvedNames } from '../composer/mentioned.tsx';
 import { say } from '../i18n/say.ts';
 import type { ChatState } from '../model/chat-state.ts';
-import { keyOf, listedConversations, conversationAddress } from '../model/conversation.ts';
-import { MAX_COMMENT, forwardedTexts } from '../model/forward.ts';
+import { keyOf, listedConversations, conversationAddress, isRoom } from '../model/conversation.ts';
+import { MAX_COMMENT, forwardedTexts, hidesSource } from '../model/forward.ts';
 import { groupInitials, conversationName } from '../model/names.ts';
 import { matchPeople } from '../model/people-order.ts';
 import type { WholeLine } from '../model/rows.ts';
@@ -16,7 +17,7 @@ import type { ChatSession } from '../session/chat-session.ts';
 import { useIsMounted } from '../ui/async-effect.ts';
 import { FormActions } from '../ui/dialog-parts.tsx';
 import { Avatar, Dialog, Field, InputField, isImeKey } from '../ui/elements.tsx';
-import { PersonMark } from '../ui/person-mark.tsx';
+import { PersonMark, GuestMark } from '../ui/person-mark.tsx';
 import { postponeKey } from '../ui/type-ahead.ts';
 import { Quote } from './message.tsx';
 
@@ -95,11 +96,14 @@ export function ForwardDialog({ line, state, session, onClose }: ForwardDialogPr
               <span>
                 <bdi>{conversationName(state, name)}</bdi>
                 <PersonMark people={state.people} name={name} />
+                {isRoom(name) && <GuestMark people={state.people} rooms={state.rooms} name={name} />}
               </span>
             </label>
           ))}
           {matches.length === 0 && <p class="soft">{say('noMatches')}</p>}
         </div>
+        {to !== undefined && <GuestNotice to={[to]} session={session} isWriting />}
+        {to !== undefined && hidesSource(state, line, to) && <p class="soft">{say('forwardHidesSource')}</p>}
         <InputField
           label={say('forwardComment')}
           dir="auto"

@@ -81,7 +81,7 @@ export function NewGroupView(props: NewGroupViewProps): JSX.Element {
         {...NO_TARGET}
         conversation={draftKey}
         draftKey={draftKey}
-        isNew
+        newGroup={others}
         session={session}
         label={say('messageTo', { name: title })}
         drafts={drafts}

@@ -34,6 +34,7 @@ import {
   marksAllRead,
   type Conversation,
 } from './conversation.ts';
+import { isGuestUser } from './guests.ts';
 import { notifiedCount, applyChange, unreadIn, withGap, withLine } from './history.ts';
 import { withLinesMoved } from './line-copies.ts';
 import { IN_LATER, isNewMessage, type Outgoing, type Refused } from './outgoing.ts';
@@ -97,6 +98,8 @@ export interface ChatState {
    * unknown. It determines the available features, which `supports` tests.
    */
   readonly rules: number;
+  /** The version that the cluster reported on this browser's last visit; 0 if there was none. */
+  readonly savedRules: number;
   /** Empty if the team has no name. */
   readonly teamName: string;
   /** The end of do-not-disturb, as an ISO-8601 time; empty if it is off. */
@@ -162,6 +165,7 @@ export const emptyState: ChatState = {
   reloads: 0,
   renamed: new Map(),
   rules: 0,
+  savedRules: 0,
   teamName: '',
   quietUntil: '',
   quietHours: '',
@@ -435,7 +439,10 @@ function withMembership(state: ChatState, name: string, role: 'member' | 'none')
   const conversations = new Map(state.conversations);
   conversations.delete(key);
   const found = state.found && state.found.filter(({ conversation }) => keyOf(conversation) !== key);
-  return { ...state, rooms, conversations, found };
+
+  // A guest cannot see a room from the outside, even an open one.
+  const visible = isGuestUser(state) ? new Map([...rooms].filter(([other]) => other !== key)) : rooms;
+  return { ...state, rooms: visible, conversations, found };
 }
 
 /**
@@ -524,6 +531,10 @@ function withRoomChange(state: ChatState, line: ConversationLine): ChatState {
 
   const room = state.rooms.get(keyOf(conversation));
   if (room === undefined) return state;
+
+  // The warning about guests must not wait for the next list of rooms, which has their exact number.
+  if (event?.kind === 'guest')
+    return { ...state, rooms: new Map(state.rooms).set(keyOf(room.name), { guests: 1, ...room }) };
 
   const members = room.members + Number(kind === 'joined') - Number(kind === 'left');
   const topic = kind === 'topic' ? text : room.topic;

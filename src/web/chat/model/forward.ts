@@ -12,6 +12,7 @@ import { contentOf } from '../../../chat/text/whole-message.ts';
 import { formatDateTime } from '../i18n/dates.ts';
 import type { ChatState } from './chat-state.ts';
 import { keyOf, messageAddress, groupMembersOf } from './conversation.ts';
+import { guestsAmong } from './guests.ts';
 import { withNames } from './mentions.ts';
 import { shownName } from './names.ts';
 import type { WholeLine } from './rows.ts';
@@ -43,9 +44,18 @@ function quoteOf(text: string, maxBytes: number): string {
 }
 
 /**
+ * Whether a forward leaves out the names that the page would add, because guests may read it. They must not
+ * learn of rooms or people outside their own conversations.
+ */
+export function hidesSource(state: ChatState, line: WholeLine, to: string): boolean {
+  const knowsSource = [line.conversation, state.account?.name ?? ''].map(keyOf).includes(keyOf(to));
+  return !knowsSource && guestsAmong(state, [to]) !== 0;
+}
+
+/**
  * Builds the texts that forward or save a message. The first has the user's comment, a quote with its author
  * and a link, and the files. Files that do not fit follow in further texts. The source room is named only if
- * it is open, or if the user is the recipient.
+ * it is open, or if the user is the recipient. See also `hidesSource`.
  */
 export function forwardedTexts(
   state: ChatState,
@@ -53,10 +63,11 @@ export function forwardedTexts(
   { to, comment, origin }: { readonly to: string; readonly comment: string; readonly origin: string },
 ): readonly string[] {
   const { caption } = contentOf(line);
-  const author = shownName(state.people, line.from);
+  const isHidden = hidesSource(state, line, to);
+  const author = isHidden ? '…' : shownName(state.people, line.from);
 
   // The page does not recognize quoted mentions, so it would show their account names.
-  const withDisplayNames = withNames(caption, (name) => shownName(state.people, name));
+  const withDisplayNames = isHidden ? caption : withNames(caption, (name) => shownName(state.people, name));
   // An action such as `/me waves` is quoted as `Ann waves`.
   const body = withDisplayNames.startsWith(ME)
     ? `${author} ${withDisplayNames.slice(ME.length)}`
@@ -67,7 +78,8 @@ export function forwardedTexts(
   const room = isGroup ? undefined : state.rooms.get(keyOf(line.conversation));
   const mayNameRoom = room?.entry === 'open' || keyOf(to) === keyOf(state.account?.name ?? '');
   const roomSuffix = room !== undefined && mayNameRoom ? ` · ${room.name}` : '';
-  const source = `**${author}**${roomSuffix} · [${formatDateTime(line.time)}](${origin}${messageAddress(line.id)})`;
+  const link = `[${formatDateTime(line.time)}](${origin}${messageAddress(line.id)})`;
+  const source = isHidden ? link : `**${author}**${roomSuffix} · ${link}`;
 
   // The quote gets the space that the comment and the files leave.
   const [files = '', ...moreFiles] = fileAddresses(line, origin);

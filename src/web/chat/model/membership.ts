@@ -3,6 +3,7 @@
 import type { Room } from '../../../client/rooms.ts';
 import type { ChatState } from './chat-state.ts';
 import { keyOf } from './conversation.ts';
+import { hasMemberRights, type RoleState } from './guests.ts';
 
 export const isMemberOf = (room: Room | undefined): boolean =>
   room?.role === 'owner' || room?.role === 'member';
@@ -18,8 +19,9 @@ export const maySetTopic = (room: Room): boolean =>
  * Whether this is an open room that shows its history, and that the user has not joined. A node still refuses
  * the preview if it would refuse the join.
  */
-export function mayPreview({ rooms }: Pick<ChatState, 'rooms'>, name: string): boolean {
-  const room = rooms.get(keyOf(name));
+export function mayPreview(state: Pick<ChatState, 'rooms'> & RoleState, name: string): boolean {
+  if (!hasMemberRights(state)) return false;
+  const room = state.rooms.get(keyOf(name));
   return room?.entry === 'open' && room.past === 'shown' && room.rank !== 'banned' && !isMemberOf(room);
 }
 

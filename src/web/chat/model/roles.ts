@@ -27,9 +27,15 @@ export const isAdministrator = ({ people, account }: ChatState): boolean =>
 export const administratorNames = (people: People): string =>
   formatList([...people.values()].flatMap((it) => (it.isAdministrator ? shownName(people, it.name) : [])));
 
-/** "Bot", "Deactivated" or both; empty for a colleague. Every list of people shows it. */
+/** "Bot" or "Guest", and "Deactivated"; empty for a colleague. Every list of people shows it. */
 export const personMark = (person: Person | undefined): string =>
-  [person?.isBot && say('isBot'), person?.isDeactivated && say('deactivated')].filter(Boolean).join(' · ');
+  [
+    person?.isBot && say('isBot'),
+    person?.isGuest && say('guest'),
+    person?.isDeactivated && say('deactivated'),
+  ]
+    .filter(Boolean)
+    .join(' · ');
 
 /** A name with its `personMark`, for a sentence or an option that has no space for a badge. */
 export function markedName(people: People, name: string, shown = shownName(people, name)): string {

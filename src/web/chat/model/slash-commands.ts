@@ -13,6 +13,7 @@ import { escapeText } from '../../../chat/text/visible-text.ts';
 import { emptyState } from './chat-state.ts';
 import { isRoom, keyOf } from './conversation.ts';
 import { supports, type Feature } from './features.ts';
+import { isGuestUser, type RoleState } from './guests.ts';
 import { knownNames, type KnownNames } from './names.ts';
 import { preferActive } from './people-order.ts';
 
@@ -37,6 +38,8 @@ interface SlashCommand {
   readonly needsRoom?: true;
   /** The command is unknown until the cluster supports this. */
   readonly feature?: Feature;
+  /** The command is unknown to guests. */
+  readonly isForMembers?: true;
   /**
    * For a command that names people: how many of its first words are searched for among the profiles before
    * it runs, because the page may not have loaded those people.
@@ -140,10 +143,10 @@ export const SLASH_COMMANDS = [
   { names: ['msg', 'dm', 'query', 'open'], help: 'slashMsg', nameWords: 1, read: parseMessage },
   { names: ['search'], help: 'slashSearch', read: (rest) => ({ kind: 'search', words: inOneLine(rest) }) },
   { names: ['remind'], help: 'slashRemind', feature: 'later', read: (note) => ({ kind: 'remind', note }) },
-  { names: ['join', 'j'], help: 'slashJoin', read: parseJoin },
+  { names: ['join', 'j'], help: 'slashJoin', isForMembers: true, read: parseJoin },
   { names: ['leave', 'part'], help: 'slashLeave', needsRoom: true, read: (rest) => withoutArguments(rest, { kind: 'leave' }) },
-  { names: ['invite'], help: 'slashInvite', needsRoom: true, nameWords: MAX_NAMES, read: parseInvite },
-  { names: ['remove', 'kick'], help: 'slashRemove', needsRoom: true, nameWords: MAX_NAMES, read: parseRemove },
+  { names: ['invite'], help: 'slashInvite', isForMembers: true, needsRoom: true, nameWords: MAX_NAMES, read: parseInvite },
+  { names: ['remove', 'kick'], help: 'slashRemove', isForMembers: true, needsRoom: true, nameWords: MAX_NAMES, read: parseRemove },
   { names: ['topic'], help: 'slashTopic', needsRoom: true, read: (rest, room) => (rest === '' ? null : send(`topic|${room}|${escapeText(inOneLine(rest))}`)) },
   { names: ['mute'], help: 'slashMute', read: (rest, conversation) => withoutArguments(rest, send(`notify|${conversation}|none`)) },
   { names: ['unmute'], help: 'slashUnmute', read: parseUnmute },
@@ -156,8 +159,8 @@ export const SLASH_COMMANDS = [
 
 type KnownCommand = (typeof SLASH_COMMANDS)[number];
 
-export const isAvailable = ({ feature }: SlashCommand, rules: number): boolean =>
-  feature === undefined || supports({ rules }, feature);
+export const isAvailable = ({ feature, isForMembers }: SlashCommand, state: RoleState): boolean =>
+  (feature === undefined || supports(state, feature)) && !(isForMembers && isGuestUser(state));
 
 /** Why a command cannot run. Its text stays in the field. */
 export type CommandError =
@@ -189,12 +192,12 @@ export function personWordsIn(text: string): readonly string[] {
 export function readSlashCommand(
   text: string,
   conversation: string,
-  known: KnownNames & { readonly rules?: number } = emptyState,
+  known: KnownNames & Partial<RoleState> = emptyState,
 ): Effect | CommandError | AmbiguousName | null {
   const [start, slashes, name = ''] = COMMAND_START.exec(text) ?? [];
   if (start === undefined) return null;
   const named = commandNamed(name);
-  const command = named !== undefined && isAvailable(named, known.rules ?? 0) ? named : undefined;
+  const command = named !== undefined && isAvailable(named, { ...emptyState, ...known }) ? named : undefined;
 
   if (slashes === '//') {
     if (command === undefined) return null;

@@ -25,8 +25,10 @@ import {
 import type { ChatState } from '../model/chat-state.ts';
 import { ACTIVITY_ADDRESS, keyOf, lineAddress, conversationAddress } from '../model/conversation.ts';
 import { supports } from '../model/features.ts';
+import { isGuest } from '../model/guests.ts';
 import { plainTextWithNames } from '../model/mentions.ts';
 import { shownName, conversationName } from '../model/names.ts';
+import { markedName } from '../model/roles.ts';
 import { userGroupsIn, wasMemberAt } from '../model/user-groups.ts';
 import type { ChatProps } from '../session/chat-session.ts';
 import { Icon, IconButton } from '../ui/elements.tsx';
@@ -159,7 +161,7 @@ export function ActivityView({ state, session }: ChatProps): JSX.Element {
             <Loading />
           </p>
         )}
-        {activity !== null && groups.length === 0 && <EmptyState text={emptyText} />}
+        {activity !== null && groups.length === 0 && <EmptyState state={state} text={emptyText} />}
         <ActivityRows groups={groups} quoteOf={quoteOf} state={state} session={session} />
         {loadOlder !== null && !hasMoreRows && (
           <LoadMore key={filter} label={say('activityOlder')} rowCount={groups.length} onClick={loadOlder} />
@@ -280,7 +282,9 @@ function headlineOf({ kind, newest, lines }: Group, state: ChatState): Component
   const authors = [...new Set(lines.map(({ from }) => from).toReversed())].filter(
     (name) => keyOf(name) !== keyOf(me),
   );
-  const names = authors.slice(0, MAX_NAMED).map((name) => shownName(state.people, name));
+  const names = authors
+    .slice(0, MAX_NAMED)
+    .map((name) => (isGuest(state.people, name) ? markedName : shownName)(state.people, name));
   if (authors.length > MAX_NAMED) names.push(say('others', { n: authors.length - MAX_NAMED }));
   const name = <span class="name">{formatList(names)}</span>;
 

@@ -173,7 +173,7 @@ function LeaveItem({ room, state, session, onLeave }: LeaveItemProps): JSX.Eleme
   return (
     <ConfirmButton
       variant="item danger"
-      question={isGroup ? say('leavingGroup') : leaveWarning(room, state.rooms, bots.size)}
+      question={leaveWarning(room, state, bots.size)}
       yes={say('leave')}
       no={say('stay')}
       onYes={onLeave}

@@ -15,6 +15,7 @@ import {
   unclosedConversations,
   type Conversation,
 } from '../model/conversation.ts';
+import { hasMemberRights, isGuestWithoutRooms } from '../model/guests.ts';
 import { groupInitials, conversationName } from '../model/names.ts';
 import type { Drafts } from '../session/drafts.ts';
 import { namesIn, placeOf, type UnsentPlaces } from '../session/unsent.ts';
@@ -167,9 +168,14 @@ export const ConversationSections = memo((props: ConversationSectionsProps): JSX
         </ConversationList>
       ))}
       <ConversationList title={say('rooms')} {...sectionProps('Rooms')}>
-        <IconButton icon="list" label={say('allRooms')} onClick={() => onDialog('rooms')} />
-        <IconButton icon="plus" label={say('newRoom')} onClick={() => onDialog('new-room')} />
+        {hasMemberRights(current) && (
+          <>
+            <IconButton icon="list" label={say('allRooms')} onClick={() => onDialog('rooms')} />
+            <IconButton icon="plus" label={say('newRoom')} onClick={() => onDialog('new-room')} />
+          </>
+        )}
       </ConversationList>
+      {isGuestWithoutRooms(state) && <p class="soft hint">{say('guestWithoutRooms')}</p>}
       <ConversationList title={say('people')} {...sectionProps('People')}>
         <IconButton icon="person" label={say('allPeople')} onClick={() => onDialog('people')} />
       </ConversationList>

@@ -22,6 +22,7 @@ import {
   type Conversation,
 } from '../model/conversation.ts';
 import { supports } from '../model/features.ts';
+import { hasMemberRights } from '../model/guests.ts';
 import { displayName, findNames, groupInitials, roomTitle, conversationName } from '../model/names.ts';
 import { colleaguesFirst, matchPeople, personRank } from '../model/people-order.ts';
 import { accountLabel, administratorNames } from '../model/roles.ts';
@@ -61,7 +62,8 @@ export function Directory({ kind, state, session, onClose }: DirectoryProps): JS
   }, [kind, query, session]);
 
   const label = say(kind === 'people' ? 'findPeople' : 'findRooms');
-  const administrators = kind === 'people' ? administratorNames(state.people) : '';
+  const isForMembers = kind === 'people' && hasMemberRights(state);
+  const administrators = isForMembers ? administratorNames(state.people) : '';
   const entries =
     kind === 'people' ? personEntries(state, query, onClose) : roomEntries(state, query, onClose);
 
@@ -75,7 +77,7 @@ export function Directory({ kind, state, session, onClose }: DirectoryProps): JS
         </p>
       )}
       {administrators !== '' && <p class="soft">{say('administratorsAre', { names: administrators })}</p>}
-      {kind === 'people' && <InviteColleague session={session} hasAdministrators={administrators !== ''} />}
+      {isForMembers && <InviteColleague session={session} hasAdministrators={administrators !== ''} />}
     </>
   );
   const sections = [
@@ -85,7 +87,7 @@ export function Directory({ kind, state, session, onClose }: DirectoryProps): JS
 
   return (
     <Dialog title={say(kind)} onClose={onClose}>
-      {kind === 'people' && supports(state, 'userGroups') ? <Sections sections={sections} /> : list}
+      {isForMembers && supports(state, 'userGroups') ? <Sections sections={sections} /> : list}
     </Dialog>
   );
 }
@@ -336,6 +338,7 @@ function RoomEntry({ room, state, onOpen }: RoomEntryProps): JSX.Element {
     isMember ? say('youAreInIt') : '',
     role === 'invited' ? say('youAreInvited') : '',
     say('members', { n: listedMemberCount(room) }),
+    room.guests === undefined ? '' : say('guestCount', { n: room.guests }),
     topic,
   ];
 

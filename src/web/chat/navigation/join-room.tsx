@@ -10,10 +10,12 @@ import { firstGraphemes } from '../../../chat/text/letters.ts';
 import { nameFault } from '../../../chat/text/visible-text.ts';
 import { readRoom, type Room } from '../../../client/rooms.ts';
 import { Button } from '../../shared/controls.tsx';
+import { GuestNotice } from '../composer/guest-notice.tsx';
 import { say } from '../i18n/say.ts';
 import { RefusedMessages, type Refusals } from '../messages/unsent-messages.tsx';
 import type { ChatState } from '../model/chat-state.ts';
 import { conversationAddress, keyOf, lineAddress } from '../model/conversation.ts';
+import { hasMemberRights } from '../model/guests.ts';
 import { conversationName, resolverFor, shownName } from '../model/names.ts';
 import { typedName } from '../model/room-name.ts';
 import type { ChatSession } from '../session/chat-session.ts';
@@ -150,7 +152,8 @@ export function JoinRoom(props: JoinRoomProps): JSX.Element {
   const room = state.rooms.get(keyOf(name));
   const title = conversationName(state, name);
   const mayJoin = isJoinable(room);
-  const mayCreate = isListLoaded && room === undefined && problem === '' && nameFault(name.slice(1)) === null;
+  const isFreeName = isListLoaded && room === undefined && nameFault(name.slice(1)) === null;
+  const mayCreate = isFreeName && problem === '' && hasMemberRights(state);
 
   const element = useRef<HTMLDivElement>(null);
   useEffect(() => {
@@ -175,6 +178,7 @@ export function JoinRoom(props: JoinRoomProps): JSX.Element {
     <div class={isBelowMessages ? 'join-bar' : 'join-prompt'} ref={element} tabIndex={-1}>
       <p>{explanationFor(name, state, isListLoaded)}</p>
       {mayJoin && !isBelowMessages && topic !== '' && <p dir="auto">{topic}</p>}
+      {mayJoin && <GuestNotice to={[name]} session={session} isWriting={false} />}
       <div class="buttons">
         {mayJoin && (
           <Button variant="primary" onClick={() => onEnter(`join|${name}`)}>

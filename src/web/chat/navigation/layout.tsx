@@ -26,6 +26,7 @@ import {
   isRoom,
 } from '../model/conversation.ts';
 import { supports } from '../model/features.ts';
+import { isGuestUser, isGuestWithoutRooms } from '../model/guests.ts';
 import { conversationName } from '../model/names.ts';
 import { NOTHING_VISIBLE, type VisibleRange } from '../model/reading.ts';
 import { nextStatusEnd, withoutEndedStatuses } from '../model/schedules.ts';
@@ -71,7 +72,8 @@ export function Layout({ tab, state }: LayoutProps): JSX.Element {
   useUnreportedMoves(openName, session, drafts);
   const showsActivity = route === ACTIVITY;
   const showsLater = route === LATER && supports(state, 'later');
-  const showsList = isListRoute(route) || (route === LATER && !showsLater);
+  const isUnavailable = route === LATER ? !showsLater : route.newGroup !== undefined && isGuestUser(state);
+  const showsList = isListRoute(route) || isUnavailable;
   const search = useSearch(route, showsList);
   // The text to show while a link with only a message ID is resolved; null for any other route. The link
   // waits during a search, because its conversation would take the focus.
@@ -117,7 +119,7 @@ export function Layout({ tab, state }: LayoutProps): JSX.Element {
         </NamesContext.Provider>
       );
 
-    if (route.newGroup !== undefined)
+    if (route.newGroup !== undefined && !isUnavailable)
       return (
         <NamesContext.Provider value={names}>
           <NewGroupView
@@ -136,7 +138,8 @@ export function Layout({ tab, state }: LayoutProps): JSX.Element {
     if (displayName !== undefined && linkStatus === null)
       return <RoomByDisplayName key={displayName} typed={displayName} state={state} session={session} />;
 
-    if (openName === null && linkStatus === null) return <EmptyState text={say('chooseConversation')} />;
+    const emptyText = say(isGuestWithoutRooms(state) ? 'guestWithoutRooms' : 'chooseConversation');
+    if (openName === null && linkStatus === null) return <EmptyState state={state} text={emptyText} />;
     if (openName === null)
       return (
         <div class="placeholder">

@@ -24,6 +24,7 @@ import { useDebouncedEffect } from '../ui/async-effect.ts';
 import { focusedSearchField, IconButton, isImeKey } from '../ui/elements.tsx';
 import { Loading, OutageContext } from '../ui/loading.tsx';
 import { PagedList } from '../ui/paged-list.tsx';
+import { GuestMark } from '../ui/person-mark.tsx';
 import { useScrollToTop } from '../ui/scroll-to-top.ts';
 import { postponeKey } from '../ui/type-ahead.ts';
 import { conversationsMatching, DEBOUNCE_MS, PersonEntry } from './directory.tsx';
@@ -65,8 +66,8 @@ function headlineOf({ from, conversation }: ConversationLine, state: ChatState):
   const name = conversationName(state, recipient);
   return (
     <>
-      <bdi class="name">{shownName(state.people, from)}</bdi>{' '}
-      {isRoom(recipient) ? name : say('toPerson', { name })}
+      <bdi class="name">{shownName(state.people, from)}</bdi>
+      <GuestMark people={state.people} name={from} /> {isRoom(recipient) ? name : say('toPerson', { name })}
     </>
   );
 }

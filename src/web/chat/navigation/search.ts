@@ -9,6 +9,7 @@ import { parseUtcTime, takeLinkFilter } from '../../../chat/text/search-terms.ts
 import { say } from '../i18n/say.ts';
 import type { ChatState } from '../model/chat-state.ts';
 import { isRoom, keyOf } from '../model/conversation.ts';
+import { type RoleState } from '../model/guests.ts';
 import { mayPreview } from '../model/membership.ts';
 import { knownNames } from '../model/names.ts';
 import { colleaguesFirst, matchPeople } from '../model/people-order.ts';
@@ -82,7 +83,7 @@ function isValidValue(filter: string, value: string): boolean {
   return true;
 }
 
-type SearchState = Pick<ChatState, 'conversations' | 'people' | 'account' | 'rooms'>;
+type SearchState = Pick<ChatState, 'conversations' | 'people' | 'account' | 'rooms'> & RoleState;
 
 /** Matches a quoted phrase, or the start of a filter that takes a name. It captures only `from` or `in`. */
 const PHRASE_OR_FILTER = /(?<!\S)(?:["“„«][^"“„«”»]+["“”»]|(from|in):(?=\S))/gi;

@@ -19,6 +19,7 @@ import type { UnsentState } from '../session/unsent.ts';
 import { PausedSign, UnreadCount } from '../ui/badges.tsx';
 import { Avatar, Icon } from '../ui/elements.tsx';
 import { memo } from '../ui/memo.ts';
+import { GuestMark } from '../ui/person-mark.tsx';
 import { UnsentSign } from './unsent-signs.tsx';
 
 export interface RoomLinkProps {
@@ -154,6 +155,7 @@ export const PersonLink = memo(
             </span>
           )}
         </span>
+        <GuestMark people={people} rooms={rooms} name={name} />
         {hasDraft && <DraftSign />}
         <UnsentSign state={unsent} />
         <span class="aside">

@@ -3,6 +3,7 @@
 import type { JSX } from 'preact';
 import { countUnsent } from '../account/settings-dialog.tsx';
 import { say } from '../i18n/say.ts';
+import { hasMemberRights } from '../model/guests.ts';
 import { chatName } from '../model/titles.ts';
 import type { ChatProps } from '../session/chat-session.ts';
 import type { Drafts } from '../session/drafts.ts';
@@ -31,8 +32,12 @@ export function SidebarMenu(props: SidebarMenuProps): JSX.Element {
   return (
     <Menu label={say('sidebarMenu')} anchor={anchor} onClose={onClose}>
       <h2 dir="auto">{chatName(state)}</h2>
-      <Item icon="list" label={say('allRooms')} onClick={() => onDialog('rooms')} />
-      <Item icon="plus" label={say('newRoom')} onClick={() => onDialog('new-room')} />
+      {hasMemberRights(state) && (
+        <>
+          <Item icon="list" label={say('allRooms')} onClick={() => onDialog('rooms')} />
+          <Item icon="plus" label={say('newRoom')} onClick={() => onDialog('new-room')} />
+        </>
+      )}
       <Item icon="person" label={say('allPeople')} onClick={() => onDialog('people')} />
       {hasAnythingUnread(state) && (
         <ConfirmButton variant="item" question={say('confirmReadAll')} yes={say('markRead')} onYes={readAll}>

@@ -17,6 +17,7 @@ import { LaterEntry } from '../later/later-view.tsx';
 import { unreadTotals, type ChatState } from '../model/chat-state.ts';
 import { LATER_ADDRESS, keyOf } from '../model/conversation.ts';
 import { supports } from '../model/features.ts';
+import { isGuestUser } from '../model/guests.ts';
 import { shownName } from '../model/names.ts';
 import { isAdministrator } from '../model/roles.ts';
 import { chatName } from '../model/titles.ts';
@@ -118,6 +119,8 @@ export function Sidebar(props: SidebarProps): JSX.Element {
     // On a narrow screen, the field is shown only with the results.
     requestAnimationFrame(() => searchField.current?.focus());
   };
+  // A guest cannot start a group conversation, and so chooses one person from the list.
+  const newMessageDialog = isGuestUser(state) ? 'people' : 'new-message';
   useSidebarActions({ showAll: setDialog, search: startSearch });
 
   return (
@@ -132,7 +135,11 @@ export function Sidebar(props: SidebarProps): JSX.Element {
             <UnsentButton session={tab.session} />
             {isNarrow && query.trim() !== '' && <BackToList state={state} onClick={() => onSearch('')} />}
             {supports(state, 'groupConversations') && (
-              <IconButton icon="compose" label={say('newMessage')} onClick={() => setDialog('new-message')} />
+              <IconButton
+                icon="compose"
+                label={say('newMessage')}
+                onClick={() => setDialog(newMessageDialog)}
+              />
             )}
             <IconButton
               icon="more"

@@ -8,7 +8,7 @@ import { useEffect, useId, useRef, useState } from 'preact/hooks';
 import { openAddress, openConversation } from '../composer/first-message.tsx';
 import { say } from '../i18n/say.ts';
 import type { ChatState } from '../model/chat-state.ts';
-import { keyOf } from '../model/conversation.ts';
+import { keyOf, isRoom } from '../model/conversation.ts';
 import { groupInitials, conversationName } from '../model/names.ts';
 import { matchPeople } from '../model/people-order.ts';
 import { activePeople } from '../model/roles.ts';
@@ -16,7 +16,7 @@ import type { ChatSession } from '../session/chat-session.ts';
 import { waitForLists, type Wait } from '../session/waits.ts';
 import { UnreadCount } from '../ui/badges.tsx';
 import { Avatar, Dialog, Icon, hasKeyboard, isImeKey } from '../ui/elements.tsx';
-import { PersonMark } from '../ui/person-mark.tsx';
+import { PersonMark, GuestMark } from '../ui/person-mark.tsx';
 import { useScrollToTop } from '../ui/scroll-to-top.ts';
 import { hasTypingModifiers, isApple, shortcutKey } from '../ui/shortcut-key.ts';
 import { isCharacter, postponeKey } from '../ui/type-ahead.ts';
@@ -180,6 +180,7 @@ export function Switcher(props: SwitcherProps): JSX.Element {
               <span class="name" title={shown}>
                 <bdi>{shown}</bdi>
                 <PersonMark people={state.people} name={name} />
+                {isRoom(name) && <GuestMark people={state.people} rooms={state.rooms} name={name} />}
               </span>
               {conversation !== undefined && <UnreadCount conversation={conversation} />}
             </li>

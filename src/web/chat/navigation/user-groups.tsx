@@ -5,6 +5,7 @@ import { useEffect, useState } from 'preact/hooks';
 import { nameFault } from '../../../chat/text/visible-text.ts';
 import type { UserGroup } from '../../../client/user-groups.ts';
 import { formatList, say } from '../i18n/say.ts';
+import { guestNames } from '../model/guests.ts';
 import { colleaguesFirst } from '../model/people-order.ts';
 import { isAdministrator, markedName } from '../model/roles.ts';
 import { userGroupNamed } from '../model/user-groups.ts';
@@ -93,7 +94,7 @@ function UserGroupRow({
             scope={`@${name}`}
             accepts="several"
             session={session}
-            exclude={members}
+            exclude={[...members, ...guestNames(state.people)]}
             onSubmit={(member) => change(member, 'yes')}
           />
         </>

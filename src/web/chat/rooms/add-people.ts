@@ -1,12 +1,31 @@
 /* Brings one person into a room. From version 8 of the rules on they are added, and before that invited. */
 
-import { readAddition } from '../../../client/rooms.ts';
-import { answerText, say } from '../i18n/say.ts';
+import { readAddition, type Room } from '../../../client/rooms.ts';
+import { answerText, formatList, say } from '../i18n/say.ts';
+import type { ChatState } from '../model/chat-state.ts';
+import { keyOf } from '../model/conversation.ts';
 import { supports } from '../model/features.ts';
+import { isGuest, mayAdmitGuests } from '../model/guests.ts';
 import { shownName } from '../model/names.ts';
 import { isDeactivated } from '../model/roles.ts';
 import type { ChatSession } from '../session/chat-session.ts';
 import type { PersonOutcome } from './person-field.tsx';
+
+/** Says whether a guest who is admitted to this room can read its history. */
+export const guestHistoryText = ({ past }: Room): string =>
+  say(past === 'shown' ? 'guestsReadHistory' : 'guestsReadNoHistory');
+
+/** What a room operator must read before adding these people; empty unless there is a guest among them. */
+export function guestWarning(
+  { rooms, people }: ChatState,
+  roomName: string,
+  names: readonly string[],
+): string {
+  const room = rooms.get(keyOf(roomName));
+  const guests = names.filter((name) => isGuest(people, name)).map((name) => shownName(people, name));
+  if (guests.length === 0 || !mayAdmitGuests(room)) return '';
+  return `${say('areGuests', { n: guests.length, names: formatList(guests) })} ${guestHistoryText(room)}`;
+}
 
 export async function addOrInvite(session: ChatSession, room: string, name: string): Promise<PersonOutcome> {
   const state = session.state.value;

@@ -10,12 +10,14 @@ import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { escapeText } from '../../../chat/text/visible-text.ts';
 import type { NotifyLevel, Room } from '../../../client/rooms.ts';
+import { KeptState } from '../administration/kept.tsx';
 import { say } from '../i18n/say.ts';
 import { aboutPerson } from '../messages/author.tsx';
 import { Text } from '../messages/text.tsx';
 import type { ChatState } from '../model/chat-state.ts';
 import { isRoom, keyOf, type Conversation } from '../model/conversation.ts';
 import { supports } from '../model/features.ts';
+import { hasMemberRights, isGuestUser } from '../model/guests.ts';
 import { isMemberOf, isRoomOperator, maySetTopic } from '../model/membership.ts';
 import { roomTitle, shownName, conversationName } from '../model/names.ts';
 import { isDeactivated } from '../model/roles.ts';
@@ -75,7 +77,9 @@ export function RoomDialog(props: RoomDialogProps): JSX.Element {
 
   return (
     <Dialog title={conversationName(state, room.name)} onClose={onClose}>
-      {isMemberOf(room) ? <Sections sections={sections} first={section === 'people' ? 1 : 0} /> : about}
+      <KeptState>
+        {isMemberOf(room) ? <Sections sections={sections} first={section === 'people' ? 1 : 0} /> : about}
+      </KeptState>
     </Dialog>
   );
 }
@@ -103,21 +107,27 @@ function RoomAbout({ room, conversation, session, state }: RoomDialogProps): JSX
       {isMember && supports(state, 'notificationLevels') && (
         <NotifyChoice conversation={conversation} session={session} />
       )}
-      {Boolean(room.displayName) && <p class="soft">{say('shortNameIs', { room: name })}</p>}
+      {Boolean(room.displayName) && hasMemberRights(state) && (
+        <p class="soft">{say('shortNameIs', { room: name })}</p>
+      )}
     </>
   );
 }
 
 /** Returns the warning that the user must confirm before leaving a room. Webhooks do not keep it alive. */
-export function leaveWarning(room: Room, rooms: ChatState['rooms'], webhooks: number): string {
-  const { members, entry, role, past } = room;
-  const name = roomTitle(room, rooms);
-  if (members - webhooks === 1) return say('leavingAsLastMember', { room: name });
+export function leaveWarning(room: Room | undefined, state: ChatState, webhooks: number): string {
+  if (room?.talk !== null) return say(isGuestUser(state) ? 'leavingGroupAsGuest' : 'leavingGroup');
+
+  const { members, hooks = webhooks, guests = 0, entry, role, past } = room;
+  const name = roomTitle(room, state.rooms);
+  const others = members - hooks - 1;
+  if (others === 0) return say('leavingAsLastMember', { room: name });
+  if (isGuestUser(state)) return say('leavingAsGuest', { room: name });
 
   return [
     past === 'shown' ? say('leavingKeepsHistory', { room: name }) : say('leavingLosesHistory'),
     entry === 'open' ? '' : say('leavingPrivateRoom'),
-    role === 'owner' ? say('leavingOwner') : '',
+    role === 'owner' ? say(others === guests ? 'leavingOnlyGuests' : 'leavingOwner') : '',
   ]
     .filter(Boolean)
     .join(' ');

@@ -5,22 +5,24 @@
  */
 
 import type { JSX } from 'preact';
-import { useCallback, useContext, useEffect, useState } from 'preact/hooks';
+import { useCallback, useContext, useEffect, useRef, useState } from 'preact/hooks';
 import type { Member, Outsider, Room } from '../../../client/rooms.ts';
 import { Button } from '../../shared/controls.tsx';
-import { say } from '../i18n/say.ts';
+import { InviteGuest } from '../administration/invite-guest.tsx';
+import { formatList, say } from '../i18n/say.ts';
 import { keyOf, conversationAddress } from '../model/conversation.ts';
 import { supports } from '../model/features.ts';
+import { guestNames, hasMemberRights, mayAdmitGuests } from '../model/guests.ts';
 import { isRoomOperator } from '../model/membership.ts';
 import { matchPeople, personRank } from '../model/people-order.ts';
-import { isDeactivated } from '../model/roles.ts';
+import { isAdministrator, isDeactivated } from '../model/roles.ts';
 import type { ChatSession } from '../session/chat-session.ts';
 import { ConfirmButton } from '../ui/dialog-parts.tsx';
 import { Avatar, Problem, InputField } from '../ui/elements.tsx';
 import { Loading } from '../ui/loading.tsx';
 import { NamesContext } from '../ui/names-context.ts';
-import { addOrInvite } from './add-people.ts';
-import { PersonForm } from './person-field.tsx';
+import { addOrInvite, guestWarning } from './add-people.ts';
+import { PersonForm, type PersonOutcome } from './person-field.tsx';
 import { useWebhookBots } from './webhook-bots.ts';
 
 /** A search field is shown if the room has more members than this. */
@@ -36,11 +38,16 @@ interface RoomPeopleProps {
   readonly onClose: () => void;
 }
 
-/** Bots that can read the room count as members, as they do in the header. */
+/** Guests, and bots that can read the room, count as members, as they do in the header. */
 function memberCountText(members: readonly Member[], isBot: (name: string) => boolean): string {
   const bots = members.filter(({ name }) => isBot(name)).length;
   const all = say('members', { n: members.length });
-  return bots === 0 ? all : say('membersAndBots', { members: all, bots: say('bots', { n: bots }) });
+  const guests = members.filter((it) => it.isGuest).length;
+  const special = [
+    bots > 0 ? say('bots', { n: bots }) : [],
+    guests > 0 ? say('guestCount', { n: guests }) : [],
+  ].flat();
+  return special.length === 0 ? all : say('membersAndBots', { members: all, bots: formatList(special) });
 }
 
 /**
@@ -53,13 +60,14 @@ export function RoomPeople({ room, onAdd, me, session, onClose }: RoomPeopleProp
   const { isBot } = useContext(NamesContext);
   const state = session.state.value;
   const canAdd = supports(state, 'addedMembers');
+  const mayBringIn = hasMemberRights(state);
 
   const [members, setMembers] = useState<readonly Member[] | null>(null);
   const [outsiders, setOutsiders] = useState<readonly Outsider[]>([]);
   const load = useCallback(async () => {
     setMembers(await session.members(name));
     setOutsiders(await session.outsiders(name));
-  }, [session, name]);
+  }, [session, name, mayBringIn]);
   // The page loads `room` again after each change of its members, their ranks or its owner.
   useEffect(() => void load(), [load, room]);
 
@@ -68,6 +76,18 @@ export function RoomPeople({ room, onAdd, me, session, onClose }: RoomPeopleProp
     const outcome = await session.command(line);
     setProblem(outcome.kind === 'done' ? '' : outcome.why);
     await load();
+  };
+
+  // A guest's name stays in the field with a warning, and must be submitted again.
+  const { current: warnings } = useRef(new Set<string>());
+  const add = async (account: string): Promise<PersonOutcome> => {
+    const warning = guestWarning(session.state.value, name, [account]);
+    if (warning === '' || warnings.delete(warning)) return addOrInvite(session, name, account);
+    warnings.add(warning);
+    return {
+      kind: 'refused',
+      why: `${warning} ${say('Choose “{button}” to confirm.', { button: say('add') })}`,
+    };
   };
 
   const [query, setQuery] = useState('');
@@ -94,19 +114,25 @@ export function RoomPeople({ room, onAdd, me, session, onClose }: RoomPeopleProp
 
   return (
     <>
-      {room.talk !== null ? (
-        <Button onClick={onAdd}>{say('addPeople')}</Button>
-      ) : (
+      {mayBringIn && room.talk !== null && <Button onClick={onAdd}>{say('addPeople')}</Button>}
+      {mayBringIn && room.talk === null && (
         <PersonForm
           accepts="several"
           label={say(canAdd ? 'addPerson' : 'invitePerson')}
           button={say(canAdd ? 'add' : 'invite')}
           scope={name}
           session={session}
-          exclude={[me, ...(members ?? []).map((member) => member.name)]}
-          onSubmit={(account) => addOrInvite(session, name, account)}
+          exclude={[
+            me,
+            ...(members ?? []).map((member) => member.name),
+            ...(mayAdmitGuests(room) ? [] : guestNames(state.people)),
+          ]}
+          onSubmit={add}
           onDone={() => void load()}
         />
+      )}
+      {isAdministrator(state) && mayAdmitGuests(room) && (
+        <InviteGuest {...{ state, session, room }} onChange={() => undefined} />
       )}
       <Problem text={problem} />
       {members === null || memberCount === null ? (
@@ -219,7 +245,8 @@ function MemberRow({ member, isActive, room, me, onChange, onOpen }: MemberRowPr
   const { label, pause } = useContext(NamesContext);
   const labels = [
     displayName === '' ? '' : name,
-    label(name),
+    // The list of members has the role before the profile is loaded.
+    label(name) || (member.isGuest ? say('guest') : ''),
     rank === 'member' ? '' : say(rank),
     rank === 'member' && member.isSpeaker && room.writes === 'operators' ? say('speaker') : '',
     isOnline ? say('online').toLowerCase() : '',
@@ -271,7 +298,7 @@ function MemberActions({
           {say(member.isSpeaker ? 'disallowPosting' : 'allowPosting')}
         </button>
       )}
-      {room.rank === 'owner' && (isActive || rank === 'operator') && (
+      {room.rank === 'owner' && !member.isGuest && (isActive || rank === 'operator') && (
         <button
           type="button"
           onClick={() => onChange(`rank|${room.name}|${name}|${rank === 'operator' ? 'member' : 'operator'}`)}
@@ -279,7 +306,7 @@ function MemberActions({
           {say(rank === 'operator' ? 'makeMember' : 'makeOperator')}
         </button>
       )}
-      {room.rank === 'owner' && isActive && (
+      {room.rank === 'owner' && !member.isGuest && isActive && (
         <ConfirmButton
           variant=""
           question={say('confirmMakeOwner', { name: shown, room: title })}

@@ -9,6 +9,7 @@ import { readHook, type Room } from '../../../client/rooms.ts';
 import type { ChatState } from '../model/chat-state.ts';
 import { keyOf } from '../model/conversation.ts';
 import { supports } from '../model/features.ts';
+import { hasMemberRights } from '../model/guests.ts';
 import { isMemberOf } from '../model/membership.ts';
 import type { ChatSession } from '../session/chat-session.ts';
 import { useDebouncedEffect } from '../ui/async-effect.ts';
@@ -30,11 +31,12 @@ export const WebhookBotsContext = createContext(NO_BOTS);
 /** Counts the members that are not webhooks. Before version 8 of the rules, the count includes them. */
 export const listedMemberCount = ({ members, hooks = 0 }: Room): number => members - hooks;
 
-const mayHaveWebhooks = ({ hooks = 0 }: Room, state: ChatState): boolean =>
-  supports(state, 'webhookCounts') ? hooks > 0 : supports(state, 'webhooks');
+const hasWebhooksToList = ({ hooks = 0 }: Room, state: ChatState): boolean =>
+  hasMemberRights(state) && (supports(state, 'webhookCounts') ? hooks > 0 : supports(state, 'webhooks'));
 
-/** Returns the lower-case account names of a room's webhooks. Only members may list them. */
+/** Returns the lower-case account names of a room's webhooks. Only members may list them, and no guests. */
 export async function loadWebhookBots(room: Room, session: ChatSession): Promise<ReadonlySet<string>> {
+  if (!hasMemberRights(session.state.value)) return NO_BOTS;
   const lines = (await session.linesOf(`hooks|${room.name}`)) ?? [];
   return lines.length === 0 ? NO_BOTS : new Set(lines.map((line) => keyOf(readHook(line).bot)));
 }
@@ -43,7 +45,7 @@ export async function loadWebhookBots(room: Room, session: ChatSession): Promise
 export function useWebhookBots(room: Room | undefined, session: ChatSession): WebhookBots {
   const [loaded, setLoaded] = useState<ReadonlySet<string> | null>(null);
   // Webhooks are listed only for a named room, whose `talk` (the members of a group conversation) is null.
-  const canList = room?.talk === null && isMemberOf(room) && mayHaveWebhooks(room, session.state.value);
+  const canList = room?.talk === null && isMemberOf(room) && hasWebhooksToList(room, session.state.value);
 
   useDebouncedEffect([room, canList, session], loaded === null ? 0 : RELOAD_DELAY_MS, async (isCurrent) => {
     if (!canList) return;

@@ -10,13 +10,14 @@ import {
   lacksPreview,
   unclosedConversations,
   type Conversation,
+  isRoom,
 } from '../model/conversation.ts';
 import { supports, withSupportFor } from '../model/features.ts';
 import { resolverFor } from '../model/names.ts';
 import { MAX_LINES, type HistoryLoader } from './history-loader.ts';
 import { isIndexing, queryWithoutWaiting } from './index-queries.ts';
 import type { ProfileLoader } from './profile-loader.ts';
-import { QueuedTask, inBatches } from './scheduling.ts';
+import { QueuedTask, inBatches, MAX_QUERIES } from './scheduling.ts';
 import type { Store } from './store.ts';
 
 /** Maximum number of direct and group conversations whose last lines are preloaded for the list. */
@@ -103,6 +104,11 @@ export class ListLoader {
     this.loadPreviews();
   }
 
+  async loadOnline(): Promise<void> {
+    const { code, lines } = await this.#request('who');
+    if (code === 'ok') this.#set({ online: byKey(lines) });
+  }
+
   /** Loads the settings and the number of members of these rooms. */
   loadRooms(names: ReadonlySet<string>): Promise<void> {
     return names.size > MAX_SINGLE_ROOMS
@@ -161,15 +167,18 @@ export class ListLoader {
     // The sidebar shows these profiles, which the first pages of a large chat may not have renewed.
     const state = this.#state.value;
     void this.#people.ensure([...state.conversations.keys()].filter((name) => state.people.has(name)));
+
+    // It also marks guests, whose accounts tend to be too new for those pages.
+    if (!supports(state, 'guests')) return;
+    const partners = unclosedConversations(state).flatMap(({ name }) => (isRoom(name) ? [] : name));
+    void this.#people.ensure(partners.slice(0, MAX_QUERIES));
   }
 
   /** Subscribes to changes of presence and profiles, and then loads both, so that no change is missed. */
   async #watchPeople(): Promise<void> {
     this.#isWatchingPeople = true;
     const subscription = this.#request('who|on');
-    const who = this.#request('who').then(({ code, lines }) => {
-      if (code === 'ok') this.#set({ online: byKey(lines) });
-    });
+    const who = this.loadOnline();
     const profiles = this.#people.load();
 
     const firstReply = await Promise.race([subscription, who, profiles]);

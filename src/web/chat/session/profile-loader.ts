@@ -5,6 +5,7 @@ import { readPerson, type Person } from '../../../client/people.ts';
 import type { ChatState } from '../model/chat-state.ts';
 import { keyOf } from '../model/conversation.ts';
 import { supports, withSupportFor } from '../model/features.ts';
+import { hasMemberRights, isGuestUser, ownRole } from '../model/guests.ts';
 import { inBatches } from './scheduling.ts';
 import type { Store } from './store.ts';
 
@@ -59,12 +60,21 @@ export class ProfileLoader {
       this.#isLoaded = generation === this.#generation;
       for (const { name } of found) unlisted.delete(keyOf(name));
 
-      // A complete list lacks only the accounts that were deleted.
+      // A complete list lacks only the accounts that were deleted, or that a guest no longer knows.
       const next = /^more\|(\d+)/.exec(reply.text)?.[1];
       this.isComplete = next === undefined;
       if (this.isComplete) return this.#drop(unlisted);
       cursor = `|${next}`;
     }
+
+    // A guest may no longer know some of the people beyond these pages.
+    if (isGuestUser(this.#state.value)) await inBatches(unlisted, (name) => this.refresh(name));
+  }
+
+  /** Loads the user's own profile, which has their role. A large chat's first pages may lack it. */
+  async loadOwnRole(): Promise<void> {
+    const { account } = this.#state.value;
+    if (account !== null) await this.refresh(account.name);
   }
 
   /**
@@ -72,7 +82,8 @@ export class ProfileLoader {
    * pages of profiles may lack them.
    */
   async loadAdministrators(): Promise<void> {
-    if (!supports(this.#state.value, 'administrators')) return;
+    if (ownRole(this.#state.value) === 'unknown') await this.loadOwnRole();
+    if (!supports(this.#state.value, 'administrators') || !hasMemberRights(this.#state.value)) return;
     const { code, lines } = await this.#request('administration');
     if (code !== 'ok') return;
 

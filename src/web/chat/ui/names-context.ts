@@ -27,7 +27,7 @@ export interface Names {
   readonly localText: (line: ConversationLine) => string;
   /** These accounts' names for a sentence, with bots and deactivated accounts last and marked. */
   readonly listed: (names: readonly string[]) => readonly string[];
-  /** "Bot", "Deactivated" or "Administrator"; empty for other accounts. */
+  /** "Bot", "Guest", "Deactivated" or "Administrator"; empty for other accounts. */
   readonly label: (name: string) => string;
   /** The text that says that an account has paused its notifications; empty if it has not. */
   readonly pause: (name: string) => string;

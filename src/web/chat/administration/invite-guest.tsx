@@ -1,0 +1,126 @@
+/* "Invite a guest", in Administration and among a room's people. It sends `admin|invite-guest`. */
+
+import type { JSX } from 'preact';
+import { useState } from 'preact/hooks';
+import { BY_EMAIL } from '../../../base/released-phrases.ts';
+import type { Room } from '../../../client/rooms.ts';
+import { Button } from '../../shared/controls.tsx';
+import { locale, say } from '../i18n/say.ts';
+import { supports } from '../model/features.ts';
+import { mayAdmitGuests } from '../model/guests.ts';
+import { roomTitle } from '../model/names.ts';
+import { guestHistoryText } from '../rooms/add-people.ts';
+import { randomName } from '../session/connection.ts';
+import { fetchPageSetting, pageSetting } from '../session/page-parameters.ts';
+import { useAsyncEffect } from '../ui/async-effect.ts';
+import { Copyable, FormActions } from '../ui/dialog-parts.tsx';
+import { InputField } from '../ui/elements.tsx';
+import { useKept } from './kept.tsx';
+import { MAX_NOTE_LENGTH, useAction, type TabProps } from './parts.tsx';
+
+/** Without `room`, the administrator chooses among the rooms that they moderate. */
+export function InviteGuest({ room, ...tab }: TabProps & { readonly room?: Room }): JSX.Element | null {
+  const [isOpen, setIsOpen] = useState(false);
+  // A link cannot be loaded again, so it outlasts a change of tab.
+  const [link, setLink] = useKept('guest-link', '');
+  const { run, outcome, clearOutcome } = useAction(tab);
+  if (!supports(tab.state, 'guests')) return null;
+
+  const toggle = (): void => {
+    clearOutcome();
+    setIsOpen(!isOpen);
+  };
+
+  const invite = (name: string, note: string): void => {
+    const code = randomName();
+    run(`invite-guest|${code}|${name}|${note}`, (reply) => {
+      setIsOpen(false);
+      setLink(`${location.origin}/#invitation=${code}`);
+      return reply.includes(BY_EMAIL)
+        ? say('invitationEmailed', { mail: note })
+        : say('invitationNotEmailed');
+    });
+  };
+
+  const rooms = room === undefined ? [...tab.state.rooms.values()].filter(mayAdmitGuests) : [room];
+  return (
+    <div class="stack">
+      <Button aria-expanded={isOpen} onClick={toggle}>
+        {say('inviteGuest')}
+      </Button>
+      {isOpen && <GuestForm rooms={rooms} onSubmit={invite} />}
+      {outcome}
+      {link !== '' && !isOpen && (
+        <div class="new-address">
+          <Copyable label={say('oneTimeSignUpLink')} text={link} />
+        </div>
+      )}
+    </div>
+  );
+}
+
+interface GuestFormProps {
+  readonly rooms: readonly Room[];
+  readonly onSubmit: (room: string, note: string) => void;
+}
+
+function GuestForm({ rooms, onSubmit }: GuestFormProps): JSX.Element {
+  const [chosen, setChosen] = useState(rooms.length === 1 ? rooms[0]?.name : '');
+  const [note, setNote] = useState('');
+  const room = rooms.find(({ name }) => name === chosen);
+
+  // An operator may have changed the settings since the page was loaded, perhaps for this very guest.
+  const [obstacle, setObstacle] = useState(obstacleOf(pageSetting('registration'), pageSetting('sso')));
+  useAsyncEffect([], async () =>
+    setObstacle(obstacleOf(await fetchPageSetting('registration'), await fetchPageSetting('sso'))),
+  );
+
+  if (obstacle !== '' || rooms.length === 0)
+    return (
+      <p class="notice" role="status">
+        {obstacle || say('guestsNeedRoom')}
+      </p>
+    );
+
+  const submit = (event: Event): void => {
+    event.preventDefault();
+    if (room !== undefined) onSubmit(room.name, note.trim());
+  };
+
+  const canSendEmail = pageSetting('mail') !== null;
+  const sorted = rooms.toSorted((a, b) => roomTitle(a).localeCompare(roomTitle(b), locale));
+  return (
+    <form class="stack" aria-label={say('inviteGuest')} onSubmit={submit}>
+      <p>
+        {say('guestHelp')} {say(canSendEmail ? 'inviteByEmail' : 'inviteByLink')}
+      </p>
+      <label class="field">
+        {say('guestRoom')}
+        <select required value={chosen} onChange={({ currentTarget }) => setChosen(currentTarget.value)}>
+          {rooms.length > 1 && <option value="">{say('chooseRoom')}</option>}
+          {sorted.map((it) => (
+            <option key={it.name} value={it.name}>
+              {it.displayName ? `${roomTitle(it)} (${it.name})` : it.name}
+            </option>
+          ))}
+        </select>
+      </label>
+      <div role="status">{room !== undefined && <p class="notice">{guestHistoryText(room)}</p>}</div>
+      <InputField
+        label={say(canSendEmail ? 'invitationAddress' : 'invitationNote')}
+        dir="auto"
+        maxLength={MAX_NOTE_LENGTH}
+        value={note}
+        onText={setNote}
+      />
+      <FormActions label={say('invite')} />
+    </form>
+  );
+}
+
+/** Says why a guest cannot sign up under these settings; empty if they can. */
+function obstacleOf(registration: string | null, sso: string | null): string {
+  if (sso === 'all') return say('guestsAndSso');
+  if (registration === 'closed') return say('guestsAndClosedSignUp');
+  return registration === 'open' ? say('guestsAndOpenSignUp') : '';
+}
