@@ -42,13 +42,13 @@ export function InviteGuest({ room, ...tab }: TabProps & { readonly room?: Room 
     });
   };
 
-  const rooms = room === undefined ? [...tab.state.rooms.values()].filter(mayAdmitGuests) : [room];
+  const rooms = [...tab.state.rooms.values()].filter(mayAdmitGuests);
   return (
     <div class="stack">
       <Button aria-expanded={isOpen} onClick={toggle}>
         {say('inviteGuest')}
       </Button>
-      {isOpen && <GuestForm rooms={rooms} onSubmit={invite} />}
+      {isOpen && <GuestForm rooms={rooms} fixedRoom={room} onSubmit={invite} />}
       {outcome}
       {link !== '' && !isOpen && (
         <div class="new-address">
@@ -61,13 +61,15 @@ export function InviteGuest({ room, ...tab }: TabProps & { readonly room?: Room 
 
 interface GuestFormProps {
   readonly rooms: readonly Room[];
+  /** Set if there is no choice among the rooms. */
+  readonly fixedRoom: Room | undefined;
   readonly onSubmit: (room: string, note: string) => void;
 }
 
-function GuestForm({ rooms, onSubmit }: GuestFormProps): JSX.Element {
+function GuestForm({ rooms, fixedRoom, onSubmit }: GuestFormProps): JSX.Element {
   const [chosen, setChosen] = useState(rooms.length === 1 ? rooms[0]?.name : '');
   const [note, setNote] = useState('');
-  const room = rooms.find(({ name }) => name === chosen);
+  const room = fixedRoom ?? rooms.find(({ name }) => name === chosen);
 
   // An operator may have changed the settings since the page was loaded, perhaps for this very guest.
   const [obstacle, setObstacle] = useState(obstacleOf(pageSetting('registration'), pageSetting('sso')));
@@ -94,17 +96,19 @@ function GuestForm({ rooms, onSubmit }: GuestFormProps): JSX.Element {
       <p>
         {say('guestHelp')} {say(canSendEmail ? 'inviteByEmail' : 'inviteByLink')}
       </p>
-      <label class="field">
-        {say('guestRoom')}
-        <select required value={chosen} onChange={({ currentTarget }) => setChosen(currentTarget.value)}>
-          {rooms.length > 1 && <option value="">{say('chooseRoom')}</option>}
-          {sorted.map((it) => (
-            <option key={it.name} value={it.name}>
-              {it.displayName ? `${roomTitle(it)} (${it.name})` : it.name}
-            </option>
-          ))}
-        </select>
-      </label>
+      {fixedRoom === undefined && (
+        <label class="field">
+          {say('guestRoom')}
+          <select required value={chosen} onChange={({ currentTarget }) => setChosen(currentTarget.value)}>
+            {rooms.length > 1 && <option value="">{say('chooseRoom')}</option>}
+            {sorted.map((it) => (
+              <option key={it.name} value={it.name}>
+                {it.displayName ? `${roomTitle(it)} (${it.name})` : it.name}
+              </option>
+            ))}
+          </select>
+        </label>
+      )}
       <div role="status">{room !== undefined && <p class="notice">{guestHistoryText(room)}</p>}</div>
       <InputField
         label={say(canSendEmail ? 'invitationAddress' : 'invitationNote')}

@@ -90,11 +90,11 @@ export function ConversationHeader({
             </button>
           ) : (
             <p class="soft" dir="auto" title={subtitle}>
+              <GuestMark people={state.people} name={name} />
               {subtitle}
             </p>
           )}
         </div>
-        {!isRoom(name) && <GuestMark people={state.people} name={name} />}
         {memberCount !== null && (
           <MembersButton count={memberCount} onDetails={isParticipant ? onDetails : null} />
         )}

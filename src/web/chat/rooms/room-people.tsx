@@ -245,8 +245,7 @@ function MemberRow({ member, isActive, room, me, onChange, onOpen }: MemberRowPr
   const { label, pause } = useContext(NamesContext);
   const labels = [
     displayName === '' ? '' : name,
-    // The list of members has the role before the profile is loaded.
-    label(name) || (member.isGuest ? say('guest') : ''),
+    member.isGuest ? '' : label(name),
     rank === 'member' ? '' : say(rank),
     rank === 'member' && member.isSpeaker && room.writes === 'operators' ? say('speaker') : '',
     isOnline ? say('online').toLowerCase() : '',
@@ -259,6 +258,8 @@ function MemberRow({ member, isActive, room, me, onChange, onOpen }: MemberRowPr
       <a href={conversationAddress(name)} onClick={onOpen}>
         {displayName || name}
       </a>
+      {/* The list of members has the role before the profile is loaded. */}
+      {member.isGuest && <span class="person-mark guest">{say('guest')}</span>}
       <span class="soft">{labels.filter(Boolean).join(', ')}</span>
       {mayManage && (
         <span class="actions">
