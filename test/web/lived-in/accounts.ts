@@ -21,6 +21,12 @@ export class Accounts {
     await this.#connect(account, `1|${account}|${password}`);
   }
 
+  /** Creates an account with an invitation's code. */
+  async register(account: string, password: string, code: string): Promise<void> {
+    this.#passwords.set(account, password);
+    await this.#connect(account, `register|${code}|${account}|${password}`);
+  }
+
   /** Sends one command. Resolves with the lines of its reply, followed by its closing text. */
   async ask(account: string, command: string): Promise<readonly string[]> {
     const [reply = []] = await this.askAll(account, [command]);

@@ -6,6 +6,7 @@
 import { Dice } from '../../simulation/world/dice.ts';
 import type { RealCluster } from '../../support/real-cluster.ts';
 import { Accounts } from './accounts.ts';
+import { GUEST, addGuests } from './guests.ts';
 import { setUpHabits } from './habits.ts';
 import { playHoliday, type Missed } from './holiday.ts';
 import { Operator } from './operator.ts';
@@ -36,8 +37,10 @@ export interface Login {
 
 export interface LivedInChat extends Team, Missed {
   readonly hero: Login;
-  /** Apart from these two, no account has a password. */
+  /** Apart from these two and the guests, no account has a password. */
   readonly admin: Login;
+  /** This account exists only under the unreleased version of the rules. */
+  readonly guest: Login;
   readonly bots: readonly string[];
   readonly archivedRooms: readonly string[];
   /** Posts, or sends any other command, as any account that is not deactivated. */
@@ -75,13 +78,16 @@ export async function fillLivedInChat(
     ...team.leavers.map((leaver) => `admin|ban|${leaver}|has left the company`),
   ]);
 
+  if (cluster.nextProgram !== undefined) await addGuests(accounts, operator, PASSWORD);
+
   // A third of the colleagues stay online.
   const offline = team.colleagues.filter((_, index) => index % 3 !== 1);
   for (const account of [...offline, ...team.leavers, ...BOTS]) await accounts.disconnect(account);
 
-  const [hero, admin] = [
+  const [hero, admin, guest] = [
     { name: HERO, password: PASSWORD },
     { name: ADMIN, password: PASSWORD },
+    { name: GUEST, password: PASSWORD },
   ];
-  return { ...team, ...missed, hero, admin, bots: BOTS, archivedRooms, accounts };
+  return { ...team, ...missed, hero, admin, guest, bots: BOTS, archivedRooms, accounts };
 }

@@ -41,6 +41,10 @@ export class Operator {
     await this.#run('users', 'grant-admin', account);
   }
 
+  async requireInvitations(): Promise<void> {
+    await this.#run('users', 'registration', 'invited');
+  }
+
   /** Imports the text of a Mattermost export, whose people already have these accounts. */
   async import(text: string, accounts: readonly string[]): Promise<void> {
     const folder = join(this.#folder, 'export');

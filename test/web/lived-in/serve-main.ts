@@ -34,13 +34,14 @@ export async function main(argv: readonly string[]): Promise<void> {
   }
 }
 
-function instructions(cluster: RealCluster, { hero, admin }: LivedInChat): string {
+function instructions(cluster: RealCluster, { hero, admin, guest }: LivedInChat): string {
+  const guestLine = `  ${guest.name} (a guest), with the password ${guest.password}\n`;
   return `
 Open http://${formatAddress(cluster.node('n1').http)}/ and sign in:
 
   ${hero.name} (back from a holiday), with the password ${hero.password}
   ${admin.name} (an administrator), with the password ${admin.password}
-  alex.kim, or any other colleague, without a password
+${cluster.nextProgram === undefined ? '' : guestLine}  alex.kim, or any other colleague, without a password
 
 Ctrl+C stops the chat, and deletes it.
 `;

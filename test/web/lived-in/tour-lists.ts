@@ -116,7 +116,7 @@ export const LISTS: readonly List[] = [
     shows: '.administration li',
     box: 'dialog',
     change: [nextTab],
-    isForAdmin: true,
+    visitor: 'admin',
   },
 ];
 

@@ -3,6 +3,7 @@
 import type { Page } from 'playwright-core';
 import { openDetails, openHeaderMenu } from '../conversation-menu.ts';
 import { clickTool } from '../message-toolbar.ts';
+import { GUEST, GUEST_ROOM } from './guests.ts';
 import type { LivedInChat } from './lived-in-chat.ts';
 import type { Device } from './visit.ts';
 
@@ -17,7 +18,8 @@ export interface Stop {
   readonly shows: string;
   /** The component that renders the stop's dialog, menu or popup. A screen has none. */
   readonly component?: string;
-  readonly isForAdmin?: true;
+  /** Who can reach the stop, if not the hero. */
+  readonly visitor?: 'admin' | 'guest';
 }
 
 /** The components with a dialog that the tour does not open, and why. */
@@ -90,6 +92,7 @@ async function addExtremes({ accounts, hero, admin }: LivedInChat): Promise<numb
 export async function prepareStops(chat: LivedInChat): Promise<readonly Stop[]> {
   const reply = await addExtremes(chat);
   const room = encodeURIComponent(LONG_ROOM);
+  const guestRoom = encodeURIComponent(GUEST_ROOM);
   const group = encodeURIComponent(chat.unreadGroups[0]!);
   const openRoom = chat.rooms.find(
     (it) => !it.isPrivate && !chat.heroRooms.includes(it) && !chat.archivedRooms.includes(it.name),
@@ -107,6 +110,8 @@ export async function prepareStops(chat: LivedInChat): Promise<readonly Stop[]> 
     ...screen(name, at, 'dialog[open]', ...steps),
     component,
   });
+  const by = (visitor: 'admin' | 'guest', stops: readonly Stop[]): readonly Stop[] =>
+    stops.map((stop) => ({ ...stop, visitor }));
 
   return [
     screen('list', '', '.sidebar .list a.entry'),
@@ -121,6 +126,8 @@ export async function prepareStops(chat: LivedInChat): Promise<readonly Stop[]> 
     screen('unknown message', '/999999999', '.placeholder a'),
     screen('unknown display name', 'No such room', '.placeholder a'),
     screen('direct conversation', LONG_NAMED, '.message'),
+    screen('room with guests', guestRoom, '.guest-notice'),
+    screen('direct conversation with a guest', GUEST, '.guest-notice'),
     screen('group of twenty', group, '.message'),
     screen('new group', `/new/${LONG_NAMED},venkata.subramanian,layla`, '.composer'),
     screen('thread', `${room}/${reply}`, '.thread .message'),
@@ -190,7 +197,35 @@ export async function prepareStops(chat: LivedInChat): Promise<readonly Stop[]> 
       press(/^Reminders/),
       press('Delete repeating reminder'),
     ),
-    { ...dialog('AdministrationDialog', 'Administration', '', press('Administration')), isForAdmin: true },
+    dialog(
+      'ForwardDialog',
+      'Forward to guests',
+      room,
+      messageMenu,
+      press('Forward'),
+      type('dialog input', 'fabrikam'),
+      see('dialog .guest-notice'),
+    ),
+
+    ...by('admin', [
+      dialog('AdministrationDialog', 'Administration', '', press('Administration')),
+      dialog(
+        'AdministrationDialog',
+        'Invite a guest',
+        '',
+        press('Administration'),
+        press('Invite a guest'),
+        (page) => page.locator('dialog select').selectOption(GUEST_ROOM),
+      ),
+      dialog('RoomDialog', 'details of a room with guests', guestRoom, openDetails),
+    ]),
+    ...by('guest', [
+      screen('list of a guest', '', '.sidebar .list a.entry'),
+      screen('room of a guest', guestRoom, '.message'),
+      dialog('RoomDialog', 'details for a guest', guestRoom, openDetails),
+      dialog('Directory', 'people of a guest', '', sidebarMenu, press('All people')),
+      dialog('SettingsDialog', 'Settings of a guest', '', click('.sidebar .account')),
+    ]),
   ];
 }
 

@@ -101,9 +101,9 @@ describe('tour of the lived-in chat (needs Chromium)', () => {
     check: (page: Page, place: Place) => Promise<readonly string[]>,
   ): Promise<string[]> {
     const faults: string[] = [];
-    for (const login of [chat.hero, chat.admin]) {
-      const { page, errors } = await visit(cluster, browser, login, device);
-      for (const place of places.filter(({ isForAdmin = false }) => isForAdmin === (login === chat.admin)))
+    for (const user of ['hero', 'admin', 'guest'] as const) {
+      const { page, errors } = await visit(cluster, browser, chat[user], device);
+      for (const place of places.filter(({ visitor = 'hero' }) => visitor === user))
         faults.push(...(await check(page, place)));
 
       faults.push(...errors);
@@ -159,7 +159,7 @@ describe('tour of the lived-in chat (needs Chromium)', () => {
       for (const [arrival, send] of Object.entries(arrivals)) {
         await markAllRead(page, device);
         await send();
-        for (const stop of stops.filter(({ component }) => component === undefined)) {
+        for (const stop of stops.filter((it) => it.component === undefined && it.visitor === undefined)) {
           await goTo(page, device, stop);
           await expect.poll(() => page.title(), { message: `${arrival}, ${stop.name}` }).toMatch(/^\(1\) /);
           faults.push(...(await signFaults(page)).map((fault) => `${arrival}, ${stop.name}: ${fault}`));
