@@ -20,6 +20,7 @@ it.each([
   ['ban', 'off', 'operator', 'ann (operator) deactivated off.'],
   ['add', '12 people', 'operator', 'ann (operator) imported accounts from another chat.'],
   ['revoke', '#sales', 'operator', 'ann (operator) removed rights in #sales with an import.'],
+  ['invite-guest', '7', 'administrator', 'ann (administrator) created invitation 7 for a guest.'],
   ['sign-up', '7', 'user', 'ann signed up with invitation 7.'],
   ['paint', '{by}', 'operator', 'ann (operator) ran the command “paint” for {by}.'],
 ])('the audit entry %s %s by an %s reads: %s', (action, subject, role, sentence) => {

@@ -5,6 +5,7 @@
  */
 
 import { expect, it } from 'vitest';
+import { VERSION_WITH } from '../../../../src/chat/version-table.ts';
 import type { ClientReply } from '../../../../src/client/client-types.ts';
 import { readPerson } from '../../../../src/client/people.ts';
 import { emptyState, withConversation, type ChatState } from '../../../../src/web/chat/model/chat-state.ts';
@@ -15,6 +16,21 @@ import { ListLoader } from '../../../../src/web/chat/session/list-loader.ts';
 import { Store } from '../../../../src/web/chat/session/store.ts';
 
 const state: ChatState = { ...emptyState, account: { name: 'ann', id: 'ann123' } };
+
+it.each([
+  ['a member', '', ['people|@ann', 'administration']],
+  ['a guest', ';guest=yes', ['people|@ann']],
+])('ProfileLoader loads the role before it requests the administrators (%s)', async (_, field, expected) => {
+  const queries: string[] = [];
+  const profiles = new ProfileLoader(new Store({ ...state, rules: VERSION_WITH.guests }), async (line) => {
+    queries.push(line);
+    const lines = line === 'people|@ann' ? [`ann|bot=no${field}|||`] : [];
+    return { ticket: null, number: null, line, code: 'ok', lines, text: 'end' };
+  });
+
+  await profiles.loadAdministrators();
+  expect(queries).toEqual(expected);
+});
 
 it('ProfileLoader loads all pages of users, and queries an unknown name only once', async () => {
   const store = new Store<ChatState>(withConversation(state, '#den', (conversation) => conversation));
