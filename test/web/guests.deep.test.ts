@@ -1,4 +1,4 @@
-/* Guests in the browser, beyond the main path of `guests.ci.test.ts`. `guest-chat.ts` describes the people. */
+/* Guests in the browser, beyond the main path. `guest-chat.ts` describes the people. */
 
 import type { Browser, Locator } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';

@@ -19,7 +19,7 @@ export function PersonMark({ people, name }: PersonMarkProps): JSX.Element | nul
   );
 }
 
-/** The badge after the name of a guest. With `rooms`, a room or group conversation with guests has one too. */
+/** The badge after the name of a guest. With `rooms`, a room that has guests gets one too. */
 export function GuestMark({
   people,
   rooms,
