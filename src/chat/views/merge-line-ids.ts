@@ -10,6 +10,7 @@
 import type { Pausing } from '../../base/cold-store.ts';
 import { messageId, type ConversationIndex, type MessageId } from '../ids.ts';
 import type { IdList } from '../state/containers/message-lists.ts';
+import { isConfined } from '../state/guests.ts';
 import { unreceivedBy } from '../state/presence.ts';
 import { countEntries } from '../../base/work.ts';
 import type { MessageReader } from './message-reader.ts';
@@ -57,10 +58,16 @@ export function* idsAfter(reader: MessageReader, after: number, of: 'all' | 'roo
   const span = { first: start + 1, below: lastMessage + 1 };
   const spanOf = (index: ConversationIndex): Span | null => {
     if (conversations.lines.lastId(index) <= start) return null;
-    return of === 'rooms' && conversations.isPair(index) ? null : span;
+    if (conversations.isPair(index)) return of === 'rooms' ? null : span;
+
+    // `indexes` includes the rooms that have invited, removed or banned the account. Their number of lines is
+    // secret, and would show in the notice of a gap.
+    return reader.accessTo(index) === null ? null : span;
   };
 
-  const isFullScan = lastMessage - start <= FULL_SCAN_THRESHOLD * indexes.length;
+  // A guest must not even learn how many rooms have banned them.
+  const isFullScan =
+    lastMessage - start <= FULL_SCAN_THRESHOLD * indexes.length && !isConfined(state, account);
   const ids = isFullScan ? allIdsIn(span) : yield* mergeConversationIds(reader, indexes, 'after', spanOf);
   if (legacy.length === 0) return ids;
 

@@ -16,7 +16,9 @@ import { refuseIfNoSpaceForLine } from '../rules/limits.ts';
 import { addMember, roomToJoin } from '../rules/rooms.ts';
 import { firstLineSince, type Run } from '../state/time-runs.ts';
 import type { ChatState } from '../state/chat-state.ts';
-import { blocksOf, firstReadable, memberOf } from '../state/conversation.ts';
+import { blocksOf, firstReadable, memberOf, type Room } from '../state/conversation.ts';
+import { knowsOfRoom } from '../state/conversation-tables.ts';
+import { isConfined, isOpenTo } from '../state/guests.ts';
 import type { Reaction } from '../state/message-metadata.ts';
 import type { Shortlist } from '../state/messages/cold-messages.ts';
 import { decodeText, type LineHead, type TextOrigin } from '../state/messages/message-codec.ts';
@@ -38,7 +40,6 @@ import {
   withFileStatus,
   type Viewer,
 } from './visibility.ts';
-import { isOpenTo } from '../state/guests.ts';
 
 /** What an account may read in one conversation. */
 export type Access = Omit<Viewer, 'state' | 'edits'>;
@@ -185,11 +186,8 @@ export class MessageReader {
     const conversation = line && conversations.table.get(line.conversation);
     if (stored === null || line === undefined || conversation === undefined) return { kind: 'none' };
 
-    // `none` would be wrong for a room that the account has left, because it may join again before it edits.
     if (conversation.kind === 'room' && memberOf(conversation, this.account) === null)
-      return conversation.members === 0
-        ? { kind: 'none' }
-        : { kind: 'not-a-member', room: conversation.name };
+      return fileInLostRoom(this.state, this.account, conversation);
 
     // Only the text has a picture's dimensions.
     const [address = ''] = line.text.slice(line.text.lastIndexOf(`/files/${stored.id}/`)).split(/\s/, 1);
@@ -294,6 +292,17 @@ export class MessageReader {
     this.#viewers.set(conversation, viewer);
     return viewer;
   }
+}
+
+/**
+ * `none` would be wrong for an account that may join again before it edits. A guest gets it anyway, because
+ * they must not learn whether the room still exists. A hidden room's name may have changed, so it is omitted.
+ */
+function fileInLostRoom(state: ChatState, account: AccountIndex, room: Readonly<Room>): AttachedFile {
+  const isKnown = knowsOfRoom(state, account, room);
+  if (room.members === 0 || (!isKnown && isConfined(state, account))) return { kind: 'none' };
+
+  return { kind: 'not-a-member', room: isKnown ? room.name : 'that room' };
 }
 
 /**

@@ -1,6 +1,7 @@
 import type { OperatorCommand } from '../../../../src/chat/operator/index.ts';
 import { refusalIn } from '../../../../src/chat/text/refusals.ts';
 import { RULES, type Rules } from '../../../../src/chat/versions.ts';
+import type { PipeContext } from '../../../../src/transport/pipe/pipe-context.ts';
 import { clientKeyOf } from '../../../../src/transport/pipe/secret-hashes.ts';
 import { SEED, STEP_MS, codeAt } from '../../../support/authenticator.ts';
 import { NEXT_RULES } from '../../../support/next-rules.ts';
@@ -79,7 +80,7 @@ export class GuardedChat {
   #passedMs = 0;
   #clients = 0;
 
-  constructor(version = RULES.length) {
+  constructor(version = RULES.length, extras: Partial<PipeContext> = {}) {
     const clock = {
       nowMs: () => this.#passedMs,
       wallTimeMs: () => START_MS + this.#passedMs + this.clockErrorMs,
@@ -94,7 +95,7 @@ export class GuardedChat {
         : { company: name.padEnd(32, '0'), mail: `${name}@example.com`, name, displayName: '' };
 
     this.#rules = NEXT_RULES.slice(0, version);
-    const services = { clock, sso: { verifyLoginTicket } };
+    const services = { clock, sso: { verifyLoginTicket }, ...extras };
     this.#chat = new AdministeredChat(['ann'], this.#rules, ({ kind }) => this.events.push(kind), services);
     this.#chat.turnOnEmail();
     this.#chat.turnOnSso();

@@ -1,8 +1,27 @@
 import type { OperatorCommand } from '../../../../src/chat/operator/index.ts';
+import type { FileService } from '../../../../src/transport/pipe/files.ts';
+import { UNKNOWN_FILE_INFO } from '../../../../src/uploads/upload.ts';
 import { NEXT } from '../../../support/next-rules.ts';
 import { ANN, GuardedChat, type Caller } from '../access/guarded-chat.ts';
 
 export const CODE = 'TheCodeOfAnInvitation';
+
+/** Every account has uploaded a file under every ID. */
+const files: FileService = {
+  site: null,
+  makeKey: () => 'k'.repeat(43),
+  issueUploadTicket: (_account, _bytes, done) => done({ ticket: 'a-ticket' }),
+  ensureReplicated: (id, account, done) =>
+    done({
+      ...UNKNOWN_FILE_INFO,
+      id,
+      account,
+      name: 'plan',
+      bytes: 1,
+      checksum: 'f'.repeat(64),
+      clusterMs: 0,
+    }),
+};
 
 /**
  * A team with two customers, each logged in on one device. Every password is `secret`.
@@ -23,7 +42,7 @@ export class ChatWithGuests extends GuardedChat {
   readonly rita: Caller;
 
   constructor() {
-    super(NEXT);
+    super(NEXT, { files });
     this.operate({ kind: 'registration', registration: 'invited' });
     this.operate({ kind: 'grant-admin', name: 'ann' });
 

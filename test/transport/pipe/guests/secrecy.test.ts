@@ -76,6 +76,27 @@ describe('a guest', () => {
     expect(chat.gus.connection.send('#50|join|#general').at(-1)).toBe(first);
   });
 
+  it('gets no gap for a busy room that has banned them', () => {
+    for (const { service } of chat.base.harness.nodes)
+      Object.assign(service.context.options, { maxLinesBehind: 1 });
+    chat.ann.must('rank|#general|gus|banned');
+    chat.gus.must(`6|${post(chat.ben, '#acme', 'hello')}`).connection.drop();
+    for (let count = 0; count < 6; count++) post(chat.sam, '#general', 'busy');
+
+    const lines = chat.base.harness.n1.connect().send(`hello|${chat.gus.clientId}|9|device`);
+    expect(lines.filter((line) => line.startsWith('!gap'))).toEqual([]);
+  });
+
+  it('learns nothing of a lost room from an own file, and a member does not get its new name', () => {
+    const replies = [chat.gus, chat.ben].map((author, at) => {
+      const [, id] = /id=(\d+)/.exec(author.must(`file|#acme|${`${at}`.repeat(32)}|`).reply)!;
+      author.must('leave|#acme').ask(`attachment|${id}`);
+      return author.reply;
+    });
+    expect(replies[0]).toBe('#4|ok|end');
+    expect(replies[1]).toMatch(/\|denied\|.*you are not in that room/);
+  });
+
   it('is refused exactly the requests that manage rooms, people or other ways in', () => {
     const lines = {
       found: 'create|#new',
