@@ -74,8 +74,8 @@ export function fireCommands(views: ChatViews, clock: Clock): readonly CommandBo
   for (const { account, number, target, dueMs, repeat } of timers) {
     // A repeat that is far ahead starts again from now. After an outage, a repeat skips the occurrences that
     // are too late. A reminder is sent however late it is, so one message stands for all of them.
-    const earliestMs = target === null ? nowMs : nowMs - MAX_DELAY_MS;
-    const afterMs = dueMs > nowMs ? nowMs : Math.max(dueMs + MIN_REPEAT_GAP_MS, earliestMs);
+    const lastSkippedMs = target === null ? nowMs : nowMs - MAX_DELAY_MS - 1;
+    const afterMs = dueMs > nowMs ? nowMs : Math.max(dueMs + MIN_REPEAT_GAP_MS, lastSkippedMs);
 
     const key = repeat && `${repeat} ${afterMs}`;
     const nextMs = nextTimes.get(key) ?? nextOccurrence(repeat, afterMs);
