@@ -134,6 +134,7 @@ it('replicas agree on random commands, and deleting all accounts leaves no data'
       const { chat, state } = inspectedChat(SMALL_LIMITS, 1);
       let replica = inspectedChat(SMALL_LIMITS, 1).chat;
       const steps = themedSteps(chat, state, random);
+      const acceptedCodes = new Map<number, number>();
       const [firstUpgradeStep, lastUpgradeStep] = [random.below(100), 100 + random.below(200)];
 
       for (let at = 0; at < STEPS; at += 1) {
@@ -143,7 +144,7 @@ it('replicas agree on random commands, and deleting all accounts leaves no data'
 
         // Both replicas apply the same step, and sometimes a corrupted copy of it.
         const step = steps.next().value;
-        const checkFactors = watchFactors(chat, state, step);
+        const checkFactors = watchFactors(chat, state, step, acceptedCodes);
         const result = applyStep(chat, step);
         if (checkFactors()) reached.add('a login with a code');
         if (checkGuests(state)) reached.add('a guest in a room');

@@ -2,6 +2,7 @@
 
 import type { CommandBody } from '../../src/chat/commands/index.ts';
 import type { OperatorCommand } from '../../src/chat/operator/index.ts';
+import type { FactorFields } from '../../src/chat/rules/second-factors.ts';
 import type { ChatState } from '../../src/chat/state/chat-state.ts';
 import { isFactorRequired } from '../../src/chat/state/second-factors.ts';
 import { NO_PASSWORD } from '../../src/chat/state/settings-and-hooks.ts';
@@ -25,9 +26,9 @@ export function withFactors(body: CommandBody, { nowMs }: Chat, dice: Dice): Com
   if (body.kind === 'operate') return { ...body, command: withPolicies(body.command, dice) };
   if (!TAKES_FACTOR.includes(body.kind) || dice.oneIn(3)) return body;
 
-  // The code changes with every third command.
+  // The code changes with every third command. It is valid if the phone is at most one step off.
   const wallTimeMs = (nowMs * STEP_MS) / 3;
-  const code = dice.oneIn(4) ? '000000' : codeAt(wallTimeMs);
+  const code = codeAt(Math.max(0, wallTimeMs + dice.pick(-2, -1, -1, 0, 0, 1, 1, 2) * STEP_MS));
   const use = dice.pick('otp', 'otp', 'enrol', 'enrol', 'unenrol');
   const doubt = nowMs % 5 === 0 ? { isDateUnsettled: true } : {};
   return { ...body, factor: { use, code, seed: SEED, wallTimeMs }, ...doubt } as CommandBody;
@@ -45,12 +46,23 @@ function withPolicies(command: OperatorCommand, dice: Dice): OperatorCommand {
   return { ...command, values };
 }
 
-/** Call this before a step, and its result afterwards. That returns whether a code has opened an account. */
-export function watchFactors(chat: Chat, state: ChatState, step: Step): () => boolean {
+/**
+ * Call this before a step, and its result afterwards. That returns whether a code has opened an account.
+ * `accepted` has the time step of each account's last such code, since its factor was turned on.
+ */
+export function watchFactors(
+  chat: Chat,
+  state: ChatState,
+  step: Step,
+  accepted: Map<number, number>,
+): () => boolean {
+  const guarded = new Set<number>(state.secondFactors.ascending().map(({ account }) => account));
+  for (const account of accepted.keys()) if (!guarded.has(account)) accepted.delete(account);
+
   if (step.kind !== 'command') return () => false;
   const { connection, body } = step;
-  const loginOf = () => chat.view(connection)?.account?.index;
-  const [loginBefore, factorsBefore] = [loginOf(), state.secondFactors.ascending()];
+  const loginOf = () => chat.view(connection)?.account?.index ?? 0;
+  const loginBefore = loginOf();
 
   // A `hello` only resumes the login of its client.
   const isLinkedSignOn =
@@ -59,11 +71,14 @@ export function watchFactors(chat: Chat, state: ChatState, step: Step): () => bo
 
   return () => {
     expectNoLoginWithoutRequiredFactor(state);
-    const before = factorsBefore.find(({ account }) => account === loginOf() && account !== loginBefore);
-    if (before === undefined || needsNoCode) return false;
+    const account = loginOf();
+    if (account === loginBefore || !guarded.has(account) || needsNoCode) return false;
 
-    const isSpent = (state.secondFactors.get(before.account)?.lastStep ?? Infinity) > before.lastStep;
-    expectEqual(isSpent, true, `${body.kind} logs in only with a new code`);
+    const { code = '', wallTimeMs = 0 } = (body as FactorFields).factor ?? {};
+    const window = [-1, 0, 1].map((off) => Math.floor(wallTimeMs / STEP_MS) + off);
+    const fresh = window.find((it) => it > (accepted.get(account) ?? -1) && codeAt(it * STEP_MS) === code);
+    expectEqual(fresh !== undefined, true, `${body.kind} logs in only with a new code`);
+    accepted.set(account, fresh!);
     return true;
   };
 }

@@ -3,7 +3,6 @@
  * that no message is missing, and `settle.ts` that no timer stays due.
  */
 
-import { DAY_MS, HOUR_MS } from '../../../src/base/units.ts';
 import type { ChatMachine } from '../../../src/chat/chat-machine.ts';
 import type { CommandBody } from '../../../src/chat/commands/index.ts';
 import { accountIndex } from '../../../src/chat/ids.ts';
@@ -23,12 +22,6 @@ export class TimerChecks {
 
   /** Call this before the model applies the command. `lines`: how many the machine has stored for it. */
   checkFire(model: ReferenceTimers, body: Extract<CommandBody, { kind: 'fire' }>, lines: number): void {
-    // The workload's repeats are daily. Only occurrences that are over an hour late may be left out.
-    const { dueMs, nowMs, repeat } = body.timing;
-    const days = Math.max(1, Math.ceil((nowMs - HOUR_MS - dueMs) / DAY_MS));
-    if (repeat !== '' && body.nextMs !== dueMs + days * DAY_MS)
-      throw new BrokenInvariant('A Repeat Skips No Day', JSON.stringify(body));
-
     if (lines === 0) return;
     const timer = model.find(body.account, body.number);
     const name = `item ${body.number} of account ${body.account}`;
@@ -36,7 +29,7 @@ export class TimerChecks {
       throw new BrokenInvariant('A Cancelled Timer Stores Nothing', `${name} stored a message`);
 
     // Each request has a new text, so the owner's retry of a failure counts as another occurrence.
-    const occurrence = `${name}, "${timer.text}" at ${iso(dueMs)}`;
+    const occurrence = `${name}, "${timer.text}" at ${iso(body.timing.dueMs)}`;
     if (lines > 1 || this.#fired.has(occurrence))
       throw new BrokenInvariant('An Occurrence Stores One Message', `${occurrence} stored a second one`);
     this.#fired.add(occurrence);

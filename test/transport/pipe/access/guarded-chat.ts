@@ -106,6 +106,11 @@ export class GuardedChat {
     return this.#chat;
   }
 
+  /** The true time. */
+  get nowMs(): number {
+    return START_MS + this.#passedMs;
+  }
+
   get machine() {
     return this.#chat.harness.cluster.machine;
   }
@@ -172,7 +177,7 @@ export class GuardedChat {
 
   /** The code that ann's phone shows, or will show after so many steps. */
   code(steps = 0, seed = SEED): string {
-    return codeAt(START_MS + this.#passedMs + steps * STEP_MS, seed);
+    return codeAt(this.nowMs + steps * STEP_MS, seed);
   }
 
   /** Turns ann's factor on, and waits for codes that she has not used. */

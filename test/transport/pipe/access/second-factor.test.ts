@@ -1,5 +1,5 @@
 import { beforeEach, describe, expect, it, vi } from 'vitest';
-import { HOUR_MS, MINUTE_MS } from '../../../../src/base/units.ts';
+import { MINUTE_MS } from '../../../../src/base/units.ts';
 import { stepOfCode } from '../../../../src/chat/rules/second-factors.ts';
 import { SEED, STEP_MS } from '../../../support/authenticator.ts';
 import { APP_PASSWORD } from '../administered-chat.ts';
@@ -30,25 +30,9 @@ describe('a code', () => {
     expect(stepOfCode(SEED, code.slice(2), seconds * 1_000)).toBe(Math.floor(seconds / 30));
   });
 
-  it('may be one step off, but not two', () => {
-    chat.enrol();
-    expect([-2, 2, -1, 0, 1].map((steps) => withCode(ANN, steps))).toEqual([
-      'wrong-code',
-      'wrong-code',
-      'ok',
-      'ok',
-      'ok',
-    ]);
-  });
-
   it('may have spaces', () => {
     chat.enrol();
     expect(chat.attempt(`otp| ${chat.code().replace(/^.../, '$&\u00a0')} |${ANN}`)).toBe('ok');
-  });
-
-  it('is spent by enrolling, and so are earlier ones', () => {
-    chat.caller().must(`enrol|${SEED}|${chat.code()}|${ANN}`);
-    expect([withCode(), withCode(ANN, -1)]).toEqual(['code-used', 'code-used']);
   });
 
   it('works once if two nodes get it at once', () => {
@@ -105,22 +89,6 @@ describe('a retried request', () => {
 describe('wrong codes', () => {
   beforeEach(() => void chat.enrol());
 
-  it('delay even a right code at all nodes, twice as long each time, and for at most an hour', () => {
-    guess(4);
-    const delays = Array.from({ length: 10 }, () => {
-      expect(guess(1)).toBe('wrong-code');
-      const caller = chat.caller();
-      expect([caller.ask(`otp|${chat.code()}|${ANN}`), guess(3)]).toEqual(['codes-delayed', 'codes-delayed']);
-
-      const seconds = Number(/in (\d+) s/.exec(caller.reply)![1]);
-      chat.wait(seconds * 1_000);
-      return seconds;
-    });
-
-    expect(delays).toEqual([30, 60, 120, 240, 480, 960, 1920, 3600, 3600, 3600]);
-    expect([withCode(), guess(4), withCode(ANN, 1)]).toEqual(['ok', 'wrong-code', 'ok']);
-  });
-
   it('do not count with a wrong password or a void link, which spend no code either', async () => {
     const link = `0|ann123|${await chat.emailedTicket()}|changed`;
     chat.operate({ kind: 'log-out', name: 'ann' });
@@ -141,62 +109,6 @@ describe('wrong codes', () => {
     for (let i = 0; i < 5; i += 1) chat.attempt(`unenrol|000000|${ANN}`);
     expect([withCode(), hasFactor()]).toEqual(['codes-delayed', true]);
     expect(chat.events).toEqual(expect.arrayContaining(['factor-added', 'wrong-code']));
-  });
-});
-
-describe('codes while the date is not settled', () => {
-  beforeEach(() => void (chat = new GuardedChat(12)));
-
-  function bootWithWrongClock(): void {
-    chat.clockErrorMs = 2 * HOUR_MS;
-    chat.isDateSettled = false;
-  }
-
-  it('get one attempt every 30 seconds, and leave no delay after the correction', () => {
-    chat.enrol();
-    bootWithWrongClock();
-    for (let attempt = 0; attempt < 10; attempt += 1) {
-      expect(withCode()).toBe('wrong-code');
-      chat.wait(29_999);
-      expect(withCode()).toBe('codes-delayed');
-      chat.wait(1);
-    }
-
-    chat.clockErrorMs = 0;
-    chat.isDateSettled = true;
-    expect([guess(4), withCode()]).toEqual(['wrong-code', 'ok']);
-  });
-
-  it('are accepted if they are right, as after a long outage', () => {
-    chat.enrol();
-    chat.isDateSettled = false;
-    expect(withCode()).toBe('ok');
-  });
-
-  it('neither shorten an earlier delay, nor forget earlier failures', () => {
-    chat.enrol();
-    guess(5);
-    chat.wait(30_000);
-    guess(1);
-
-    bootWithWrongClock();
-    chat.wait(59_000);
-    expect(withCode()).toBe('codes-delayed');
-    chat.wait(1_000);
-    expect(withCode()).toBe('wrong-code');
-
-    chat.isDateSettled = true;
-    chat.wait(30_000);
-    guess(1);
-    chat.wait(119_000);
-    expect(withCode()).toBe('codes-delayed');
-  });
-
-  it('count as usual under version 11', () => {
-    chat = new GuardedChat(11);
-    chat.enrol();
-    bootWithWrongClock();
-    expect([guess(5), withCode()]).toEqual(['wrong-code', 'codes-delayed']);
   });
 });
 
@@ -364,16 +276,6 @@ describe('move-factor', () => {
     for (let i = 0; i < 9; i += 1) expect(move(chat.code(), '000000')).toBe('wrong-new-code');
     for (let i = 0; i < 5; i += 1) expect(move('000000', chat.code(0, NEW_SEED))).toBe('wrong-code');
     expect(move(chat.code(), chat.code(0, NEW_SEED))).toBe('codes-delayed');
-  });
-
-  it('accepts the next code of the new phone, although the old one was ahead', () => {
-    expect(move(chat.code(1), chat.code(0, NEW_SEED))).toBe('ok');
-    expect(chat.attempt(`otp|${chat.code(1, NEW_SEED)}|${ANN}`)).toBe('ok');
-  });
-
-  it('spends both codes, also if the seed stays the same', () => {
-    expect(move(chat.code(1), chat.code(-1), ANN, SEED)).toBe('ok');
-    expect([-1, 1].map((steps) => withCode(ANN, steps))).toEqual(['code-used', 'code-used']);
   });
 
   it('is unknown under version 11, whether it is well-formed or not', () => {

@@ -30,6 +30,10 @@ export class LaterChat extends GuardedChat {
       .find((it) => it.name === name);
   }
 
+  textOf(id: number): string | undefined {
+    return this.machine.exportViews().text(id as never)?.text;
+  }
+
   /** The stored texts of an author, in all conversations. */
   textsBy(name: string): string[] {
     const views = this.machine.exportViews();

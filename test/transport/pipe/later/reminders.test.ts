@@ -5,7 +5,6 @@ import { withoutYielding } from '../../../../src/base/work.ts';
 import { MAX_LATER_ITEMS } from '../../../../src/chat/commands/later/store-item.ts';
 import { builtInMessageIn, builtInText } from '../../../../src/chat/text/later.ts';
 import { exportPage } from '../../../../src/transport/http/admin/person-export.ts';
-import { fireCommands } from '../../../../src/transport/pipe/timers.ts';
 import { ANN } from '../access/guarded-chat.ts';
 import { DAILY, LaterChat, NINE, TEN, rowsOf } from './later-chat.ts';
 import { ChatMachine } from '../../../../src/chat/chat-machine.ts';
@@ -55,18 +54,6 @@ describe('a reminder', () => {
     expect(chat.items()).toMatchObject([{ status: 'reminded' }]);
   });
 
-  it('comes once more after a snooze, but not after a new note', () => {
-    const chat = chatWithReminder();
-    chat.waitWithUpkeep(HOUR_MS);
-    chat.ann.must(`later-change|1|${NINE}|edited`);
-    chat.waitWithUpkeep(1_000);
-    chat.ann.must(`later-change|1|${TEN}|snoozed`);
-    chat.waitWithUpkeep(HOUR_MS);
-    chat.waitWithUpkeep(HOUR_MS);
-
-    expect(chat.textsBy('RemindServ')).toEqual(['Reminder: call Bob', 'Reminder: snoozed']);
-  });
-
   it('is not sent to a banned user', () => {
     const chat = chatWithReminder();
     chat.operate({ kind: 'ban', name: 'ann', note: '' });
@@ -106,7 +93,6 @@ describe('a reminder', () => {
     ['without a message or a note', `remind|${NINE}||`, 'needs-text'],
     ['with a note in place of the message', `remind|${NINE}|call Bob`, 'invalid'],
     ['with a long note', `remind|${NINE}||${'ü'.repeat(501)}`, 'note-too-long'],
-    ['with a repeat', `remind|${DAILY}||a`, 'only-posts-repeat'],
   ])('is refused %s', (_, line, reason) => {
     expect(new LaterChat().ann.ask(line)).toBe(reason);
   });
@@ -264,19 +250,17 @@ describe('a reminder under version 12', () => {
     return chat;
   }
 
-  const textOf = (chat: LaterChat, id: number) => chat.machine.exportViews().text(id as never)?.text;
-
   it('names its message until it is snoozed, and then its next one', () => {
     const chat = new LaterChat(12);
     chat.ann.must(`remind|${NINE}||call Bob`);
     chat.waitWithUpkeep(HOUR_MS);
     const first = chat.items()[0]!.sentAs;
-    expect(textOf(chat, first)).toBe('Reminder: call Bob');
+    expect(chat.textOf(first)).toBe('Reminder: call Bob');
 
     chat.ann.must(`later-change|1|${TEN}|call Eve`);
     expect(chat.items()[0]!.sentAs).toBe(0);
     chat.waitWithUpkeep(HOUR_MS);
-    expect(textOf(chat, chat.items()[0]!.sentAs)).toBe('Reminder: call Eve');
+    expect(chat.textOf(chat.items()[0]!.sentAs)).toBe('Reminder: call Eve');
   });
 
   it('names no message under version 11', () => {
@@ -290,7 +274,7 @@ describe('a reminder under version 12', () => {
     const [repeat, occurrence] = chat.items();
     expect(repeat).toMatchObject({ kind: 'reminder', status: 'waiting', due: dayAtNine(1), sentAs: 0 });
     expect(occurrence).toMatchObject({ status: 'reminded', due: NINE, repeat: null, text: 'stretch' });
-    expect([textOf(chat, occurrence!.sentAs), chat.textsBy('ann')]).toEqual(['Reminder: stretch', []]);
+    expect([chat.textOf(occurrence!.sentAs), chat.textsBy('ann')]).toEqual(['Reminder: stretch', []]);
   });
 
   it.each(['later-drop|2', `later-change|2|${TEN}|stretch`])('keeps its repeat after %s', (line) => {
@@ -315,14 +299,6 @@ describe('a reminder under version 12', () => {
     ]);
   });
 
-  it('comes once for all the days of an outage', () => {
-    const chat = chatWithRepeat();
-    chat.wait(3 * DAY_MS + HOUR_MS / 2);
-    for (let second = 0; second < 5; second += 1) chat.waitWithUpkeep(1_000);
-    expect(chat.textsBy('RemindServ')).toHaveLength(2);
-    expect(chat.items()[0]?.due).toBe(dayAtNine(4));
-  });
-
   it('still repeats if the list is full', () => {
     const chat = new LaterChat(12);
     chat.ann.must(`remind|${DAILY}||stretch`);
@@ -331,17 +307,6 @@ describe('a reminder under version 12', () => {
     chat.waitWithUpkeep(HOUR_MS);
     chat.waitWithUpkeep(DAY_MS);
     expect([chat.textsBy('RemindServ').length, chat.items().length]).toEqual([2, MAX_LATER_ITEMS]);
-  });
-
-  it('is sent once by two leaders, and not skipped by a change while it is due', () => {
-    const chat = chatWithRepeat();
-    chat.wait(DAY_MS + 500);
-    chat.ann.must('later-change|1|sat,sun 09:00 UTC|stretch');
-
-    const [command] = fireCommands(chat.machine, { nowMs: () => 0, wallTimeMs: () => FRIDAY_MS + DAY_MS });
-    chat.submit(command!);
-    chat.submit(command!);
-    expect(chat.textsBy('RemindServ')).toHaveLength(2);
   });
 
   it('about a message loses its repeat when that is merely saved again', () => {

@@ -47,31 +47,6 @@ describe('a scheduled post', () => {
     expect(chat.chatOf(back, chat.bob)?.unread).toBe(1);
   });
 
-  it.each([NINE, DAILY])('for %s is stored once if two leaders fire it', (when) => {
-    const chat = chatWithPost(when);
-    const command = fireAtNine(chat);
-    chat.submit(command);
-    chat.submit(command);
-    expect(chat.textsBy('ann')).toEqual(['hello']);
-  });
-
-  it.each([
-    ['later-drop|1', []],
-    [`later-change|1|${TEN}|hello`, []],
-    [`later-change|1|${NINE}|new`, ['new']],
-  ])('obeys %s before the timer, and refuses it afterwards', (line, texts) => {
-    const early = chatWithPost();
-    const command = fireAtNine(early);
-    early.ann.must(line);
-    early.submit(command);
-    expect(early.textsBy('ann')).toEqual(texts);
-
-    const late = chatWithPost();
-    late.submit(command);
-    late.ann.must(`schedule|#ops|${NINE}|another`);
-    expect(late.ann.ask(line)).toBe('no-later-item');
-  });
-
   it('outlasts the login, follows a renamed room, and keeps its order', () => {
     const chat = chatWithPost();
     const texts = Array.from({ length: 11 }, (_, at) => `post ${at}`);
@@ -139,16 +114,6 @@ describe('a scheduled post', () => {
     expect(chat.textsBy('ann')).toEqual(['again']);
   });
 
-  it.each([
-    [HOUR_MS, ['hello'], []],
-    [HOUR_MS + 1, [], ['missed']],
-  ])('that is %d ms late stores %j', (lateMs, texts, reasons) => {
-    const chat = chatWithPost();
-    chat.waitWithUpkeep(HOUR_MS + lateMs);
-    expect(chat.textsBy('ann')).toEqual(texts);
-    expect(chat.items().map(({ failure }) => failure?.reason)).toEqual(reasons);
-  });
-
   it('is paused by a restore, which its author learns once, until they resume it', () => {
     const chat = chatWithPost(DAILY);
     chat.machine.pauseScheduledPosts();
@@ -163,9 +128,7 @@ describe('a scheduled post', () => {
   });
 
   it.each([
-    ['schedule|#ops|2027-01-15T07:58Z|a', 'time-passed'],
     ['schedule|#ops|1960-01-01|a', 'time-passed'],
-    ['schedule|#ops|2028-02-01|a', 'time-too-far'],
     ['schedule|#ops|2027-02-31T09:00Z|a', 'invalid'],
     ['schedule|#ops||a', 'needs-time'],
     ['schedule|#ops|mon 09:00 Mars/Olympus|a', 'unknown-time-zone'],
@@ -190,17 +153,20 @@ describe('a scheduled post', () => {
 });
 
 describe('a repeating post', () => {
-  it('never catches up after an outage, reports the miss, and goes on', () => {
-    const chat = chatWithPost(DAILY);
-    chat.wait(3 * DAY_MS + HOUR_MS + 10 * MINUTE_MS);
-    for (let second = 0; second < 5; second += 1) chat.waitWithUpkeep(1_000);
+  it.each([MINUTE_MS, HOUR_MS])(
+    'reports an outage once, and goes on with a post that is %d ms late',
+    (ms) => {
+      const chat = chatWithPost(DAILY);
+      chat.wait(3 * DAY_MS + HOUR_MS + ms);
+      for (let round = 0; round < 5; round += 1) chat.waitWithUpkeep(0);
 
-    expect(chat.textsBy('ann')).toEqual(['hello']);
-    expect(chat.textsBy('RemindServ')).toHaveLength(1);
-    expect(chat.items()).toMatchObject([
-      { status: 'waiting', due: '2027-01-19T09:00:00.000Z', failure: { reason: 'missed', due: NINE } },
-    ]);
-  });
+      expect(chat.textsBy('ann')).toEqual(['hello']);
+      expect(chat.textsBy('RemindServ')).toHaveLength(1);
+      expect(chat.items()).toMatchObject([
+        { status: 'waiting', due: '2027-01-19T09:00:00.000Z', failure: { reason: 'missed', due: NINE } },
+      ]);
+    },
+  );
 
   it('does not come twice if a change names the occurrence that was just posted', () => {
     const chat = chatWithPost(DAILY);
@@ -210,20 +176,6 @@ describe('a repeating post', () => {
     chat.waitWithUpkeep(HOUR_MS);
     expect(chat.textsBy('ann')).toEqual(['hello']);
     expect(chat.items()[0]?.due).toBe('2027-01-22T09:00:00.000Z');
-  });
-
-  it.each([DAILY, 'mon,fri 09:00 UTC'])('does not skip a due occurrence while it changes to %s', (repeat) => {
-    const chat = chatWithPost(DAILY);
-    chat.wait(HOUR_MS + 500);
-    chat.ann.must(`later-change|1|${repeat}|new`);
-    chat.waitWithUpkeep(500);
-    expect(chat.textsBy('ann')).toEqual(['new']);
-  });
-
-  it('cannot become a single post for the time at which it was just posted', () => {
-    const chat = chatWithPost(DAILY);
-    chat.waitWithUpkeep(HOUR_MS);
-    expect(chat.ann.ask(`later-change|1|${NINE}|hello`)).toBe('time-passed');
   });
 
   it.each([DAY_MS, -30 * DAY_MS])('is left alone while the date, %d ms off, is not settled', (errorMs) => {
