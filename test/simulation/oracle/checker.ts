@@ -37,8 +37,6 @@ export class Checker {
   readonly sessions: LogSessions;
   /** What became of each direct command, by its serial number. */
   readonly directCommandFates = new Map<number, string>();
-  /** When each node last began a snapshot that a heavy load had postponed. */
-  readonly postponedSnapshotStartsUs = new Map<NodeId, number>();
   readonly #world: World;
   /** How many of the model's executed items each process has applied. */
   readonly #applied = new Map<NodeHost, number>();

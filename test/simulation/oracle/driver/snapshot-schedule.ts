@@ -12,7 +12,6 @@ import type { Input } from '../../../../src/raft/core/input.ts';
 import type { Raft } from '../../../../src/raft/core/raft.ts';
 import type { RaftEvent } from '../../../../src/raft/driver/node-status.ts';
 import { recordBytes } from '../../../../src/raft/storage/records.ts';
-import { MS } from '../../world/settings.ts';
 import type { AdminRequests } from './admin-requests.ts';
 import type { DriverCheck, Watched } from './driver-check.ts';
 import type { Notices } from './notices.ts';
@@ -28,8 +27,6 @@ const SPREAD_SNAPSHOTS = 10;
 
 /** A due snapshot begins in the next turn, unless that turn's inputs give a reason to wait. */
 const MAX_OVERDUE_TURNS = 5;
-/** Snapshots that begin within this time count as simultaneous. */
-const TOGETHER_MS = 50;
 
 interface Sources {
   readonly snapshotFiles: SnapshotFiles;
@@ -59,6 +56,8 @@ export class SnapshotSchedule implements DriverCheck, WriteListener {
   #waitsSinceMs = 0;
   /** Since when only a heavy load can explain that no snapshot has begun. */
   #postponedSinceMs: number | null = null;
+  /** The last tick that followed the applying of a slow command. */
+  #loadedAtMs = 0;
   #overdueTurns = 0;
 
   constructor(watched: Watched, sources: Sources) {
@@ -91,7 +90,7 @@ export class SnapshotSchedule implements DriverCheck, WriteListener {
     if (addedMs > this.#addedMs && heavyLoadShare !== undefined) {
       const spanMs = Math.max(SPREAD_MS, SPREAD_SNAPSHOTS * this.#lastTookMs);
       this.#waitsMs = [LOAD_PERIOD_MS, LOAD_PERIOD_MS, this.#jitter('max') * spanMs];
-      this.#waitsSinceMs = nowMs;
+      this.#waitsSinceMs = this.#loadedAtMs = nowMs;
     }
     this.#addedMs = addedMs;
 
@@ -204,18 +203,19 @@ export class SnapshotSchedule implements DriverCheck, WriteListener {
   }
 
   /**
-   * Nodes may draw the same delay by chance, so their starts are compared only if the plan rules that out.
+   * Nodes stay apart if each waits for its own draw, where the plan gives them separate ranges. Their starts
+   * can still meet, because their clocks and their periods of measuring differ.
    */
   #onPostponedBegan(): void {
     const { world, host, counts } = this.#watched;
     counts.postponedSnapshots += 1;
-    if (world.plan.spreadsDraws !== true) return;
 
-    const starts = world.checker.postponedSnapshotStartsUs;
-    for (const [other, atUs] of starts)
-      if (other !== host.id && world.nowUs - atUs < TOGETHER_MS * MS)
-        this.#watched.fail('Postponed Snapshots Begin Apart', `begins its own together with ${other}`);
-    starts.set(host.id, world.nowUs);
+    const waitedMs = host.clock.nowMs - this.#loadedAtMs;
+    if (world.plan.spreadsDraws === true && waitedMs < this.#jitter('min') * SPREAD_MS)
+      this.#watched.fail(
+        'Postponed Snapshots Begin Apart',
+        `begins its own only ${waitedMs} ms after the load`,
+      );
   }
 
   #describeProgress(): string {
