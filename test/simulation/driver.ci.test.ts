@@ -23,7 +23,8 @@ import type { RareEventCounter } from './oracle/rare-event-counter.ts';
 
 type Situation = keyof RareEventCounter['counts'];
 
-const MIN_RUNS = IS_DEEP ? 15 : 1;
+/** The budget of each theme. A run has 6,000 to 16,000 events, and many bugs show in only a few runs. */
+const EVENTS = IS_DEEP ? 300_000 : 120_000;
 
 const SITUATIONS_OF_THEME: Readonly<Record<string, readonly Situation[]>> = {
   'returning leaders': ['returnsAfterTruncation', 'returnsBeforeCommit', 'requestsInDoubt'],
@@ -52,7 +53,7 @@ describe('Raft driver in a simulated cluster', () => {
   it.each(Object.entries(SITUATIONS_OF_THEME))(
     'holds all invariants in the theme %s',
     (theme, situations) => {
-      expectThemeReaches(theme, situations, { minRuns: MIN_RUNS, steps: null });
+      expectThemeReaches(theme, situations, { minEvents: EVENTS, steps: null });
     },
   );
 });

@@ -30,7 +30,7 @@ export const seedRanges = (runs: number) =>
 /** The counters of the runs that have passed, by plan. Some tests draw the same plans. */
 const passedRuns = new Map<string, Outcome['counts']>();
 
-/** Simulates the plan, unless it has passed already, and returns its counters. */
+/** Simulates the plan, unless it has passed already, and returns its counters, including `events`. */
 export function expectPasses(plan: Plan): Outcome['counts'] {
   const key = JSON.stringify(plan);
   const known = passedRuns.get(key);
@@ -38,8 +38,9 @@ export function expectPasses(plan: Plan): Outcome['counts'] {
 
   const outcome = run(plan);
   expect(outcome.failure, failureReport(outcome, REPORTED_EVENTS)).toBeNull();
-  passedRuns.set(key, outcome.counts);
-  return outcome.counts;
+  const counts = { ...outcome.counts, events: outcome.events };
+  passedRuns.set(key, counts);
+  return counts;
 }
 
 /** Simulates one run for each seed from `first` to `last`. The simulator itself makes all the checks. */
@@ -53,23 +54,25 @@ export function expectNoFailure(
     expectPasses(drawPlan(seed, { nodes: null, steps: STEPS, budget, theme }));
 }
 
+type Length = { minRuns?: number; minEvents?: number; nodes?: 1 | null; steps: number | null };
+
 /**
- * Simulates runs of a theme. They prove little unless its situations occur, so it adds runs until each of
- * these counters has been above zero.
+ * Simulates at least `minRuns` runs of a theme, with `minEvents` events in all. They prove little unless its
+ * situations occur, so it adds runs until each of these counters has been above zero.
  */
 export function expectThemeReaches(
   theme: string,
   situations: readonly string[],
-  { minRuns, steps }: { readonly minRuns: number; readonly steps: number | null },
+  { minRuns = 1, minEvents = 0, nodes = null, steps }: Length,
 ): void {
   // The settings of a run depend only on its seed, so each theme gets its own seeds.
   const firstSeed = seedOfRun((1 + THEMES.findIndex(({ name }) => name === theme)) * MAX_RUNS);
 
-  let missing = situations;
-  for (let runs = 0; runs < minRuns || (missing.length > 0 && runs < MAX_RUNS); runs += 1) {
-    const counts = expectPasses(drawPlan(firstSeed + runs, { nodes: null, steps, budget: 'within', theme }));
+  let [missing, events] = [situations, 0];
+  for (let runs = 0; runs < minRuns || events < minEvents || missing.length > 0; runs += 1) {
+    expect(runs, `never reached: ${missing.join(', ')}`).toBeLessThan(MAX_RUNS);
+    const counts = expectPasses(drawPlan(firstSeed + runs, { nodes, steps, budget: 'within', theme }));
     missing = missing.filter((situation) => (counts[situation] ?? 0) === 0);
+    events += counts['events']!;
   }
-
-  expect(missing.join(', '), `never reached in ${MAX_RUNS} runs`).toBe('');
 }

@@ -49,27 +49,8 @@ describe('simulated cluster under versions 7 and 8 of the chat rules', () => {
     expectPasses(drawPlan(29_006_603_901, { nodes: 3, steps: 12_000, budget: 'within', theme: 'history' }));
   });
 
-  it('holds all invariants while webhooks post several parts, retry and edit', () => {
-    const unusedFeatures = new Set(['post-parts', 'post-repeat', 'edit-post']);
-    for (let run = 1; run <= MAX_RUNS && unusedFeatures.size > 0; run += 1) {
-      const counts = expectPasses(
-        drawPlan(seedOfRun(run), { nodes: 3, steps: STEPS, budget: 'within', theme: 'webhooks' }),
-      );
-      for (const feature of Object.keys(counts)) unusedFeatures.delete(feature);
-    }
-    expect([...unusedFeatures]).toEqual([]);
-  });
-
   it("holds all invariants while users' webhooks flood a full history", () => {
-    // Not every run has a flood, so this adds runs until one has had one.
-    let trimmedLines = 0;
-    for (let run = 1; run <= 4 || (trimmedLines === 0 && run <= MAX_RUNS); run += 1) {
-      const counts = expectPasses(
-        drawPlan(seedOfRun(run), { nodes: 1, steps: STEPS, budget: 'within', theme: 'webhook floods' }),
-      );
-      trimmedLines += counts['trimmedWebhookLines'] ?? 0;
-    }
-    expect(trimmedLines).toBeGreaterThan(0);
+    expectThemeReaches('webhook floods', ['trimmedWebhookLines'], { minRuns: 4, nodes: 1, steps: STEPS });
   });
 
   // The second upgrade begins after `afterMs`, unless the faults and the load have ended by then. They end
@@ -106,15 +87,6 @@ describe('simulated cluster under version 6 of the chat rules', () => {
 
     expect([...unusedFeatures]).toEqual([]);
   });
-});
-
-describe('simulated node with a stalled file', () => {
-  it.each(['stalled files', 'stalled backlogs', 'stalled history'])(
-    'holds all invariants under the random faults of the theme "%s"',
-    (theme) => {
-      expectThemeReaches(theme, ['heldCalls'], { minRuns: 3, steps: 8_000 });
-    },
-  );
 });
 
 describe('simulated cluster with timers', () => {

@@ -1,5 +1,5 @@
 /*
- * Runs every theme of `faults/themes.ts` until its situations have occurred. A situation is a counter of the
+ * Runs a theme of `faults/themes.ts` until its situations have occurred. A situation is a counter of the
  * run, mostly from `oracle/rare-event-counter.ts`. `driver.ci.test.ts` does the same for the driver's themes.
  *
  * Most themes select a few kinds of faults and settings, on an otherwise reliable network. For example:
@@ -37,9 +37,8 @@ import { THEMES } from './faults/themes.ts';
 
 const LENGTH = IS_DEEP ? { minRuns: 3, steps: 12_000 } : { minRuns: 1, steps: 6_000 };
 
-const SITUATIONS_OF_THEME: Readonly<Record<string, readonly string[]>> = {
-  overtaken: ['leaderChanges', 'installed', 'overConflicts'],
-  'left behind': ['snapshotsSent', 'installed'],
+/** A few runs of a theme catch few bugs, so CI has only these cheap themes. The deep run has all. */
+const SITUATIONS_IN_CI = {
   'dies over snapshots': ['snapshotsSent', 'installed'],
   'members come and go': ['added', 'promoted', 'removed'],
   upgraded: ['raised', 'installed'],
@@ -47,11 +46,18 @@ const SITUATIONS_OF_THEME: Readonly<Record<string, readonly string[]>> = {
   quiet: ['snapshots by request', 'installed'],
   'no room': ['short', 'notDone'],
   'disks that forget': ['doubts', 'readmitted'],
-  'the power of all': ['crashesInMidBatch', 'doubts'],
   suspected: ['hints', 'leaderChanges'],
   contested: ['leaderChanges', 'inDoubt'],
-  'restless people': ['shown'],
   'power cuts': ['crashesInMidBatch'],
+  'timer races': ['duplicateFires', 'firesAfterDrop', 'lateDrops'],
+};
+
+const SITUATIONS_OF_THEME = {
+  ...SITUATIONS_IN_CI,
+  overtaken: ['leaderChanges', 'installed', 'overConflicts'],
+  'left behind': ['snapshotsSent', 'installed'],
+  'the power of all': ['crashesInMidBatch', 'doubts'],
+  'restless people': ['shown'],
   'disks mixed up': ['leaderChanges'],
   'late disks': ['leaderChanges', 'inDoubt'],
   'absent successors': ['leaderChanges'],
@@ -76,7 +82,7 @@ const SITUATIONS_OF_THEME: Readonly<Record<string, readonly string[]>> = {
   'repeated heartbeats': ['doubts', 'readmitted'],
   departures: ['shownToDevices', 'installed'],
   administrators: ['shownToDevices', 'leaderChanges'],
-  webhooks: ['post-parts'],
+  webhooks: ['post-parts', 'post-repeat', 'edit-post'],
   'webhook floods': ['trimmedWebhookLines'],
   retention: ['shownToDevices', 'installed'],
   'full chats': [
@@ -90,16 +96,15 @@ const SITUATIONS_OF_THEME: Readonly<Record<string, readonly string[]>> = {
     'purgedRooms',
   ],
   timers: ['scheduledPosts'],
-  'timer races': ['duplicateFires', 'firesAfterDrop', 'lateDrops'],
 };
 
 describe('simulated cluster with the faults of one theme', () => {
   it('has situations to reach in each theme', () => {
     const names = THEMES.filter((theme) => !DRIVER_THEMES.includes(theme)).map(({ name }) => name);
-    expect(Object.keys(SITUATIONS_OF_THEME)).toEqual(names);
+    expect(Object.keys(SITUATIONS_OF_THEME).toSorted()).toEqual(names.toSorted());
   });
 
-  it.each(Object.entries(SITUATIONS_OF_THEME))(
+  it.each(Object.entries(IS_DEEP ? SITUATIONS_OF_THEME : SITUATIONS_IN_CI))(
     'holds all invariants in the theme %s',
     (theme, situations) => {
       expectThemeReaches(theme, situations, LENGTH);

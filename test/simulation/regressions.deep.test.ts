@@ -4,11 +4,8 @@ import { describe, expect, it } from 'vitest';
 import { failureReport } from './report/failure-report.ts';
 import { readRegression, REGRESSIONS } from './report/regression.ts';
 import { run } from './run.ts';
-import { IS_DEEP } from '../support/test-depth.ts';
 
 const files = readdirSync(REGRESSIONS).filter((name) => name.endsWith('.json'));
-/** CI replays every 24th case; a deep run replays all of them. */
-const replayed = files.filter((_, index) => IS_DEEP || index % 24 === 0);
 
 /** Each file holds the plan of a simulated run that once failed, and the invariant that it broke. */
 describe('stored regression cases', () => {
@@ -21,7 +18,7 @@ describe('stored regression cases', () => {
     }
   });
 
-  it.each(replayed)('replay without a failure: %s', (file) => {
+  it.each(files)('replay without a failure: %s', (file) => {
     const outcome = run(readRegression(join(REGRESSIONS, file)).plan);
     // The report shows the last 40 events.
     expect(outcome.failure, failureReport(outcome, 40)).toBeNull();
