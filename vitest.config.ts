@@ -1,10 +1,19 @@
 import { availableParallelism } from 'node:os';
 import { defineConfig } from 'vitest/config';
-import { filesToRun, projectOf, repeatsWithHistoryFile, type Project } from './test/runner/test-files.ts';
+import {
+  allTestFiles,
+  filesToRun,
+  projectOf,
+  repeatsAtFullDepth,
+  repeatsWithHistoryFile,
+  type Project,
+} from './test/runner/test-files.ts';
+import { SEED } from './test/support/seed.ts';
 import { IS_DEEP } from './test/support/test-depth.ts';
 
 /** A file's name decides its tier: `*.test.ts`, `*.ci.test.ts` or `*.deep.test.ts`. See docs/testing.md. */
-const files = filesToRun(process.env['TEST_TIER'] ?? 'quick', process.argv);
+const tier = process.env['TEST_TIER'] ?? 'quick';
+const files = filesToRun(tier, process.argv);
 const project = (name: Project) => ({ name, include: files.filter((file) => projectOf(file) === name) });
 
 /** From version 22.18, Node runs TypeScript itself, and faster than Vite's module runner. JSX needs Vite. */
@@ -41,6 +50,12 @@ export default defineConfig({
       { ...project('isolated'), isolate: true },
       { ...project('processes'), ...runByNode, ...afterTheOthers },
       { ...project('web'), ...afterTheOthers },
+      {
+        name: 'full-depth',
+        include: tier === 'ci' ? allTestFiles().filter(repeatsAtFullDepth) : [],
+        env: { TEST_DEPTH: 'deep', TEST_SEED: `${SEED}` },
+        ...runByNode,
+      },
       {
         name: 'history-file',
         include: IS_DEEP ? files.filter(repeatsWithHistoryFile) : [],

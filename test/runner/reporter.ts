@@ -29,9 +29,12 @@ export default class ProgressReporter implements Reporter {
     const failed = modules.filter((module) => ['failed', 'pending'].includes(module.state()));
     if (failed.length === 0) return;
 
-    const variables = `${IS_DEEP ? 'TEST_DEPTH=deep ' : ''}TEST_SEED=${SEED}`;
     console.log(`To repeat, on Node ${process.versions.node}:`);
-    for (const file of new Set(failed.map(({ moduleId }) => relative(ROOT, moduleId))))
-      console.log(`  ${variables} npm test -- ${file}`);
+    for (const command of new Set(failed.map(commandOf))) console.log(`  ${command}`);
   }
+}
+
+function commandOf({ moduleId, project }: TestModule): string {
+  const depth = IS_DEEP || project.name === 'full-depth' ? 'TEST_DEPTH=deep ' : '';
+  return `${depth}TEST_SEED=${SEED} npm test -- ${relative(ROOT, moduleId)}`;
 }

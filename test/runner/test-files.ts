@@ -39,6 +39,16 @@ export function projectOf(file: string): Project {
   return /^test\/(end-to-end|bench|deploy|package|releases)\//.test(file) ? 'processes' : 'shared';
 }
 
+/** Properties that take only seconds with all their cases. */
+const CHEAP = [
+  /^test\/raft\/(parts\/|core\/(log|random-membership)|storage\/log-(compaction|crashes|reader))/,
+  /^test\/transport\/pipe\/(access\/random-codes|later\/random-timers)/,
+];
+
+/** Whether CI repeats a file of the quick tier with all its cases. */
+export const repeatsAtFullDepth = (file: string): boolean =>
+  tierOf(file) === 'quick' && CHEAP.some((it) => it.test(file));
+
 /** Whether the deep run repeats a file with nearly every message stored in a history file. */
 export function repeatsWithHistoryFile(file: string): boolean {
   // These choose their own storage, or build their chats in a child process, where no mock applies.

@@ -1,7 +1,7 @@
 /* The parts of Raft that hold messages back, each against a plain queue. */
 
 import fc from 'fast-check';
-import { expect, it } from 'vitest';
+import { it } from 'vitest';
 import type { Durability } from '../../../src/raft/core/durability.ts';
 import { withoutContent, type Entry } from '../../../src/raft/core/entry.ts';
 import { Gate } from '../../../src/raft/core/gate.ts';
@@ -9,6 +9,7 @@ import { logIndex, term, writeSeq, type NodeId } from '../../../src/raft/core/id
 import type { AppendEntries, Message } from '../../../src/raft/core/messages.ts';
 import { DiskBackedSends } from '../../../src/raft/driver/disk-backed-sends.ts';
 import { decodeFrame, encodeFrame, Outbox } from '../../../src/raft/driver/frames.ts';
+import { expectEqual } from '../../support/expect-equal.ts';
 import { randomRuns } from '../../support/test-depth.ts';
 import { appendEntries, heartbeat, n2, n3 } from '../core/support/server.ts';
 import { entryOf } from '../storage/log-fixture.ts';
@@ -77,7 +78,7 @@ it('the gate releases no message before its write, and drops only what a release
           ),
         ];
         const asSet = (list: readonly Sent[]) => list.map((it) => JSON.stringify(it)).sort();
-        expect(asSet(released)).toEqual(asSet(expected));
+        expectEqual(asSet(released), asSet(expected));
       }
     },
   );
@@ -155,9 +156,9 @@ it('appends that wait for the disk go out complete and in order, or are lost wit
 
         while (queue[0]?.needsRead === false) expected.push({ to, message: queue.shift()!.message });
         const isReading = reads.some((read) => read.to === to && read.isWanted);
-        expect(isReading, 'a read is in progress while messages wait').toBe(queue.length > 0);
+        expectEqual(isReading, queue.length > 0, 'a read is in progress while messages wait');
       }
-      expect(sent).toEqual(expected);
+      expectEqual(sent, expected);
     },
   );
   fc.assert(property, { numRuns: randomRuns(6_000) });
@@ -209,14 +210,14 @@ it('the outbox keeps the order, drops only what a later message repeats, and hol
           if (isFrameOf(message, unmatched[0]) && match(later, unmatched.slice(1))) return true;
           return later[0] !== undefined && repeats(later[0], message) && match(later, unmatched);
         };
-        expect(match(queued, frames), 'the frames are the queued messages').toBe(true);
+        expectEqual(match(queued, frames), true, 'the frames are the queued messages');
 
         for (const frame of frames.map((bytes) => decodeFrame(bytes)))
           if (frame.kind === 'raft' && frame.message.kind === 'heartbeat')
             lastHeartbeats.set(to, frame.message);
         const rounds = queued.map(roundOf).filter((round) => round !== null);
         if (rounds.length > 0)
-          expect(roundOf(lastHeartbeats.get(to)), 'the newest round').toBe(rounds.at(-1));
+          expectEqual(roundOf(lastHeartbeats.get(to)), rounds.at(-1), 'the newest round');
       };
 
       for (const step of [...steps, 'tick'] as const) {
@@ -233,7 +234,7 @@ it('the outbox keeps the order, drops only what a later message repeats, and hol
             step === 'flush' &&
             roundOf(message) === roundOf(lastHeartbeats.get(to)) &&
             message.kind === 'heartbeat';
-          expect(queued.slice(-1).every(mayWait), 'only a repeated heartbeat waits').toBe(true);
+          expectEqual(queued.slice(-1).every(mayWait), true, 'only a repeated heartbeat waits');
         }
       }
     },

@@ -9,6 +9,7 @@ import { logIndex } from '../../../src/raft/core/ids.ts';
 import { Log } from '../../../src/raft/core/log.ts';
 import { forEachCommand } from '../../../src/raft/driver/command-batch.ts';
 import { Submitter } from '../../../src/raft/driver/submitter.ts';
+import { expectEqual } from '../../support/expect-equal.ts';
 import { randomRuns } from '../../support/test-depth.ts';
 import { BYTES_PER_COMMAND, entryOf } from '../core/support/entries.ts';
 import { n1 } from '../core/support/server.ts';
@@ -53,16 +54,18 @@ it('a submitter sends each command intact under its number, whatever was withdra
     const send = (): void => {
       const batch = submitter.nextBatch();
       if (batch === null || batch === 'next-input') return;
-      expect(batch.firstSeq).toBeLessThanOrEqual(sentSeq + 1);
+      expectEqual(batch.firstSeq <= sentSeq + 1, true, 'a batch leaves no gap');
       forEachCommand(batch, (seq, start, end) => {
-        expect(commands[seq - 1]?.bytes.equals(batch.payload.subarray(start, end)), `command ${seq}`).toBe(
+        expectEqual(
+          commands[seq - 1]?.bytes.equals(batch.payload.subarray(start, end)),
           true,
+          `command ${seq}`,
         );
         sentSeq = Math.max(sentSeq, seq);
       });
     };
     const apply = (): void => {
-      if (appliedSeq < sentSeq) expect(submitter.applied(++appliedSeq)).toBe(commands[appliedSeq - 1]!.id);
+      if (appliedSeq < sentSeq) expectEqual(submitter.applied(++appliedSeq), commands[appliedSeq - 1]!.id);
     };
 
     for (const [at, { kind, by }] of steps.entries()) {
@@ -88,7 +91,7 @@ it('a submitter sends each command intact under its number, whatever was withdra
 
     submitter.resendAll();
     for (let round = 0; round < 3 * commands.length; round += 1) [send, apply].forEach((step) => step());
-    expect([appliedSeq, submitter.pendingCount, submitter.meter.bytes]).toEqual([commands.length, 0, 0]);
+    expectEqual([appliedSeq, submitter.pendingCount, submitter.meter.bytes], [commands.length, 0, 0]);
   });
   fc.assert(property, { numRuns: randomRuns(3_600) });
 });
@@ -112,7 +115,7 @@ it('a piece of a reused slab keeps its bytes until it is freed, and never shows 
     }
 
     for (const { piece, bytes, mayBeFreed } of pieces)
-      expect(piece.length === 0 ? mayBeFreed : bytes.equals(piece)).toBe(true);
+      expectEqual(piece.length === 0 ? mayBeFreed : bytes.equals(piece), true);
   });
   fc.assert(property, { numRuns: randomRuns(3_600) });
 });
@@ -145,11 +148,12 @@ it('the log in memory equals an array, also across the end of a chunk, and relea
       }
 
       const held = log.slice(log.firstIndex, log.lastIndex, Infinity);
-      expect(held.map((entry) => [entry.index, entry.term, isOnlyOnDisk(entry)])).toEqual(
+      expectEqual(
+        held.map((entry) => [entry.index, entry.term, isOnlyOnDisk(entry)]),
         entries.map(({ index, term }) => [index, term, index <= released]),
       );
-      expect(log.bytesBetween(log.baseIndex, log.lastIndex)).toBe(entries.length * BYTES_PER_COMMAND);
-      expect(log.bytesInMemory).toBe((base + entries.length - released) * BYTES_PER_COMMAND);
+      expectEqual(log.bytesBetween(log.baseIndex, log.lastIndex), entries.length * BYTES_PER_COMMAND);
+      expectEqual(log.bytesInMemory, (base + entries.length - released) * BYTES_PER_COMMAND);
     }
   });
   fc.assert(property, { numRuns: randomRuns(6_000) });

@@ -5,6 +5,7 @@ import { expect, it } from 'vitest';
 import { Durability } from '../../../src/raft/core/durability.ts';
 import { logIndex, NO_INDEX, writeSeq } from '../../../src/raft/core/ids.ts';
 import { PersistBatcher, type Persist } from '../../../src/raft/driver/persist-batcher.ts';
+import { expectEqual } from '../../support/expect-equal.ts';
 import { randomRuns } from '../../support/test-depth.ts';
 import { EMPTY_DISK, withWrite, type Disk } from '../core/support/disk.ts';
 import { entryOf } from '../core/support/entries.ts';
@@ -58,7 +59,7 @@ it('a merged batch leaves the disk as its writes would, one after the other', ()
         lastIndexOf(merged) + 1,
       );
       merged = withWrite(merged, { kind: 'persist', ticket, ...batch });
-      expect([merged, ticket, batcher.take()]).toEqual([naive, write.ticket, null]);
+      expectEqual([merged, ticket, batcher.take()], [naive, write.ticket, null]);
     }
   });
   fc.assert(property, RUNS);
@@ -77,7 +78,7 @@ it('an entry counts as durable exactly when the disk has it, and no pending writ
       if (write.reset !== null) durability.stageReset(write.reset);
       if (write.truncateFrom !== null) durability.stageTruncation(write.truncateFrom);
       durability.stageEntries(write.entries);
-      expect(durability.takeStaged()).toEqual(write);
+      expectEqual(durability.takeStaged(), write);
       pending.push(write);
 
       // The disk confirms its oldest writes, and may confirm some a second time.
@@ -88,10 +89,10 @@ it('an entry counts as durable exactly when the disk has it, and no pending writ
       const safeUpTo = pending.map(({ reset, truncateFrom }) =>
         reset === null ? (truncateFrom ?? Infinity) - 1 : 0,
       );
-      expect(durability.durableIndex).toBe(Math.min(lastIndexOf(disk), ...safeUpTo));
+      expectEqual(durability.durableIndex, Math.min(lastIndexOf(disk), ...safeUpTo));
       for (const { index, term } of memory.log.filter((entry) => entry.index > durability.durableIndex))
-        expect(durability.ticketFor(index), 'an entry waits for its own write').toBe(term);
-      expect(durability.voteTicket).toBe(memory.hardState.term);
+        expectEqual(durability.ticketFor(index), term, 'an entry waits for its own write');
+      expectEqual(durability.voteTicket, memory.hardState.term);
     }
   });
   fc.assert(property, RUNS);
