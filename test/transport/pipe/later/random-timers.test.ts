@@ -90,6 +90,7 @@ function* takeDue(timer: Timer, nowMs: number): Generator<string> {
 function check(version: number, dice: Dice): void {
   const chat = new LaterChat(version);
   const timers = new Map<string, Timer>();
+  const dueFires = () => fireCommands(chat.machine, { nowMs: () => 0, wallTimeMs: () => chat.nowMs });
   const fires: object[] = [];
   const lines: string[] = [];
 
@@ -100,7 +101,7 @@ function check(version: number, dice: Dice): void {
     if (old && old.dueMs < Infinity && !dice.oneIn(3))
       chat.wait(Math.max(0, old.dueMs + lateMs - chat.nowMs));
     const [nowMs, firstId] = [chat.nowMs, chat.machine.nextMessageId];
-    fires.push(...fireCommands(chat.machine, { nowMs: () => 0, wallTimeMs: () => nowMs }));
+    fires.push(...dueFires());
 
     // A request overtakes them.
     const [text, drawn] = [`text ${step}`, drawWhen(dice, nowMs)];
@@ -123,9 +124,9 @@ function check(version: number, dice: Dice): void {
     for (let round = 0; round < 2; round += 1) chat.waitWithUpkeep(0);
 
     const owed = [...timers.values()].flatMap((it) => [...takeDue(it, nowMs)]);
-    const sent = [];
-    for (let id = firstId; id < chat.machine.nextMessageId; id += 1) sent.push(chat.textOf(id));
-    expect(sent.toSorted(), lines.join('\n')).toEqual(owed.toSorted());
+    const sent: string[] = [];
+    for (let id = firstId; id < chat.machine.nextMessageId; id += 1) sent.push(chat.textOf(id)!);
+    expect([sent.toSorted(), dueFires()], lines.join('\n')).toEqual([owed.toSorted(), []]);
     situations.note(MISSED, owed.includes(MISSED));
   }
 }
