@@ -41,7 +41,7 @@ export function projectOf(file: string): Project {
 
 /** Properties that take only seconds with all their cases. */
 const CHEAP = [
-  /^test\/raft\/(parts\/|core\/(log|random-membership)|storage\/log-(compaction|crashes|reader))/,
+  /^test\/raft\/(parts\/|core\/log\.|storage\/log-(compaction|crashes|reader))/,
   /^test\/transport\/pipe\/(access\/random-codes|later\/random-timers)/,
 ];
 

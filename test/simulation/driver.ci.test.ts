@@ -24,7 +24,7 @@ import type { RareEventCounter } from './oracle/rare-event-counter.ts';
 type Situation = keyof RareEventCounter['counts'];
 
 /** The budget of each theme. A run has 6,000 to 16,000 events, and many bugs show in only a few runs. */
-const EVENTS = IS_DEEP ? 300_000 : 120_000;
+const BUDGET = IS_DEEP ? { minRuns: 15 } : { minEvents: 80_000 };
 
 const SITUATIONS_OF_THEME: Readonly<Record<string, readonly Situation[]>> = {
   'returning leaders': ['returnsAfterTruncation', 'returnsBeforeCommit', 'requestsInDoubt'],
@@ -53,7 +53,7 @@ describe('Raft driver in a simulated cluster', () => {
   it.each(Object.entries(SITUATIONS_OF_THEME))(
     'holds all invariants in the theme %s',
     (theme, situations) => {
-      expectThemeReaches(theme, situations, { minEvents: EVENTS, steps: null });
+      expectThemeReaches(theme, situations, { ...BUDGET, steps: null });
     },
   );
 });

@@ -41,19 +41,19 @@ const LENGTH = IS_DEEP ? { minRuns: 3, steps: 12_000 } : { minRuns: 1, steps: 6_
 const SITUATIONS_IN_CI = {
   'dies over snapshots': ['snapshotsSent', 'installed'],
   'members come and go': ['added', 'promoted', 'removed'],
-  upgraded: ['raised', 'installed'],
   rooms: ['shownToDevices', 'installed', 'importedLines'],
-  quiet: ['snapshots by request', 'installed'],
-  'no room': ['short', 'notDone'],
   'disks that forget': ['doubts', 'readmitted'],
-  suspected: ['hints', 'leaderChanges'],
   contested: ['leaderChanges', 'inDoubt'],
-  'power cuts': ['crashesInMidBatch'],
   'timer races': ['duplicateFires', 'firesAfterDrop', 'lateDrops'],
 };
 
 const SITUATIONS_OF_THEME = {
   ...SITUATIONS_IN_CI,
+  upgraded: ['raised', 'installed'],
+  quiet: ['snapshots by request', 'installed'],
+  'no room': ['short', 'notDone'],
+  suspected: ['hints', 'leaderChanges'],
+  'power cuts': ['crashesInMidBatch'],
   overtaken: ['leaderChanges', 'installed', 'overConflicts'],
   'left behind': ['snapshotsSent', 'installed'],
   'the power of all': ['crashesInMidBatch', 'doubts'],
