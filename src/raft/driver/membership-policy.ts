@@ -276,15 +276,10 @@ export class MembershipPolicy {
     const { members } = input.members;
     const hasEvenVoters = members.filter(({ role }) => role === 'voter').length % 2 === 0;
 
-    // A candidate awaits promotion, and is connected with its recorded folder.
-    const candidates = members.filter(
-      ({ id, role, promote, folderId }) =>
-        role === 'learner' && promote && input.folders.get(id) === folderId,
-    );
-
     // All candidates are checked, because that advances their catch-up rounds. Only one is promoted.
+    const candidates = members.filter(({ role, promote }) => role === 'learner' && promote);
     const ready = candidates.filter((learner) =>
-      this.#mayVote(learner, this.#tickCatchUp(learner.id, input), hasEvenVoters),
+      this.#mayVote(learner, this.#tickCatchUp(learner, input), hasEvenVoters),
     );
     const first = ready.find(({ id }) => input.unresponsive?.has(id) !== true);
     if (first === undefined) return null;
@@ -336,10 +331,16 @@ export class MembershipPolicy {
     );
   }
 
-  /** Advances a learner's catch-up by one tick, and returns its status. An absent learner starts over. */
-  #tickCatchUp(id: NodeId, { matchIndexes, lastIndex, folders }: PolicyInput): CatchUpStatus {
+  /**
+   * Advances a learner's catch-up by one tick, and returns its status. A learner that is not connected with its
+   * recorded folder starts over, because the log may grow by any amount before it returns.
+   */
+  #tickCatchUp(
+    { id, folderId }: ClusterMember,
+    { matchIndexes, lastIndex, folders }: PolicyInput,
+  ): CatchUpStatus {
     const matchIndex = matchIndexes.get(id);
-    if (matchIndex === undefined || !folders.has(id)) {
+    if (matchIndex === undefined || folders.get(id) !== folderId) {
       this.#catchUp.forget(id);
       return 'catching-up';
     }

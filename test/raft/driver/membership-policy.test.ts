@@ -240,6 +240,16 @@ describe('MembershipPolicy', () => {
     expect(rolesIn(policy.tick(policyInput(addedAgain)))).toContain('n4 voter');
   });
 
+  it('lets a learner that was disconnected catch up anew before it votes', () => {
+    const policy = new MembershipPolicy(ELECTION_TICKS);
+    const withN4 = membersOf(...threeVoters.members, learner);
+
+    // n4 catches up while another change is uncommitted. The log then grows during its absence.
+    policy.tick(policyInput(withN4, { committed: false }));
+    policy.tick(policyInput(withN4, { folders: policyInput(threeVoters).folders }));
+    expect(policy.tick(policyInput(withN4, { lastIndex: 5_000 }))).toBeNull();
+  });
+
   it('promotes only one learner at a time', () => {
     const policy = new MembershipPolicy(ELECTION_TICKS);
     const another: ClusterMember = { ...voter(nodeId('n5')), role: 'learner', promote: true };
