@@ -29,6 +29,7 @@ export class MembershipNotifier<Result> {
   /** Whether this node has been a member at any time since this process started. */
   #wasMember: boolean;
   #hasSetPeers = false;
+  #ticksSinceReminder = 0;
 
   constructor({ runner, members }: Replica<Result>, parts: ReplicaParts<Result>) {
     this.#parts = parts;
@@ -130,8 +131,26 @@ export class MembershipNotifier<Result> {
     return reported !== null && reported.commitIndex > this.#parts.core.commitIndex ? reported.members : null;
   }
 
-  /** Disconnects each removed node once its time is up, and the core no longer sends to it. */
   tick(): void {
+    this.#remindRemoved();
+    this.#disconnectRemoved();
+  }
+
+  /**
+   * On the leader, informs the connected non-members again once per election timeout. A network may lose the
+   * first report without a new connection. The removed node's commands and reads would then wait forever.
+   */
+  #remindRemoved(): void {
+    const { core, peers, settings } = this.#parts;
+    this.#ticksSinceReminder += 1;
+    if (core.role !== 'leader' || this.#ticksSinceReminder < settings.electionTicks) return;
+
+    this.#ticksSinceReminder = 0;
+    for (const peer of peers.greetings.keys()) this.informPeer(peer);
+  }
+
+  /** Disconnects each removed node once its time is up, and the core no longer sends to it. */
+  #disconnectRemoved(): void {
     for (const [id, leaving] of this.#leaving) {
       leaving.ticks -= 1;
       if (leaving.ticks > 0 || this.#parts.core.peers.some((peer) => peer.id === id)) continue;

@@ -221,6 +221,17 @@ describe('removing a node', () => {
     expect(cluster.leader).toBe(leader);
   });
 
+  it('informs a node that has missed its removal, although no connection has broken', () => {
+    const cluster = startMemoryCluster(3);
+    const removed = cluster.nodes.find((member) => member !== cluster.leader)!;
+    cluster.shouldDeliver = ({ to }) => to !== removed.id;
+    administer(cluster.leader!, { kind: 'remove-member', id: removed.id });
+    cluster.runTicks(50);
+
+    cluster.shouldDeliver = () => true;
+    expect(cluster.runTicks(50, () => removed.node.isLeftOut)).toBe(true);
+  });
+
   it('makes a removed leader step down once the change is committed', () => {
     const cluster = startMemoryCluster(3);
     const leader = cluster.leader!;
