@@ -8,11 +8,15 @@
 const FAULTS = ['lose', 'delay', 'repeat'] as const;
 /** Of the messages that have the step's name, from the step on: the first, every second one, or all. */
 const FREQUENCIES = ['once', 'every other time', 'every time'] as const;
+/** A message that is repeated every time arrives this often at once. */
+const MANY_COPIES = 4;
 
 export interface Disturbance {
   /** The position of the first disturbed message among all messages, from 0. */
   readonly step: number;
   readonly name: string;
+  /** Its position among the messages with that name, from 1. */
+  readonly occurrence: number;
   readonly fault: (typeof FAULTS)[number];
   readonly frequency: (typeof FREQUENCIES)[number];
 }
@@ -41,7 +45,10 @@ export class Steps {
     if (fault === null) return deliver();
 
     if (fault !== 'lose') this.#held.push(deliver);
-    if (fault === 'repeat') deliver();
+    if (fault === 'repeat') {
+      const times = this.disturbance?.frequency === 'every time' ? MANY_COPIES : 1;
+      for (let copy = 0; copy < times; copy += 1) deliver();
+    }
     this.hits += 1;
     if (this.hits === 1) this.onFirstHit();
   }
@@ -80,9 +87,12 @@ export async function disturbEachStep(
   const undisturbed = new Steps(null);
   await play(undisturbed);
 
-  const disturbances = undisturbed.names.flatMap((name, step) =>
-    FAULTS.flatMap((fault) => FREQUENCIES.map((frequency) => ({ step, name, fault, frequency }))),
-  );
+  const disturbances = undisturbed.names.flatMap((name, step, names) => {
+    const occurrence = names.slice(0, step + 1).filter((other) => other === name).length;
+    return FAULTS.flatMap((fault) =>
+      FREQUENCIES.map((frequency) => ({ step, name, occurrence, fault, frequency })),
+    );
+  });
   const plays: [Steps, ...Steps[]] = [undisturbed];
   for (const disturbance of disturbances.filter(applies)) {
     const { step, name, fault, frequency } = disturbance;

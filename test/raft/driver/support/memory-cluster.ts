@@ -292,7 +292,7 @@ export class MemoryCluster {
     for (let n = 0; n < ticks && !until(); n += 1) {
       for (const { node } of this.running) node.tick();
       this.settle();
-      if (n % 5 === 4) this.#dialRefused();
+      if (n % 5 === 4) this.dialRefused();
     }
     return until();
   }
@@ -351,7 +351,7 @@ export class MemoryCluster {
   }
 
   /** Retries the connections that were refused. */
-  #dialRefused(): void {
+  dialRefused(): void {
     for (const one of this.running) {
       for (const other of this.running) {
         if (one !== other && !this.#links.has(linkOf(one.id, other.id))) this.#connect(one, other);
