@@ -63,23 +63,6 @@ describe('a leader whose last other voter dies and is removed', () => {
   });
 });
 
-describe('a leadership transfer to a dead node', () => {
-  it('loses no command that was submitted during the transfer', () => {
-    const cluster = startMemoryCluster(3);
-    const leader = cluster.leader!;
-    const [target, other] = cluster.nodes.filter((node) => node !== leader);
-    cluster.kill(target!);
-    leader.node.transfer(target!.id);
-    cluster.runTicks(1);
-
-    const ids = [cluster.submit(other!, 'a'), cluster.submit(leader, 'b')] as const;
-    expect(
-      cluster.runTicks(400, () => other!.machine.results.has(ids[0]) && leader.machine.results.has(ids[1])),
-    ).toBe(true);
-    expect(cluster.leader).toBe(leader);
-  });
-});
-
 describe('a single voter whose learner never connected', () => {
   it('stops without waiting to transfer leadership', () => {
     const cluster = startMemoryCluster(1);

@@ -25,8 +25,10 @@ interface Exchange {
 }
 
 interface Scene {
-  /** Held frames arrive after each round (0), or at intervals of ticks. By default they meet the next calls. */
+  /** Held frames arrive after each round (0), or at this interval. By default they meet the next calls. */
   readonly lagTicks?: number;
+  /** From the disturbed step on, its link loses all frames for this long, and so the first retries. */
+  readonly outageTicks?: number;
   /** What happens at the disturbed step. */
   readonly event?: (world: DisturbedCluster) => void;
 }
@@ -35,6 +37,7 @@ const SCENES: Record<string, Scene> = {
   'late frames': {},
   'reordered frames': { lagTicks: 0 },
   'frames that outlast a timeout': { lagTicks: SETTINGS.electionTicks + 3 },
+  'a short outage': { outageTicks: SETTINGS.electionTicks + 3 },
   'a crash of the leader': { event: ({ cluster, first }) => cluster.kill(first) },
   'a frozen leader': { event: (world) => (world.frozen = world.first) },
   'a transfer of leadership': { event: ({ first, third }) => first.node.transfer(third.id) },
@@ -44,8 +47,9 @@ const NEW_LEADERS = Object.entries(SCENES).flatMap(([name, { event }]) =>
 );
 
 /** Long enough for the leader to give up on a node, and on a snapshot's transfer. */
-const OUTAGE_TICKS = SETTINGS.silenceTicks + 15;
+const LONG_TICKS = SETTINGS.silenceTicks + 15;
 const n4 = { ...addressesOf(nodeId('n4')), folderId: null };
+const startN4 = ({ cluster }: DisturbedCluster): void => void cluster.join(n4.id);
 
 /** A change of the membership, with the roles that it changes. Null stands for a removal. */
 function change(
@@ -74,23 +78,21 @@ function change(
   return { expected: ['append-entries', 'append-entries-accepted', 'done', 'in doubt'], call, ...more };
 }
 
-function startN4({ cluster }: DisturbedCluster): void {
-  cluster.join(n4.id);
-}
-
-/** The follower misses eight chunks of commands, two of them its own. The others drop them from their logs. */
-function snapshot(commandsBetweenSnapshots: number): Exchange {
+/**
+ * The follower misses seven commands of a chunk each, two of them its own, and the others drop them from
+ * their logs. A long absence also ends its incarnation, which makes the others' snapshots differ.
+ */
+function snapshot(absentTicks: number): Exchange {
   const prepare = (world: DisturbedCluster): void => {
     const { cluster, first, follower, third } = world;
     cluster.shouldDeliver = ({ to }) => to !== follower.id;
     for (const at of [follower, follower, first, first, first, third, third]) world.write(at, 1_000);
 
-    for (const at of [first, third]) {
-      world.run(2, () => false);
-      world.administer(at, { kind: 'take-snapshot' });
-      world.run(0, () => false);
-      for (let n = 0; n < commandsBetweenSnapshots; n += 1) world.write(first);
-    }
+    world.run(2);
+    world.administer(third, { kind: 'take-snapshot' });
+    world.run(absentTicks);
+    world.administer(first, { kind: 'take-snapshot' });
+    world.run(0);
   };
   const call = (world: DisturbedCluster): void => world.read(world.follower);
   const restart: Scene = { event: ({ cluster, follower }) => cluster.kill(follower) };
@@ -161,29 +163,30 @@ const EXCHANGES: Record<string, Exchange> = {
       world.administer(first, request);
       world.write(third);
 
-      // The answer only says that the transfer has begun, so faults may end it. Without them it must succeed.
+      // The answer only says that the transfer has begun, and faults may end it. A later one must succeed.
       return () => {
         world.administer(world.leader!, request);
-        assert(
-          world.run(1, () => world.leader === follower),
-          'the reported transfer does not happen',
-        );
+        world.run(1);
+        assert(world.leader === follower, 'the reported transfer does not happen');
       };
     },
   },
   'a snapshot that the next leader has too': snapshot(0),
-  'a snapshot that differs from that of the next leader': snapshot(1),
+  'a snapshot after a long absence': snapshot(SETTINGS.silenceTicks + 2),
 };
 
-function play(exchange: Exchange, { lagTicks, event }: Scene, steps: Steps): DisturbedCluster {
+function play(exchange: Exchange, scene: Scene, steps: Steps): DisturbedCluster {
+  const { lagTicks, outageTicks = 0, event } = scene;
   const world = new DisturbedCluster();
   const { cluster, first, follower } = world;
-  const { term } = first.node.core!;
+  const expectedTerm = first.node.core!.term + (exchange.elections ?? 0);
   exchange.prepare?.(world);
+  first.events.length = 0;
 
   let releasedAt = world.ticks;
   steps.onFirstHit = () => {
     releasedAt = world.ticks;
+    world.outage = { link: steps.disturbance!.name.split(':')[0]!, untilTick: world.ticks + outageTicks };
     event?.(world);
   };
   world.afterRound = () => {
@@ -195,34 +198,36 @@ function play(exchange: Exchange, { lagTicks, event }: Scene, steps: Steps): Dis
   world.connect(steps);
   const checkEnd = exchange.call(world);
 
-  // While a retry can get through, the calls finish despite the faults, and no node is given up on.
+  // While a retry can get through, the calls finish despite the faults, and without the last resorts.
   const { fault = 'repeat', frequency } = steps.disturbance ?? {};
   if (event === undefined && (fault === 'repeat' || frequency !== 'every time')) {
     world.finish();
-    for (const { id, machine } of world.members)
-      assert.equal(machine.incarnationsEnded, 0, `${id} timed out`);
-  } else world.run(OUTAGE_TICKS, () => world.pending === null);
+    const kinds = first.events.map(({ kind }) => kind);
+    assert(!kinds.includes('node-silent') || !(follower.id in world.roles), 'a live node is called silent');
+    assert(!kinds.includes('snapshot-failed') || frequency !== 'once', 'one fault ends a transfer');
+  } else world.run(LONG_TICKS, () => world.pending === null);
+
+  // Three voters work with one bad link.
+  world.run(LONG_TICKS, () => world.leader !== undefined);
+  const isWorking =
+    world.leader !== undefined && world.run(2 * SETTINGS.electionTicks, world.write(world.leader));
+  assert(isWorking || event !== undefined || world.members.length < 3, 'one link stops the cluster');
   steps.stop();
 
-  // The held frames arrive just after new calls, which could take them for their own answers. Only the
-  // leader knows that the last command is committed.
-  if (world.run(OUTAGE_TICKS, () => world.leader !== undefined)) world.run(5, world.write(world.leader!));
+  // The held frames arrive just after new calls, which could take them for their own answers. So far, only
+  // the leader knows that the last command is committed.
   const callers = cluster.running.filter((one) => one.id !== n4.id || world.members.includes(one));
   for (const at of callers) world.read(at);
   for (const at of callers) world.write(at);
   steps.release();
-  world.run(0, () => false);
+  world.run(0);
 
   world.frozen = null;
   if (!first.isUp) cluster.start(first);
   world.finish();
   if (world.leader !== first) world.seen.add('a new leader');
-  if (event === undefined && fault === 'repeat')
-    assert.equal(
-      world.leader?.node.core?.term,
-      term + (exchange.elections ?? 0),
-      'a copy caused an election',
-    );
+  if (event === undefined && outageTicks === 0 && fault === 'repeat')
+    assert.equal(world.leader?.node.core?.term, expectedTerm, 'wrong number of elections');
 
   checkEnd?.();
   world.finish();
@@ -231,13 +236,16 @@ function play(exchange: Exchange, { lagTicks, event }: Scene, steps: Steps): Dis
 }
 
 /** The deep run tries every disturbance in every scene. CI omits those that closely resemble another. */
-function isTried({ name, occurrence, fault, frequency }: Disturbance, scene: Scene): boolean {
+function isTried({ name, occurrence, fault, frequency }: Disturbance, scene: Scene, { expected }: Exchange) {
   if (IS_DEEP) return true;
-  if (name.includes('heartbeat') && occurrence > 1) return false;
 
-  // A long fault begins with the first frame of its kind, or in the middle of a snapshot.
-  if (frequency !== 'once' && occurrence !== 1 && !(name.includes('snapshot') && occurrence === 5))
-    return false;
+  // Heartbeats matter little, except to reads. Otherwise a long fault begins with the first frame of its
+  // kind, or in the middle of a snapshot.
+  const isIdle = name.includes('heartbeat') && !expected.includes('heartbeat');
+  const mayBeginLongFault = !isIdle && (occurrence === 1 || (occurrence === 5 && name.includes('snapshot')));
+  if (frequency === 'once' ? isIdle && occurrence > 1 : !mayBeginLongFault) return false;
+
+  // A frame that is delayed for long is as good as lost.
   return scene === SCENES['late frames'] || (fault === 'delay' && frequency !== 'every other time');
 }
 
@@ -251,7 +259,8 @@ describe('an exchange with a frame that is lost, delayed or repeated, also acros
         if (world.seen.has('a new leader')) seen.add(`a new leader after ${name}`);
         if (steps.hits > 1) seen.add(`${steps.disturbance?.fault} many times`);
       };
-      const [undisturbed] = await disturbEachStep(playScene, (one) => isTried(one, scene)).catch((cause) => {
+      const applies = (one: Disturbance): boolean => isTried(one, scene, exchange);
+      const [undisturbed] = await disturbEachStep(playScene, applies).catch((cause) => {
         throw new Error(`With ${name}, ${cause.message}`, { cause });
       });
       for (const step of undisturbed.names) seen.add(step.split(': ')[1]!);

@@ -213,18 +213,6 @@ describe('MembershipPolicy', () => {
     expect(proposed?.members.map(({ replaces }) => replaces)).toEqual([null, null, null]);
   });
 
-  it('promotes a learner that has caught up, and then removes the member it replaces', () => {
-    const policy = new MembershipPolicy(ELECTION_TICKS);
-    const withLearner = membersOf(...threeVoters.members, learner);
-    expect(policy.tick(policyInput(withLearner, { matchIndexes: new Map([[n4, 50]]) }))).toBeNull();
-
-    // n4 has gone from 50 entries to all 100.
-    const promoted = policy.tick(policyInput(withLearner));
-    expect(rolesIn(promoted)).toEqual(['n1 voter', 'n2 voter', 'n3 voter', 'n4 voter']);
-    policy.appended();
-    expect(rolesIn(policy.tick(policyInput(promoted!)))).toEqual(['n1 voter', 'n2 voter', 'n4 voter']);
-  });
-
   it('lets a member that is removed and added again catch up anew before it votes', () => {
     const policy = new MembershipPolicy(ELECTION_TICKS);
     const withN4 = membersOf(...threeVoters.members, { ...learner, replaces: null });

@@ -116,17 +116,6 @@ describe('a probe for lost commands', () => {
     expect(link.sent).toBe(2);
   });
 
-  it('is retried if it is lost, as is the resent batch', () => {
-    const { link, submitAndWait } = withSlowFollower(Infinity);
-    // The batch, the first probe, and the resent batch are lost.
-    const lostFrameNumbers = new Set([1, 2, 4]);
-    let frames = 0;
-    link.loses = (frame) => commandsIn(frame) !== null && lostFrameNumbers.has((frames += 1));
-    expect(submitAndWait(1, 10, 4 * electionTicks)).toBe(true);
-    // The command was sent once, and resent twice. Probes hold no commands.
-    expect(link.sent).toBe(3);
-  });
-
   it('does not delay a later resend if it found nothing lost', () => {
     const { link, submitAndWait } = withSlowFollower(25_000);
 

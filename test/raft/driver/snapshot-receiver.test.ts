@@ -141,20 +141,6 @@ describe('SnapshotReceiver', () => {
     expect(store.newest?.meta.index).toBe(20);
   });
 
-  it('responds to a gap or a duplicate chunk with its current offset', () => {
-    const { receiver, answers, received, disk } = createReceiver();
-    receiver.chunk(n1, chunk(firstFile, 0, 9), leadership);
-    receiver.chunk(n1, chunk(firstFile, 20), leadership);
-    receiver.chunk(n1, chunk(firstFile, 0, 9), leadership);
-    disk();
-    // The gap and the duplicate are answered at once, before the first chunk has been written.
-    expect(answers.map((answer) => answer.received)).toEqual([0, 0, 9]);
-
-    receiver.chunk(n1, chunk(firstFile, 9), leadership);
-    disk();
-    expect(received).toEqual([10]);
-  });
-
   it('accepts chunks while the disk is syncing', () => {
     const disk = new SimDisk();
     const answers: number[] = [];

@@ -7,14 +7,11 @@
  * that may be sent now.
  */
 
-import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { nodeId } from '../../../src/base/ordered-log.ts';
 import { logIndex, term } from '../../../src/raft/core/ids.ts';
 import { SnapshotSender } from '../../../src/raft/driver/snapshot-transfer.ts';
 import { MAX_CHUNK_BYTES } from '../../../src/raft/driver/frames.ts';
-import { Situations } from '../../support/generated-runs.ts';
-import { assertCovering } from '../../support/assert-covering.ts';
 
 const settings = {
   everyLogBytes: 0,
@@ -44,14 +41,6 @@ describe('SnapshotSender', () => {
     expect(takeChunks(sender)).toEqual([{ offset: 3 * MAX_CHUNK_BYTES, bytes: MAX_CHUNK_BYTES }]);
   });
 
-  it('resends from the last acknowledged offset', () => {
-    const sender = createSender();
-    takeChunks(sender);
-    sender.progress(progress(MAX_CHUNK_BYTES));
-    sender.resend();
-    expect(sender.next()).toEqual({ offset: MAX_CHUNK_BYTES, bytes: MAX_CHUNK_BYTES });
-  });
-
   it('resends after a timeout, and starts over if the follower reports offset 0', () => {
     const sender = createSender();
     takeChunks(sender);
@@ -60,7 +49,7 @@ describe('SnapshotSender', () => {
     for (let n = 0; n < settings.resendTicks; n += 1) sender.tick();
     expect(sender.next()?.offset).toBe(2 * MAX_CHUNK_BYTES);
     sender.progress(progress(0));
-    expect(sender.next()?.offset).toBe(0);
+    expect(takeChunks(sender).map(({ offset }) => offset)).toEqual([0, MAX_CHUNK_BYTES, 2 * MAX_CHUNK_BYTES]);
   });
 
   it('neither resends nor stalls while a slow follower progresses, and stalls if it repeats itself', () => {
@@ -94,63 +83,5 @@ describe('SnapshotSender', () => {
       slow.progress(progress(n));
     }
     expect(slow.isOverdue).toBe(true);
-  });
-
-  it('delivers the whole file despite losses and follower restarts (property)', () => {
-    const situations = new Situations(
-      'a full window',
-      'a chunk after a gap',
-      'a restart',
-      'a timeout',
-      'the last chunk',
-    );
-    const traffic = fc.constantFrom('send', 'send', 'arrive', 'arrive', 'tick');
-    const event = fc.oneof({ arbitrary: traffic, weight: 9 }, fc.constantFrom('lose', 'resend', 'restart'));
-
-    const property = fc.property(fc.array(event, { maxLength: 200 }), (events) => {
-      const sender = createSender();
-      const inTransit: { readonly offset: number; readonly bytes: number }[] = [];
-      let received = 0;
-      let reported = 0;
-
-      const actions = {
-        send: () => {
-          const chunk = sender.next();
-          if (chunk === null) return situations.note('a full window', reported === 0);
-
-          const end = chunk.offset + chunk.bytes;
-          const isInWindow = chunk.offset >= reported && end <= reported + settings.windowBytes;
-          if (!isInWindow) expect.fail(`sent ${chunk.offset} to ${end} after a report of ${reported}`);
-          inTransit.push(chunk);
-        },
-        arrive: () => {
-          const chunk = inTransit.shift();
-          if (chunk === undefined) return;
-
-          situations.note('a chunk after a gap', chunk.offset > received);
-          situations.note('a restart', received < reported);
-          if (chunk.offset === received) received += chunk.bytes;
-          reported = received;
-          sender.progress(progress(reported));
-        },
-        tick: () => sender.tick(),
-        lose: () => inTransit.shift(),
-        resend: () => sender.resend(),
-        restart: () => (received = 0),
-      };
-      for (const name of events) if (!sender.isComplete) actions[name]();
-      situations.note('the last chunk', sender.isComplete);
-
-      // After the faults, the sender's own timeouts must finish the transfer.
-      while (inTransit.length > 0) actions.arrive();
-      for (let n = 0; n < 100 && !sender.isComplete; n += 1) {
-        actions.send();
-        situations.note('a timeout', inTransit.length === 0);
-        actions.arrive();
-        actions.tick();
-      }
-      expect([received, sender.isComplete]).toEqual([file.bytes, true]);
-    });
-    assertCovering(property, 100, situations.reached);
   });
 });

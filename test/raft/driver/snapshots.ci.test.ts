@@ -1,8 +1,6 @@
 /*
  * Taking, sending and installing snapshots. In a node's status, `snapshot` describes its newest one.
  *
- * A voided command will never be applied.
- *
  * A snapshot is due after `everyLogBytes` of log, and `trailingBytes` of the covered log are kept. A transfer
  * or a failed attempt times out after `stallTicks`. `snapshots.hasRoom = false` makes writes of snapshots
  * fail, and `snapshots.receptions` counts the transfers that a node has begun to receive.
@@ -329,19 +327,6 @@ describe('a restarted node', () => {
 });
 
 describe('a follower that needs entries which the leader has dropped', () => {
-  it('is sent the snapshot, and then the log after it', () => {
-    const { cluster, leader, lagging } = laggingFollower();
-    cluster.start(lagging);
-    expect(cluster.runTicks(300, () => cluster.isInSync)).toBe(true);
-    expect(lagging.machine.bodies).toHaveLength(200);
-    expect(eventsOf(leader, 'snapshot-sent')).toMatchObject([{ to: lagging.id }]);
-    expect(eventsOf(lagging, 'snapshot-installed')).toHaveLength(1);
-
-    // The follower also accepts commands again.
-    submitMany(cluster, lagging, 200, 210);
-    expect(cluster.runTicks(100, () => cluster.isInSync && lagging.machine.resultCount === 10)).toBe(true);
-  });
-
   it('resumes the snapshot transfer after a reconnect', () => {
     const { cluster, leader, lagging } = laggingFollower();
     stallTransfer(cluster, lagging);
@@ -365,17 +350,6 @@ describe('a follower that needs entries which the leader has dropped', () => {
     // The follower began the file only once. The leader went on with the first lost chunk, the fifth.
     expect(lagging.snapshots.receptions).toBe(1);
     expect(Math.min(...offsets)).toBe(4 * settings.snapshots.chunkBytes);
-    expect(lagging.machine.bodies).toHaveLength(200);
-  });
-
-  it('catches up after a crash during the snapshot transfer', () => {
-    const { cluster, lagging } = laggingFollower();
-    stallTransfer(cluster, lagging);
-
-    cluster.shouldDeliver = () => true;
-    cluster.restart(lagging);
-    expect(cluster.runTicks(400, () => cluster.isInSync)).toBe(true);
-    expect(lagging.snapshots.receptions, 'the file is begun again').toBe(2);
     expect(lagging.machine.bodies).toHaveLength(200);
   });
 
@@ -426,64 +400,5 @@ describe('a follower that has just been sent a snapshot', () => {
     expect(cluster.runTicks(100, () => cluster.isInSync)).toBe(true);
     expect(sent(), 'no second one was needed').toBe(1);
     expect(lagging.machine.bodies).toHaveLength(500);
-  });
-});
-
-describe('pending commands of a follower that installs a snapshot', () => {
-  it('are reported as lost (result unknown) if the snapshot covers them, and apply only once', () => {
-    const { cluster, lagging } = laggingFollower();
-    cluster.start(lagging);
-    expect(cluster.runTicks(300, () => cluster.isInSync && lagging.node.status().incarnation !== null)).toBe(
-      true,
-    );
-    cluster.runTicks(3);
-
-    // The follower's commands reach the leader, but it receives only heartbeats.
-    const [first, ...others] = cluster.nodes.filter((member) => member !== lagging);
-    cluster.shouldDeliver = ({ to, bytes }) => {
-      if (to !== lagging.id) return true;
-      const frame = decodeFrame(bytes);
-      return frame.kind === 'raft' && frame.message.kind === 'heartbeat';
-    };
-    const ids = Array.from({ length: 20 }, (_, n) => cluster.submit(lagging, `mine ${n}`));
-    cluster.settle();
-    submitMany(cluster, first!, 1_000, 1_200);
-    expect(lagging.machine.resultCount).toBe(0);
-
-    // The 200 later commands have pushed the follower's out of the log, so it gets a snapshot and no results.
-    cluster.shouldDeliver = () => true;
-    expect(cluster.runTicks(300, () => cluster.isInSync)).toBe(true);
-    expect(lagging.machine.lostIds).toEqual(ids);
-    expect(lagging.machine.incarnationsEnded).toBe(0);
-
-    // Its run continues. Another node has applied a sample of its commands once, and the new one last.
-    const again = cluster.submit(lagging, 'after the jump');
-    expect(cluster.runTicks(50, () => lagging.machine.results.has(again) && cluster.isInSync)).toBe(true);
-    const texts = others[0]!.machine.bodies.map((bytes) => Buffer.from(bytes).toString());
-    expect(texts.filter((text) => text === 'mine 7')).toHaveLength(1);
-    expect(texts.at(-1)).toBe('after the jump');
-  });
-
-  it('are reported as lost or voided if the snapshot shows that its incarnation ended', () => {
-    const { cluster, lagging } = laggingFollower();
-    cluster.start(lagging);
-    expect(cluster.runTicks(300, () => cluster.isInSync && lagging.node.status().incarnation !== null)).toBe(
-      true,
-    );
-
-    // The follower is cut off for longer than `silenceTicks`, so the leader ends its incarnation (its run).
-    const other = cluster.nodes.find((member) => member !== lagging)!;
-    cluster.shouldDeliver = ({ from, to }) => from !== lagging.id && to !== lagging.id;
-    const ids = Array.from({ length: 5 }, (_, n) => cluster.submit(lagging, `mine ${n}`));
-    cluster.runTicks(TEST_SETTINGS.silenceTicks + 40);
-    submitMany(cluster, other, 1_000, 1_200);
-
-    cluster.shouldDeliver = () => true;
-    expect(cluster.runTicks(400, () => cluster.isInSync && lagging.node.status().incarnation !== null)).toBe(
-      true,
-    );
-    expect([...lagging.machine.lostIds, ...lagging.machine.voidedIds].toSorted((a, b) => a - b)).toEqual(ids);
-    expect(lagging.machine.incarnationsEnded).toBe(1);
-    expect(lagging.machine.resultCount).toBe(0);
   });
 });

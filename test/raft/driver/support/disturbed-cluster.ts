@@ -52,6 +52,8 @@ export class DisturbedCluster {
   readonly third = this.cluster.nodes.findLast((node) => node !== this.first)!;
   /** A node that neither gets frames nor ticks, so that a leader does not notice its replacement. */
   frozen: TestNode | null = null;
+  /** A link, such as `n1 to n2`, that loses all frames until that tick. */
+  outage = { link: '', untilTick: 0 };
   /** Called after each round of turns and frames. */
   afterRound = (): void => undefined;
   /** Whether the membership is one in which the cluster may stay. */
@@ -68,9 +70,12 @@ export class DisturbedCluster {
     this.cluster.shouldDeliver = ({ from, to, bytes }) => {
       if (!this.cluster.get(from).isUp || from === this.frozen?.id || to === this.frozen?.id) return false;
 
+      const link = `${from} to ${to}`;
+      if (link === this.outage.link && this.ticks < this.outage.untilTick) return false;
+
       const receiver = this.cluster.get(to);
       const { node: process } = receiver;
-      steps.pass(`${from} to ${to}: ${kindOf(decodeFrame(bytes))}`, () => {
+      steps.pass(`${link}: ${kindOf(decodeFrame(bytes))}`, () => {
         if (receiver.isUp && receiver.node === process) process.received(from, [bytes]);
       });
       return false;
@@ -115,7 +120,7 @@ export class DisturbedCluster {
   }
 
   /** Runs until the condition holds, at most for this many ticks. Returns whether it holds. */
-  run(ticks: number, until: () => boolean): boolean {
+  run(ticks: number, until = (): boolean => false): boolean {
     const { cluster } = this;
     for (const end = this.ticks + ticks; !until(); this.afterRound()) {
       const hasMoved = cluster.step() || cluster.advanceMillisecond();
