@@ -1,4 +1,4 @@
-import { shippedBy, type Mutant } from '../mutant.ts';
+import { plantedByUs, shippedBy, type Mutant } from '../mutant.ts';
 
 /** Planted bugs in Raft's driver. */
 export const driverBugs: readonly Mutant[] = [
@@ -46,5 +46,14 @@ export const driverBugs: readonly Mutant[] = [
     find: 'this.#catchUp.forget(first.request.member.id);',
     replace: 'void first.request.member.id;',
     heldBy: 'test/raft/driver/membership-policy.test.ts',
+  },
+  {
+    name: 'driver-deposed-leader-reports-done',
+    origin: plantedByUs,
+    breaks: 'A deposed leader reports an uncommitted change as done.',
+    file: 'src/raft/driver/leader-duties.ts',
+    find: "if (reason === 'removed') this.#policy?.committed();",
+    replace: 'this.#policy?.committed();',
+    heldBy: 'test/raft/driver/disturbed-exchanges.ci.test.ts',
   },
 ];

@@ -1,4 +1,4 @@
-import { shippedBy, type Mutant } from '../mutant.ts';
+import { plantedByUs, shippedBy, type Mutant } from '../mutant.ts';
 
 /**
  * Planted bugs in the sessions that make each node's commands take effect exactly once (dissertation §6.3).
@@ -40,5 +40,14 @@ export const sessionBugs: readonly Mutant[] = [
     find: ' || !this.#hasValidName',
     replace: '',
     heldBy: 'test/raft/testing/node-names.ci.test.ts',
+  },
+  {
+    name: 'probe-sent-only-once',
+    origin: plantedByUs,
+    breaks: 'A lost probe is not repeated, so the commands of a follower wait forever.',
+    file: 'src/raft/driver/sessions.ts',
+    find: 'if (this.#ticksWithoutProgress >= timeouts',
+    replace: "if (this.#probe === 'none' && this.#ticksWithoutProgress >= timeouts",
+    heldBy: 'test/raft/driver/disturbed-exchanges.ci.test.ts',
   },
 ];

@@ -196,4 +196,13 @@ export const snapshotBugs: readonly Mutant[] = [
       "this.#add(snapshot.index, { members: this.#readMembership(snapshot.members).members.map((one) => (one.id === this.#self ? { ...one, role: 'voter' as const } : one)) });",
     heldBy: 'test/raft/core/learners.test.ts',
   },
+  {
+    name: 'snapshot-receiver-called-silent',
+    origin: plantedByUs,
+    breaks: 'A follower loses its clients because its snapshot arrives slowly.',
+    file: 'src/raft/driver/replica.ts',
+    find: 'this.leadership.recordSnapshotProgress(from);',
+    replace: '',
+    heldBy: 'test/raft/driver/disturbed-exchanges.ci.test.ts',
+  },
 ];
