@@ -332,8 +332,8 @@ export class MembershipPolicy {
   }
 
   /**
-   * Advances a learner's catch-up by one tick, and returns its status. A learner that is not connected with its
-   * recorded folder starts over, because the log may grow by any amount before it returns.
+   * Advances a learner's catch-up by one tick, and returns its status. A learner that is not connected with
+   * its recorded folder starts over, because the log may grow by any amount before it returns.
    */
   #tickCatchUp(
     { id, folderId }: ClusterMember,

@@ -163,7 +163,7 @@ export class DisturbedCluster {
     return isAnswered;
   }
 
-  /** Reads, and retries a failure at the next tick. It must see every command acknowledged before it began. */
+  /** Reads, and retries a failure at the next tick. It must see all commands acknowledged before. */
   read(at: TestNode): void {
     const begin = () => ({
       id: at.node.read(),
