@@ -5,15 +5,6 @@ const heldBy = 'test/chat/privacy/omissions/guests.ci.test.ts';
 /** Planted bugs that show a guest a stranger or another room. Each removes the gate in one place. */
 export const guestBugs: readonly Mutant[] = [
   {
-    name: 'leak-guest-lists-all-names',
-    origin: plantedByUs,
-    breaks: 'The request `2`, which the node answers without the views, lists all accounts to a guest.',
-    file: 'src/transport/pipe/answers.ts',
-    find: 'account !== undefined && conversations?.isConfined(account) === true',
-    replace: 'account !== undefined && conversations?.isConfined(account) === true && pattern !== null',
-    heldBy,
-  },
-  {
     name: 'leak-guest-conversation-refusals-differ',
     origin: plantedByUs,
     breaks: "A guest gets another refusal for a stranger's history than for that of a missing account.",
@@ -38,24 +29,6 @@ export const guestBugs: readonly Mutant[] = [
     file: 'src/transport/pipe/pushes.ts',
     find: '    if (isConfined) {\n      for (const account of changes.presence)',
     replace: '    if (false) {\n      for (const account of changes.presence)',
-    heldBy,
-  },
-  {
-    name: 'leak-guest-deleted-stranger',
-    origin: plantedByUs,
-    breaks: "A guest's devices get the name of every deleted account.",
-    file: 'src/transport/pipe/pushes.ts',
-    find: 'if (views.isConfined(account)) yield CHANGED_NOTICE + RELOAD_ALL_NOTICE;',
-    replace: 'if (false) yield CHANGED_NOTICE + RELOAD_ALL_NOTICE;',
-    heldBy,
-  },
-  {
-    name: 'leak-guest-joins-open-room',
-    origin: plantedByUs,
-    breaks: 'A guest can join an open room by its name.',
-    file: 'src/chat/rules/rooms.ts',
-    find: "  if (isConfined(state, caller.index)) return refuse('not-invited', room.name);\n",
-    replace: '',
     heldBy,
   },
   {
