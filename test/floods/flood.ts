@@ -112,6 +112,7 @@ export type SecretKind =
   | 'unsubscribe link'
   | 'replay token'
   | 'sign-in'
+  | 'login ticket'
   | 'operator key';
 
 /** One way into the node, such as a route or a command. */

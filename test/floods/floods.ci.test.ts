@@ -8,7 +8,7 @@
  *
  * The node listens on loopback, and has mock push, mail and sign-on services. A flood combines a group of
  * entry points, a credential, a body, a pace, one or many addresses, and a "trouble" such as a stalled disk
- * or a silent service. The operators' routes come from Fastify's table, and the pipe commands from their
+ * or a silent service. The operators' routes come from Fastify's table, and the protocol's words from their
  * declarations. A route without an entry in `test/floods/entries` fails the test.
  *
  * These must hold at both sizes:
@@ -48,14 +48,17 @@ import { join } from 'node:path';
 import fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { VERSION_WITH } from '../../src/chat/version-table.ts';
+import { seededRandom } from '../../src/raft/core/random.ts';
 import { RawClient } from '../support/raw-client.ts';
 import { IS_DEEP } from '../support/test-depth.ts';
 import { LOOPBACK } from './clients.ts';
 import { GROUPS } from './entries/index.ts';
+import { OTHER_LINES, PIPE_COMMANDS, RIGHT_CODE_INDEX } from './entries/pipe.ts';
 import { WEB_SOCKET_PATHS, handshake } from './entries/web-sockets.ts';
 import { describeFlood } from './flood.ts';
 import { buildNode } from './node/build.ts';
 import { planFloods } from './plan.ts';
+import { newUser, secretsOf } from './secrets.ts';
 import { Series } from './series.ts';
 import { Stage } from './stage.ts';
 import { STALL_CONNECTIONS, missedSituations, planStalls } from './stalls.ts';
@@ -97,6 +100,17 @@ describe(`floods with the seed ${FIXED_SEED}`, () => {
     // The refusal lists the paths.
     const refusal = await client.untilReceived(/only at .*\.$/).finally(() => client.destroy());
     expect(refusal.slice(refusal.indexOf('only at')).match(/\/\w+/g)).toEqual(WEB_SOCKET_PATHS);
+  });
+
+  it.each(OTHER_LINES)('have a line for $syntax that the node accepts', async ({ protocol, line }) => {
+    const stage = await series.stage();
+    const user = await newUser(stage);
+    const secrets = await secretsOf(stage, user, new Set([protocol.needs]), 'valid');
+    const flood = FLOODS.find(({ group }) => group === PIPE_COMMANDS)!;
+    const sender = { flood, user, secret: secrets.get(protocol.needs)![0]!, random: seededRandom(1) };
+
+    const context = { ...sender, connection: 0, round: 0, index: RIGHT_CODE_INDEX };
+    await stage.chat(...protocol.logIn(context), line(context));
   });
 
   it.each(FLOODS.map((flood) => [describeFlood(flood), flood] as const))(

@@ -3,6 +3,8 @@
 import { times } from './flood.ts';
 
 export const PASSWORD = 'the password of a flood';
+/** The code that a page makes before a single sign-on, and sends with the ticket. */
+export const TAB_CODE = 'the code of a tab';
 
 /** Accounts without a password, to which `BIG_ROOM` has sent invitations. */
 export const CROWD = times(400, (at) => `crowd${at}`);

@@ -10,7 +10,7 @@ import { hashOf } from '../../src/transport/sso/single-sign-on.ts';
 import { LoginBrowser } from '../support/identity-providers.ts';
 import { ticketIn, type HttpCall } from './clients.ts';
 import { times, type Credential, type SecretKind } from './flood.ts';
-import { BIG_ROOM, HOST, PASSWORD, logInAs } from './population.ts';
+import { BIG_ROOM, HOST, PASSWORD, TAB_CODE, logInAs } from './population.ts';
 import type { Stage } from './stage.ts';
 
 /** More than a node's limit for uploads in progress. */
@@ -138,10 +138,19 @@ const MAKERS: Readonly<Record<SecretKind, Maker>> = {
 
   /** A sign-in that is back from the provider: its cookie, and the query of its callback. */
   async 'sign-in'(stage) {
-    const { headers } = await ask(stage, { path: `/login?for=${hashOf('the code of a tab')}` });
+    const { headers } = await ask(stage, { path: `/login?for=${hashOf(TAB_CODE)}` });
     const cookie = /=([^;]+)/.exec(headers['set-cookie']![0]!)![1];
     const back = await new LoginBrowser(stage.services.provider.ca).open(headers.location!);
     return { values: [`${cookie} ${new URL(back.headers.location!).search}`] };
+  },
+
+  async 'login ticket'(stage, user) {
+    const [cookie, query] = (await MAKERS['sign-in'](stage, user)).values[0]!.split(' ');
+    const { headers } = await ask(stage, {
+      path: `/login/done${query}`,
+      headers: { cookie: `conclave-login=${cookie}` },
+    });
+    return { values: [/entry=([^&]+)/.exec(headers.location!)![1]!] };
   },
 
   /** The key in hex, and its identity. */

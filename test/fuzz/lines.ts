@@ -1,15 +1,16 @@
 /*
- * The pipe protocol. Every command and query gets an example from its declared syntax, so a new one is fuzzed
- * at once. If the node refuses that example, add its placeholder to `SAMPLES`, or its lines to `DETAILS`.
+ * The pipe protocol. Every word gets an example from its declared syntax, so a new one is fuzzed at once. If
+ * the node refuses that example, add its placeholder to `SAMPLES`, or its lines to `DETAILS`.
  */
 
 import { PROTOCOL_REQUESTS, QUERIES } from '../../src/chat/commands/index.ts';
+import { OTHER_WORDS } from '../../src/chat/protocol/requests.ts';
 import { commandWordOf } from '../../src/chat/schema/line.ts';
 import { NEWEST } from '../../src/chat/version-table.ts';
 import { SEED } from '../support/authenticator.ts';
 import { TRANSPORTS, type PipeConnection } from './connections.ts';
 import type { Example, Protocol } from './request-fuzzer.ts';
-import type { Scene } from './scene.ts';
+import { Scene } from './scene.ts';
 
 /** The user is also the operator of the scene's room. A device has sent `hello`, and numbers its commands. */
 const SENDERS = ['visitor', 'user', 'device', 'administrator'] as const;
@@ -43,6 +44,8 @@ const SAMPLES: Readonly<Record<string, string>> = {
   rank: 'operator',
   words: 'hello',
   time: '{tomorrow}',
+  node: 'n2',
+  seed: SEED,
 };
 
 /** What a syntax does not say. The forms are what follows the command word, and may have placeholders. */
@@ -127,34 +130,32 @@ const DETAILS: Readonly<Record<string, readonly Details[]>> = {
   schedule: [DECLARED, ...forms('name|now|text', 'to|mon,thu 09:00 Europe/Berlin|text')],
   'later-change': [{ before: ['save|{messageNumber}'] }],
   'later-drop': [{ before: ['save|{messageNumber}'] }],
-  otp: [{ sender: 'visitor' }],
-  enrol: [{ sender: 'visitor', refusal: /code is wrong/ }],
+
+  beats: [DECLARED, { form: 'off' }],
+  otp: [{ sender: 'visitor', form: '{nextCodeNumber}|0|{enrolled}123|password' }],
+  enrol: [{ sender: 'visitor', form: 'seed|{codeNumber}|0|{outsider}123|password' }],
+  unenrol: [{ sender: 'visitor', form: '{nextCodeNumber}|0|{enrolled}123|password' }],
+  'move-factor': [{ sender: 'visitor', form: '{nextCodeNumber}|seed|{codeNumber}|0|{enrolled}123|password' }],
+  // The provider has only one identity, which an earlier request may have linked.
+  link: [{ sender: 'visitor', before: [['/login/unlink', { name: '', all: true }]] }],
 };
 
-/** The requests about the connection itself have no declaration. */
-const UNDECLARED = [
-  'help',
-  'queue|on',
-  'flags|on',
-  'expect|ann123',
-  'beats|off',
-  'reach|n2',
-  'credit|1000|all',
-];
+const SYNTAXES = [
+  ...PROTOCOL_REQUESTS.map(({ protocol, sinceVersion }) => ({ syntax: protocol.syntax, sinceVersion })),
+  ...OTHER_WORDS,
+].flatMap(({ syntax, sinceVersion = 1 }) => (sinceVersion <= NEWEST ? syntax : []));
 
-/** Nor have the prefixes of commands. */
-const PREFIXED = ['seen|17|3|to|text', 'otp|123456|0|id|password', `enrol|${SEED}|123456|0|id|password`];
-
+const GOODBYES = new Set(['bye', 'quit', 'exit']);
 const QUERY_WORDS = new Set(QUERIES.map(({ protocol }) => commandWordOf(protocol.syntax)));
 
-function examplesOf(syntax: string, isQuery: boolean): readonly LineExample[] {
+function examplesOf(syntax: string): readonly LineExample[] {
   const name = commandWordOf(syntax);
   return (DETAILS[name] ?? [DECLARED]).map(({ form, ...details }) => {
     const placeholders = form?.split('|') ?? syntax.split('|').slice(1);
 
     // The last field is empty, and is sent only if the fuzzer changes it. It reaches optional arguments.
     const fields = [...placeholders.map((placeholder) => SAMPLES[placeholder] ?? placeholder), ''];
-    return { name, fields, isQuery, sender: 'user', ...details };
+    return { name, fields, isQuery: QUERY_WORDS.has(name), sender: 'user', ...details };
   });
 }
 
@@ -173,18 +174,15 @@ export const LINES: Protocol<readonly string[], Sender> = {
   senders: SENDERS,
   transports: TRANSPORTS,
 
-  examples: () => [
-    ...PROTOCOL_REQUESTS.filter(({ sinceVersion }) => sinceVersion <= NEWEST).flatMap((request) =>
-      examplesOf(request.protocol.syntax, !('codec' in request)),
-    ),
-    ...UNDECLARED.flatMap((syntax) => examplesOf(syntax, true)),
-    ...PREFIXED.flatMap((syntax) => examplesOf(syntax, false)),
-  ],
+  examples: () => SYNTAXES.flatMap(examplesOf),
 
-  async send(scene, sender, name, fields) {
+  async send(shared, sender, name, fields) {
+    // A goodbye closes its connection, which later requests would need.
+    const scene = GOODBYES.has(name) ? new Scene(shared.node, shared.transport) : shared;
     const connection = await scene.once(`connection of ${sender}`, () => connectAs(scene, sender));
     const line = [name, ...(fields.at(-1) === '' ? fields.slice(0, -1) : fields)].join('|');
     const [reply] = await connection.ask(line);
+    if (scene !== shared) scene.close();
 
     // People get other replies than programs. Only a query can be repeated without an effect.
     if (sender === 'user' && QUERY_WORDS.has(name)) await connection.type(line);

@@ -4,6 +4,7 @@
  */
 
 import { hashOf } from '../../src/transport/sso/single-sign-on.ts';
+import { SEED, STEP_MS, codeAt } from '../support/authenticator.ts';
 import { LoginBrowser } from '../support/identity-providers.ts';
 import { Browser } from '../support/push-service.ts';
 import { until } from '../support/until.ts';
@@ -90,6 +91,15 @@ const SLOTS: Readonly<Record<string, (scene: Scene) => Promise<unknown> | string
   invitationNumber: async ({ node }) => (await node.operate('/invitations'))['count'],
   invitation: async ({ node }) => (await node.operate('/invitations'))['secret'],
   saslLogin: async (scene) => btoa(await scene.expand('\0{user}\0{password}')),
+
+  // `enrolled` has a second factor. The enrolment spends the current code, so a login needs the next one.
+  codeNumber: () => codeAt(Date.now()),
+  async enrolled(scene) {
+    const name = scene.node.newName('fia');
+    await scene.connectPipe().run(`enrol|${SEED}|${codeAt(Date.now())}|1|${name}|${PASSWORD}`);
+    return name;
+  },
+  nextCodeNumber: (scene) => scene.expand('{enrolled}').then(() => codeAt(Date.now() + STEP_MS)),
 
   uploadTicket: async (scene) => ticketIn(await scene.run(`upload|${GIF.length}`)),
   upload: async (scene) => upload(scene, await scene.expand('/files?name=a.gif&ticket={uploadTicket}')),

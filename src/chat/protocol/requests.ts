@@ -1,8 +1,7 @@
 /*
  * Parses a line of the pipe protocol (docs/reference/protocol.md), such as `#7|3|ann|hello`, into a request.
  * A line has an optional tag (`#7`), which the reply repeats, a command word (`3`, which sends a message),
- * and arguments. Commands and queries declare their own parsers; only the requests about the connection
- * itself are parsed here.
+ * and arguments. Commands and queries declare their own parsers. `OTHER_WORDS` declares all other words.
  *
  * The end of the file builds the reply to `help`. It depends on the version of the rules, which is the
  * feature level that the cluster runs.
@@ -19,7 +18,7 @@ import {
 import { CLIENT_ID } from '../commands/delivery/hello.ts';
 import { send } from '../commands/messages/send.ts';
 import { SEEN_EXTENSION } from '../rules/crossed-posts.ts';
-import { isFault, commandWordOf, firstField, type Fault, type LineReader } from '../schema/line.ts';
+import { fault, isFault, commandWordOf, firstField, type Fault, type LineReader } from '../schema/line.ts';
 import { refusalText } from '../text/refusals.ts';
 import { quoteInput } from '../text/visible-text.ts';
 import type { Reply } from './replies.ts';
@@ -99,8 +98,20 @@ interface ParseLimits {
 }
 
 type Invalid = Extract<Request, { readonly kind: 'invalid' }>;
-/** Parses `rest`, the text after the command word and its `|`. It is null if the line has no `|`. */
-type Parser = (rest: string | null) => Request | Fault;
+/**
+ * Parses `rest`, the text after the command word and its `|`. It is null if the line has no `|`. A parser
+ * returns null to refuse the line as an unknown command, without a usage.
+ */
+type Parser = (rest: string | null) => Request | Fault | null;
+
+/** A word of the protocol that is neither a command nor a query. */
+interface OtherWord {
+  /** The word, and a placeholder for each argument. The floods and the fuzzer build their lines from it. */
+  readonly syntax: string;
+  /** The version of the rules that introduces it. The default is the first. */
+  readonly sinceVersion?: number;
+  readonly parse: Parser;
+}
 
 /** Files saved on Windows may begin with this. */
 const BYTE_ORDER_MARK = '\u{feff}';
@@ -110,6 +121,65 @@ const IRC_GREETING = /^(?:CAP (?:LS|REQ)\b|NICK \S+$|PASS \S+$|USER \S+ \S+ \S+ 
 const TAG = /^[A-Za-z0-9_-]{1,64}$/;
 /** The arguments of `credit`: `1000` or `1000|all`. */
 const CREDIT = /^(\d{1,9})(\|all)?$/;
+
+/** The words of the commands that may follow the prefix `seen`. */
+const AFTER_SEEN: ReadonlySet<string> = new Set(['3', 'reply', 'comment', 'files']);
+
+/** Parses `seen|17|3|ann|hello`. It is a prefix, because a message's text takes the rest of its line. */
+const parseSeen: Parser = (rest) => {
+  const [digits, command] = firstField(rest);
+  const [word, args] = firstField(command);
+  const seenUpTo = parseWhole(digits);
+  const parse = AFTER_SEEN.has(word.toLowerCase()) ? PARSERS.get(word.toLowerCase()) : undefined;
+  if (seenUpTo === null || parse === undefined) {
+    const usage =
+      'seen takes a message number or 0, then 3, reply, comment or files, as in seen|17|3|to|text';
+    return { fault: usage, newer: SEEN_EXTENSION };
+  }
+
+  const request = parse(args);
+  if (request === null) return null;
+  return isFault(request) ? { ...request, newer: SEEN_EXTENSION } : ({ ...request, seenUpTo } as Request);
+};
+
+const parseCredit: Parser = (rest) => {
+  const [, count = '', all] = CREDIT.exec(rest ?? '') ?? [];
+  const lines = parseWhole(count, { notation: 'padded' });
+  if (lines === null) return fault('credit takes a number of lines, as in credit|1000 or credit|1000|all');
+  return { kind: 'credit', lines, all: all !== undefined };
+};
+
+const parseBeats: Parser = (rest) => {
+  const value = rest?.trim();
+  return value === 'on' || value === 'off' ? { kind: 'beats', isOn: value === 'on' } : null;
+};
+
+/** The requests about the connection itself, and the prefixes of commands. */
+export const OTHER_WORDS: readonly OtherWord[] = [
+  ...['bye', 'quit', 'exit'].map((word): OtherWord => ({
+    syntax: word,
+    parse: (rest) => (rest === null ? { kind: 'bye' } : fault(`${word} stands alone`)),
+  })),
+  ...['help', '/help', '?'].map((word): OtherWord => ({ syntax: word, parse: () => ({ kind: 'help' }) })),
+  {
+    syntax: 'queue|on',
+    parse: (rest) => (rest?.trim() === 'on' ? { kind: 'queue' } : fault('queue is written queue|on')),
+  },
+  { syntax: 'flags|on', parse: (rest) => (rest?.trim() === 'on' ? { kind: 'flags' } : null) },
+  { syntax: 'credit|1000|all', parse: parseCredit },
+  { syntax: 'beats|on', parse: parseBeats },
+  { syntax: 'reach|node', parse: (rest) => (rest === null ? null : { kind: 'reach', node: rest.trim() }) },
+  { syntax: 'expect|id', parse: (rest) => (rest === null ? null : { kind: 'expect', id: rest.trim() }) },
+  { syntax: 'agent|text', parse: (rest) => (rest === null ? null : { kind: 'agent', name: rest }) },
+  {
+    syntax: 'replaces|clientId',
+    // The pattern keeps out the IDs of IRC's devices, which anybody can guess.
+    parse: (rest) => (rest !== null && CLIENT_ID.test(rest) ? { kind: 'replaces', clientId: rest } : null),
+  },
+  { syntax: 'verify|password', parse: (rest) => ({ kind: 'verify', password: rest || null }) },
+  { syntax: 'seen|17|3|to|text', sinceVersion: SEEN_EXTENSION.sinceVersion, parse: parseSeen },
+  ...SIGN_IN_FORMS,
+];
 
 /** The parser for each command word. */
 const PARSERS: ReadonlyMap<string, Parser> = new Map([
@@ -136,27 +206,8 @@ const PARSERS: ReadonlyMap<string, Parser> = new Map([
       },
     ];
   }),
-  ...Object.entries(SIGN_IN_FORMS),
+  ...OTHER_WORDS.map(({ syntax, parse }): [string, Parser] => [commandWordOf(syntax), parse]),
 ]);
-
-/** The words of the commands that may follow the prefix `seen`. */
-const AFTER_SEEN: ReadonlySet<string> = new Set(['3', 'reply', 'comment', 'files']);
-
-/** Parses `seen|17|3|ann|hello`. It is a prefix, because a message's text takes the rest of its line. */
-const parseSeen: Parser = (rest) => {
-  const [digits, command] = firstField(rest);
-  const [word, args] = firstField(command);
-  const seenUpTo = parseWhole(digits);
-  const parse = AFTER_SEEN.has(word.toLowerCase()) ? PARSERS.get(word.toLowerCase()) : undefined;
-  if (seenUpTo === null || parse === undefined) {
-    const usage =
-      'seen takes a message number or 0, then 3, reply, comment or files, as in seen|17|3|to|text';
-    return { fault: usage, newer: SEEN_EXTENSION };
-  }
-
-  const request = parse(args);
-  return isFault(request) ? { ...request, newer: SEEN_EXTENSION } : ({ ...request, seenUpTo } as Request);
-};
 
 /**
  * Parses a line into its optional tag and its request. Never throws, but returns an `invalid` request
@@ -219,11 +270,12 @@ const parseCommand = (command: string, { maxPatternLength }: ParseLimits): Reque
   if (word === '')
     return invalid(rest === null ? 'the line is empty' : 'the command is missing before the first |');
 
-  const parse = word.toLowerCase() === 'seen' ? parseSeen : PARSERS.get(word.toLowerCase());
   // A bare `hello` is a person's greeting, not a client's handshake.
-  if (parse === undefined || (word === 'hello' && rest === null)) return parseConnectionCommand(word, rest);
+  const lower = word.toLowerCase();
+  if (lower === 'hello' && rest === null) return noCommand(word);
 
-  const request = parse(rest);
+  const request = PARSERS.get(lower)?.(rest) ?? null;
+  if (request === null) return rest === null && IRC_GREETING.test(word) ? { kind: 'irc' } : noCommand(word);
   if (isFault(request)) {
     const { fault: why, newer } = request;
     return { ...invalid(why, word === 'hello' ? 'hello' : 'other'), ...(newer && { newer }) };
@@ -231,49 +283,6 @@ const parseCommand = (command: string, { maxPatternLength }: ParseLimits): Reque
   return request.kind === 'list' && (request.pattern?.length ?? 0) > maxPatternLength
     ? invalid(`the pattern is longer than ${maxPatternLength} characters`)
     : request;
-};
-
-/** Parses the commands that only concern the connection itself, and rejects unknown ones. */
-const parseConnectionCommand = (word: string, rest: string | null): Request => {
-  const lower = word.toLowerCase();
-  switch (lower) {
-    case 'bye':
-    case 'quit':
-    case 'exit':
-      return rest === null ? { kind: 'bye' } : invalid(`${lower} stands alone`);
-    case 'help':
-    case '/help':
-    case '?':
-      return { kind: 'help' };
-    case 'queue':
-      return rest?.trim() === 'on' ? { kind: 'queue' } : invalid('queue is written queue|on');
-    case 'flags':
-      return rest?.trim() === 'on' ? { kind: 'flags' } : noCommand(word);
-    case 'expect':
-      return rest === null ? noCommand(word) : { kind: 'expect', id: rest.trim() };
-    case 'agent':
-      return rest === null ? noCommand(word) : { kind: 'agent', name: rest };
-    case 'replaces':
-      // The pattern keeps out the IDs of IRC's devices, which anybody can guess.
-      return CLIENT_ID.test(rest ?? '') ? { kind: 'replaces', clientId: rest ?? '' } : noCommand(word);
-    case 'beats': {
-      const value = rest?.trim();
-      return value === 'on' || value === 'off' ? { kind: 'beats', isOn: value === 'on' } : noCommand(word);
-    }
-    case 'reach':
-      return rest === null ? noCommand(word) : { kind: 'reach', node: rest.trim() };
-    case 'verify':
-      return { kind: 'verify', password: rest || null };
-    case 'credit': {
-      const [, count = '', all] = CREDIT.exec(rest ?? '') ?? [];
-      const lines = parseWhole(count, { notation: 'padded' });
-      return lines === null
-        ? invalid('credit takes a number of lines, as in credit|1000 or credit|1000|all')
-        : { kind: 'credit', lines, all: all !== undefined };
-    }
-    default:
-      return rest === null && IRC_GREETING.test(word) ? { kind: 'irc' } : noCommand(word);
-  }
 };
 
 /** The `invalid` request for an unknown command word. */

@@ -104,13 +104,21 @@ function parseMove(rest: string | null): SignInRequest | Fault {
   return isValid ? { ...request, oldCode } : { fault: MOVE_USAGE, newer: MOVE_EXTENSION };
 }
 
-/** The parser for each of these words. */
-export const SIGN_IN_FORMS: Readonly<
-  Record<Prefix | 'link' | 'move-factor', (rest: string | null) => SignInRequest | Fault>
-> = {
-  otp: (rest) => parsePrefixed('otp', rest),
-  enrol: (rest) => parsePrefixed('enrol', rest),
-  unenrol: (rest) => parsePrefixed('unenrol', rest),
-  'move-factor': parseMove,
-  link: parseLink,
-};
+const prefixForm = (use: Prefix, placeholders: string) => ({
+  syntax: `${use}|${placeholders}`,
+  sinceVersion: VERSION_WITH.secondFactors,
+  parse: (rest: string | null) => parsePrefixed(use, rest),
+});
+
+/** The rows of these words in `OTHER_WORDS` (`requests.ts`). `123456` stands for a code of the app. */
+export const SIGN_IN_FORMS = [
+  prefixForm('otp', '123456|0|id|password'),
+  prefixForm('enrol', 'seed|123456|0|id|password'),
+  prefixForm('unenrol', '123456|0|id|password'),
+  {
+    syntax: 'move-factor|123456|seed|123456|0|id|password',
+    sinceVersion: MOVE_EXTENSION.sinceVersion,
+    parse: parseMove,
+  },
+  { syntax: 'link|ticket|code|id|password', sinceVersion: VERSION_WITH.ssoForAll, parse: parseLink },
+];

@@ -52,7 +52,7 @@ describe.each(COMMANDS.map(({ protocol }) => protocol))(
   },
 );
 
-describe.each(Object.keys(SIGN_IN_FORMS))('the sign-in form %s', (word) => {
+describe.each(SIGN_IN_FORMS.map(({ syntax }) => commandWordOf(syntax)))('the sign-in form %s', (word) => {
   it('is a secret to the client, even if its fields are invalid', () => {
     for (const line of [`${word}|x`, ` ${word.toUpperCase()} | x`])
       expect([isSignInForm(line), holdsPassword(line)]).toEqual([true, true]);

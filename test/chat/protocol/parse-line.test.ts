@@ -56,6 +56,12 @@ describe('parseLine', () => {
     expect(requestOf(meant).kind).not.toBe('invalid');
   });
 
+  it.each(['hello', 'Hello', 'HELLO'])('takes a bare %s for a greeting, and suggests help', (word) => {
+    const why = `"${word}" is no command: type help to see the commands`;
+    expect(requestOf(word)).toEqual({ kind: 'invalid', why, asked: 'other' });
+    expect(requestOf(`${word}|${'x'.repeat(22)}|1`).kind).toBe('hello');
+  });
+
   it.each(['CAP LS 302', 'NICK ann', 'USER ann 0 * :Ann', 'PASS word'])(
     'detects an IRC client from %s',
     (line) => {

@@ -1,10 +1,13 @@
-/* The lines of the pipe protocol. Each command and query gets its line from the syntax that it declares. */
+/* The lines of the pipe protocol. Each word gets its line from the syntax that it declares. */
 
 import { DAY_MS } from '../../../src/base/units.ts';
 import { PROTOCOL_REQUESTS } from '../../../src/chat/commands/index.ts';
+import { OTHER_WORDS } from '../../../src/chat/protocol/requests.ts';
+import { commandWordOf } from '../../../src/chat/schema/line.ts';
 import { NEWEST } from '../../../src/chat/version-table.ts';
+import { SEED, STEP_MS, codeAt } from '../../support/authenticator.ts';
 import type { Context, Group } from '../flood.ts';
-import { BIG_ROOM, CROWD, FLOODED_DOMAIN, PASSWORD } from '../population.ts';
+import { BIG_ROOM, CROWD, FLOODED_DOMAIN, PASSWORD, TAB_CODE } from '../population.ts';
 import { COMMAND_FLOODS, STREAM_FLOODS, lineEntries, type Protocol } from './lines.ts';
 
 /** A login ends the account's previous one, so each connection with a valid credential signs up. */
@@ -36,8 +39,13 @@ const IN_OWN_ROOM: Protocol = {
 };
 const somebody = ({ index }: Context): string => CROWD.at(-1 - index)!;
 
+type Placeholders = Readonly<Record<string, string | ((context: Context) => string)>>;
+
+/** A connection's requests have wrong codes of the second factor, except for the one with this index. */
+export const RIGHT_CODE_INDEX = 1;
+
 /** What stands for each placeholder in a syntax. A new placeholder fails the test until it is listed. */
-const PLACEHOLDERS: Readonly<Record<string, string | ((context: Context) => string)>> = {
+const PLACEHOLDERS: Placeholders = {
   '#room': ownRoom,
   '#lobby': ownRoom,
   with: ownRoom,
@@ -46,8 +54,9 @@ const PLACEHOLDERS: Readonly<Record<string, string | ((context: Context) => stri
   names: (context) => `${somebody(context)},${CROWD[0]}`,
   id: 'nobody123',
   '17': ({ index }) => `${1 + index}`,
-  '1': '1',
-  '81234': '81234',
+  '123456': ({ index }) => (index === RIGHT_CODE_INDEX ? codeAt(Date.now() + STEP_MS) : '123456'),
+  seed: SEED,
+  node: 'n2',
   ID: UNKNOWN_FILE,
   'ID,ID': UNKNOWN_FILE,
   address: (context) => `${uniqueWord(context)}@${FLOODED_DOMAIN}`,
@@ -65,35 +74,59 @@ const PLACEHOLDERS: Readonly<Record<string, string | ((context: Context) => stri
   ...Object.fromEntries(
     ['text', 'words', 'caption', 'reason', 'key', 'auth', 'oncall'].map((word) => [word, uniqueWord]),
   ),
-  // These stand for themselves.
-  ...Object.fromEntries(['yes', 'shows', 'all', 'ban', 'history', 'others'].map((word) => [word, word])),
+  // These stand for themselves, as do other numbers.
+  ...Object.fromEntries(
+    ['yes', 'on', 'shows', 'all', 'ban', 'history', 'others'].map((word) => [word, word]),
+  ),
 };
 
-function lineFor(syntax: string, context: Context): string {
+/** Gives each connection with a valid credential an account with a password, and the prefix's factor. */
+const withPassword = (prefix = () => ''): Protocol => ({
+  ...PIPE,
+  logIn: (context) =>
+    context.flood.credential === 'valid'
+      ? [`${prefix()}1|${ownName(context)}|${PASSWORD}`]
+      : PIPE.logIn(context),
+});
+const WITH_FACTOR = withPassword(() => `enrol|${SEED}|${codeAt(Date.now())}|`);
+const OWN_ID: Placeholders = { id: (context) => `${ownName(context)}123` };
+
+/** The words that reach their handler only after another login, or with other values. */
+const DETAILS: Readonly<Record<string, readonly [Protocol, Placeholders?]>> = {
+  queue: [{ ...PIPE, logIn: (context) => [lineFor('hello|clientId|1', context)] }],
+  verify: [withPassword()],
+  enrol: [withPassword(), OWN_ID],
+  otp: [WITH_FACTOR, OWN_ID],
+  unenrol: [WITH_FACTOR, OWN_ID],
+  'move-factor': [WITH_FACTOR, OWN_ID],
+  link: [
+    { ...withPassword(), needs: 'login ticket' },
+    { ...OWN_ID, ticket: ({ secret }) => secret, code: TAB_CODE },
+  ],
+};
+
+function lineFor(syntax: string, context: Context, own: Placeholders = {}): string {
   const [word, ...placeholders] = syntax.split('|');
   const values = placeholders.map((placeholder) => {
-    const value = PLACEHOLDERS[placeholder];
+    const value = own[placeholder] ?? PLACEHOLDERS[placeholder] ?? /^\d+$/.exec(placeholder)?.[0];
     if (value === undefined) throw new Error(`the placeholder ${placeholder} of ${syntax} has no value`);
     return typeof value === 'string' ? value : value(context);
   });
   return [word, ...values].join('|');
 }
 
-const SYNTAXES = [
-  ...PROTOCOL_REQUESTS.filter(({ sinceVersion }) => sinceVersion <= NEWEST).map(
-    ({ protocol }) => protocol.syntax,
-  ),
-  // These concern only the connection, and have no declaration.
-  'help',
-  'bye',
-  'credit|81234',
-];
+function wordOf(syntax: string) {
+  const [protocol, placeholders] = DETAILS[commandWordOf(syntax)] ?? [IN_OWN_ROOM];
+  return { syntax, protocol, line: (context: Context) => lineFor(syntax, context, placeholders) };
+}
+
+const isReleased = ({ sinceVersion = 1 }): boolean => sinceVersion <= NEWEST;
+const REQUEST_LINES = PROTOCOL_REQUESTS.filter(isReleased).map(({ protocol }) => wordOf(protocol.syntax));
+export const OTHER_LINES = OTHER_WORDS.filter(isReleased).map(({ syntax }) => wordOf(syntax));
 
 /** Every other command comes over a WebSocket, so that all fit within the node's limit for connections. */
 const COMMAND_ENTRIES = [
-  ...SYNTAXES.map((syntax) =>
-    lineEntries(`pipe ${syntax}`, IN_OWN_ROOM, (context) => lineFor(syntax, context)),
-  ),
+  ...[...REQUEST_LINES, ...OTHER_LINES].map((it) => lineEntries(`pipe ${it.syntax}`, it.protocol, it.line)),
   lineEntries('pipe, the outsiders of a large room', PIPE, () => `outsiders|${BIG_ROOM}`),
   lineEntries('pipe, sign-ups', PIPE, (context) => `1|${uniqueWord(context)}|${PASSWORD}`),
   lineEntries('pipe, guesses', PIPE, (context) => `0|${context.user}123|${uniqueWord(context)}`),
