@@ -222,10 +222,13 @@ describe('a ban', () => {
     expect(chat.accountMail[verify](before)).not.toBeNull();
 
     chat.type('ann', 'admin|ban|ben');
-    expect(chat.accountMail.verifyAddressTicket(before)).toBeNull();
+    // A ticket for a reset passes during the ban, so that the rules can name the ban as they refuse it.
+    if (verify === 'verifyAddressTicket') expect(chat.accountMail[verify](before)).toBeNull();
+    else expect(chat.open('ben', `0|ben123|${before}|a new one`)).toContain('closed this account');
 
     chat.type('ann', 'admin|unban|ben');
     expect(chat.accountMail[verify](before)).toBeNull();
+    expect(chat.open('ben')).toContain('logged in');
     expect(chat.accountMail[verify](request())).not.toBeNull();
   });
 });
