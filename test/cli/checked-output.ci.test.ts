@@ -5,8 +5,8 @@ import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { temporaryFolder } from '../raft/storage/temporary-folder.ts';
 import { BIN } from '../support/command.ts';
+import { temporaryFolder } from '../support/temporary-folder.ts';
 
 function startPrinting() {
   const child = spawn(process.execPath, [fileURLToPath(new URL('printing-process.js', import.meta.url))]);

@@ -12,7 +12,7 @@ import { fileURLToPath } from 'node:url';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { lockFolder } from '../../src/disk/folder-lock.ts';
 import { until } from '../support/until.ts';
-import { temporaryFolder } from '../raft/storage/temporary-folder.ts';
+import { temporaryFolder } from '../support/temporary-folder.ts';
 
 /** Locks the folder in its argument, prints "locked by PID", and keeps running. */
 const LOCKING_PROGRAM = fileURLToPath(new URL('locking-process.js', import.meta.url));

@@ -9,7 +9,7 @@ import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { lockFolder, processStart } from '../../src/disk/folder-lock.ts';
-import { temporaryFolder } from '../raft/storage/temporary-folder.ts';
+import { temporaryFolder } from '../support/temporary-folder.ts';
 
 const lockPath = (folder: string): string => join(folder, 'lock');
 const writeLock = (folder: string, holder: unknown): void =>

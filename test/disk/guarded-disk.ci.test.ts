@@ -12,7 +12,7 @@ import { lockFolder } from '../../src/disk/folder-lock.ts';
 import { GuardedDisk } from '../../src/disk/guarded-disk.ts';
 import { IDENTITY_FILE, type DiskError } from '../../src/disk/disk.ts';
 import { NodeDisk } from '../../src/disk/node-disk.ts';
-import { temporaryFolder } from '../raft/storage/temporary-folder.ts';
+import { temporaryFolder } from '../support/temporary-folder.ts';
 
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);
 const errorOf = (operation: (done: (error: DiskError | null) => void) => void): Promise<DiskError | null> =>

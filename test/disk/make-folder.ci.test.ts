@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { lockFolder } from '../../src/disk/folder-lock.ts';
 import { makeFolder } from '../../src/disk/durable-files.ts';
 import { NodeDisk } from '../../src/disk/node-disk.ts';
-import { temporaryFolder } from '../raft/storage/temporary-folder.ts';
+import { temporaryFolder } from '../support/temporary-folder.ts';
 
 describe('makeFolder', () => {
   it('creates missing parent folders, and accepts an existing folder', () => {

@@ -19,7 +19,7 @@ import {
   FOLDER_ID,
   hardStateOf,
 } from '../raft/storage/log-fixture.ts';
-import { temporaryFolder } from '../raft/storage/temporary-folder.ts';
+import { temporaryFolder } from '../support/temporary-folder.ts';
 
 /**
  * Runs one disk operation and resolves with its error, or null. Rejects if the callback is called

@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { nodeId } from '../../src/base/ordered-log.ts';
 import { LoneFounderGuard } from '../../src/node/lone-founder.ts';
-import { temporaryFolder } from '../raft/storage/temporary-folder.ts';
+import { temporaryFolder } from '../support/temporary-folder.ts';
 
 const ADDRESS = { host: '127.0.0.1', port: 1 };
 

@@ -15,8 +15,8 @@ import {
   type RaftFolder,
   type RaftOptions,
 } from '../../src/raft/index.ts';
+import { temporaryFolder } from '../support/temporary-folder.ts';
 import { RecordingMachine } from './driver/support/recording-machine.ts';
-import { temporaryFolder } from './storage/temporary-folder.ts';
 
 // These tests use the public API as a program written for version 0.3 would. That they still compile matters
 // as much as that they pass.

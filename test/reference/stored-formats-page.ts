@@ -189,9 +189,12 @@ function otherItems(writer: LayoutWriter) {
   } satisfies Partial<Record<keyof typeof ITEM, string>>;
 }
 
+const OUTSIDE_TABLES = [Account, Client, Connection, ConversationScalars, Hour, Pair, Room, PeopleScalars];
+/** The declared records that are items of a snapshot. */
+export const RECORD_TYPES = [...OUTSIDE_TABLES, ...new ChatState().tables.types];
+
 function snapshots(writer: LayoutWriter): readonly string[] {
-  const declared = [Account, Client, Connection, ConversationScalars, Hour, Pair, Room, PeopleScalars];
-  const records = [...declared, ...new ChatState().tables.types].map(({ item, layout }) => {
+  const records = RECORD_TYPES.map(({ item, layout }) => {
     const group = asGroup(layout);
     return { item, name: group.label, fields: writer.fields(group) };
   });

@@ -8,9 +8,9 @@ import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { messageId } from '../../src/chat/ids.ts';
 import { createClient } from '../../src/client/index.ts';
-import { temporaryFolder } from '../raft/storage/temporary-folder.ts';
 import { BIN, Command } from '../support/command.ts';
 import { serveChat } from '../support/served-chat.ts';
+import { temporaryFolder } from '../support/temporary-folder.ts';
 import { until } from '../support/until.ts';
 import { RELEASES, unpackProgram } from './stored-release.ts';
 

@@ -5,8 +5,8 @@ import process from 'node:process';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { formatAddress } from '../../src/config/address.ts';
-import { temporaryFolder } from '../raft/storage/temporary-folder.ts';
 import { RealCluster } from '../support/real-cluster.ts';
+import { temporaryFolder } from '../support/temporary-folder.ts';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 

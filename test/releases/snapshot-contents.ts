@@ -16,18 +16,9 @@ export function stateOf(snapshot: readonly Uint8Array[]): ChatState {
   return state;
 }
 
-export const roomsOf = ({ conversations }: ChatState) =>
-  [...conversations.roomIndexes()].flatMap((index) => {
-    const room = conversations.table.get(index);
-    return room?.kind === 'room' ? [room] : [];
-  });
-
 /** The stored lines of all conversations, oldest first, each with its file or null. */
 export const linesOf = ({ messages, messageMetadata }: ChatState) =>
   Array.from({ length: messages.length }, (_, at) => messageId(at + 1)).flatMap((id) => {
     const line = messages.line(id);
     return line ? [{ ...line, file: messageMetadata.get(id)?.file ?? null }] : [];
   });
-
-export const count = <Item>(items: Iterable<Item>, isCounted: (item: Item) => unknown): number =>
-  [...items].filter(isCounted).length;

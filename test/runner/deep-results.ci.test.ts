@@ -2,7 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { temporaryFolder } from '../raft/storage/temporary-folder.ts';
+import { temporaryFolder } from '../support/temporary-folder.ts';
 import { resultOf, resultsFolder, saveResult, totalTime } from './deep-results.ts';
 
 function emptyCheckout(): string {

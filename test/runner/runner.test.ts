@@ -3,7 +3,7 @@ import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
-import { temporaryFolder } from '../raft/storage/temporary-folder.ts';
+import { temporaryFolder } from '../support/temporary-folder.ts';
 import { shardsOf } from './shards.ts';
 import { allTestFiles, filesToRun, ROOT, tierOf } from './test-files.ts';
 

@@ -2,9 +2,10 @@
 
 import process from 'node:process';
 import fc from 'fast-check';
-import { expect } from 'vitest';
+import { afterAll, expect } from 'vitest';
 import { SEED } from './seed.ts';
 import { failOnRequestExceptions } from './request-exceptions.ts';
+import { deleteFoldersOfFile } from './temporary-folder.ts';
 
 fc.configureGlobal({
   seed: SEED,
@@ -16,3 +17,6 @@ fc.configureGlobal({
 process.env['TEST_FILE'] = expect.getState().testPath;
 
 failOnRequestExceptions();
+
+// Hooks run in reverse order, so this one follows those of the test file.
+afterAll(deleteFoldersOfFile);

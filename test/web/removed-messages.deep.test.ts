@@ -6,9 +6,9 @@
  */
 
 import { expect, it, onTestFinished } from 'vitest';
-import { temporaryFolder } from '../raft/storage/temporary-folder.ts';
 import { Command } from '../support/command.ts';
 import { RealCluster } from '../support/real-cluster.ts';
+import { temporaryFolder } from '../support/temporary-folder.ts';
 import { until } from '../support/until.ts';
 import { startChromium } from './browsers/installed-browsers.ts';
 import { Person } from './person.ts';

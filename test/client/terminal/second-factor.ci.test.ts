@@ -8,9 +8,9 @@ import { NodeConnection } from '../../../src/client/create-client.ts';
 import { createClient } from '../../../src/client/index.ts';
 import { parseNodeList } from '../../../src/client/nodes.ts';
 import { pipedChat } from '../../../src/client/terminal/terminal-chat.ts';
-import { temporaryFolder } from '../../raft/storage/temporary-folder.ts';
 import { SEED, STEP_MS, codeAt } from '../../support/authenticator.ts';
 import { serveChat, type ServedChat } from '../../support/served-chat.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { until } from '../../support/until.ts';
 import { fakeTerminal } from './fake-terminal.ts';
 

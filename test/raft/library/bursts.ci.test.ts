@@ -9,8 +9,8 @@
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { startReplica, type CommittedCommand } from '../../../src/raft/index.ts';
-import { temporaryFolder } from '../storage/temporary-folder.ts';
 import { ListMachine } from '../testing/list-machine.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 const COMMANDS = 200;
 const COMMAND_MS = 2;

@@ -23,8 +23,8 @@ import {
 } from '../../../src/raft/index.ts';
 import { TestCluster } from '../../../src/raft/testing/index.ts';
 import { within } from '../../support/until.ts';
-import { temporaryFolder } from '../storage/temporary-folder.ts';
 import { ListMachine } from '../testing/list-machine.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 function scribble(value: unknown): void {
   if (typeof value !== 'object' || value === null) return;

@@ -9,8 +9,8 @@ import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { foundCluster, startReplica, type ReplicaWarning } from '../../../src/raft/index.ts';
 import { TestCluster } from '../../../src/raft/testing/index.ts';
-import { temporaryFolder } from '../storage/temporary-folder.ts';
 import { ListMachine } from '../testing/list-machine.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 const machine = (): ListMachine => new ListMachine();
 const COMMAND = Uint8Array.of(1);

@@ -8,9 +8,9 @@ import { beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { startReplica, type ReplicaOptions, type RunningReplica } from '../../../src/raft/index.ts';
 import { tcpNetwork } from '../../../src/transport/peers/index.ts';
 import { until } from '../../support/until.ts';
-import { temporaryFolder } from '../storage/temporary-folder.ts';
 import { ListMachine } from '../testing/list-machine.ts';
 import { portsForTest } from '../../support/ports-for-test.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 type Options = Partial<ReplicaOptions<number>>;
 

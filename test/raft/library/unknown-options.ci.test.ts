@@ -11,8 +11,8 @@ import {
 } from '../../../src/raft/index.ts';
 import { TestCluster } from '../../../src/raft/testing/index.ts';
 import { tcpNetwork } from '../../../src/transport/peers/index.ts';
-import { temporaryFolder } from '../storage/temporary-folder.ts';
 import { ListMachine } from '../testing/list-machine.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { collectProcessWarnings } from './process-warnings.ts';
 
 const machine = (): ListMachine => new ListMachine();

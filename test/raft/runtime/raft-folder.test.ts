@@ -10,7 +10,7 @@ import type { Entry } from '../../../src/raft/core/entry.ts';
 import { logIndex, term } from '../../../src/raft/core/ids.ts';
 import { releaseRecoveredLog } from '../../../src/raft/runtime/raft-folder.ts';
 import { batchOf, entryOf, hardStateOf } from '../storage/log-fixture.ts';
-import { temporaryFolder } from '../storage/temporary-folder.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 describe('openRaftFolder', () => {
   it('reports no failure for appends that are pending when the folder is closed', async () => {

@@ -7,8 +7,8 @@ import { describe, expect, it, vi } from 'vitest';
 import { encodeMembers } from '../../../src/raft/driver/members-payload.ts';
 import { openRaftFolder } from '../../../src/raft/runtime/raft-folder.ts';
 import { lockFolder } from '../../../src/disk/folder-lock.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { CLUSTER_ID, memberFolder, metaOf } from './folder-fixture.ts';
-import { temporaryFolder } from './temporary-folder.ts';
 
 const FIRST_SEGMENT = 'log-0000000001.seg';
 

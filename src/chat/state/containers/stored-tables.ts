@@ -186,7 +186,7 @@ interface AnyTable {
 /** All `StoredTable`s of a state, by their item codes. */
 export class StoredTables {
   /** The record type of each table. */
-  readonly types: Pick<RecordType<unknown>, 'item' | 'layout'>[] = [];
+  readonly types: Pick<RecordType<unknown>, 'item' | 'layout' | 'read'>[] = [];
   readonly #hash: StateHash;
   readonly #tables = new Map<number, AnyTable>();
 
