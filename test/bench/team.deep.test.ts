@@ -1,8 +1,7 @@
 /* Tests the benchmark `team`, and counts with its counters what real nodes write for pings. */
 
 import { execFile } from 'node:child_process';
-import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { describe, expect, it, onTestFinished } from 'vitest';
@@ -10,6 +9,7 @@ import { countedBetween, readCounters, type Counters } from '../../bench/team/no
 import type { TeamDay } from '../../bench/team/team-day.ts';
 import type { LineClient } from '../support/line-client.ts';
 import { RealCluster } from '../support/real-cluster.ts';
+import { temporaryFolder } from '../support/temporary-folder.ts';
 import { until } from '../support/until.ts';
 
 const BENCH = join(import.meta.dirname, '../../bench/bench.js');
@@ -56,8 +56,7 @@ describe.runIf(CAN_COUNT_BYTES)('three real nodes', () => {
 
 describe.runIf(CAN_COUNT_BYTES)('npm run bench -- team', () => {
   it('reports each phase, with a latency for every recipient of every message', async () => {
-    const folder = mkdtempSync(join(tmpdir(), 'conclave-team-'));
-    onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
+    const folder = temporaryFolder();
     const json = join(folder, 'team.json');
 
     const sizes = '--pages 4 --viewers 2 --lines 5 --direct 2 --missed 3 --visits 1';

@@ -1,15 +1,13 @@
 /* Expected failures of a command are printed as a short message, not as a stack trace. */
 
 import { spawnSync } from 'node:child_process';
-import { mkdtempSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { createServer } from 'node:net';
 import { expect, it } from 'vitest';
 import { explainError } from '../../src/cli/output.ts';
 import { requestHttp } from '../../src/cli/api/query-node.ts';
 import { secretReaderKey, newSecret, credentialsFor } from '../../src/secrets/cluster-keys.ts';
 import { BIN } from '../support/command.ts';
+import { temporaryFolder } from '../support/temporary-folder.ts';
 
 it('explains a rejected operator key in a message, with exit code 1', async () => {
   const node = createServer((socket) => socket.on('error', () => undefined).end());
@@ -30,7 +28,7 @@ it.runIf(process.platform === 'linux')(
   'reports a deleted working folder without a stack trace, with exit code 2',
   () => {
     const script = 'cd "$1" && rmdir "$1" && exec "$2" "$3" status';
-    const folder = mkdtempSync(join(tmpdir(), 'conclave-deleted-'));
+    const folder = temporaryFolder();
     const { status, stderr } = spawnSync('sh', ['-c', script, 'sh', folder, process.execPath, BIN], {
       encoding: 'utf8',
       timeout: 60_000,

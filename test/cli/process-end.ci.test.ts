@@ -5,13 +5,12 @@
  */
 
 import { execFileSync, spawn, type ChildProcess } from 'node:child_process';
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { stopInTime } from '../../src/cli/process-end.ts';
 import { within } from '../support/until.ts';
+import { temporaryFolder } from '../support/temporary-folder.ts';
 
 const PROGRAM = fileURLToPath(new URL('ending-process.js', import.meta.url));
 
@@ -19,13 +18,12 @@ let folder: string;
 let child: ChildProcess | undefined;
 
 beforeEach(() => {
-  folder = mkdtempSync(join(tmpdir(), 'conclave-ending-'));
+  folder = temporaryFolder();
 });
 
 afterEach(() => {
   child?.kill('SIGKILL');
   child = undefined;
-  rmSync(folder, { recursive: true });
 });
 
 function start(...args: readonly string[]) {

@@ -5,21 +5,20 @@
  * screen shows `expected`.
  */
 
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { PassThrough, Writable } from 'node:stream';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { createClient, type Change, type ChatClient } from '../../src/client/index.ts';
 import { pipedChat } from '../../src/client/terminal/terminal-chat.ts';
 import { serveChat, type ServedChat } from '../support/served-chat.ts';
+import { temporaryFolder } from '../support/temporary-folder.ts';
 import { until } from '../support/until.ts';
 import { blocking } from '../chat/views/blocking-views.ts';
 import { fakeTerminal } from './terminal/fake-terminal.ts';
 
 let chat: ServedChat;
 let ann: ChatClient;
-const folder = mkdtempSync(join(tmpdir(), 'conclave-catching-up-'));
+const folder = temporaryFolder();
 const nodes = () => [{ id: 'n1', host: '127.0.0.1', port: chat.port }];
 
 beforeAll(async () => {
@@ -31,7 +30,6 @@ beforeAll(async () => {
 afterAll(async () => {
   await ann.close();
   await chat.stop();
-  rmSync(folder, { recursive: true });
 });
 
 /** Sends `count` numbered messages as ann, and returns their texts. */

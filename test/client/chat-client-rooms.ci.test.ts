@@ -7,12 +7,11 @@
  * form of `rank`.
  */
 
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { ClientError, createClient, type ChatClient } from '../../src/client/index.ts';
 import { serveChat, type ServedChat } from '../support/served-chat.ts';
+import { temporaryFolder } from '../support/temporary-folder.ts';
 import { within } from '../support/until.ts';
 
 let chat: ServedChat;
@@ -126,11 +125,7 @@ describe('ChatClient rooms', () => {
 });
 
 describe('a device with a state file', () => {
-  let folder: string;
-  beforeAll(() => {
-    folder = mkdtempSync(join(tmpdir(), 'conclave-rooms-'));
-  });
-  afterAll(() => rmSync(folder, { recursive: true }));
+  const folder = temporaryFolder();
 
   const startDevice = (name: string) => {
     const client = createClient({

@@ -4,10 +4,9 @@
  * only direct messages. As a "device", it receives all conversations of its account.
  */
 
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import {
   ClientError,
   createClient,
@@ -21,6 +20,7 @@ import { LineClient } from '../support/line-client.ts';
 import { serveChat, type ServedChat } from '../support/served-chat.ts';
 import { within } from '../support/until.ts';
 import { portsForTest } from '../support/ports-for-test.ts';
+import { temporaryFolder } from '../support/temporary-folder.ts';
 
 let chat: ServedChat;
 let clients: ChatClient[] = [];
@@ -208,24 +208,20 @@ describe('ChatClient.messages', () => {
   });
 
   it('redelivers only the unacknowledged message when acknowledging by hand', async () => {
-    const folder = mkdtempSync(join(tmpdir(), 'conclave-chat-client-'));
-    try {
-      const [ann, ben] = [await newPerson(), await newPerson({ stateFile: join(folder, 'state.json') })];
-      for (const text of ['1', '2', '3']) await ann.client.send(ben.name, text);
-      const seen = await takeMessages(ben.client, 3, { acknowledge: 'by-hand' });
-      ben.client.acknowledge(seen[0]!);
-      ben.client.acknowledge(seen[2]!);
-      await ben.client.close();
+    const folder = temporaryFolder();
+    const [ann, ben] = [await newPerson(), await newPerson({ stateFile: join(folder, 'state.json') })];
+    for (const text of ['1', '2', '3']) await ann.client.send(ben.name, text);
+    const seen = await takeMessages(ben.client, 3, { acknowledge: 'by-hand' });
+    ben.client.acknowledge(seen[0]!);
+    ben.client.acknowledge(seen[2]!);
+    await ben.client.close();
 
-      // An acknowledgement to the node covers all earlier messages, so that of '3' could not be sent while
-      // '2' was open. Only the state file has it, and the next client skips '3' because of that.
-      const next = connect({ stateFile: join(folder, 'state.json') });
-      await next.login(ben.id);
-      await ann.client.send(ben.name, '4');
-      expect(await takeTexts(next, 2)).toEqual(['2', '4']);
-    } finally {
-      rmSync(folder, { recursive: true });
-    }
+    // An acknowledgement to the node covers all earlier messages, so that of '3' could not be sent while
+    // '2' was open. Only the state file has it, and the next client skips '3' because of that.
+    const next = connect({ stateFile: join(folder, 'state.json') });
+    await next.login(ben.id);
+    await ann.client.send(ben.name, '4');
+    expect(await takeTexts(next, 2)).toEqual(['2', '4']);
   });
 
   it('ends when the signal is aborted or the client is closed', async () => {
@@ -321,8 +317,7 @@ it('rejects a multi-line text from a client that is not a device, and suggests t
 });
 
 it('a client sends nothing as the account to which a copy of its state file has logged in', async () => {
-  const folder = mkdtempSync(join(tmpdir(), 'conclave-chat-client-'));
-  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const folder = temporaryFolder();
   const stateFile = join(folder, 'state.json');
   const [ann, ben] = [await newPerson({ stateFile }), await newPerson()];
   await ann.client.close();

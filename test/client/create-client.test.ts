@@ -4,8 +4,6 @@
  * `mute` leaves a command unanswered.
  */
 
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { PassThrough } from 'node:stream';
 import { text as readAll } from 'node:stream/consumers';
@@ -15,6 +13,7 @@ import { ClientError } from '../../src/client/requests.ts';
 import { createClient, createCommandClient } from '../../src/client/create-client.ts';
 import { pipedChat } from '../../src/client/terminal/terminal-chat.ts';
 import { DEATHS_BY_DEPTH } from '../support/deaths.ts';
+import { temporaryFolder } from '../support/temporary-folder.ts';
 import { FakeCluster } from './fake-cluster.ts';
 import { FakeServer } from './fake-server.ts';
 
@@ -85,31 +84,27 @@ describe('createCommandClient over real sockets', () => {
   });
 
   it('resends an interrupted command from its state file in the next run', async () => {
-    const folder = mkdtempSync(join(tmpdir(), 'conclave-client-'));
-    try {
-      const stateFile = join(folder, 'state.json');
-      const first = createCommandClient({ nodes: nodes(), stateFile });
-      await first.send('1|ann');
-      cluster.nextOutcomes.push('mute', 'mute');
-      const interrupted = first.send('3|zoe|hello');
-      expect(await first.close(1)).toBe('some-unanswered');
-      // `kept` means that the command is saved for the next run.
-      expect((await interrupted).code).toBe('kept');
+    const folder = temporaryFolder();
+    const stateFile = join(folder, 'state.json');
+    const first = createCommandClient({ nodes: nodes(), stateFile });
+    await first.send('1|ann');
+    cluster.nextOutcomes.push('mute', 'mute');
+    const interrupted = first.send('3|zoe|hello');
+    expect(await first.close(1)).toBe('some-unanswered');
+    // `kept` means that the command is saved for the next run.
+    expect((await interrupted).code).toBe('kept');
 
-      // The second run resends the command. No caller waits for its reply, so that goes to `onLateReply`.
-      const lateReplies: ClientReply[] = [];
-      cluster.nextOutcomes.length = 0;
-      const second = createCommandClient({
-        nodes: nodes(),
-        stateFile,
-        onLateReply: (reply) => void lateReplies.push(reply),
-      });
-      expect(await second.close()).toBe('all-answered');
-      expect(cluster.sends).toEqual(['ann123: hello']);
-      expect(lateReplies.map(({ line, code }) => [line, code])).toContainEqual(['3|zoe|hello', 'ok']);
-    } finally {
-      rmSync(folder, { recursive: true });
-    }
+    // The second run resends the command. No caller waits for its reply, so that goes to `onLateReply`.
+    const lateReplies: ClientReply[] = [];
+    cluster.nextOutcomes.length = 0;
+    const second = createCommandClient({
+      nodes: nodes(),
+      stateFile,
+      onLateReply: (reply) => void lateReplies.push(reply),
+    });
+    expect(await second.close()).toBe('all-answered');
+    expect(cluster.sends).toEqual(['ann123: hello']);
+    expect(lateReplies.map(({ line, code }) => [line, code])).toContainEqual(['3|zoe|hello', 'ok']);
   });
 });
 
@@ -139,11 +134,10 @@ describe('pipedChat', () => {
 // The fake cluster has no devices.
 describe('a device that falls back to a program', () => {
   it('warns once in each run, with the remedy for its cause', async () => {
-    const folder = mkdtempSync(join(tmpdir(), 'conclave-fallback-'));
+    const folder = temporaryFolder();
     const emitWarning = vi.spyOn(process, 'emitWarning').mockImplementation(() => undefined);
     onTestFinished(() => {
       emitWarning.mockRestore();
-      rmSync(folder, { recursive: true });
     });
 
     for (const as of ['device', 'device', 'program'] as const) {

@@ -5,9 +5,8 @@
  */
 
 import { once } from 'node:events';
-import { existsSync, mkdtempSync, rmSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { createServer, type AddressInfo } from 'node:net';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { inspect } from 'node:util';
@@ -15,6 +14,7 @@ import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished, v
 import { ClientMachine } from '../../src/client/client-machine.ts';
 import { createClient, mentions, type ChatClient } from '../../src/client/index.ts';
 import { collectProcessWarnings } from '../raft/library/process-warnings.ts';
+import { temporaryFolder } from '../support/temporary-folder.ts';
 
 const FILE = { name: 'plan.txt', bytes: new Uint8Array(1) };
 const OPTIONS = { signal: undefined, answers: { id: 1 } };
@@ -159,8 +159,7 @@ it.each([{ name: '#a b' }, { name: '#receiver' }, { displayName: 'a~b' }, { disp
 it.each([6666, { id: 'n1', host: '127.0.0.1' }, { id: 'n1', host: '127.0.0.1', port: 66_666 }])(
   'createClient writes no state file if it rejects the node %j',
   (wrong) => {
-    const folder = mkdtempSync(join(tmpdir(), 'conclave-arguments-'));
-    onTestFinished(() => rmSync(folder, { recursive: true }));
+    const folder = temporaryFolder();
     const stateFile = join(folder, 'state.json');
 
     expect(() => createClient({ nodes: [wrong as never], stateFile })).toThrowError('Invalid node');

@@ -4,12 +4,12 @@
  * arbitrary examples.
  */
 
-import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { beforeEach, describe, expect, it } from 'vitest';
 import { formatSavedState, parseSavedState, type SavedState } from '../../src/client/saved-state.ts';
 import { readStateFile, writeStateFile } from '../../src/client/create-client.ts';
+import { temporaryFolder } from '../support/temporary-folder.ts';
 
 const state: SavedState = {
   version: 1,
@@ -26,10 +26,7 @@ const state: SavedState = {
 
 let folder: string;
 beforeEach(() => {
-  folder = mkdtempSync(join(tmpdir(), 'conclave-client-'));
-});
-afterEach(() => {
-  rmSync(folder, { recursive: true });
+  folder = temporaryFolder();
 });
 
 describe('client state file', () => {

@@ -1,16 +1,16 @@
 /* Transfers that stall. Each node is an HTTP server whose responses the test writes. */
 
 import { getEventListeners, once } from 'node:events';
-import { mkdtempSync, readdirSync, readlinkSync, rmSync, writeFileSync } from 'node:fs';
+import { readdirSync, readlinkSync, writeFileSync } from 'node:fs';
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { fileMethods } from '../../src/client/file-methods.ts';
 import { ClientError, type CommandSender } from '../../src/client/requests.ts';
 import { until } from '../support/until.ts';
+import { temporaryFolder } from '../support/temporary-folder.ts';
 
 const FILE = { name: 'a.bin', bytes: Uint8Array.from({ length: 100_000 }, (_, index) => index % 251) };
 const STORED = { id: 'a'.repeat(32), name: 'a.bin' };
@@ -159,8 +159,7 @@ describe('a stalled transfer', () => {
   });
 
   it.runIf(process.platform === 'linux')('ends and closes its file when the client is closed', async () => {
-    const folder = mkdtempSync(join(tmpdir(), 'conclave-transfer-'));
-    onTestFinished(() => rmSync(folder, { recursive: true }));
+    const folder = temporaryFolder();
     const path = join(folder, 'larger-than-socket-buffers');
     writeFileSync(path, new Uint8Array(30_000_000));
 

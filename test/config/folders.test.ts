@@ -3,19 +3,18 @@
  * `unclear` if the path is rejected. A folder holds node data if a subfolder has an `identity.json`.
  */
 
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { homedir, tmpdir } from 'node:os';
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { homedir } from 'node:os';
 import { join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { beforeEach, describe, expect, it } from 'vitest';
 import { findDataFolder } from '../../src/config/folders.ts';
+import { temporaryFolder } from '../support/temporary-folder.ts';
 
 let baseFolder: string;
 
 beforeEach(() => {
-  baseFolder = mkdtempSync(join(tmpdir(), 'conclave-folder-'));
+  baseFolder = temporaryFolder();
 });
-
-afterEach(() => rmSync(baseFolder, { recursive: true }));
 
 describe('findDataFolder', () => {
   it.each(['~/chat', '$HOME/chat', '${HOME}/chat'])('expands %s to the home folder', (dataDir) => {

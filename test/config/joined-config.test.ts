@@ -2,10 +2,8 @@
  * A node that joins a cluster has no configuration file. It saves the cluster's settings in its data folder.
  */
 
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { beforeEach, describe, expect, it } from 'vitest';
 import {
   SettingsSchema,
   comparedSettings,
@@ -15,6 +13,7 @@ import {
   settingsOf,
 } from '../../src/config/load-config.ts';
 import { nodeId } from '../../src/base/ordered-log.ts';
+import { temporaryFolder } from '../support/temporary-folder.ts';
 
 let dataDir: string;
 const n4 = nodeId('n4');
@@ -25,10 +24,8 @@ const nodes = [
 ];
 
 beforeEach(() => {
-  dataDir = mkdtempSync(join(tmpdir(), 'conclave-joined-'));
+  dataDir = temporaryFolder();
 });
-
-afterEach(() => rmSync(dataDir, { recursive: true }));
 
 describe('saveJoined and loadJoined', () => {
   it('round-trips the nodes and settings of a joined node', () => {

@@ -5,10 +5,9 @@
  * The `fault` of a returned configuration is the error in the file that forced this fallback.
  */
 
-import { cpSync, mkdirSync, mkdtempSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { cpSync, mkdirSync, utimesSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { beforeEach, describe, expect, it } from 'vitest';
 import { configToRun } from '../../src/cli/node/preflight.ts';
 import {
   abandonedFolder,
@@ -17,17 +16,16 @@ import {
   savedSettingsFile,
 } from '../../src/config/last-valid.ts';
 import { loadConfig, resolveConfig, resolveJoined } from '../../src/config/load-config.ts';
+import { temporaryFolder } from '../support/temporary-folder.ts';
 import { validConfigJson } from './valid-config.ts';
 
 let folder: string;
 let file: string;
 
 beforeEach(() => {
-  folder = mkdtempSync(join(tmpdir(), 'conclave-last-valid-'));
+  folder = temporaryFolder();
   file = join(folder, 'cluster.config.json');
 });
-
-afterEach(() => rmSync(folder, { recursive: true, force: true }));
 
 const configText = (dataDir: string): string =>
   JSON.stringify({ ...validConfigJson(), dataDir, openAccounts: 'nowhere', secretFile: './s.json' }, null, 2);

@@ -3,23 +3,20 @@
  * three nodes. `resolveConfig(text, path)` parses a text as if it had been read from that path.
  */
 
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { beforeEach, describe, expect, it } from 'vitest';
 import { nodeDataDir } from '../../src/config/cluster-config.ts';
 import { configFilePath, loadConfig, resolveConfig } from '../../src/config/load-config.ts';
 import { nodeId } from '../../src/base/ordered-log.ts';
+import { temporaryFolder } from '../support/temporary-folder.ts';
 import { validConfigJson } from './valid-config.ts';
 
 let folder: string;
 
 beforeEach(() => {
-  folder = mkdtempSync(join(tmpdir(), 'conclave-config-'));
-});
-
-afterEach(() => {
-  rmSync(folder, { recursive: true });
+  folder = temporaryFolder();
 });
 
 describe('loading a configuration', () => {

@@ -4,8 +4,7 @@
  */
 
 import { spawnSync } from 'node:child_process';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { validate } from 'dockerfile-utils';
@@ -13,6 +12,7 @@ import { describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
 import { loadConfig } from '../../src/config/load-config.ts';
 import { connectionBounds } from '../../src/node/monitoring/process-and-disk.ts';
+import { temporaryFolder } from '../support/temporary-folder.ts';
 
 const deployPath = (name: string): string => fileURLToPath(new URL(`../../deploy/${name}`, import.meta.url));
 const read = (name: string): string => readFileSync(deployPath(name), 'utf8');
@@ -45,20 +45,16 @@ describe('systemd unit', () => {
   });
 
   it.runIf(hasSystemd)('passes systemd-analyze verify (skipped without systemd-analyze)', () => {
-    const folder = mkdtempSync(join(tmpdir(), 'conclave-unit-'));
-    try {
-      const unit = join(folder, 'conclave@.service');
-      // systemd-analyze checks that the executable exists, and Node.js may be installed elsewhere here.
-      writeFileSync(unit, read('conclave@.service').replace('/usr/bin/node', process.execPath));
-      const { status, stderr } = spawnSync('systemd-analyze', ['verify', '--man=no', unit], {
-        encoding: 'utf8',
-      });
-      // It also reports on the host's own units.
-      const complaints = stderr.split('\n').filter((line) => line.includes('conclave'));
-      expect([status, complaints]).toEqual([0, []]);
-    } finally {
-      rmSync(folder, { recursive: true });
-    }
+    const folder = temporaryFolder();
+    const unit = join(folder, 'conclave@.service');
+    // systemd-analyze checks that the executable exists, and Node.js may be installed elsewhere here.
+    writeFileSync(unit, read('conclave@.service').replace('/usr/bin/node', process.execPath));
+    const { status, stderr } = spawnSync('systemd-analyze', ['verify', '--man=no', unit], {
+      encoding: 'utf8',
+    });
+    // It also reports on the host's own units.
+    const complaints = stderr.split('\n').filter((line) => line.includes('conclave'));
+    expect([status, complaints]).toEqual([0, []]);
   });
 });
 

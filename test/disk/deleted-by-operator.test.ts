@@ -4,15 +4,15 @@
  * and joined.json, which the node itself needs.
  */
 
-import { existsSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { existsSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { openRaftFolder } from '../../src/raft/runtime/raft-folder.ts';
+import { temporaryFolder } from '../support/temporary-folder.ts';
 
 /** Opens a data folder that contains this file. */
 async function folderWith(name: string) {
-  const path = mkdtempSync(join(tmpdir(), 'conclave-guard-'));
+  const path = temporaryFolder();
   const file = join(path, name);
   writeFileSync(file, 'old');
   const warnings: string[] = [];
@@ -25,10 +25,7 @@ async function folderWith(name: string) {
     onFailure: () => undefined,
     onFolder: ({ message }) => warnings.push(message),
   });
-  onTestFinished(async () => {
-    await folder.close();
-    rmSync(path, { recursive: true });
-  });
+  onTestFinished(() => folder.close());
   return { folder, file, alarms: warnings };
 }
 

@@ -4,11 +4,11 @@
  * number of free blocks.
  */
 
-import { mkdtempSync, rmSync, statfsSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { rmSync, statfsSync } from 'node:fs';
 import { join } from 'node:path';
-import { describe, expect, it, onTestFinished } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { diskSpace } from '../../src/disk/disk-space.ts';
+import { temporaryFolder } from '../support/temporary-folder.ts';
 
 /** What virtiofs reports, without `frsize`. */
 const VIRTIOFS = { bavail: 10, blocks: 100, bsize: 2 ** 20 };
@@ -19,8 +19,7 @@ describe('diskSpace', () => {
   });
 
   it.runIf(process.platform === 'linux')('runs stat once to get the unit if Node.js lacks frsize', () => {
-    const folder = mkdtempSync(join(tmpdir(), 'conclave-space-'));
-    onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
+    const folder = temporaryFolder();
     const { bsize, frsize = bsize } = statfsSync(folder) as { bsize: number; frsize?: number };
     expect(diskSpace(folder, VIRTIOFS).freeBytes).toBe(10 * frsize);
     // With the folder gone, only a cached unit gives the same answer.

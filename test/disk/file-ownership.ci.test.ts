@@ -3,32 +3,21 @@
  * `publishFile` renames a finished file to its final name, and `disk.reserve` creates a file of a given size.
  */
 
-import {
-  chmodSync,
-  chownSync,
-  mkdirSync,
-  mkdtempSync,
-  rmSync,
-  statSync,
-  symlinkSync,
-  writeFileSync,
-} from 'node:fs';
-import { tmpdir } from 'node:os';
+import { chmodSync, chownSync, mkdirSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { beforeEach, describe, expect, it } from 'vitest';
 import { adoptTree, publishFile, replaceFile } from '../../src/disk/durable-files.ts';
 import { lockFolder } from '../../src/disk/folder-lock.ts';
 import { NodeDisk } from '../../src/disk/node-disk.ts';
+import { temporaryFolder } from '../support/temporary-folder.ts';
 
 const NODE_USER = { uid: 4711, gid: 4712 };
 let folder: string;
 
 beforeEach(() => {
-  folder = mkdtempSync(join(tmpdir(), 'conclave-owner-'));
+  folder = temporaryFolder();
   if (process.getuid?.() === 0) chownSync(folder, NODE_USER.uid, NODE_USER.gid);
 });
-
-afterEach(() => rmSync(folder, { recursive: true }));
 
 const ownerOf = (...path: string[]): object => {
   const { uid, gid } = statSync(join(folder, ...path));

@@ -5,14 +5,14 @@
  */
 
 import * as fc from 'fast-check';
-import { mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { mkdirSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { HistoryFile, HistoryReadError } from '../../src/disk/history-file.ts';
 import { UnnamedFile } from '../../src/disk/unnamed-file.ts';
 import { PendingReads, type ColdBytes } from '../../src/base/cold-store.ts';
 import { SmallHistory } from '../support/history-in-file.ts';
+import { temporaryFolder } from '../support/temporary-folder.ts';
 
 /**
  * A pattern without zeros that differs by seed. Its period is a prime, so a read at a wrong offset is
@@ -170,12 +170,11 @@ describe('HistoryFile', () => {
 
 describe('HistoryFile on a real disk', () => {
   it('is created once its folder exists, and leaves no directory entry', async () => {
-    const parent = mkdtempSync(join(tmpdir(), 'history-'));
+    const parent = temporaryFolder();
     const folder = join(parent, 'missing');
     const file = new HistoryFile(new UnnamedFile(join(folder, 'history.tmp')), () => undefined);
     onTestFinished(async () => {
       await file.close();
-      rmSync(parent, { recursive: true });
     });
     const cold = file.put(bytesOf(40_000));
     await vi.waitFor(() => expect(file.status.writeError).toMatch(/ENOENT/), 60_000);

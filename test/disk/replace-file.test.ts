@@ -3,12 +3,12 @@
  * `node:fs` that records syncs and renames, and can simulate a full disk.
  */
 
-import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import type * as fs from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { beforeEach, describe, expect, it, vi } from 'vitest';
 import { replaceFile } from '../../src/disk/durable-files.ts';
+import { temporaryFolder } from '../support/temporary-folder.ts';
 
 const mockFs = vi.hoisted(() => ({ steps: [] as string[], full: false }));
 
@@ -35,12 +35,10 @@ vi.mock('node:fs', async (importOriginal) => {
 let folder: string;
 
 beforeEach(() => {
-  folder = mkdtempSync(join(tmpdir(), 'conclave-files-'));
+  folder = temporaryFolder();
   mockFs.steps.length = 0;
   mockFs.full = false;
 });
-
-afterEach(() => rmSync(folder, { recursive: true }));
 
 describe('replaceFile', () => {
   it('syncs the file, renames it, and then syncs the folder', () => {

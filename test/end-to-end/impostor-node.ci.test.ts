@@ -3,20 +3,20 @@
  * secret.
  */
 
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { writeFileSync } from 'node:fs';
 import { createServer, type Server } from 'node:http';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { writeSecretFile } from '../../src/secrets/secret-file.ts';
 import { newSecret } from '../../src/secrets/cluster-keys.ts';
 import { statusWith } from '../transport/http/stub-status.ts';
 import { Command, type CommandResult } from '../support/command.ts';
+import { temporaryFolder } from '../support/temporary-folder.ts';
 
 /** An HTTP server at a node's address. It reports a healthy cluster, but does not have the secret. */
 let impostor: Server;
 let impostorAddress: string;
-let folder: string;
+const folder = temporaryFolder();
 const receivedRequests: string[] = [];
 
 const KEY_REJECTED = "rejected this command's key";
@@ -39,7 +39,6 @@ beforeAll(async () => {
   });
   await new Promise<void>((resolve) => impostor.listen(0, '127.0.0.1', resolve));
   impostorAddress = `127.0.0.1:${(impostor.address() as { port: number }).port}`;
-  folder = mkdtempSync(join(tmpdir(), 'conclave-forged-'));
   writeSecretFile(join(folder, 'cluster.secret.json'), {
     secrets: [newSecret(), newSecret()],
     plainPeers: 'refused',
@@ -51,7 +50,6 @@ beforeAll(async () => {
 afterAll(() => {
   impostor?.closeAllConnections();
   impostor?.close();
-  rmSync(folder, { recursive: true, force: true });
 });
 
 afterEach(() => {

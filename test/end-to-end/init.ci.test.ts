@@ -1,20 +1,11 @@
 /* Runs `conclave init` in an empty folder, and starts a node from the files that it creates. */
 
-import {
-  existsSync,
-  mkdirSync,
-  mkdtempSync,
-  readFileSync,
-  realpathSync,
-  rmSync,
-  statSync,
-  writeFileSync,
-} from 'node:fs';
-import { tmpdir } from 'node:os';
+import { existsSync, mkdirSync, readFileSync, realpathSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { BIN, Command } from '../support/command.ts';
 import { ReservedPorts } from '../support/reserved-ports.ts';
+import { temporaryFolder } from '../support/temporary-folder.ts';
 import { until } from '../support/until.ts';
 
 let folder: string;
@@ -22,14 +13,13 @@ const ports = new ReservedPorts();
 const node: { command: Command | null } = { command: null };
 
 beforeEach(() => {
-  folder = mkdtempSync(join(tmpdir(), 'conclave-init-'));
+  folder = temporaryFolder();
 });
 
 afterEach(async () => {
   node.command?.kill();
   await node.command?.ended;
   ports.release();
-  rmSync(folder, { recursive: true, force: true, maxRetries: 5 });
 });
 
 it('conclave init creates a working cluster whose operator commands require its secret', async () => {

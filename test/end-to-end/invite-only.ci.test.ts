@@ -1,10 +1,9 @@
 /* Runs a node from the files of `conclave init --invite-only`. The tests run in order. */
 
 import { once } from 'node:events';
-import { mkdtempSync, readFileSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { readFileSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import type { IncomingMessage } from 'node:http';
 import { get } from 'node:https';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, expect, it } from 'vitest';
@@ -13,13 +12,14 @@ import { SettingsSchema } from '../../src/config/load-config.ts';
 import { BIN, Command } from '../support/command.ts';
 import { LineClient } from '../support/line-client.ts';
 import { ReservedPorts } from '../support/reserved-ports.ts';
+import { temporaryFolder } from '../support/temporary-folder.ts';
 import { until } from '../support/until.ts';
 
 const PROXIED = { headers: { 'x-forwarded-for': '192.0.2.7' } };
 const pem = (name: string): string =>
   fileURLToPath(new URL(`../support/certificates/${name}.pem`, import.meta.url));
 
-const folder = mkdtempSync(join(tmpdir(), 'conclave-invite-'));
+const folder = temporaryFolder();
 const configFile = join(folder, 'cluster.config.json');
 const reserved = new ReservedPorts();
 let ports: { readonly client: number; readonly http: number; readonly https: number };
@@ -91,7 +91,6 @@ beforeAll(async () => {
 afterAll(async () => {
   await killAndWipe();
   reserved.release();
-  rmSync(folder, { recursive: true, force: true });
 });
 
 it('refuses a stranger from the first moment, and admits one account with the printed code', async () => {

@@ -2,10 +2,9 @@
 
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { get, type IncomingMessage, type OutgoingHttpHeaders } from 'node:http';
 import { request } from 'node:https';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -14,6 +13,7 @@ import { formatAddress } from '../../src/config/address.ts';
 import { Command } from '../support/command.ts';
 import { documentedNginxConfig } from '../support/documented-nginx.ts';
 import { RealCluster } from '../support/real-cluster.ts';
+import { temporaryFolder } from '../support/temporary-folder.ts';
 import { until, within } from '../support/until.ts';
 import { SECRET_PATHS } from './secret-paths.ts';
 
@@ -36,11 +36,9 @@ describe.runIf(hasNginx)("the manual's nginx example", () => {
   let httpPort = 0;
   let httpsPort = 0;
   let cluster: RealCluster;
-  let folder = '';
+  const folder = temporaryFolder();
 
   beforeAll(async () => {
-    folder = mkdtempSync(join(tmpdir(), 'conclave-nginx-'));
-    cleanups.push(() => rmSync(folder, { recursive: true, force: true }));
     cluster = await RealCluster.launch({ nodes: 1, publicUrl: PUBLIC_URL });
     cleanups.push(() => cluster.remove());
     await cluster.untilNewestRules();

@@ -4,13 +4,13 @@
  */
 
 import { once } from 'node:events';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { writeFileSync } from 'node:fs';
 import { createServer, request, type Agent, type IncomingMessage } from 'node:http';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { hasNamespaces, PrivateNetwork, type Host } from '../support/private-network.ts';
+import { temporaryFolder } from '../support/temporary-folder.ts';
 import { until, within } from '../support/until.ts';
 import { environmentIn, isInstalled, PROXIES } from './documented-proxies.ts';
 
@@ -61,8 +61,7 @@ describe.runIf(hasNamespaces()).for(PROXIES)('failover through $name', (proxy) =
     skip(!isInstalled(proxy), `${proxy.name} is not installed`);
     posts = [];
     fault = 'none';
-    const folder = mkdtempSync(join(tmpdir(), 'conclave-proxy-'));
-    onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
+    const folder = temporaryFolder();
     network = await PrivateNetwork.create();
     onTestFinished(() => network.remove());
     await Promise.all(['192.0.2.11', '192.0.2.12', '192.0.2.13'].map(startNode));

@@ -4,8 +4,7 @@
  */
 
 import { spawn } from 'node:child_process';
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -14,6 +13,7 @@ import type { FileStore } from '../../src/uploads/file-store.ts';
 import { signUploadTicket } from '../../src/transport/http/file-routes.ts';
 import { startHttpServer, type HttpServer } from '../../src/transport/http/http-server.ts';
 import { ReservedPorts } from '../support/reserved-ports.ts';
+import { temporaryFolder } from '../support/temporary-folder.ts';
 import { until } from '../support/until.ts';
 import { environmentIn, isInstalled, PROXIES, type Proxy } from './documented-proxies.ts';
 import { SECRET_PATHS } from './secret-paths.ts';
@@ -28,7 +28,7 @@ const REPLICATION_DELAY_MS = 40_000;
 const UPLOAD = Buffer.alloc(25 * 2 ** 20, 'x');
 
 describe('documented proxy configurations', () => {
-  const folder = mkdtempSync(join(tmpdir(), 'conclave-proxies-'));
+  const folder = temporaryFolder();
   const file = { id: 'a'.repeat(32), name: 'a.txt', type: 'text/plain', bytes: 5, checksum: 'b' };
   const cleanups: (() => unknown)[] = [];
   let node: HttpServer;
@@ -65,7 +65,6 @@ describe('documented proxy configurations', () => {
     for (const close of cleanups) await close();
     await node.close();
     ports.release();
-    rmSync(folder, { recursive: true, force: true });
   });
 
   async function startProxy(proxy: Proxy, nodePort: number) {

@@ -3,9 +3,8 @@
  * and `second`, and a test CA has signed both.
  */
 
-import { copyFileSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { copyFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { get } from 'node:https';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { connect, type TLSSocket } from 'node:tls';
 import { fileURLToPath } from 'node:url';
@@ -16,6 +15,7 @@ import { GREETING } from '../../src/chat/protocol/replies.ts';
 import { Command } from '../support/command.ts';
 import { DEATHS, restart, takeDown } from '../support/deaths.ts';
 import { RealCluster } from '../support/real-cluster.ts';
+import { temporaryFolder } from '../support/temporary-folder.ts';
 import { until, within } from '../support/until.ts';
 
 const certificates = fileURLToPath(new URL('../support/certificates/', import.meta.url));
@@ -23,7 +23,7 @@ const caFile = join(certificates, 'authority.pem');
 const ca = readFileSync(caFile);
 const trustTestCa = { NODE_EXTRA_CA_CERTS: caFile };
 
-let folder: string;
+const folder = temporaryFolder();
 let cluster: RealCluster;
 
 const installCertificate = (name: string): void => {
@@ -32,7 +32,6 @@ const installCertificate = (name: string): void => {
 };
 
 beforeAll(async () => {
-  folder = mkdtempSync(join(tmpdir(), 'conclave-tls-'));
   installCertificate('first');
   const tls = { certFile: join(folder, 'cert.pem'), keyFile: join(folder, 'key.pem') };
   cluster = await RealCluster.launch({ tls });
@@ -40,7 +39,6 @@ beforeAll(async () => {
 
 afterAll(async () => {
   await cluster?.remove();
-  rmSync(folder, { recursive: true, force: true });
 });
 
 const portOf = (id: string, endpoint: 'clientTls' | 'https' | 'ircTls'): number =>

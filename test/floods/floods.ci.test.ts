@@ -42,9 +42,6 @@
  * up to 55 floods in a row. The test needs the addresses of 127.0.0.0/8, as on Linux.
  */
 
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { VERSION_WITH } from '../../src/chat/version-table.ts';
@@ -64,18 +61,17 @@ import { Stage } from './stage.ts';
 import { STALL_CONNECTIONS, missedSituations, planStalls } from './stalls.ts';
 import { CONTENT_KINDS, WebhookShares, hookFloods } from './webhook-shares.ts';
 import { FIXED_SEED } from '../support/seed.ts';
+import { temporaryFolder } from '../support/temporary-folder.ts';
 
 /** The hardest floods of each group. `floods.deep.test.ts` adds generated ones. */
 const FLOODS = planFloods(0, FIXED_SEED);
 
-let folder: string;
+const folder = temporaryFolder();
 let program: string;
 
 beforeAll(async () => {
-  folder = mkdtempSync(join(tmpdir(), 'conclave-floods-'));
   program = await buildNode(folder);
 });
-afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
 describe(`floods with the seed ${FIXED_SEED}`, () => {
   let series: Series;

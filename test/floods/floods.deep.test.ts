@@ -1,11 +1,9 @@
 /* Generated floods, which together try every choice. `floods.ci.test.ts` has the overview. */
 
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { NEWEST } from '../../src/chat/version-table.ts';
 import { FIXED_SEED } from '../support/seed.ts';
+import { temporaryFolder } from '../support/temporary-folder.ts';
 import { GROUPS } from './entries/index.ts';
 import { describeFlood } from './flood.ts';
 import { buildNode } from './node/build.ts';
@@ -32,15 +30,13 @@ const UNLOADED_METERS = [
 ];
 
 describe(`floods with the seed ${FIXED_SEED}`, () => {
-  let folder: string;
+  const folder = temporaryFolder();
   let series: Series;
   beforeAll(async () => {
-    folder = mkdtempSync(join(tmpdir(), 'conclave-floods-'));
     series = new Series(await buildNode(folder));
   });
   afterAll(async () => {
     await series.close();
-    rmSync(folder, { recursive: true, force: true });
   });
 
   it.each(FLOODS.map((flood) => [describeFlood(flood), flood] as const))(

@@ -4,11 +4,11 @@
  * number, the line, and the index of the line that it replies to (-1 for none).
  */
 
-import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it, onTestFinished, vi } from 'vitest';
 import { LineStore } from '../../src/import-export/survey.ts';
+import { temporaryFolder } from '../support/temporary-folder.ts';
 import { line } from './export-fixtures.ts';
 
 let store: LineStore;
@@ -92,10 +92,9 @@ it('round-trips long texts, files, pins and reactions', () => {
 
 it('has no visible temporary file, even while in use', () => {
   // Other processes use the shared temporary folder, so this store gets its own.
-  const folder = mkdtempSync(join(tmpdir(), 'conclave-line-store-'));
+  const folder = temporaryFolder();
   onTestFinished(() => {
     vi.unstubAllEnvs();
-    rmSync(folder, { recursive: true });
   });
 
   // The store does use `TMPDIR`, because it fails if that folder is missing.

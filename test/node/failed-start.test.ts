@@ -1,9 +1,8 @@
-import { mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { mkdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setImmediate as aTurn } from 'node:timers/promises';
 import pino from 'pino';
-import { afterEach, beforeEach, expect, it } from 'vitest';
+import { beforeEach, expect, it } from 'vitest';
 import { resolveConfig } from '../../src/config/load-config.ts';
 import { TEMP_SUFFIX } from '../../src/disk/durable-files.ts';
 import { NodeDisk } from '../../src/disk/node-disk.ts';
@@ -12,16 +11,15 @@ import { startNode } from '../../src/node/start-node.ts';
 import { nodeId } from '../../src/base/ordered-log.ts';
 import { writeIdentity } from '../../src/raft/storage/folder-identity.ts';
 import { portsForTest } from '../support/ports-for-test.ts';
+import { temporaryFolder } from '../support/temporary-folder.ts';
 import { until } from '../support/until.ts';
 
 const n1 = nodeId('n1');
 let folder: string;
 
 beforeEach(() => {
-  folder = mkdtempSync(join(tmpdir(), 'conclave-failed-start-'));
+  folder = temporaryFolder();
 });
-
-afterEach(() => rmSync(folder, { recursive: true }));
 
 /** Starts a single-node cluster in this process, always on the same data folder. */
 async function start() {

@@ -1,18 +1,15 @@
 /* The Raft node is a stub that always leads. A restart is a new `InitialUpgrade` on the same folder. */
 
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { describe, expect, it, onTestFinished } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { DEFAULT_CONVERSATION_LIMITS } from '../../src/chat/state/conversation.ts';
 import { InitialUpgrade, type InitialUpgradeParts } from '../../src/node/initial-upgrade.ts';
+import { temporaryFolder } from '../support/temporary-folder.ts';
 
 const IN_FILE = { ...DEFAULT_CONVERSATION_LIMITS, historyDays: 36_500 };
 const FINISHED = { rules: 9, whenFull: 'refuse', limits: IN_FILE };
 
 function newCluster() {
-  const folderPath = mkdtempSync(join(tmpdir(), 'conclave-initial-'));
-  onTestFinished(() => rmSync(folderPath, { recursive: true }));
+  const folderPath = temporaryFolder();
   const state = { rules: 1, whenFull: 'delete-oldest', limits: DEFAULT_CONVERSATION_LIMITS };
 
   /** Runs a node for a while. Only its first `commits` steps reach the log. */

@@ -2,9 +2,8 @@
 
 import { createHash } from 'node:crypto';
 import { once } from 'node:events';
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { createServer, type AddressInfo } from 'node:net';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pino } from 'pino';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
@@ -15,6 +14,7 @@ import type { NodeSnapshot } from '../../src/raft/driver/node-status.ts';
 import type { Inventory } from '../../src/uploads/file-inventory.ts';
 import { until } from '../support/until.ts';
 import { TestFileClock } from '../uploads/test-file-clock.ts';
+import { temporaryFolder } from '../support/temporary-folder.ts';
 
 const ID = 'a'.repeat(32);
 const [N1, N2] = [nodeId('n1'), nodeId('n2')];
@@ -27,7 +27,7 @@ async function nodesWith(onN1: string, onN2: string, content = 'good') {
   const members: { id: NodeId; role: 'voter'; peer: string }[] = [];
 
   const start = async (self: NodeId, copy: string) => {
-    const folderPath = mkdtempSync(join(tmpdir(), 'conclave-node-files-'));
+    const folderPath = temporaryFolder();
     const path = join(filesFolder(folderPath), ID);
     mkdirSync(filesFolder(folderPath));
     writeFileSync(path, copy);
@@ -44,7 +44,6 @@ async function nodesWith(onN1: string, onN2: string, content = 'good') {
     onTestFinished(async () => {
       server.close();
       await files.close();
-      rmSync(folderPath, { recursive: true });
     });
     await once(server, 'listening');
     members.push({ id: self, role: 'voter', peer: `127.0.0.1:${(server.address() as AddressInfo).port}` });

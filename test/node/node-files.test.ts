@@ -1,6 +1,3 @@
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { pino } from 'pino';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { nodeId } from '../../src/base/ordered-log.ts';
@@ -12,10 +9,11 @@ import { NamedUsers } from '../chat/conversations/named-users.ts';
 import { n1, send } from '../chat/harness.ts';
 import { copyOf } from '../chat/snapshot/snapshot-helpers.ts';
 import { TestFileClock } from '../uploads/test-file-clock.ts';
+import { temporaryFolder } from '../support/temporary-folder.ts';
 
 /** Starts the files of a node that has no peers, until the end of the test. */
 async function startFiles(views: ChatViews): Promise<NodeFiles> {
-  const folderPath = mkdtempSync(join(tmpdir(), 'conclave-node-files-'));
+  const folderPath = temporaryFolder();
   const logger = pino({ level: 'silent' });
   const files = new NodeFiles({
     self: nodeId('n1'),
@@ -24,10 +22,7 @@ async function startFiles(views: ChatViews): Promise<NodeFiles> {
     clock: new TestFileClock(),
     credentials: () => [],
   });
-  onTestFinished(async () => {
-    await files.close();
-    rmSync(folderPath, { recursive: true });
-  });
+  onTestFinished(() => files.close());
   await files.begin({
     views,
     raftStatus: () => ({ members: [] }) as unknown as NodeSnapshot,

@@ -1,7 +1,5 @@
 /* A node polls its files and settings less often than its other services while they have nothing to do. */
 
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import pino from 'pino';
 import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest';
@@ -14,17 +12,17 @@ import { startNode, type RunningNode } from '../../src/node/start-node.ts';
 import { NodeCommands } from '../../src/transport/pipe/submissions.ts';
 import { FileKeeper } from '../../src/uploads/file-keeper.ts';
 import { ReservedPorts } from '../support/reserved-ports.ts';
+import { temporaryFolder } from '../support/temporary-folder.ts';
 import { until } from '../support/until.ts';
 
 /** More polls than a node makes in a second. */
 const MANY_POLLS = 12;
 
 const reserved = new ReservedPorts();
-let folder: string;
+const folder = temporaryFolder();
 let node: RunningNode;
 
 beforeAll(async () => {
-  folder = mkdtempSync(join(tmpdir(), 'conclave-polls-'));
   const anyPort = '127.0.0.1:0';
   const [peerPort] = await reserved.take(1);
   const nodes = [{ id: 'n1', client: anyPort, http: anyPort, peer: `127.0.0.1:${peerPort}` }];
@@ -36,7 +34,6 @@ afterEach(() => vi.restoreAllMocks());
 afterAll(async () => {
   await node.stop();
   reserved.release();
-  rmSync(folder, { recursive: true });
 });
 
 /** Returns a function that counts the polls from now on. The node's commands are part of every poll. */

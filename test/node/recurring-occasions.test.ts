@@ -1,7 +1,5 @@
 /* A recurring command is submitted only if the node tells its scheduler of the command's occasion. */
 
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import pino from 'pino';
 import { expect, it, onTestFinished, vi } from 'vitest';
@@ -11,6 +9,7 @@ import { THIS_RELEASE } from '../../src/node/release.ts';
 import { startNode, type RunningNode } from '../../src/node/start-node.ts';
 import { RecurringCommands } from '../../src/transport/pipe/recurring-commands.ts';
 import { portsForTest } from '../support/ports-for-test.ts';
+import { temporaryFolder } from '../support/temporary-folder.ts';
 
 /** Starts a single-node cluster in this process. */
 async function startIn(folder: string): Promise<RunningNode> {
@@ -29,8 +28,7 @@ async function startIn(folder: string): Promise<RunningNode> {
 it('a node without connections checks the recurring commands of every occasion', async () => {
   const submitDue = vi.spyOn(RecurringCommands.prototype, 'submitDue');
   onTestFinished(() => submitDue.mockRestore());
-  const folder = mkdtempSync(join(tmpdir(), 'conclave-occasions-'));
-  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const folder = temporaryFolder();
 
   const node = await startIn(folder);
   try {

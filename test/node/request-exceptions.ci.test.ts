@@ -1,8 +1,7 @@
 /* Plants exceptions in a whole node, which runs in this process. */
 
 import { once } from 'node:events';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import pino from 'pino';
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
@@ -32,6 +31,7 @@ import { FileStore } from '../../src/uploads/file-store.ts';
 import { LineClient } from '../support/line-client.ts';
 import { portsForTest } from '../support/ports-for-test.ts';
 import { takeRequestExceptions } from '../support/request-exceptions.ts';
+import { temporaryFolder } from '../support/temporary-folder.ts';
 import { until, within } from '../support/until.ts';
 import { IrcClient } from '../transport/irc/irc-harness.ts';
 
@@ -51,7 +51,7 @@ const configFile = (): string => join(folder, 'cluster.config.json');
 const httpAddress = (): string => formatAddress(node.addresses.http);
 
 beforeEach(async () => {
-  folder = mkdtempSync(join(tmpdir(), 'conclave-exceptions-'));
+  folder = temporaryFolder();
   const anyPort = '127.0.0.1:0';
   const [peerPort] = await portsForTest(1);
   const nodes = [{ id: 'n1', client: anyPort, http: anyPort, irc: anyPort, peer: `127.0.0.1:${peerPort}` }];
@@ -78,7 +78,6 @@ afterEach(async () => {
   vi.restoreAllMocks();
   ann.destroy();
   await node.stop();
-  rmSync(folder, { recursive: true });
 });
 
 /** Sends a line as ann, and returns the code and text of the reply. */

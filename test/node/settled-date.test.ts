@@ -1,10 +1,10 @@
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import fc from 'fast-check';
-import { describe, expect, it, onTestFinished } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { DAY_MS, HOUR_MS, MINUTE_MS } from '../../src/base/units.ts';
 import { SettledDate, dateNoteIn } from '../../src/node/settled-date.ts';
+import { temporaryFolder } from '../support/temporary-folder.ts';
 
 const NOON = Date.UTC(2027, 4, 1, 12);
 
@@ -235,8 +235,7 @@ describe('SettledDate', () => {
 
 describe('dateNoteIn', () => {
   it('reads what it wrote, and treats a missing or damaged file as no note', () => {
-    const folder = mkdtempSync(join(tmpdir(), 'conclave-date-'));
-    onTestFinished(() => rmSync(folder, { recursive: true }));
+    const folder = temporaryFolder();
     const note = dateNoteIn(folder);
 
     note.write(1);

@@ -6,10 +6,9 @@
 
 import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { text as readText } from 'node:stream/consumers';
 import { fileURLToPath } from 'node:url';
@@ -19,6 +18,7 @@ import { SEED, codeAt } from '../support/authenticator.ts';
 import { buildProgram, withNextRules } from '../support/build-program.ts';
 import { Command } from '../support/command.ts';
 import { ReservedPorts } from '../support/reserved-ports.ts';
+import { temporaryFolder } from '../support/temporary-folder.ts';
 import { until, within } from '../support/until.ts';
 
 const repository = fileURLToPath(new URL('../..', import.meta.url));
@@ -27,7 +27,7 @@ const INSTALLATION = readFileSync(join(repository, 'docs/guides/installation.md'
 const PASSWORD = 'a permanent password';
 
 const ports = new ReservedPorts();
-let folder: string;
+const folder = temporaryFolder();
 /** `conclave` with the rules of the next release. */
 let nextProgram: string;
 let address: string;
@@ -38,7 +38,6 @@ beforeAll(async () => {
   execFileSync(process.execPath, [join(repository, 'bin/build.js')]);
 
   // The bots run in this folder, and import `conclave` from the repository.
-  folder = mkdtempSync(join(tmpdir(), 'conclave-bots-'));
   nextProgram = await buildProgram(join(folder, 'program'), undefined, [withNextRules]);
   await conclave(['init', '127.0.0.1']);
   mkdirSync(join(folder, 'node_modules'));
@@ -69,7 +68,6 @@ afterAll(async () => {
   node.kill();
   await node.ended;
   ports.release();
-  rmSync(folder, { recursive: true, force: true, maxRetries: 5 });
 });
 
 async function conclave(args: readonly string[], input = ''): Promise<string> {

@@ -1,11 +1,11 @@
 /* The license list and the SBOM in `dist/`, which the test runner has built. */
 
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fastify } from 'fastify';
-import { describe, expect, it, onTestFinished } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { addWebRoutes, createSiteLoader } from '../../src/transport/http/web-routes.ts';
+import { temporaryFolder } from '../support/temporary-folder.ts';
 import { componentsOf } from './sbom-schema.ts';
 
 const ROOT = join(import.meta.dirname, '../..');
@@ -81,8 +81,7 @@ describe('the license list', () => {
     ['only a notice', 'NOTICE', 'Thanks to all.'],
     ['only a script of that name', 'license.js', 'export {};'],
   ])('fails for a package with %s', (_, file, text) => {
-    const root = mkdtempSync(join(tmpdir(), 'conclave-licenses-'));
-    onTestFinished(() => rmSync(root, { recursive: true }));
+    const root = temporaryFolder();
     const folder = join(root, 'node_modules/bare');
     mkdirSync(folder, { recursive: true });
     writeFileSync(join(folder, 'package.json'), '{"name":"bare","version":"1.0.0","license":"MIT"}');

@@ -1,10 +1,9 @@
 /* Compiles and runs the examples of docs/reference/raft-library.md, with this clone as the package. */
 
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
-import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import {
   bodyOf,
   type CommittedCommand,
@@ -16,6 +15,7 @@ import { TestCluster } from '../../src/raft/testing/index.ts';
 import { Command } from '../support/command.ts';
 import { GUIDE, compileExamples } from './library-guide.ts';
 import { portsForTest } from '../support/ports-for-test.ts';
+import { temporaryFolder } from '../support/temporary-folder.ts';
 
 type Counter = ReplicaMachine<number> & { state: { value: number } };
 
@@ -28,12 +28,11 @@ interface Examples {
   start(id: string, folder: string, machine: Counter, addresses: object): Promise<RunningReplica<number>>;
 }
 
-let folder: string;
+const folder = temporaryFolder();
 let compilerErrors: string;
 let guide: Examples;
 
 beforeAll(async () => {
-  folder = mkdtempSync(join(tmpdir(), 'conclave-embedding-'));
   mkdirSync(join(folder, 'node_modules'));
   symlinkSync(fileURLToPath(new URL('../..', import.meta.url)), join(folder, 'node_modules/conclave'));
   writeFileSync(join(folder, 'package.json'), '{ "type": "module" }');
@@ -41,8 +40,6 @@ beforeAll(async () => {
   compilerErrors = await compileExamples(GUIDE, folder);
   guide = (await import(pathToFileURL(join(folder, 'examples.js')).href)) as Examples;
 });
-
-afterAll(() => rmSync(folder, { recursive: true }));
 
 async function run(file: string) {
   const program = new Command([], folder, join(folder, file));

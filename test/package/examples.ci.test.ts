@@ -1,22 +1,21 @@
 /* Runs the Raft library's programs in examples/. */
 
 import { execFileSync } from 'node:child_process';
-import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { cpSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
+import { afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { Command } from '../support/command.ts';
+import { temporaryFolder } from '../support/temporary-folder.ts';
 
 const repository = fileURLToPath(new URL('../..', import.meta.url));
 
-let folder: string;
+const folder = temporaryFolder();
 let running: Command | undefined;
 
 /** Builds the library, and creates a project folder in which programs can import it. */
 beforeAll(() => {
   execFileSync(process.execPath, [join(repository, 'bin/build.js')]);
-  folder = mkdtempSync(join(tmpdir(), 'conclave-examples-'));
   mkdirSync(join(folder, 'node_modules'));
   symlinkSync(repository, join(folder, 'node_modules/conclave'));
   cpSync(join(repository, 'examples'), join(folder, 'examples'), { recursive: true });
@@ -24,8 +23,6 @@ beforeAll(() => {
 });
 
 afterEach(() => running?.kill());
-
-afterAll(() => rmSync(folder, { recursive: true }));
 
 const run = (program: string, ...args: readonly string[]): Command =>
   (running = new Command(args, folder, program));

@@ -1,10 +1,10 @@
 /* Tests the script that `npm ci` runs after installing, in a clone that cannot be built. */
 
 import { spawnSync, type SpawnSyncReturns } from 'node:child_process';
-import { cpSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { cpSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { afterEach, beforeEach, expect, it } from 'vitest';
+import { beforeEach, expect, it } from 'vitest';
+import { temporaryFolder } from '../support/temporary-folder.ts';
 
 const ROOT = join(import.meta.dirname, '../..');
 /** The build reads the translations first, so the clone needs no other source. */
@@ -17,14 +17,12 @@ const runScript = (name: string): SpawnSyncReturns<string> =>
 const installDependencies = (): void => symlinkSync(join(ROOT, 'node_modules'), join(clone, 'node_modules'));
 
 beforeEach(() => {
-  clone = mkdtempSync(join(tmpdir(), 'conclave-failed-build-'));
+  clone = temporaryFolder();
   for (const name of ['bin', 'package.json'])
     cpSync(join(ROOT, name), join(clone, name), { recursive: true });
   mkdirSync(join(clone, dirname(BROKEN_FILE)), { recursive: true });
   writeFileSync(join(clone, BROKEN_FILE), 'export const = 1;\n');
 });
-
-afterEach(() => rmSync(clone, { recursive: true }));
 
 it('an install with a syntax error succeeds, and names the failed step and the line', () => {
   installDependencies();

@@ -6,7 +6,6 @@ import { spawnSync } from 'node:child_process';
 import {
   appendFileSync,
   cpSync,
-  mkdtempSync,
   readdirSync,
   readFileSync,
   rmSync,
@@ -15,11 +14,11 @@ import {
   utimesSync,
   writeFileSync,
 } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { afterAll, beforeAll, expect, it } from 'vitest';
+import { beforeAll, expect, it } from 'vitest';
 import { staleHint } from '../reference/stale-hint.ts';
+import { temporaryFolder } from '../support/temporary-folder.ts';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 const SOURCE = 'src/raft/core/raft.ts';
@@ -28,7 +27,7 @@ const SOURCE = 'src/raft/core/raft.ts';
  * A copy of this clone after `npm ci`. Its TypeScript loader is deleted, so a command succeeds only if the
  * launcher uses the build.
  */
-let clone: string;
+const clone = temporaryFolder();
 
 const run = (...args: string[]): { readonly status: number | null; readonly output: string } => {
   const { status, stdout, stderr } = spawnSync(process.execPath, args, { cwd: clone, encoding: 'utf8' });
@@ -40,15 +39,12 @@ const sharedChunks = (): readonly string[] => readdirSync(inClone('dist/shared')
 const usesBuild = (): boolean => run('bin/conclave.js', '--version').status === 0;
 
 beforeAll(() => {
-  clone = mkdtempSync(join(tmpdir(), 'conclave-clone-'));
   for (const name of readdirSync(ROOT))
     if (/^(bin|src|dist|cluster|package|tsconfig)/.test(name))
       cpSync(join(ROOT, name), inClone(name), { recursive: true });
   symlinkSync(join(ROOT, 'node_modules'), inClone('node_modules'));
   rmSync(inClone('bin/typescript.js'));
 });
-
-afterAll(() => rmSync(clone, { recursive: true }));
 
 it('the built CLI prints the same schema as cluster.schema.json', () => {
   const schema: unknown = JSON.parse(run('bin/conclave.js', 'schema').output);

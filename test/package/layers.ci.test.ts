@@ -4,19 +4,11 @@
  */
 
 import { spawnSync } from 'node:child_process';
-import {
-  existsSync,
-  mkdirSync,
-  mkdtempSync,
-  readFileSync,
-  readdirSync,
-  rmSync,
-  writeFileSync,
-} from 'node:fs';
-import { tmpdir } from 'node:os';
+import { existsSync, mkdirSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
 import { parse } from 'jsonc-parser';
-import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { beforeAll, describe, expect, it } from 'vitest';
+import { temporaryFolder } from '../support/temporary-folder.ts';
 
 const ROOT = join(import.meta.dirname, '../..');
 const config = parse(readFileSync(join(ROOT, '.oxlintrc.json'), 'utf8')) as {
@@ -108,7 +100,7 @@ function specifier(layer: string, target: string): string {
 }
 
 describe('layer rules of the linter', () => {
-  const folder = mkdtempSync(join(tmpdir(), 'conclave-layers-'));
+  const folder = temporaryFolder();
   let rejected: Map<string, string[]>;
 
   beforeAll(() => {
@@ -116,7 +108,6 @@ describe('layer rules of the linter', () => {
     const imports = Object.entries(FORBIDDEN).map(([layer, targets]) => [layer, [...targets, 'base']]);
     rejected = lintImports(folder, Object.fromEntries(imports));
   });
-  afterAll(() => rmSync(folder, { recursive: true }));
 
   it.each(Object.entries(FORBIDDEN))(
     'reject the forbidden imports in src/%s, and allow base',
@@ -143,8 +134,7 @@ describe('layer rules of the linter', () => {
 
 /** Writes the lines to each file in a new folder, and returns that. */
 function folderWith(files: readonly string[], lines: readonly string[]): string {
-  const folder = mkdtempSync(join(tmpdir(), 'conclave-gate-'));
-  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const folder = temporaryFolder();
   for (const file of files) {
     mkdirSync(dirname(join(folder, file)), { recursive: true });
     writeFileSync(join(folder, file), lines.join('\n'));

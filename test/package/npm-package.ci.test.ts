@@ -5,14 +5,11 @@ import {
   cpSync,
   existsSync,
   mkdirSync,
-  mkdtempSync,
   readdirSync,
   readFileSync,
-  rmSync,
   symlinkSync,
   writeFileSync,
 } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -20,13 +17,14 @@ import packageJson from '../../package.json' with { type: 'json' };
 import { formatAddress } from '../../src/config/address.ts';
 import { Command } from '../support/command.ts';
 import { RealCluster } from '../support/real-cluster.ts';
+import { temporaryFolder } from '../support/temporary-folder.ts';
 
 const repository = fileURLToPath(new URL('../..', import.meta.url));
 const embeddingDocs = readFileSync(join(repository, 'docs/reference/raft-library.md'), 'utf8');
 
 /** Provides only the folder, the configuration and the ports. The installed package starts the processes. */
 let cluster: RealCluster;
-let clone: string;
+const clone = temporaryFolder();
 let up: Command | undefined;
 
 const run = (command: string, ...args: readonly string[]): string =>
@@ -44,7 +42,6 @@ const write = (name: string, text: string): void => writeFileSync(join(cluster.f
 beforeAll(async () => {
   cluster = await RealCluster.prepare({ nodes: 1 });
   // Packing rewrites package.json for a moment, which other tests must not see.
-  clone = mkdtempSync(join(tmpdir(), 'conclave-pack-'));
   for (const name of readdirSync(repository))
     if (!/^(\.git|node_modules|test|data|coverage)$/.test(name))
       cpSync(join(repository, name), join(clone, name), { recursive: true });
@@ -64,7 +61,6 @@ afterAll(async () => {
   up?.signal('SIGINT');
   await up?.ended;
   await cluster.remove();
-  rmSync(clone, { recursive: true });
 });
 
 describe('npm package, installed in an empty folder', () => {

@@ -1,30 +1,27 @@
 /* Packs the Raft library as its own npm package, installs it, and runs the examples of its README. */
 
 import { execFileSync } from 'node:child_process';
-import { mkdtempSync, readFileSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readFileSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { beforeAll, describe, expect, it } from 'vitest';
+import { temporaryFolder } from '../support/temporary-folder.ts';
 import { GUIDE, compileExamples } from './library-guide.ts';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 
 describe('conclave-raft, installed in an empty folder', () => {
-  let folder: string;
+  const folder = temporaryFolder();
   let installed: string;
   const run = (command: string, ...args: readonly string[]): string =>
     execFileSync(command, args, { cwd: folder, encoding: 'utf8' });
 
   beforeAll(() => {
-    folder = mkdtempSync(join(tmpdir(), 'conclave-raft-package-'));
     installed = join(folder, 'node_modules/conclave-raft');
     const packed = run(process.execPath, join(ROOT, 'bin/build/raft-package.js')).trim();
     writeFileSync(join(folder, 'package.json'), '{ "type": "module" }');
     run('npm', 'install', '--offline', '--no-audit', '--no-fund', `./${packed}`, `conclave@file:./${packed}`);
   });
-
-  afterAll(() => rmSync(folder, { recursive: true }));
 
   it('is smaller than 1 MB and contains no chat, web or CLI files', () => {
     const files = readdirSync(installed, { recursive: true, encoding: 'utf8' });

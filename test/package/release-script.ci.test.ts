@@ -1,11 +1,11 @@
 /* The checks with which `.ci/release` begins. The packages and the image have tests of their own. */
 
 import { spawnSync } from 'node:child_process';
-import { cpSync, mkdirSync, mkdtempSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { cpSync, mkdirSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { beforeEach, describe, expect, it } from 'vitest';
+import { temporaryFolder } from '../support/temporary-folder.ts';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 const { version } = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8')) as { version: string };
@@ -14,9 +14,8 @@ const hasDpkg = spawnSync('dpkg-deb', ['--version']).status === 0;
 describe.runIf(hasDpkg && process.platform === 'linux')('.ci/release', () => {
   let folder: string;
   beforeEach(() => {
-    folder = mkdtempSync(join(tmpdir(), 'conclave-release-'));
+    folder = temporaryFolder();
   });
-  afterEach(() => rmSync(folder, { recursive: true }));
 
   const release = (tag: string) =>
     spawnSync(join(ROOT, '.ci/release'), ['--tag', tag, '--engine', 'none', folder], { encoding: 'utf8' });

@@ -4,10 +4,10 @@
  */
 
 import { execFileSync, spawnSync, type SpawnSyncReturns } from 'node:child_process';
-import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
+import { temporaryFolder } from '../support/temporary-folder.ts';
 import { componentsOf } from './sbom-schema.ts';
 
 const ROOT = join(import.meta.dirname, '../..');
@@ -70,7 +70,7 @@ const RESET = `
   (archive 24.99.0 linux-arm64 genuine-arm && archive 24.99.0 linux-x64 genuine) > checksums
   sign releaser < checksums > $signed`;
 
-let folder: string;
+const folder = temporaryFolder();
 
 const shellArguments = (script: string): string[] => ['-ec', SHELL_HELPERS + script, ROOT];
 const attempt = (script: string): SpawnSyncReturns<string> =>
@@ -80,13 +80,11 @@ const run = (script: string): string =>
 const packages = (): string[] => readdirSync(join(folder, 'clone')).filter((name) => name.endsWith('.deb'));
 
 beforeAll(() => {
-  folder = mkdtempSync(join(tmpdir(), 'conclave-deb-'));
   for (const script of [CREATE_KEYS, CREATE_CLONE, CREATE_TOOLS]) run(script);
 });
 beforeEach(() => void run(RESET));
 afterAll(() => {
   run('gpgconf --kill gpg-agent');
-  rmSync(folder, { recursive: true, force: true });
 });
 
 describe('pack:deb --verified', () => {

@@ -7,9 +7,7 @@
  */
 
 import { subscribe, unsubscribe } from 'node:diagnostics_channel';
-import { mkdtempSync, rmSync } from 'node:fs';
 import { connect, type Socket } from 'node:net';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
 import { connect as connectTls } from 'node:tls';
@@ -28,6 +26,7 @@ import { IS_DEEP } from '../support/test-depth.ts';
 import { until } from '../support/until.ts';
 import { UPGRADE_HEADERS } from './memory-socket.ts';
 import { SEED } from '../support/seed.ts';
+import { temporaryFolder } from '../support/temporary-folder.ts';
 
 const PORT_NAMES = ['client', 'http', 'peer', 'irc', 'clientTls', 'https', 'ircTls'] as const;
 type PortName = (typeof PORT_NAMES)[number];
@@ -103,7 +102,7 @@ const ALL_KINDS = Object.entries(KINDS)
 
 const reserved = new ReservedPorts();
 let node: RunningNode;
-let folder: string;
+const folder = temporaryFolder();
 let ports: Record<PortName, number>;
 /** The node's ends of the connections that it has accepted, and the clients' ends. */
 const accepted: Socket[] = [];
@@ -133,7 +132,6 @@ beforeAll(async () => {
     timings: { commandTimeoutMs: 60_000 },
   };
 
-  folder = mkdtempSync(join(tmpdir(), 'conclave-connections-'));
   const config = resolveConfig(JSON.stringify(settings), join(folder, 'cluster.config.json'));
   subscribe('net.server.socket', onAccepted);
   node = await startNode({
@@ -150,7 +148,6 @@ afterAll(async () => {
   for (const socket of clients) socket.destroy();
   await node?.stop();
   reserved.release();
-  rmSync(folder, { recursive: true, force: true });
 });
 
 /** More than the uploads that may be in progress. */

@@ -4,12 +4,12 @@
  * log.
  */
 
-import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { openFolder, type OpenedFolder } from '../../src/raft/storage/open-folder.ts';
 import { SimDisk } from '../../src/raft/testing/sim-disk.ts';
+import { temporaryFolder } from '../support/temporary-folder.ts';
 import { unpackData } from './stored-release.ts';
 
 const SEGMENT_BYTES = 65_536;
@@ -19,13 +19,12 @@ const SEGMENT_BYTES = 65_536;
  * log.
  */
 function storedLog(): SimDisk {
-  const folder = mkdtempSync(join(tmpdir(), 'conclave-full-'));
+  const folder = temporaryFolder();
   unpackData('0.4.0', folder);
   const path = join(folder, 'data', 'n3');
   const disk = new SimDisk();
   for (const name of readdirSync(path))
     if (statSync(join(path, name)).isFile()) disk.plant(name, readFileSync(join(path, name)));
-  rmSync(folder, { recursive: true });
   return disk;
 }
 

@@ -1,5 +1,4 @@
-import { cpSync, mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { cpSync } from 'node:fs';
 import { join } from 'node:path';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { ChatMachine } from '../../src/chat/chat-machine.ts';
@@ -12,6 +11,7 @@ import { SnapshotLoader } from '../../src/raft/driver/snapshot-state.ts';
 import { TurnTime } from '../../src/raft/driver/turn-time.ts';
 import { openRaftFolder, type RaftFolder } from '../../src/raft/runtime/raft-folder.ts';
 import { piecesOf } from '../chat/snapshot/snapshot-helpers.ts';
+import { temporaryFolder } from '../support/temporary-folder.ts';
 
 /** The state that the current code computes from one node's data folder, without starting a node. */
 export interface OpenedState {
@@ -62,14 +62,10 @@ export async function openState(
 }
 
 /** Opens a copy of the folder at `path`, because opening writes to it. Its node must be stopped. */
-export async function openCopy(path: string, nodeId: string, nodes: readonly string[]): Promise<OpenedState> {
-  const dataDir = mkdtempSync(join(tmpdir(), 'conclave-copy-'));
-  try {
-    cpSync(path, join(dataDir, nodeId), { recursive: true });
-    return await openState(dataDir, nodeId, nodes);
-  } finally {
-    rmSync(dataDir, { recursive: true, force: true });
-  }
+export function openCopy(path: string, nodeId: string, nodes: readonly string[]): Promise<OpenedState> {
+  const dataDir = temporaryFolder();
+  cpSync(path, join(dataDir, nodeId), { recursive: true });
+  return openState(dataDir, nodeId, nodes);
 }
 
 /**

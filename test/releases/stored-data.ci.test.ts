@@ -4,13 +4,12 @@
  * state. A folder's `doubt` is null if it shows no sign of damage.
  */
 
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { beforeAll, describe, expect, it } from 'vitest';
 import { parseSavedState } from '../../src/client/saved-state.ts';
 import { loadJoined } from '../../src/config/load-config.ts';
 import { nodeId } from '../../src/base/ordered-log.ts';
+import { temporaryFolder } from '../support/temporary-folder.ts';
 import { expectStoredData } from './expect-stored-data.ts';
 import { OpenedChat } from './opened-chat.ts';
 import { openState, type OpenedState } from './opened-state.ts';
@@ -23,13 +22,11 @@ describe.each(RELEASES)('data stored by release %s', (version) => {
   let dataDir: string;
 
   beforeAll(async () => {
-    const folder = mkdtempSync(join(tmpdir(), 'conclave-stored-'));
+    const folder = temporaryFolder();
     unpackData(version, folder);
     dataDir = join(folder, 'data');
     for (const id of ids) states.push(await openState(dataDir, id, ids));
   });
-
-  afterAll(() => rmSync(join(dataDir, '..'), { recursive: true, force: true }));
 
   it('opens undamaged, with the recorded members and one cluster ID', () => {
     expect(states.map(({ folder }) => folder.doubt)).toEqual(ids.map(() => null));

@@ -4,12 +4,12 @@
  * clients trust. The fixture chained.pem holds a leaf, its intermediate and their root, in that order.
  */
 
-import { copyFileSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { copyFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { afterEach, describe, expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { Certificate, missingIssuer } from '../../src/secrets/certificate.ts';
+import { temporaryFolder } from '../support/temporary-folder.ts';
 
 const fixture = (name: string): string =>
   fileURLToPath(new URL(`../support/certificates/${name}`, import.meta.url));
@@ -38,9 +38,6 @@ describe('missingIssuer', () => {
 });
 
 describe('Certificate warnings', () => {
-  let folder = '';
-  afterEach(() => rmSync(folder, { recursive: true, force: true }));
-
   /**
    * Loads a certificate with the key fixture `key`. Returns the reported problem and the chain warning, each
    * null if absent.
@@ -50,7 +47,7 @@ describe('Certificate warnings', () => {
     key: string,
     hosts: readonly string[] = [],
   ): Promise<readonly (string | null)[]> {
-    folder = mkdtempSync(join(tmpdir(), 'conclave-chain-'));
+    const folder = temporaryFolder();
     const files = { certFile: join(folder, 'cert.pem'), keyFile: join(folder, 'key.pem') };
     writeFileSync(files.certFile, pem);
     copyFileSync(fixture(key), files.keyFile);

@@ -3,22 +3,20 @@
  * stored setting that accepts unencrypted connections from other nodes.
  */
 
-import { chmodSync, mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { chmodSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
+import { beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { permissionWarning, readSecretFile, writeSecretFile } from '../../src/secrets/secret-file.ts';
 import { newSecret } from '../../src/secrets/cluster-keys.ts';
+import { temporaryFolder } from '../support/temporary-folder.ts';
 
 let folder: string;
 let file: string;
 
 beforeEach(() => {
-  folder = mkdtempSync(join(tmpdir(), 'conclave-secret-'));
+  folder = temporaryFolder();
   file = join(folder, 'cluster.secret.json');
 });
-
-afterEach(() => rmSync(folder, { recursive: true }));
 
 const operators = [{ name: 'anna', id: '0123456789abcdef', since: '2026-01-31' }];
 

@@ -6,10 +6,9 @@
  * the number of simulated users, and `drawnWith` the command-line options that generated it.
  */
 
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
+import { temporaryFolder } from '../support/temporary-folder.ts';
 import { drawPlan } from './faults/draw-plan.ts';
 import type { Plan } from './faults/plan.ts';
 import { failureReport } from './report/failure-report.ts';
@@ -122,13 +121,9 @@ describe('handling of a failed simulated run', () => {
     expect(report).toContain('seed 9 broke: Election Safety');
     expect(report).toContain('npm run simulate -- --seed 9');
 
-    const folder = mkdtempSync(join(tmpdir(), 'conclave-regressions-'));
-    try {
-      const saved = JSON.parse(readFileSync(saveRegression(failed, folder), 'utf8')) as Regression;
-      expect(saved).toEqual({ invariant: FAILURE.invariant, what: FAILURE.what, plan });
-    } finally {
-      rmSync(folder, { recursive: true });
-    }
+    const folder = temporaryFolder();
+    const saved = JSON.parse(readFileSync(saveRegression(failed, folder), 'utf8')) as Regression;
+    expect(saved).toEqual({ invariant: FAILURE.invariant, what: FAILURE.what, plan });
   });
 
   it('failureReport prints a replay command with all options of the plan', () => {
@@ -147,25 +142,21 @@ describe('handling of a failed simulated run', () => {
   });
 
   it('readRegression keeps the stored values and fills in missing settings', () => {
-    const folder = mkdtempSync(join(tmpdir(), 'conclave-regressions-'));
-    try {
-      const path = saveRegression(fakeRun(plan), folder);
-      const file = JSON.parse(readFileSync(path, 'utf8')) as Regression;
+    const folder = temporaryFolder();
+    const path = saveRegression(fakeRun(plan), folder);
+    const file = JSON.parse(readFileSync(path, 'utf8')) as Regression;
 
-      // Rewrite the file without the setting `windowCommands`, and with new values for `loss` and `thinkMs`.
-      const { windowCommands: _, ...submitter } = file.plan.settings.raft.submitter;
-      const settings = { ...file.plan.settings, raft: { ...file.plan.settings.raft, submitter } };
-      const weather = { ...file.plan.weather, loss: 0.42 };
-      writeFileSync(path, JSON.stringify({ ...file, plan: { ...file.plan, settings, weather, thinkMs: 3 } }));
+    // Rewrite the file without the setting `windowCommands`, and with new values for `loss` and `thinkMs`.
+    const { windowCommands: _, ...submitter } = file.plan.settings.raft.submitter;
+    const settings = { ...file.plan.settings, raft: { ...file.plan.settings.raft, submitter } };
+    const weather = { ...file.plan.weather, loss: 0.42 };
+    writeFileSync(path, JSON.stringify({ ...file, plan: { ...file.plan, settings, weather, thinkMs: 3 } }));
 
-      const { plan: read } = readRegression(path);
+    const { plan: read } = readRegression(path);
 
-      // The missing setting gets the value of a real node.
-      const { windowCommands } = REAL_SETTINGS.raft.submitter;
-      const raft = { ...plan.settings.raft, submitter: { ...submitter, windowCommands } };
-      expect(read).toEqual({ ...plan, thinkMs: 3, weather, settings: { ...plan.settings, raft } });
-    } finally {
-      rmSync(folder, { recursive: true });
-    }
+    // The missing setting gets the value of a real node.
+    const { windowCommands } = REAL_SETTINGS.raft.submitter;
+    const raft = { ...plan.settings.raft, submitter: { ...submitter, windowCommands } };
+    expect(read).toEqual({ ...plan, thinkMs: 3, weather, settings: { ...plan.settings, raft } });
   });
 });

@@ -5,12 +5,12 @@
  * a restart.
  */
 
-import { appendFileSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { appendFileSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { DeletedFiles, MAX_DELETED } from '../../src/uploads/deleted-files.ts';
 import { FileFolder } from '../../src/uploads/file-folder.ts';
+import { temporaryFolder } from '../support/temporary-folder.ts';
 import { TestFileClock } from './test-file-clock.ts';
 
 const DAY_MS = 24 * 3_600_000;
@@ -23,13 +23,12 @@ describe('DeletedFiles', () => {
   const path = (): string => join(parent, 'files/deleted');
 
   beforeEach(() => {
-    parent = mkdtempSync(join(tmpdir(), 'conclave-deleted-'));
+    parent = temporaryFolder();
     clock = new TestFileClock();
     vi.useFakeTimers({ toFake: ['Date'], now: Date.now() });
   });
   afterEach(() => {
     vi.useRealTimers();
-    rmSync(parent, { recursive: true });
   });
 
   it('keeps the entries before and after a torn line', async () => {

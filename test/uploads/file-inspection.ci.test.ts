@@ -4,17 +4,17 @@
  * HEIC file: `ispe` is the box with an image's size, and `irot` the one with its rotation in quarter turns.
  */
 
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Worker } from 'node:worker_threads';
 import fc from 'fast-check';
-import { afterAll, afterEach, describe, expect, it } from 'vitest';
+import { afterEach, describe, expect, it } from 'vitest';
 import { inspectBytes } from '../../src/uploads/file-look.ts';
 import { FileInspector } from '../../src/uploads/file-inspector.ts';
 import { startInspector } from '../../src/node/node-files.ts';
 import { withPhoneExif } from '../web/media-bytes.ts';
 import { randomRuns } from '../support/test-depth.ts';
+import { temporaryFolder } from '../support/temporary-folder.ts';
 import { box, heic, irot, ispe } from './heic-bytes.ts';
 
 /** The start of a 600 by 400 JPEG, up to its dimensions. */
@@ -68,10 +68,9 @@ describe('inspectBytes', () => {
 });
 
 describe('FileInspector with malformed files', () => {
-  const folder = mkdtempSync(join(tmpdir(), 'conclave-look-'));
+  const folder = temporaryFolder();
   let inspector = new FileInspector(startInspector);
   afterEach(() => inspector.close());
-  afterAll(() => rmSync(folder, { recursive: true }));
 
   const inspect = (bytes: Uint8Array) => {
     writeFileSync(join(folder, 'file'), bytes);

@@ -4,14 +4,14 @@
  * name. Other users connect over raw TCP, and `welcome` joins the rooms for new users.
  */
 
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { formatAddress } from '../../src/config/address.ts';
 import type { LineClient } from '../support/line-client.ts';
 import { DEATHS, restart, takeDown } from '../support/deaths.ts';
 import { RealCluster } from '../support/real-cluster.ts';
+import { temporaryFolder } from '../support/temporary-folder.ts';
 import { until } from '../support/until.ts';
 import { picture } from './media-bytes.ts';
 import { startFirefox } from './browsers/firefox.ts';
@@ -53,15 +53,13 @@ const BROWSERS: readonly BrowserSpec[] = [
 
 describe('everyday use in every browser', () => {
   let cluster: RealCluster;
-  let folder: string;
+  const folder = temporaryFolder();
   beforeAll(async () => {
-    folder = mkdtempSync(join(tmpdir(), 'conclave-browser-'));
     writeFileSync(join(folder, 'hut.png'), picture());
     cluster = await RealCluster.launch();
   });
   afterAll(async () => {
     await cluster?.remove();
-    rmSync(folder, { recursive: true, force: true });
   });
 
   /** Creates a user on a raw connection, with a non-ASCII display name. */

@@ -7,31 +7,21 @@
  */
 
 import { createHash } from 'node:crypto';
-import {
-  chownSync,
-  mkdtempSync,
-  readdirSync,
-  readFileSync,
-  rmSync,
-  statSync,
-  symlinkSync,
-  writeFileSync,
-} from 'node:fs';
-import { tmpdir } from 'node:os';
+import { chownSync, readdirSync, readFileSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { beforeEach, describe, expect, it } from 'vitest';
 import { BackupDraft } from '../../../src/cli/admin/backup-draft.ts';
 import { readLostFiles } from '../../../src/node/backups/backup-files.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 let folder: string;
 /** The files that were fetched from a node, instead of being shared with another backup. */
 let downloaded: string[];
 
 beforeEach(() => {
-  folder = mkdtempSync(join(tmpdir(), 'conclave-backup-'));
+  folder = temporaryFolder();
   downloaded = [];
 });
-afterEach(() => rmSync(folder, { recursive: true }));
 
 /** Files have short names here. On disk, each has that name in hexadecimal as its ID. */
 const idOf = (name: string): string => Buffer.from(name).toString('hex').padEnd(32, '0');

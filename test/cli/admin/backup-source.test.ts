@@ -1,14 +1,14 @@
 /* Tests which cluster `conclave backup` saves. Stand-ins for two nodes answer with a status. */
 
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { findNodes } from '../../../src/cli/admin/backup.ts';
 import type { NodeStatus } from '../../../src/status/node-status.ts';
 import { statusWith } from '../../transport/http/stub-status.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { memberOf } from './member-fixtures.ts';
 
 /** n1 leads a cluster with this many messages. n2 has another chat, without a leader. */
@@ -28,8 +28,7 @@ async function findAmong(messages: number) {
     statusWith({ node: 'n2', role: 'pre-candidate', clusterId: 'old', members, messages: 677 }),
   );
 
-  const folder = mkdtempSync(join(tmpdir(), 'conclave-backup-'));
-  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const folder = temporaryFolder();
   const config = join(folder, 'cluster.config.json');
   const nodes = members.map(({ id, http }, at) => ({
     id,

@@ -1,13 +1,13 @@
 /* The lists and secrets that commands read from files. A mock replaces the cluster, and records requests. */
 
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, afterEach, describe, expect, it, vi } from 'vitest';
+import { afterEach, describe, expect, it, vi } from 'vitest';
 import { keyFromEnvironment } from '../../../src/cli/api/credentials.ts';
 import { run } from '../../../src/cli/main.ts';
 import { readFolderKey } from '../../../src/secrets/cluster-keys.ts';
 import { ENCODINGS } from '../../support/encodings.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 /** The body of each request to the cluster. */
 const bodies = vi.hoisted((): unknown[] => []);
@@ -27,8 +27,7 @@ vi.mock('../../../src/cli/api/admin-request.ts', () => ({
   },
 }));
 
-const folder = mkdtempSync(join(tmpdir(), 'conclave-input-'));
-afterAll(() => rmSync(folder, { recursive: true, force: true }));
+const folder = temporaryFolder();
 afterEach(() => {
   vi.restoreAllMocks();
   vi.unstubAllEnvs();

@@ -3,11 +3,11 @@
  * machines.
  */
 
-import { chownSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { chownSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterEach, beforeEach, expect, it } from 'vitest';
+import { beforeEach, expect, it } from 'vitest';
 import { copyCommands } from '../../../src/cli/admin/keys.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 const address = { host: '192.0.2.12', port: 7001 };
 const nodes = [{ peer: address, http: address }];
@@ -15,12 +15,10 @@ let folder: string;
 let file: string;
 
 beforeEach(() => {
-  folder = mkdtempSync(join(tmpdir(), 'conclave-copy-'));
+  folder = temporaryFolder();
   file = join(folder, 'cluster.secret.json');
   writeFileSync(file, '{}');
 });
-
-afterEach(() => rmSync(folder, { recursive: true }));
 
 it('suggests scp into the same folder on the other machine', () => {
   expect(copyCommands(nodes, [file])).toEqual([`scp -p ${file} 192.0.2.12:${folder}/`]);

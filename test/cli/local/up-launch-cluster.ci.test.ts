@@ -8,8 +8,7 @@
  * logs its pid. `disk-fails` exits with an error on SIGUSR2. `ignores-sigterm` only logs "will not stop".
  */
 
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
@@ -17,6 +16,7 @@ import { withoutColours } from '../../../src/cli/output.ts';
 import { launchCluster, type LaunchedCluster } from '../../../src/cli/local/up.ts';
 import { loadConfig } from '../../../src/config/load-config.ts';
 import { portsForTest } from '../../support/ports-for-test.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { within } from '../../support/until.ts';
 
 const program = fileURLToPath(new URL('../fake-node.js', import.meta.url));
@@ -27,7 +27,7 @@ let printed = '';
 let outputWaiters: (() => void)[] = [];
 
 beforeEach(() => {
-  folder = mkdtempSync(join(tmpdir(), 'conclave-up-'));
+  folder = temporaryFolder();
   printed = '';
   outputWaiters = [];
 });
@@ -37,7 +37,6 @@ afterEach(async () => {
   launched?.stop();
   await launched?.outcome;
   launched = undefined;
-  rmSync(folder, { recursive: true });
 });
 
 /** Launches three fake nodes. `behaviour` maps node IDs to the behaviours in fake-node.js. */

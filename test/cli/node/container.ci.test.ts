@@ -1,15 +1,15 @@
 import { execFile } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { beforeEach, describe, expect, it } from 'vitest';
 import { createSecretIfMissing, writeAddressFile } from '../../../src/cli/node/container.ts';
 import { loadConfig } from '../../../src/config/load-config.ts';
 import { readSecretFile } from '../../../src/secrets/secret-file.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 const deployPath = (name: string): string =>
   fileURLToPath(new URL(`../../../deploy/${name}`, import.meta.url));
@@ -19,11 +19,9 @@ let folder: string;
 let secretFile: string;
 
 beforeEach(() => {
-  folder = mkdtempSync(join(tmpdir(), 'conclave-container-'));
+  folder = temporaryFolder();
   secretFile = join(folder, 'cluster.secret.json');
 });
-
-afterEach(() => rmSync(folder, { recursive: true }));
 
 describe('createSecretIfMissing', () => {
   it('creates a private secret once, and keeps it at the next start', () => {

@@ -10,9 +10,8 @@ import fs, {
   writeFileSync,
 } from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { beforeEach, describe, expect, it, vi } from 'vitest';
 import {
   buildDraft,
   publishDraft,
@@ -26,16 +25,16 @@ import { resolveConfig } from '../../../src/config/load-config.ts';
 import { NodeDisk } from '../../../src/disk/node-disk.ts';
 import { writeIdentity } from '../../../src/raft/storage/folder-identity.ts';
 import { snapshotFileName } from '../../../src/raft/storage/snapshot-file.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 let dataDir: string;
 let n1: string;
 
 beforeEach(() => {
-  dataDir = mkdtempSync(join(tmpdir(), 'conclave-draft-'));
+  dataDir = temporaryFolder();
   n1 = join(dataDir, 'n1');
   createFolder(n1, 'survivor');
 });
-afterEach(() => rmSync(dataDir, { recursive: true, force: true }));
 
 function createFolder(path: string, label: string): void {
   mkdirSync(path, { recursive: true });

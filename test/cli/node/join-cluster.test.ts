@@ -5,9 +5,8 @@
  * the chat's memory use and limit.
  */
 
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, writeFileSync } from 'node:fs';
 import { createServer, type Server } from 'node:http';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { joinCluster } from '../../../src/cli/node/join-cluster.ts';
@@ -15,6 +14,7 @@ import { joinedFilePath, loadJoined } from '../../../src/config/load-config.ts';
 import { nodeId } from '../../../src/base/ordered-log.ts';
 import { statusWith } from '../../transport/http/stub-status.ts';
 import { memberOf } from '../admin/member-fixtures.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 let member: Server;
 let memberAddress: string;
@@ -26,7 +26,7 @@ let status: Parameters<typeof statusWith>[0];
 beforeEach(async () => {
   requests = [];
   status = { leader: 'n2', members: [memberOf(1), memberOf(2)] };
-  dataDir = mkdtempSync(join(tmpdir(), 'conclave-join-'));
+  dataDir = temporaryFolder();
   member = createServer((request, reply) => {
     requests.push(`${request.method} ${request.url}`);
     const answers: Record<string, object> = {
@@ -44,7 +44,6 @@ beforeEach(async () => {
 afterEach(() => {
   member.closeAllConnections();
   member.close();
-  rmSync(dataDir, { recursive: true });
 });
 
 describe('joinCluster', () => {

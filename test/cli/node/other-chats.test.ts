@@ -1,24 +1,22 @@
 /* A node that is alone in its configuration, under the ID `chat`, and the folders beside its own. */
 
 import { execFileSync } from 'node:child_process';
-import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { beforeEach, describe, expect, it } from 'vitest';
 import { otherChatProblems, refuseChangedId } from '../../../src/cli/node/other-chats.ts';
 import type { ClusterConfig } from '../../../src/config/cluster-config.ts';
 import { resolveConfig } from '../../../src/config/load-config.ts';
 import { NodeDisk } from '../../../src/disk/node-disk.ts';
 import { grownMarkerOf } from '../../../src/node/lone-founder.ts';
 import { writeIdentity, type Identity } from '../../../src/raft/storage/folder-identity.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 let folder: string;
 
 beforeEach(() => {
-  folder = mkdtempSync(join(tmpdir(), 'conclave-other-chats-'));
+  folder = temporaryFolder();
 });
-
-afterEach(() => rmSync(folder, { recursive: true }));
 
 function configOf(...ids: readonly string[]): ClusterConfig {
   const nodes = ids.map((id, at) => ({

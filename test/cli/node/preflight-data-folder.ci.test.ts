@@ -3,12 +3,12 @@
  * the command-line options, the working directory, and optionally the IDs of the nodes to start.
  */
 
-import { copyFileSync, mkdirSync, mkdtempSync, realpathSync, rmSync, symlinkSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { copyFileSync, mkdirSync, realpathSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import type * as preflightModule from '../../../src/cli/node/preflight.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 const BUNDLED_CONFIG = fileURLToPath(new URL('../../../cluster.config.json', import.meta.url));
 
@@ -17,14 +17,13 @@ let root: string;
 let cwd: string;
 
 beforeEach(() => {
-  root = realpathSync(mkdtempSync(join(tmpdir(), 'conclave-place-')));
+  root = realpathSync(temporaryFolder());
   cwd = join(root, 'here');
   mkdirSync(cwd);
 });
 
 afterEach(() => {
   vi.doUnmock('../../../src/config/folders.ts');
-  rmSync(root, { recursive: true });
 });
 
 /** Imports the preflight module as if Conclave were installed in `folder`. */

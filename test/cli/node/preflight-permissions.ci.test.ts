@@ -1,10 +1,9 @@
-import { mkdtempSync, rmSync } from 'node:fs';
 import type * as fs from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, describe, expect, it, vi } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { preflight } from '../../../src/cli/node/preflight.ts';
 import { resolveConfig } from '../../../src/config/load-config.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 // Tests may run as root, which can access any folder, so the permission error is mocked.
 vi.mock('node:fs', async (importOriginal) => ({
@@ -14,8 +13,7 @@ vi.mock('node:fs', async (importOriginal) => ({
   },
 }));
 
-const folder = mkdtempSync(join(tmpdir(), 'conclave-rights-'));
-afterAll(() => rmSync(folder, { recursive: true }));
+const folder = temporaryFolder();
 
 describe('preflight with an inaccessible data folder', () => {
   it('fails with an error that names the configuration file and key', async () => {

@@ -4,9 +4,8 @@
  * (`folder`).
  */
 
-import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { readdirSync, writeFileSync } from 'node:fs';
 import { createServer, type Server } from 'node:net';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { preflight, withConfigKey } from '../../../src/cli/node/preflight.ts';
@@ -16,18 +15,18 @@ import { ConfigError } from '../../../src/config/config-error.ts';
 import { resolveConfig } from '../../../src/config/load-config.ts';
 import { ListenError } from '../../../src/transport/listen-error.ts';
 import { portsForTest } from '../../support/ports-for-test.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 let folder: string;
 let server: Server | undefined;
 
 beforeEach(() => {
-  folder = mkdtempSync(join(tmpdir(), 'conclave-preflight-'));
+  folder = temporaryFolder();
 });
 
 afterEach(async () => {
   await new Promise<void>((resolve) => (server === undefined ? resolve() : server.close(() => resolve())));
   server = undefined;
-  rmSync(folder, { recursive: true });
 });
 
 async function configWithFreePorts(

@@ -3,23 +3,14 @@
  * `systemd-notify` writes its arguments to the file `notificationsFile`.
  */
 
-import {
-  closeSync,
-  existsSync,
-  fstatSync,
-  mkdtempSync,
-  openSync,
-  readFileSync,
-  rmSync,
-  writeFileSync,
-} from 'node:fs';
-import { tmpdir } from 'node:os';
+import { closeSync, existsSync, fstatSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { feedWatchdog, journalPrefix, notifyReady } from '../../../src/cli/node/systemd.ts';
 import type { NodeStatus } from '../../../src/status/node-status.ts';
 import { until } from '../../support/until.ts';
 import { statusWith } from '../../transport/http/stub-status.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 let folder: string;
 let notificationsFile: string;
@@ -37,7 +28,7 @@ const installNotifyScript = (script: string): void =>
 const nodeWith = (changes: Partial<NodeStatus>) => ({ status: () => statusWith(changes) });
 
 beforeEach(() => {
-  folder = mkdtempSync(join(tmpdir(), 'conclave-systemd-'));
+  folder = temporaryFolder();
   notificationsFile = join(folder, 'notified');
   installNotifyScript(`echo "$@" > '${notificationsFile}'`);
   vi.stubEnv('PATH', folder);
@@ -47,7 +38,6 @@ beforeEach(() => {
 
 afterEach(() => {
   vi.unstubAllEnvs();
-  rmSync(folder, { recursive: true });
 });
 
 describe('notifyReady', () => {

@@ -6,22 +6,21 @@
  * `recordEventfulRun` runs a cluster, and returns each node's recording as JSON.
  */
 
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { build, type Plugin } from 'esbuild';
-import { afterAll, afterEach, describe, expect, it, vi } from 'vitest';
+import { afterEach, describe, expect, it, vi } from 'vitest';
 import { replayCommand } from '../../../src/cli/replay/replay.ts';
 import type { Recording } from '../../../src/raft/driver/flight-recorder.ts';
 import { plant, plantedByUs, type Mutant } from '../../mutants/mutant.ts';
 import { MUTANTS } from '../../mutants/planted/index.ts';
 import { PROJECT } from '../../mutants/project-copies.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { recordEventfulRun } from './eventful-run.ts';
 
-const folder = mkdtempSync(join(tmpdir(), 'conclave-replay-'));
+const folder = temporaryFolder();
 
 afterEach(() => vi.restoreAllMocks());
-afterAll(() => rmSync(folder, { recursive: true }));
 
 /** A bug from the list of `npm run mutants`. */
 const listed = (name: string): Mutant => MUTANTS.find((mutant) => mutant.name === name)!;

@@ -6,27 +6,26 @@
  */
 
 import { once } from 'node:events';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { writeFileSync } from 'node:fs';
 import { createServer, type RequestListener, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { fetchRecordings } from '../../../src/cli/replay/recordings.ts';
 import { nodeOf } from '../../../src/raft/driver/node-core.ts';
 import { startMemoryCluster } from '../../raft/driver/support/memory-cluster.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 let folder: string;
 let servers: Server[];
 
 beforeEach(() => {
-  folder = mkdtempSync(join(tmpdir(), 'conclave-slow-'));
+  folder = temporaryFolder();
   servers = [];
 });
 
 afterEach(() => {
   for (const server of servers) server.close().closeAllConnections();
-  rmSync(folder, { recursive: true });
 });
 
 /** Starts an HTTP server, and returns its address. */

@@ -4,14 +4,13 @@
  * `<bold>…</>`.
  */
 
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { createClient, type DeviceClient } from '../../../src/client/index.ts';
 import type { Paint } from '../../../src/client/terminal/styled-text.ts';
 import { LineClient } from '../../support/line-client.ts';
 import { serveChat, type ServedChat } from '../../support/served-chat.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { until } from '../../support/until.ts';
 import { fakeTerminal, tagged } from './fake-terminal.ts';
 
@@ -151,8 +150,7 @@ it("does not show a deleted account's message with the display name of its succe
 });
 
 it('opens the only room after signing up, after a login, and with the login of a state file', async () => {
-  const folder = mkdtempSync(join(tmpdir(), 'conclave-'));
-  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const folder = temporaryFolder();
   const emptyChat = await serveChat();
   onTestFinished(() => emptyChat.stop());
   const nodes = [{ id: 'n1', host: '127.0.0.1', port: emptyChat.port }];

@@ -6,8 +6,6 @@
  * The user `reader` checks what arrives in #builds.
  */
 
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { PassThrough } from 'node:stream';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
@@ -15,6 +13,7 @@ import { createClient, type DeviceClient } from '../../../src/client/index.ts';
 import { parseNodeList } from '../../../src/client/nodes.ts';
 import { pipedChat } from '../../../src/client/terminal/terminal-chat.ts';
 import { serveChat, type ServedChat } from '../../support/served-chat.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { until } from '../../support/until.ts';
 import { LIMITS } from '../../transport/pipe/pipe-harness.ts';
 
@@ -126,8 +125,7 @@ describe('piped runs on one account', () => {
   });
 
   it('do not log out an offline device if they share a state file', async () => {
-    const folder = mkdtempSync(join(tmpdir(), 'conclave-piped-'));
-    onTestFinished(() => rmSync(folder, { recursive: true }));
+    const folder = temporaryFolder();
     const laptop = { stateFile: join(folder, 'laptop.json') };
     await start('/create agent\n/join #builds\n', laptop).end();
 

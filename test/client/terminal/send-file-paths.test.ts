@@ -3,13 +3,13 @@
  * `resolveTypedPaths` must find the file in every case. The action `explain` prints a usage hint.
  */
 
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { beforeAll, describe, expect, it } from 'vitest';
 import { resolveTypedPaths } from '../../../src/client/terminal/file-to-send.ts';
 import { readTypedLine } from '../../../src/client/terminal/typed-line.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 const context = { mode: 'person', currentConversation: '#lobby', login: 'ann123' } as const;
 
@@ -38,13 +38,11 @@ const TERMINALS: Readonly<Record<string, (path: string) => string>> = {
 };
 
 describe('paths after /send', () => {
-  let folder: string;
+  const folder = join(temporaryFolder(), "ann's files");
   beforeAll(() => {
-    folder = join(mkdtempSync(join(tmpdir(), 'conclave-send-')), "ann's files");
     mkdirSync(folder);
     for (const name of AWKWARD_NAMES) writeFileSync(join(folder, name), name);
   });
-  afterAll(() => rmSync(join(folder, '..'), { recursive: true }));
 
   it.each(Object.keys(TERMINALS))('are resolved as written by %s', async (terminal) => {
     for (const name of AWKWARD_NAMES) {

@@ -8,17 +8,7 @@
  */
 
 import { execFile } from 'node:child_process';
-import {
-  cpSync,
-  existsSync,
-  mkdirSync,
-  mkdtempSync,
-  readFileSync,
-  readdirSync,
-  rmSync,
-  writeFileSync,
-} from 'node:fs';
-import { tmpdir } from 'node:os';
+import { cpSync, existsSync, mkdirSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
@@ -26,6 +16,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { NodeStatus } from '../../../src/status/node-status.ts';
 import { until } from '../../support/until.ts';
 import { skipRestAfterFailure } from '../steps.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { Docker } from './docker.ts';
 import { Engine, whyNoContainers } from './engine.ts';
 
@@ -194,7 +185,7 @@ describe.runIf(skipReason === null)(
   `the container image${skipReason === null ? '' : ` (skipped: ${skipReason})`}`,
   () => {
     beforeAll(async () => {
-      folder = mkdtempSync(join(tmpdir(), 'conclave-image-'));
+      folder = temporaryFolder();
       await build(join(folder, 'clone'), join(folder, 'built'));
       engine = new Engine(join(folder, 'built'), join(folder, 'engine'));
       docker = new Docker(engine, join(folder, 'clone/deploy'), { CONCLAVE_SIGN_UP: 'invited' });
@@ -205,7 +196,6 @@ describe.runIf(skipReason === null)(
     afterAll(async () => {
       // There is no engine if the build has failed.
       await (engine as Engine | undefined)?.remove();
-      rmSync(folder, { recursive: true, force: true });
     });
 
     it('keeps its health check, and contains no sources, private files or registry settings', () => {

@@ -4,14 +4,14 @@
  * `machine.run` runs a shell command that must succeed. `machine.attempt` returns the exit code and output.
  */
 
-import { cpSync, mkdirSync, mkdtempSync, renameSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { cpSync, mkdirSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { MemberStatus, NodeStatus } from '../../../src/status/node-status.ts';
 import { PERMIT_MS } from '../../../src/transport/http/admin/restart-routes.ts';
 import { until } from '../../support/until.ts';
 import { skipRestAfterFailure } from '../steps.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { copyPackage } from './debian-package.ts';
 import { Child, Lab, hasProgram, whyNoMachines, type Machine } from './machines.ts';
 
@@ -122,7 +122,7 @@ describe.runIf(skipReason === null)(
   `the Debian package under systemd${skipReason === null ? '' : ` (skipped: ${skipReason})`}`,
   () => {
     beforeAll(async () => {
-      folder = mkdtempSync(join(tmpdir(), 'conclave-deb-'));
+      folder = temporaryFolder();
       const shared = join(folder, 'shared');
       mkdirSync(shared);
       await build(shared);
@@ -135,11 +135,7 @@ describe.runIf(skipReason === null)(
     skipRestAfterFailure(() => lab?.printJournals());
 
     afterAll(async () => {
-      try {
-        await lab?.remove();
-      } finally {
-        rmSync(folder, { recursive: true, force: true });
-      }
+      await lab?.remove();
     });
 
     const init = (): string =>

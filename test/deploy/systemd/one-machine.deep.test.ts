@@ -4,13 +4,13 @@
  * tests of each group run in order.
  */
 
-import { cpSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { cpSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { sectionOf } from '../../end-to-end/manual/manual-steps.ts';
 import { until } from '../../support/until.ts';
 import { skipRestAfterFailure } from '../steps.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { copyPackage } from './debian-package.ts';
 import { Child, Lab, whyNoMachines, type Machine } from './machines.ts';
 
@@ -134,14 +134,12 @@ function useMachines(count: number): void {
 
 describe.runIf(skipReason === null)(`the guide for one machine${skipNote}`, () => {
   beforeAll(async () => {
-    shared = mkdtempSync(join(tmpdir(), 'conclave-one-'));
+    shared = temporaryFolder();
     packageName = await copyPackage(shared);
     await new Child('dpkg-deb', ['--extract', packageName, 'unpacked'], process.env, shared).succeed();
     for (const script of ['chatter.mjs', 'files.mjs'])
       cpSync(new URL(script, import.meta.url), join(shared, script));
   });
-
-  afterAll(() => rmSync(shared, { recursive: true, force: true }));
 
   describe('from the installation to three machines', () => {
     useMachines(4);

@@ -13,11 +13,11 @@
  *     SHOW_TURNS=1 npm test -- longest-turn.deep.test.ts --reporter=default
  */
 
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { buildProgram } from '../../support/build-program.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { ITINERARY } from './itinerary.ts';
 import { anonymously, type Step } from './steps.ts';
 import { Walk } from './walk.ts';
@@ -55,13 +55,12 @@ const planted = (word: string, number: number): Step =>
   anonymously(1, () => `planted|${word}|${number}`, /^invalid/);
 
 describe(`in the worst chat, no turn does more than ${MAX_UNITS} units of work`, () => {
-  let folder: string;
+  const folder = temporaryFolder();
   let walk: Walk;
   let turnsRead = 0;
   let speed = 1;
 
   beforeAll(async () => {
-    folder = mkdtempSync(join(tmpdir(), 'conclave-turns-'));
     const file = join(folder, 'turns');
     writeFileSync(file, '');
     walk = await Walk.start({ program: await buildProgram(folder, countingNode(file)) });
@@ -71,7 +70,6 @@ describe(`in the worst chat, no turn does more than ${MAX_UNITS} units of work`,
 
   afterAll(async () => {
     await walk.end();
-    rmSync(folder, { recursive: true });
   });
 
   /** Returns the work of the longest turn since the previous call. */

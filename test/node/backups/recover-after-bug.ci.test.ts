@@ -1,7 +1,6 @@
 /* Runs `conclave recover` on the folder of a node that a planted bug has stopped. All run in this process. */
 
-import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import pino from 'pino';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
@@ -22,6 +21,7 @@ import { treeOf } from '../../operating/claims.ts';
 import { LineClient } from '../../support/line-client.ts';
 import { FAILS_TO_APPLY, FAILS_TO_LOAD, plantBugs } from '../../support/planted-bugs.ts';
 import { ReservedPorts } from '../../support/reserved-ports.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { until, within } from '../../support/until.ts';
 
 let folder: string;
@@ -82,7 +82,7 @@ async function expectUnchanged(line: string, code: number, text: string | RegExp
 
 beforeEach(async () => {
   removeBugs = plantBugs();
-  folder = mkdtempSync(join(tmpdir(), 'conclave-recover-'));
+  folder = temporaryFolder();
   ports = new ReservedPorts();
   const [peer, client, http] = (await ports.take(3)).map((port) => `127.0.0.1:${port}`);
   const file = join(folder, 'cluster.config.json');
@@ -102,7 +102,6 @@ afterEach(async () => {
   await node.stop();
   removeBugs();
   ports.release();
-  rmSync(folder, { recursive: true });
 });
 
 describe('recover after a bug in apply', () => {

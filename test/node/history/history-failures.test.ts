@@ -4,11 +4,11 @@
  * restart.
  */
 
-import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { beforeEach, describe, expect, it } from 'vitest';
 import { HistoryFailures } from '../../../src/node/history/history-failures.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 const DAY_MS = 24 * 3_600_000;
 
@@ -16,11 +16,9 @@ describe('HistoryFailures', () => {
   let folder: string;
 
   beforeEach(() => {
-    folder = mkdtempSync(join(tmpdir(), 'conclave-failures-'));
+    folder = temporaryFolder();
     mkdirSync(join(folder, 'notes'));
   });
-
-  afterEach(() => rmSync(folder, { recursive: true, force: true }));
 
   it('warns after a restart, for seven days after each failure', () => {
     expect(new HistoryFailures(folder).warnings(0)).toEqual([]);

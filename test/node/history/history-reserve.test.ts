@@ -3,22 +3,20 @@
  * log, plus the file's own size for a snapshot. So 130 MiB of free space allow a file of 2 MiB.
  */
 
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { UnnamedFile } from '../../../src/disk/unnamed-file.ts';
 import { checkReserve } from '../../../src/node/history/node-history.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 const MIB = 2 ** 20;
 
 it('checkReserve stops the history file from growing into the space reserved for the log', async () => {
-  const folder = mkdtempSync(join(tmpdir(), 'conclave-reserve-'));
+  const folder = temporaryFolder();
   let freeMiB = 130;
   const file = new UnnamedFile(join(folder, 'history'), (toBytes) => checkReserve(toBytes, freeMiB * MIB));
   onTestFinished(() => {
     file.close();
-    rmSync(folder, { recursive: true });
   });
   /** Writes 1 MiB at this offset. Resolves to the error, or to null on success. */
   const write = (atMiB: number): Promise<Error | null> =>

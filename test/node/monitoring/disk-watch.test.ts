@@ -1,5 +1,4 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import {
@@ -9,6 +8,7 @@ import {
   type DiskSample,
 } from '../../../src/node/monitoring/process-and-disk.ts';
 import { until } from '../../support/until.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 const MINUTE_MS = 60_000;
 const DAY_MS = 1_440 * MINUTE_MS;
@@ -42,7 +42,7 @@ describe('DiskWatch', () => {
   });
 
   it('reads the free space and the folder size from the file system', async () => {
-    const folder = mkdtempSync(join(tmpdir(), 'conclave-disk-'));
+    const folder = temporaryFolder();
     writeFileSync(join(folder, 'log'), 'twelve bytes');
     const watch = new DiskWatch(folder);
     try {
@@ -51,7 +51,6 @@ describe('DiskWatch', () => {
       expect(await watch.folderBytes()).toBe(12);
     } finally {
       await watch.close();
-      rmSync(folder, { recursive: true });
     }
     expect(await watch.folderBytes()).toBeNull();
   });

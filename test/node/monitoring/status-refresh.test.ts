@@ -1,20 +1,12 @@
 /* Figures in `/status` that are expensive to compute are cached for a second. */
 
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { pino } from 'pino';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { NodeHistory } from '../../../src/node/history/node-history.ts';
 import { Alarms } from '../../../src/node/monitoring/operator-log.ts';
 import { DiskWatch } from '../../../src/node/monitoring/process-and-disk.ts';
 import { Chat, send } from '../../chat/harness.ts';
-
-function newFolder(): string {
-  const folder = mkdtempSync(join(tmpdir(), 'conclave-figures-'));
-  onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
-  return folder;
-}
+import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 describe('refreshing of cached status figures', () => {
   it('recounts the history lines of a large chat once a second, and no more often', () => {
@@ -27,7 +19,7 @@ describe('refreshing of cached status figures', () => {
     const now = vi.spyOn(performance, 'now').mockReturnValue(0);
     onTestFinished(() => now.mockRestore());
     const history = new NodeHistory({
-      folderPath: newFolder(),
+      folderPath: temporaryFolder(),
       machine: () => chat.machine,
       wallTimeMs: Date.now,
       isSnapshotOpen: () => false,
@@ -45,7 +37,7 @@ describe('refreshing of cached status figures', () => {
   it('measures the disk again after a second', async () => {
     vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
     onTestFinished(() => void vi.useRealTimers());
-    const watch = new DiskWatch(newFolder());
+    const watch = new DiskWatch(temporaryFolder());
     onTestFinished(() => watch.close());
     while (watch.status === null) await new Promise(setImmediate);
     vi.advanceTimersByTime(1_000);

@@ -5,9 +5,8 @@
  * The `strangers` group holds the abuse limits, and `alarms` in the status are its warnings.
  */
 
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { request } from 'node:http';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import pino from 'pino';
 import { afterAll, beforeAll, expect, it } from 'vitest';
@@ -27,12 +26,13 @@ import { startNode, type RunningNode } from '../../../src/node/start-node.ts';
 import { Command } from '../../support/command.ts';
 import { until } from '../../support/until.ts';
 import { ReservedPorts } from '../../support/reserved-ports.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 const IDS = ['n1', 'n2', 'n3'];
 const OUTDATED =
   'Remove publicUrl from the files of n1, n2 and n3. The cluster uses other values, and a restore would bring back those in the files';
 
-let folder: string;
+const folder = temporaryFolder();
 let configFile: string;
 let ports: readonly number[];
 const running = new Map<string, RunningNode>();
@@ -112,7 +112,6 @@ const warningsInStatus = async (): Promise<readonly string[]> =>
     .filter((alarm) => alarm.includes('has no effect'));
 
 beforeAll(async () => {
-  folder = mkdtempSync(join(tmpdir(), 'conclave-shared-settings-'));
   configFile = join(folder, 'cluster.config.json');
   ports = await new ReservedPorts().take(9);
   writeConfig({ publicUrl: 'https://old.example' }, { strangers: { httpProxies: ['10.0.0.5'] } });
@@ -121,7 +120,6 @@ beforeAll(async () => {
 
 afterAll(async () => {
   await stopAll();
-  rmSync(folder, { recursive: true });
 });
 
 it('migrates the shared settings from the files into the log', async () => {

@@ -7,8 +7,7 @@
  * the warnings shown in the status.
  */
 
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pino } from 'pino';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
@@ -16,6 +15,7 @@ import { nodeId } from '../../../src/base/ordered-log.ts';
 import { loadConfig } from '../../../src/config/load-config.ts';
 import { Alarms } from '../../../src/node/monitoring/operator-log.ts';
 import { SettingsFile } from '../../../src/node/settings/settings-file.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 const NAME = 'strangers.wrongPasswords';
 const NODE = { id: 'n1', peer: '127.0.0.1:7001', client: '127.0.0.1:6666', http: '127.0.0.1:8001' };
@@ -53,7 +53,7 @@ async function restart(stored: number): Promise<void> {
 }
 
 beforeEach(() => {
-  folder = mkdtempSync(join(tmpdir(), 'conclave-superseded-'));
+  folder = temporaryFolder();
   mkdirSync(join(folder, 'data/n1'), { recursive: true });
   file = join(folder, 'cluster.config.json');
   write(7);
@@ -62,7 +62,6 @@ beforeEach(() => {
 
 afterEach(async () => {
   await settings.close();
-  rmSync(folder, { recursive: true });
 });
 
 /**

@@ -3,8 +3,7 @@
  * by hand, and `BoundedMachine(n)` is a state machine whose state stays at about n bytes.
  */
 
-import { mkdtempSync, readdirSync, rmSync, statSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { resolveConfig } from '../../../src/config/load-config.ts';
@@ -14,6 +13,7 @@ import { openRaftFolder } from '../../../src/raft/runtime/raft-folder.ts';
 import { openFolder } from '../../../src/raft/storage/open-folder.ts';
 import { validConfigJson } from '../../config/valid-config.ts';
 import { SimDisk } from '../../../src/raft/testing/sim-disk.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { LoneNode, BoundedMachine } from './support/lone-node.ts';
 
 /** The settings that limit the log on disk. */
@@ -46,7 +46,7 @@ describe('a node that has written far more than its log limit', () => {
     const MIB = 1024 * 1024;
     // With these settings, more of the log is kept on disk than in memory.
     const storage = { snapshotBytes: 2 * MIB, trailingBytes: 10 * MIB, segmentBytes: MIB };
-    const path = mkdtempSync(join(tmpdir(), 'conclave-room-'));
+    const path = temporaryFolder();
     const logBytesOnDisk = (): number =>
       readdirSync(path)
         .filter((name) => name.startsWith('log-'))
@@ -85,7 +85,6 @@ describe('a node that has written far more than its log limit', () => {
     await folder.close();
     expect(logBytesOnDisk()).toBeGreaterThan(storage.trailingBytes);
     expect(logBytesOnDisk()).toBeLessThanOrEqual(maxLogBytes(storage));
-    rmSync(path, { recursive: true });
   });
 });
 

@@ -5,8 +5,7 @@
  * too long.
  */
 
-import { mkdtempSync, readFileSync, readdirSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import {
@@ -23,18 +22,18 @@ import {
 import { encodeFrame } from '../../../src/raft/driver/frames.ts';
 import { within } from '../../support/until.ts';
 import { RecordingMachine } from '../driver/support/recording-machine.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 let folder: string;
 let replicas: RunningReplica<number>[];
 
 beforeEach(() => {
-  folder = mkdtempSync(join(tmpdir(), 'conclave-replica-'));
+  folder = temporaryFolder();
   replicas = [];
 });
 
 afterEach(async () => {
   await Promise.all(replicas.map((replica) => replica.kill()));
-  rmSync(folder, { recursive: true });
 });
 
 /** Starts a replica, by default as a single-node cluster. */

@@ -5,8 +5,7 @@
  * NOT_DONE means that a call certainly had no effect. `pressure` is the used share of the proposal queue.
  */
 
-import { existsSync, mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import {
@@ -21,6 +20,7 @@ import {
 } from '../../../src/raft/index.ts';
 import { tcpNetwork } from '../../../src/transport/peers/index.ts';
 import { portsForTest } from '../../support/ports-for-test.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { until, within } from '../../support/until.ts';
 
 /** A list of strings. Its snapshot is a single piece of any size, as in a naive application. */
@@ -48,13 +48,12 @@ let folder: string;
 let running: RunningReplica<number>[];
 
 beforeEach(() => {
-  folder = mkdtempSync(join(tmpdir(), 'conclave-store-'));
+  folder = temporaryFolder();
   running = [];
 });
 
 afterEach(async () => {
   await Promise.all(running.map((replica) => replica.kill()));
-  rmSync(folder, { recursive: true });
 });
 
 async function start(

@@ -1,7 +1,6 @@
 /* Three replicas with real data folders and real timers. */
 
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import {
@@ -15,6 +14,7 @@ import {
 } from '../../../src/raft/index.ts';
 import { until } from '../../support/until.ts';
 import { RecordingMachine } from '../driver/support/recording-machine.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 /** An in-process network between replicas. A restarted replica replaces the earlier one with the same ID. */
 class Network {
@@ -93,14 +93,13 @@ async function proposeMany(node: Running, count: number): Promise<void> {
 }
 
 beforeEach(() => {
-  folder = mkdtempSync(join(tmpdir(), 'conclave-folders-'));
+  folder = temporaryFolder();
   network = new Network();
   running = new Map();
 });
 
 afterEach(async () => {
   for (const id of running.keys()) await kill(id);
-  rmSync(folder, { recursive: true });
 });
 
 describe('a cluster of replicas on real data folders', () => {

@@ -11,11 +11,10 @@
  * A node always counts itself. So once all responses are tampered with, the checker finds a count of 1.
  */
 
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import fc from 'fast-check';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { beforeAll, describe, expect, it } from 'vitest';
 import { drawPlan } from '../faults/draw-plan.ts';
 import { ndjsonTrace } from '../report/ndjson-trace.ts';
 import type { RecordedEvent } from '../report/event-log.ts';
@@ -23,6 +22,7 @@ import { run } from '../run.ts';
 import { TraceChecker } from '../../../src/raft/checker/trace-checker.ts';
 import { TraceRejected, type TraceLine } from '../../../src/raft/checker/trace-file.ts';
 import { seedOfRun } from '../../support/generated-runs.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { IS_DEEP, randomRuns } from '../../support/test-depth.ts';
 
 /**
@@ -59,18 +59,15 @@ function checkTrace(lines: readonly TraceLine[]): void {
 }
 
 describe('TraceChecker on traces of simulated runs', () => {
-  let folder = '';
+  const folder = temporaryFolder();
   /** The valid trace of one run. Each test of a rejection tampers with a copy of it. */
   let lines: readonly TraceLine[] = [];
 
   beforeAll(() => {
-    folder = mkdtempSync(join(tmpdir(), 'conclave-trace-'));
     const path = join(folder, 'run.ndjson');
     writeTrace(3, path);
     lines = parseTrace(readFileSync(path, 'utf8'));
   });
-
-  afterAll(() => rmSync(folder, { recursive: true }));
 
   /** The trace with its first matching line changed, or removed if `change` returns null. */
   const withChangedLine = (

@@ -6,10 +6,9 @@
 
 import { createHmac } from 'node:crypto';
 import { once } from 'node:events';
-import { mkdtempSync, readFileSync, readdirSync, rmSync } from 'node:fs';
+import { readFileSync, readdirSync } from 'node:fs';
 import { request as httpRequest, type IncomingMessage } from 'node:http';
 import { connect } from 'node:net';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
@@ -28,6 +27,7 @@ import { until } from '../../support/until.ts';
 import { statusWith } from './stub-status.ts';
 import { adminSourceWith } from './admin/stub-admin-source.ts';
 import { TestFileClock } from '../../uploads/test-file-clock.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 const KEY = 'a key';
 const ID = '568090a7a37d8a95b227c0304fface95';
@@ -129,14 +129,13 @@ describe('file routes', () => {
   };
 
   beforeEach(() => {
-    folder = mkdtempSync(join(tmpdir(), 'conclave-files-'));
+    folder = temporaryFolder();
     sent.clear();
     logins = null;
   });
   afterEach(async () => {
     await server.close();
     await store.close();
-    rmSync(folder, { recursive: true, force: true });
   });
 
   it("sets the content type from a file's bytes, not from its name", async () => {

@@ -2,9 +2,8 @@
 
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { connect, type Socket } from 'node:net';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { onTestFinished } from 'vitest';
 import { nodeId } from '../../../src/base/ordered-log.ts';
@@ -21,6 +20,7 @@ import { adminSourceWith } from './admin/stub-admin-source.ts';
 import { STUB_HOOK } from '../webhooks/stub-hook.ts';
 import { statusWith } from './stub-status.ts';
 import { TestFileClock } from '../../uploads/test-file-clock.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 export const CODE = 'a-code-that-nobody-guesses';
 export const OTHER_CODE = 'the-code-of-another-webhook';
@@ -63,7 +63,7 @@ async function openStore(folder: string): Promise<FileStore> {
 
 /** Starts a node that is closed when the test ends. */
 export async function startNode(options: Partial<HttpServerOptions> = {}, hooks: Partial<HookSource> = {}) {
-  const folder = mkdtempSync(join(tmpdir(), 'conclave-floods-'));
+  const folder = temporaryFolder();
   const store = await openStore(join(folder, 'files'));
   const views = { limits: { file: 3_000_000 }, signingKeyOf: (_account: number) => UPLOAD_KEY } as FileViews;
   const files = { store, views: () => views };
@@ -99,7 +99,6 @@ export async function startNode(options: Partial<HttpServerOptions> = {}, hooks:
     for (const { socket } of connections) socket.destroy();
     await server.close();
     await store.close();
-    rmSync(folder, { recursive: true, force: true });
   });
 
   /** Opens a connection, and sends these bytes. It never closes the connection by itself. */

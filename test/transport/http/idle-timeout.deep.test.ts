@@ -5,8 +5,7 @@
  * to just before the timeout. By then each route must have called on the cluster once, and sent a response.
  */
 
-import { createWriteStream, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { createWriteStream, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, describe, expect, it, vi } from 'vitest';
@@ -23,6 +22,7 @@ import {
   type HttpServerOptions,
 } from '../../../src/transport/http/http-server.ts';
 import { STUB_HOOK } from '../webhooks/stub-hook.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { statusWith } from './stub-status.ts';
 import { adminSourceWith } from './admin/stub-admin-source.ts';
 
@@ -170,7 +170,7 @@ describe('HTTP idle timeout', () => {
   // Uses real delays of more than ten seconds.
   it('does not cut off a slow backup, file download, purge or mail server check', async () => {
     // Each of the four operations below takes 12 seconds, which is longer than the idle timeout.
-    const folder = mkdtempSync(join(tmpdir(), 'conclave-silences-'));
+    const folder = temporaryFolder();
     const bytes = Buffer.from('the whole chat');
     const snapshot = {
       stored: { bytes: bytes.length },
@@ -230,7 +230,6 @@ describe('HTTP idle timeout', () => {
       expect([picture.status, await picture.text()]).toEqual([200, 'the whole chat']);
     } finally {
       await server.close();
-      rmSync(folder, { recursive: true, force: true });
     }
   });
 });

@@ -4,9 +4,7 @@
  * and `until(label, condition)` wait with a time limit.
  */
 
-import { mkdtempSync, rmSync } from 'node:fs';
 import { connect } from 'node:net';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { startReplica, type RunningReplica } from '../../../src/raft/index.ts';
@@ -18,6 +16,7 @@ import {
 } from '../../../src/transport/peers/index.ts';
 import { RecordingMachine } from '../../raft/driver/support/recording-machine.ts';
 import { portsForTest } from '../../support/ports-for-test.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { until, within } from '../../support/until.ts';
 
 let folder: string;
@@ -25,7 +24,7 @@ let addresses: Record<string, string>;
 let replicas: RunningReplica<number>[];
 
 beforeEach(async () => {
-  folder = mkdtempSync(join(tmpdir(), 'conclave-tcp-'));
+  folder = temporaryFolder();
   const ports = await portsForTest(3);
   addresses = Object.fromEntries(ports.map((port, index) => [`n${index + 1}`, `127.0.0.1:${port}`]));
   replicas = [];
@@ -33,7 +32,6 @@ beforeEach(async () => {
 
 afterEach(async () => {
   await Promise.all(replicas.map((replica) => replica.kill()));
-  rmSync(folder, { recursive: true });
 });
 
 async function start(
