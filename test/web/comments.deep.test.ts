@@ -13,6 +13,7 @@ import { startChromium } from './browsers/installed-browsers.ts';
 import { picture } from './media-bytes.ts';
 import { Person } from './person.ts';
 import { titleWithoutPlace } from './page-title.ts';
+import { connectRaw } from './raw-commands.ts';
 
 const PHONE = { viewport: { width: 390, height: 760 }, hasTouch: true, isMobile: true };
 const FILES = [
@@ -40,26 +41,6 @@ describe('comments and messages with several files (needs Chromium)', () => {
   });
 
   /**
-   * Opens a raw connection. The returned function sends commands, and resolves with the lines of their
-   * replies. It tags each command with `#x`. A reply consists of `#x|+|…` lines and a final `#x|ok|…`.
-   */
-  async function connectRaw(): Promise<(...commands: readonly string[]) => Promise<readonly string[]>> {
-    const client = await cluster.connect('n1');
-    return async (...commands) => {
-      client.write(commands.map((command) => `#x|${command}\n`).join(''));
-      const replies: string[] = [];
-      for (let pending = commands.length; pending > 0;) {
-        const line = await client.nextLine();
-        if (!line.startsWith('#x|')) continue;
-        if (!/^#x\|(ok|\+)\|/.test(line)) throw new Error(line);
-        if (line.startsWith('#x|ok|')) pending -= 1;
-        replies.push(line.replace(/^#x\|[^|]+\|/, ''));
-      }
-      return replies;
-    };
-  }
-
-  /**
    * Opens the page for a new user, in a new room where another user has posted "Who has the stove?", with
    * the ID `firstMessage`. `asUser` and `asOther` send commands as these two. `main` is the room's pane,
    * and `thread` that of an open thread.
@@ -74,7 +55,7 @@ describe('comments and messages with several files (needs Chromium)', () => {
     // The link to Activity appears when the page has finished loading.
     await page.locator('a[href$="/activity"]').waitFor({ state: 'attached' });
 
-    const [asOther, asUser] = [await connectRaw(), await connectRaw()];
+    const [asOther, asUser] = [await connectRaw(cluster), await connectRaw(cluster)];
     await asOther(`1|other${roomCount}`, `create|${room}`);
     await asUser(`0|${name}123`, `join|${room}`);
     /** The room as the cluster lists it for this user, with its unread count and last line. */
@@ -363,7 +344,7 @@ describe('comments and messages with several files (needs Chromium)', () => {
     const { user, page, room, main } = await setUpRoom();
 
     // Two accounts named carla post in turn. Command 5 deletes the first.
-    const [before, after] = [await connectRaw(), await connectRaw()];
+    const [before, after] = [await connectRaw(cluster), await connectRaw(cluster)];
     await before('1|carla', `join|${room}`, `3|${room}|I was first`);
     await savedMessage(main, 'I was first').waitFor();
     await before('5|carla123');

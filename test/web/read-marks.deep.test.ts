@@ -12,6 +12,7 @@ import { until } from '../support/until.ts';
 import { startChromium } from './browsers/installed-browsers.ts';
 import { Person } from './person.ts';
 import { titleWithoutPlace } from './page-title.ts';
+import { connectRaw } from './raw-commands.ts';
 
 const PHONE = { viewport: { width: 390, height: 760 }, hasTouch: true, isMobile: true };
 const lines = (count: number, text = 'line'): readonly string[] =>
@@ -33,26 +34,6 @@ describe('read marks and signing out (needs Chromium)', () => {
   });
 
   /**
-   * Opens a raw connection. The returned function sends commands, and resolves with the lines of their
-   * replies. It tags each command with `#x`. A reply consists of `#x|+|…` lines and a final `#x|ok|…`.
-   */
-  async function connectRaw(): Promise<(...commands: readonly string[]) => Promise<readonly string[]>> {
-    const client = await cluster.connect('n1');
-    return async (...commands) => {
-      client.write(commands.map((command) => `#x|${command}\n`).join(''));
-      const replies: string[] = [];
-      for (let pending = commands.length; pending > 0;) {
-        const line = await client.nextLine();
-        if (!line.startsWith('#x|')) continue;
-        if (!/^#x\|(ok|\+)\|/.test(line)) throw new Error(line);
-        if (line.startsWith('#x|ok|')) pending -= 1;
-        replies.push(line.replace(/^#x\|[^|]+\|/, ''));
-      }
-      return replies;
-    };
-  }
-
-  /**
    * Creates a reader and a room in which another user writes. The reader's page starts in a different
    * conversation.
    */
@@ -62,7 +43,7 @@ describe('read marks and signing out (needs Chromium)', () => {
     const reader = await Person.open(cluster, 'n1', name, browser, options);
     await reader.createAccount();
     await reader.openConversation(name);
-    const [writer, asReader] = [await connectRaw(), await connectRaw()];
+    const [writer, asReader] = [await connectRaw(cluster), await connectRaw(cluster)];
     await writer(`1|writer${roomCount}`, `create|${room}`);
     await asReader(`0|${name}123`, `join|${room}`);
     const { page } = reader;

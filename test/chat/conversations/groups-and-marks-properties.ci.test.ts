@@ -4,27 +4,12 @@
  */
 
 import * as fc from 'fast-check';
-import { describe, expect, it } from 'vitest';
-import { recomputeBytes } from '../../../src/chat/state/chat-state.ts';
-import { NEXT_RULES } from '../../support/next-rules.ts';
-import { applyStep, TIGHT_LIMITS } from '../random-log.ts';
+import { describe, it } from 'vitest';
 import { Situations } from '../situations.ts';
-import { copyOf } from '../snapshot/snapshot-helpers.ts';
-import { checkConversations } from './conversation-invariants.ts';
+import { expectSameAfterSnapshot } from './after-snapshot.ts';
 import { withGroupsAndMarks } from './random-groups-and-marks.ts';
 import { withRanks } from './random-ranks.ts';
-import { randomMetadataLog, ModelCheckedChat, newestAnd } from './random-conversations.ts';
-
-/** Limits that are high enough for commands to succeed more often than under `TIGHT_LIMITS`. */
-const LOOSE_LIMITS = {
-  ...TIGHT_LIMITS,
-  accounts: 4,
-  storedMessages: 60,
-  mailboxMessages: 15,
-  clientsPerAccount: 3,
-  clientsWithoutAccount: 3,
-  outstandingPerClient: 50,
-};
+import { randomMetadataLog, LOOSE_LIMITS, ModelCheckedChat, newestAnd } from './random-conversations.ts';
 
 const randomLog = withGroupsAndMarks(withRanks(randomMetadataLog));
 
@@ -59,21 +44,7 @@ describe.each(newestAnd(5))('group conversations and marks on version $version',
       fc.property(randomLog, fc.nat(300), (steps, splitAt) => {
         const run = new ModelCheckedChat(LOOSE_LIMITS);
         run.upgradeTo(version);
-        run.play(steps.slice(0, splitAt));
-        const { machine } = run.chat;
-        expect(machine.recomputeHash()).toBe(machine.stateHash());
-        expect(recomputeBytes(machine.freeze())).toBe(machine.memoryUse().usedBytes);
-
-        const restored = run.chat.withMachine(copyOf(machine, NEXT_RULES));
-        expect(restored.machine.stateHash()).toBe(machine.stateHash());
-
-        const stepsBeforeSnapshot = run.steps.length;
-        run.play(steps.slice(splitAt));
-
-        for (const step of run.steps.slice(stepsBeforeSnapshot)) applyStep(restored, step);
-        expect(restored.machine.stateHash()).toBe(machine.stateHash());
-        expect(machine.recomputeHash()).toBe(machine.stateHash());
-        checkConversations(restored.machine, run.checker.model.state.conversations!.pins);
+        expectSameAfterSnapshot(run, steps, splitAt);
       }),
       { numRuns: share(15) },
     );

@@ -3,10 +3,9 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { recomputeBytes } from '../../../src/chat/state/chat-state.ts';
-import { applyStep, TIGHT_LIMITS } from '../random-log.ts';
-import { NEXT_RULES } from '../../support/next-rules.ts';
+import { TIGHT_LIMITS } from '../random-log.ts';
 import { Situations } from '../situations.ts';
-import { copyOf } from '../snapshot/snapshot-helpers.ts';
+import { expectSameAfterSnapshot } from './after-snapshot.ts';
 import { checkConversations } from './conversation-invariants.ts';
 import { randomConversationLog, ModelCheckedChat, newestAnd } from './random-conversations.ts';
 import { expectEqual } from '../../support/expect-equal.ts';
@@ -41,18 +40,7 @@ const snapshotProperty = (version: number) =>
     const run = new ModelCheckedChat();
     run.play(log.slice(0, upgradeAt));
     run.upgradeTo(version);
-    run.play(log.slice(upgradeAt, upgradeAt + stepsUntilSnapshot));
-
-    const restored = run.chat.withMachine(copyOf(run.chat.machine, NEXT_RULES));
-    expect(restored.machine.stateHash()).toBe(run.chat.machine.stateHash());
-
-    const stepsBeforeSnapshot = run.steps.length;
-    run.play(log.slice(upgradeAt + stepsUntilSnapshot));
-    for (const step of run.steps.slice(stepsBeforeSnapshot)) applyStep(restored, step);
-
-    expect(restored.machine.stateHash()).toBe(run.chat.machine.stateHash());
-    expect(restored.machine.memoryUse()).toEqual(run.chat.machine.memoryUse());
-    checkConversations(restored.machine);
+    expectSameAfterSnapshot(run, log.slice(upgradeAt), stepsUntilSnapshot);
   });
 
 /** The commands that must succeed in some run, and the refusals that must occur. */

@@ -22,6 +22,17 @@ export const TIGHT_CONVERSATION_LIMITS = {
   historyDays: 1,
 };
 
+/** Limits that are high enough for commands to succeed more often than under `TIGHT_LIMITS`. */
+export const LOOSE_LIMITS = {
+  ...TIGHT_LIMITS,
+  accounts: 4,
+  storedMessages: 60,
+  mailboxMessages: 15,
+  clientsPerAccount: 3,
+  clientsWithoutAccount: 3,
+  outstandingPerClient: 50,
+};
+
 const room = fc.constantFrom('#hall', '#Den', '#nook');
 const name = fc.constantFrom('ann', 'Bob', 'cleo');
 const message = fc.integer({ min: 1, max: 30 }).map(messageId);
@@ -130,35 +141,42 @@ const deviceStep: fc.Arbitrary<RawStep> = fc
   .tuple(connection, device)
   .map(([at, body]) => ({ kind: 'fitted', connection: at, number: null, body }));
 
+/** A user's command, which the run adapts to its state. */
+export const fittedStep = (body: fc.Arbitrary<CommandBody>): fc.Arbitrary<RawStep> =>
+  fc.record({
+    kind: fc.constant('fitted' as const),
+    connection,
+    number: fc.integer({ min: 1, max: 6 }),
+    body,
+  });
+
+const alternate = (first: readonly RawStep[], second: readonly RawStep[]): readonly RawStep[] =>
+  Array.from({ length: Math.max(first.length, second.length) }, (_, at) =>
+    [first[at], second[at]].filter((it) => it !== undefined),
+  ).flat();
+
+export type RandomLog = fc.Arbitrary<readonly RawStep[]>;
+
+/** Puts one of these steps before each step of another random log. */
+export const interleaved = (log: RandomLog, step: fc.Arbitrary<RawStep>): RandomLog =>
+  fc.tuple(log, fc.array(step, { maxLength: 150, size: 'max' })).map(([old, more]) => alternate(more, old));
+
 /** A random log of account and mailbox commands, interleaved with conversation commands. */
-export const randomConversationLog: fc.Arbitrary<readonly RawStep[]> = fc
-  .tuple(
-    randomLog,
-    fc.array(
-      fc.oneof(
-        { weight: 12, arbitrary: conversationStep },
-        { weight: 2, arbitrary: deviceStep },
-        { weight: 1, arbitrary: nodeStep },
-        { weight: 1, arbitrary: idleStep },
-        { weight: 3, arbitrary: accountStep },
-      ),
-      { maxLength: 150, size: 'max' },
-    ),
-  )
-  .map(([old, steps]) =>
-    Array.from({ length: Math.max(old.length, steps.length) }, (_, at) =>
-      [steps[at], old[at]].filter((it) => it !== undefined),
-    ).flat(),
-  );
+export const randomConversationLog = interleaved(
+  randomLog,
+  fc.oneof(
+    { weight: 12, arbitrary: conversationStep },
+    { weight: 2, arbitrary: deviceStep },
+    { weight: 1, arbitrary: nodeStep },
+    { weight: 1, arbitrary: idleStep },
+    { weight: 3, arbitrary: accountStep },
+  ),
+);
 
 /** `randomConversationLog`, interleaved with the message commands of version 4. */
-export const randomMetadataLog: fc.Arbitrary<readonly RawStep[]> = fc
+export const randomMetadataLog: RandomLog = fc
   .tuple(randomConversationLog, fc.array(userStep(messageCommand), { maxLength: 150, size: 'max' }))
-  .map(([steps, more]) =>
-    Array.from({ length: Math.max(steps.length, more.length) }, (_, at) =>
-      [steps[at], more[at]].filter((it) => it !== undefined),
-    ).flat(),
-  );
+  .map(([steps, more]) => alternate(steps, more));
 
 /** The newest version of the rules, even if unreleased, and an old one. `share` divides the runs. */
 export const newestAnd = (oldVersion: number) => [

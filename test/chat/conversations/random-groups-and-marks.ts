@@ -2,8 +2,9 @@ import * as fc from 'fast-check';
 import type { CommandBody } from '../../../src/chat/commands/index.ts';
 import { accountIndex, conversationIndex, messageId } from '../../../src/chat/ids.ts';
 import { ANY_GROUP_CONVERSATION } from '../step-fitter.ts';
-import { n1, n2 } from '../harness.ts';
+import { n1 } from '../harness.ts';
 import type { RawStep } from '../random-log.ts';
+import { fittedStep, interleaved, type RandomLog } from './random-conversations.ts';
 
 const room = fc.constantFrom('#hall', '#Den', '#nook', '#general');
 const name = fc.constantFrom('ann', 'Bob', 'cleo');
@@ -130,31 +131,8 @@ const nodeCommand: fc.Arbitrary<RawStep> = fc
   .map((body) => ({ kind: 'command', connection: { node: n1, number: 0 }, number: null, body }));
 
 /** Interleaves these commands with the steps of another random log. */
-export const withGroupsAndMarks = (log: fc.Arbitrary<readonly RawStep[]>): fc.Arbitrary<readonly RawStep[]> =>
-  fc
-    .tuple(
-      log,
-      fc.array(
-        fc.oneof(
-          {
-            weight: 8,
-            arbitrary: fc.record({
-              kind: fc.constant('fitted' as const),
-              connection: fc.record({
-                node: fc.constantFrom(n1, n2),
-                number: fc.integer({ min: 1, max: 3 }),
-              }),
-              number: fc.integer({ min: 1, max: 6 }),
-              body: userCommand,
-            }),
-          },
-          { weight: 1, arbitrary: nodeCommand },
-        ),
-        { maxLength: 150, size: 'max' },
-      ),
-    )
-    .map(([old, added]) =>
-      Array.from({ length: Math.max(old.length, added.length) }, (_, at) =>
-        [added[at], old[at]].filter((it) => it !== undefined),
-      ).flat(),
-    );
+export const withGroupsAndMarks = (log: RandomLog): RandomLog =>
+  interleaved(
+    log,
+    fc.oneof({ weight: 8, arbitrary: fittedStep(userCommand) }, { weight: 1, arbitrary: nodeCommand }),
+  );

@@ -1,8 +1,7 @@
 import * as fc from 'fast-check';
 import type { CommandBody } from '../../../src/chat/commands/index.ts';
 import type { OperatorCommand } from '../../../src/chat/operator/index.ts';
-import { n1, n2 } from '../harness.ts';
-import type { RawStep } from '../random-log.ts';
+import { fittedStep, interleaved, type RandomLog } from './random-conversations.ts';
 
 const room = fc.constantFrom('#hall', '#Den');
 const hook = fc.constantFrom('disk', 'Disk', 'build', 'no name');
@@ -78,22 +77,4 @@ const webhookOrPushCommand: fc.Arbitrary<CommandBody> = fc.oneof(
 );
 
 /** Interleaves these commands with the steps of another random log. */
-export const withHooks = (log: fc.Arbitrary<readonly RawStep[]>): fc.Arbitrary<readonly RawStep[]> =>
-  fc
-    .tuple(
-      log,
-      fc.array(
-        fc.record({
-          kind: fc.constant('fitted' as const),
-          connection: fc.record({ node: fc.constantFrom(n1, n2), number: fc.integer({ min: 1, max: 3 }) }),
-          number: fc.integer({ min: 1, max: 6 }),
-          body: webhookOrPushCommand,
-        }),
-        { maxLength: 150, size: 'max' },
-      ),
-    )
-    .map(([old, more]) =>
-      Array.from({ length: Math.max(old.length, more.length) }, (_, at) =>
-        [more[at], old[at]].filter((it) => it !== undefined),
-      ).flat(),
-    );
+export const withHooks = (log: RandomLog): RandomLog => interleaved(log, fittedStep(webhookOrPushCommand));

@@ -1,8 +1,7 @@
 import * as fc from 'fast-check';
 import type { CommandBody } from '../../../src/chat/commands/index.ts';
 import { LEVELS } from '../../../src/chat/state/conversation.ts';
-import { n1, n2 } from '../harness.ts';
-import type { RawStep } from '../random-log.ts';
+import { fittedStep, interleaved, type RandomLog } from './random-conversations.ts';
 
 const room = fc.constantFrom('#hall', '#Den', '#nook', '#general');
 const name = fc.constantFrom('ann', 'Bob', 'cleo');
@@ -73,22 +72,4 @@ const ranks: fc.Arbitrary<CommandBody> = fc.oneof(
 );
 
 /** Interleaves these commands with the steps of another random log. */
-export const withRanks = (log: fc.Arbitrary<readonly RawStep[]>): fc.Arbitrary<readonly RawStep[]> =>
-  fc
-    .tuple(
-      log,
-      fc.array(
-        fc.record({
-          kind: fc.constant('fitted' as const),
-          connection: fc.record({ node: fc.constantFrom(n1, n2), number: fc.integer({ min: 1, max: 3 }) }),
-          number: fc.integer({ min: 1, max: 6 }),
-          body: ranks,
-        }),
-        { maxLength: 150, size: 'max' },
-      ),
-    )
-    .map(([old, ranked]) =>
-      Array.from({ length: Math.max(old.length, ranked.length) }, (_, at) =>
-        [ranked[at], old[at]].filter((it) => it !== undefined),
-      ).flat(),
-    );
+export const withRanks = (log: RandomLog): RandomLog => interleaved(log, fittedStep(ranks));

@@ -4,26 +4,12 @@
  */
 
 import * as fc from 'fast-check';
-import { describe, expect, it } from 'vitest';
-import { recomputeBytes } from '../../../src/chat/state/chat-state.ts';
-import { NEXT_RULES } from '../../support/next-rules.ts';
-import { applyStep, TIGHT_LIMITS } from '../random-log.ts';
+import { describe, it } from 'vitest';
+import { TIGHT_LIMITS } from '../random-log.ts';
 import { Situations } from '../situations.ts';
-import { copyOf } from '../snapshot/snapshot-helpers.ts';
-import { checkConversations } from './conversation-invariants.ts';
+import { expectSameAfterSnapshot } from './after-snapshot.ts';
 import { withRanks } from './random-ranks.ts';
-import { randomConversationLog, ModelCheckedChat, newestAnd } from './random-conversations.ts';
-
-/** Limits that are high enough for commands to succeed more often than under `TIGHT_LIMITS`. */
-const LOOSE_LIMITS = {
-  ...TIGHT_LIMITS,
-  accounts: 4,
-  storedMessages: 60,
-  mailboxMessages: 15,
-  clientsPerAccount: 3,
-  clientsWithoutAccount: 3,
-  outstandingPerClient: 50,
-};
+import { randomConversationLog, LOOSE_LIMITS, ModelCheckedChat, newestAnd } from './random-conversations.ts';
 
 const randomRankLog = withRanks(randomConversationLog);
 
@@ -62,21 +48,7 @@ describe.each(newestAnd(4))('ranks and room settings on version $version', ({ ve
       fc.property(randomRankLog, fc.nat(200), (steps, splitAt) => {
         const run = new ModelCheckedChat(LOOSE_LIMITS);
         run.upgradeTo(version);
-        run.play(steps.slice(0, splitAt));
-        const { machine } = run.chat;
-        expect(machine.recomputeHash()).toBe(machine.stateHash());
-        expect(recomputeBytes(machine.freeze())).toBe(machine.memoryUse().usedBytes);
-
-        const restored = run.chat.withMachine(copyOf(machine, NEXT_RULES));
-        expect(restored.machine.stateHash()).toBe(machine.stateHash());
-
-        const stepsBeforeSnapshot = run.steps.length;
-        run.play(steps.slice(splitAt));
-        for (const step of run.steps.slice(stepsBeforeSnapshot)) applyStep(restored, step);
-
-        expect(restored.machine.stateHash()).toBe(machine.stateHash());
-        expect(machine.recomputeHash()).toBe(machine.stateHash());
-        checkConversations(restored.machine);
+        expectSameAfterSnapshot(run, steps, splitAt);
       }),
       { numRuns: share(30) },
     );

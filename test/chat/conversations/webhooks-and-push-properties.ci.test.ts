@@ -5,15 +5,12 @@
  */
 
 import * as fc from 'fast-check';
-import { describe, expect, it } from 'vitest';
+import { describe, it } from 'vitest';
 import type { CommandBody } from '../../../src/chat/commands/index.ts';
-import { recomputeBytes } from '../../../src/chat/state/chat-state.ts';
-import { NEXT_RULES } from '../../support/next-rules.ts';
 import { create, n1, type TestConnection } from '../harness.ts';
-import { applyStep, TIGHT_LIMITS } from '../random-log.ts';
+import { TIGHT_LIMITS } from '../random-log.ts';
 import { Situations } from '../situations.ts';
-import { copyOf } from '../snapshot/snapshot-helpers.ts';
-import { checkConversations } from './conversation-invariants.ts';
+import { expectSameAfterSnapshot } from './after-snapshot.ts';
 import { withHooks } from './random-hooks.ts';
 import {
   randomConversationLog,
@@ -81,22 +78,7 @@ describe.each(newestAnd(4))('webhooks and notifications on version $version', ({
   it('survive a snapshot, after which both replicas stay identical', () => {
     fc.assert(
       fc.property(randomHookLog, fc.nat(200), (steps, snapshotAt) => {
-        const run = chatWithWebhooks(version);
-        run.play(steps.slice(0, snapshotAt));
-        const { machine } = run.chat;
-        expect(machine.recomputeHash()).toBe(machine.stateHash());
-        expect(recomputeBytes(machine.freeze())).toBe(machine.memoryUse().usedBytes);
-
-        const restored = run.chat.withMachine(copyOf(machine, NEXT_RULES));
-        expect(restored.machine.stateHash()).toBe(machine.stateHash());
-
-        const stepsBeforeSnapshot = run.steps.length;
-        run.play(steps.slice(snapshotAt));
-        for (const step of run.steps.slice(stepsBeforeSnapshot)) applyStep(restored, step);
-
-        expect(restored.machine.stateHash()).toBe(machine.stateHash());
-        expect(machine.recomputeHash()).toBe(machine.stateHash());
-        checkConversations(restored.machine);
+        expectSameAfterSnapshot(chatWithWebhooks(version), steps, snapshotAt);
       }),
       { numRuns: share(30) },
     );
