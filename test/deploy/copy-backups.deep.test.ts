@@ -22,7 +22,8 @@ import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { DAY_MS } from '../../src/base/units.ts';
 import { nightlyName } from '../../src/cli/admin/nightly-rotation.ts';
-import { BIN, Command } from '../support/command.ts';
+import { BIN } from '../support/command.ts';
+import { conclave } from '../support/conclave.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 
 const DEPLOY = fileURLToPath(new URL('../../deploy', import.meta.url));
@@ -66,13 +67,8 @@ beforeAll(async () => {
     'backup 1.backup',
     'users create bob',
     'backup 2.backup',
-  ]) {
-    const { code, stderr } = await Command.run(
-      [...command.split(' '), '--config', cluster.config.file],
-      cluster.folder,
-    );
-    if (code !== 0) throw new Error(stderr);
-  }
+  ])
+    await conclave(cluster, ...command.split(' '));
   await cluster.kill('n1');
 });
 

@@ -31,6 +31,7 @@ import { requestHttp } from '../../src/cli/api/query-node.ts';
 import { formatAddress } from '../../src/config/address.ts';
 import { PLAIN } from '../../src/secrets/cluster-keys.ts';
 import { Command } from '../support/command.ts';
+import { conclave } from '../support/conclave.ts';
 import type { LineClient } from '../support/line-client.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 import { until } from '../support/until.ts';
@@ -44,9 +45,7 @@ let ann: LineClient;
 /** The ID of each posted file, by its name. */
 const ids: Record<string, string> = {};
 
-const conclave = (...args: string[]) =>
-  Command.run([...args, '--config', cluster.config.file], cluster.folder);
-const verify = (backup: string) => Command.run(['backup', '--verify', backup], cluster.folder);
+const verify = (backup: string) => conclave.attempt(cluster, 'backup', '--verify', backup);
 /** A path in the cluster's folder, where the commands run. */
 const at = (...names: string[]): string => join(cluster.folder, ...names);
 const addressOf = (node: string): string => formatAddress(cluster.node(node).http);
@@ -91,7 +90,7 @@ describe('the time of the last backup', () => {
     // The folder of the files cannot be created, which shows only after the snapshot has been downloaded.
     symlinkSync(at('nowhere', 'files'), at('blocked.files'));
 
-    const saved = await conclave('backup', 'blocked');
+    const saved = await conclave.attempt(cluster, 'backup', 'blocked');
     expect(saved).toMatchObject({ code: 2, stdout: '' });
     expect(saved.stderr).toMatch(/nothing was saved: \S*blocked cannot be written/);
     expect(readdirSync(cluster.folder).filter((name) => name.startsWith('blocked'))).toEqual([
@@ -101,7 +100,7 @@ describe('the time of the last backup', () => {
   });
 
   it('is set by a complete backup, and by a plain GET /backup', async () => {
-    expect(await conclave('backup', 'mon', '--ask', addressOf('n1'))).toMatchObject({ code: 0, stderr: '' });
+    await conclave.quietly(cluster, 'backup', 'mon', '--ask', addressOf('n1'));
     await requestHttp(addressOf('n2'), '/backup', { timeoutMs: 60_000, credentials: credentials() });
 
     // n1 sent the first backup, n2 the second, and n3 none.
@@ -122,14 +121,13 @@ describe('a backup with a damaged and a missing file', () => {
   });
 
   it('is restored without them, and restore names both', async () => {
-    const restored = await conclave('restore', 'mon', '--data', 'restored');
-    expect(restored.code).toBe(0);
+    const restored = await conclave.exits(0, cluster, 'restore', 'mon', '--data', 'restored');
     expect(restored.stdout).toContain('It includes 1 file.\nMissing files: b.bin.\nDamaged files: a.bin.\n');
     expect(readdirSync(at('restored', 'n1', 'files'))).toEqual([ids[LONG_NAME]]);
   });
 
   it.each(['tue', 'mon'])('does not pass its damage on to the next backup (%s)', async (name) => {
-    expect(await conclave('backup', name)).toMatchObject({ code: 0, stderr: '' });
+    await conclave.quietly(cluster, 'backup', name);
     expect(await verify(name)).toMatchObject({ code: 0, stderr: '' });
   });
 });
@@ -142,7 +140,7 @@ describe('an existing file of the same name', () => {
   ])('is replaced if it is a backup and %s', async (_how, spoil) => {
     writeFileSync(at('mon'), spoil(readFileSync(at('mon'))));
 
-    expect(await conclave('backup', 'mon')).toMatchObject({ code: 0, stderr: '' });
+    await conclave.quietly(cluster, 'backup', 'mon');
     expect(await verify('mon')).toMatchObject({ code: 0 });
   });
 
@@ -150,7 +148,9 @@ describe('an existing file of the same name', () => {
     'is kept if it is %j',
     async (text) => {
       writeFileSync(at('letter'), text);
-      expect((await conclave('backup', 'letter')).stderr).toContain('already exists and is not a backup');
+      expect((await conclave.exits(2, cluster, 'backup', 'letter')).stderr).toContain(
+        'already exists and is not a backup',
+      );
       expect(readFileSync(at('letter'), 'utf8')).toBe(text);
     },
   );
@@ -205,7 +205,7 @@ it('a node of an earlier release is asked again if it sends a snapshot that was 
   // `mon` predates the last test's messages. n1's status tells the backup how recent a snapshot must be.
   const stale = readFileSync(at('mon'));
   const statuses = [await until('n1 responds', () => cluster.status('n1'))];
-  expect(await conclave('backup', 'mon')).toMatchObject({ code: 0 });
+  await conclave(cluster, 'backup', 'mon');
   const fresh = readFileSync(at('mon'));
 
   // A stand-in for the node sends the stale snapshot, then the fresh one, and from then on the stale one.
@@ -264,13 +264,13 @@ describe('a node that has founded another cluster at the address of a member', (
 
   it('fails the backup, and keeps the older one', async () => {
     const before = readFileSync(at('mon'));
-    const saved = await conclave('backup', 'mon');
+    const saved = await conclave.attempt(cluster, 'backup', 'mon');
     expect(saved).toMatchObject({ code: 2, stderr: expect.stringContaining('different clusters') });
     expect(readFileSync(at('mon'))).toEqual(before);
   });
 
   it('does not prevent a backup of the cluster that --ask chooses', async () => {
-    expect(await conclave('backup', 'asked', '--ask', addressOf('n2'))).toMatchObject({ code: 0 });
+    await conclave(cluster, 'backup', 'asked', '--ask', addressOf('n2'));
     expect((await verify('asked')).stdout).toContain('1 account');
   });
 });
@@ -282,7 +282,7 @@ describe('a file that nodes lack', () => {
     const { atime, mtime } = statSync(copyOn('n1', 'c.bin'));
     damage(copyOn('n1', 'c.bin'));
     utimesSync(copyOn('n1', 'c.bin'), atime, mtime);
-    expect(await conclave('backup', 'mon', '--ask', addressOf('n1'))).toMatchObject({ code: 0, stderr: '' });
+    await conclave.quietly(cluster, 'backup', 'mon', '--ask', addressOf('n1'));
     expect(readFileSync(at('mon.files', ids['c.bin']!))).toEqual(readFileSync(copyOn('n2', 'c.bin')));
 
     const intact = readFileSync(copyOn('n2', 'c.bin'));
@@ -300,7 +300,7 @@ describe('a file that nodes lack', () => {
     for (const node of ['n1', 'n2']) await cluster.untilNodeReady(node);
     const before = readFileSync(at('mon'));
 
-    const saved = await conclave('backup', 'mon');
+    const saved = await conclave.attempt(cluster, 'backup', 'mon');
     expect(saved).toMatchObject({ code: 2, stdout: '' });
     expect(saved.stderr).toContain('no node sent the file d.bin, but n3 may have it');
     expect(readFileSync(at('mon'))).toEqual(before);
@@ -312,7 +312,7 @@ describe('a file that nodes lack', () => {
     const times = () => Promise.all(['n1', 'n2'].map(async (node) => (await cluster.status(node))?.backupAt));
     const before = await times();
 
-    const saved = await conclave('backup', '--nightly', 'nightly');
+    const saved = await conclave.attempt(cluster, 'backup', '--nightly', 'nightly');
     expect(saved).toMatchObject({ code: 2, stdout: '' });
     expect(saved.stderr).toMatch(/has all messages, but lacks 1 file: d\.bin\.\n.*n3 may have it/);
     expect(await times()).toEqual(before);
@@ -336,10 +336,9 @@ describe('a file that nodes lack', () => {
     // n3 is still down. On n2, a link to itself makes every look-up of the file fail, even for root.
     rmSync(copyOn('n2', 'd.bin'), { force: true });
     symlinkSync(ids['d.bin']!, copyOn('n2', 'd.bin'));
-    const saved = await conclave('backup', 'mon');
+    const saved = await conclave.exits(2, cluster, 'backup', 'mon');
     rmSync(copyOn('n2', 'd.bin'));
 
-    expect(saved.code).toBe(2);
     expect(saved.stderr).toMatch(/n2 and n3 may have it.*cannot read/);
   });
 
@@ -351,7 +350,7 @@ describe('a file that nodes lack', () => {
     await cluster.hashesAtOneIndex();
 
     const warning = expect.stringContaining('no node had when the backup was made: d.bin.');
-    expect(await conclave('backup', 'mon')).toMatchObject({ code: 0, stderr: warning });
+    expect(await conclave.attempt(cluster, 'backup', 'mon')).toMatchObject({ code: 0, stderr: warning });
     expect(await verify('mon')).toMatchObject({ code: 0, stderr: warning });
 
     // Without the note, the missing file counts as damage to the backup.
@@ -362,11 +361,12 @@ describe('a file that nodes lack', () => {
 
 it('conclave restore leaves single sign-on on', async () => {
   writeFileSync(at('sso-secret'), 'a secret');
-  await conclave('sso', 'setup', 'https://127.0.0.1:1', '--client', 'chat', '--secret-file', 'sso-secret');
-  expect(await conclave('sso', 'require', 'on')).toMatchObject({ code: 0 });
+  const words = 'sso setup https://127.0.0.1:1 --client chat --secret-file sso-secret'.split(' ');
+  await conclave(cluster, ...words);
+  await conclave(cluster, 'sso', 'require', 'on');
 
-  await conclave('backup', 'mon');
-  const { stdout } = await conclave('restore', 'mon', '--data', 'with-sso');
+  await conclave(cluster, 'backup', 'mon');
+  const stdout = await conclave(cluster, 'restore', 'mon', '--data', 'with-sso');
   expect(stdout).toContain('A new cluster is ready to start.');
   expect(stdout).not.toContain('single sign-on is off');
 });

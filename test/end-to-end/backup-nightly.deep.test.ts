@@ -24,6 +24,7 @@ import { CliError } from '../../src/cli/output.ts';
 import { formatAddress } from '../../src/config/address.ts';
 import { takeKernelLock } from '../../src/disk/folder-lock.ts';
 import { Command } from '../support/command.ts';
+import { conclave } from '../support/conclave.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 import { until } from '../support/until.ts';
 
@@ -33,8 +34,6 @@ const FILE_BYTES = 500_000;
 let cluster: RealCluster;
 let folder: string;
 
-const conclave = (...args: string[]) =>
-  Command.run([...args, '--config', cluster.config.file], cluster.folder);
 const urlOf = (path: string): string => `http://${formatAddress(cluster.node('n1').http)}${path}`;
 const backups = (): string[] => readdirSync(folder).filter((name) => name.endsWith('.backup'));
 /** Resolves with the node's report once it has this outcome, and is about this test's folder. */
@@ -81,13 +80,13 @@ describe('conclave backup --nightly', () => {
     const clusterTag = (await cluster.status('n1'))!.clusterId!.slice(0, 8);
     const [, ...kept] = writeDamagedWeek(clusterTag);
 
-    expect(await conclave('backup', '--nightly', folder)).toMatchObject({ code: 0, stderr: '' });
+    await conclave.quietly(cluster, 'backup', '--nightly', folder);
     const name = backups().toSorted().at(-1)!;
     expect(readdirSync(folder).toSorted()).toEqual([...kept, name, `${name}.files`]);
-    expect((await Command.run(['backup', '--verify', name], folder)).stdout).toContain('It includes 1 file');
+    expect(await conclave({ folder }, 'backup', '--verify', name)).toContain('It includes 1 file');
 
     expect(await untilReported('saved')).toMatchObject({ sharesDisk: true, overdue: null });
-    expect((await conclave('doctor')).stdout).toContain(
+    expect(await conclave.report(cluster, 'doctor')).toContain(
       `n1: the nightly backups in ${folder} share the node's`,
     );
   });
@@ -97,10 +96,10 @@ describe('conclave backup --nightly', () => {
     const nameOn = (day: string): string => `nightly-2020-01-${day}T030000Z-${clusterTag}.backup`;
     // Rotation does not remove a folder in the place of a snapshot, even for root.
     mkdirSync(join(folder, nameOn('01')));
-    await conclave('backup', join(folder, nameOn('02')));
+    await conclave(cluster, 'backup', join(folder, nameOn('02')));
     writeDamagedWeek(clusterTag);
 
-    const result = await conclave('backup', '--nightly', folder);
+    const result = await conclave.attempt(cluster, 'backup', '--nightly', folder);
     expect(result).toMatchObject({ code: 2, stderr: expect.stringContaining('the new backup is complete') });
     expect(backups().filter((name) => !name.startsWith('nightly-2020'))).toHaveLength(1);
     await untilReported('failed');
@@ -137,20 +136,20 @@ describe('conclave backup --nightly', () => {
     run.kill();
 
     await untilReported('failed');
-    expect((await conclave('doctor')).stdout).toMatch(/n1: the nightly backup .* was killed/);
+    expect(await conclave.report(cluster, 'doctor')).toMatch(/n1: the nightly backup .* was killed/);
   });
 
   it('keeps a backup from the future, and reports it', async () => {
     const future = 'nightly-2999-01-01T030000Z-3fa94c01.backup';
     writeFileSync(join(folder, future), '');
 
-    await conclave('backup', '--nightly', folder);
+    await conclave(cluster, 'backup', '--nightly', folder);
     expect(await untilReported('saved')).toMatchObject({ future });
   });
 
   it('fails without creating a missing folder, and raises the metric of the alert', async () => {
     const unmounted = join(folder, 'conclave');
-    const result = await conclave('backup', '--nightly', unmounted);
+    const result = await conclave.attempt(cluster, 'backup', '--nightly', unmounted);
     expect(result).toMatchObject({ code: 2, stderr: expect.stringContaining('Mount its disk') });
     expect(existsSync(unmounted)).toBe(false);
 
@@ -159,7 +158,7 @@ describe('conclave backup --nightly', () => {
   });
 
   it('refuses a folder inside the data folder', async () => {
-    const result = await conclave('backup', '--nightly', cluster.dataDir('n1'));
+    const result = await conclave.attempt(cluster, 'backup', '--nightly', cluster.dataDir('n1'));
     expect(result).toMatchObject({ code: 2, stderr: expect.stringContaining('is inside the data folder') });
   });
 
@@ -181,13 +180,13 @@ describe('conclave backup --nightly', () => {
     // All three backups have expired. The newest lacks its uploads, so it does not verify.
     const names = ['01', '02', '03'].map((day) => `nightly-2020-01-${day}T030000Z-3fa94c01.backup`);
     const [oldest = '', lastGood = '', withoutFiles = ''] = names.map((name) => join(folder, name));
-    expect(await conclave('backup', oldest)).toMatchObject({ code: 0 });
+    await conclave(cluster, 'backup', oldest);
     for (const path of [lastGood, withoutFiles]) cpSync(oldest, path);
     cpSync(`${oldest}.files`, `${lastGood}.files`, { recursive: true });
     const week = writeDamagedWeek('3fa94c01');
     await cluster.kill('n1');
 
-    const result = await conclave('backup', '--nightly', folder);
+    const result = await conclave.attempt(cluster, 'backup', '--nightly', folder);
     expect(result).toMatchObject({
       code: 2,
       stderr: expect.stringContaining('no member of a cluster responds'),

@@ -19,6 +19,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { MemberStatus } from '../../src/status/node-status.ts';
 import { Command, type CommandResult } from '../support/command.ts';
+import { conclave } from '../support/conclave.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 import { until } from '../support/until.ts';
 import { statusWith } from '../transport/http/stub-status.ts';
@@ -30,9 +31,6 @@ const BACKUP = 'chat.backup';
 const LOST_NODES = ['n1', 'n2'] as const;
 
 let cluster: RealCluster;
-
-const conclave = (target: RealCluster, ...args: string[]) =>
-  Command.run([...args, '--config', target.config.file], target.folder);
 
 /**
  * Creates three accounts (ann, wayne and mason) and two messages: one to wayne, and the line that records the
@@ -75,14 +73,14 @@ async function expectRestoredChat(target: RealCluster, id: string, accounts: str
 }
 
 it("conclave backup saves a running cluster's chat, and --verify reports the contents", async () => {
-  const saved = await conclave(cluster, 'backup', BACKUP);
+  const saved = await conclave.attempt(cluster, 'backup', BACKUP);
   expect(saved).toMatchObject({ code: 0, stderr: '' });
   const file = join(cluster.folder, BACKUP);
   expect(statSync(file).mode & 0o077).toBe(0); // Only the owner has access.
   // No partial file is left.
   expect(readdirSync(cluster.folder).filter((name) => name.startsWith(BACKUP))).toEqual([BACKUP]);
 
-  const checked = await Command.run(['backup', '--verify', BACKUP], cluster.folder);
+  const checked = await conclave.exits(0, cluster, 'backup', '--verify', BACKUP);
   // The final 2 is the first digit of the year.
   expect(checked.stdout).toMatch(
     /^chat\.backup is complete\. It contains 3 accounts and 2 messages, as of 2/,
@@ -156,7 +154,7 @@ describe('conclave backup when a node fails', () => {
           })),
         }),
       );
-      const saved = await Command.run(['backup', 'other.backup', '--config', config], cluster.folder);
+      const saved = await conclave.attempt(cluster, 'backup', 'other.backup', '--config', config);
       return { ...saved, asked };
     } finally {
       for (const { server } of servers) server.close();
@@ -185,7 +183,7 @@ describe('conclave backup when a node fails', () => {
 it('conclave backup reports an unwritable file instead of blaming a node', async () => {
   // A backup first deletes what an interrupted one left, such as NAME.part. That fails for a folder.
   mkdirSync(join(cluster.folder, 'taken.part'));
-  const saved = await conclave(cluster, 'backup', 'taken');
+  const saved = await conclave.attempt(cluster, 'backup', 'taken');
   expect(saved).toMatchObject({ code: 2, stdout: '' });
   expect(saved.stderr).toMatch(/nothing was saved: \S*taken cannot be written \(EISDIR\)\.\n$/);
 });
@@ -197,20 +195,20 @@ it('conclave backup rejects a damaged backup, and replaces it with a new one', a
   bytes[offset] = (bytes[offset] ?? 0) ^ 1;
   writeFileSync(join(cluster.folder, 'rotten'), bytes);
 
-  const verified = await Command.run(['backup', '--verify', 'rotten'], cluster.folder);
+  const verified = await conclave.attempt(cluster, 'backup', '--verify', 'rotten');
   expect(verified).toMatchObject({ code: 2, stdout: '' });
   expect(verified.stderr).toMatch(
     /rotten is not a backup, or is damaged: it.* does not match its checksum\./,
   );
 
-  expect(await conclave(cluster, 'backup', 'rotten')).toMatchObject({ code: 0, stderr: '' });
-  expect(await Command.run(['backup', '--verify', 'rotten'], cluster.folder)).toMatchObject({ code: 0 });
+  await conclave.quietly(cluster, 'backup', 'rotten');
+  await conclave(cluster, 'backup', '--verify', 'rotten');
 });
 
 it('conclave recover and restore refuse to run on a working cluster', async () => {
-  const recovered = await conclave(cluster, 'recover', '--yes');
+  const recovered = await conclave.exits(2, cluster, 'recover', '--yes');
   expect(recovered.stderr).toMatch(/no recovery is needed: the cluster works, and n\d is its leader/);
-  const restored = await conclave(cluster, 'restore', BACKUP);
+  const restored = await conclave.exits(2, cluster, 'restore', BACKUP);
   expect(restored.stderr).toMatch(/n1 is still running/);
 });
 
@@ -233,8 +231,7 @@ describe('recovery after two of three nodes have lost their data', () => {
   });
 
   it('conclave recover reports the remaining data, and changes nothing without --yes', async () => {
-    const asked = await conclave(cluster, 'recover');
-    expect(asked.code).toBe(1);
+    const asked = await conclave.exits(1, cluster, 'recover');
     expect(asked.stdout).toMatch(/^n3 has 4 accounts and 2 messages, as of 2/);
     expect(asked.stdout).toMatch(
       /All messages sent before .* are there, if the clocks were right\. Later ones may be missing\./,
@@ -244,13 +241,13 @@ describe('recovery after two of three nodes have lost their data', () => {
   });
 
   it('conclave restore refuses to overwrite the remaining data', async () => {
-    const restored = await conclave(cluster, 'restore', BACKUP);
+    const restored = await conclave.exits(2, cluster, 'restore', BACKUP);
     expect(restored.stderr).toContain('this machine already has cluster data');
     expect(readdirSync(cluster.config.dataDir)).toEqual(['n3']);
   });
 
   it('conclave recover --yes creates a cluster that all nodes join, and keeps the old data', async () => {
-    const recovered = await conclave(cluster, 'recover', '--yes');
+    const recovered = await conclave.attempt(cluster, 'recover', '--yes');
     expect(recovered).toMatchObject({ code: 0, stderr: '' });
     expect(recovered.stdout).toMatch(/Access rights are as of the data of n3\..* bans, .* factor-added /s);
     expect(readdirSync(cluster.config.dataDir)).toEqual(['n3', 'n3.old-1']);

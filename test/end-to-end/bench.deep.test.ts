@@ -3,7 +3,7 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { LoadResult } from '../../src/cli/local/bench.ts';
 import { ChatLoad } from '../../src/cli/local/chat-load.ts';
-import { Command, type CommandResult } from '../support/command.ts';
+import { conclave } from '../support/conclave.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 import { until } from '../support/until.ts';
 
@@ -15,10 +15,6 @@ beforeAll(async () => {
 
 afterAll(() => cluster?.remove());
 
-function bench(...args: readonly string[]): Promise<CommandResult> {
-  return Command.run(['bench', ...args, '--config', cluster.config.file], cluster.folder);
-}
-
 async function storedMessageCount(): Promise<number> {
   const leader = await cluster.leader();
   return (await cluster.status(leader))?.messages ?? Number.NaN;
@@ -26,15 +22,8 @@ async function storedMessageCount(): Promise<number> {
 
 describe('conclave bench', () => {
   it('reports the rate, and every acknowledged message is stored', async () => {
-    const { code, stdout, stderr } = await bench(
-      '--seconds',
-      '1',
-      '--in-flight',
-      '8',
-      '--connections',
-      '2',
-      '--json',
-    );
+    const words = 'bench --seconds 1 --in-flight 8 --connections 2 --json'.split(' ');
+    const { code, stdout, stderr } = await conclave.attempt(cluster, ...words);
     expect([code, stderr]).toEqual([0, '']);
     const result = JSON.parse(stdout) as LoadResult;
     expect(result).toMatchObject({ inFlight: 8, connections: 2, refused: 0, unanswered: 0, pushed: null });
@@ -44,8 +33,8 @@ describe('conclave bench', () => {
 
   it('reports the accounts and messages that --online leaves in the cluster', async () => {
     const before = await storedMessageCount();
-    const { code, stdout } = await bench('--seconds', '1', '--in-flight', '4', '--spread', '--online');
-    expect(code).toBe(0);
+    const words = 'bench --seconds 1 --in-flight 4 --spread --online'.split(' ');
+    const stdout = await conclave(cluster, ...words);
     expect(stdout).toMatch(/^\d+ messages per second acknowledged, 4 in flight over 4 connections$/m);
     expect(stdout).toMatch(/^latency to the recipient: p50 /m);
 
@@ -59,9 +48,10 @@ describe('conclave bench', () => {
 
   it('gives its accounts a password if the cluster requires one', async () => {
     // `openAccounts` says from where accounts without a password may be used.
-    expect((await Command.run(['settings', 'openAccounts=nowhere'], cluster.folder)).code).toBe(0);
+    await conclave(cluster, 'settings', 'openAccounts=nowhere');
     await cluster.hashesAtOneIndex();
-    const { code, stderr } = await bench('--seconds', '1', '--in-flight', '1', '--online');
+    const words = 'bench --seconds 1 --in-flight 1 --online'.split(' ');
+    const { code, stderr } = await conclave.attempt(cluster, ...words);
     expect([code, stderr]).toEqual([0, '']);
 
     // A load with offline recipients can create its accounts too.
@@ -73,16 +63,14 @@ describe('conclave bench', () => {
   });
 
   it('rejects a non-numeric --in-flight with exit code 2', async () => {
-    const { code, stderr } = await bench('--in-flight', 'many');
-    expect(code).toBe(2);
+    const { stderr } = await conclave.exits(2, cluster, 'bench', '--in-flight', 'many');
     expect(stderr).toContain('It must be a whole number from 1 to 9999999.');
   });
 
   it('refuses to run when there is no leader', async () => {
     for (const id of cluster.ids.slice(1)) await cluster.kill(id);
     await until('the last node has no leader', async () => (await cluster.status('n1'))?.leader === null);
-    const { code, stderr } = await bench('--seconds', '1');
-    expect(code).toBe(2);
+    const { stderr } = await conclave.exits(2, cluster, 'bench', '--seconds', '1');
     expect(stderr).toMatch(/^conclave: the cluster in .* is not ready for a benchmark: /);
   });
 });

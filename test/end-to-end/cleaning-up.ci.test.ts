@@ -5,38 +5,24 @@
 
 import { readdirSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { afterAll, beforeAll, expect, it, vi } from 'vitest';
-import { run } from '../../src/cli/main.ts';
-import { THIS_RELEASE } from '../../src/node/release.ts';
+import { afterAll, beforeAll, expect, it } from 'vitest';
 import { RealCluster } from '../support/real-cluster.ts';
 import { until } from '../support/until.ts';
+import { conclave } from '../support/conclave.ts';
 
 let cluster: RealCluster;
 
 beforeAll(async () => {
   cluster = await RealCluster.launch({ nodes: 1 });
-  await conclave('limits whenFull=refuse');
+  await cli('limits whenFull=refuse');
 });
 
 afterAll(() => cluster?.remove());
 
-/** Runs a command, checks its exit code, and returns all its output. */
-async function conclave(line: string, exitCode = 0): Promise<string> {
-  let output = '';
-  const spies = [process.stdout, process.stderr].map((stream) =>
-    vi.spyOn(stream, 'write').mockImplementation((text, ...rest) => {
-      output += String(text);
-      rest.find((argument) => typeof argument === 'function')?.();
-      return true;
-    }),
-  );
-
-  const argv = ['node', 'conclave', ...line.split(' '), '--config', cluster.config.file];
-  const code = await run(argv, THIS_RELEASE);
-  for (const spy of spies) spy.mockRestore();
-
-  expect(code, output).toBe(exitCode);
-  return output;
+/** Returns both outputs of a command. */
+async function cli(line: string, exitCode = 0): Promise<string> {
+  const { stdout, stderr } = await conclave.exits(exitCode, cluster, ...line.split(' '));
+  return stdout + stderr;
 }
 
 /** Signs up as a new user, and sends these lines. */
@@ -50,45 +36,45 @@ it('users delete --with-messages deletes both, and users purge catches up after 
   await asNewUser('ann', 'create|#hall');
   for (const name of ['eve', 'mal']) await asNewUser(name, 'join|#hall', '3|#hall|buy', '3|ann|buy');
 
-  expect(await conclave('users delete eve --with-messages')).toBe(
+  expect(await cli('users delete eve --with-messages')).toBe(
     'Deleted 2 messages from eve.\nDeleted the account eve.\n',
   );
-  expect(await conclave('users delete eve --with-messages', 1)).toContain('no account eve');
-  expect(await conclave('users purge eve')).toContain('Deleted 0 messages');
+  expect(await cli('users delete eve --with-messages', 1)).toContain('no account eve');
+  expect(await cli('users purge eve')).toContain('Deleted 0 messages');
 
-  await conclave('users delete mal');
-  expect(await conclave('users purge mal')).toContain('Deleted 2 messages');
+  await cli('users delete mal');
+  expect(await cli('users purge mal')).toContain('Deleted 2 messages');
 });
 
 it('users show prints the reason of a ban, or yes for a ban without one', async () => {
   await asNewUser('zed');
-  expect(await conclave('users show zed')).toContain('\nbanned=-\n');
+  expect(await cli('users show zed')).toContain('\nbanned=-\n');
 
-  await conclave('users ban zed');
-  expect(await conclave('users show zed')).toContain('\nbanned=yes\n');
+  await cli('users ban zed');
+  expect(await cli('users show zed')).toContain('\nbanned=yes\n');
 
-  await conclave('users ban zed spam');
-  expect(await conclave('users show zed')).toContain('\nbanned=spam\n');
+  await cli('users ban zed spam');
+  expect(await cli('users show zed')).toContain('\nbanned=spam\n');
 });
 
 it('an operator lists, restores and deletes an abandoned room', async () => {
   await asNewUser('bob', 'create|#sales');
   await asNewUser('cleo', 'join|#sales', '3|#sales|figures', 'leave|#sales');
 
-  const [advice, number] = /rooms restore (\d+)/.exec(await conclave('users delete bob')) ?? [];
-  expect(await conclave('rooms list --abandoned')).toMatch(new RegExp(`${number} +#sales +open +5 `));
-  expect(await conclave(`${advice} cleo --as a|b`, 1)).toContain('Nothing was done');
-  expect(await conclave(`${advice} cleo --as old-sales`)).toContain('Restored #old-sales');
-  expect(await conclave(`rooms delete ${number}`, 1)).toContain('no abandoned room');
+  const [advice, number] = /rooms restore (\d+)/.exec(await cli('users delete bob')) ?? [];
+  expect(await cli('rooms list --abandoned')).toMatch(new RegExp(`${number} +#sales +open +5 `));
+  expect(await cli(`${advice} cleo --as a|b`, 1)).toContain('Nothing was done');
+  expect(await cli(`${advice} cleo --as old-sales`)).toContain('Restored #old-sales');
+  expect(await cli(`rooms delete ${number}`, 1)).toContain('no abandoned room');
 
   await asNewUser('dan', 'create|#misc');
   await asNewUser('fay', 'join|#misc', '3|#misc|hello', 'leave|#misc');
-  await conclave('users delete dan');
-  const listed = JSON.parse(await conclave('rooms list --abandoned --json'));
-  await conclave(`rooms delete ${listed.number}`);
+  await cli('users delete dan');
+  const listed = JSON.parse(await cli('rooms list --abandoned --json'));
+  await cli(`rooms delete ${listed.number}`);
 
-  expect(await conclave('rooms list --abandoned --json')).toBe('');
-  expect(await conclave('audit')).toMatch(/rooms restore +#old-sales.*rooms delete +#misc/s);
+  expect(await cli('rooms list --abandoned --json')).toBe('');
+  expect(await cli('audit')).toMatch(/rooms restore +#old-sales.*rooms delete +#misc/s);
 });
 
 it("an abandoned room's file is served to operators, but its link works only after the room is restored", async () => {
@@ -106,13 +92,13 @@ it("an abandoned room's file is served to operators, but its link works only aft
   hal.destroy();
   const download = () => fetch(new URL(path, uploadUrl));
 
-  const [advice] = /rooms restore \d+/.exec(await conclave('users delete gus')) ?? [];
+  const [advice] = /rooms restore \d+/.exec(await cli('users delete gus')) ?? [];
   expect((await download()).status).toBe(404);
 
   const folder = join(dirname(cluster.config.file), 'hal-files');
-  await conclave(`users export hal --files ${folder}`);
+  await cli(`users export hal --files ${folder}`);
   expect(readdirSync(folder)).toEqual([expect.stringContaining('terms.txt')]);
 
-  await conclave(`${advice} hal`);
+  await cli(`${advice} hal`);
   expect(await (await download()).text()).toBe('terms');
 });

@@ -14,7 +14,7 @@ import { MIB } from '../../src/base/units.ts';
 import { LinkedFiles } from '../../src/cli/import-export/linked-files.ts';
 import { newSecret } from '../../src/secrets/cluster-keys.ts';
 import { ScratchFolder, mattermostWith, type Contents } from '../import-export/export-fixtures.ts';
-import { Command } from '../support/command.ts';
+import { conclave } from '../support/conclave.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 
 const DELETE_ADVICE = 'Delete it when you no longer need it.';
@@ -26,26 +26,18 @@ beforeAll(async () => {
   scratch = new ScratchFolder();
 });
 afterEach(() => vi.restoreAllMocks());
-afterAll(async () => {
-  scratch.remove();
-  await cluster.remove();
-});
+afterAll(() => cluster.remove());
 
-/** Runs a command that must end with this exit code, and returns all its output. */
-async function conclave(exitCode: number, ...args: readonly string[]): Promise<string> {
-  const { code, stdout, stderr } = await Command.run(args, cluster.folder);
-  expect(code, `${stdout}${stderr}`).toBe(exitCode);
-  return `${stdout}${stderr}`;
+async function importCompletely(exitCode: number, path: string, ...options: readonly string[]) {
+  const result = await conclave.exits(exitCode, cluster, 'import', path, '--yes', '--complete', ...options);
+  return result.stdout + result.stderr;
 }
-
-const importCompletely = (exitCode: number, path: string, ...options: readonly string[]): Promise<string> =>
-  conclave(exitCode, 'import', path, '--yes', '--complete', ...options);
 
 /** Runs the commands that an output suggests, and returns the output of the last. */
 async function followAdvice(output: string): Promise<string> {
   let last = '';
   for (const [, words = ''] of output.matchAll(/^ .*conclave\S* ((?:limits|import) [^"\n]*)$/gm))
-    last = await conclave(0, ...words.split(' '));
+    last = await conclave(cluster, ...words.split(' '));
   return last;
 }
 
@@ -81,22 +73,25 @@ function slackRefuses(...names: readonly string[]): void {
 
 describe('import --complete', () => {
   it('writes nothing while limits are exceeded, and names the commands that raise them', async () => {
-    await conclave(0, 'limits', 'historyLines=20', 'fileMB=1', 'filesMB=2', 'filesOfSenderMB=2');
+    const words = 'limits historyLines=20 fileMB=1 filesMB=2 filesOfSenderMB=2'.split(' ');
+    await conclave(cluster, ...words);
     // A file that two messages share is stored twice.
     const messages = [...texts(30), withFile('F012AB', 'a.bin'), withFile('F012AB', 'a.bin')];
     const path = workspace('large', messages, { '__uploads/F012AB/a.bin': Buffer.alloc(MIB + 1) });
-    expect(await conclave(0, 'import', path)).toMatch(/Fix the problems above first.*--yes --complete\n$/);
+    expect(await conclave(cluster, 'import', path)).toMatch(
+      /Fix the problems above first.*--yes --complete\n$/,
+    );
 
     const refusal = await importCompletely(2, path);
     expect(refusal).toMatch(/historyLines=[^]*fileMB=[^]*filesMB=[^]*filesOfSenderMB=/);
-    expect(await conclave(0, 'users', 'list')).not.toContain('large');
+    expect(await conclave(cluster, 'users', 'list')).not.toContain('large');
 
     await followAdvice(refusal);
     expect(await importCompletely(0, path)).toMatch(/^Imported 32 messages[^]*Delete it when/);
   });
 
   it("stops if a newer export would displace an earlier one's messages", async () => {
-    await conclave(0, 'limits', 'historyLines=40');
+    await conclave(cluster, 'limits', 'historyLines=40');
     await importCompletely(0, workspace('weekly', texts(30)));
 
     const nextWeek = texts(30).map((it, at) => ({ ...it, ts: `${1_700_000_000 + at}.1` }));
@@ -122,7 +117,7 @@ describe('import --complete', () => {
 
     slackRefuses();
     expect(await importCompletely(0, path)).toMatch(/^Imported 1 message[^]*left out 1 file: gone\.txt/);
-    expect(await conclave(0, 'users', 'export', 'links')).toMatch(/"kind":"file".*late\.txt/);
+    expect(await conclave(cluster, 'users', 'export', 'links')).toMatch(/"kind":"file".*late\.txt/);
   });
 
   it('fails if messages are dated in the future', async () => {
@@ -133,15 +128,17 @@ describe('import --complete', () => {
 
 describe('a plain import that loses something', () => {
   it('prints the causes, and commands that get the rest', async () => {
-    await conclave(0, 'limits', 'historyLines=40');
+    await conclave(cluster, 'limits', 'historyLines=40');
     const path = workspace('lossy', [...texts(50), withFile('F1', 'a.txt')]);
     slackRefuses('a.txt');
-    const output = await conclave(0, 'import', path, '--yes');
+    const output = await conclave(cluster, 'import', path, '--yes');
     expect(output).toMatch(/historyLines=[^]*because it was refused: a\.txt[^]*--undo/);
     expect(output).not.toContain(DELETE_ADVICE);
 
     slackRefuses();
-    expect(await conclave(0, 'import', path, '--yes')).toMatch(/left out 1 file: a\.txt[^]*keep the export/);
+    expect(await conclave(cluster, 'import', path, '--yes')).toMatch(
+      /left out 1 file: a\.txt[^]*keep the export/,
+    );
     expect(await importCompletely(2, path)).toContain('left out 1 file: a.txt');
     expect(await followAdvice(output)).toMatch(/^Imported 51 messages[^]*Delete it when/);
   });
@@ -179,14 +176,14 @@ describe('files', () => {
   const CONTENT = 'confidential '.repeat(20_000);
 
   it('travel encrypted in both directions, and are saved privately under safe names', async () => {
-    await conclave(0, 'limits', 'filesMB=100');
+    await conclave(cluster, 'limits', 'filesMB=100');
     const name = `../salaries${'😀'.repeat(80)}.txt`;
     const path = workspace('secret', [withFile('F012AB', name)], { '__uploads/F012AB/a.txt': CONTENT });
     const folder = join(scratch.folder, 'saved');
     const traffic = await recordTraffic();
 
     await importCompletely(0, path);
-    const output = await conclave(0, 'users', 'export', 'secret', '--files', folder);
+    const output = await conclave(cluster, 'users', 'export', 'secret', '--files', folder);
     expect(traffic().length).toBeGreaterThan(2 * CONTENT.length);
     expect(/confidential|salaries|ticket/.exec(traffic())?.[0]).toBeUndefined();
 
@@ -202,16 +199,18 @@ describe('files', () => {
       0,
       workspace('rot', [withFile('F012AB', 'rot.txt')], { '__uploads/F012AB/a': 'fresh' }),
     );
-    const [, id = ''] = /"id":"(\w{32})"/.exec(await conclave(0, 'users', 'export', 'rot')) ?? [];
+    const [, id = ''] = /"id":"(\w{32})"/.exec(await conclave(cluster, 'users', 'export', 'rot')) ?? [];
     const [backup, zip] = [join(scratch.folder, 'a.backup'), join(scratch.folder, 'a.zip')];
-    await conclave(0, 'backup', backup);
+    await conclave(cluster, 'backup', backup);
     writeFileSync(join(`${backup}.files`, id), 'stale');
 
-    expect(await conclave(1, 'export', backup, zip)).toContain('Damaged files: rot.txt.');
+    const exportWarning = async (code: number) =>
+      (await conclave.exits(code, cluster, 'export', backup, zip)).stderr;
+    expect(await exportWarning(1)).toContain('Damaged files: rot.txt.');
     expect(readFileSync(zip).includes('stale')).toBe(false);
 
     rmSync(zip);
     rmSync(join(`${backup}.files`, id));
-    expect(await conclave(0, 'export', backup, zip)).toContain('Missing files: rot.txt.');
+    expect(await exportWarning(0)).toContain('Missing files: rot.txt.');
   });
 });

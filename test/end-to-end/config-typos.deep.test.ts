@@ -5,6 +5,7 @@ import { expect, it, onTestFinished } from 'vitest';
 import { newSecret } from '../../src/secrets/cluster-keys.ts';
 import { launchWithVersion5Rules } from '../releases/version-5-cluster.ts';
 import { Command } from '../support/command.ts';
+import { conclave } from '../support/conclave.ts';
 
 it('node and up start with the last valid settings, and status and doctor report the typo once', async () => {
   // Under version 5 of the chat rules, `openAccounts` comes from the file. With "nowhere", new accounts need
@@ -23,7 +24,7 @@ it('node and up start with the last valid settings, and status and doctor report
   await cluster.untilReady();
   expect(await (await cluster.connect('n1')).ask('1|ann')).toContain('password');
   for (const command of ['status', 'doctor']) {
-    const { stdout, stderr } = await Command.run([command], cluster.folder);
+    const { stdout, stderr } = await conclave.exits(command === 'doctor' ? 1 : 0, cluster, command);
     expect(stdout).toMatch(/n1: .* a comma is missing .* The last valid settings are in use/);
     expect(`${stdout}${stderr}`.match(/a comma is missing/g)).toHaveLength(1);
   }
@@ -31,10 +32,9 @@ it('node and up start with the last valid settings, and status and doctor report
 
   // Second typo: a wrong data folder. Here the node must refuse to start.
   writeFileSync(file, JSON.stringify({ ...(JSON.parse(valid) as object), dataDir: './dtaa' }));
-  expect(await Command.run(['node', 'n1'], cluster.folder)).toMatchObject({
-    code: 2,
-    stderr: expect.stringMatching(/dtaa\/n1 does not exist, and n1 has data in .* Correct dataDir/) as string,
-  });
+  expect((await conclave.exits(2, cluster, 'node', 'n1')).stderr).toMatch(
+    /dtaa\/n1 does not exist, and n1 has data in .* Correct dataDir/,
+  );
 
   // Third typo: a secret file that does not exist.
   writeFileSync(file, valid.replace('cluster.secret', 'cluster.secrt'));

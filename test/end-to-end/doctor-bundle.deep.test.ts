@@ -12,6 +12,7 @@ import { nodeDataDir } from '../../src/config/cluster-config.ts';
 import { nodeOf } from '../../src/raft/driver/node-core.ts';
 import { newSecret } from '../../src/secrets/cluster-keys.ts';
 import { Command } from '../support/command.ts';
+import { conclave } from '../support/conclave.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 import { until } from '../support/until.ts';
 
@@ -19,12 +20,6 @@ const secret = newSecret();
 /** What must not be in a bundle, besides anything that contains PLANTED. */
 const secrets = [secret];
 let cluster: RealCluster;
-
-async function conclave(...args: readonly string[]): Promise<string> {
-  const { code, stdout, stderr } = await Command.run(args, cluster.folder);
-  expect([code, stderr]).toEqual([0, '']);
-  return stdout;
-}
 
 /**
  * Writes a bundle, and checks that no private data is in its text or in its recordings (the Raft events of
@@ -52,13 +47,18 @@ describe('conclave doctor --bundle', () => {
 
     // A webhook receives a body that is not valid JSON, which a node might quote in its log.
     const hook =
-      /\/hooks\/([\w-]+)/.exec(await conclave('people', 'hook', 'PLANTED-room', 'PLANTED-hook'))?.[1] ?? '';
+      /\/hooks\/([\w-]+)/.exec(
+        await conclave.quietly(cluster, 'people', 'hook', 'PLANTED-room', 'PLANTED-hook'),
+      )?.[1] ?? '';
     await fetch(`http://${formatAddress(cluster.node('n1').http)}/hooks/${hook}`, {
       method: 'POST',
       body: '{"text":PLANTED',
     });
     // The webhook's code and the one-time password from the reset are secrets too.
-    secrets.push(hook, /\w{4}-\w{4}-\w{4}/.exec(await conclave('people', 'reset', 'PLANTEDann'))?.[0] ?? '');
+    secrets.push(
+      hook,
+      /\w{4}-\w{4}-\w{4}/.exec(await conclave.quietly(cluster, 'people', 'reset', 'PLANTEDann'))?.[0] ?? '',
+    );
   });
 
   afterAll(() => cluster?.remove());
@@ -67,7 +67,9 @@ describe('conclave doctor --bundle', () => {
     const text = await writeBundle();
     expect(text).toMatch(/== n2: log, from the running node ==\n[^=]*\d{4}-\S+Z info /);
     expect(text).toMatch(/== n3: settings ==[^=]*"electionTimeoutMs"[^=]*"historyDays"/);
-    expect(await conclave('replay', '--from', 'conclave-bundle.txt')).toContain('replay.html');
+    expect(await conclave.quietly(cluster, 'replay', '--from', 'conclave-bundle.txt')).toContain(
+      'replay.html',
+    );
   });
 
   it('includes the recording that a node saved at a crash, although the node runs again', async () => {
@@ -83,15 +85,17 @@ describe('conclave doctor --bundle', () => {
   });
 
   it('people ban points out an operator key that is named like the banned account', async () => {
-    await conclave('keys', 'add', 'bob-laptop');
+    await conclave.quietly(cluster, 'keys', 'add', 'bob-laptop');
     secrets.push(
       (JSON.parse(readFileSync(join(cluster.folder, 'bob-laptop.key.json'), 'utf8')) as { key: string }).key,
     );
-    await conclave('people', 'add', 'Bob');
+    await conclave.quietly(cluster, 'people', 'add', 'Bob');
     await until('the output of ban names the key', async () =>
-      (await conclave('people', 'ban', 'bob', 'PLANTED reason')).includes('keys revoke bob-laptop'),
+      (await conclave.quietly(cluster, 'people', 'ban', 'bob', 'PLANTED reason')).includes(
+        'keys revoke bob-laptop',
+      ),
     );
-    expect(await conclave('people', 'ban', 'PLANTEDann')).not.toContain('revoke');
+    expect(await conclave.quietly(cluster, 'people', 'ban', 'PLANTEDann')).not.toContain('revoke');
   });
 
   it('contains the logs of stopped local nodes, from their folders or the systemd journal', async () => {

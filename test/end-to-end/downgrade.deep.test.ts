@@ -15,6 +15,7 @@ import { unpackProgram } from '../releases/stored-release.ts';
 import { WebhookClient, type PostAddress } from '../releases/webhook-client.ts';
 import { SEED, codeAt } from '../support/authenticator.ts';
 import { BIN, Command, type CommandResult } from '../support/command.ts';
+import { conclave } from '../support/conclave.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 import { until, within } from '../support/until.ts';
 
@@ -59,8 +60,6 @@ describe.each(OLD_RELEASES)('a cluster that release %s created', (release, oldRu
   /** A post that the current program made under the old rules. */
   let earlyPost: PostAddress;
 
-  const conclave = (...args: readonly string[]) => Command.run(args, cluster.folder);
-
   async function oldConclave(...args: readonly string[]): Promise<CommandResult> {
     const command = new Command(args, cluster.folder, oldProgram);
     const end = await within(`${args.join(' ')} of ${release} ended`, command.ended);
@@ -81,7 +80,7 @@ describe.each(OLD_RELEASES)('a cluster that release %s created', (release, oldRu
 
   async function expectUpgradeNeeded(...lines: readonly string[]): Promise<void> {
     for (const line of lines)
-      expect(await conclave(...line.split(' ')), line).toMatchObject({
+      expect(await conclave.attempt(cluster, ...line.split(' ')), line).toMatchObject({
         code: 1,
         stderr: expect.stringMatching(/conclave(\.js)? upgrade/),
       });
@@ -124,9 +123,8 @@ describe.each(OLD_RELEASES)('a cluster that release %s created', (release, oldRu
     await restart(['n1'], BIN);
 
     // The wording depends on which node is the leader.
-    const { code, stdout, stderr } = await conclave('upgrade');
+    const { stdout, stderr } = await conclave.exits(1, cluster, 'upgrade');
     expect(stdout + stderr).toMatch(/n2 runs a program that does not read|upgrade n2 first/);
-    expect(code).toBe(1);
     expect(await rulesOfNodes()).toEqual([oldRules, oldRules]);
   });
 
@@ -169,19 +167,16 @@ describe.each(OLD_RELEASES)('a cluster that release %s created', (release, oldRu
         ['settings', 'teamName=Acme'],
         ['invitations', 'create', '--each', '--to', 'eve@example.com'],
       ])
-        expect(await conclave(...args)).toMatchObject({
-          code: 1,
-          stderr: expect.stringContaining('upgrade'),
-        });
+        expect((await conclave.exits(1, cluster, ...args)).stderr).toContain('upgrade');
     });
 
   it('goes back to that release, which reads the snapshot, log and backup of the current program', async () => {
     // Under version 9, this invitation would store its address in a new field.
-    expect(await conclave('invitations', 'create', '--to', 'dan@example.com')).toMatchObject({ code: 0 });
+    await conclave(cluster, 'invitations', 'create', '--to', 'dan@example.com');
     // The defaults of newer settings are accepted, so the old release finds names that it does not know.
-    expect(await conclave('settings', 'secondFactor=optional', 'loginDays=0')).toMatchObject({ code: 0 });
-    expect(await conclave('backup', 'before.backup')).toMatchObject({ code: 0 });
-    expect(await conclave('snapshot')).toMatchObject({ code: 0 });
+    await conclave(cluster, 'settings', 'secondFactor=optional', 'loginDays=0');
+    await conclave(cluster, 'backup', 'before.backup');
+    await conclave(cluster, 'snapshot');
     const ann = await logInAsAnn();
     await expectOk(ann, '3|#ops|written after the snapshot');
     const history = await ann.ask('history|#ops');
@@ -195,7 +190,7 @@ describe.each(OLD_RELEASES)('a cluster that release %s created', (release, oldRu
 
   it('accepts the newer commands after `conclave upgrade`, but no edit of a post from before version 8', async () => {
     await restart(cluster.ids, BIN);
-    await until('the upgrade succeeds', async () => (await conclave('upgrade')).code === 0);
+    await until('the upgrade succeeds', async () => (await conclave.attempt(cluster, 'upgrade')).code === 0);
     await cluster.untilNewestRules();
 
     expect(await (await logInAsAnn()).ask('add|#ops|bob')).toContain('[you added bob to #ops]');
@@ -205,16 +200,15 @@ describe.each(OLD_RELEASES)('a cluster that release %s created', (release, oldRu
 
     await expectOk(await logInAsAnn(), STRICT_HOOK);
     await expectOk(await logInAsAnn(), 'sign-out|others');
-    expect(await conclave('limits', 'whenFull=refuse')).toMatchObject({ code: 0 });
+    await conclave(cluster, 'limits', 'whenFull=refuse');
 
     await expectOk(await logInAsAnn(), ...linesOfVersion11());
-    for (const line of COMMANDS_OF_VERSION_11)
-      expect(await conclave(...line.split(' ')), line).toMatchObject({ code: 0 });
+    for (const line of COMMANDS_OF_VERSION_11) await conclave(cluster, ...line.split(' '));
   });
 
   it('stops that release on the upgraded data with an explanation, and keeps every entry', async () => {
     // n1 gets a snapshot in the new format. n2 has the switch only in its log.
-    expect(await conclave('snapshot', 'n1')).toMatchObject({ code: 0 });
+    await conclave(cluster, 'snapshot', 'n1');
     await cluster.hashesAtOneIndex();
     await cluster.killAll('SIGTERM');
     const before = await Promise.all(cluster.ids.map(contentsOf));
@@ -236,7 +230,7 @@ describe.each(OLD_RELEASES)('a cluster that release %s created', (release, oldRu
   });
 
   it('writes backups that the old release refuses to restore, with an explanation', async () => {
-    expect(await conclave('backup', 'after.backup')).toMatchObject({ code: 0 });
+    await conclave(cluster, 'backup', 'after.backup');
 
     const restored = await oldConclave('restore', 'after.backup', '--data', 'restored');
     expect(restored).toMatchObject({ code: 2, stderr: expect.stringContaining(`version ${NEWEST}`) });
@@ -245,7 +239,7 @@ describe.each(OLD_RELEASES)('a cluster that release %s created', (release, oldRu
     const dataDir = join(cluster.folder, 'restored');
     if (oldRules >= 8) expect(readdirSync(dataDir)).toEqual(oldRules >= 10 ? ['n1.restoring-1'] : []);
     else expect(existsSync(dataDir)).toBe(false);
-    expect(await conclave('backup', '--verify', 'after.backup')).toMatchObject({ code: 0 });
-    expect(await conclave('restore', 'after.backup', '--data', 'restored')).toMatchObject({ code: 0 });
+    await conclave(cluster, 'backup', '--verify', 'after.backup');
+    await conclave(cluster, 'restore', 'after.backup', '--data', 'restored');
   });
 });

@@ -5,7 +5,7 @@
 
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { formatAddress } from '../../src/config/address.ts';
-import { Command, type CommandResult } from '../support/command.ts';
+import { conclave } from '../support/conclave.ts';
 import type { LineClient } from '../support/line-client.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 import { until } from '../support/until.ts';
@@ -13,14 +13,6 @@ import { until } from '../support/until.ts';
 let cluster: RealCluster;
 let bob: LineClient;
 let userCount = 0;
-
-const run = (...args: readonly string[]): Promise<CommandResult> => Command.run(args, cluster.folder);
-
-async function conclave(...args: readonly string[]): Promise<string> {
-  const { code, stdout, stderr } = await run(...args);
-  expect([code, stderr]).toEqual([0, '']);
-  return stdout;
-}
 
 async function request(user: LineClient, ...lines: readonly string[]): Promise<string> {
   let reply = '';
@@ -58,17 +50,17 @@ async function userWithRooms(): Promise<string> {
 /** All that an operator can see of the accounts, rooms and messages. */
 const everything = async (): Promise<readonly unknown[]> => [
   (await cluster.status('n1'))?.messages,
-  await conclave('audit', 'list'),
-  await conclave('rooms', 'list'),
-  await conclave('webhooks', 'list'),
-  (await conclave('users', 'list')).match(/^\w+|banned/gm),
+  await conclave.quietly(cluster, 'audit', 'list'),
+  await conclave.quietly(cluster, 'rooms', 'list'),
+  await conclave.quietly(cluster, 'webhooks', 'list'),
+  (await conclave.quietly(cluster, 'users', 'list')).match(/^\w+|banned/gm),
 ];
 
 const PHRASES = { stays: 'would stay', abandoned: 'would be kept', deleted: 'would be deleted' };
 
 async function phraseFor(room: string): Promise<string> {
-  if ((await conclave('rooms', 'list')).includes(room)) return PHRASES.stays;
-  return (await conclave('rooms', 'list', '--abandoned')).includes(room)
+  if ((await conclave.quietly(cluster, 'rooms', 'list')).includes(room)) return PHRASES.stays;
+  return (await conclave.quietly(cluster, 'rooms', 'list', '--abandoned')).includes(room)
     ? PHRASES.abandoned
     : PHRASES.deleted;
 }
@@ -96,13 +88,13 @@ describe.each(['delete-oldest', 'refuse'])('a dry run with whenFull=%s', (whenFu
     const args = ['users', ...command.replace('NAME', name).split(' '), name];
     const before = await everything();
 
-    const preview = await conclave(...args, '--dry-run');
+    const preview = await conclave.quietly(cluster, ...args, '--dry-run');
     expect(await everything()).toEqual(before);
     expect(preview).toMatch(new RegExp(` ${count} messages? from ${name}`));
     expect(preview).toContain(`#${name}-others (2 messages)`);
     expect(preview).not.toContain('-shared');
 
-    const reply = await conclave(...args);
+    const reply = await conclave.quietly(cluster, ...args);
     if (command !== 'delete' && count > 0) expect(reply).toContain(`Deleted ${count} message`);
     for (const room of ['empty', 'own', 'long', 'others', 'hooked'].map((it) => `#${name}-${it}`))
       expect(preview).toMatch(new RegExp(`${room} \\(.*\\) ${await phraseFor(room)}`));
@@ -112,8 +104,8 @@ describe.each(['delete-oldest', 'refuse'])('a dry run with whenFull=%s', (whenFu
     const name = await userWithRooms();
 
     const advice = `users purge ${name}-ci-bot --dry-run`;
-    expect(await conclave('users', 'purge', name, '--dry-run')).toContain(advice);
-    expect(await conclave(...advice.split(' '))).toMatch(
+    expect(await conclave.quietly(cluster, 'users', 'purge', name, '--dry-run')).toContain(advice);
+    expect(await conclave.quietly(cluster, ...advice.split(' '))).toMatch(
       /^Would delete 1 message .*\n.*saved messages.*\n.*not the last member/,
     );
   });
@@ -121,14 +113,18 @@ describe.each(['delete-oldest', 'refuse'])('a dry run with whenFull=%s', (whenFu
   it("of a bot's deletion reports that its webhook stops, which a purge leaves working", async () => {
     const bot = `${await userWithRooms()}-ci-bot`;
 
-    expect(await conclave('users', 'delete', bot, '--dry-run')).toContain('webhook would stop working');
-    expect(await conclave('users', 'purge', bot)).toContain('That webhook still works');
+    expect(await conclave.quietly(cluster, 'users', 'delete', bot, '--dry-run')).toContain(
+      'webhook would stop working',
+    );
+    expect(await conclave.quietly(cluster, 'users', 'purge', bot)).toContain('That webhook still works');
   });
 
   it('finds a deleted account for a purge, and refuses what the real command refuses', async () => {
     const name = await userWithRooms();
-    await conclave('users', 'delete', name);
-    expect(await conclave('users', 'purge', name, '--dry-run')).toMatch(/^Would delete \d+ message/);
+    await conclave.quietly(cluster, 'users', 'delete', name);
+    expect(await conclave.quietly(cluster, 'users', 'purge', name, '--dry-run')).toMatch(
+      /^Would delete \d+ message/,
+    );
     await request(await cluster.connect('n1'), `1|${name}`);
 
     for (const command of [
@@ -139,8 +135,8 @@ describe.each(['delete-oldest', 'refuse'])('a dry run with whenFull=%s', (whenFu
       'delete-messages bob --since yesterday',
     ]) {
       const args = ['users', ...command.split(' ')];
-      const { code, stderr } = await run(...args, '--dry-run');
-      expect([code, stderr], command).toEqual([1, (await run(...args)).stderr]);
+      const { code, stderr } = await conclave.attempt(cluster, ...args, '--dry-run');
+      expect([code, stderr], command).toEqual([1, (await conclave.exits(1, cluster, ...args)).stderr]);
     }
   });
 });

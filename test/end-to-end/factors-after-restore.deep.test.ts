@@ -3,7 +3,7 @@
 import { rmSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { SEED, STEP_MS, codeAt } from '../support/authenticator.ts';
-import { Command } from '../support/command.ts';
+import { conclave, spawned } from '../support/conclave.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 
 const PASSWORD = 'correct horse battery';
@@ -11,12 +11,7 @@ const PASSWORD = 'correct horse battery';
 let cluster: RealCluster;
 let restoreOutput: string;
 
-async function conclave(line: string): Promise<string> {
-  const args = [...line.split(' '), '--config', cluster.config.file];
-  const command = new Command(args, cluster.folder);
-  expect((await command.ended).code, command.stderr).toBe(0);
-  return command.stdout;
-}
+const cli = (line: string) => conclave(spawned(cluster), ...line.split(' '));
 
 const ask = async (line: string): Promise<string> => (await cluster.connect('n1')).ask(line);
 
@@ -24,14 +19,14 @@ beforeAll(async () => {
   cluster = await RealCluster.launch({ nodes: 1 });
   await ask(`enrol|${SEED}|${codeAt(Date.now())}|1|ann|${PASSWORD}`);
   await ask(`1|ben|${PASSWORD}`);
-  await conclave('settings secondFactor=all loginDays=30');
-  await conclave('sso setup https://localhost:1 --client chat');
-  await conclave('sso require all');
-  await conclave('backup monday');
+  await cli('settings secondFactor=all loginDays=30');
+  await cli('sso setup https://localhost:1 --client chat');
+  await cli('sso require all');
+  await cli('backup monday');
 
   await cluster.killAll('SIGTERM');
   rmSync(cluster.dataDir('n1'), { recursive: true });
-  restoreOutput = await conclave('restore monday');
+  restoreOutput = await cli('restore monday');
   cluster.startAll();
   await cluster.untilReady();
 }, 180_000);
@@ -45,15 +40,15 @@ describe('conclave restore', () => {
   });
 
   it('keeps secondFactor and loginDays', async () => {
-    expect(await conclave('settings')).toContain('secondFactor=all\nloginDays=30\n');
+    expect(await cli('settings')).toContain('secondFactor=all\nloginDays=30\n');
   });
 
   it('keeps a factor, which users list shows', async () => {
-    expect(await conclave('users list')).toMatch(/^ann .* second factor\nben .*\d$/m);
+    expect(await cli('users list')).toMatch(/^ann .* second factor\nben .*\d$/m);
   });
 
   it('doctor names the account without a factor, and fails', async () => {
-    const { code, stdout } = await Command.run(['doctor', '--config', cluster.config.file], cluster.folder);
+    const { code, stdout } = await conclave.attempt(cluster, 'doctor');
     expect(stdout).toMatch(/^A second factor is required, .*: ben\. /m);
     expect([code, stdout.includes('Nothing to do')]).toEqual([1, false]);
   });
@@ -61,7 +56,7 @@ describe('conclave restore', () => {
   it('still demands single sign-on of all accounts, and without that a code', async () => {
     expect(await ask(`0|ben123|${PASSWORD}`)).toContain('only links its account');
 
-    await conclave('sso require off');
+    await cli('sso require off');
     expect(await ask(`0|ben123|${PASSWORD}`)).toContain('needs a second factor');
     expect(await ask(`0|ann123|${PASSWORD}`)).toContain('needs a code');
     expect(await ask(`otp|${codeAt(Date.now() + STEP_MS)}|0|ann123|${PASSWORD}`)).toContain('logged in');

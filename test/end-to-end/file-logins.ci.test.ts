@@ -8,9 +8,9 @@ import { createClient, type DeviceClient } from '../../src/client/index.ts';
 import { formatAddress } from '../../src/config/address.ts';
 import { picture } from '../web/media-bytes.ts';
 import { launchWithRules } from '../support/cluster-before-upgrade.ts';
-import { Command } from '../support/command.ts';
+import { conclave, spawned } from '../support/conclave.ts';
 import { RealCluster } from '../support/real-cluster.ts';
-import { until, within } from '../support/until.ts';
+import { until } from '../support/until.ts';
 
 const PASSWORD = 'correct horse battery';
 const CONTENT = 'the salaries of 2027';
@@ -18,17 +18,8 @@ const CONTENT = 'the salaries of 2027';
 let cluster: RealCluster;
 let ann: DeviceClient;
 let file: Parameters<DeviceClient['readFile']>[0];
+const cli = (...args: readonly string[]) => conclave.quietly(spawned(cluster), ...args);
 const clients: DeviceClient[] = [];
-
-async function conclave(...args: string[]): Promise<string> {
-  const command = new Command(
-    [...args, '--config', cluster.config.file],
-    cluster.folder,
-    cluster.nextProgram,
-  );
-  await within(`conclave ${args[0]} ends`, command.ended);
-  return command.stdout + command.stderr;
-}
 
 function newClient(): DeviceClient {
   const client = createClient({ nodes: cluster.clientNodes('n1'), as: 'device' });
@@ -87,37 +78,39 @@ afterAll(async () => {
 describe('by default', () => {
   it('a bare URL opens its file, and doctor suggests the setting', async () => {
     expect(await statusesOf(fileUrlPath(file))).toEqual(OPEN);
-    expect(await conclave('doctor')).toContain('settings fileAccess=login');
+    expect(await conclave.report(cluster, 'doctor')).toContain('settings fileAccess=login');
   });
 
   it('older rules refuse the setting', async () => {
     const older = await launchWithRules(8);
     onTestFinished(() => older.remove());
-    const run = (...args: string[]) => Command.run([...args, '--config', older.config.file], older.folder);
 
-    expect((await run('settings', 'fileAccess=login')).stderr).toContain('fileAccess needs version 10');
-    expect((await run('settings')).stdout).toContain('fileAccess=link');
-    expect(await run('settings', 'fileAccess=link')).toMatchObject({ code: 0 });
-    expect((await run('doctor')).stdout).not.toContain('fileAccess');
+    expect((await conclave.exits(1, older, 'settings', 'fileAccess=login')).stderr).toContain(
+      'fileAccess needs version 10',
+    );
+    expect(await conclave(older, 'settings')).toContain('fileAccess=link');
+    await conclave(older, 'settings', 'fileAccess=link');
+    expect(await conclave.report(older, 'doctor')).not.toContain('fileAccess');
   });
 });
 
 describe('with fileAccess=login', () => {
   it('settings names what stops working, and warns with doctor of logins that anybody can get', async () => {
-    const turnedOn = await conclave('settings', 'fileAccess=login');
+    const turnedOn = await cli('settings', 'fileAccess=login');
     expect(turnedOn).toContain("and webhooks' scripts, can no longer download");
-    for (const output of [turnedOn, await conclave('doctor')])
+    for (const output of [turnedOn, await conclave.report(cluster, 'doctor')])
       expect(output).toMatch(/sign-up is open[^]*new accounts without a password/);
 
     await (await cluster.connect('n1')).ask('1|guest');
-    const required = await conclave('settings', 'openAccounts=nowhere');
+    const required = await cli('settings', 'openAccounts=nowhere');
     expect(required).not.toContain('without a password');
-    for (const output of [required, await conclave('doctor')]) expect(output).toContain('such as guest.');
+    for (const output of [required, await conclave.report(cluster, 'doctor')])
+      expect(output).toContain('such as guest.');
 
-    await conclave('users', 'ban', 'guest');
-    expect(await conclave('users', 'registration', 'invited')).not.toContain('WARNING');
-    expect(await conclave('doctor')).not.toContain('Files need a login');
-    expect(await conclave('users', 'registration', 'open')).toContain('WARNING: Files need a login');
+    await cli('users', 'ban', 'guest');
+    expect(await cli('users', 'registration', 'invited')).not.toContain('WARNING');
+    expect(await conclave.report(cluster, 'doctor')).not.toContain('Files need a login');
+    expect(await cli('users', 'registration', 'open')).toContain('WARNING: Files need a login');
     await cluster.hashesAtOneIndex();
   });
 
@@ -184,12 +177,9 @@ describe('with fileAccess=login', () => {
   });
 
   const ENDINGS: Record<string, (name: string, client: DeviceClient) => Promise<unknown>> = {
-    logout: (name) => conclave('users', 'logout', name),
-    'lifted-ban': async (name) => [
-      await conclave('users', 'ban', name),
-      await conclave('users', 'unban', name),
-    ],
-    deletion: async (name) => [await conclave('users', 'delete', name), await newUser(name)],
+    logout: (name) => cli('users', 'logout', name),
+    'lifted-ban': async (name) => [await cli('users', 'ban', name), await cli('users', 'unban', name)],
+    deletion: async (name) => [await cli('users', 'delete', name), await newUser(name)],
     'another-login': (_name, client) => client.login('ben', PASSWORD),
     'sign-out': async (name) => {
       const laptop = newClient();
@@ -214,12 +204,12 @@ describe('with fileAccess=login', () => {
 
   it("a leaver's URL stays closed after a failover, and on a node that was down during the ban", async () => {
     const [leaversPath, annsPath] = [await signedBy(await newUser('lee')), await signedBy(ann)];
-    await conclave('snapshot');
+    await cli('snapshot');
     await cluster.hashesAtOneIndex();
     const dead = await cluster.leader();
     await cluster.kill(dead);
     await cluster.leader();
-    await conclave('users', 'ban', 'lee');
+    await cli('users', 'ban', 'lee');
     await until('both nodes have applied the ban', async () =>
       (await statusesOf(leaversPath, cluster.others(dead))).every((it) => it === 401),
     );
@@ -245,11 +235,11 @@ describe('with fileAccess=login', () => {
   it('a backup gets the files, and its restore keeps the setting but no login', async () => {
     const annsPath = await signedBy(ann);
     await ann.close();
-    expect(await conclave('backup', 'monday')).toMatch(/3 files/);
+    expect(await cli('backup', 'monday')).toMatch(/3 files/);
 
     await cluster.killAll();
     for (const id of cluster.ids) rmSync(cluster.dataDir(id), { recursive: true });
-    await conclave('restore', 'monday');
+    await cli('restore', 'monday');
     cluster.startAll();
     await cluster.untilReady();
     for (const path of [fileUrlPath(file), annsPath]) expect(await statusesOf(path)).toEqual(CLOSED);
@@ -260,7 +250,7 @@ describe('with fileAccess=login', () => {
   });
 
   it('resetting the setting opens bare URLs again', async () => {
-    await conclave('settings', 'fileAccess=');
+    await cli('settings', 'fileAccess=');
     expect(await statusesOf(fileUrlPath(file))).toEqual(OPEN);
   });
 });
@@ -272,12 +262,12 @@ describe('a removed node', () => {
   ])(
     '%s serves no file, also after its restart, if it last saw fileAccess=%s',
     async (id, access, members) => {
-      await conclave('settings', `fileAccess=${access}`);
+      await cli('settings', `fileAccess=${access}`);
       const path = await signedBy(await newUser(`leaver-${id}`));
       expect(await statusesOf(path, [id])).toEqual(OPEN);
 
-      await conclave('snapshot');
-      await conclave('members', 'remove', id);
+      await cli('snapshot');
+      await cli('members', 'remove', id);
       await expect.poll(() => statusesOf(path, [id])).toEqual([503]);
 
       // Alone, it has no peer to tell it of its removal.

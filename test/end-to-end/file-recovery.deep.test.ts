@@ -9,6 +9,7 @@ import { join } from 'node:path';
 import { afterEach, describe, expect, it } from 'vitest';
 import { createClient } from '../../src/client/index.ts';
 import { Command } from '../support/command.ts';
+import { conclave } from '../support/conclave.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 import { until } from '../support/until.ts';
 
@@ -84,7 +85,7 @@ describe('uploaded files after data loss', () => {
     const sent = await launchWithFiles();
     for (const node of cluster.ids) {
       await until(`${node} can be lost`, async () => {
-        const { stdout } = await Command.run(['status', '--config', cluster.config.file], cluster.folder);
+        const { stdout } = await conclave.attempt(cluster, 'status');
         return stdout.includes('can lose 1 more node');
       });
       await cluster.kill(node);
@@ -101,7 +102,7 @@ describe('uploaded files after data loss', () => {
 
     // Without --yes, the command only prints the command that recovers from n2. The test then runs that one.
     const config = ['--config', cluster.config.file];
-    const dryRun = await Command.run(['recover', ...config], cluster.folder);
+    const dryRun = await conclave.exits(1, cluster, 'recover', ...config);
     const suggestedArgs = /\S+conclave\.js (recover n2 --yes.*)/.exec(dryRun.stdout)?.[1]?.split(' ') ?? [];
     const recovered = await Command.runProgram(suggestedArgs, cluster.folder);
     expect(recovered).toMatchObject({ code: 0, stderr: '' });
@@ -115,7 +116,7 @@ describe('uploaded files after data loss', () => {
 
     // A node counts its files shortly after it stores them, so status may need a moment to agree.
     await until('status reports that no node lacks files', async () => {
-      const { stdout } = await Command.run(['status', ...config], cluster.folder);
+      const { stdout } = await conclave.attempt(cluster, 'status', ...config);
       return stdout.includes('can lose 1 more node') && !/still lacks|still catching up/.test(stdout);
     });
   });

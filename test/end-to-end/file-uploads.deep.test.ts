@@ -11,7 +11,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { createClient } from '../../src/client/index.ts';
 import { newSecret } from '../../src/secrets/cluster-keys.ts';
-import { Command } from '../support/command.ts';
+import { conclave } from '../support/conclave.ts';
 import type { LineClient } from '../support/line-client.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 import { until } from '../support/until.ts';
@@ -179,15 +179,11 @@ describe('uploaded files', () => {
     await ann.ask(`file|#hall|${id}|`);
 
     // The second file is notes.txt from the previous test.
-    const config = ['--config', cluster.config.file];
-    const saved = await Command.run(['backup', 'a.backup', ...config], cluster.folder);
+    const saved = await conclave.attempt(cluster, 'backup', 'a.backup');
     expect(saved).toMatchObject({ code: 0, stderr: '' });
     expect(saved.stdout).toMatch(/^Saved 2 files to \.\/a\.backup\.files/m);
 
-    const restored = await Command.run(
-      ['restore', 'a.backup', '--data', 'restored', ...config],
-      cluster.folder,
-    );
+    const restored = await conclave.exits(0, cluster, 'restore', 'a.backup', '--data', 'restored');
     expect(restored.stdout).toContain('It includes 2 files.');
     const file = readFileSync(join(cluster.folder, 'restored/n1/files', id));
     expect(file.equals(bytes)).toBe(true);

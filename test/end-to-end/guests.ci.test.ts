@@ -12,7 +12,7 @@ import { afterAll, beforeAll, expect, it } from 'vitest';
 import { fileUrlPath } from '../../src/chat/text/file-address.ts';
 import { createClient, type DeviceClient } from '../../src/client/index.ts';
 import { formatAddress } from '../../src/config/address.ts';
-import { Command } from '../support/command.ts';
+import { conclave } from '../support/conclave.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 import { until } from '../support/until.ts';
 
@@ -52,12 +52,6 @@ const OPERATORS_ROUTES = [
 
 let cluster: RealCluster;
 const clients: DeviceClient[] = [];
-
-async function conclave(...args: string[]): Promise<string> {
-  const all = [...args, '--config', cluster.config.file];
-  const { stdout, stderr } = await Command.runProgram(all, cluster.folder, '', {}, cluster.nextProgram);
-  return stdout + stderr;
-}
 
 async function connect(node: string, firstLine: string): Promise<DeviceClient> {
   const client = createClient({ nodes: cluster.clientNodes(node), as: 'device' });
@@ -110,32 +104,38 @@ afterAll(async () => {
 });
 
 it('an operator invites guests once sign-up is no longer open, and cannot open it again', async () => {
-  expect(await conclave('invitations', 'create', '--guest', '#acme')).toContain('sign-up is open');
-  await conclave('users', 'registration', 'invited');
+  expect((await conclave.exits(1, cluster, 'invitations', 'create', '--guest', '#acme')).stderr).toContain(
+    'sign-up is open',
+  );
+  await conclave(cluster, 'users', 'registration', 'invited');
 
   for (const [name, { room }] of Object.entries(GUESTS)) {
-    const created = await conclave('invitations', 'create', '--guest', room, '--note', name);
+    const created = await conclave(cluster, 'invitations', 'create', '--guest', room, '--note', name);
     expect(created).toContain(`It makes a guest of ${room}, who can read its earlier messages.`);
-    expect(await conclave('invitations', 'list')).toContain(`guest of ${room}: ${name}`);
+    expect(await conclave(cluster, 'invitations', 'list')).toContain(`guest of ${room}: ${name}`);
 
     const [, code] = new RegExp(`${PUBLIC_URL}/#invitation=(\\S+)`).exec(created)!;
     await connect('n2', `register|${code}|${name}|${PASSWORD}`);
   }
 
-  expect(await conclave('users', 'registration', 'open')).toContain('delete all guests (2)');
-  expect(await conclave('users', 'list')).toMatch(/^gus .* guest$/m);
-  expect(await conclave('rooms', 'list')).toMatch(/^#acme .* 1 guest$/m);
-  expect(await conclave('audit')).toMatch(/invitations create --guest +1 +#acme gus/);
+  expect((await conclave.exits(1, cluster, 'users', 'registration', 'open')).stderr).toContain(
+    'delete all guests (2)',
+  );
+  expect(await conclave(cluster, 'users', 'list')).toMatch(/^gus .* guest$/m);
+  expect(await conclave(cluster, 'rooms', 'list')).toMatch(/^#acme .* 1 guest$/m);
+  expect(await conclave(cluster, 'audit')).toMatch(/invitations create --guest +1 +#acme gus/);
   await expectGuestsApart('n3');
 });
 
 it("a mistyped option never creates a member's invitation instead", async () => {
-  expect(await conclave('invitations', 'create', '--guest', '')).toContain('must be the name of a room');
-  const each = ['--each', '--to', 'a@example.com'];
-  expect(await conclave('invitations', 'create', '--guest', 'acme', ...each)).toContain(
-    'cannot be used with',
+  expect((await conclave.exits(1, cluster, 'invitations', 'create', '--guest', '')).stderr).toContain(
+    'must be the name of a room',
   );
-  expect((await conclave('invitations', 'list')).trim().split('\n')).toHaveLength(1);
+  const each = ['--each', '--to', 'a@example.com'];
+  expect(
+    (await conclave.exits(2, cluster, 'invitations', 'create', '--guest', 'acme', ...each)).stderr,
+  ).toContain('cannot be used with');
+  expect((await conclave(cluster, 'invitations', 'list')).trim().split('\n')).toHaveLength(1);
 });
 
 it('no route shows a name, or changes a role, without an operator key', async () => {
@@ -151,11 +151,11 @@ it('no route shows a name, or changes a role, without an operator key', async ()
 });
 
 it('doctor names the settings that weaken the limits, until they are changed', async () => {
-  expect(await conclave('doctor')).toMatch(
+  expect(await conclave.report(cluster, 'doctor')).toMatch(
     /a guest could log in to one[^]*A deactivated guest can still open/,
   );
-  await conclave('settings', 'fileAccess=login', 'openAccounts=nowhere');
-  expect(await conclave('doctor')).not.toContain('guest');
+  await conclave(cluster, 'settings', 'fileAccess=login', 'openAccounts=nowhere');
+  expect(await conclave.report(cluster, 'doctor')).not.toContain('guest');
 });
 
 it("a guest's file opens in the room, but not for the guest once deactivated", async () => {
@@ -171,27 +171,27 @@ it("a guest's file opens in the room, but not for the guest once deactivated", a
   const path = `${fileUrlPath(file)}?login=${handle}&signature=${createHmac('sha256', secret!).update(id).digest('hex')}`;
   expect(await (await request('n1', path)).text()).toBe('hello');
 
-  await conclave('users', 'ban', 'gus');
+  await conclave(cluster, 'users', 'ban', 'gus');
   await until('the download is refused', async () => (await request('n1', path)).status === 401);
-  await conclave('users', 'unban', 'gus');
+  await conclave(cluster, 'users', 'unban', 'gus');
 });
 
 it('make-guest prints the rooms that remain, with their other guests and new owners', async () => {
-  const created = await conclave('invitations', 'create', '--uses', '5');
+  const created = await conclave(cluster, 'invitations', 'create', '--uses', '5');
   const eve = await connect('n1', `register|${/register\|([^|]+)/.exec(created)![1]}|eve|${PASSWORD}`);
   await must(eve, 'create|#own', `hook|#own|build|${'c'.repeat(20)}`);
   await must(await logIn('ann'), 'add|#acme|eve');
 
-  const reply = await conclave('users', 'make-guest', 'eve');
+  const reply = await conclave(cluster, 'users', 'make-guest', 'eve');
   expect(reply).toContain('webhooks create own build');
   expect(reply).toContain('  #acme, with 1 other guest\n  #own\n#own has no owner now.');
   expect(reply).toContain('This user can sign up as a member with invitation 3.');
-  expect(await conclave('users', 'make-member', 'eve')).toContain('eve is a member');
+  expect(await conclave(cluster, 'users', 'make-member', 'eve')).toContain('eve is a member');
 });
 
 it('the guests stay apart after a failover, and after a restore from a backup', async () => {
   const backup = join(cluster.folder, 'chat.backup');
-  await conclave('backup', backup);
+  await conclave(cluster, 'backup', backup);
 
   const leader = await cluster.leader();
   await cluster.kill(leader);
@@ -200,7 +200,7 @@ it('the guests stay apart after a failover, and after a restore from a backup', 
   await Promise.all(clients.splice(0).map((client) => client.close(0)));
   await cluster.killAll();
   for (const id of cluster.ids) rmSync(cluster.dataDir(id), { recursive: true });
-  expect(await conclave('restore', backup)).toContain('users make-guest');
+  expect(await conclave(cluster, 'restore', backup)).toContain('users make-guest');
 
   cluster.start('n1');
   await cluster.untilNodeReady('n1');

@@ -6,7 +6,7 @@
 import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { Command } from '../support/command.ts';
+import { conclave } from '../support/conclave.ts';
 import type { LineClient } from '../support/line-client.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 import { until } from '../support/until.ts';
@@ -26,8 +26,6 @@ describe('history file', () => {
   let needleId: string;
   /** The path of the marker file that turns a fault on for a node. */
   const faultFile = (id: string, name: string): string => `${cluster.dataDir(id)}.${name}`;
-  const conclave = async (...args: readonly string[]): Promise<string> =>
-    (await Command.run(args, cluster.folder)).stdout;
 
   async function logInAnn(id: string): Promise<LineClient> {
     const ann = await cluster.connect(id);
@@ -53,7 +51,9 @@ describe('history file', () => {
     for (const id of cluster.ids) cluster.start(id, FAULTY_PROGRAM);
     await cluster.untilReady();
     // A new cluster stores its initial limits, which keep history for 100 years.
-    await until('the limits are set', async () => (await conclave('limits')).includes('historyDays=36500'));
+    await until('the limits are set', async () =>
+      (await conclave(cluster, 'limits')).includes('historyDays=36500'),
+    );
 
     // n2's disk is full from the start.
     writeFileSync(faultFile('n2', 'full'), '');
@@ -107,7 +107,7 @@ describe('history file', () => {
 
   it('warns about the damage in status and doctor after the restart', async () => {
     for (const command of ['status', 'doctor'])
-      expect(await conclave(command)).toMatch(
+      expect(await conclave.report(cluster, command)).toMatch(
         /n3: this node stopped once .* could not read its history file/,
       );
   });
@@ -132,18 +132,18 @@ describe('history file', () => {
     cluster.start('n3', FAULTY_PROGRAM);
     await cluster.untilVoting('n3');
     // The first stop was in an earlier test.
-    expect(await conclave('doctor')).toContain('n3: this node stopped 2 times');
+    expect(await conclave.report(cluster, 'doctor')).toContain('n3: this node stopped 2 times');
   });
 
   it('reports that lower limits delete history, until the operator sets history=keep', async () => {
     // The history has the 2,800 messages of `LINES`, and a few more.
-    expect(await conclave('status')).toMatch(/History: 2,8\d\d lines.*history file/);
-    await conclave('limits', 'historyDays=365', 'storedMessages=2000000');
+    expect(await conclave.report(cluster, 'status')).toMatch(/History: 2,8\d\d lines.*history file/);
+    await conclave(cluster, 'limits', 'historyDays=365', 'storedMessages=2000000');
     for (const command of ['status', 'doctor', 'upgrade'])
-      expect(await conclave(command)).toMatch(/deleted after 365 days.*limits history=keep/);
+      expect(await conclave.report(cluster, command)).toMatch(/deleted after 365 days.*limits history=keep/);
 
-    await conclave('limits', 'history=keep');
-    expect(await conclave('limits')).toMatch(/historyDays=36500[^]*storedMessages=50000000/);
-    expect(await conclave('status')).not.toContain('history=keep');
+    await conclave(cluster, 'limits', 'history=keep');
+    expect(await conclave(cluster, 'limits')).toMatch(/historyDays=36500[^]*storedMessages=50000000/);
+    expect(await conclave.report(cluster, 'status')).not.toContain('history=keep');
   });
 });

@@ -8,7 +8,8 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { ScratchFolder, slackWith, type Contents } from '../import-export/export-fixtures.ts';
 import { launchWithVersion5Rules } from '../releases/version-5-cluster.ts';
-import { Command, type CommandResult } from '../support/command.ts';
+import { BIN } from '../support/command.ts';
+import { conclave } from '../support/conclave.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 
 let cluster: RealCluster;
@@ -17,27 +18,10 @@ beforeAll(async () => {
   cluster = await RealCluster.launch();
   scratch = new ScratchFolder();
 });
-afterAll(async () => {
-  scratch.remove();
-  await cluster.remove();
-});
+afterAll(() => cluster.remove());
 
-/** Runs a `conclave` command that must succeed, and returns its output. */
-async function conclaveOn({ folder }: RealCluster, ...args: readonly string[]): Promise<string> {
-  return outputOf(await Command.run(args, folder));
-}
-
-/** Like `conclave`, but runs the built program, which loads the code of each command on demand. */
-async function builtConclave(...args: readonly string[]): Promise<string> {
-  return outputOf(await Command.runProgram(args, cluster.folder));
-}
-
-function outputOf({ code, stdout, stderr }: CommandResult): string {
-  expect(code, `${stdout}${stderr}`).toBe(0);
-  return stdout;
-}
-
-const conclave = (...args: readonly string[]): Promise<string> => conclaveOn(cluster, ...args);
+/** The built program loads the code of each command on demand. */
+const built = () => ({ folder: cluster.folder, nextProgram: BIN });
 
 /** The files of a Slack export with one more day in #general, and one direct message. */
 const extraMessages = (text: string): Contents => ({
@@ -48,33 +32,37 @@ const extraMessages = (text: string): Contents => ({
 
 it('imports a Slack export and a later one, exports the chat, and undoes the import', async () => {
   const path = await scratch.zip('slack.zip', slackWith());
-  expect(await conclave('import', path)).toMatch(/2 messages[^]*Nothing was changed/);
-  expect(await builtConclave('import', path, '--yes')).toMatch(/Imported 2 messages\.\nCreated 2 accounts/);
+  expect(await conclave(cluster, 'import', path)).toMatch(/2 messages[^]*Nothing was changed/);
+  expect(await conclave(built(), 'import', path, '--yes')).toMatch(
+    /Imported 2 messages\.\nCreated 2 accounts/,
+  );
   // The file starts with a byte order mark and the column names. Then it has a row for each new account.
   expect(readFileSync(join(cluster.folder, 'welcome.csv'), 'utf8')).toMatch(
     /^\ufeffmail,.*\nann@example\.org,.*,ann,/,
   );
 
   const later = await scratch.zip('later.zip', slackWith(extraMessages('a week later')));
-  expect(await conclave('import', later, '--yes')).toMatch(
+  expect(await conclave(cluster, 'import', later, '--yes')).toMatch(
     /^Imported 2 messages\.\n2 messages were already here\./,
   );
 
   const [backup, out] = [join(scratch.folder, 'a.backup'), join(scratch.folder, 'out.zip')];
-  await conclave('backup', backup);
-  expect(await builtConclave('export', backup, out)).toMatch(/2 people, 1 room, 4 messages/);
+  await conclave(cluster, 'backup', backup);
+  expect(await conclave(built(), 'export', backup, out)).toMatch(/2 people, 1 room, 4 messages/);
   // The export can be imported again. `--same` says that its ann and ben are the existing accounts.
-  expect(await conclave('import', out, '--same', 'ann,ben')).toMatch(/^Conclave, .*: 2 people, 1 room/);
+  expect(await conclave(cluster, 'import', out, '--same', 'ann,ben')).toMatch(
+    /^Conclave, .*: 2 people, 1 room/,
+  );
 
-  expect(await conclave('import', later, '--undo')).toMatch(
+  expect(await conclave(cluster, 'import', later, '--undo')).toMatch(
     /removes +#general, and 1 private conversation, with 4/,
   );
   // Undo also works by the workspace's ID, without the export file.
   rmSync(path);
-  expect(await builtConclave('import', 'slack T0001', '--undo', '--yes')).toMatch(
+  expect(await conclave(built(), 'import', 'slack T0001', '--undo', '--yes')).toMatch(
     /^Removed 2 imported conversations/,
   );
-  expect(await conclave('import', later, '--yes')).toMatch(/^Imported 4 messages\./);
+  expect(await conclave(cluster, 'import', later, '--yes')).toMatch(/^Imported 4 messages\./);
 });
 
 /**
@@ -93,7 +81,7 @@ async function newerExport(target: RealCluster, name: string): Promise<string> {
     'channels.json': [{ id: 'C7', name: 'layoffs', creator: 'uma', ...channel }],
   });
   const open = await scratch.zip(`${name}-open.zip`, workspace({ members: ['uma', 'vic'] }));
-  await conclaveOn(target, 'import', open, '--yes');
+  await conclave(target, 'import', open, '--yes');
   return scratch.zip(
     `${name}-closed.zip`,
     workspace({ members: ['uma'], is_private: true }, { deleted: true }),
@@ -102,25 +90,25 @@ async function newerExport(target: RealCluster, name: string): Promise<string> {
 
 it('an import revokes access that a newer export no longer grants', async () => {
   const path = await newerExport(cluster, 'new');
-  expect(await conclave('import', path)).toMatch(/^ *revokes /m);
-  await conclave('import', path, '--yes');
+  expect(await conclave(cluster, 'import', path)).toMatch(/^ *revokes /m);
+  await conclave(cluster, 'import', path, '--yes');
   // After the import, a new plan has nothing left to revoke.
-  expect(await conclave('import', path)).not.toMatch(/revokes|fix access/);
-  expect(await conclave('people', 'list')).toMatch(/zoe.*banned/);
+  expect(await conclave(cluster, 'import', path)).not.toMatch(/revokes|fix access/);
+  expect(await conclave(cluster, 'people', 'list')).toMatch(/zoe.*banned/);
 });
 
 it('under rules version 5, an import prints commands that revoke that access', async () => {
   const old = await launchWithVersion5Rules();
   onTestFinished(() => old.remove());
   const path = await newerExport(old, 'old');
-  const report = await conclaveOn(old, 'import', path);
+  const report = await conclave(old, 'import', path);
   expect(report).toContain('#layoffs is private in Slack and open here.');
 
   // The report has two commands: one bans zoe, and one restricts the channel. The test runs both.
   const commands = [...report.matchAll(/ (users ban .*|import .*--restrict.*)/g)];
   expect(commands).toHaveLength(2);
-  for (const [, command = ''] of commands) await conclaveOn(old, ...command.split(' '));
+  for (const [, command = ''] of commands) await conclave(old, ...command.split(' '));
 
-  expect(await conclaveOn(old, 'import', path)).not.toContain('fix access');
-  expect(await conclaveOn(old, 'people', 'list')).not.toContain('import-');
+  expect(await conclave(old, 'import', path)).not.toContain('fix access');
+  expect(await conclave(old, 'people', 'list')).not.toContain('import-');
 });

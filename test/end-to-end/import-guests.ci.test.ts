@@ -9,6 +9,7 @@ import { afterAll, beforeAll, expect, it } from 'vitest';
 import { NEWEST, VERSION_WITH } from '../../src/chat/version-table.ts';
 import { SLACK_PEOPLE, ScratchFolder, slackWith } from '../import-export/export-fixtures.ts';
 import { Command } from '../support/command.ts';
+import { conclave } from '../support/conclave.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 
 let cluster: RealCluster;
@@ -27,26 +28,11 @@ beforeAll(async () => {
     }),
   );
 });
-afterAll(async () => {
-  scratch.remove();
-  await cluster.remove();
-});
-
-/** Runs a `conclave` command, and returns its exit code and its output, as in `0: Imported …`. */
-async function conclave(...args: readonly string[]): Promise<string> {
-  const { code, stdout, stderr } = await Command.runProgram(
-    args,
-    cluster.folder,
-    '',
-    {},
-    cluster.nextProgram,
-  );
-  return `${code}: ${stdout}${stderr}`;
-}
+afterAll(() => cluster.remove());
 
 /** The role and the rooms that `users export` shows. */
 async function accessOf(name: string): Promise<readonly unknown[]> {
-  const lines = (await conclave('users', 'export', name)).slice('0: '.length).trim().split('\n');
+  const lines = (await conclave(cluster, 'users', 'export', name)).trim().split('\n');
   const records = lines.map((line) => JSON.parse(line) as Readonly<Record<string, unknown>>);
   return records.flatMap((it) => {
     if (it['kind'] === 'account') return it['role'] ?? 'member';
@@ -57,37 +43,38 @@ async function accessOf(name: string): Promise<readonly unknown[]> {
 it('offers --as-guests only in a program that has the rules for guests', async () => {
   const { stdout } = await Command.runProgram(['help', 'import'], cluster.folder);
   expect(stdout.includes('--as-guests')).toBe(NEWEST >= VERSION_WITH.guests);
-  expect(await conclave('help', 'import')).toContain('--as-guests');
+  expect(await conclave(cluster, 'help', 'import')).toContain('--as-guests');
 });
 
 it('refuses --as-guests before it writes anything, if sign-up is open or a user is in both options', async () => {
-  expect(await conclave('import', slack, '--as-guests', 'gus')).toMatch(
-    /^0: [^]*cannot admit +Sign-up is open[^]*Fix the problems above first.* --as-guests gus --yes/,
+  expect(await conclave(cluster, 'import', slack, '--as-guests', 'gus')).toMatch(
+    /^[^]*cannot admit +Sign-up is open[^]*Fix the problems above first.* --as-guests gus --yes/,
   );
-  expect(await conclave('import', slack, '--as-guests', 'gus', '--yes')).toMatch(
-    /^2: .*nothing was imported[^]*users registration invited/,
+  expect((await conclave.exits(2, cluster, 'import', slack, '--as-guests', 'gus', '--yes')).stderr).toMatch(
+    /^.*nothing was imported[^]*users registration invited/,
   );
-  expect(await conclave('import', slack, '--as-guests', 'gus', '--guests', 'GUS', '--yes')).toMatch(
-    /^2: .*both include gus/,
-  );
+  expect(
+    (await conclave.exits(2, cluster, 'import', slack, '--as-guests', 'gus', '--guests', 'GUS', '--yes'))
+      .stderr,
+  ).toMatch(/^.*both include gus/);
   expect(existsSync(join(cluster.folder, 'welcome.csv'))).toBe(false);
 });
 
 it('imports a guest, and gives the same guest and rooms from its own export', async () => {
-  await conclave('users', 'registration', 'invited');
-  expect(await conclave('import', slack, '--as-guests', 'all', '--yes')).toMatch(
-    /^0: Imported 3 messages\.\nCreated 3 accounts[^]*gus becomes a guest, in #deal, 1 new private conversation\./,
+  await conclave(cluster, 'users', 'registration', 'invited');
+  expect(await conclave(cluster, 'import', slack, '--as-guests', 'all', '--yes')).toMatch(
+    /^Imported 3 messages\.\nCreated 3 accounts[^]*gus becomes a guest, in #deal, 1 new private conversation\./,
   );
   expect(await accessOf('gus')).toEqual(['guest', '#deal']);
 
   const [backup, out] = [join(scratch.folder, 'a.backup'), join(scratch.folder, 'out.zip')];
-  await conclave('backup', backup);
-  expect(await conclave('export', backup, out)).toMatch(/^0: .*3 people, 2 rooms/);
+  await conclave(cluster, 'backup', backup);
+  expect(await conclave(cluster, 'export', backup, out)).toMatch(/^.*3 people, 2 rooms/);
 
   // In the same cluster, the export's people and rooms get the names gus2, #deal2, and so on.
-  expect(await conclave('import', out, '--same', 'nobody')).toMatch(/Guests get no account: gus\n/);
-  expect(await conclave('import', out, '--same', 'nobody', '--as-guests', 'all', '--yes')).toMatch(
-    /^0: Imported 3 messages/,
+  expect(await conclave(cluster, 'import', out, '--same', 'nobody')).toMatch(/Guests get no account: gus\n/);
+  expect(await conclave(cluster, 'import', out, '--same', 'nobody', '--as-guests', 'all', '--yes')).toMatch(
+    /^Imported 3 messages/,
   );
   expect([await accessOf('gus2'), await accessOf('ann2')]).toEqual([
     ['guest', '#deal2'],
@@ -96,9 +83,9 @@ it('imports a guest, and gives the same guest and rooms from its own export', as
 });
 
 it("refuses to import a member's account as a guest, and names the command that converts it", async () => {
-  expect(await conclave('import', slack, '--as-guests', 'gus,ben', '--yes')).toMatch(
-    /^2: .*nothing was imported.*\nben is a member here.*\n.*users make-guest ben/,
-  );
+  expect(
+    (await conclave.exits(2, cluster, 'import', slack, '--as-guests', 'gus,ben', '--yes')).stderr,
+  ).toMatch(/^.*nothing was imported.*\nben is a member here.*\n.*users make-guest ben/);
 });
 
 it('keeps a room and its last guest if --restrict would remove all its members', async () => {
@@ -110,10 +97,9 @@ it('keeps a room and its last guest if --restrict would remove all its members',
       ],
       'channels.json': [{ id: 'C7', name: 'den', is_private: true, members: [member] }],
     });
-  await conclave('import', await workspace('gil'), '--as-guests', 'gil', '--yes');
+  await conclave(cluster, 'import', await workspace('gil'), '--as-guests', 'gil', '--yes');
 
-  expect(await conclave('import', await workspace('uma'), '--restrict=den')).toMatch(
-    /#den has no owner.*rooms owner[^]*gil is still in #den/,
-  );
+  const { stderr } = await conclave.exits(2, cluster, 'import', await workspace('uma'), '--restrict=den');
+  expect(stderr).toMatch(/#den has no owner.*rooms owner[^]*gil is still in #den/);
   expect(await accessOf('gil')).toEqual(['guest', '#den']);
 });

@@ -10,7 +10,8 @@ import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { writeSecretFile } from '../../src/secrets/secret-file.ts';
 import { newSecret } from '../../src/secrets/cluster-keys.ts';
 import { statusWith } from '../transport/http/stub-status.ts';
-import { Command, type CommandResult } from '../support/command.ts';
+import { Command } from '../support/command.ts';
+import { conclave } from '../support/conclave.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 
 /** An HTTP server at a node's address. It reports a healthy cluster, but does not have the secret. */
@@ -62,8 +63,6 @@ function configure(extraSettings: object, file = 'cluster.config.json'): void {
   writeFileSync(join(folder, file), JSON.stringify({ nodes, ...extraSettings }));
 }
 
-const conclave = (...args: readonly string[]): Promise<CommandResult> => Command.run(args, folder);
-
 describe("a server that poses as a node without the cluster's secret", () => {
   it.each([
     'limits',
@@ -76,7 +75,8 @@ describe("a server that poses as a node without the cluster's secret", () => {
     'recover',
     'node n4 --join THERE',
   ])('gets no request from conclave %s, and is not trusted', async (commandLine) => {
-    const { code, stdout, stderr } = await conclave(
+    const { code, stdout, stderr } = await conclave.attempt(
+      { folder },
       ...commandLine.replace('THERE', impostorAddress).split(' '),
     );
     expect(code).not.toBe(0);
@@ -86,10 +86,10 @@ describe("a server that poses as a node without the cluster's secret", () => {
   });
 
   it('is reported by status and doctor as rejecting the key', async () => {
-    expect((await conclave('status')).stdout).toMatch(
+    expect(await conclave.report({ folder }, 'status')).toMatch(
       new RegExp(`^n1 +unknown .* ${impostorAddress} ${KEY_REJECTED}`, 'm'),
     );
-    const { stdout } = await conclave('doctor');
+    const stdout = await conclave.report({ folder }, 'doctor');
     expect(stdout).toContain(`n1: ${impostorAddress} ${KEY_REJECTED}`);
     // The node is not down, so doctor must not suggest starting it.
     expect(stdout).not.toContain('Start it');
@@ -104,7 +104,7 @@ describe('conclave status without a key', () => {
       ['--ask', impostorAddress],
       ['--config', 'without.json'],
     ]) {
-      const { stdout, stderr } = await conclave('status', ...args);
+      const { stdout, stderr } = await conclave.exits(0, { folder }, 'status', ...args);
       expect(stdout).toContain('leader n1');
       expect(stderr).toMatch(/^warning: the responses are not authenticated.*\n$/);
     }
@@ -112,7 +112,7 @@ describe('conclave status without a key', () => {
 
   it("does not warn if the cluster has no secret, even with another cluster's key", async () => {
     configure({}, 'plain.json');
-    expect((await conclave('keys', 'add', 'anna')).code).toBe(0);
+    await conclave({ folder }, 'keys', 'add', 'anna');
     for (const variables of [{}, { CONCLAVE_KEY: 'anna.key.json' }]) {
       const { code, stderr } = await Command.run(['status', '--config', 'plain.json'], folder, '', variables);
       expect([code, stderr]).toEqual([0, '']);

@@ -10,6 +10,7 @@ import { afterAll, beforeAll, expect, it } from 'vitest';
 import { WebSocket } from 'ws';
 import { SettingsSchema } from '../../src/config/load-config.ts';
 import { BIN, Command } from '../support/command.ts';
+import { conclave } from '../support/conclave.ts';
 import { LineClient } from '../support/line-client.ts';
 import { ReservedPorts } from '../support/reserved-ports.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
@@ -25,12 +26,6 @@ const reserved = new ReservedPorts();
 let ports: { readonly client: number; readonly http: number; readonly https: number };
 let node: Command | undefined;
 let code: string;
-
-async function conclave(...args: string[]): Promise<string> {
-  const result = await Command.run(args, folder);
-  expect(result.code, result.stderr).toBe(0);
-  return result.stdout;
-}
 
 const editConfig = (changes: object): void =>
   writeFileSync(configFile, JSON.stringify({ ...JSON.parse(readFileSync(configFile, 'utf8')), ...changes }));
@@ -57,7 +52,7 @@ async function statusOverHttps(path: string): Promise<number | undefined> {
 
 const untilInvited = (): Promise<unknown> =>
   until('invitations are required', async () =>
-    (await Command.run(['users', 'registration'], folder)).stdout.includes('invited'),
+    (await conclave.attempt({ folder }, 'users', 'registration')).stdout.includes('invited'),
   );
 
 async function killNode(): Promise<void> {
@@ -72,6 +67,7 @@ async function killAndWipe(): Promise<void> {
 
 beforeAll(async () => {
   const printed = await conclave(
+    { folder },
     'init',
     '--invite-only',
     '--cert',
@@ -97,11 +93,11 @@ it('refuses a stranger from the first moment, and admits one account with the pr
   node = new Command(['node', 'n1'], folder);
   expect(await ask('1|eve|a long password')).toContain('invitation');
   await untilInvited();
-  await conclave('backup', 'unused.backup');
+  await conclave({ folder }, 'backup', 'unused.backup');
 
   expect(await ask(`register|${code}|ann|a long password`)).toContain('Success');
   expect(await ask(`register|${code}|bob|a long password`)).toContain('invitation');
-  await conclave('users', 'grant-admin', 'ann');
+  await conclave({ folder }, 'users', 'grant-admin', 'ann');
 });
 
 it.each([
@@ -149,9 +145,9 @@ it('shows the cluster through a proxy once hideCluster is false', async () => {
 });
 
 it('doctor mentions sign-up at the public URL once an operator opens it', async () => {
-  await conclave('settings', 'publicUrl=https://chat.example.com');
-  await conclave('users', 'registration', 'open');
-  expect((await Command.run(['doctor'], folder)).stdout).toContain(
+  await conclave({ folder }, 'settings', 'publicUrl=https://chat.example.com');
+  await conclave({ folder }, 'users', 'registration', 'open');
+  expect(await conclave.report({ folder }, 'doctor')).toContain(
     'anybody who reaches https://chat.example.com',
   );
 });
@@ -163,7 +159,7 @@ it('refuses common and missing passwords on loopback, until strictPasswords is f
   editConfig({ strictPasswords: false });
   await until('the edit applies', async () => (await ask('1|cat|monkey')).startsWith('Success'));
   expect(await ask('1|dan')).toContain('Success');
-  expect((await Command.run(['doctor'], folder)).stdout).toContain('add "strictPasswords": true');
+  expect(await conclave.report({ folder }, 'doctor')).toContain('add "strictPasswords": true');
 });
 
 it('has the code in no file or log', async () => {
@@ -177,7 +173,7 @@ it('has the code in no file or log', async () => {
 
 it('does not revive the invitation by restoring a backup from before its use', async () => {
   await killAndWipe();
-  await conclave('restore', 'unused.backup');
+  await conclave({ folder }, 'restore', 'unused.backup');
   node = new Command(['node', 'n1'], folder);
   await untilInvited();
   expect(await ask(`register|${code}|bob|a long password`)).toContain('invitation');

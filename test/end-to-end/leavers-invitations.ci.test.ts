@@ -4,15 +4,12 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { sendAdminRequest } from '../../src/cli/api/admin-request.ts';
 import { operatorCredentials } from '../../src/cli/api/credentials.ts';
 import { formatAddress } from '../../src/config/address.ts';
-import { Command } from '../support/command.ts';
+import { conclave } from '../support/conclave.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 
 const PASSWORD = 'correct horse battery';
 
 let cluster: RealCluster;
-
-const conclave = async (line: string): Promise<string> =>
-  (await Command.run([...line.split(' '), '--config', cluster.config.file], cluster.folder)).stdout;
 
 /** Sends a line as this user, and returns the reply. */
 async function askAs(name: string, line: string): Promise<string> {
@@ -43,7 +40,7 @@ const warnedOf = (output: string): readonly number[] =>
 beforeAll(async () => {
   cluster = await RealCluster.launch({ nodes: 1 });
   await (await cluster.connect('n1')).ask(`1|ann|${PASSWORD}`);
-  await conclave('users grant-admin ann');
+  await conclave(cluster, 'users', 'grant-admin', 'ann');
 }, 180_000);
 afterAll(() => cluster?.remove());
 
@@ -57,14 +54,18 @@ describe('doctor', () => {
     ];
     await invitedUser();
     await askAs('ann', `admin|ban|${banned.name}|`);
-    await conclave(`users delete ${deleted.name}`);
+    await conclave(cluster, ...`users delete ${deleted.name}`.split(' '));
     await askAs(left.name, `5|${left.name}123`);
     await askAs('ann', `admin|ban|${revoked.name}|`);
     await askAs('ann', `admin|revoke|${revoked.number}`);
     // A namesake does not hide the leaver.
-    await conclave(`users create ${deleted.name}`);
+    await conclave(cluster, ...`users create ${deleted.name}`.split(' '));
 
-    expect(warnedOf(await conclave('doctor'))).toEqual([banned.number, deleted.number, left.number]);
+    expect(warnedOf(await conclave.report(cluster, 'doctor'))).toEqual([
+      banned.number,
+      deleted.number,
+      left.number,
+    ]);
   });
 });
 
@@ -78,7 +79,7 @@ describe.each([
 ])('%s', (command, ofAddressed) => {
   const remove = (name: string): Promise<string> => {
     const line = command.replace('NAME', name);
-    return line.startsWith('admin') ? askAs('ann', line) : conclave(line);
+    return line.startsWith('admin') ? askAs('ann', line) : conclave(cluster, ...line.split(' '));
   };
 
   it('warns once of the shared invitation that the user signed up with', async () => {

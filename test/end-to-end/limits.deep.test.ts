@@ -8,15 +8,14 @@ import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { unpackProgram } from '../releases/stored-release.ts';
-import { Command, type CommandResult } from '../support/command.ts';
+import type { CommandResult } from '../support/command.ts';
+import { conclave } from '../support/conclave.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 import { until } from '../support/until.ts';
 
 let cluster: RealCluster;
 
-const limits = (...args: readonly string[]): Promise<CommandResult> =>
-  Command.run(['limits', ...args], cluster.folder);
-const currentLimits = async (): Promise<string> => (await limits()).stdout;
+const currentLimits = async (): Promise<string> => (await conclave.attempt(cluster, 'limits')).stdout;
 /** Waits until a new cluster's leader has stored the initial limits, which keep history for 100 years. */
 const untilLimitsAreSet = (): Promise<unknown> =>
   until('the limits are set', async () => (await currentLimits()).includes('historyDays=36500'));
@@ -28,7 +27,7 @@ async function onTerminal(typed: string, ...args: readonly string[]): Promise<Co
   const { isTTY } = process.stdout;
   process.stdout.isTTY = true;
   try {
-    return await limits(...args);
+    return await conclave.attempt(cluster, 'limits', ...args);
   } finally {
     process.stdout.isTTY = isTTY;
     stdin.mockRestore();
@@ -60,17 +59,15 @@ describe('conclave limits', () => {
 
   it('with --dry-run, reports what the change would do, and neither asks nor changes anything', async () => {
     const before = await currentLimits();
-    expect(await limits('historyLines=10', '--dry-run', '--yes')).toMatchObject({
-      code: 0,
-      stdout: expect.stringMatching(/deletes about 190 messages[^?]*Nothing was changed/),
-    });
+    expect(await conclave(cluster, 'limits', 'historyLines=10', '--dry-run', '--yes')).toMatch(
+      /deletes about 190 messages[^?]*Nothing was changed/,
+    );
     expect((await onTerminal('y\n', 'rooms=5', '--dry-run')).stdout).toContain(
       'rooms from 1000 to 5, and deletes nothing',
     );
-    expect(await limits('storedMessages=10', '--dry-run')).toMatchObject({
-      code: 1,
-      stderr: expect.stringContaining('in use'),
-    });
+    expect((await conclave.exits(1, cluster, 'limits', 'storedMessages=10', '--dry-run')).stderr).toContain(
+      'in use',
+    );
     expect(await currentLimits()).toBe(before);
   });
 
@@ -103,12 +100,11 @@ describe('conclave limits', () => {
     ['limits.historyDays=30', 'unknown limit'],
     ['historyDays', 'expected NAME=VALUE'],
   ])('explains what is wrong with %s', async (change, explanation) => {
-    expect(await limits(change)).toMatchObject({ code: 2, stderr: expect.stringContaining(explanation) });
+    expect((await conclave.exits(2, cluster, 'limits', change)).stderr).toContain(explanation);
   });
 
   it('without a terminal, prints the count and the undo command, and an idle node deletes', async () => {
-    const { code, stdout } = await limits('historyLines=100', 'rooms=5');
-    expect(code).toBe(0);
+    const stdout = await conclave(cluster, 'limits', 'historyLines=100', 'rooms=5');
     // Half of the 200 lines go. The undo command has the earlier values, of which a test above set rooms=9.
     expect(stdout).toMatch(/deletes about 100 messages[^?]* limits historyLines=1000000 rooms=9\n$/);
     await until('100 lines are left', async () => (await cluster.status('n1'))?.history?.lines === 100);
@@ -137,11 +133,14 @@ describe('the limits of a new cluster', () => {
     cluster = await RealCluster.launch();
     onTestFinished(() => cluster.remove());
     await untilLimitsAreSet();
-    expect((await limits('historyDays=30')).code).toBe(0);
+    await conclave(cluster, 'limits', 'historyDays=30');
 
     await cluster.kill(await cluster.leader(), 'SIGTERM');
     // This change of an unrelated limit is applied after whatever the new leader submits on its own.
-    await until('the new leader stores a change', async () => (await limits('blocked=7')).code === 0);
+    await until(
+      'the new leader stores a change',
+      async () => (await conclave.attempt(cluster, 'limits', 'blocked=7')).code === 0,
+    );
     expect(await currentLimits()).toContain('historyDays=30\n');
   });
 });

@@ -6,7 +6,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { sendAdminRequest } from '../../src/cli/api/admin-request.ts';
 import { operatorCredentials } from '../../src/cli/api/credentials.ts';
 import { formatAddress } from '../../src/config/address.ts';
-import { Command } from '../support/command.ts';
+import { conclave } from '../support/conclave.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 
 const COMMANDS = ['backup chat.backup', 'backup --nightly nightly', 'limits accounts=50000'];
@@ -15,8 +15,7 @@ const WARNING = 'the audit log has no entry for this';
 let cluster: RealCluster;
 
 async function outputOf(command: string): Promise<string> {
-  const { code, stdout, stderr } = await Command.run(command.split(' '), cluster.folder);
-  expect(code, stderr).toBe(0);
+  const { stdout, stderr } = await conclave.exits(0, cluster, ...command.split(' '));
   return stdout + stderr;
 }
 

@@ -4,7 +4,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { Command } from '../support/command.ts';
+import { conclave } from '../support/conclave.ts';
 import type { LineClient } from '../support/line-client.ts';
 import { TestMailServer } from '../support/mail-server.ts';
 import { Browser, PushService } from '../support/push-service.ts';
@@ -35,11 +35,6 @@ afterAll(async () => {
   push?.close();
   await cluster?.remove();
 });
-
-async function conclave(commandLine: string): Promise<void> {
-  const command = await Command.run(commandLine.split(' '), cluster.folder);
-  expect(command.stderr).toBe('');
-}
 
 /** Skips lines until one begins with this text, and returns it. */
 async function lineWith(client: LineClient, start: string): Promise<string> {
@@ -74,9 +69,9 @@ const emailed = (pattern: RegExp): Promise<string> =>
   until(`an email has ${pattern}`, () => pattern.exec(mail.mails.map(({ text }) => text).join('\n'))?.[1]);
 
 test('a phone that was signed out has no way back in, also after a failover', async () => {
-  await conclave(`email setup ${mail.address} --from chat@example.com`);
-  await conclave('push on');
-  await conclave(`push services ${push.name}`);
+  await conclave.quietly(cluster, ...`email setup ${mail.address} --from chat@example.com`.split(' '));
+  await conclave.quietly(cluster, 'push', 'on');
+  await conclave.quietly(cluster, ...`push services ${push.name}`.split(' '));
   const leader = await cluster.leader();
   const [second, third] = cluster.others(leader) as [string, string];
 
@@ -86,7 +81,7 @@ test('a phone that was signed out has no way back in, also after a failover', as
   const laptop = await connectDevice(leader, LAPTOP);
   const tab = await connectDevice(third, TAB);
   for (const device of [laptop, tab]) expect(await ask(device, '0|ann123|her secret')).toMatch(/^ok/);
-  await conclave('users set-email ann ann@example.com');
+  await conclave.quietly(cluster, 'users', 'set-email', 'ann', 'ann@example.com');
   for (const line of [`app|irssi|${CODE}`, `pass|${CODE}`, 'mail|thief@example.com'])
     expect(await ask(phone, line)).toMatch(/^ok/);
   expect(await subscribe(phone, 'phone')).toMatch(/^ok/);

@@ -7,7 +7,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { formatAddress } from '../../src/config/address.ts';
 import { createCommandClient } from '../../src/client/create-client.ts';
 import type { PushedMessage } from '../../src/client/server-line.ts';
-import { Command, type CommandResult } from '../support/command.ts';
+import { conclave } from '../support/conclave.ts';
 import { ExtraNode } from '../support/extra-node.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 import { NO_PROBLEMS, checkDelivery } from '../support/delivery-check.ts';
@@ -31,10 +31,6 @@ afterAll(async () => {
   await cluster?.remove();
 });
 
-function conclave(...args: readonly string[]): Promise<CommandResult> {
-  return Command.run([...args, '--config', cluster.config.file], cluster.folder);
-}
-
 describe('joining and removing a node', () => {
   it('copies the state to the new node, promotes it, notifies clients, and survives a restart', async () => {
     const user = await cluster.connect('n1');
@@ -48,11 +44,11 @@ describe('joining and removing a node', () => {
     const notice = await client.nextLine();
     expect(notice).toContain(`n4 ${formatAddress(n4.client)}`);
 
-    const listed = await conclave('members');
+    const listed = await conclave.exits(0, cluster, 'members');
     expect(listed.stdout).toMatch(/^n4 +voter +voting /m);
-    expect((await conclave('members', 'list')).stdout).toMatch(/^n4 +voter +voting /m);
+    expect(await conclave(cluster, 'members', 'list')).toMatch(/^n4 +voter +voting /m);
     // The configuration file does not list n4, so `status` suggests adding it.
-    const status = await conclave('status');
+    const status = await conclave.exits(0, cluster, 'status');
     expect(status.stdout).toContain('n4 (');
     expect(status.stdout).toContain('is out of date: add n4 (');
 
@@ -62,26 +58,25 @@ describe('joining and removing a node', () => {
     await n4.untilMember('voter');
     expect((await n4.status())?.accounts).toBe(1);
 
-    const removed = await conclave('members', 'remove', 'n4');
+    const removed = await conclave.attempt(cluster, 'members', 'remove', 'n4');
     expect([removed.code, removed.stderr]).toEqual([0, '']);
     await until('n1 lists three members', async () => (await cluster.status('n1'))?.members.length === 3);
     await n4.kill();
   });
 
   it('explains an unknown or invalid node ID, and an unreachable --join address', async () => {
-    const unknown = await conclave('members', 'remove', 'n9');
+    const unknown = await conclave.attempt(cluster, 'members', 'remove', 'n9');
     expect([unknown.code, unknown.stdout]).toEqual([1, '']);
     expect(unknown.stderr).toContain('n9 is not a member of this cluster');
 
-    const invalidId = await conclave('members', 'remove', 'N 9');
+    const invalidId = await conclave.exits(2, cluster, 'members', 'remove', 'N 9');
     expect(invalidId.stderr).toContain('invalid node id "N 9"');
 
     // n4 was stopped in the previous test, so nothing listens at its address.
-    const unreachable = await conclave('node', 'n4', '--join', formatAddress(n4.http));
-    expect(unreachable.code).toBe(1);
+    const unreachable = await conclave.exits(1, cluster, 'node', 'n4', '--join', formatAddress(n4.http));
     expect(unreachable.stderr).toContain(`--join ${formatAddress(n4.http)}: `);
 
-    const unconfigured = await conclave('node', 'n9');
+    const unconfigured = await conclave.exits(2, cluster, 'node', 'n9');
     expect(unconfigured.stderr).toContain('To add a new node, pass --join');
   });
 });
@@ -101,7 +96,7 @@ describe('replacing a node under load', () => {
     await untilNextAcknowledged(senders);
 
     await cluster.kill('n3');
-    const replaced = await conclave('members', 'replace', 'n3', 'n5', ...n5.addresses);
+    const replaced = await conclave.attempt(cluster, 'members', 'replace', 'n3', 'n5', ...n5.addresses);
     expect([replaced.code, replaced.stderr]).toEqual([0, '']);
     // No address flags are needed, because `members replace` has stored them.
     n5.start('--join', formatAddress(cluster.node('n1').http));

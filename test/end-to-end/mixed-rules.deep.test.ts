@@ -12,7 +12,7 @@ import { RULES } from '../../src/chat/versions.ts';
 import { requestHttp } from '../../src/cli/api/query-node.ts';
 import { formatAddress } from '../../src/config/address.ts';
 import { unpackProgram } from '../releases/stored-release.ts';
-import { Command } from '../support/command.ts';
+import { conclave } from '../support/conclave.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 import { until } from '../support/until.ts';
 
@@ -52,12 +52,6 @@ describe('a cluster in which one node supports newer rules', () => {
     return { status: reply.status, message: String((reply.json() as { message?: unknown }).message) };
   };
 
-  /** Runs a `conclave` command of the current version, and returns all its output. */
-  async function conclave(...args: readonly string[]): Promise<string> {
-    const { stdout, stderr } = await Command.run([...args, '--config', cluster.config.file], cluster.folder);
-    return stdout + stderr;
-  }
-
   it('refuses commands of the newer rules on every node, and keeps the states equal', async () => {
     const newRequests = [...COMMANDS, ...QUERIES].filter(
       ({ sinceVersion }) => sinceVersion > OLD_RULES_VERSION,
@@ -76,7 +70,9 @@ describe('a cluster in which one node supports newer rules', () => {
       status: 409,
       message: expect.stringContaining('version 5 of the chat rules'),
     });
-    expect(await conclave('people', 'unsay', 'visitor-at-n1')).toMatch(/cannot do this/);
+    expect((await conclave.exits(1, cluster, 'people', 'unsay', 'visitor-at-n1')).stderr).toMatch(
+      /cannot do this/,
+    );
     expect(new Set(await cluster.hashesAtOneIndex()).size).toBe(1);
   });
 
@@ -100,12 +96,12 @@ describe('a cluster in which one node supports newer rules', () => {
       await cluster.untilNodeReady(id);
     }
     await until('the upgrade is done', async () => {
-      await conclave('upgrade');
+      await conclave(cluster, 'upgrade');
       return (await cluster.status('n1'))?.versions.behaviour === RULES.length;
     });
     await untilRules(RULES.length);
 
-    expect(await conclave('people', 'unsay', 'spammer')).toMatch(
+    expect(await conclave(cluster, 'people', 'unsay', 'spammer')).toMatch(
       /^Deleted 50 messages from spammer\.\nTo delete all .* users purge spammer --dry-run\n$/,
     );
     expect(await ann.nextLine()).toMatch(/^\[an operator removed what spammer wrote from \d+ to \d+\]$/);
@@ -115,18 +111,22 @@ describe('a cluster in which one node supports newer rules', () => {
     // The memory limit can be raised to the next whole megabyte, which is just over the advised share.
     const limitBytes = (await cluster.status('n1'))?.room.limitBytes ?? 0;
     const megabytes = Math.floor(limitBytes / MEGABYTE) + 1;
-    expect(await conclave('limits', `memoryMB=${megabytes}`, 'accounts=300000')).toContain(
+    expect(await conclave(cluster, 'limits', `memoryMB=${megabytes}`, 'accounts=300000')).toContain(
       `Set memoryMB to ${megabytes}, accounts to 300000. Warning: this memoryMB is over 35%`,
     );
-    expect(await conclave('limits')).toContain(`memoryMB=${megabytes}\n`);
+    expect(await conclave(cluster, 'limits')).toContain(`memoryMB=${megabytes}\n`);
 
     // It cannot exceed the nodes' memory, and the limit of accounts cannot fall below their number.
-    expect(await conclave('limits', 'memoryMB=900000')).toContain('a node holds the chat twice');
-    expect(await conclave('limits', 'accounts=1')).toContain('accounts cannot be less than');
+    expect((await conclave.exits(1, cluster, 'limits', 'memoryMB=900000')).stderr).toContain(
+      'a node holds the chat twice',
+    );
+    expect((await conclave.exits(1, cluster, 'limits', 'accounts=1')).stderr).toContain(
+      'accounts cannot be less than',
+    );
 
     // The memory limit cannot be raised while a node is down, because its memory is unknown.
     await cluster.kill('n2');
-    expect(await conclave('limits', `memoryMB=${megabytes + 1}`)).toContain(
+    expect((await conclave.exits(1, cluster, 'limits', `memoryMB=${megabytes + 1}`)).stderr).toContain(
       'n2 did not report how much is available',
     );
     cluster.start('n2');

@@ -9,7 +9,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { formatAddress } from '../../src/config/address.ts';
 import { METRICS } from '../../src/node/monitoring/metrics.ts';
 import type { NodeStatus } from '../../src/status/node-status.ts';
-import { Command } from '../support/command.ts';
+import { conclave } from '../support/conclave.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 import { until } from '../support/until.ts';
 
@@ -45,9 +45,6 @@ const metricValue = (text: string, name: string): number =>
       .find((line) => line.startsWith(`${name} `))
       ?.split(' ')[1],
   );
-
-const doctor = (...args: readonly string[]): ReturnType<typeof Command.run> =>
-  Command.run(['doctor', ...args], cluster.folder);
 
 describe('GET /metrics', () => {
   it('lists every metric once the node has a certificate and a snapshot', async () => {
@@ -93,7 +90,7 @@ describe('GET /metrics', () => {
     client.send('1|cornelius|opensesame');
     expect(await client.nextLine()).toContain('Success');
     const metrics = await scrape('n1');
-    const { stdout } = await Command.run(['status', '--json'], cluster.folder);
+    const stdout = await conclave.report(cluster, 'status', '--json');
     const { nodes } = JSON.parse(stdout) as { nodes: readonly { status: NodeStatus }[] };
     const { usedBytes, limitBytes } = nodes.find(({ status }) => status.node === 'n1')!.status.caches!;
     expect(usedBytes).toBeGreaterThan(0);
@@ -113,7 +110,7 @@ describe('GET /metrics', () => {
 
 describe('conclave doctor', () => {
   it('exits with 0 only if it finds no problem', async () => {
-    const { code, stdout, stderr } = await doctor();
+    const { code, stdout, stderr } = await conclave.attempt(cluster, 'doctor');
     expect(stderr).toBe('');
     // On a busy machine, the nodes may report warnings.
     // So both outcomes are allowed, but the exit code must agree with the output.
@@ -126,8 +123,7 @@ describe('conclave doctor', () => {
     await cluster.kill('n3');
     const address = formatAddress(cluster.node('n1').http);
     for (const args of [[], ['--ask', address]]) {
-      const { code, stdout } = await doctor(...args);
-      expect(code).toBe(1);
+      const { stdout } = await conclave.exits(1, cluster, 'doctor', ...args);
       expect(stdout).toMatch(
         /^n3: does not answer \(.*\)\. Start it on its machine: \S+conclave\.js node n3$/m,
       );
@@ -135,7 +131,7 @@ describe('conclave doctor', () => {
   });
 
   it('names a missing configuration file', async () => {
-    const { code, stderr } = await doctor('--config', 'missing.json');
+    const { code, stderr } = await conclave.attempt(cluster, 'doctor', '--config', 'missing.json');
     expect([code, stderr]).toEqual([2, expect.stringContaining('missing.json')]);
   });
 });

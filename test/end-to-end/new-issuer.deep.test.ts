@@ -5,10 +5,10 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { hashOf } from '../../src/transport/sso/single-sign-on.ts';
-import { Command } from '../support/command.ts';
+import { conclave, spawned } from '../support/conclave.ts';
 import { CLIENT, CertifiedProvider, LoginBrowser } from '../support/identity-providers.ts';
 import { RealCluster } from '../support/real-cluster.ts';
-import { until, within } from '../support/until.ts';
+import { until } from '../support/until.ts';
 
 const GUIDE = readFileSync(new URL('../../docs/guides/single-sign-on.md', import.meta.url), 'utf8');
 const CA_FILE = fileURLToPath(new URL('../support/certificates/authority.pem', import.meta.url));
@@ -38,12 +38,8 @@ afterAll(async () => {
   await cluster.remove();
 });
 
-async function conclave(line: string, exitCode = 0): Promise<string> {
-  const command = new Command(line.split(' '), cluster.folder);
-  const { code } = await within(`conclave ${line} ended`, command.ended);
-  expect(code, command.stdout + command.stderr).toBe(exitCode);
-  return command.stdout;
-}
+const cli = async (line: string, exitCode = 0): Promise<string> =>
+  (await conclave.exits(exitCode, spawned(cluster), ...line.split(' '))).stdout;
 
 /** The commands below a heading of the guide, with this provider's URL. */
 function commandsIn(heading: string, { issuer }: CertifiedProvider): readonly string[] {
@@ -81,21 +77,21 @@ test("the guide's commands renew the secret, and move accounts and bans to a new
   const [firstSetup = ''] = commandsIn('Single sign-on', oldProvider);
   const [renew = ''] = commandsIn('Renewing', oldProvider);
   writeFileSync(join(cluster.folder, 'secret.txt'), 'expired');
-  await conclave(firstSetup);
+  await cli(firstSetup);
   writeFileSync(join(cluster.folder, 'secret.txt'), CLIENT.secret);
-  await conclave(renew);
+  await cli(renew);
 
   // The accounts of bob and mal get no address.
   for (const [name, isVerified] of Object.entries({ ann: true, bob: false, eve: true, mal: false }))
     expect(await signOn(oldProvider, name, { isVerified })).toContain(`${name}123`);
-  for (const name of ['eve', 'mal']) await conclave(`users ban ${name} spam`);
+  for (const name of ['eve', 'mal']) await cli(`users ban ${name} spam`);
 
   const [setup = '', ...laterSteps] = commandsIn('Moving to a new issuer', newProvider);
-  expect(await conclave(setup)).toContain('users set-email bob ADDRESS');
-  expect(await conclave('doctor', 1)).toContain('linked to the former issuer');
+  expect(await cli(setup)).toContain('users set-email bob ADDRESS');
+  expect(await cli('doctor', 1)).toContain('linked to the former issuer');
   for (const step of laterSteps) {
     expect(await signOn(newProvider, 'eve')).toContain('moving to a new provider');
-    await conclave(step);
+    await cli(step);
   }
 
   for (const name of ['ann', 'bob'])
@@ -105,8 +101,8 @@ test("the guide's commands renew the secret, and move accounts and bans to a new
   expect(await signOn(newProvider, 'zoe')).toContain('zoe123');
 
   // Once unlinked by name, an identity no longer gets its account.
-  await conclave('sso unlink ann');
+  await cli('sso unlink ann');
   expect(await signOn(newProvider, 'ann')).toContain('you may have an account already');
-  await conclave('users reset-password bob --revoke-all');
+  await cli('users reset-password bob --revoke-all');
   expect(await signOn(newProvider, 'bob')).toContain('bob2123');
 });

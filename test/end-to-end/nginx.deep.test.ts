@@ -10,7 +10,7 @@ import { text } from 'node:stream/consumers';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { WebSocket } from 'ws';
 import { formatAddress } from '../../src/config/address.ts';
-import { Command } from '../support/command.ts';
+import { conclave } from '../support/conclave.ts';
 import { documentedNginxConfig } from '../support/documented-nginx.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
@@ -129,7 +129,7 @@ describe.runIf(hasNginx)("the manual's nginx example", () => {
     const ann = await cluster.connect('n1');
     await ann.ask('1|ann|a long password');
     expect(await ann.ask('create|#ops')).toContain('#ops');
-    const { stdout, stderr } = await Command.run(['webhooks', 'create', 'ops', 'backup'], cluster.folder);
+    const { stdout, stderr } = await conclave.exits(0, cluster, 'webhooks', 'create', 'ops', 'backup');
     expect(stdout + stderr).toContain(`${PUBLIC_URL}/hooks/`);
 
     const form = new FormData();

@@ -8,6 +8,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { Command } from '../support/command.ts';
+import { conclave } from '../support/conclave.ts';
 import { ConnectProxy } from '../support/connect-proxy.ts';
 import { CLIENT, ConfigurableProvider } from '../support/identity-providers.ts';
 import { RealCluster } from '../support/real-cluster.ts';
@@ -43,7 +44,7 @@ test('only requests to the outside use the proxy, and no output has its password
   const setup = ['sso', 'setup', provider.issuer, '--client', CLIENT.client, '--secret-file', 'secret.txt'];
   expect(await Command.run(setup, cluster.folder)).toMatchObject({ code: 0, stderr: '' });
   const report = await until('only n3 fails to reach the provider', async () => {
-    const { stdout } = await Command.run(['doctor'], cluster.folder);
+    const { stdout } = await conclave.attempt(cluster, 'doctor');
     // A node that has not applied the sign-on key yet fails without contacting the provider.
     if (stdout.includes('this node is still starting')) return undefined;
     const failing = stdout.match(/\bn\d(?=: single sign-on with)/g);

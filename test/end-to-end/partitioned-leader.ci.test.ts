@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { afterEach, describe, expect, it } from 'vitest';
 import { WebSocket } from 'ws';
 import { formatAddress } from '../../src/config/address.ts';
-import { Command } from '../support/command.ts';
+import { conclave } from '../support/conclave.ts';
 import { IS_DEEP } from '../support/test-depth.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 import { until } from '../support/until.ts';
@@ -29,7 +29,7 @@ describe('a leader whose network is turned off', () => {
     async (peers) => {
       cluster = await RealCluster.prepare();
       if (peers === 'encrypted') {
-        const result = await Command.run(['secret', 'new', '--config', cluster.config.file], cluster.folder);
+        const result = await conclave.attempt(cluster, 'secret', 'new');
         expect([result.code, result.stderr]).toEqual([0, '']);
       }
       cluster.startAll();

@@ -6,7 +6,7 @@
 
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { createCommandClient } from '../../src/client/create-client.ts';
-import { Command, type CommandResult } from '../support/command.ts';
+import { conclave } from '../support/conclave.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 import { until } from '../support/until.ts';
 
@@ -15,20 +15,15 @@ let cluster: RealCluster;
 
 beforeAll(async () => {
   cluster = await RealCluster.launch();
-  await until('the cluster supports conclave people', async () => (await people('registration')).code === 0);
+  await until(
+    'the cluster supports conclave people',
+    async () => (await conclave.attempt(cluster, 'people', 'registration')).code === 0,
+  );
 });
 
 afterAll(() => cluster?.remove());
 
-const people = (...args: readonly string[]): Promise<CommandResult> =>
-  Command.run(['people', ...args, '--config', cluster.config.file], cluster.folder);
-
-/** Runs a `conclave people` command that must succeed, and returns its output. */
-async function peopleOutput(...args: readonly string[]): Promise<string> {
-  const { code, stdout, stderr } = await people(...args);
-  expect({ code, stderr }, `conclave people ${args.join(' ')}`).toEqual({ code: 0, stderr: '' });
-  return stdout;
-}
+const peopleOutput = (...args: readonly string[]) => conclave.quietly(cluster, 'people', ...args);
 
 /** Extracts the one-time password or invitation code from a command's output. */
 const codeIn = (text: string): string =>
@@ -107,9 +102,9 @@ describe('conclave people', () => {
 
     // An unknown account or room is refused. `welcome` sets the rooms that new accounts join, and '' means
     // none.
-    const { code, stderr } = await people('ban', 'nobody');
+    const { code, stderr } = await conclave.attempt(cluster, 'people', 'ban', 'nobody');
     expect([code, stderr]).toEqual([1, 'conclave: Nothing was done: there is no account nobody.\n']);
-    expect((await people('welcome', '#nosuch')).stderr).toBe(
+    expect((await conclave.exits(1, cluster, 'people', 'welcome', '#nosuch')).stderr).toBe(
       'conclave: Nothing was done: there is no room #nosuch.\n',
     );
     expect(await peopleOutput('welcome', '')).toBe('New accounts join no room.\n');
@@ -121,9 +116,8 @@ describe('conclave people', () => {
     await joe.ask('1|joe|secret');
     await ida.ask('create|#sales');
     await joe.ask('join|#sales');
-    const conclave = async (...args: string[]) => (await Command.run(args, cluster.folder)).stdout;
-    expect(await conclave('users', 'delete', 'ida')).toContain('\n  #sales now belongs to joe\n');
-    expect(await conclave('rooms', 'list')).toMatch(
+    expect(await conclave(cluster, 'users', 'delete', 'ida')).toContain('\n  #sales now belongs to joe\n');
+    expect(await conclave(cluster, 'rooms', 'list')).toMatch(
       /^ROOM +OWNER +MEMBERS +ENTRY +NOTE\n#sales +joe +1 +open$/m,
     );
   });
@@ -190,10 +184,9 @@ describe('conclave people', () => {
   });
 
   it('lists a change of limits in the journal, and not among the invitations', async () => {
-    const limits = (...changes: readonly string[]) => Command.run(['limits', ...changes], cluster.folder);
     // The second change is refused, so only the first may be in the journal.
-    expect((await limits('historyDays=900', 'fileMB=30')).code).toBe(0);
-    expect((await limits('historyDays=0')).code).not.toBe(0);
+    await conclave(cluster, 'limits', 'historyDays=900', 'fileMB=30');
+    expect((await conclave.attempt(cluster, 'limits', 'historyDays=0')).code).not.toBe(0);
     const journal = await until('the journal has the change', async () => {
       const text = await peopleOutput('journal');
       return text.includes('limits') ? text : undefined;

@@ -12,7 +12,8 @@ import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { formatAddress } from '../../src/config/address.ts';
 import { loadConfig } from '../../src/config/load-config.ts';
-import { BIN, Command, type CommandResult } from '../support/command.ts';
+import { BIN, Command } from '../support/command.ts';
+import { conclave } from '../support/conclave.ts';
 import { ExtraNode } from '../support/extra-node.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 import { until, within } from '../support/until.ts';
@@ -38,10 +39,8 @@ async function chatWithFiles({ nodes, fileCount }: { readonly nodes: number; rea
     files.set(id, body);
   }
 
-  const conclave = (...args: readonly string[]): Promise<CommandResult> =>
-    Command.run([...args, '--config', cluster.config.file], cluster.folder);
   const filesOf = (node: string): string => join(cluster.folder, 'data', node, 'files');
-  return { cluster, files, conclave, filesOf };
+  return { cluster, files, filesOf };
 }
 
 /** Prepares another machine, with its own configuration and data. `start` runs `conclave` there. */
@@ -89,7 +88,7 @@ describe.runIf(process.platform === 'linux')('conclave join --replace', () => {
 
 describe('a node that has founded a cluster of its own', () => {
   it('is refused by every command', async () => {
-    const { cluster, conclave } = await chatWithFiles({ nodes: 1, fileCount: 0 });
+    const { cluster } = await chatWithFiles({ nodes: 1, fileCount: 0 });
 
     // n2 starts alone in its configuration, so it founds a cluster.
     const n2 = await ExtraNode.prepare(cluster, 'n2');
@@ -108,7 +107,7 @@ describe('a node that has founded a cluster of its own', () => {
     const joining = machine.start('join', '127.0.0.1', '--replace', 'n1', '--address', '127.0.0.1');
     expect(await failureOf(joining)).toContain('has a cluster of its own');
     for (const verb of [['add'], ['replace', 'n1']])
-      expect((await conclave('members', ...verb, 'n2', ...n2.addresses)).stderr).toContain(
+      expect((await conclave.exits(2, cluster, 'members', ...verb, 'n2', ...n2.addresses)).stderr).toContain(
         'n2 belongs to another cluster',
       );
 
@@ -123,7 +122,7 @@ describe('a node that has founded a cluster of its own', () => {
 
 describe('removing a node with files', () => {
   it('waits for the copies, also after an election, but not for a lost or damaged file', async () => {
-    const { cluster, files, conclave, filesOf } = await chatWithFiles({ nodes: 1, fileCount: 4 });
+    const { cluster, files, filesOf } = await chatWithFiles({ nodes: 1, fileCount: 4 });
     const [lost = '', damaged = '', ...intact] = files.keys();
     rmSync(join(filesOf('n1'), lost));
     writeFileSync(join(filesOf('n1'), damaged), randomBytes(100_000));
@@ -138,7 +137,7 @@ describe('removing a node with files', () => {
 
     // The reason has the form "n2 lacks COUNT, and reports: PROBLEM".
     await until('n2 leads, and reports why n1 stays', async () => {
-      await conclave('transfer', 'n2').catch(() => undefined);
+      await conclave.attempt(cluster, 'transfer', 'n2').catch(() => undefined);
       return (await n2.status())?.postponedRemovals?.some(({ why }) => why.includes('and reports'));
     });
 
@@ -159,7 +158,7 @@ describe('removing a node with files', () => {
   });
 
   it('removes a dead node, and warns if it may have the last copy of a file', async () => {
-    const { cluster, files, conclave, filesOf } = await chatWithFiles({ nodes: 3, fileCount: 1 });
+    const { cluster, files, filesOf } = await chatWithFiles({ nodes: 3, fileCount: 1 });
     const [id = ''] = files.keys();
     for (const node of cluster.ids)
       await until(`${node} has the file`, async () => {
@@ -172,7 +171,7 @@ describe('removing a node with files', () => {
     for (const node of ['n1', 'n2']) rmSync(join(filesOf(node), id));
     await cluster.leader();
 
-    const removed = await conclave('members', 'remove', 'n3');
+    const removed = await conclave.attempt(cluster, 'members', 'remove', 'n3');
     expect([removed.code, removed.stderr]).toEqual([0, '']);
     expect(removed.stdout).toContain('n3 is unreachable, and may hold the last copy of 1 file');
   });
@@ -180,7 +179,7 @@ describe('removing a node with files', () => {
 
 describe('a cluster of seven nodes', () => {
   it('refuses an eighth one by route and by command, and accepts a replacement', async () => {
-    const { cluster, conclave } = await chatWithFiles({ nodes: 1, fileCount: 0 });
+    const { cluster } = await chatWithFiles({ nodes: 1, fileCount: 0 });
     // Members that never start count too.
     const post = async (path: string, id: string): Promise<string> => {
       const node = await ExtraNode.prepare(cluster, id);
@@ -197,7 +196,9 @@ describe('a cluster of seven nodes', () => {
 
     expect(await post('/members', 'n8')).toContain('at most 7 nodes');
     const n8 = await ExtraNode.prepare(cluster, 'n8');
-    expect((await conclave('members', 'add', 'n8', ...n8.addresses)).stderr).toContain('at most 7 nodes');
-    expect(await conclave('members', 'replace', 'n7', 'n8', ...n8.addresses)).toMatchObject({ code: 0 });
+    expect((await conclave.exits(2, cluster, 'members', 'add', 'n8', ...n8.addresses)).stderr).toContain(
+      'at most 7 nodes',
+    );
+    await conclave(cluster, 'members', 'replace', 'n7', 'n8', ...n8.addresses);
   });
 });

@@ -7,15 +7,14 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, describe, expect, it } from 'vitest';
 import { unpackProgram } from '../releases/stored-release.ts';
-import { Command, type CommandResult } from '../support/command.ts';
+import { Command } from '../support/command.ts';
+import { conclave } from '../support/conclave.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 import { until } from '../support/until.ts';
 
 let cluster: RealCluster;
 
 afterEach(() => cluster.remove());
-
-const conclave = (...args: readonly string[]): Promise<CommandResult> => Command.run(args, cluster.folder);
 
 const readPage = (name: string): string => readFileSync(join(cluster.folder, name), 'utf8');
 
@@ -36,7 +35,7 @@ describe('conclave replay', () => {
       /has 2 of 3 votes[^]*had the same effects[^]*>(\d+) of \1 steps passed/,
     );
 
-    const links = await conclave('replay', '--link');
+    const links = await conclave.attempt(cluster, 'replay', '--link');
     expect(links).toMatchObject({ code: 0, stderr: expect.stringContaining(`No link for ${old}`) });
     const [firstLink = '', secondLink = ''] = links.stdout.match(/http\S+/g) ?? [];
     // The cookie from one node's link also opens the page on another node.
@@ -46,7 +45,7 @@ describe('conclave replay', () => {
 
     // The saved page alone is enough to build the page again.
     await cluster.killAll();
-    const again = await conclave('replay', 'again.html', '--from', 'replay.html');
+    const again = await conclave.attempt(cluster, 'replay', 'again.html', '--from', 'replay.html');
     expect(again).toMatchObject({ code: 0, stdout: result.stdout.replace('replay.html', 'again.html') });
   });
 
@@ -54,7 +53,7 @@ describe('conclave replay', () => {
     cluster = await RealCluster.launch({ storage: { trailingBytes: 0 } });
     /** Checks that replaying the recordings reproduces all their steps ("N of N"). */
     const expectVerified = async (): Promise<void> => {
-      expect(await conclave('replay')).toMatchObject({ code: 0 });
+      await conclave(cluster, 'replay');
       expect(readPage('replay.html')).toMatch(/>(\d+) of \1 steps passed/);
     };
 
@@ -62,11 +61,11 @@ describe('conclave replay', () => {
     const old = await cluster.leader();
     await cluster.kill(old);
     await cluster.leader();
-    await Promise.all([conclave('bench', '--seconds', '2'), expectVerified()]);
+    await Promise.all([conclave.attempt(cluster, 'bench', '--seconds', '2'), expectVerified()]);
 
     // The others take snapshots and keep no log before them, so the old leader must install one.
     for (const id of cluster.others(old)) {
-      await conclave('snapshot', id);
+      await conclave(cluster, 'snapshot', id);
       await until(
         `${id} has a snapshot`,
         async () => ((await cluster.status(id))?.snapshot ?? null) !== null,
@@ -77,7 +76,7 @@ describe('conclave replay', () => {
     await cluster.untilVoting(old);
     await expectVerified();
 
-    expect(await conclave('members', 'remove', await cluster.follower())).toMatchObject({ code: 0 });
+    await conclave(cluster, 'members', 'remove', await cluster.follower());
     await expectVerified();
   });
 
@@ -86,7 +85,7 @@ describe('conclave replay', () => {
     const old = unpackProgram('0.6.0', join(cluster.folder, 'old'));
     cluster.start('n1', old);
     await cluster.untilReady();
-    const result = await conclave('replay');
+    const result = await conclave.attempt(cluster, 'replay');
     expect(result).toMatchObject({ code: 0, stderr: expect.stringContaining('n1 is unverified') });
     expect(result.stdout + result.stderr + readPage('replay.html')).not.toMatch(/passed|✓/);
 
@@ -106,10 +105,9 @@ describe('conclave replay', () => {
     const old = unpackProgram('0.5.1', join(cluster.folder, 'old'));
     for (const id of cluster.ids) cluster.start(id, old);
     await cluster.untilReady();
-    expect(await conclave('replay')).toMatchObject({
-      code: 2,
-      stderr: expect.stringMatching(/there is no recording to replay.*No recording of n1/),
-    });
+    expect((await conclave.exits(2, cluster, 'replay')).stderr).toMatch(
+      /there is no recording to replay.*No recording of n1/,
+    );
 
     // Only n1 is upgraded, so only it records. It becomes the leader, and hands over to n2.
     await cluster.kill('n1', 'SIGTERM');
@@ -117,11 +115,11 @@ describe('conclave replay', () => {
     await cluster.untilNodeReady('n1');
     for (const next of ['n1', 'n2'])
       await until(`${next} leads`, async () => {
-        await conclave('transfer', next);
+        await conclave.attempt(cluster, 'transfer', next);
         return (await cluster.leader()) === next;
       });
 
-    const result = await conclave('replay');
+    const result = await conclave.attempt(cluster, 'replay');
     expect(result).toMatchObject({
       code: 0,
       stdout: expect.stringMatching(/^n1 handed over to n2 in \d+ ms/),

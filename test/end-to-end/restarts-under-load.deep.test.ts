@@ -4,8 +4,8 @@
  */
 
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { Command } from '../support/command.ts';
 import { ClusterUnderLoad } from '../support/cluster-under-load.ts';
+import { conclave } from '../support/conclave.ts';
 import { until } from '../support/until.ts';
 
 let load: ClusterUnderLoad;
@@ -25,10 +25,7 @@ describe('a cluster under load', () => {
   it('transfers leadership to each node in turn', async () => {
     const { cluster } = load;
     for (const id of cluster.ids) {
-      const { code, stderr } = await Command.run(
-        ['transfer', id, '--config', cluster.config.file],
-        cluster.folder,
-      );
+      const { code, stderr } = await conclave.attempt(cluster, 'transfer', id);
       expect([code, stderr]).toEqual([0, '']);
       await until(`${id} leads`, async () => (await cluster.status('n1'))?.leader === id);
       await load.untilProgress();

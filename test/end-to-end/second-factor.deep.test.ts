@@ -14,6 +14,7 @@ import { requestHttp } from '../../src/cli/api/query-node.ts';
 import { openFiles, readText } from '../../src/import-export/archive-files.ts';
 import { SEED, STEP_MS } from '../support/authenticator.ts';
 import { BIN, Command } from '../support/command.ts';
+import { conclave, spawned } from '../support/conclave.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 import { until } from '../support/until.ts';
 import { IrcClient } from '../transport/irc/irc-harness.ts';
@@ -25,6 +26,8 @@ const USED = 'this code was used already';
 const WRONG = 'this code is wrong';
 
 let cluster: RealCluster;
+const cli = (...args: readonly string[]) =>
+  conclave.exits(0, spawned(cluster), ...args).then(({ stdout, stderr }) => stdout + stderr);
 
 const pathOf = (name: string): string => join(cluster.folder, name);
 
@@ -56,14 +59,6 @@ async function enrol(name: string, id = 'n1') {
   const client = await cluster.connect(id);
   expect(await client.ask(`enrol|${SEED}|${code(0)}|1|${name}|${PASSWORD}`)).toContain('Success');
   return client;
-}
-
-/** Runs a command that must succeed, and returns its output. */
-async function conclave(...args: readonly string[]): Promise<string> {
-  const command = new Command(args, cluster.folder);
-  onTestFinished(() => command.kill());
-  expect(await command.ended, command.stderr).toMatchObject({ code: 0 });
-  return command.stdout + command.stderr;
 }
 
 async function restart(id: string, program?: string): Promise<void> {
@@ -119,7 +114,7 @@ describe('clients of an account with a second factor', () => {
   // `script` takes different arguments on other systems.
   it.runIf(process.platform === 'linux')('include the terminal, also with a one-time password', async () => {
     await enrol('dan');
-    const [, oneTime] = /0\|dan123\|([^|]+)\|/.exec(await conclave('users', 'reset-password', 'dan')) ?? [];
+    const [, oneTime] = /0\|dan123\|([^|]+)\|/.exec(await cli('users', 'reset-password', 'dan')) ?? [];
 
     const command = `exec '${process.execPath}' '${BIN}' chat --state dan.json`;
     const terminal = spawn('script', ['-qfec', command, 'typescript'], { cwd: cluster.folder });
@@ -203,8 +198,8 @@ describe('a seed', () => {
       script.type(`enrol|${SEED}|${typed}|1|gus|${PASSWORD}`);
     await script.untilPrinted(/Success/);
 
-    await conclave('backup', 'chat.backup');
-    await conclave('export', 'chat.backup', 'chat.zip');
+    await cli('backup', 'chat.backup');
+    await cli('export', 'chat.backup', 'chat.zip');
 
     // An election makes the nodes keep their recordings.
     await restart(leader);
@@ -215,9 +210,9 @@ describe('a seed', () => {
       logs: cluster.ids.flatMap((id) => cluster.linesOf(id)).join('\n'),
       events: eventText,
       recordings: (await Promise.all(cluster.ids.map(recordingOf))).join('\n'),
-      replay: await conclave('replay', '-'),
-      audit: await conclave('audit'),
-      userExport: await conclave('users', 'export', 'gus'),
+      replay: await cli('replay', '-'),
+      audit: await cli('audit'),
+      userExport: await cli('users', 'export', 'gus'),
       chatExport: await unzip('chat.zip'),
       script: script.stdout + script.stderr,
       stateFile: readFileSync(pathOf('gus.json'), 'utf8'),
@@ -257,7 +252,7 @@ describe.each([
     ['follower', 'n1'],
     ['leader', 'n3'],
   ])('accepts right codes and refuses those of its own time, as %s', async (role, leader) => {
-    if ((await cluster.leader()) !== leader) await conclave('transfer', leader);
+    if ((await cluster.leader()) !== leader) await cli('transfer', leader);
     expect(await cluster.leader()).toBe(leader);
 
     for (const id of ['n3', 'n1']) {

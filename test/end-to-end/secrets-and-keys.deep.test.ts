@@ -12,6 +12,7 @@ import { formatAddress } from '../../src/config/address.ts';
 import { readSecretFile } from '../../src/secrets/secret-file.ts';
 import { Command, type CommandResult } from '../support/command.ts';
 import { ClusterUnderLoad } from '../support/cluster-under-load.ts';
+import { conclave } from '../support/conclave.ts';
 import { ExtraNode } from '../support/extra-node.ts';
 import { until } from '../support/until.ts';
 
@@ -22,9 +23,6 @@ beforeAll(async () => {
 });
 
 afterAll(() => load?.remove());
-
-const conclave = (...args: readonly string[]): Promise<CommandResult> =>
-  Command.run([...args, '--config', load.cluster.config.file], load.cluster.folder);
 
 const secretFile = (): string => join(load.cluster.folder, 'cluster.secret.json');
 
@@ -45,7 +43,7 @@ const post = (id: string, path: string): Promise<Response> =>
 // The tests share one cluster, which starts without a secret and is under load. They run in order.
 describe('cluster secret and operator keys', () => {
   it('adopts a first secret node by node under load', async () => {
-    const created = await conclave('secret', 'new');
+    const created = await conclave.attempt(load.cluster, 'secret', 'new');
     expect([created.code, created.stderr]).toEqual([0, '']);
     for (const id of load.cluster.ids) {
       expect(await load.cluster.kill(id, 'SIGTERM')).toEqual({ code: 0, signal: null });
@@ -54,9 +52,9 @@ describe('cluster secret and operator keys', () => {
       await load.untilProgress();
 
       // n3 restarts last. Until then, some node lacks the secret, and `secret finish` is refused.
-      const { stdout } = await conclave('status');
+      const stdout = await conclave.report(load.cluster, 'status');
       expect(stdout).toContain(id === 'n3' ? 'conclave.js secret finish' : 'no secret yet');
-      expect((await conclave('secret', 'finish')).code).toBe(id === 'n3' ? 0 : 2);
+      expect((await conclave.attempt(load.cluster, 'secret', 'finish')).code).toBe(id === 'n3' ? 0 : 2);
     }
     await untilKeys({ secrets: 1, plainPeers: 'refused' });
     await load.untilProgress();
@@ -67,15 +65,15 @@ describe('cluster secret and operator keys', () => {
     const refused = await post(leader, '/transfer');
     expect(refused.status).toBe(403);
     expect(await refused.text()).toContain('CONCLAVE_KEY');
-    expect(await conclave('transfer', 'n2')).toMatchObject({ code: 0, stderr: '' });
+    await conclave.quietly(load.cluster, 'transfer', 'n2');
   });
 
   it('accepts commands with an operator key until the key is revoked', async () => {
     // This folder has neither the configuration nor the secret, so only the key can authenticate.
     const elsewhere = join(load.cluster.folder, 'data');
-    const added = await conclave('keys', 'add', 'anna');
+    const added = await conclave.attempt(load.cluster, 'keys', 'add', 'anna');
     expect([added.code, added.stderr]).toEqual([0, '']);
-    expect((await conclave('keys')).stdout).toMatch(/^anna +\d{4}-\d\d-\d\d$/m);
+    expect(await conclave(load.cluster, 'keys')).toMatch(/^anna +\d{4}-\d\d-\d\d$/m);
     const key = { CONCLAVE_KEY: join(load.cluster.folder, 'anna.key.json') };
     const transfer = (): Promise<CommandResult> => Command.run(['transfer'], elsewhere, '', key);
 
@@ -88,7 +86,7 @@ describe('cluster secret and operator keys', () => {
       ),
     );
 
-    expect((await conclave('keys', 'revoke', 'anna')).code).toBe(0);
+    await conclave(load.cluster, 'keys', 'revoke', 'anna');
     await until('the key is rejected', async () => (await transfer()).code !== 0);
     expect((await transfer()).stderr).toContain("rejected this command's key");
   });
@@ -100,7 +98,13 @@ describe('cluster secret and operator keys', () => {
     try {
       // This node never gets into the cluster, so load would make no difference to it.
       await load.whilePaused(async () => {
-        const { code, stderr } = await Command.run(['node', 'n4', ...join, ...n4.addresses], elsewhere);
+        const { code, stderr } = await conclave.attempt(
+          { folder: elsewhere },
+          'node',
+          'n4',
+          ...join,
+          ...n4.addresses,
+        );
         expect([code, stderr]).toEqual([2, expect.stringContaining('cluster.secret.json')]);
       });
 
@@ -113,7 +117,7 @@ describe('cluster secret and operator keys', () => {
         await until('n4 listens', () => n4.status());
       });
       await n4.untilMember('voter');
-      expect((await conclave('members', 'remove', 'n4')).code).toBe(0);
+      await conclave(load.cluster, 'members', 'remove', 'n4');
     } finally {
       await n4.kill();
       rmSync(elsewhere, { recursive: true, force: true });
@@ -124,10 +128,10 @@ describe('cluster secret and operator keys', () => {
     const [old = ''] = readSecretFile(secretFile()).secrets;
     const pids = load.cluster.ids.map((id) => load.cluster.process(id).pid);
 
-    expect((await conclave('secret', 'new')).code).toBe(0);
+    await conclave(load.cluster, 'secret', 'new');
     await untilKeys({ secrets: 2, plainPeers: 'refused' });
     await load.untilProgress();
-    expect((await conclave('secret', 'finish')).code).toBe(0);
+    await conclave(load.cluster, 'secret', 'finish');
     await untilKeys({ secrets: 1, plainPeers: 'refused' });
     await load.untilProgress();
 
@@ -139,13 +143,13 @@ describe('cluster secret and operator keys', () => {
   it('does not finish a rotation while a node is unresponsive, unless --without names it', async () => {
     const pausedNode = await load.cluster.follower();
     load.cluster.signal(pausedNode, 'SIGSTOP');
-    expect((await conclave('secret', 'new')).code).toBe(0);
+    await conclave(load.cluster, 'secret', 'new');
     await load.untilProgress();
     // The senders pause while the command only waits for the frozen node.
     await load.whilePaused(async () => {
-      const refused = await conclave('secret', 'finish').finally(() =>
-        load.cluster.signal(pausedNode, 'SIGCONT'),
-      );
+      const refused = await conclave
+        .attempt(load.cluster, 'secret', 'finish')
+        .finally(() => load.cluster.signal(pausedNode, 'SIGCONT'));
       // The command fails with exit code 2, and the file keeps both secrets.
       expect([refused.code, readSecretFile(secretFile()).secrets.length]).toEqual([2, 2]);
       expect(refused.stderr).toMatch(new RegExp(`secret finish --without .*${pausedNode}`));
@@ -153,9 +157,9 @@ describe('cluster secret and operator keys', () => {
     await untilKeys({ secrets: 2, plainPeers: 'refused' });
 
     load.cluster.signal(pausedNode, 'SIGSTOP');
-    const finished = await conclave('secret', 'finish', '--without', pausedNode).finally(() =>
-      load.cluster.signal(pausedNode, 'SIGCONT'),
-    );
+    const finished = await conclave
+      .attempt(load.cluster, 'secret', 'finish', '--without', pausedNode)
+      .finally(() => load.cluster.signal(pausedNode, 'SIGCONT'));
     expect(finished.stdout).toContain(`${pausedNode} did not respond. Copy the file there`);
     await untilKeys({ secrets: 1, plainPeers: 'refused' });
     await load.untilProgress();
@@ -169,7 +173,7 @@ describe('cluster secret and operator keys', () => {
     writeFileSync(secretFile(), before);
     chmodSync(secretFile(), 0o644);
     await load.cluster.untilLogged('n1', 'chmod 600');
-    expect((await conclave('transfer')).stderr).toContain('chmod 600');
+    expect((await conclave.exits(0, load.cluster, 'transfer')).stderr).toContain('chmod 600');
     chmodSync(secretFile(), 0o600);
   });
 

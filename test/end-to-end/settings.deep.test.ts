@@ -14,7 +14,8 @@ import { resolveConfig } from '../../src/config/load-config.ts';
 import { nonDefaultSharedValues } from '../../src/config/shared-settings.ts';
 import { launchWithVersion5Rules } from '../releases/version-5-cluster.ts';
 import type { LineClient } from '../support/line-client.ts';
-import { BIN, Command } from '../support/command.ts';
+import { BIN } from '../support/command.ts';
+import { conclave } from '../support/conclave.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 import { RawClient } from '../support/raw-client.ts';
 import { until } from '../support/until.ts';
@@ -36,7 +37,7 @@ function useNodeWithRules(version: number): void {
     );
     if (version > 5)
       await until('the cluster stores the shared settings', async () =>
-        (await Command.run(['settings'], cluster.folder)).stdout.includes('publicUrl='),
+        (await conclave.attempt(cluster, 'settings')).stdout.includes('publicUrl='),
       );
     originalConfig = JSON.parse(readFileSync(cluster.config.file, 'utf8')) as Settings;
     ann = await cluster.connect('n1');
@@ -198,9 +199,7 @@ describe('conclave status after the configuration file changes', () => {
 
   it('reports that a shared setting has no effect in the file, and the command to apply it', async () => {
     await editFile({ limits: { lineBytes: 256 } }, 'has no effect');
-    expect((await Command.run(['status'], cluster.folder)).stdout).toContain(
-      `${BIN} settings limits.lineBytes=256`,
-    );
+    expect(await conclave.report(cluster, 'status')).toContain(`${BIN} settings limits.lineBytes=256`);
     expect(await ann.ask(`2|${'x'.repeat(300)}`)).not.toContain('the line is longer');
     await editFile({}, 'no longer differs');
   });
@@ -208,17 +207,17 @@ describe('conclave status after the configuration file changes', () => {
   it('reports a required restart, and an invalid value', async () => {
     const timings = { ...(originalConfig['timings'] as Settings), tickMs: 20 };
     await editFile({ timings }, 'This takes effect at the next start');
-    expect((await Command.run(['status'], cluster.folder)).stdout).toContain(
+    expect(await conclave.report(cluster, 'status')).toContain(
       `restart n1: timings.tickMs changed from 10 to 20. On the machine of n1: stop it, then ${BIN} node n1\n`,
     );
 
     await editFile({ openAccounts: 'perhaps' }, 'The last valid settings are in use.');
     const expectedError = /openAccounts in .*: must be one of .*, not "perhaps"\. The last valid settings/;
-    const status = await Command.run(['status'], cluster.folder);
+    const status = await conclave.exits(0, cluster, 'status');
     expect([status.stdout, status.stderr]).toEqual([expect.stringMatching(expectedError), '']);
-    expect((await Command.run(['doctor'], cluster.folder)).stdout).toMatch(/^n1: openAccounts in /m);
+    expect(await conclave.report(cluster, 'doctor')).toMatch(/^n1: openAccounts in /m);
 
     await editFile({}, 'is valid again');
-    expect((await Command.run(['status'], cluster.folder)).stdout).not.toMatch(/openAccounts|restart/);
+    expect(await conclave.report(cluster, 'status')).not.toMatch(/openAccounts|restart/);
   });
 });

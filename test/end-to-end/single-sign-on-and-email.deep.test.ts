@@ -10,6 +10,7 @@ import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { hashOf } from '../../src/transport/sso/single-sign-on.ts';
 import { Command } from '../support/command.ts';
+import { conclave, spawned } from '../support/conclave.ts';
 import { CLIENT, CertifiedProvider, LoginBrowser } from '../support/identity-providers.ts';
 import { TestMailServer } from '../support/mail-server.ts';
 import { RealCluster } from '../support/real-cluster.ts';
@@ -44,14 +45,7 @@ const urlOf = (id: string): string => {
   return `http://${host}:${port}`;
 };
 
-/** Runs a `conclave` command that must succeed, and returns its output. */
-async function conclave(commandLine: string): Promise<string> {
-  const args = commandLine.split(' ');
-  const command = new Command(args, cluster.folder);
-  const { code } = await within(`conclave ${commandLine} ended`, command.ended);
-  expect(`${code} ${command.stderr}`, command.stdout).toBe('0 ');
-  return command.stdout;
-}
+const cli = (line: string) => conclave.quietly(spawned(cluster), ...line.split(' '));
 
 /** Sends one command on a new connection to a node, and returns the reply. */
 async function sendCommand(id: string, line: string): Promise<string> {
@@ -62,14 +56,14 @@ async function sendCommand(id: string, line: string): Promise<string> {
 
 test('a single sign-on finishes on another node if the node that started it dies', async () => {
   writeFileSync(join(cluster.folder, 'secret.txt'), `${CLIENT.secret}\n`);
-  const output = await conclave(
+  const output = await cli(
     `sso setup ${provider.issuer} --client ${CLIENT.client} --secret-file secret.txt --name Example_Ltd`,
   );
   // The output lists one redirect URL for each of the three nodes.
   expect(output).toMatch(
     /^People can sign in with Example_Ltd now\. .* exactly these redirect URLs:\n(?: {2}http:\S+\/login\/done\n){3}To test it: \S+conclave\.js doctor\nAdmitted: EVERYONE .*\n$/,
   );
-  expect(await conclave('audit')).not.toContain(CLIENT.secret);
+  expect(await cli('audit')).not.toContain(CLIENT.secret);
 
   // The login starts at the leader, and the browser visits the provider.
   const [first, second] = [await cluster.leader(), await cluster.follower()];
@@ -101,11 +95,9 @@ test('a single sign-on finishes on another node if the node that started it dies
 
 test('nodes email password links, invitations and the test messages of conclave doctor', async () => {
   writeFileSync(join(cluster.folder, 'password.txt'), 'hush');
-  await conclave(
-    `email setup ${mail.address} --from chat@example.com --user chat --password-file password.txt`,
-  );
+  await cli(`email setup ${mail.address} --from chat@example.com --user chat --password-file password.txt`);
   expect(await sendCommand('n1', '1|bob|secret')).toContain('bob123');
-  await conclave('users set-email bob bob@example.com');
+  await cli('users set-email bob bob@example.com');
 
   // `mail|ADDRESS` asks for a link that sets a new password.
   await until('the node knows the address', async () => {
@@ -120,9 +112,7 @@ test('nodes email password links, invitations and the test messages of conclave 
   expect(await sendCommand('n3', `0|bob123|${loginTicket}|a new one`)).toBe('user : bob is now logged in');
   expect(await sendCommand('n1', '0|bob123|a new one')).toBe('user : bob is now logged in');
 
-  expect(await conclave('invitations create --to eve@example.com')).toContain(
-    'on its way to eve@example.com',
-  );
+  expect(await cli('invitations create --to eve@example.com')).toContain('on its way to eve@example.com');
   // With --mail-to, each of the three nodes sends a test email.
   const doctor = new Command(['doctor', '--mail-to', 'root@example.com'], cluster.folder);
   await within('conclave doctor ended', doctor.ended);

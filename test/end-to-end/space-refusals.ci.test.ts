@@ -6,7 +6,7 @@
 import { connect } from 'node:net';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { formatAddress } from '../../src/config/address.ts';
-import { Command, type CommandResult } from '../support/command.ts';
+import { conclave } from '../support/conclave.ts';
 import type { LineClient } from '../support/line-client.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 import { until } from '../support/until.ts';
@@ -18,7 +18,6 @@ let cluster: RealCluster;
 let ann: LineClient;
 
 const site = (node: string): string => `http://${formatAddress(cluster.node(node).http)}`;
-const conclave = (...args: readonly string[]): Promise<CommandResult> => Command.run(args, cluster.folder);
 const ask = async (line: string): Promise<string> => String(await ann.askAll(`#q|${line}`));
 
 const post = async (node: string, path: string, body: BodyInit): Promise<number> =>
@@ -49,8 +48,8 @@ beforeAll(async () => {
   await until('the chat refuses', async () => (await cluster.status('n1'))?.whenFull === 'refuse');
   ann = await cluster.connect('n1');
   for (const line of [`1|ann|${PASSWORD}`, 'create|#ops', `hook|#ops|alerts|${CODE}`]) await ask(line);
-  await conclave('users', 'grant-admin', 'ann');
-  await conclave('limits', 'filesOfSenderMB=1');
+  await conclave(cluster, 'users', 'grant-admin', 'ann');
+  await conclave(cluster, 'limits', 'filesOfSenderMB=1');
 });
 
 afterAll(() => cluster?.remove());
@@ -59,7 +58,7 @@ describe("a webhook's files that are refused far below the limit", () => {
   it('are not reported before the first refusal', async () => {
     expect(await post('n1', `/hooks/${CODE}`, graph(600_000))).toBe(200);
 
-    expect((await conclave('status')).stdout).not.toContain('filesOfSenderMB');
+    expect(await conclave.report(cluster, 'status')).not.toContain('filesOfSenderMB');
     expect(await ask('administration|limits')).not.toContain('filesOfSenderMB');
   });
 
@@ -72,10 +71,13 @@ describe("a webhook's files that are refused far below the limit", () => {
 
   it('appear in status, which still exits with 0, and in doctor, with the purge of the bot', async () => {
     const advice = /webhooks of ann use 57%.*refused.*filesOfSenderMB=2.*users purge alerts-bot --dry-run/;
-    expect(await conclave('status')).toMatchObject({ code: 0, stdout: expect.stringMatching(advice) });
-    expect((await conclave('status', '--json')).stdout).toMatch(advice);
+    expect(await conclave.attempt(cluster, 'status')).toMatchObject({
+      code: 0,
+      stdout: expect.stringMatching(advice),
+    });
+    expect(await conclave.report(cluster, 'status', '--json')).toMatch(advice);
 
-    const { stdout } = await conclave('doctor');
+    const stdout = await conclave.report(cluster, 'doctor');
     expect(stdout).toMatch(advice);
     expect(stdout).not.toContain('When it runs out');
   });
@@ -93,27 +95,29 @@ describe("a webhook's files that are refused far below the limit", () => {
     await ask('unhook|#ops|alerts');
     await until('n1 has deleted the webhook', async () => !(await ask('hooks|#ops')).includes('alerts'));
 
-    expect((await conclave('status')).stdout).toContain('users purge alerts-bot --dry-run');
+    expect(await conclave.report(cluster, 'status')).toContain('users purge alerts-bot --dry-run');
   });
 
   it('are no longer reported after the purge of the bot', async () => {
-    await conclave('users', 'purge', 'alerts-bot');
+    await conclave(cluster, 'users', 'purge', 'alerts-bot');
 
     await untilNoneRefuses();
-    expect((await conclave('status')).stdout).not.toContain('filesOfSenderMB');
+    expect(await conclave.report(cluster, 'status')).not.toContain('filesOfSenderMB');
     await ask(`hook|#ops|alerts|${CODE}`);
   });
 });
 
 describe('a refusal is reported until its limit is raised', () => {
   it("for a user's request for an upload", async () => {
-    await conclave('limits', 'filesOfSenderMB=9', 'filesMB=1');
+    await conclave(cluster, 'limits', 'filesOfSenderMB=9', 'filesMB=1');
     expect(await post('n1', `/hooks/${CODE}`, graph(600_000))).toBe(200);
 
     expect(await ask('upload|600000')).toContain('filesMB=1');
-    expect((await conclave('status')).stdout).toMatch(/filesMB=1 .*refused.*purge alerts-bot --dry-run/);
+    expect(await conclave.report(cluster, 'status')).toMatch(
+      /filesMB=1 .*refused.*purge alerts-bot --dry-run/,
+    );
 
-    await conclave('limits', 'filesMB=2');
+    await conclave(cluster, 'limits', 'filesMB=2');
     await untilNoneRefuses();
   });
 
@@ -122,7 +126,7 @@ describe('a refusal is reported until its limit is raised', () => {
     const response = await fetch(url, { method: 'POST', body: new Uint8Array(1_600_000) });
 
     expect([response.status, await refusingLimits()]).toEqual([507, ['filesMB']]);
-    await conclave('limits', 'filesMB=100');
+    await conclave(cluster, 'limits', 'filesMB=100');
     await untilNoneRefuses();
   });
 
@@ -141,18 +145,18 @@ describe('a refusal is reported until its limit is raised', () => {
     ["a webhook's text", () => post('n3', `/hooks/${CODE}`, 'hello')],
     ['a message over IRC', sendOverIrc],
   ])('for %s, on every node', async (_, send) => {
-    await conclave('limits', `storedMessages=${(await cluster.status('n1'))?.messages}`);
+    await conclave(cluster, 'limits', `storedMessages=${(await cluster.status('n1'))?.messages}`);
     await send();
 
     for (const node of ['n1', 'n2', 'n3'])
       await until(`${node} reports the refusal`, async () =>
         (await cluster.status(node))?.limitUsage?.some(({ refusedAt }) => refusedAt !== undefined),
       );
-    const { code, stdout } = await conclave('status');
+    const { code, stdout } = await conclave.attempt(cluster, 'status');
     expect([code, stdout.match(/limits storedMessages=/g)?.length]).toEqual([0, 1]);
     expect(refusalsLoggedBy('n1', 'storedMessages')).not.toEqual([]);
 
-    await conclave('limits', 'storedMessages=1000');
+    await conclave(cluster, 'limits', 'storedMessages=1000');
     await untilNoneRefuses();
     await post('n1', `/hooks/${CODE}`, 'so that the next limit differs');
     await cluster.hashesAtOneIndex();
@@ -162,11 +166,11 @@ describe('a refusal is reported until its limit is raised', () => {
     ['rooms', 1, 'create|#more'],
     ['accounts', 2, '1|ben'],
   ])('for the limit %s', async (limit, inUse, line) => {
-    await conclave('limits', `${limit}=${inUse}`);
+    await conclave(cluster, 'limits', `${limit}=${inUse}`);
     await ask(line);
 
     expect(await refusingLimits()).toEqual([limit]);
-    await conclave('limits', `${limit}=100`);
+    await conclave(cluster, 'limits', `${limit}=100`);
     await untilNoneRefuses();
   });
 });

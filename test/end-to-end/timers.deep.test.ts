@@ -5,7 +5,8 @@ import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { DAY_MS, HOUR_MS } from '../../src/base/units.ts';
-import { BIN, Command } from '../support/command.ts';
+import { BIN } from '../support/command.ts';
+import { conclave, spawned } from '../support/conclave.ts';
 import type { LineClient } from '../support/line-client.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 import { until } from '../support/until.ts';
@@ -25,12 +26,6 @@ beforeAll(async () => {
 afterAll(() => cluster?.remove());
 
 const iso = (timeMs: number): string => new Date(timeMs).toISOString();
-
-async function conclave(...args: readonly string[]): Promise<void> {
-  const command = new Command(args, cluster.folder);
-  onTestFinished(() => command.kill());
-  expect(await command.ended, command.stderr).toMatchObject({ code: 0 });
-}
 
 /** Sends a request that must succeed. Returns the lines before its last, and skips pushed messages. */
 async function request(client: LineClient, line: string): Promise<readonly string[]> {
@@ -102,7 +97,7 @@ describe('an idle cluster', () => {
     const ben = await connect('n1', '1|ben');
     const before = await stored();
     await request(ben, `remind|${iso(dueMs)}||wake up`);
-    await conclave('snapshot');
+    await conclave(spawned(cluster), 'snapshot');
 
     await cluster.killAll();
     cluster.startAll();
@@ -231,7 +226,7 @@ describe('a leader with a wrong clock', () => {
     const skipLines = cluster.linesOf('n3').length;
     await restart('n3', program);
     await cluster.untilLogged('n3', 'the clock of n3 is', skipLines);
-    if ((await cluster.leader()) !== 'n3') await conclave('transfer', 'n3');
+    if ((await cluster.leader()) !== 'n3') await conclave(spawned(cluster), 'transfer', 'n3');
 
     const atLeader = await connect('n3', `0|${name}123`, `schedule|${room}|${iso(Date.now())}|on time`);
     await untilWaiting(atLeader, waiting.length);
@@ -249,11 +244,11 @@ describe('conclave restore', () => {
     for (const line of [`schedule|#eve|${farOff}|news`, `save|${id}`, `remind|${farOff}||call Bob`])
       await request(before, line);
     const [post = '', saved, reminder] = await request(before, 'later');
-    await conclave('backup', 'monday');
+    await conclave(spawned(cluster), 'backup', 'monday');
 
     await cluster.killAll();
     for (const node of cluster.ids) rmSync(cluster.dataDir(node), { recursive: true });
-    await conclave('restore', 'monday');
+    await conclave(spawned(cluster), 'restore', 'monday');
     cluster.startAll();
     await cluster.untilReady();
 

@@ -13,7 +13,7 @@ import type { ConversationsListResponse, WebClient } from '@slack/web-api';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { parseFileText } from '../../src/chat/text/file-address.ts';
 import { formatAddress } from '../../src/config/address.ts';
-import { Command } from '../support/command.ts';
+import { conclave } from '../support/conclave.ts';
 import type { LineClient } from '../support/line-client.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 import { until } from '../support/until.ts';
@@ -28,7 +28,6 @@ let cluster: RealCluster;
 let ann: LineClient;
 
 const siteOf = (id = 'n2'): string => `http://${formatAddress(cluster.node(id).http)}`;
-const conclave = (...args: readonly string[]) => Command.run(args, cluster.folder);
 
 const request = (line: string): Promise<readonly string[]> => taggedRequest(ann, line);
 const lastLine = async (room: string): Promise<string> => (await request(`history|${room}`)).at(-1) ?? '';
@@ -77,20 +76,22 @@ beforeAll(async () => {
   await request('create|#board');
 
   await request(`hook|#ops|single|${SINGLE}`);
-  const { stdout } = await conclave('webhooks', 'create', 'ops', 'ci', '--code', CODE);
+  const stdout = await conclave(cluster, 'webhooks', 'create', 'ops', 'ci', '--code', CODE);
   expect(stdout).toContain(`/hooks/${CODE}`);
-  await conclave('webhooks', 'create', 'dev', 'ci', '--code', `https://mattermost.example.com/hooks/${CODE}`);
+  const words = 'webhooks create dev ci --code'.split(' ');
+  await conclave(cluster, ...words, `https://mattermost.example.com/hooks/${CODE}`);
 });
 
 afterAll(() => cluster?.remove());
 
 describe('webhooks create --code', () => {
   it('lists the webhook in both rooms', async () => {
-    expect((await conclave('webhooks', 'list')).stdout).toMatch(/^#dev +ci .*\n#ops +ci /m);
+    expect(await conclave(cluster, 'webhooks', 'list')).toMatch(/^#dev +ci .*\n#ops +ci /m);
   });
 
   it('refuses a code that is easy to guess', async () => {
-    const { code, stderr } = await conclave('webhooks', 'create', 'ops', 'weak', '--code', 'secret');
+    const words = 'webhooks create ops weak --code secret'.split(' ');
+    const { code, stderr } = await conclave.attempt(cluster, ...words);
     expect(code).not.toBe(0);
     expect(stderr).toContain('16 to 128');
   });
@@ -358,7 +359,7 @@ describe("a webhook's own URL", () => {
     expect(await postToHook(form(...Array.from({ length: 11 }, () => file)))).toMatch(/^400 .*10 files/);
     expect(await postToHook(form(file, ['text', 'x'.repeat(270_000)]))).toMatch(/^413 .*256 KiB/);
 
-    await conclave('limits', 'fileMB=1');
+    await conclave(cluster, 'limits', 'fileMB=1');
     expect(await postToHook(form(['file', Buffer.alloc(1_500_000), 'big']))).toMatch(/^413 .*1 MB/);
     await expect(
       slack().filesUploadV2({ file: Buffer.alloc(1_500_000), filename: 'big.bin' }),
@@ -380,7 +381,7 @@ describe("a webhook's own URL", () => {
 
 describe('a killed leader', () => {
   it('loses no acknowledged post or file, and no node logs a token', async () => {
-    await conclave('webhooks', 'create', 'board', 'failover', '--code', `${CODE}-2`);
+    await conclave(cluster, 'webhooks', 'create', 'board', 'failover', '--code', `${CODE}-2`);
     const leader = await cluster.leader();
     const [one, other] = cluster.others(leader) as [string, string];
 

@@ -16,7 +16,7 @@ import { readNodeFolder } from '../../src/node/backups/saved-chat.ts';
 import { SsoAndMail } from '../../src/node/sso-and-mail.ts';
 import { signUploadTicket } from '../../src/transport/http/file-routes.ts';
 import { sign } from '../../src/transport/sso/single-sign-on.ts';
-import { Command } from '../support/command.ts';
+import { conclave } from '../support/conclave.ts';
 import { TestMailServer } from '../support/mail-server.ts';
 import { Browser } from '../support/push-service.ts';
 import { RealCluster } from '../support/real-cluster.ts';
@@ -33,12 +33,6 @@ let fileCount = 0;
 
 const newFileId = (): string => `${++fileCount}`.padStart(32, '0');
 const storedChat = async () => (await readNodeFolder(cluster.dataDir('n1')))!.machine;
-
-async function conclave(...args: string[]): Promise<void> {
-  expect(await Command.run([...args, '--config', cluster.config.file], cluster.folder)).toMatchObject({
-    code: 0,
-  });
-}
 
 async function operator(path: string, body: Record<string, string | number>) {
   const credentials = operatorCredentials({ config: cluster.config.file });
@@ -145,13 +139,13 @@ beforeAll(async () => {
   await operator('/mail', { server: mail.address, from: 'chat@example.com' });
   await operator('/push', { push: 'on' });
   await operator('/push/services', { services: 'localhost:1' });
-  await conclave('settings', 'fileAccess=login');
+  await conclave(cluster, 'settings', 'fileAccess=login');
 
   const [ann, phone] = [await signUp('ann'), new Browser()];
   await ann.ask(`push|https://localhost:1/phone|${phone.key}|${phone.auth}`);
   await until('the signing key is stored', async () => (await storedChat()).files()?.uploadKey);
   anns = await tokensOf(ann);
-  await conclave('backup', 'monday');
+  await conclave(cluster, 'backup', 'monday');
   await restartAfter(async () =>
     cpSync(cluster.dataDir('n1'), join(cluster.folder, 'copy'), { recursive: true }),
   );
@@ -164,7 +158,7 @@ afterAll(async () => {
   mail?.close();
 });
 
-async function restartAfter(step: () => Promise<void>): Promise<void> {
+async function restartAfter(step: () => Promise<unknown>): Promise<void> {
   await cluster.killAll('SIGTERM');
   await step();
   cluster.startAll();
@@ -178,12 +172,12 @@ describe.each(['restore', 'recover'])('after %s', (command) => {
   beforeAll(async () => {
     await restartAfter(async () => {
       rmSync(cluster.dataDir('n1'), { recursive: true });
-      if (command === 'restore') return conclave('restore', 'monday');
+      if (command === 'restore') return conclave(cluster, 'restore', 'monday');
 
       cpSync(join(cluster.folder, 'copy'), cluster.dataDir('n1'), { recursive: true });
-      return conclave('recover', '--yes');
+      return conclave(cluster, 'recover', '--yes');
     });
-    for (const service of ['email', 'webhooks']) await conclave(service, 'on');
+    for (const service of ['email', 'webhooks']) await conclave(cluster, service, 'on');
     [lost, lees] = [lees, await tokensOf(await signUp('lee'))];
   }, 180_000);
 

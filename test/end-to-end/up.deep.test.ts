@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { formatAddress } from '../../src/config/address.ts';
 import { BIN, Command } from '../support/command.ts';
+import { conclave } from '../support/conclave.ts';
 import { ExtraNode } from '../support/extra-node.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 import { until } from '../support/until.ts';
@@ -145,7 +146,7 @@ describe('conclave up', () => {
     const after = await up();
     expect(after.stdout).toMatch(/Conclave is up: leader n[12], term \d+, cannot lose another node\./);
     expect(after.stdout).toContain('n3  is no longer in the cluster');
-    const status = await Command.run(['status'], cluster.folder);
+    const status = await conclave.exits(0, cluster, 'status');
     expect(status.stdout).toMatch(/^degraded: leader n[12], term \d+, cannot lose another node$/m);
     after.signal('SIGINT');
     await after.ended;
@@ -198,8 +199,7 @@ describe('conclave up in a fresh folder', () => {
     const portBlocker = createServer();
     server = portBlocker;
     await new Promise<void>((resolve) => portBlocker.listen({ host, port }, () => resolve()));
-    const { code, stdout, stderr } = await Command.run(['up'], cluster.folder);
-    expect(code).toBe(2);
+    const { stdout, stderr } = await conclave.exits(2, cluster, 'up');
     expect(stdout).toBe('');
     expect(stderr.split('\n')).toHaveLength(2);
     expect(stderr).toContain(cluster.config.file);

@@ -12,7 +12,7 @@ import type { PushedMessage } from '../../src/client/server-line.ts';
 import { requestHttp } from '../../src/cli/api/query-node.ts';
 import { formatAddress } from '../../src/config/address.ts';
 import { THIS_RELEASE } from '../../src/node/release.ts';
-import { Command } from '../support/command.ts';
+import { conclave } from '../support/conclave.ts';
 import { MachineClocks } from '../support/machine-clocks.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 import { NO_PROBLEMS, checkDelivery } from '../support/delivery-check.ts';
@@ -161,7 +161,7 @@ export function testUpgradeFrom(version: string): void {
     const acknowledgedBefore = acknowledged();
     const successText = `the cluster writes version ${THIS_RELEASE.program.reads.highest}`;
     await until(successText, async () => {
-      const { stdout } = await Command.run(['upgrade', '--config', cluster.config.file], cluster.folder);
+      const { stdout } = await conclave.attempt(cluster, 'upgrade');
       return stdout.startsWith(successText);
     });
     expect(acknowledged()).toBeGreaterThan(acknowledgedBefore);
@@ -261,7 +261,7 @@ export function testUpgradeFrom(version: string): void {
       expect.stringMatching(/^#q\|denied\|/),
     ]);
 
-    const granted = await Command.run(['users', 'grant-admin', 'admin-of-today'], cluster.folder);
+    const granted = await conclave.attempt(cluster, 'users', 'grant-admin', 'admin-of-today');
     expect(granted).toMatchObject({ code: 0, stderr: '' });
     expect(await admin.ask('admin|ban|max-of-today|spam')).toEqual(['[max-of-today is deactivated]']);
 

@@ -13,7 +13,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { formatAddress } from '../../src/config/address.ts';
-import { Command } from '../support/command.ts';
+import { conclave } from '../support/conclave.ts';
 import type { LineClient } from '../support/line-client.ts';
 import { Browser, PushService } from '../support/push-service.ts';
 import { RealCluster } from '../support/real-cluster.ts';
@@ -41,12 +41,6 @@ afterAll(async () => {
   service?.close();
 });
 
-const people = async (...args: readonly string[]): Promise<string> => {
-  const { code, stdout, stderr } = await Command.run(['people', ...args], cluster.folder);
-  expect({ code, stderr }, `conclave people ${args.join(' ')}`).toEqual({ code: 0, stderr: '' });
-  return stdout;
-};
-
 /** Returns the next line on ann's connection that contains the text. */
 const untilAnnReceives = (text: string): Promise<string> =>
   within(
@@ -62,7 +56,8 @@ const httpOf = (id: string): string => formatAddress(cluster.node(id).http);
 
 /** Creates a webhook in #ops, and returns its URL path. */
 const createWebhook = async (name: string): Promise<string> =>
-  /\/hooks\/[\w-]+/.exec(await people('hook', 'ops', name))?.[0] ?? 'there is none';
+  /\/hooks\/[\w-]+/.exec(await conclave.quietly(cluster, 'people', 'hook', 'ops', name))?.[0] ??
+  'there is none';
 
 const post = (path: string, body: string, id = 'n2'): Promise<Response> =>
   fetch(`http://${httpOf(id)}${path}`, { method: 'POST', body });
@@ -75,7 +70,7 @@ describe('webhooks', () => {
       expect([reply.status, await reply.text()]).toEqual([200, 'ok']);
       expect(await untilAnnReceives(id)).toBe(`backup-bot in #ops: no backup of ${id}`);
     }
-    expect(await people('hooks')).toMatch(/^#ops +backup +\S+/m);
+    expect(await conclave.quietly(cluster, 'people', 'hooks')).toMatch(/^#ops +backup +\S+/m);
   });
 
   it('are reported as ownerless after their creator is banned, until they are replaced', async () => {
@@ -86,15 +81,17 @@ describe('webhooks', () => {
     await bob.ask('hook|#build|ci|bob-knows-this-code');
     await ann.ask('join|#build');
 
-    expect(await people('ban', 'bob')).toContain('conclave.js webhooks create build ci');
-    const { stdout } = await Command.run(['doctor'], cluster.folder);
+    expect(await conclave.quietly(cluster, 'people', 'ban', 'bob')).toContain(
+      'conclave.js webhooks create build ci',
+    );
+    const stdout = await conclave.report(cluster, 'doctor');
     expect(stdout).toContain('The webhook ci in #build has no owner: bob');
     expect(stdout).toContain('is banned, deleted or no longer in the room');
 
     // Creating it again replaces its code, so the one that bob knows stops working.
-    await people('hook', 'build', 'ci');
+    await conclave.quietly(cluster, 'people', 'hook', 'build', 'ci');
     expect((await post('/hooks/bob-knows-this-code', 'x')).status).toBe(404);
-    expect((await Command.run(['doctor'], cluster.folder)).stdout).not.toContain('has no owner');
+    expect(await conclave.report(cluster, 'doctor')).not.toContain('has no owner');
   });
 });
 
@@ -191,15 +188,10 @@ scrape_configs:
 
 describe('push notifications', () => {
   const phone = new Browser();
-  const conclave = async (target: RealCluster, ...args: readonly string[]): Promise<string> => {
-    const { code, stdout, stderr } = await Command.run([...args], target.folder);
-    expect({ code, stderr }, `conclave ${args.join(' ')}`).toEqual({ code: 0, stderr: '' });
-    return stdout;
-  };
 
   it('are lost if their node dies before sending them, but the message stays unread', async () => {
-    await people('push', 'on');
-    await people('push-services', service.name);
+    await conclave.quietly(cluster, 'people', 'push', 'on');
+    await conclave.quietly(cluster, 'people', 'push-services', service.name);
     const rob = await cluster.connect('n2');
     await rob.ask('1|rob');
     const subscribe = `push|${service.addressOf('rob')}|${phone.key}|${phone.auth}`;
@@ -230,20 +222,20 @@ describe('push notifications', () => {
 
   it('stay off after a restore, like webhooks, until an operator turns them on', async () => {
     // Besides the webhook `nightly`, the backup has one whose bot an operator banned.
-    await people('hook', 'ops', 'banned');
-    await people('ban', 'banned-bot', 'too loud');
+    await conclave.quietly(cluster, 'people', 'hook', 'ops', 'banned');
+    await conclave.quietly(cluster, 'people', 'ban', 'banned-bot', 'too loud');
     const path = await createWebhook('nightly');
     const backup = join(cluster.folder, 'night.backup');
-    await conclave(cluster, 'backup', backup);
+    await conclave.quietly(cluster, 'backup', backup);
 
     const restored = await RealCluster.prepare({ nodes: 1 });
     try {
-      expect(await conclave(restored, 'restore', backup)).toContain(
+      expect(await conclave.quietly(restored, 'restore', backup)).toContain(
         'In case this is a rehearsal, push notifications are off',
       );
       restored.startAll();
       await restored.untilVoting('n1');
-      expect(await conclave(restored, 'status')).toContain('conclave.js push on');
+      expect(await conclave.quietly(restored, 'status')).toContain('conclave.js push on');
 
       // rob's subscription from the previous test is in the backup. This message must not notify him.
       const gus = await restored.connect('n1');
@@ -256,11 +248,13 @@ describe('push notifications', () => {
       };
       expect(await postToRestored()).toEqual([503, expect.stringContaining('restored from a backup')]);
 
-      expect(await conclave(restored, 'people', 'hooks', 'on')).toContain('banned-bot is still banned');
+      expect(await conclave.quietly(restored, 'people', 'hooks', 'on')).toContain(
+        'banned-bot is still banned',
+      );
       expect(await postToRestored()).toEqual([200, 'ok']);
 
-      await conclave(restored, 'people', 'push', 'on');
-      expect(await conclave(restored, 'status')).not.toContain('rehearsal');
+      await conclave.quietly(restored, 'people', 'push', 'on');
+      expect(await conclave.quietly(restored, 'status')).not.toContain('rehearsal');
 
       // The restore has dropped the subscription, so rob's page renews it at his next login.
       const rob = await restored.connect('n1');
@@ -279,9 +273,11 @@ describe('push notifications', () => {
       expect(JSON.stringify(payloads())).not.toContain('a rehearsal');
 
       // Webhooks that an operator turns off get another status than those paused by a restore.
-      await conclave(restored, 'people', 'hooks', 'off');
+      await conclave.quietly(restored, 'people', 'hooks', 'off');
       expect((await postToRestored())[0]).toBe(403);
-      expect(await conclave(restored, 'people', 'hooks')).toMatch(/nightly .* disabled: webhooks are off/);
+      expect(await conclave.quietly(restored, 'people', 'hooks')).toMatch(
+        /nightly .* disabled: webhooks are off/,
+      );
     } finally {
       await restored.remove();
     }

@@ -13,7 +13,7 @@ import { operatorCredentials } from '../../src/cli/api/credentials.ts';
 import { requestHttp } from '../../src/cli/api/query-node.ts';
 import { formatAddress } from '../../src/config/address.ts';
 import { launchWithRules } from '../support/cluster-before-upgrade.ts';
-import { Command } from '../support/command.ts';
+import { conclave } from '../support/conclave.ts';
 import type { LineClient } from '../support/line-client.ts';
 import type { RealCluster } from '../support/real-cluster.ts';
 import { until } from '../support/until.ts';
@@ -23,10 +23,6 @@ let tags = 0;
 
 const site = (): string => `http://${formatAddress(cluster.node('n1').http)}`;
 const codeOf = (hook: string): string => `the-code-of-the-webhook-${hook}`;
-
-async function conclave(...args: readonly string[]): Promise<void> {
-  expect(await Command.run(args, cluster.folder)).toMatchObject({ code: 0 });
-}
 
 /** Sends a line, and expects it to succeed. */
 async function request(user: LineClient, line: string): Promise<void> {
@@ -76,7 +72,7 @@ const upload = (url: string): Promise<Response> => fetch(url, { method: 'POST', 
 
 beforeAll(async () => {
   cluster = await launchWithRules(7);
-  await conclave('limits', 'fileMB=1', 'filesMB=10', 'filesOfSenderMB=1');
+  await conclave(cluster, 'limits', 'fileMB=1', 'filesMB=10', 'filesOfSenderMB=1');
 });
 
 afterAll(() => cluster?.remove());
@@ -99,7 +95,7 @@ describe("the files of one user's webhooks under version 7", () => {
 
 describe("the files of one user's webhooks", () => {
   beforeAll(async () => {
-    await conclave('upgrade');
+    await conclave(cluster, 'upgrade');
     await cluster.untilNewestRules();
   });
 
@@ -146,7 +142,7 @@ describe('a post whose files alone exceed the quota', () => {
   }
 
   beforeAll(async () => {
-    await conclave('limits', 'fileMB=5');
+    await conclave(cluster, 'limits', 'fileMB=5');
     await creatorOf('fay', 'f1');
   });
 
@@ -199,7 +195,7 @@ describe("a webhook's upload ticket", () => {
     // In order: the replaced code, the deleted webhook, the unchanged one, and the new code.
     expect(await statuses()).toEqual([403, 403, 200, 200]);
 
-    await conclave('webhooks', 'off');
+    await conclave(cluster, 'webhooks', 'off');
     expect(await statuses()).toEqual([403, 403, 403, 403]);
   });
 });

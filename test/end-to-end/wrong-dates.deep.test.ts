@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { DAY_MS, HOUR_MS, MINUTE_MS } from '../../src/base/units.ts';
 import { unpackProgram } from '../releases/stored-release.ts';
-import { Command } from '../support/command.ts';
+import { conclave } from '../support/conclave.ts';
 import { MachineClocks } from '../support/machine-clocks.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 import { until } from '../support/until.ts';
@@ -53,8 +53,6 @@ async function chatWithTimers(nodes: number, release?: string) {
     await cluster.untilReady();
   }
 
-  const conclave = (...args: readonly string[]) =>
-    Command.run([...args, '--config', cluster.config.file], cluster.folder);
   const isWaiting = async (): Promise<boolean> =>
     (await cluster.status(await cluster.leader()))!.alarms.some((it) => it.startsWith(WAITING));
 
@@ -66,7 +64,7 @@ async function chatWithTimers(nodes: number, release?: string) {
     expect(await ask('later')).toEqual(timers);
   }
 
-  return { cluster, clocks, timers, ask, boot, conclave, isWaiting, expectRunningTimers };
+  return { cluster, clocks, timers, ask, boot, isWaiting, expectRunningTimers };
 }
 
 describe.each([1, 3])('a chat on %i nodes', (nodes) => {
@@ -86,7 +84,7 @@ describe.each([1, 3])('a chat on %i nodes', (nodes) => {
       await until('timers wait', chat.isWaiting);
       // A message gives the chat the wrong date, which the next leader must not trust.
       await chat.ask('3|#ann|good morning');
-      expect((await chat.conclave('status')).stdout).toContain(WAITING);
+      expect(await conclave.report(chat.cluster, 'status')).toContain(WAITING);
 
       const leader = await cluster.leader();
       await cluster.kill(leader);
@@ -146,7 +144,7 @@ describe.each([1, 3])('a chat on %i nodes', (nodes) => {
 });
 
 it('a node that first starts after 1.1.0 does not adopt the wrong date of the others', async () => {
-  const { cluster, clocks, ask, conclave, isWaiting, expectRunningTimers } = await chatWithTimers(3, '1.1.0');
+  const { cluster, clocks, ask, isWaiting, expectRunningTimers } = await chatWithTimers(3, '1.1.0');
   await cluster.killAll();
   clocks.setError(2 * HOUR_MS);
   for (const id of ['n1', 'n2']) cluster.start(id, clocks.program);
@@ -155,7 +153,7 @@ it('a node that first starts after 1.1.0 does not adopt the wrong date of the ot
 
   cluster.start('n3', clocks.program);
   await cluster.untilVoting('n3');
-  await until('n3 leads', async () => (await conclave('transfer', 'n3')).code === 0);
+  await until('n3 leads', async () => (await conclave.attempt(cluster, 'transfer', 'n3')).code === 0);
   await until('timers wait at n3', async () => (await cluster.status('n3'))!.alarms.join().includes(WAITING));
 
   clocks.setError(0);
@@ -164,10 +162,9 @@ it('a node that first starts after 1.1.0 does not adopt the wrong date of the ot
 });
 
 it('a single node follows its own clock once the other member is removed', async () => {
-  const { cluster, clocks, ask, boot, conclave } = await chatWithTimers(2);
+  const { cluster, clocks, ask, boot } = await chatWithTimers(2);
   await boot(0);
-  const removed = await conclave('members', 'remove', 'n1');
-  expect(removed, removed.stderr).toMatchObject({ code: 0 });
+  await conclave(cluster, 'members', 'remove', 'n1');
   await cluster.kill('n1');
 
   clocks.setError(3 * HOUR_MS);

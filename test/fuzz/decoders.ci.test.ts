@@ -2,7 +2,7 @@
 
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { describe, expect, it, onTestFinished } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { readBackup } from '../../src/node/backups/saved-chat.ts';
 import { CodecError } from '../../src/raft/codec/bytes.ts';
 import { decodeFrame, encodeFrame } from '../../src/raft/driver/frames.ts';
@@ -37,7 +37,6 @@ describe('decodeFrame', () => {
 describe('readBackup', () => {
   it('refuses a backup whose time is not a possible date', async () => {
     const scratch = new ScratchFolder();
-    onTestFinished(() => scratch.remove());
     const backup = await FuzzedNode.with(makeBackup);
 
     // In the head, the cluster time follows the index and the term.

@@ -11,7 +11,7 @@
  * does not revoke it.
  */
 
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { beforeEach, describe, expect, it } from 'vitest';
 import { accessReport } from '../../src/import-export/access-report.ts';
 import { reviewAccess } from '../../src/import-export/access.ts';
 import { withReusedNames } from '../../src/import-export/earlier-import.ts';
@@ -30,7 +30,6 @@ beforeEach(() => {
   chat = chatOfVersion5({ storedMessages: 10_000, stateBytes: 10_000_000 });
   chat.do({ node: n1, number: 0 }, { kind: 'clock', wallTimeMs: Date.now() });
 });
-afterEach(() => scratch.remove());
 
 const folderWith = (contents: Contents): string => scratch.unpacked(`export${(exportCount += 1)}`, contents);
 const runImport = (contents: Contents, choices?: ImportChoices) =>

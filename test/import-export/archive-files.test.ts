@@ -5,7 +5,7 @@
 
 import { mkdirSync, symlinkSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { beforeEach, describe, expect, it } from 'vitest';
 import { linesOf, openFiles, readText } from '../../src/import-export/archive-files.ts';
 import { openArchive } from '../../src/import-export/survey.ts';
 import {
@@ -19,7 +19,6 @@ import {
 
 let scratch: ScratchFolder;
 beforeEach(() => (scratch = new ScratchFolder()));
-afterEach(() => scratch.remove());
 
 const textsIn = async (path: string): Promise<readonly string[]> => {
   const archive = await openArchive(path, READ_BYTES);

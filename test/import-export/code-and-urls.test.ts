@@ -3,7 +3,7 @@
  * these tests it appends "2" to every username, and renames every room to #lobby.
  */
 
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { beforeEach, describe, expect, it } from 'vitest';
 import type { NameLookup } from '../../src/import-export/archive.ts';
 import { openArchive } from '../../src/import-export/survey.ts';
 import { codeIn } from '../../src/chat/text/code-spans.ts';
@@ -19,7 +19,6 @@ import {
 
 let scratch: ScratchFolder;
 beforeEach(() => (scratch = new ScratchFolder()));
-afterEach(() => scratch.remove());
 
 const NAMES: NameLookup = { person: (id) => `${id}2`, room: () => 'lobby' };
 

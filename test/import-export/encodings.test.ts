@@ -3,7 +3,7 @@
  * it. `slack` and `mattermost` build an export with one message in the given encoding.
  */
 
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { beforeEach, describe, expect, it } from 'vitest';
 import { openArchive } from '../../src/import-export/survey.ts';
 import { Chat } from '../chat/harness.ts';
 import { importInto } from './import-target.ts';
@@ -18,7 +18,6 @@ import {
 
 let scratch: ScratchFolder;
 beforeEach(() => (scratch = new ScratchFolder()));
-afterEach(() => scratch.remove());
 
 type Encode = (text: string) => Buffer;
 

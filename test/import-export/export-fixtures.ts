@@ -1,12 +1,12 @@
 /* Builds small Slack and Mattermost exports for tests. */
 
-import { createWriteStream, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { createWriteStream, mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import yazl from 'yazl';
 import type { Archive, ArchiveLine, NameLookup } from '../../src/import-export/archive.ts';
 import { LineStore, type SortedLine } from '../../src/import-export/survey.ts';
+import { temporaryFolder } from '../support/temporary-folder.ts';
 
 /** File contents by path. Buffers and strings are written as they are, anything else as JSON. */
 export type Contents = Readonly<Record<string, unknown>>;
@@ -18,9 +18,9 @@ const bytesOf = (content: unknown): Buffer =>
     ? content
     : Buffer.from(typeof content === 'string' ? content : JSON.stringify(content));
 
-/** A temporary folder in which to write exports, zipped or unpacked. Call `remove` after the test. */
+/** A temporary folder in which to write exports, zipped or unpacked. */
 export class ScratchFolder {
-  readonly folder = mkdtempSync(join(tmpdir(), 'conclave-archives-'));
+  readonly folder = temporaryFolder();
 
   async zip(name: string, contents: Contents): Promise<string> {
     const zip = new yazl.ZipFile();
@@ -40,6 +40,7 @@ export class ScratchFolder {
     return folder;
   }
 
+  /** Deletes the folder early, for a test that makes many. */
   remove(): void {
     rmSync(this.folder, { recursive: true, force: true });
   }

@@ -7,7 +7,7 @@
  */
 
 import { join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { beforeEach, describe, expect, it } from 'vitest';
 import type { CommandBody } from '../../src/chat/commands/index.ts';
 import { accountIndex } from '../../src/chat/ids.ts';
 import type { OperatorCommand } from '../../src/chat/operator/index.ts';
@@ -35,7 +35,6 @@ beforeEach(() => {
   scratch = new ScratchFolder();
   startChat();
 });
-afterEach(() => scratch.remove());
 
 const ALL = { asGuests: ['all'] };
 const folderWith = (contents: Contents): string => scratch.unpacked(`export${(exportCount += 1)}`, contents);

@@ -10,7 +10,7 @@
  * the other tests use the newest.
  */
 
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { beforeEach, describe, expect, it } from 'vitest';
 import type { ImportResult } from '../../src/import-export/import-run.ts';
 import { writeMattermost } from '../../src/import-export/mattermost-writer.ts';
 import { originOf } from '../../src/import-export/plan.ts';
@@ -33,7 +33,6 @@ beforeEach(() => {
   chat = new Chat();
   chat.do(NODE, { kind: 'clock', wallTimeMs: Date.now() });
 });
-afterEach(() => scratch.remove());
 
 const runImport = (
   path: string,

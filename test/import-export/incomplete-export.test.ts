@@ -3,7 +3,7 @@
  * (U1), ben (U2) and the deactivated cem (U3). Authors without an account get a "~" after their name.
  */
 
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { beforeEach, describe, expect, it } from 'vitest';
 import { planFor } from '../../src/import-export/plan.ts';
 import { dryRunReport } from '../../src/import-export/report.ts';
 import { openArchive, survey } from '../../src/import-export/survey.ts';
@@ -13,7 +13,6 @@ import { READ_BYTES, ScratchFolder, mattermostWith, slackWith, type Contents } f
 
 let scratch: ScratchFolder;
 beforeEach(() => (scratch = new ScratchFolder()));
-afterEach(() => scratch.remove());
 
 /** The report that a dry run prints for this export. */
 async function reportFor(contents: Contents, chat: Chat = new Chat()): Promise<string> {

@@ -24,7 +24,6 @@ beforeEach(() => (scratch = new ScratchFolder()));
 afterEach(async () => {
   await openedArchive?.close();
   openedArchive = undefined;
-  scratch.remove();
 });
 
 const BASE_TIME_MS = 1_600_000_000_000;

@@ -5,7 +5,7 @@
  */
 
 import { join } from 'node:path';
-import { afterAll, beforeAll, expect, it } from 'vitest';
+import { beforeAll, expect, it } from 'vitest';
 import { openFiles, readText } from '../../src/import-export/archive-files.ts';
 import { writeMattermost, type ExportSummary } from '../../src/import-export/mattermost-writer.ts';
 import { TypingUsers } from '../chat/conversations/typing-users.ts';
@@ -35,7 +35,6 @@ interface BulkRecord {
 }
 
 const scratch = new ScratchFolder();
-afterAll(() => scratch.remove());
 
 let exported: ExportSummary;
 let records: readonly BulkRecord[];

@@ -23,7 +23,6 @@ beforeEach(() => {
   driver.asNode({ kind: 'clock', wallTimeMs: Date.now() });
 });
 afterEach(() => {
-  scratch.remove();
   const { machine } = driver.chat;
   if (copyOf(machine).recomputeHash() !== machine.stateHash()) throw new Error('the hash is wrong');
 });

@@ -1,13 +1,12 @@
 /* An import stores each room's name in the export, by which webhooks find it. */
 
-import { afterAll, expect, it } from 'vitest';
+import { expect, it } from 'vitest';
 import { VERSION_WITH } from '../../src/chat/version-table.ts';
 import { ImportedRooms } from '../chat/views/imported-rooms.ts';
 import { ScratchFolder, slackWith } from './export-fixtures.ts';
 import { importInto } from './import-target.ts';
 
 const scratch = new ScratchFolder();
-afterAll(() => scratch.remove());
 
 const WITH_OLD_NAMES = VERSION_WITH.oldRoomNames;
 const members = ['U1', 'U2'];

@@ -3,7 +3,7 @@
  * on the total number of messages.
  */
 
-import { afterEach, beforeEach, expect, it } from 'vitest';
+import { beforeEach, expect, it } from 'vitest';
 import { planFor } from '../../src/import-export/plan.ts';
 import { dryRunReport } from '../../src/import-export/report.ts';
 import { openArchive, survey, type Survey } from '../../src/import-export/survey.ts';
@@ -14,7 +14,6 @@ let scratch: ScratchFolder;
 beforeEach(() => {
   scratch = new ScratchFolder();
 });
-afterEach(() => scratch.remove());
 
 /**
  * The import report for an export with two messages, on a cluster with the given limit. `size` overrides the

@@ -6,7 +6,7 @@
 
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterEach, beforeEach, expect, it } from 'vitest';
+import { beforeEach, expect, it } from 'vitest';
 import { writeMattermost } from '../../src/import-export/mattermost-writer.ts';
 import type { ChatMachine } from '../../src/chat/chat-machine.ts';
 import type { AccountIndex, ConversationIndex } from '../../src/chat/ids.ts';
@@ -25,7 +25,6 @@ let scratch: ScratchFolder;
 beforeEach(() => {
   scratch = new ScratchFolder();
 });
-afterEach(() => scratch.remove());
 
 /** Everything that users can see, with names in place of internal IDs, so that two chats can be compared. */
 function visibleState(machine: ChatMachine) {

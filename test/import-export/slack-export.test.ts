@@ -25,7 +25,6 @@ beforeEach(() => (scratch = new ScratchFolder()));
 afterEach(async () => {
   await openedArchive?.close();
   openedArchive = undefined;
-  scratch.remove();
 });
 
 const openExport = async (changes: Contents = {}): Promise<Archive> =>

@@ -1,6 +1,6 @@
 /* Tests which room gets a folder of a Slack export. Each folder has one message, whose text is its name. */
 
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { beforeEach, describe, expect, it } from 'vitest';
 import { planFor } from '../../src/import-export/plan.ts';
 import { lossSections } from '../../src/import-export/report.ts';
 import { openArchive, survey } from '../../src/import-export/survey.ts';
@@ -8,7 +8,6 @@ import { READ_BYTES, ScratchFolder, linesIn } from './export-fixtures.ts';
 
 let scratch: ScratchFolder;
 beforeEach(() => (scratch = new ScratchFolder()));
-afterEach(() => scratch.remove());
 
 /** Returns `FOLDER in ROOM` for each folder that is imported, and the report on the others. */
 async function read(channels: readonly object[], ...folders: readonly string[]) {

@@ -7,7 +7,7 @@
  */
 
 import fc from 'fast-check';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { beforeEach, describe, expect, it } from 'vitest';
 import { Chat, n1 } from '../chat/harness.ts';
 import { ScratchFolder, slackWith, type Contents } from './export-fixtures.ts';
 import { dryRunIn, importInto, type ImportChoices } from './import-target.ts';
@@ -27,7 +27,6 @@ beforeEach(() => {
   scratch = new ScratchFolder();
   startChat();
 });
-afterEach(() => scratch.remove());
 
 /** Text lengths in bytes, just below and just above what fits into one line. */
 const ONE_LINE = 7_980;

@@ -3,7 +3,7 @@
  * thread-only replies.
  */
 
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { beforeEach, describe, expect, it } from 'vitest';
 import { FLAG } from '../../src/chat/state/messages/message-codec.ts';
 import { Chat, n1 } from '../chat/harness.ts';
 import { chatOfVersion5, importInto } from './import-target.ts';
@@ -16,7 +16,6 @@ beforeEach(() => {
   scratch = new ScratchFolder();
   chat = new Chat();
 });
-afterEach(() => scratch.remove());
 
 /**
  * Imports an export, and returns the room's messages as `TEXT`, `TEXT to PARENT` (an ordinary reply) or

@@ -10,7 +10,7 @@ import { sendAdminRequest } from '../../src/cli/api/admin-request.ts';
 import { operatorCredentials } from '../../src/cli/api/credentials.ts';
 import { formatAddress } from '../../src/config/address.ts';
 import { launchWithRules } from '../support/cluster-before-upgrade.ts';
-import { Command } from '../support/command.ts';
+import { conclave } from '../support/conclave.ts';
 import { TestMailServer } from '../support/mail-server.ts';
 import type { RealCluster } from '../support/real-cluster.ts';
 import { until } from '../support/until.ts';
@@ -30,7 +30,6 @@ describe('a cluster on version 7 (needs Chromium)', () => {
   let mail: TestMailServer;
   let mia: Person;
 
-  const conclave = (...args: readonly string[]) => Command.run(args, cluster.folder);
   const button = (name: string): Locator => mia.page.getByRole('button', { name, exact: true });
   const closeDialog = () =>
     mia.page.getByRole('dialog').getByRole('button', { name: 'Close', exact: true }).click();
@@ -54,7 +53,7 @@ describe('a cluster on version 7 (needs Chromium)', () => {
     mia = await Person.open(cluster, 'n1', 'mia', browser);
     await mia.createAccount('plum-harbour-7');
     await mia.openConversation('#general');
-    expect((await conclave('users', 'grant-admin', 'mia')).code).toBe(0);
+    await conclave(cluster, 'users', 'grant-admin', 'mia');
   });
 
   afterAll(async () => {
@@ -121,14 +120,14 @@ describe('a cluster on version 7 (needs Chromium)', () => {
   });
 
   it.each(COMMANDS_OF_VERSION_8)('refuses conclave %s %s, and names the remedy', async (...args) => {
-    const { code, stdout, stderr } = await conclave(...args);
+    const { code, stdout, stderr } = await conclave.attempt(cluster, ...args);
     expect(code).not.toBe(0);
     expect(stdout + stderr).toMatch(/conclave(\.js)? upgrade/);
   });
 
   it('accepts those commands after conclave upgrade, and the open page adds people', async () => {
-    expect((await conclave('upgrade')).code).toBe(0);
-    for (const args of COMMANDS_OF_VERSION_8) expect(await conclave(...args)).toMatchObject({ code: 0 });
+    await conclave(cluster, 'upgrade');
+    for (const args of COMMANDS_OF_VERSION_8) await conclave(cluster, ...args);
     await mia.page.locator('nav').getByRole('heading', { name: 'Acme' }).waitFor();
 
     await button('1 member').click();
@@ -148,8 +147,6 @@ describe('a cluster on version 8 (needs Chromium)', () => {
   let cluster: RealCluster;
   let browser: Browser;
   let mia: Person;
-
-  const conclave = (...args: readonly string[]) => Command.run(args, cluster.folder);
 
   async function addWebhookTo(room: string): Promise<void> {
     await mia.openConversation(room);
@@ -198,14 +195,14 @@ describe('a cluster on version 8 (needs Chromium)', () => {
   });
 
   it.each(COMMANDS_OF_VERSION_9)('refuses conclave %s %s, and names the remedy', async (...args) => {
-    const { code, stdout, stderr } = await conclave(...args);
+    const { code, stdout, stderr } = await conclave.attempt(cluster, ...args);
     expect(code).not.toBe(0);
     expect(stdout + stderr).toMatch(/conclave(\.js)? upgrade/);
   });
 
   it('accepts those commands after conclave upgrade, and the open page makes a webhook strict', async () => {
-    expect((await conclave('upgrade')).code).toBe(0);
-    for (const args of COMMANDS_OF_VERSION_9) expect(await conclave(...args)).toMatchObject({ code: 0 });
+    await conclave(cluster, 'upgrade');
+    for (const args of COMMANDS_OF_VERSION_9) await conclave(cluster, ...args);
     expect(await postToUnknownRoom()).toBe(200);
 
     await addWebhookTo('#dev');

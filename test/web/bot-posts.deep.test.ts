@@ -37,7 +37,6 @@ describe("a bot's posts on the chat page (needs Chromium)", () => {
   afterAll(async () => {
     await browser?.close();
     await cluster?.remove();
-    scratch.remove();
   });
 
   /** Creates a room with a webhook. Returns a function that posts there, and gives the post's `ts`. */

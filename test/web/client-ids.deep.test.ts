@@ -2,7 +2,7 @@
 
 import type { Browser, BrowserContext, WebSocketRoute } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
-import { Command } from '../support/command.ts';
+import { conclave } from '../support/conclave.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 import { until } from '../support/until.ts';
 import { startChromium } from './browsers/installed-browsers.ts';
@@ -140,7 +140,7 @@ describe('a sign-in on the page', () => {
     },
     async 'a one-time password'(user) {
       await ask(`1|${user.name}`);
-      const { stdout } = await Command.run(['users', 'reset-password', user.name], cluster.folder);
+      const stdout = await conclave(cluster, 'users', 'reset-password', user.name);
       await button(user, 'Sign in').first().click();
       await user.page.getByLabel('Name').fill(user.name);
       await user.page.getByLabel('Password').fill(/\w{4,}(?:-\w{4,}){2,}/.exec(stdout)![0]);
@@ -165,7 +165,7 @@ describe('a sign-in on the page', () => {
     const lee = await createUser();
     const { tab, link } = await openTabInDoubt(lee);
     const copied = await clientIdsOf(lee);
-    await Command.run(['users', 'ban', lee.name], cluster.folder);
+    await conclave(cluster, 'users', 'ban', lee.name);
 
     await button(lee, 'Sign in').first().click();
     await lee.page.getByLabel('Name').fill('host');

@@ -6,7 +6,7 @@
 import { readFileSync } from 'node:fs';
 import type { Browser, Locator, Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { Command } from '../support/command.ts';
+import { conclave } from '../support/conclave.ts';
 import { DEATHS_BY_DEPTH, takeDown } from '../support/deaths.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 import { until } from '../support/until.ts';
@@ -29,10 +29,6 @@ describe.each(DEATHS_BY_DEPTH)('file logins on the chat page, with a %s node (ne
   let ann: Person;
 
   const siteOf = (node: string): string => `http://${node}.test:${cluster.node(node).http.port}`;
-  const conclave = async (...args: string[]): Promise<void> =>
-    expect(await Command.run([...args, '--config', cluster.config.file], cluster.folder)).toMatchObject({
-      code: 0,
-    });
   const linkTo = (name: string): Locator => ann.page.locator('a.file', { hasText: name });
   const untilLoaded = (image: Locator): Promise<unknown> =>
     until('the picture has loaded', () =>
@@ -60,7 +56,7 @@ describe.each(DEATHS_BY_DEPTH)('file logins on the chat page, with a %s node (ne
 
   beforeAll(async () => {
     [cluster, browser] = await Promise.all([RealCluster.launch(), startChromium()]);
-    await conclave('settings', ...cluster.ids.map((id) => `${id}.publicUrl=${siteOf(id)}`));
+    await conclave(cluster, 'settings', ...cluster.ids.map((id) => `${id}.publicUrl=${siteOf(id)}`));
     for (const id of cluster.ids)
       await until(`${id} uses its URL`, async () => {
         const nodes = await fetch(`http://127.0.0.1:${cluster.node(id).http.port}/nodes`);
@@ -78,7 +74,7 @@ describe.each(DEATHS_BY_DEPTH)('file logins on the chat page, with a %s node (ne
   });
 
   it('shows them in a page that was open when the setting changed, and again after a reload', async () => {
-    await conclave('settings', 'fileAccess=login');
+    await conclave(cluster, 'settings', 'fileAccess=login');
     await cluster.hashesAtOneIndex();
     const refused: string[] = [];
     ann.page.on('response', (response) => void (response.status() === 401 && refused.push(response.url())));

@@ -4,7 +4,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest';
-import { Command } from '../support/command.ts';
+import { conclave, spawned } from '../support/conclave.ts';
 import { CLIENT, ConfigurableProvider } from '../support/identity-providers.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 import { accessibilityViolations } from './accessibility.ts';
@@ -27,9 +27,7 @@ beforeAll(async () => {
   browser = await startChromium();
 
   writeFileSync(join(cluster.folder, 'secret.txt'), CLIENT.secret);
-  await conclave(
-    `sso setup ${provider.issuer} --client ${CLIENT.client} --secret-file secret.txt --name Acme`,
-  );
+  await cli(`sso setup ${provider.issuer} --client ${CLIENT.client} --secret-file secret.txt --name Acme`);
 });
 afterEach(async () => {
   for (const context of browser.contexts()) await context.close();
@@ -40,15 +38,11 @@ afterAll(async () => {
   await Promise.all([browser?.close(), cluster?.remove()]);
 });
 
-async function conclave(line: string): Promise<string> {
-  const { code, stdout, stderr } = await Command.runProgram(line.split(' '), cluster.folder);
-  expect(code, stderr).toBe(0);
-  return stdout;
-}
+const cli = (line: string) => conclave(spawned(cluster), ...line.split(' '));
 
 const button = (label: string) => page.getByRole('button', { name: label, exact: true });
 const untilText = (text: string) => page.getByText(text).filter({ visible: true }).first().waitFor();
-const accountCount = async () => (await conclave(`users list ${name} --json`)).trim().split('\n').length;
+const accountCount = async () => (await cli(`users list ${name} --json`)).trim().split('\n').length;
 
 async function signOnInNewBrowser(): Promise<void> {
   page = await (await browser.newContext({ ignoreHTTPSErrors: true })).newPage();
@@ -73,9 +67,9 @@ describe.each(['off', 'all'])('a first single sign-on under sso require %s', (re
     count += 1;
     name = `ann${count}`;
     Object.assign(provider.claims, { sub: name, preferred_username: name });
-    await conclave('sso require off');
+    await cli('sso require off');
     expect(await (await cluster.connect('n1')).ask(`1|${name}|${PASSWORD}`)).toContain('Success');
-    await conclave(`sso require ${required}`);
+    await cli(`sso require ${required}`);
 
     await signOnInNewBrowser();
     await untilText('Do you already have an account');

@@ -9,7 +9,7 @@ import { connect } from 'node:net';
 import type { Browser } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { formatAddress } from '../../src/config/address.ts';
-import { Command } from '../support/command.ts';
+import { conclave } from '../support/conclave.ts';
 import type { LineClient } from '../support/line-client.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 import { until } from '../support/until.ts';
@@ -28,8 +28,6 @@ let mia: Person;
 let terminal: LineClient;
 let site = '';
 
-const conclave = async (...args: readonly string[]): Promise<string> =>
-  (await Command.run(args, cluster.folder)).stdout;
 const ask = async (line: string): Promise<string> => String(await terminal.askAll(`#q|${line}`));
 
 const attach = (name: string, bytes: number): Promise<void> =>
@@ -81,7 +79,7 @@ describe('a full chat (needs Chromium)', () => {
     await mia.createAccount(PASSWORD);
     terminal = await cluster.connect('n1');
     for (const line of [`0|mia123|${PASSWORD}`, 'create|#tea', `hook|#tea|build|${CODE}`]) await ask(line);
-    await conclave('users', 'grant-admin', 'mia');
+    await conclave(cluster, 'users', 'grant-admin', 'mia');
     await mia.openConversation('#tea');
   });
 
@@ -91,7 +89,7 @@ describe('a full chat (needs Chromium)', () => {
   });
 
   it('does not describe lowered size limits as deleting', async () => {
-    expect(await conclave('limits', 'filesOfSenderMB=1', 'historyLines=2')).toBe(
+    expect(await conclave(cluster, 'limits', 'filesOfSenderMB=1', 'historyLines=2')).toBe(
       'Set historyLines to 2, filesOfSenderMB to 1.\n',
     );
   });
@@ -107,7 +105,9 @@ describe('a full chat (needs Chromium)', () => {
     expect(await accessibilityViolations(mia.page)).toEqual([]);
     await mia.page.keyboard.press('Escape');
 
-    expect(await conclave('doctor')).toMatch(/The files of mia use 85%.*refused.*filesOfSenderMB=2/);
+    expect(await conclave.report(cluster, 'doctor')).toMatch(
+      /The files of mia use 85%.*refused.*filesOfSenderMB=2/,
+    );
     expect(await (await fetch(`${site}/metrics`)).text()).toContain('limit="filesOfSenderMB"} 0.85');
     expect(await (await fetch(`${site}/status`)).text()).not.toMatch(/\bmia\b/);
   });
@@ -140,7 +140,7 @@ describe('a full chat (needs Chromium)', () => {
       .getByText(NO_FILE_SPACE)
       .waitFor();
 
-    await conclave('limits', 'filesOfSenderMB=9');
+    await conclave(cluster, 'limits', 'filesOfSenderMB=9');
     await mia.page.getByRole('button', { name: 'Try again' }).click();
     await mia.page.locator('.attached').waitFor({ state: 'detached' });
     expect(await ask('history|#tea')).toMatch(/The photos.*photos\.zip/);
@@ -149,7 +149,7 @@ describe('a full chat (needs Chromium)', () => {
   it('names the limit to the terminal, to IRC and to webhooks once no message fits', async () => {
     await mia.send('Tea at four');
     await until('it is stored', async () => (await ask('history|#tea')).includes('Tea at four'));
-    await conclave('limits', `storedMessages=${(await cluster.status('n1'))?.messages}`);
+    await conclave(cluster, 'limits', `storedMessages=${(await cluster.status('n1'))?.messages}`);
 
     const reason = expect.stringMatching(NO_LINE_SPACE);
     expect(await ask('3|#tea|hello')).toEqual(reason);
@@ -186,15 +186,15 @@ describe('a full chat (needs Chromium)', () => {
   });
 
   it('reports what switching back would delete, and keeps that choice after a restart', async () => {
-    expect(await conclave('limits', 'whenFull=delete-oldest', '--dry-run')).toMatch(
+    expect(await conclave(cluster, 'limits', 'whenFull=delete-oldest', '--dry-run')).toMatch(
       /historyLines=2 deletes about \d+ messages[^]*storedMessages=\d+ deletes about/,
     );
-    expect(await conclave('limits', 'whenFull=delete-oldest')).toContain('historyDays=36500');
+    expect(await conclave(cluster, 'limits', 'whenFull=delete-oldest')).toContain('historyDays=36500');
 
     await cluster.kill('n1', 'SIGKILL');
     cluster.start('n1');
     await cluster.untilReady();
-    expect(await conclave('upgrade')).toContain('limits whenFull=refuse');
-    expect(await conclave('doctor')).toContain('limits whenFull=refuse');
+    expect(await conclave(cluster, 'upgrade')).toContain('limits whenFull=refuse');
+    expect(await conclave.report(cluster, 'doctor')).toContain('limits whenFull=refuse');
   });
 });

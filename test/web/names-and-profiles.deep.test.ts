@@ -7,7 +7,7 @@
 import { fileURLToPath } from 'node:url';
 import type { Browser, BrowserContextOptions, Locator } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
-import { Command } from '../support/command.ts';
+import { conclave } from '../support/conclave.ts';
 import type { LineClient } from '../support/line-client.ts';
 import { Browser as Phone, PushService } from '../support/push-service.ts';
 import { RealCluster } from '../support/real-cluster.ts';
@@ -57,10 +57,6 @@ describe('room display names and user profiles (needs Chromium)', () => {
     for (const line of [`0|${name}123`, `invite|${room}|${invitee}`]) await client.askAll(line);
   };
   /** Runs the `conclave` command as the cluster's operator, and expects success. */
-  const conclave = async (...args: readonly string[]): Promise<void> => {
-    const { code, stderr } = await Command.run([...args], cluster.folder);
-    expect(code, stderr).toBe(0);
-  };
 
   it('creates, shows, links and renames a room with a name in any script', async () => {
     const [ann, cleo] = [await signUp('ann'), await signUp('cleo')];
@@ -327,8 +323,8 @@ describe('room display names and user profiles (needs Chromium)', () => {
   });
 
   it("saves quiet hours in the browser's time zone, and sends no push notification in them", async () => {
-    await conclave('people', 'push', 'on');
-    await conclave('people', 'push-services', service.name);
+    await conclave(cluster, 'people', 'push', 'on');
+    await conclave(cluster, 'people', 'push-services', service.name);
 
     // Hal and Ida subscribe to push notifications, and join Ben's room, whose address is #kuche.
     await ben.ask('create|#Küche');
@@ -412,8 +408,8 @@ describe('room display names and user profiles (needs Chromium)', () => {
       }),
     );
     for (const line of ['3|#general|Farewell', '3|nora|Goodbye']) await zyg?.askAll(line);
-    await conclave('users', 'ban', 'zyon');
-    await conclave('users', 'ban', 'zyg');
+    await conclave(cluster, 'users', 'ban', 'zyon');
+    await conclave(cluster, 'users', 'ban', 'zyg');
     await page.locator('nav .entry', { hasText: 'zyg' }).getByText('Deactivated').waitFor();
 
     /** Types into the field, and expects exactly these suggestions. */
@@ -459,7 +455,7 @@ describe('room display names and user profiles (needs Chromium)', () => {
       const client = await cluster.connect('n1');
       for (const line of [`1|${name}`, `profile|${profile}`, 'join|#seoul']) await client.askAll(line);
     }
-    await conclave('users', 'ban', 'jun');
+    await conclave(cluster, 'users', 'ban', 'jun');
     const lotte = await signUp('lotte');
     const { page } = lotte;
     const dialog = page.getByRole('dialog');
@@ -509,8 +505,8 @@ describe('room display names and user profiles (needs Chromium)', () => {
   // This test must run last, because it restricts registration.
   it('lets a user invite a colleague if the operator allows it', async () => {
     const kim = await signUp('kim');
-    await conclave('people', 'registration', 'invited');
-    await conclave('settings', 'invitationsPerUser=1');
+    await conclave(cluster, 'people', 'registration', 'invited');
+    await conclave(cluster, 'settings', 'invitationsPerUser=1');
 
     await until('the page offers invitations', async () => {
       await kim.page.reload();

@@ -10,13 +10,13 @@ import type { Browser, BrowserContext, Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { HOUR_MS } from '../../src/base/units.ts';
 import { SEED, STEP_MS, codeAt } from '../support/authenticator.ts';
-import { Command } from '../support/command.ts';
+import { conclave, spawned } from '../support/conclave.ts';
 import { CLIENT, CertifiedProvider } from '../support/identity-providers.ts';
 import { TestMailServer } from '../support/mail-server.ts';
 import { Browser as Phone } from '../support/push-service.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 import { ReservedPorts } from '../support/reserved-ports.ts';
-import { until, within } from '../support/until.ts';
+import { until } from '../support/until.ts';
 import { accessibilityViolations } from './accessibility.ts';
 import { startChromium } from './browsers/installed-browsers.ts';
 import { fakePushManager } from './fake-push-manager.ts';
@@ -53,16 +53,12 @@ beforeAll(async () => {
   mail = await TestMailServer.open('hush');
   browser = await startChromium();
 
-  await conclave('push on');
-  await conclave('push services localhost:1');
+  await cli('push on');
+  await cli('push services localhost:1');
   writeFileSync(join(cluster.folder, 'secret.txt'), CLIENT.secret);
   writeFileSync(join(cluster.folder, 'password.txt'), 'hush');
-  await conclave(
-    `people login ${provider.issuer} --client ${CLIENT.client} --secret-file secret.txt --name Acme`,
-  );
-  await conclave(
-    `people mail ${mail.address} --from chat@example.com --user chat --password-file password.txt`,
-  );
+  await cli(`people login ${provider.issuer} --client ${CLIENT.client} --secret-file secret.txt --name Acme`);
+  await cli(`people mail ${mail.address} --from chat@example.com --user chat --password-file password.txt`);
 });
 beforeEach(async () => {
   count += 1;
@@ -87,16 +83,12 @@ afterAll(async () => {
   await Promise.all([browser?.close(), cluster?.remove()]);
 });
 
-async function conclave(line: string): Promise<string> {
-  const command = new Command(line.split(' '), cluster.folder);
-  expect((await within(`${line} ended`, command.ended)).code, command.stderr).toBe(0);
-  return command.stdout;
-}
+const cli = (line: string) => conclave(spawned(cluster), ...line.split(' '));
 
 /** Runs an operator's command, and another one after the test. */
 async function duringTest(line: string, undo: string): Promise<void> {
-  await conclave(line);
-  onTestFinished(async () => void (await conclave(undo)));
+  await cli(line);
+  onTestFinished(async () => void (await cli(undo)));
 }
 
 const ask = async (line: string): Promise<string> => (await cluster.connect('n1')).ask(line);
@@ -260,7 +252,7 @@ describe('the second factor in the settings', () => {
   });
 
   it('turns off through the provider if the password no longer signs in', async () => {
-    await conclave(`users set-email ${name} ${name}@example.com`);
+    await cli(`users set-email ${name} ${name}@example.com`);
     await button(SSO).click();
     await accountButton().waitFor();
     await enrolElsewhere();
@@ -294,7 +286,7 @@ describe('the dialog for a code', () => {
 
   it('follows a one-time password', async () => {
     await enrolElsewhere();
-    await signIn(/days: (\S+)\./.exec(await conclave(`users reset-password ${name}`))?.[1]);
+    await signIn(/days: (\S+)\./.exec(await cli(`users reset-password ${name}`))?.[1]);
     await enter('New password', NEW_PASSWORD);
     await enterCode();
     await accountButton().waitFor();
@@ -302,7 +294,7 @@ describe('the dialog for a code', () => {
 
   it('follows an emailed link', async () => {
     await enrolElsewhere();
-    await conclave(`users set-email ${name} ${name}@example.com`);
+    await cli(`users set-email ${name} ${name}@example.com`);
     await ask(`mail|${name}@example.com`);
     await page.goto(
       await until('the link has come', () => /http\S+#password\S+/.exec(mail.mails.at(-1)?.text ?? '')?.[0]),
@@ -315,7 +307,7 @@ describe('the dialog for a code', () => {
 
   it('follows a first sign-on, and leads back to the provider if the ticket has expired', async () => {
     await enrolElsewhere();
-    await conclave(`users set-email ${name} ${name}@example.com`);
+    await cli(`users set-email ${name} ${name}@example.com`);
     await button(SSO).click();
     await untilText('If you lose your phone');
     await spoilTicket();
@@ -346,7 +338,7 @@ describe('a required second factor', () => {
   it.each(['without', 'with'])('is set up during a sign-up %s an invitation, and must stay', async (how) => {
     await duringTest('settings secondFactor=all', 'settings secondFactor=optional');
     if (how === 'with') {
-      await page.goto(/http\S+/.exec(await conclave('invitations create'))![0]);
+      await page.goto(/http\S+/.exec(await cli('invitations create'))![0]);
       await page.reload();
     }
 
@@ -475,7 +467,7 @@ describe('loginDays', () => {
 
   it.each(['password', 'provider'])('renews the other tabs too, after a sign-in by %s', async (way) => {
     await duringTest('settings loginDays=1', 'settings loginDays=0');
-    await conclave(`users set-email ${name} ${name}@example.com`);
+    await cli(`users set-email ${name} ${name}@example.com`);
     await (way === 'password' ? signIn() : button(SSO).click());
     await accountButton().waitFor();
     const tab = await newTab();
@@ -534,7 +526,7 @@ describe('an app password without a recent sign-in', () => {
 
   it('is created after a visit to the provider', async () => {
     await duringTest('settings loginDays=30', 'settings loginDays=0');
-    await conclave(`users set-email ${name} ${name}@example.com`);
+    await cli(`users set-email ${name} ${name}@example.com`);
     await button(SSO).click();
     await requestInNewTab();
     await button(SSO).click();

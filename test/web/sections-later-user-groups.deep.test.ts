@@ -6,7 +6,7 @@
 import type { Browser, Locator, Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { DAY_MS } from '../../src/base/units.ts';
-import { Command } from '../support/command.ts';
+import { conclave } from '../support/conclave.ts';
 import type { LineClient } from '../support/line-client.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 import { until } from '../support/until.ts';
@@ -348,7 +348,7 @@ describe('user groups (needs Chromium)', () => {
 
     const admin = await Person.open(cluster, 'n1', 'ada', browser, PHONE);
     await admin.createAccount('plum-harbour-7');
-    await Command.run(['users', 'grant-admin', 'ada'], cluster.folder);
+    await conclave(cluster, 'users', 'grant-admin', 'ada');
     await button('All people', admin.page).tap();
     await admin.page.getByRole('tab', { name: 'User groups' }).tap();
     await button('Edit @oncall', admin.page).tap();

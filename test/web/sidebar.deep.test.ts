@@ -3,7 +3,7 @@
 import type { Browser, BrowserContextOptions, Locator, Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { launchWithRules } from '../support/cluster-before-upgrade.ts';
-import { Command } from '../support/command.ts';
+import { conclave } from '../support/conclave.ts';
 import type { LineClient } from '../support/line-client.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 import { accessibilityViolations } from './accessibility.ts';
@@ -273,7 +273,7 @@ describe('the header of a room (needs Chromium)', () => {
     await person.openConversation('#shed');
     await page.getByRole('button', { name: '3 members', exact: true }).waitFor();
 
-    await Command.run(['users', 'ban', 'zed2', '--config', cluster.config.file], cluster.folder);
+    await conclave(cluster, 'users', 'ban', 'zed2');
     await page.getByRole('button', { name: '2 members', exact: true }).waitFor();
 
     await page.keyboard.press('Control+k');

@@ -2,7 +2,7 @@
 
 import type { Browser, BrowserContext } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { Command } from '../support/command.ts';
+import { conclave } from '../support/conclave.ts';
 import { Browser as Phone } from '../support/push-service.ts';
 import { DEATHS, restart, takeDown } from '../support/deaths.ts';
 import { RealCluster } from '../support/real-cluster.ts';
@@ -70,7 +70,7 @@ describe('signing out under version 10 (needs Chromium)', () => {
         return shown.map(({ body }) => body);
       });
 
-    await Command.run(['users', 'logout', mia.name], cluster.folder);
+    await conclave(cluster, 'users', 'logout', mia.name);
     for (const tab of [page, other]) await expect.poll(() => tab.title()).toBe('Sign in · Conclave');
     await expect.poll(notifications).toEqual(['An administrator or an operator has signed you out.']);
 
@@ -80,8 +80,8 @@ describe('signing out under version 10 (needs Chromium)', () => {
   });
 
   it("signs out other devices but not this browser's tabs, and renews the push subscription", async () => {
-    await Command.run(['push', 'on'], cluster.folder);
-    await Command.run(['push', 'services', 'localhost:1'], cluster.folder);
+    await conclave(cluster, 'push', 'on');
+    await conclave(cluster, 'push', 'services', 'localhost:1');
     const [ann, phone] = [await openWithPush('ann'), await openWithPush('ann')];
     await ann.person.createAccount();
     await phone.person.signIn();

@@ -2,7 +2,7 @@
 
 import { expect, it, onTestFinished } from 'vitest';
 import { formatAddress } from '../../src/config/address.ts';
-import { Command } from '../support/command.ts';
+import { conclave } from '../support/conclave.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 import { until } from '../support/until.ts';
 import { startChromium } from './browsers/installed-browsers.ts';
@@ -18,7 +18,6 @@ it("an administrator's sidebar warns of a nearly full limit, and then of refusal
   onTestFinished(() => browser.close());
   await until('the chat refuses', async () => (await cluster.status('n1'))?.whenFull === 'refuse');
 
-  const conclave = (...args: readonly string[]) => Command.run(args, cluster.folder);
   async function postGraph(): Promise<number> {
     const body = new FormData();
     body.append('files', new Blob([new Uint8Array(900_000)]), 'graph.bin');
@@ -31,12 +30,12 @@ it("an administrator's sidebar warns of a nearly full limit, and then of refusal
   const terminal = await cluster.connect('n1');
   for (const line of [`0|mia123|${PASSWORD}`, 'create|#ops', `hook|#ops|alerts|${CODE}`])
     await terminal.askAll(`#q|${line}`);
-  await conclave('limits', 'filesOfSenderMB=1');
+  await conclave(cluster, 'limits', 'filesOfSenderMB=1');
   expect(await postGraph()).toBe(200);
 
   const { page } = mia;
   await page.clock.install();
-  await conclave('users', 'grant-admin', 'mia');
+  await conclave(cluster, 'users', 'grant-admin', 'mia');
   await page.getByRole('button', { name: 'The chat is running out of space.' }).waitFor();
 
   // The open page finds out by itself.
@@ -48,7 +47,7 @@ it("an administrator's sidebar warns of a nearly full limit, and then of refusal
   await page.getByText(/webhooks of mia: 85%.*refused/).waitFor();
   await page.getByText('conclave users purge alerts-bot --dry-run').waitFor();
 
-  await conclave('users', 'purge', 'alerts-bot');
+  await conclave(cluster, 'users', 'purge', 'alerts-bot');
   await page.keyboard.press('Escape');
   await page.mouse.move(0, 0);
   await page.locator('.sidebar .notice', { hasText: 'space' }).waitFor({ state: 'detached' });

@@ -9,7 +9,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { sendAdminRequest } from '../../src/cli/api/admin-request.ts';
 import { operatorCredentials } from '../../src/cli/api/credentials.ts';
 import { formatAddress } from '../../src/config/address.ts';
-import { Command } from '../support/command.ts';
+import { conclave, spawned } from '../support/conclave.ts';
 import { TestMailServer, type Received } from '../support/mail-server.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 import { until } from '../support/until.ts';
@@ -31,6 +31,8 @@ describe("the team's name and invitations (needs Chromium)", () => {
   let mail: TestMailServer;
   let mia: Person;
   let screen: Locator;
+  const cli = (...args: readonly string[]) =>
+    conclave.exits(0, spawned(cluster), ...args).then(({ stdout, stderr }) => stdout + stderr);
 
   beforeAll(async () => {
     process.env['NODE_EXTRA_CA_CERTS'] = CA_FILE;
@@ -62,13 +64,6 @@ describe("the team's name and invitations (needs Chromium)", () => {
     return (await sendAdminRequest(http, { method: 'POST', path, body }, credentials)).code;
   }
 
-  /** Runs `conclave`, and returns its output. */
-  async function conclave(...args: readonly string[]): Promise<string> {
-    const command = new Command(args, cluster.folder);
-    await command.ended;
-    return command.stdout + command.stderr;
-  }
-
   async function nthMailTo(address: string, position = 0): Promise<Received> {
     const find = () => mail.mails.filter(({ to }) => to.includes(address))[position];
     await until(`${address} has an email`, () => find() !== undefined);
@@ -96,7 +91,7 @@ describe("the team's name and invitations (needs Chromium)", () => {
       async () => (await operator('/settings', { teamName: '1860' })) === 'done',
     );
     expect(await operator('/settings', { teamName: 'two\nlines' })).toBe('bad-request');
-    expect(await conclave('settings', `teamName=${TEAM}`)).toContain(`Set teamName to ${TEAM}.`);
+    expect(await cli('settings', `teamName=${TEAM}`)).toContain(`Set teamName to ${TEAM}.`);
     await untilTitle(`#general · ${TEAM}`);
     await mia.page.locator('nav').getByRole('heading', { name: TEAM }).waitFor();
 
@@ -163,7 +158,7 @@ describe("the team's name and invitations (needs Chromium)", () => {
     const reminder = page.locator('nav').getByText('open the link that was sent to eve@example.com');
     await reminder.waitFor();
     await expectAccessible(page, 'reminder');
-    expect(await conclave('users', 'show', 'eve.adams')).not.toContain('@example.com');
+    expect(await cli('users', 'show', 'eve.adams')).not.toContain('@example.com');
 
     expect((await fetch(linkIn(await nthMailTo('eve@example.com')), { method: 'POST' })).ok).toBe(true);
     await reminder.waitFor({ state: 'detached' });
@@ -176,13 +171,13 @@ describe("the team's name and invitations (needs Chromium)", () => {
 
   it('gives each address its own code with `invitations create --each`', async () => {
     const to = 'al@example.com, eve@example.com, person8@example.com';
-    const output = await conclave('invitations', 'create', '--each', '--to', to);
+    const output = await cli('invitations', 'create', '--each', '--to', to);
 
     expect(output).toContain(
       `al@example.com: the email is on its way, with ${linkIn(await nthMailTo('al@example.com'))}`,
     );
     expect(output).toContain('eve@example.com: not invited, because an account has this address');
     expect(output).toContain('person8@example.com: not invited again');
-    expect(await conclave('invitations', 'list')).toContain('bo@example.com: not emailed');
+    expect(await cli('invitations', 'list')).toContain('bo@example.com: not emailed');
   });
 });

@@ -6,7 +6,7 @@
 
 import type { Browser, Locator, Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest';
-import { Command } from '../support/command.ts';
+import { conclave } from '../support/conclave.ts';
 import type { LineClient } from '../support/line-client.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 import { startChromium } from './browsers/installed-browsers.ts';
@@ -61,8 +61,6 @@ async function run(client: LineClient, ...commands: readonly string[]): Promise<
   }
   return reply;
 }
-const conclave = async (...args: string[]): Promise<void> =>
-  expect(await Command.run(args, cluster.folder)).toMatchObject({ code: 0 });
 
 const type = (text: string): Promise<void> => page.keyboard.type(text);
 const row = (text: string): Locator => page.locator('.message[data-id]', { hasText: text }).first();
@@ -112,7 +110,7 @@ async function flood(): Promise<void> {
 }
 
 async function replaceOwner(): Promise<void> {
-  await conclave('users', 'delete', ownerName);
+  await conclave(cluster, 'users', 'delete', ownerName);
   owner = await cluster.connect('n1');
   await run(owner, `1|${ownerName}`);
 }
@@ -195,7 +193,7 @@ describe('the target of typed words (needs Chromium)', () => {
 
   it.each([
     ['deleted', async () => run(annElsewhere, `delete|${await idOf('mine')}`)],
-    ['purged', () => conclave('users', 'purge', ann.name)],
+    ['purged', () => conclave(cluster, 'users', 'purge', ann.name)],
   ])('an edit does not become a message if its own is %s, also after a reload', async (_event, happen) => {
     await edit();
     await type(' one');
@@ -245,7 +243,7 @@ describe('the target of typed words (needs Chromium)', () => {
     });
 
     it('is shown as unsent if the message is purged', async () => {
-      await conclave('users', 'purge', ownerName);
+      await conclave(cluster, 'users', 'purge', ownerName);
       await settle();
       await type(' two\n');
       await page.locator('.refused', { hasText: 'one two' }).first().waitFor();
@@ -292,7 +290,7 @@ describe('the target of typed words (needs Chromium)', () => {
 
   it('a draft survives a sign-out by an operator, and later words reach no field', async () => {
     await type('one');
-    await conclave('users', 'logout', ann.name);
+    await conclave(cluster, 'users', 'logout', ann.name);
     await page.locator('.sign-in').waitFor();
     await type(' two\n');
     expect(await page.getByLabel('Password').inputValue()).toBe('');

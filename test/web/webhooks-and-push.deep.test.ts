@@ -11,7 +11,7 @@ import { operatorCredentials } from '../../src/cli/api/credentials.ts';
 import { sendAdminRequest } from '../../src/cli/api/admin-request.ts';
 import { formatAddress } from '../../src/config/address.ts';
 import { readNodeFolder } from '../../src/node/backups/saved-chat.ts';
-import { Command } from '../support/command.ts';
+import { conclave } from '../support/conclave.ts';
 import { Browser as Phone, PushService } from '../support/push-service.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 import { until } from '../support/until.ts';
@@ -213,12 +213,10 @@ describe('webhooks and push notifications (needs Chromium)', () => {
     await dora.page.getByRole('button', { name: 'Stop notifying me' }).waitFor();
     await dora.page.keyboard.press('Escape');
 
-    const conclave = (verb: string) =>
-      Command.run([verb, 'monday', '--config', cluster.config.file], cluster.folder);
-    await conclave('backup');
+    await conclave(cluster, 'backup', 'monday');
     await cluster.killAll();
     for (const id of cluster.ids) rmSync(cluster.dataDir(id), { recursive: true });
-    await conclave('restore');
+    await conclave(cluster, 'restore', 'monday');
     const subscriptions = async () =>
       (await readNodeFolder(cluster.dataDir('n1')))?.machine.people()?.byName('dora')?.browsers;
     expect(await subscriptions()).toEqual([]);

@@ -9,13 +9,13 @@ import { join } from 'node:path';
 import type { Browser, BrowserContext, Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { STEP_MS, codeAt } from '../support/authenticator.ts';
-import { Command } from '../support/command.ts';
+import { conclave, spawned } from '../support/conclave.ts';
 import { CLIENT, CertifiedProvider } from '../support/identity-providers.ts';
 import { TestMailServer } from '../support/mail-server.ts';
 import { Browser as Phone } from '../support/push-service.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 import { ReservedPorts } from '../support/reserved-ports.ts';
-import { until, within } from '../support/until.ts';
+import { until } from '../support/until.ts';
 import { accessibilityViolations } from './accessibility.ts';
 import { startChromium } from './browsers/installed-browsers.ts';
 import { fakePushManager } from './fake-push-manager.ts';
@@ -56,16 +56,12 @@ beforeAll(async () => {
   mail = await TestMailServer.open('hush');
   browser = await startChromium();
 
-  await conclave('push on');
-  await conclave('push services localhost:1');
+  await cli('push on');
+  await cli('push services localhost:1');
   writeFileSync(join(cluster.folder, 'secret.txt'), CLIENT.secret);
   writeFileSync(join(cluster.folder, 'password.txt'), 'hush');
-  await conclave(
-    `people login ${provider.issuer} --client ${CLIENT.client} --secret-file secret.txt --name Acme`,
-  );
-  await conclave(
-    `people mail ${mail.address} --from chat@example.com --user chat --password-file password.txt`,
-  );
+  await cli(`people login ${provider.issuer} --client ${CLIENT.client} --secret-file secret.txt --name Acme`);
+  await cli(`people mail ${mail.address} --from chat@example.com --user chat --password-file password.txt`);
 });
 beforeEach(async () => {
   count += 1;
@@ -86,16 +82,12 @@ afterAll(async () => {
   await Promise.all([browser?.close(), cluster?.remove()]);
 });
 
-async function conclave(line: string): Promise<string> {
-  const command = new Command(line.split(' '), cluster.folder);
-  expect((await within(`${line} ended`, command.ended)).code, command.stderr).toBe(0);
-  return command.stdout;
-}
+const cli = (line: string) => conclave(spawned(cluster), ...line.split(' '));
 
 /** Changes a setting until the end of the test. */
 async function useSetting(setting: string, undo: string): Promise<void> {
-  await conclave(`settings ${setting}`);
-  onTestFinished(async () => void (await conclave(`settings ${undo}`)));
+  await cli(`settings ${setting}`);
+  onTestFinished(async () => void (await cli(`settings ${undo}`)));
 }
 
 /** Sends the lines on a new connection, which it then closes. Returns the last reply. */
@@ -157,7 +149,7 @@ async function signIn(tab = page): Promise<void> {
 }
 
 async function signInWithProvider(tab = page): Promise<void> {
-  await conclave(`users set-email ${name} ${name}@example.com`);
+  await cli(`users set-email ${name} ${name}@example.com`);
   await tab.getByRole('button', { name: SSO }).click();
   await accountButton(tab).waitFor();
 }
@@ -454,13 +446,13 @@ describe('the email address without a recent sign-in', () => {
 
   it('is removed after the password alone under loginDays', async () => {
     await useSetting('loginDays=30', 'loginDays=0');
-    await conclave(`users set-email ${name} ${name}@example.com`);
+    await cli(`users set-email ${name} ${name}@example.com`);
     await signIn();
     page = await signedInTab();
 
     await saveAddress('');
     await untilText('You will no longer get emails');
-    expect(await conclave(`users show ${name}`)).not.toContain('@example.com');
+    expect(await cli(`users show ${name}`)).not.toContain('@example.com');
   });
 
   it.each(['changed', 'removed'])('is %s after a visit to the provider', async (how) => {
@@ -499,5 +491,5 @@ it("signs out from the sidebar's menu, which ends the browser's sign-in", async 
   await button('Sign out').last().click();
 
   await page.getByLabel('Name').waitFor();
-  await until('the sign-in has ended', async () => !(await conclave(`users show ${name}`)).includes(PHONE));
+  await until('the sign-in has ended', async () => !(await cli(`users show ${name}`)).includes(PHONE));
 });

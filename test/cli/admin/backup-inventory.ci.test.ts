@@ -27,7 +27,7 @@ import { readInventory, type IntactSnapshot } from '../../../src/cli/admin/backu
 import { nightlyName } from '../../../src/cli/admin/nightly-rotation.ts';
 import { formatAddress } from '../../../src/config/address.ts';
 import { encodeLostFiles } from '../../../src/node/backups/backup-files.ts';
-import { Command } from '../../support/command.ts';
+import { conclave } from '../../support/conclave.ts';
 import { RealCluster } from '../../support/real-cluster.ts';
 import { until } from '../../support/until.ts';
 
@@ -39,8 +39,10 @@ let fileId: string;
 /** The commands run here. It has the folder `backups`, and the data folder `data`. */
 let root: string;
 
-const conclave = (...args: string[]) => Command.run([...args, '--config', cluster.config.file], root);
-const restore = (...args: string[]) => conclave('restore', ...args, '--data', 'data');
+/** The commands run in the test's folder, which has no configuration. */
+const config = () => ['--config', cluster.config.file];
+const restore = (...args: string[]) =>
+  conclave.attempt({ folder: root }, 'restore', ...args, '--data', 'data', ...config());
 const at = (...names: string[]): string => join(root, 'backups', ...names);
 const copyIn = (backup: string): string => at(`${backup}.files`, fileId);
 const night = (daysAgo: number): string => nightlyName(Date.now() - daysAgo * DAY_MS, clusterId);
@@ -63,7 +65,7 @@ beforeAll(async () => {
   clusterId = (await cluster.status('n1'))!.clusterId!;
   const ann = await cluster.connect('n1');
   for (const line of ['1|ann', '0|ann123', 'create|#hall']) await ann.ask(line);
-  await conclave('backup', '0');
+  await conclave({ folder: root }, 'backup', '0', ...config());
 
   const ticket = await until(
     'the node issues an upload ticket',
@@ -74,8 +76,8 @@ beforeAll(async () => {
   await ann.ask(`file|#hall|${fileId}|`);
 
   for (const name of ['1', '2']) {
-    await conclave('users', 'create', `user${name}`);
-    await conclave('backup', name);
+    await conclave({ folder: root }, 'users', 'create', `user${name}`, ...config());
+    await conclave({ folder: root }, 'backup', name, ...config());
   }
   await cluster.kill('n1');
 });
@@ -191,7 +193,7 @@ describe('conclave restore FOLDER', () => {
     ]);
 
     const printed = /restore (.*?) +#/.exec(choices[0]!)![1]!.split(' ');
-    expect((await Command.run(['restore', ...printed], root)).stdout).toContain('It has 3 accounts');
+    expect(await conclave({ folder: root }, 'restore', ...printed)).toContain('It has 3 accounts');
     expect(existsSync(join(root, 'data/n1'))).toBe(true);
   });
 });
@@ -206,10 +208,9 @@ describe('a refused restore', () => {
     [[]],
   ])('keeps the node from starting an empty chat (%j)', async (args) => {
     expect((await restore(...args)).code).toBe(2);
-    expect(await conclave('node', 'n1', '--data', 'data')).toMatchObject({
-      code: 2,
-      stderr: expect.stringMatching(/has no chat.*was refused.*rm -r \.\/data\/n1\.restoring-1/),
-    });
+    expect(
+      (await conclave.exits(2, { folder: root }, 'node', 'n1', '--data', 'data', ...config())).stderr,
+    ).toMatch(/has no chat.*was refused.*rm -r \.\/data\/n1\.restoring-1/);
   });
 
   it('leaves no guard next to a node that has its data', async () => {
@@ -220,7 +221,7 @@ describe('a refused restore', () => {
 });
 
 describe('conclave backup --prune', () => {
-  const prune = () => Command.run(['backup', '--prune', 'backups'], root);
+  const prune = () => conclave.attempt({ folder: root }, 'backup', '--prune', 'backups');
   const addWeek = (file: 'intact' | 'lost') => [6, 5, 4, 3, 2, 1, 0].map((age) => add(2, night(age), file));
 
   it("spares the newest backup with a file's last copy, until a new backup has the file", async () => {
@@ -286,7 +287,9 @@ describe('conclave backup --prune', () => {
 
 it('backup --verify suggests the latest backup of a folder that was given in place of a file', async () => {
   const [, latest] = [add(0, night(2)), add(0, night(1))];
-  expect((await Command.run(['backup', '--verify', 'backups'], root)).stderr).toContain(latest);
+  expect((await conclave.exits(2, { folder: root }, 'backup', '--verify', 'backups')).stderr).toContain(
+    latest,
+  );
 });
 
 describe('the path of a backup', () => {
@@ -318,8 +321,10 @@ describe('the path of a backup', () => {
       .map((entry) => readFileSync(join(root, 'data/n1', entry)));
 
   async function expectReadable(path: string): Promise<void> {
-    expect.soft((await conclave('backup', '--verify', path)).stdout).toContain('It includes 1 file');
-    expect.soft((await Command.run(['export', path, 'chat.zip'], root)).stdout).toContain(' 1 file,');
+    expect
+      .soft(await conclave({ folder: root }, 'backup', '--verify', path, ...config()))
+      .toContain('It includes 1 file');
+    expect.soft(await conclave({ folder: root }, 'export', path, 'chat.zip')).toContain(' 1 file,');
     expect((await restore(path)).code).toBe(0);
     expect(restoredFiles()).toEqual([CONTENT]);
   }
@@ -357,12 +362,12 @@ describe('the path of a backup', () => {
     ['links/files/..', '.'],
   ])('may be the folder %s, seen from %s, for --prune, restore and --nightly', async (path, from) => {
     const run = (...args: string[]) =>
-      Command.run([...args, path, '--config', cluster.config.file], join(root, from));
+      conclave.attempt({ folder: join(root, from) }, ...args, path, ...config());
 
     expect.soft((await run('backup', '--verify')).stderr).toContain(name);
     expect.soft((await run('backup', '--prune')).stdout).toContain(`${name} is complete`);
     expect.soft((await run('restore', '--data', join(root, 'data'))).code).toBe(0);
-    await run('backup', '--nightly');
+    expect.soft((await run('backup', '--nightly')).code).toBe(0);
     expect(readdirSync(at()).filter((entry) => entry.endsWith('.backup'))).toHaveLength(2);
     expect(restoredFiles()).toEqual([CONTENT]);
   });
@@ -375,12 +380,14 @@ describe('the path of a backup', () => {
 
   it('does not overwrite another file if a slash follows its name', async () => {
     writeFileSync(at('notes'), 'mine');
-    expect((await conclave('backup', 'backups/notes/')).stderr).toContain('is not a backup');
+    expect(
+      (await conclave.exits(2, { folder: root }, 'backup', 'backups/notes/', ...config())).stderr,
+    ).toContain('is not a backup');
   });
 
   it('does not overwrite another file if .. follows a link', async () => {
     writeFileSync(join(root, 'links/notes'), 'mine');
-    await conclave('backup', 'links/files/../notes');
+    await conclave({ folder: root }, 'backup', 'links/files/../notes', ...config());
     expect(readFileSync(join(root, 'links/notes'), 'utf8')).toBe('mine');
     await expectReadable('backups/notes');
   });

@@ -6,7 +6,7 @@
 
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { describe, expect, it, onTestFinished } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { csvField, welcomeText, writeWelcome } from '../../../src/cli/import-export/import-cluster.ts';
 import { ScratchFolder } from '../../import-export/export-fixtures.ts';
 
@@ -38,7 +38,6 @@ describe('writeWelcome', () => {
 
   function folderWith(welcome: Buffer): string {
     const scratch = new ScratchFolder();
-    onTestFinished(() => scratch.remove());
     return scratch.unpacked('here', { 'welcome.csv': welcome });
   }
 

@@ -7,7 +7,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { createClient, type DeviceClient } from '../../../src/client/index.ts';
-import { Command } from '../../support/command.ts';
+import { conclave } from '../../support/conclave.ts';
 import { RealCluster } from '../../support/real-cluster.ts';
 import { fakeTerminal } from './fake-terminal.ts';
 
@@ -16,13 +16,6 @@ type Terminal = ReturnType<typeof fakeTerminal>;
 const PASSWORD = 'correct horse battery';
 let cluster: RealCluster;
 let ann: DeviceClient;
-
-/** Runs an operator's command, and returns its output. */
-async function conclave(...args: readonly string[]): Promise<string> {
-  const command = new Command(args, cluster.folder, cluster.nextProgram);
-  expect(await command.ended, command.stderr).toMatchObject({ code: 0 });
-  return command.stdout;
-}
 
 function openTerminal(): Terminal {
   const terminal = fakeTerminal({ nodes: cluster.clientNodes('n1') });
@@ -49,8 +42,8 @@ beforeAll(async () => {
     const connection = await cluster.connect('n1');
     for (const line of [`1|${name}|${PASSWORD}`, `join|${room}`]) await connection.ask(line);
   }
-  await conclave('users', 'registration', 'invited');
-  await conclave('users', 'make-guest', 'gus');
+  await conclave(cluster, 'users', 'registration', 'invited');
+  await conclave(cluster, 'users', 'make-guest', 'gus');
 });
 
 afterAll(async () => {
@@ -89,16 +82,16 @@ describe("a member's terminal", () => {
     await terminal.type('/to #staff', 'ann → #staff');
     expect(terminal.screen()).not.toContain('#staff has');
 
-    await conclave('users', 'make-guest', 'eve');
+    await conclave(cluster, 'users', 'make-guest', 'eve');
     await terminal.shows('#staff has 1 guest');
-    await conclave('users', 'make-member', 'eve');
+    await conclave(cluster, 'users', 'make-member', 'eve');
     await terminal.shows('#staff has no guests now');
   });
 });
 
 describe("a guest's terminal", () => {
   it('signs up with an invitation, and then chats, searches and sends files without a refusal', async () => {
-    const invitation = await conclave('invitations', 'create', '--guest', '#acme');
+    const invitation = await conclave(cluster, 'invitations', 'create', '--guest', '#acme');
     const [, code = ''] = /register\|([\w-]+)/.exec(invitation) ?? [];
     const first = openTerminal();
     await first.type(`/raw register|${code}|zoe|${PASSWORD}`, 'zoe → #acme');

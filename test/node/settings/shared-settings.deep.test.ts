@@ -23,7 +23,7 @@ import { parseChanges } from '../../../src/cli/admin/settings.ts';
 import { loadConfig } from '../../../src/config/load-config.ts';
 import { THIS_RELEASE } from '../../../src/node/release.ts';
 import { startNode, type RunningNode } from '../../../src/node/start-node.ts';
-import { Command } from '../../support/command.ts';
+import { conclave } from '../../support/conclave.ts';
 import { until } from '../../support/until.ts';
 import { ReservedPorts } from '../../support/reserved-ports.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
@@ -163,7 +163,7 @@ it('applies a change on all nodes without a restart, and reports the files that 
 it('lists outdated keys on stderr when `conclave settings` shows or changes settings', async () => {
   for (const changes of [[], ['publicUrl=https://new.example']]) {
     const { stdout, stderr } = await until('the cluster has answered', async () => {
-      const result = await Command.run(['settings', ...changes], folder);
+      const result = await conclave.attempt({ folder }, 'settings', ...changes);
       return result.code === 0 && result;
     });
     expect(stdout).toContain('https://new.example');
