@@ -19,6 +19,7 @@ import {
 } from '../fairness/hostile-chats.ts';
 import { n1 } from '../harness.ts';
 import { answerTo } from '../privacy/queries.ts';
+import { NEXT_RULES } from '../../support/next-rules.ts';
 
 /** The smallest heap that docs/reference/limits.md lists, and its `memoryMB`. */
 export const HEAP_MB = 512;
@@ -59,7 +60,7 @@ export class MeteredChat {
   constructor(shape: Shape, size: number, { history, ...options }: MeteredOptions) {
     const newMeters = watchMeters();
     this.history = new SmallHistory(history);
-    this.machine = new ChatMachine({ cold: this.history.file });
+    this.machine = new ChatMachine({ rules: NEXT_RULES, cold: this.history.file });
     this.hostile = new HostileChat(shape, size, { ...options, machine: this.machine });
 
     // Subscribe some users to push notifications, so that the cache of subscribers has entries.

@@ -1,4 +1,4 @@
-import { writeFileSync } from 'node:fs';
+import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import {
@@ -52,6 +52,8 @@ describe('DiskWatch', () => {
     } finally {
       await watch.close();
     }
+
+    rmSync(folder, { recursive: true });
     expect(await watch.folderBytes()).toBeNull();
   });
 });
