@@ -5,10 +5,11 @@
  */
 
 import { randomBytes } from 'node:crypto';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import type { Address } from '../../../src/config/address.ts';
 import { newSecret, peerKey, type Credentials } from '../../../src/secrets/cluster-keys.ts';
-import { CLOSED_PORT, RawClient, endpoint, proxyTo, serve } from './link-harness.ts';
+import { until } from '../../support/until.ts';
+import { CLOSED_PORT, RawClient, endpoint, opening, proxyTo, serve } from './link-harness.ts';
 
 const plain: Credentials = { kind: 'plain' };
 const credentialsFrom = (secret: string): Credentials => ({ kind: 'proved', key: peerKey(secret) });
@@ -125,5 +126,21 @@ describe('PeerLinks while a secret is introduced or rotated', () => {
     await n1.end.untilCall('connected n2 ab');
     const leftBehind = await node('n3', { n2: n2.at }, [credentialsFrom(old)]);
     await leftBehind.end.untilEvent('refused-by');
+  });
+
+  it('refuses a connection whose credentials are retired before its greeting is complete', async () => {
+    const secret = credentialsFrom(newSecret());
+    const credentials = vi.fn((): Credentials[] => [secret, plain]);
+    const n2 = endpoint('n2');
+    const n1 = new RawClient(await n2.open({}, { credentials }));
+    credentials.mockClear();
+    n1.socket.write(opening('n1', 'n2').subarray(0, 20));
+    await until('n2 has accepted plaintext', () => credentials.mock.calls.length > 0);
+
+    credentials.mockReturnValue([secret]);
+    n2.links!.credentialsChanged();
+    n1.socket.end(opening('n1', 'n2').subarray(20));
+    await n1.ended;
+    expect(n2.calls).toEqual([]);
   });
 });
