@@ -65,9 +65,9 @@ export function* idsAfter(reader: MessageReader, after: number, of: 'all' | 'roo
     return reader.accessTo(index) === null ? null : span;
   };
 
-  // A guest must not even learn how many rooms have banned them.
-  const isFullScan =
-    lastMessage - start <= FULL_SCAN_THRESHOLD * indexes.length && !isConfined(state, account);
+  // A guest must not even learn how many rooms have banned them, so their conversations count as one.
+  const conversationCount = isConfined(state, account) ? 1 : indexes.length;
+  const isFullScan = lastMessage - start <= FULL_SCAN_THRESHOLD * conversationCount;
   const ids = isFullScan ? allIdsIn(span) : yield* mergeConversationIds(reader, indexes, 'after', spanOf);
   if (legacy.length === 0) return ids;
 
