@@ -1,4 +1,4 @@
-/* What the commands that admit guests share. `state/guests.ts` says what a guest is. */
+/* Checks and replies for the commands that admit guests. `state/guests.ts` defines the role. */
 
 import type { AccountIndex } from '../ids.ts';
 import type { ChatState } from '../state/chat-state.ts';

@@ -124,7 +124,7 @@ export function leaveChanges(
     { kind: 'setMembership', room: room.index, account: member.index, membership },
   ];
 
-  // A guest owns no room, so one with only guests is left without an owner.
+  // A guest cannot own a room, so a room with only guests has no owner.
   if (room.owner === member.index) {
     const owner = nextOwnerOf(state, room) ?? (guestCountIn(state, room) > 0 ? accountIndex(0) : null);
     if (owner !== null) changes.push({ kind: 'setOwner', room: room.index, owner });
@@ -276,7 +276,7 @@ export function refuseAsOwner(
   return refuseOwnership(state, account);
 }
 
-/** The refusal if the account can own no room at all; null if it can. */
+/** Refuses an account that cannot own any room. Returns null for other accounts. */
 export const refuseOwnership = (state: ChatState, account: ReadonlyAccount): Decision<never> | null =>
   state.people.personOf(account.index).ban === null
     ? (refusePostingBot(state, account) ?? refuseGuest(state, account))

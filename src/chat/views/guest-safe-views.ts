@@ -22,7 +22,7 @@ type ForViewer =
   | 'shareRoom' | 'signIns' | 'staleRange' | 'storedEmoji' | 'thread' | 'unreceived' | 'unreceivedLines'
   | 'userGroups';
 
-/** These name no room and no person. */
+/** These do not reveal any room or person. */
 // prettier-ignore
 type ForEverybody =
   | 'activityBacklog' | 'demandActivityIndex' | 'hasGuests' | 'last' | 'limits' | 'read' | 'rules'

@@ -106,7 +106,7 @@ export function lookAlikeRoom(
   name: string,
   own = '',
 ): string | null {
-  // A guest can name no room, and the rules' refusal of that reveals nothing.
+  // The rules do not let a guest create or rename a room, and that refusal reveals nothing.
   if (isConfined(state, account)) return null;
 
   const renamed = roomNamed(state, own);

@@ -234,7 +234,7 @@ async function sendCommands(submission: Submission, lines: readonly string[], op
   goTo(submission, open);
 }
 
-/** Adds people at once. For a user group or a guest, it says what that means, and offers a button. */
+/** Adds people at once. For a user group or a guest, it first shows a notice with a button to confirm. */
 async function invite(submission: Submission, typedNames: readonly string[]): Promise<void> {
   const { conversation, session, setFeedback } = submission;
   setFeedback({ text: say('oneMoment') });
