@@ -218,7 +218,7 @@ export const VERSIONS = [
   {
     version: 12,
     snapshotFormat: 14,
-    isReleased: false,
+    isReleased: true,
     features: [
       'threadMarks', // A thread has one read mark, and no overflow of marks reads a mention.
       'closedConversations', // A user hides a direct or group conversation until its next message.
