@@ -24,6 +24,7 @@ const RELEASED = [
   { version: 9, format: 11 },
   { version: 10, format: 12 },
   { version: 11, format: 13 },
+  { version: 12, format: 14 },
 ];
 
 function chatUnder(version: number): Chat {

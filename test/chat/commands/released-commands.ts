@@ -474,6 +474,62 @@ const VERSION_11_COMMANDS: readonly (readonly [CommandBody, string])[] = [
   [operate({ kind: 'require-sso', required: 'all' }), '1d 04726f6f741902'],
 ];
 
+/** The commands that can have a code, each with its bytes up to the field `factor`. */
+const WITH_CODES = [
+  [{ kind: 'login', ...owner }, '02 016100'],
+  [{ kind: 'create', name: 'a', passwordHash: 'x' }, '01 0161010178'],
+  [{ kind: 'register', invitation: KEY, name: 'a', passwordHash: 'x' }, `1c 01${KEY}0161010178`],
+  [{ kind: 'choose-password', ...owner, passwordHash: 'x' }, '1b 0161000178'],
+  [
+    { kind: 'renew-password', account: accountIndex(42), credentialVersion: 3, passwordHash: 'x' },
+    '53 2a030178',
+  ],
+] as const;
+const HELLO = { client: clientKey(KEY), floor: 7 };
+const GUEST_INVITE = { kind: 'invite', key: KEY, uses: 1, forMs: 5000, note: '', guestRoom: '#den' } as const;
+
+/** Added in version 12 of the rules. */
+const VERSION_12_COMMANDS: readonly (readonly [CommandBody, string])[] = [
+  [{ kind: 'thread-read', thread: messageId(42), message: messageId(300) }, '73 2aac02'],
+  [{ kind: 'close', conversation: 'bob', message: messageId(300) }, '74 03626f62ac02'],
+  [{ kind: 'end-sign-in', id: 'app:a' }, '75 056170703a61'],
+
+  [{ kind: 'hello', ...HELLO, label: 'nc' }, `08 01${KEY}0702026e63`],
+  [{ kind: 'hello', ...HELLO, replaces: clientKey(KEY) }, `08 01${KEY}070301${KEY}`],
+  [
+    { kind: 'hello-device', ...HELLO, label: 'nc', replaces: clientKey(KEY) },
+    `16 01${KEY}0702026e630301${KEY}`,
+  ],
+  // A 0 is stored too.
+  [{ kind: 'set-mail', account: accountIndex(42), mail: 'a@b', credentialVersion: 0 }, '54 2a036140620200'],
+
+  // A code while the date is unsettled, and the prefix `move-factor`.
+  ...WITH_CODES.map(([body, bytes]): [CommandBody, string] => [
+    { ...body, factor, isDateUnsettled: true, oldCode: '34' },
+    `${bytes}0200${FACTOR_BYTES}030104023334`,
+  ]),
+  [
+    { ...VOUCH, factor, isDateUnsettled: true, oldCode: '34' },
+    `4d 01${KEY}0003616e6e000400${FACTOR_BYTES}050106023334`,
+  ],
+
+  [operate({ kind: 'add-bot', name: 'ci', key: KEY, converts: false }), `1d 04726f6f742102636901${KEY}00`],
+  [operate({ kind: 'add-bot', name: 'ci', key: KEY, converts: true }), `1d 04726f6f742102636901${KEY}01`],
+  [operate({ kind: 'sso-signature', check: 'on' }), '1d 04726f6f742200'],
+  [operate({ kind: 'sso-signature', check: 'off' }), '1d 04726f6f742201'],
+  [operate({ kind: 'sso-factor', claim: 'amr=mfa' }), '1d 04726f6f742307616d723d6d6661'],
+
+  // Guests.
+  [operate({ kind: 'make-guest', name: 'ann' }), '1d 04726f6f742403616e6e'],
+  [operate({ kind: 'make-member', name: 'ann' }), '1d 04726f6f742503616e6e'],
+  [operate(GUEST_INVITE), `1d 04726f6f740801${KEY}0188270004042364656e`],
+  [{ kind: 'administer', action: GUEST_INVITE }, `61 0001${KEY}0188270004042364656e`],
+  [
+    { kind: 'bring-people', operator: 'root', from: 's', people: [], asGuests: true },
+    '52 04726f6f740173000201',
+  ],
+];
+
 export const ALL_COMMANDS = [
   ...FIRST_COMMANDS,
   ...VERSION_4_COMMANDS,
@@ -484,4 +540,5 @@ export const ALL_COMMANDS = [
   ...VERSION_9_COMMANDS,
   ...VERSION_10_COMMANDS,
   ...VERSION_11_COMMANDS,
+  ...VERSION_12_COMMANDS,
 ];
