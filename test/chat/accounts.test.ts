@@ -10,6 +10,8 @@
  */
 
 import { describe, expect, it } from 'vitest';
+import { ITEM } from '../../src/chat/snapshot/snapshot-format.ts';
+import { VERSION_WITH } from '../../src/chat/version-table.ts';
 import {
   Chat,
   FIRST_AND_NEWEST,
@@ -24,6 +26,7 @@ import {
   send,
   textsOf,
 } from './harness.ts';
+import { itemsOf } from './snapshot/golden-scenario.ts';
 
 describe.each(FIRST_AND_NEWEST)('account creation under rules version %i', (version) => {
   it('logs the connection in to the new account', () => {
@@ -110,7 +113,7 @@ describe.each(FIRST_AND_NEWEST)('account creation under rules version %i', (vers
   });
 });
 
-describe.each(FIRST_AND_NEWEST)('login under rules version %i', (version) => {
+describe.each([...FIRST_AND_NEWEST, 11])('login under rules version %i', (version) => {
   it('finds the account by its login ID only, ignoring case', () => {
     const chat = new Chat({}, { version });
     chat.do(chat.createUser('Mason'), logout);
@@ -191,12 +194,16 @@ describe.each(FIRST_AND_NEWEST)('login under rules version %i', (version) => {
     chat.do(chat.createUser('bob'), send('bob', 'hi'));
     const ann = chat.createUser('ann');
     chat.do(ann, send('ann', 'to myself'));
-    const before = chat.machine.stateHash();
+
+    // From version 12 on, the connection gets a new sign-in with a later time. The head has the state hash.
+    const changing: number[] = version >= VERSION_WITH.signInLists ? [ITEM.connection, ITEM.head] : [];
+    const codes = Array.from({ length: 256 }, (_, code) => code).filter((it) => !changing.includes(it));
+    const before = itemsOf(chat.machine, codes);
 
     // Each command takes a millisecond. Go back, so that this login has the same time as ann's first.
     chat.advanceTime(-2);
     expect(chat.do(ann, login('ann123'))).toEqual({ kind: 'logged-in', name: 'ann' });
-    expect(chat.machine.stateHash()).toBe(before);
+    expect(itemsOf(chat.machine, codes)).toEqual(before);
     expect(chat.textsInFlight(ann)).toEqual(['to myself']);
   });
 });

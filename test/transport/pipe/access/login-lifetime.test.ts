@@ -1,20 +1,26 @@
 import { beforeEach, describe, expect, it } from 'vitest';
 import { DAY_MS, MINUTE_MS } from '../../../../src/base/units.ts';
+import { NEWEST } from '../../../../src/chat/version-table.ts';
 import { APP_PASSWORD } from '../administered-chat.ts';
 import { ANN, GuardedChat, LOGIN_CODE, pushLine, type Caller } from './guarded-chat.ts';
 
 let chat: GuardedChat;
 let phone: Caller;
-beforeEach(() => {
-  chat = new GuardedChat();
+
+function start(version: number): void {
+  chat = new GuardedChat(version);
+  // From version 12 on, a sign-in in the same millisecond as another gets a later time.
+  chat.wait(MINUTE_MS);
   phone = chat.caller().must(ANN, pushLine('phone'));
-});
+}
 
 const ENTER = `enter|ann123|${LOGIN_CODE}`;
 const endOf = (caller: Caller) =>
   Date.parse(/ends=([^;|]+)/.exec(caller.must('people|@ann').reply)?.[1] ?? '');
 
-describe('loginDays', () => {
+describe.each([11, NEWEST])('loginDays under version %i', (version) => {
+  beforeEach(() => start(version));
+
   it('counts an existing login from when it is switched on, and not from a later change', () => {
     chat.waitWithUpkeep(100 * DAY_MS);
     chat.set('loginDays', 3);
@@ -84,7 +90,9 @@ describe('loginDays', () => {
   });
 });
 
-describe('creating an app password', () => {
+describe.each([11, NEWEST])('creating an app password under version %i', (version) => {
+  beforeEach(() => start(version));
+
   const APP = `app|bot|${APP_PASSWORD}`;
 
   it('needs no recent sign-in by default', () => {
@@ -101,6 +109,7 @@ describe('creating an app password', () => {
     });
 
     it.each(['device', 'nc'] as const)('needs a sign-in of that %s within ten minutes', (kind) => {
+      chat.wait(MINUTE_MS);
       const caller = chat.caller(kind).must(`otp|${chat.code()}|${ANN}`);
       chat.wait(10 * MINUTE_MS);
       expect(caller.ask(APP)).toBe('ok');
