@@ -2,10 +2,9 @@
 
 import { expect, it } from 'vitest';
 import type { CommandBody } from '../../src/chat/commands/index.ts';
-import { VERSION_WITH } from '../../src/chat/version-table.ts';
-import { NEXT } from '../support/next-rules.ts';
+import { NEWEST, VERSION_WITH } from '../../src/chat/version-table.ts';
 import { ModelChecker } from './conversations/model-checker.ts';
-import { Chat, chatWithNextRules, collect, create, hello, login, logout, send, textsOf } from './harness.ts';
+import { Chat, collect, create, hello, login, logout, send, textsOf } from './harness.ts';
 
 const [ANN, BOB, READ] = [login('ann123'), login('bob123'), collect('ann123')];
 const DEVICE = { ...hello('d'), kind: 'hello-device' } as CommandBody;
@@ -24,8 +23,8 @@ it.each<[string, CommandBody[], CommandBody[], number?]>([
   ["stay if they are another account's", [BOB, READ], [BOB]],
   ['stay with a client, which would get them twice', [hello('c'), READ, ANN], [ANN]],
   ['stay before version 12', [ANN, READ], [ANN], VERSION_WITH.returnedReads - 1],
-])('messages in an unconfirmed reply to 4 %s', (title, reader, successor, version = NEXT) => {
-  const chat = version === NEXT ? chatWithNextRules() : new Chat({}, { version });
+])('messages in an unconfirmed reply to 4 %s', (title, reader, successor, version = NEWEST) => {
+  const chat = new Chat({}, { version });
   const checker = new ModelChecker(chat, {});
   checker.model.upgradeTo(version);
 

@@ -18,7 +18,7 @@ let cluster: RealCluster;
 let ben: ChatClient;
 
 beforeAll(async () => {
-  cluster = await RealCluster.launch({ nextRules: true });
+  cluster = await RealCluster.launch();
   ben = createClient({ nodes: cluster.clientNodes('n1'), as: 'device' });
   await ben.createAccount('ben');
   await ben.createRoom('#den');

@@ -5,7 +5,6 @@
 
 import { describe, expect, it } from 'vitest';
 import { disturbEachStep, type Steps } from '../support/disturbed-steps.ts';
-import { NEXT_RULES } from '../support/next-rules.ts';
 import { PipeHarness, type HarnessNode } from '../transport/pipe/pipe-harness.ts';
 import { HarnessDevice, type Link } from './harness-device.ts';
 
@@ -53,7 +52,7 @@ const disturb = (nodeFate: string, play: (scene: ReturnType<typeof setUp>) => vo
 
 /** A chat in which ann has two messages. `write` sends her the next one, through a node that is up. */
 function setUp(steps: Steps, nodeFate: string) {
-  const chat = new PipeHarness({}, { clientsWithoutAccount: 2 }, NEXT_RULES);
+  const chat = new PipeHarness({}, { clientsWithoutAccount: 2 });
   let [current, killed]: (HarnessNode | undefined)[] = [];
   steps.onFirstHit = () => (killed = nodeFate === 'is killed' ? chat.restart(current!) : undefined);
   const send = (...lines: string[]) => (chat.n1 === killed ? chat.n2 : chat.n1).connect().send(...lines);

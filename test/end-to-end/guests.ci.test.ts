@@ -84,7 +84,7 @@ async function expectGuestsApart(node: string): Promise<void> {
 }
 
 beforeAll(async () => {
-  const options = { nextRules: true, secret: 's'.repeat(43), publicUrl: PUBLIC_URL, host: OWN_ADDRESS };
+  const options = { secret: 's'.repeat(43), publicUrl: PUBLIC_URL, host: OWN_ADDRESS };
   cluster = await RealCluster.launch(options);
 
   // Only a port that the network reaches asks for a login before there are guests.

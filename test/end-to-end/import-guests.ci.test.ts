@@ -1,14 +1,12 @@
 /*
- * Runs `conclave import --as-guests` and `conclave export` on real nodes with the unreleased rules. The
- * export has the members ann and ben in #general, and the guest gus in #deal and in a direct conversation.
+ * Runs `conclave import --as-guests` and `conclave export` on real nodes. The export has the members ann and
+ * ben in #general, and the guest gus in #deal and in a direct conversation.
  */
 
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { NEWEST, VERSION_WITH } from '../../src/chat/version-table.ts';
 import { SLACK_PEOPLE, ScratchFolder, slackWith } from '../import-export/export-fixtures.ts';
-import { Command } from '../support/command.ts';
 import { conclave } from '../support/conclave.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 
@@ -16,7 +14,7 @@ let cluster: RealCluster;
 let scratch: ScratchFolder;
 let slack: string;
 beforeAll(async () => {
-  cluster = await RealCluster.launch({ nextRules: true });
+  cluster = await RealCluster.launch();
   scratch = new ScratchFolder();
   slack = await scratch.zip(
     'slack.zip',
@@ -40,9 +38,7 @@ async function accessOf(name: string): Promise<readonly unknown[]> {
   });
 }
 
-it('offers --as-guests only in a program that has the rules for guests', async () => {
-  const { stdout } = await Command.runProgram(['help', 'import'], cluster.folder);
-  expect(stdout.includes('--as-guests')).toBe(NEWEST >= VERSION_WITH.guests);
+it('offers --as-guests in its help', async () => {
   expect(await conclave(cluster, 'help', 'import')).toContain('--as-guests');
 });
 

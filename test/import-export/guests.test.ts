@@ -1,5 +1,5 @@
 /*
- * Tests importing and exporting guests, on a chat with the unreleased rules.
+ * Tests importing and exporting guests.
  *
  * `slack(channels, files, users)` builds an export, in which a user's ID is the username. It has the members
  * ann and ben, the guests gus and uli, and eve from another workspace. `roomsOf(name)` lists an account's
@@ -14,7 +14,7 @@ import type { OperatorCommand } from '../../src/chat/operator/index.ts';
 import { memberOf } from '../../src/chat/state/conversation.ts';
 import { openFiles, readText } from '../../src/import-export/archive-files.ts';
 import { writeMattermost } from '../../src/import-export/mattermost-writer.ts';
-import { Chat, chatWithNextRules, n1 } from '../chat/harness.ts';
+import { Chat, n1 } from '../chat/harness.ts';
 import { READ_BYTES, ScratchFolder, type Contents } from './export-fixtures.ts';
 import { dryRunIn, importInto, type ImportChoices } from './import-target.ts';
 
@@ -26,7 +26,7 @@ const asNode = (body: CommandBody) => chat.do({ node: n1, number: 0 }, body);
 const asOperator = (command: OperatorCommand) => asNode({ kind: 'operate', operator: 'root', command });
 
 function startChat(): void {
-  chat = chatWithNextRules();
+  chat = new Chat();
   asNode({ kind: 'clock', wallTimeMs: Date.now() });
   asOperator({ kind: 'registration', registration: 'invited' });
 }
@@ -130,7 +130,7 @@ describe('a first import with --as-guests', () => {
   });
 
   it('is not suggested by a cluster that has no guests yet', async () => {
-    chat = new Chat();
+    chat = new Chat({}, { version: 11 });
     expect(await report(WORKSPACE, {})).toMatch(/^(?![^]*--as-guests)[^]*add --guests NAME/);
   });
 
@@ -366,8 +366,8 @@ describe('the command that imports people as guests', () => {
     expect(importGuest(accountOf('ann'))).toMatchObject({ count: 0 });
   });
 
-  it('creates no account under the released rules', () => {
-    chat = new Chat();
+  it('creates no account under version 11', () => {
+    chat = new Chat({}, { version: 11 });
     asOperator({ kind: 'registration', registration: 'invited' });
     importGuest();
     expect(chat.names()).toEqual([]);

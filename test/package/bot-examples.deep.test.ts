@@ -15,7 +15,6 @@ import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { createClient, type ConversationLine, type DeviceClient } from '../../src/client/index.ts';
 import { SEED, codeAt } from '../support/authenticator.ts';
-import { buildProgram, withNextRules } from '../support/build-program.ts';
 import { Command } from '../support/command.ts';
 import { ReservedPorts } from '../support/reserved-ports.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
@@ -28,8 +27,6 @@ const PASSWORD = 'a permanent password';
 
 const ports = new ReservedPorts();
 const folder = temporaryFolder();
-/** `conclave` with the rules of the next release. */
-let nextProgram: string;
 let address: string;
 let node: Command;
 let ann: DeviceClient;
@@ -38,7 +35,6 @@ beforeAll(async () => {
   execFileSync(process.execPath, [join(repository, 'bin/build.js')]);
 
   // The bots run in this folder, and import `conclave` from the repository.
-  nextProgram = await buildProgram(join(folder, 'program'), undefined, [withNextRules]);
   await conclave(['init', '127.0.0.1']);
   mkdirSync(join(folder, 'node_modules'));
   symlinkSync(repository, join(folder, 'node_modules/conclave'));
@@ -53,7 +49,7 @@ beforeAll(async () => {
   writeFileSync(file, config);
   address = `127.0.0.1:${client}`;
 
-  node = new Command(['node', 'n1'], folder, nextProgram);
+  node = new Command(['node', 'n1'], folder);
   await until('the cluster is healthy', async () => (await Command.run(['status'], folder)).code === 0);
   await conclave(['users', 'registration', 'closed']);
 
@@ -71,7 +67,7 @@ afterAll(async () => {
 });
 
 async function conclave(args: readonly string[], input = ''): Promise<string> {
-  const result = await Command.runProgram(args, folder, input, {}, nextProgram);
+  const result = await Command.runProgram(args, folder, input);
   expect(result).toMatchObject({ code: 0 });
   return result.stdout;
 }

@@ -13,10 +13,7 @@ describe('guests (needs Chromium)', () => {
   let browser: Browser;
   let chat: GuestChat;
   beforeAll(async () => {
-    [cluster, browser] = await Promise.all([
-      RealCluster.launch({ nodes: 1, nextRules: true }),
-      startChromium(),
-    ]);
+    [cluster, browser] = await Promise.all([RealCluster.launch({ nodes: 1 }), startChromium()]);
     chat = await GuestChat.fill(cluster, browser);
     await chat.operator('POST', '/registration', { registration: 'invited' });
   });

@@ -25,10 +25,7 @@ let cluster: RealCluster;
 let browser: Browser;
 let chat: GuestChat;
 beforeAll(async () => {
-  [cluster, browser] = await Promise.all([
-    RealCluster.launch({ nodes: 1, nextRules: true }),
-    startChromium(),
-  ]);
+  [cluster, browser] = await Promise.all([RealCluster.launch({ nodes: 1 }), startChromium()]);
   chat = await GuestChat.fill(cluster, browser);
   for (const name of ['dora', 'erin', 'finn']) await chat.accounts.create(name, PASSWORD);
 });

@@ -16,10 +16,7 @@ let mia: Person;
 let page: Page;
 
 beforeAll(async () => {
-  [cluster, browser] = await Promise.all([
-    RealCluster.launch({ nodes: 1, nextRules: true }),
-    startChromium(),
-  ]);
+  [cluster, browser] = await Promise.all([RealCluster.launch({ nodes: 1 }), startChromium()]);
 });
 beforeEach(async () => {
   count += 1;

@@ -18,10 +18,7 @@ let mia: Person;
 let page: Page;
 
 beforeAll(async () => {
-  [cluster, browser] = await Promise.all([
-    RealCluster.launch({ nodes: 1, nextRules: true }),
-    startChromium(),
-  ]);
+  [cluster, browser] = await Promise.all([RealCluster.launch({ nodes: 1 }), startChromium()]);
   await (await cluster.connect('n1')).askAll('#q|1|zoe');
 });
 beforeEach(async () => {

@@ -1,6 +1,6 @@
 /*
- * The list of devices, the move of a second factor and the change of an email address, in a browser and under
- * the next rules. A browser context is one browser, and its pages are tabs. Each test has its own user.
+ * The list of devices, the move of a second factor and the change of an email address, in a browser. A
+ * browser context is one browser, and its pages are tabs. Each test has its own user.
  */
 
 import { randomUUID } from 'node:crypto';
@@ -49,7 +49,7 @@ beforeAll(async () => {
   site = `http://127.0.0.1:${port}`;
   vi.stubEnv('NODE_EXTRA_CA_CERTS', join(import.meta.dirname, '../support/certificates/authority.pem'));
   const secret = 'one-secret-for-all-nodes-and-operators';
-  cluster = await RealCluster.launch({ nodes: 1, publicUrl: site, secret, nextRules: true });
+  cluster = await RealCluster.launch({ nodes: 1, publicUrl: site, secret });
   ports.release();
   link = new LinkProxy(port, cluster.node('n1').http.port);
   provider = await CertifiedProvider.open([`${site}/login/done`]);

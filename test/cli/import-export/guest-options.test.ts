@@ -21,7 +21,7 @@ describe('refuseBothRoles', () => {
 
 describe('guestObstacles', () => {
   it("advises an upgrade if the cluster's rules have no guests", () => {
-    const facts = new Chat().machine.exportViews().facts();
+    const facts = new Chat({}, { version: 11 }).machine.exportViews().facts();
     const gus = { id: 'U1', name: 'gus', displayName: '', mail: '', category: 'guest' } as const;
     const choices = { samePersonNames: null, takeNames: false, asGuests: ['gus'] };
     const plan = planFor({ origin: 'slack T1', people: [gus], rooms: [] }, facts, choices);

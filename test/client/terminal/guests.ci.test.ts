@@ -31,7 +31,7 @@ async function loggedIn(name: string, prompt: string): Promise<Terminal> {
 }
 
 beforeAll(async () => {
-  cluster = await RealCluster.launch({ nodes: 1, nextRules: true });
+  cluster = await RealCluster.launch({ nodes: 1 });
   ann = createClient({ nodes: cluster.clientNodes('n1'), as: 'device', onMessage: () => undefined });
   await ann.createAccount('ann', PASSWORD);
   for (const room of ['#acme', '#staff']) await ann.createRoom(room);

@@ -7,7 +7,6 @@
 
 import { beforeEach, describe, expect, it } from 'vitest';
 import type { OperatorCommand } from '../../../src/chat/operator/index.ts';
-import { NEXT_RULES } from '../../support/next-rules.ts';
 import { PipeHarness, type SimulatedConnection } from '../pipe/pipe-harness.ts';
 import { SimulatedIrcClient } from './simulated-irc-client.ts';
 import { SimulatedIrcNodes } from './simulated-irc-nodes.ts';
@@ -25,7 +24,7 @@ function operate(command: OperatorCommand): void {
 const LONG_NAMES = Array.from({ length: 10 }, (_, at) => `${'x'.repeat(31)}${at}`);
 
 beforeEach(() => {
-  nodes = new SimulatedIrcNodes(new PipeHarness({}, {}, NEXT_RULES));
+  nodes = new SimulatedIrcNodes(new PipeHarness());
   owner = nodes.signUp('ann', 'create|#acme');
   for (const name of ['bob', 'gus']) nodes.signUp(name, 'join|#acme', 'bye');
   for (const name of ['eve', ...LONG_NAMES]) nodes.signUp(name, 'bye');

@@ -10,10 +10,7 @@ import { visit } from './visit.ts';
 let cluster: RealCluster;
 let browser: Browser;
 beforeAll(async () => {
-  [cluster, browser] = await Promise.all([
-    RealCluster.launch({ nodes: 1, nextRules: true }),
-    startChromium(),
-  ]);
+  [cluster, browser] = await Promise.all([RealCluster.launch({ nodes: 1 }), startChromium()]);
 });
 afterAll(async () => {
   await browser?.close();

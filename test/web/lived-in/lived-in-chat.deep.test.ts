@@ -10,7 +10,7 @@ const VARYING = /\d{4}-\d\d-\d\dT[\d:.]+Z|http:\/\/127\.0\.0\.1\S+/g;
 describe('lived-in chat', () => {
   const clusters: RealCluster[] = [];
   const fill = async (): Promise<LivedInChat> => {
-    const cluster = await RealCluster.launch({ nodes: 1, nextRules: true });
+    const cluster = await RealCluster.launch({ nodes: 1 });
     clusters.push(cluster);
     return fillLivedInChat(cluster);
   };

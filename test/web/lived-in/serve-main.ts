@@ -35,13 +35,13 @@ export async function main(argv: readonly string[]): Promise<void> {
 }
 
 function instructions(cluster: RealCluster, { hero, admin, guest }: LivedInChat): string {
-  const guestLine = `  ${guest.name} (a guest), with the password ${guest.password}\n`;
   return `
 Open http://${formatAddress(cluster.node('n1').http)}/ and sign in:
 
   ${hero.name} (back from a holiday), with the password ${hero.password}
   ${admin.name} (an administrator), with the password ${admin.password}
-${cluster.nextProgram === undefined ? '' : guestLine}  alex.kim, or any other colleague, without a password
+  ${guest.name} (a guest), with the password ${guest.password}
+  alex.kim, or any other colleague, without a password
 
 Ctrl+C stops the chat, and deletes it.
 `;

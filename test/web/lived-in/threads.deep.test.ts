@@ -2,6 +2,7 @@
 
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
+import { launchWithRules } from '../../support/cluster-before-upgrade.ts';
 import { RealCluster } from '../../support/real-cluster.ts';
 import { accessibilityViolations } from '../accessibility.ts';
 import { startChromium } from '../browsers/installed-browsers.ts';
@@ -10,14 +11,17 @@ import { isInView, visit, type Device } from './visit.ts';
 
 const DEVICES: readonly Device[] = ['laptop', 'phone'];
 
-describe.each([{ nextRules: true }, { nextRules: false }])(
-  'threads in the lived-in chat, with the next rules: $nextRules (needs Chromium)',
-  ({ nextRules }) => {
+describe.each([{ isUpgraded: true }, { isUpgraded: false }])(
+  'threads in the lived-in chat, with version 12 of the rules: $isUpgraded (needs Chromium)',
+  ({ isUpgraded }) => {
     let cluster: RealCluster;
     let browser: Browser;
     let chat: LivedInChat;
     beforeAll(async () => {
-      [cluster, browser] = await Promise.all([RealCluster.launch({ nodes: 1, nextRules }), startChromium()]);
+      [cluster, browser] = await Promise.all([
+        isUpgraded ? RealCluster.launch({ nodes: 1 }) : launchWithRules(11),
+        startChromium(),
+      ]);
       chat = await fillLivedInChat(cluster);
     });
     afterEach(async () => {
@@ -155,7 +159,7 @@ describe.each([{ nextRules: true }, { nextRules: false }])(
       },
     );
 
-    if (!nextRules) return;
+    if (!isUpgraded) return;
 
     it('read 300 replies with one command, and leave a mention in another thread unread', async () => {
       await beginThread('The invoice', ['@mia please approve the invoice']);

@@ -46,10 +46,7 @@ describe('tour of the lived-in chat (needs Chromium)', () => {
   let chat: LivedInChat;
   let stops: readonly Stop[];
   beforeAll(async () => {
-    [cluster, browser] = await Promise.all([
-      RealCluster.launch({ nodes: 1, nextRules: true }),
-      startChromium(),
-    ]);
+    [cluster, browser] = await Promise.all([RealCluster.launch({ nodes: 1 }), startChromium()]);
     chat = await fillLivedInChat(cluster);
     stops = await prepareStops(chat);
   });

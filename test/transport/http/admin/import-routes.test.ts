@@ -16,7 +16,7 @@ import {
 } from '../../../../src/secrets/cluster-keys.ts';
 import { startHttpServer } from '../../../../src/transport/http/http-server.ts';
 import { addImportRoutes } from '../../../../src/transport/http/admin/import-routes.ts';
-import { Chat, chatWithNextRules, n1 } from '../../../chat/harness.ts';
+import { Chat, n1 } from '../../../chat/harness.ts';
 import { adminSourceWith } from './stub-admin-source.ts';
 import { statusWith } from '../stub-status.ts';
 
@@ -93,7 +93,7 @@ it('POST /import?files=required refuses a batch whose file the rules would drop'
 it('POST /import/people refuses guests while sign-up is open, and names the fix', async () => {
   const app = fastify().decorateRequest('operator', 'root');
   const source = adminSourceWith();
-  const chat = chatWithNextRules();
+  const chat = new Chat();
   const imports: typeof source.imports = {
     ...source.imports,
     exportViews: () => chat.machine.exportViews(),

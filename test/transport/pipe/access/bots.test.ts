@@ -2,14 +2,13 @@ import { beforeEach, describe, expect, it } from 'vitest';
 import { DAY_MS } from '../../../../src/base/units.ts';
 import { appKeyOf } from '../../../../src/transport/pipe/secret-hashes.ts';
 import { SEED } from '../../../support/authenticator.ts';
-import { NEXT } from '../../../support/next-rules.ts';
 import { ANN, GuardedChat } from './guarded-chat.ts';
 
 const SECRET = 'the-app-password-of-the-bot';
 
 let chat: GuardedChat;
 beforeEach(() => {
-  chat = new GuardedChat(NEXT);
+  chat = new GuardedChat();
 });
 
 const addBot = (name: string, converts = false, secret = SECRET) =>

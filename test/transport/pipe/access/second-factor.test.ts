@@ -3,7 +3,6 @@ import { MINUTE_MS } from '../../../../src/base/units.ts';
 import { stepOfCode } from '../../../../src/chat/rules/second-factors.ts';
 import { SEED, STEP_MS } from '../../../support/authenticator.ts';
 import { APP_PASSWORD } from '../administered-chat.ts';
-import { NEXT } from '../../../support/next-rules.ts';
 import { ANN, GuardedChat, NEW_SEED } from './guarded-chat.ts';
 import { AbandonedAccounts, temporaryId } from '../../../../src/transport/irc/abandoned-accounts.ts';
 
@@ -234,7 +233,7 @@ it('the leader does not keep trying to delete a temporary account of IRC that is
 
 describe('move-factor', () => {
   beforeEach(() => {
-    chat = new GuardedChat(NEXT);
+    chat = new GuardedChat();
     chat.enrol();
     chat.set('secondFactor', 'all');
   });
@@ -295,7 +294,7 @@ describe.each(['mail|new@example.com', 'mail|'])('%s', (line) => {
     ['a second factor', () => chat.enrol(), () => `otp|${chat.code()}|${ANN}`],
     ['loginDays', () => chat.set('loginDays', 30), () => ANN],
   ])('needs a recent sign-in of its own with %s', (_title, protect, signIn) => {
-    chat = new GuardedChat(NEXT);
+    chat = new GuardedChat();
     protect();
     const desk = chat.caller().must(signIn(), 'pass|a-login-code-of-ann');
     expect(chat.caller().must('enter|ann123|a-login-code-of-ann').ask(line)).toBe('mail-needs-sign-in');
@@ -306,7 +305,7 @@ describe.each(['mail|new@example.com', 'mail|'])('%s', (line) => {
   });
 
   it('needs none without either, or under version 11', () => {
-    chat = new GuardedChat(NEXT);
+    chat = new GuardedChat();
     expect(afterMinutes(60, chat.caller().must(ANN))).toBe('ok');
 
     chat = new GuardedChat(11);

@@ -3,13 +3,12 @@ import { beforeEach, describe, expect, it } from 'vitest';
 import { DAY_MS, MINUTE_MS } from '../../../../src/base/units.ts';
 import { browserLabel, toLabel } from '../../../../src/transport/pipe/client-labels.ts';
 import { clientKeyOf } from '../../../../src/transport/pipe/secret-hashes.ts';
-import { NEXT } from '../../../support/next-rules.ts';
 import { APP_PASSWORD } from '../administered-chat.ts';
 import { ANN, Caller, GuardedChat, LOGIN_CODE, pushLine } from './guarded-chat.ts';
 
 let chat: GuardedChat;
 beforeEach(() => {
-  chat = new GuardedChat(NEXT);
+  chat = new GuardedChat();
   chat.operate({ kind: 'log-out', name: 'ann' });
   chat.wait(MINUTE_MS);
 });
@@ -178,7 +177,7 @@ describe('an account at its limit of clients', () => {
 
     fc.assert(
       fc.property(steps, (drawn) => {
-        chat = new GuardedChat(NEXT);
+        chat = new GuardedChat();
         // The phone is the oldest client, and asleep. The account's one login that is no device exists too.
         const phone = chat.caller().must(ANN);
         phone.connection.drop();

@@ -5,7 +5,6 @@ import { expect, it } from 'vitest';
 import { DAY_MS, MINUTE_MS } from '../../../../src/base/units.ts';
 import { accountIndex } from '../../../../src/chat/ids.ts';
 import { SEED } from '../../../support/authenticator.ts';
-import { NEXT } from '../../../support/next-rules.ts';
 import { APP_PASSWORD } from '../administered-chat.ts';
 import { ANN, GuardedChat, LOGIN_CODE, NEW_SEED, pushLine, type Caller } from './guarded-chat.ts';
 
@@ -241,7 +240,7 @@ it.each(Object.entries(WAYS_OUT))(
 
     // Each cell has a chat of its own, because creating or using one thing can end another.
     for (const thing of THINGS.filter((it) => !excludes.includes(it))) {
-      const chat = new GuardedChat(NEXT);
+      const chat = new GuardedChat();
       const scene = { chat, own: chat.caller().must(ANN), lost: chat.caller().must(ANN) };
       prepare?.(scene);
       const works = await LEFT_BEHIND[thing](scene);
@@ -280,7 +279,7 @@ it('users logout leaves an emailed link valid under version 10, as released', as
 });
 
 it('refuses a voided address link that a lagging node has accepted', async () => {
-  const chat = new GuardedChat(NEXT);
+  const chat = new GuardedChat();
   const ticket = await chat.emailedTicket(chat.caller().must(ANN), 'typo@example.com');
   const { account, mail, credentialVersion } = chat.base.accountMail.verifyAddressTicket(ticket)!;
   chat.operate({ kind: 'address', name: 'ann', mail: 'right@example.com' });

@@ -1,7 +1,7 @@
 import type { OperatorCommand } from '../../../../src/chat/operator/index.ts';
+import { NEWEST } from '../../../../src/chat/version-table.ts';
 import type { FileService } from '../../../../src/transport/pipe/files.ts';
 import { UNKNOWN_FILE_INFO } from '../../../../src/uploads/upload.ts';
-import { NEXT } from '../../../support/next-rules.ts';
 import { ANN, GuardedChat, type Caller } from '../access/guarded-chat.ts';
 
 export const CODE = 'TheCodeOfAnInvitation';
@@ -42,7 +42,7 @@ export class ChatWithGuests extends GuardedChat {
   readonly rita: Caller;
 
   constructor() {
-    super(NEXT, { files });
+    super(NEWEST, { files });
     this.operate({ kind: 'registration', registration: 'invited' });
     this.operate({ kind: 'grant-admin', name: 'ann' });
 

@@ -4,7 +4,6 @@ import { beforeEach, describe, expect, it } from 'vitest';
 import { appKeyOf, invitationKeyOf } from '../../../../src/transport/pipe/secret-hashes.ts';
 import { VERSION_WITH } from '../../../../src/chat/version-table.ts';
 import { copyOf } from '../../../chat/snapshot/snapshot-helpers.ts';
-import { NEXT_RULES } from '../../../support/next-rules.ts';
 import { ANN, GuardedChat } from '../access/guarded-chat.ts';
 import { CODE, ChatWithGuests, namesOf, post, pushedDuring, rowsOf } from './chat-with-guests.ts';
 
@@ -259,7 +258,7 @@ describe('a guest', () => {
 
   it('is still one after a restore from a snapshot, and so is an invited one', () => {
     inviteByOperator('#acme');
-    const people = copyOf(chat.machine, NEXT_RULES).people()!;
+    const people = copyOf(chat.machine).people()!;
     expect(people.byName('gus')?.isGuest).toBe(true);
     expect(people.invitations.map((it) => people.guests.roomOf(it))).toEqual(['#acme']);
   });

@@ -10,8 +10,8 @@ import { DAILY, LaterChat, NINE, TEN, rowsOf } from './later-chat.ts';
 import { ChatMachine } from '../../../../src/chat/chat-machine.ts';
 import { drainSnapshot } from '../../../chat/snapshot/snapshot-helpers.ts';
 
-function chatWithReminder(): LaterChat {
-  const chat = new LaterChat();
+function chatWithReminder(version?: number): LaterChat {
+  const chat = new LaterChat(version);
   chat.ann.must(`remind|${NINE}||call Bob`);
   return chat;
 }
@@ -264,7 +264,7 @@ describe('a reminder under version 12', () => {
   });
 
   it('names no message under version 11', () => {
-    const chat = chatWithReminder();
+    const chat = chatWithReminder(11);
     chat.waitWithUpkeep(HOUR_MS);
     expect(chat.items()).toMatchObject([{ status: 'reminded', sentAs: 0 }]);
   });

@@ -4,7 +4,6 @@ import { MAX_SCHEDULED_POSTS } from '../../../../src/chat/commands/later/store-i
 import { builtInMessageIn } from '../../../../src/chat/text/later.ts';
 import { fireCommands } from '../../../../src/transport/pipe/timers.ts';
 import { copyOf } from '../../../chat/snapshot/snapshot-helpers.ts';
-import { NEXT_RULES } from '../../../support/next-rules.ts';
 import { ANN } from '../access/guarded-chat.ts';
 import { DAILY, LaterChat, NINE, TEN } from './later-chat.ts';
 
@@ -301,7 +300,7 @@ describe('a post that a wrong clock has failed as missed', () => {
     const clock = { nowMs: () => 0, wallTimeMs: () => Date.parse(NINE) - 1 };
     expect(fireCommands(chat.machine, clock)).toEqual([]);
 
-    const upgraded = copyOf(chat.machine, NEXT_RULES);
+    const upgraded = copyOf(chat.machine);
     expect(fireCommands(upgraded, clock)).toEqual([]);
     upgraded.behaviourChanged(12);
     expect(fireCommands(upgraded, clock)).toHaveLength(1);

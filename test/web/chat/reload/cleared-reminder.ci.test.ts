@@ -2,9 +2,9 @@
 
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { DAY_MS } from '../../../../src/base/units.ts';
-import { VERSION_WITH } from '../../../../src/chat/version-table.ts';
+import { NEWEST, VERSION_WITH } from '../../../../src/chat/version-table.ts';
+import { RULES } from '../../../../src/chat/versions.ts';
 import { Dice } from '../../../chat/privacy/dice.ts';
-import { NEXT, NEXT_RULES } from '../../../support/next-rules.ts';
 import { Browser } from './browser.ts';
 import { Cluster, START_MS } from './cluster.ts';
 import { rest } from './compare.ts';
@@ -14,7 +14,7 @@ const DUE_MS = START_MS + 3_600_000;
 const SNOOZED = new Date(DUE_MS + 3_600_000).toISOString();
 
 async function setUp(version: number, notes = ['a|b\\nc', 'call Ben', 'lunch']) {
-  const cluster = new Cluster(NEXT_RULES.slice(0, version));
+  const cluster = new Cluster(RULES.slice(0, version));
   const browser = new Browser(cluster, new Dice(1));
   onTestFinished(() => browser.restore());
   cluster.apply('ann', { kind: 'send', to: 'ann', text: 'hi', wallTimeMs: START_MS });
@@ -53,7 +53,7 @@ async function setUp(version: number, notes = ['a|b\\nc', 'call Ben', 'lunch']) 
   return { cluster, browser, laptop, messages, unread, command };
 }
 
-describe.each([VERSION_WITH.later, NEXT])('clearing a reminder in Later under version %i', (version) => {
+describe.each([VERSION_WITH.later, NEWEST])('clearing a reminder in Later under version %i', (version) => {
   it('reads its message on every device, and no newer one', async () => {
     const { unread, command } = await setUp(version);
     await command('later-drop|1');
@@ -114,7 +114,7 @@ describe.each([VERSION_WITH.later, NEXT])('clearing a reminder in Later under ve
 });
 
 it('clearing an occurrence of a repeat reads its message, and leaves the repeat', async () => {
-  const { cluster, browser, laptop, unread, command } = await setUp(NEXT, ['once']);
+  const { cluster, browser, laptop, unread, command } = await setUp(NEWEST, ['once']);
   const repeat = 'mon 09:00 UTC';
   await command(`remind|${repeat}||report`);
   const dueMs = Date.parse(laptop.state.later[1]!.due);
