@@ -7,7 +7,9 @@ import { pino } from 'pino';
 import { expect, test, vi } from 'vitest';
 import { SsoAndMail } from '../../src/node/sso-and-mail.ts';
 import type { Email } from '../../src/transport/mail/mail.ts';
+import { mailTextsFor } from '../../src/transport/mail/mail-texts.ts';
 import { TestMailServer } from '../support/mail-server.ts';
+import { ANN, GuardedChat } from '../transport/pipe/access/guarded-chat.ts';
 import { PipeHarness } from '../transport/pipe/pipe-harness.ts';
 
 test('notifies the old email address when an account changes to a different one', () => {
@@ -43,6 +45,39 @@ test('notifies the old email address when an account changes to a different one'
   expect(emails).toMatchObject([
     { to: 'Ann@example.com', text: expect.stringMatching(/^Email for ann now goes to a different/) },
   ]);
+});
+
+test.each([
+  [11, 'ordered'],
+  [12, 'refused'],
+])('under version %i, an address link works, and an earlier one is then %s', async (version, earlier) => {
+  const chat = new GuardedChat(version);
+  const { harness, accountMail } = chat.base;
+  const node = new SsoAndMail({
+    node: 'n1',
+    views: chat.machine,
+    logger: pino({ enabled: false }),
+    clock: { nowMs: () => 0, skewMs: 0 },
+    site: () => 'https://chat.example.com',
+    submit: (body, done) => harness.n1.service.nodeCommands.submit(body, done),
+  });
+  // The chat's harness signs the links.
+  node.accountMail.verifyAddressTicket = (ticket) => accountMail.verifyAddressTicket(ticket);
+  node.accountMail.send = () => 'sent';
+
+  const ann = chat.caller().must(ANN);
+  const tickets = [
+    await chat.emailedTicket(ann, 'a@example.com'),
+    await chat.emailedTicket(ann, 'b@example.com'),
+  ];
+  const links = tickets.map((ticket) => node.resolveLink('confirm', ticket, mailTextsFor())!);
+
+  const results: unknown[] = [];
+  for (const { body } of links.toReversed()) {
+    node.submitLinkCommand(body, (_outcome, result) => results.push(result?.kind));
+    harness.settle();
+  }
+  expect(results).toEqual(['ordered', earlier]);
 });
 
 test('records a reminder email in the log before the mail server confirms it', async () => {

@@ -212,6 +212,17 @@ describe('an account at its limit of clients', () => {
     expect(devices.map((it) => chat.opensFiles(it))).toEqual([false, ...Array<boolean>(LIMIT).fill(true)]);
   });
 
+  it('evicts an idle login before a client without one under version 11, as released', () => {
+    chat = new GuardedChat(11);
+    const phone = chat.caller().must(ANN);
+    phone.connection.drop();
+    for (let i = 0; i < LIMIT; i += 1) {
+      const device = chat.caller().must(ANN);
+      device.must(`sign-out|clients|${device.clientId}`).connection.drop();
+    }
+    expect(chat.opensFiles(phone)).toBe(false);
+  });
+
   it('has at most one login too many, however often a login code is used', () => {
     let tab = chat.caller().must(ANN);
     for (let i = 0; i < 3 * LIMIT; i += 1) tab = tabOf(tab);
@@ -259,6 +270,14 @@ describe('replaces', () => {
     const old = chat.caller().must(ANN);
     const next = replace(old);
     expect([next.isLoggedIn, chat.opensFiles(old)]).toEqual([false, false]);
+  });
+
+  it('is ignored under version 11, where the new ID works too', () => {
+    chat = new GuardedChat(11);
+    const old = chat.caller().must(ANN);
+    const next = replace(old);
+    expect(next.connection.send(`#1|${ANN}`).join()).toContain('ann is now logged in');
+    expect(chat.opensFiles(old)).toBe(true);
   });
 
   it('gives the new ID no guesses of its own', () => {
