@@ -9,6 +9,10 @@
  * Each kind of command must succeed, and each kind of record must pass through a snapshot. `limit-checker.ts`
  * checks that the upkeep deletes what exceeds a limit, and `personal-values.ts` gives each traced value a
  * marker. The word `Exempt` marks each exception, with its reason.
+ *
+ * A deleted personal value must be in neither the snapshot nor the administrators' lists, in any case of its
+ * letters. One email address is tried in several fields and spellings. `test/chat/bounds` overflows the fixed
+ * bounds, and `test/chat/caches` compares the caches' meters with the real heap.
  */
 
 import * as fc from 'fast-check';

@@ -2,6 +2,8 @@
  * Tests `conclave backup --nightly` on a real node with an uploaded file. Each test has a folder of its own.
  *
  * `upload|BYTES` returns an upload ticket, and `file|ROOM|ID|CAPTION` posts the uploaded file.
+ *
+ * The cases include a missing folder, too little space, and a stopped cluster.
  */
 
 import { randomBytes } from 'node:crypto';

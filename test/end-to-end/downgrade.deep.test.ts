@@ -1,6 +1,8 @@
 /*
  * Moves two nodes between an older release and the current program. Going back works until
  * `conclave upgrade`. The tests of a release run in order.
+ *
+ * After `conclave upgrade`, the old release must refuse the data, and delete no entry.
  */
 
 import { existsSync, readdirSync } from 'node:fs';

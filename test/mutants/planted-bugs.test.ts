@@ -9,6 +9,11 @@
  * `npm run mutants` runs the test file that a mutant names, or else simulates it until it is caught or its
  * time is up. A catch counts only if the same file or seed passes without the bug, because the failure could
  * otherwise have another cause.
+ *
+ * If a mutant survives, add the missing fault or check. The list has at most 200 bugs, because each is
+ * maintained by hand. Most are bugs that Conclave or other systems shipped, or that the trace checker cannot
+ * see (`test/simulation/trace/README.md`). Privacy, operator's commands, floods, queues, and the page have at
+ * least five each.
  */
 
 import { existsSync, readFileSync } from 'node:fs';

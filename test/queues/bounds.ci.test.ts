@@ -8,6 +8,8 @@
  *   only while a single owner floods.
  *
  * A new queue does not compile until it has an adapter here. `TEST_SEED` selects other runs.
+ *
+ * Other tests in this folder compare the limits on connections with a real node's sockets.
  */
 
 import fc from 'fast-check';

@@ -2,6 +2,9 @@
  * The simulator must run the settings that real nodes have, and vary each of them. Otherwise the code behind
  * an option never meets a fault. The options are read from the settings of a real node, so a new one fails
  * these tests until `world/settings.ts` varies it.
+ *
+ * Raft's pools, blocks, and bounded scans have no options. Most runs therefore use their small sizes
+ * (`src/base/fixed-size.ts`), such as four entries in a chunk of the log.
  */
 
 import { describe, expect, it } from 'vitest';

@@ -27,6 +27,11 @@
  *   term as the leader overtake them.
  * - `stalled history`: the history file stalls. Deletions and new messages overtake it, and reuse slabs and
  *   their memory.
+ *
+ * Themes exist because random faults rarely form a long, specific sequence. CI runs six of these, and the
+ * deep run has all. `timers` and `timer races` are never drawn at random, and run only by name. They check
+ * that each occurrence of a reminder or a scheduled post stores one message, or is listed as failed. Their
+ * clocks never go back.
  */
 
 import { describe, expect, it } from 'vitest';

@@ -1,4 +1,9 @@
-/* A proxy on loopback that stands for the link between a browser and a node. */
+/*
+ * A proxy on loopback that stands for the link between a browser and a node.
+ *
+ * It gives Chromium a broken, silent or slow link, in `unread-and-unsent.deep.test.ts` and
+ * `bad-link.deep.test.ts`.
+ */
 
 import { connect, createServer, type Socket } from 'node:net';
 

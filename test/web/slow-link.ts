@@ -1,6 +1,8 @@
 /*
  * A slow network for a page in Chromium. It delays what the page's WebSockets receive, and a test can hold
  * that back altogether. It works inside the page, so it needs no proxy, and keeps the order of all events.
+ *
+ * All main browser tests run with it: 20 ms in CI, and 150 ms in the deep run.
  */
 
 import process from 'node:process';

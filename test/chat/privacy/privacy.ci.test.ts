@@ -3,6 +3,9 @@
  * second twin differs only in the content that the reference model hides from one user, the observer.
  * `TEST_SEED` and `PRIVACY_ROUNDS` select other runs.
  *
+ * Suppose that a private room says "apple" in one twin and "lemon" in the other, and the observer searches
+ * for "apple". Any difference between the replies is a leak, even in a count or a cursor.
+ *
  * 1. fast-check generates a run: commands from `all-commands.ts`, queries from `all-queries.ts`, and changes
  *    to the observer's rights. Texts and search words come from one small vocabulary, so that searches often
  *    match. Each query has its own small `budgets` of work, so that it yields and returns cursors even in a

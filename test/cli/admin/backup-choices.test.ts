@@ -3,6 +3,9 @@
  *
  * Three nightly backups of one cluster refer to two files. The tests number them from the oldest chat (0) to
  * the newest (2).
+ *
+ * No combination of their faults may lose a last copy. `backup-inventory.ci.test.ts` shows that the inventory
+ * of a real folder is true.
  */
 
 import { describe, expect, it } from 'vitest';

@@ -5,6 +5,8 @@
  *
  * The guide's single container is named `conclave`, and those of Compose are n1, n2 and n3. Compose puts its
  * folder's name before that of a volume, as in `deploy_secret`.
+ *
+ * The nodes must survive a failover, an upgrade, a replacement, and a restore.
  */
 
 import { execFile } from 'node:child_process';

@@ -2,6 +2,8 @@
  * Builds the Debian package and operates it as an administrator would, on four test machines that each run a
  * real systemd (a `Lab`). The tests run in order, from installation to the replacement of a machine.
  * `machine.run` runs a shell command that must succeed. `machine.attempt` returns the exit code and output.
+ *
+ * The nodes must survive kills, reboots and an upgrade.
  */
 
 import { cpSync, mkdirSync, renameSync } from 'node:fs';

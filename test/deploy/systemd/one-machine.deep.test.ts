@@ -2,6 +2,8 @@
  * Types the commands for one machine in docs/guides/installation.md and backups.md on test machines with a
  * real systemd, and compares what they print with the guides. The machines have the guides' addresses. The
  * tests of each group run in order.
+ *
+ * The machine grows to three, loses one, and is restored from a backup.
  */
 
 import { cpSync, readFileSync } from 'node:fs';

@@ -11,6 +11,9 @@
  * To print the longest turn of each step:
  *
  *     SHOW_TURNS=1 npm test -- longest-turn.deep.test.ts --reporter=default
+ *
+ * The steps that require or remove a second factor run last, so their turns can include work that scheduled
+ * posts have left behind.
  */
 
 import { readFileSync, writeFileSync } from 'node:fs';

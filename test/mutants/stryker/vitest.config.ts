@@ -1,4 +1,37 @@
-/* The tests that StrykerJS runs against each mutant. See docs/testing.md. */
+/*
+ * The tests that StrykerJS runs against each mutant. docs/testing.md has the command. Stryker needs Node 22
+ * or later, works on a copy of the project, and gates nothing.
+ *
+ * It uses the quick tests of Raft's core, driver, storage and codec, or their CI tests with `TEST_TIER=ci`.
+ * `TEST_SUITE=links` selects the links' tests instead, for `--mutate 'src/transport/peers/*.ts'`. Without
+ * `--mutate`, it takes the first three rows below, and up to 100 minutes on two cores.
+ *
+ *   files                                                            mutants  caught  score
+ *   all of src/raft/core                                               2,790   2,490    89%
+ *   persist-batcher.ts, disk-backed-sends.ts                             215     168    78%
+ *   log-writer.ts, recover-log.ts                                        554     502    91%
+ *   src/transport/peers, except index.ts                               1,369     989    72%
+ *   sessions.ts                                                          300     213    71%
+ *   the driver's snapshot*.ts                                          1,088     695    64%
+ *   membership-{policy,notifier}.ts, peers.ts, retired-folders.ts        911     627    69%
+ *
+ * An endless loop or wait counts as caught. The scores exclude changes to strings, and to code that runs only
+ * when a module loads. The first three rows count the quick tests, and each module's examples and CI tests.
+ * They omit the simulator and the CI tier of the small cases. The other rows are lower bounds. They count
+ * only each module's own tests, without those that target its survivors.
+ *
+ * The survivors are of these kinds:
+ * - Assertions and redundant checks, which no input to a correct core triggers. All of `invariants.ts` is of
+ *   this kind.
+ * - Equivalent changes, such as `>=` for `>` before the larger of two values is stored.
+ * - Tuning: when entries are deferred, probed or sent again, how timers back off, and how failed reads are
+ *   counted.
+ * - The details of error messages and meters.
+ * - Code whose tests the score omits, such as the driver's handling of other clusters and of unreadable
+ *   entries.
+ *
+ * Read a new survivor, and give it a test if it can break safety or progress. Don't add tests for the score.
+ */
 
 import { defineConfig } from 'vitest/config';
 import { BaseSequencer, type TestSpecification } from 'vitest/node';

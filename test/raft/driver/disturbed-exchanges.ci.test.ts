@@ -1,6 +1,11 @@
 /*
  * Disturbs each frame of the driver's short exchanges in turn, in several *scenes*, and checks only what the
  * callers were promised. A call finishes, takes effect at most once, and gets a true answer.
+ *
+ * The exchanges are commands, reads, changes of membership, and transfers of leadership and of snapshots.
+ * `disturbed-steps.ts` loses, delays or repeats the frame, once and many times. At that step, the link may
+ * also fail, or the leader may crash, freeze or hand over. CI omits similar combinations, and the deep run
+ * tries all.
  */
 
 import assert from 'node:assert/strict';

@@ -1,6 +1,8 @@
 /*
  * `OwnSession` reports what became of each command of its process. Here it gets its inputs in any order. The
  * rest of the cluster is a list of committed events, which the node applies late, or skips with a snapshot.
+ *
+ * Each command must get one outcome, which must be true.
  */
 
 import fc from 'fast-check';

@@ -1,6 +1,8 @@
 /*
  * The driver counts a peer as running from `connected` until `disconnected`. Here n1's link to n2 closes in
  * every possible way, over TCP. n2 is either in n1's peer list, or is unlisted and was dialled back.
+ *
+ * The driver must be notified before any new connection.
  */
 
 import { describe, expect, it } from 'vitest';

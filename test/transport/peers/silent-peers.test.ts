@@ -1,4 +1,8 @@
-/* A machine without power closes no connection. Here a peer goes silent in each state of a link. */
+/*
+ * A machine without power closes no connection. Here a peer goes silent in each state of a link.
+ *
+ * The link must be replaced, whatever the state of its connection and of its queue.
+ */
 
 import { Socket } from 'node:net';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';

@@ -4,6 +4,9 @@
  * the fault ends, and no post is stored twice. Each set-up has a test file, whose rows share one cluster.
  *
  * The JSON report (`TEST_REPORT=FILE`) has each row's times in `meta`.
+ *
+ * Three machines, a proxy, and Chromium run in network namespaces. The deadline is the promise of
+ * docs/guides/reverse-proxy.md, so these tests do measure time.
  */
 
 import { afterAll, beforeAll, expect, it, onTestFinished, type TestContext } from 'vitest';

@@ -1,4 +1,12 @@
-/* The page's round trips after both kinds of failover, and in a team of ten times the size. */
+/*
+ * The page's round trips after both kinds of failover, and in a team of ten times the size.
+ *
+ * If a room's unread lines do not fit the screen, each visible mention can add a round trip that marks it as
+ * read. Activity takes one for each further page of unread entries. New messages go ahead of both.
+ *
+ * `fifty-pages.deep.test.ts` checks that fifty pages that return at once from one address get no refusal
+ * under the default limits.
+ */
 
 import { expect, it, onTestFinished } from 'vitest';
 import { DEATHS, takeDown } from '../../support/deaths.ts';

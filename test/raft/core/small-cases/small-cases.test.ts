@@ -1,6 +1,19 @@
 /*
  * Checks the paper's rules on one real core, in every small case. Logs have three terms. Between two inputs,
  * a write may complete, or the server may restart. CI adds the logs of three entries.
+ *
+ * Whole clusters rarely put two rare events into one turn, so these tests enumerate the inputs. The titles
+ * give the bounds and the number of cases, and fast-check samples longer ones.
+ * - A follower gets any two appends, heartbeats or snapshots of one leader. It acknowledges and commits only
+ *   that leader's entries, and acknowledges only what is on disk.
+ * - A voter gets any two requests for votes or pre-votes. It gives one vote a term, to a log that is up to
+ *   date, and stores it before the reply. With two requests, each candidate has the voter's log or lacks its
+ *   last entry. A single request is tried with every log.
+ * - A leader gets every vector of responses, also with a learner, and with itself removed. It commits, and
+ *   confirms a read, exactly when a majority of the voters allows it.
+ *
+ * Any of a follower's entries can be a membership, in the sampled cases and with one input on logs of up to
+ * two entries. After each step, its membership must equal that of a new core with the same snapshot and log.
  */
 
 import fc from 'fast-check';

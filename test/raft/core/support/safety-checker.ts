@@ -6,7 +6,14 @@ import { majorityOf } from '../../../../src/raft/core/quorum.ts';
 import type { Raft } from '../../../../src/raft/core/raft.ts';
 import type { Cluster } from './cluster.ts';
 
-/** The five properties that Raft guarantees at all times (Figure 3). */
+/**
+ * The five properties that Raft guarantees at all times (Figure 3):
+ * - Election Safety: a term has at most one leader.
+ * - Leader Append-Only: a leader only adds to its log.
+ * - Log Matching: two logs with the same term at an index agree up to that index.
+ * - Leader Completeness: the leaders of all later terms have a committed entry.
+ * - State Machine Safety: no two nodes commit different entries at one index.
+ */
 export const SAFETY_PROPERTIES = [
   'Election Safety',
   'Leader Append-Only',
