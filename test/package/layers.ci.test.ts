@@ -151,17 +151,22 @@ function rejectedIn(files: readonly string[], lines: readonly string[]): Record<
 }
 
 describe('the rules of the linter around the message store', () => {
-  /** The views that read the store directly. docs/architecture.md gives the reason for each. */
+  /** The views that read the store directly. */
   const EXEMPT_VIEWS = [
     'message-reader',
     'visibility',
+    // These build indexes for all accounts.
     'last-edits',
     'activity-index',
     'push-subscribers',
+    // These serve an operator's export, import, or purge.
     'export-views',
     'authored-lines',
+    // It finds a user's own words for their export, also in rooms that they can no longer read.
     'contributions',
+    // It serves a file to anyone who knows its address, which is its credential.
     'file-views',
+    // These count lines for operators.
     'history-stats',
     'limit-deletions',
     'limit-usage',

@@ -46,7 +46,9 @@ const RULES: readonly Capped[] = [
       'command administer',
     ],
   },
+  // It visits the mailbox.
   { limits: ['mailboxMessages'], requests: ['command collect'] },
+  // They visit the account's blocks.
   { limits: ['blocked'], requests: ['command block', 'command unblock'] },
   // They visit every account.
   { limits: ['accounts'], requests: ['command limit-chat', 'command rest', 'command bring-people'] },
@@ -56,6 +58,7 @@ const RULES: readonly Capped[] = [
     requests: ['command found', 'command leave', 'command unbring', 'command operate clear'],
   },
   {
+    // They visit everything that the account has.
     limits: ['accounts', 'rooms', 'mailboxMessages', 'blocked'],
     requests: ['command delete', 'command operate delete', 'command depart'],
   },
@@ -65,15 +68,19 @@ const RULES: readonly Capped[] = [
 
 /**
  * From version 7 on, they scan one room's memberships for the removed user's invitations. From version 8 on,
- * they also rewrite that user's list of left rooms, which has at most 256.
+ * they also rewrite that user's list of left rooms, which has at most 256. `roomMembers` also caps the
+ * memberships.
  */
 const WITHDRAWALS: Capped = { limits: ['accounts', 'rooms'], requests: ['command remove', 'command rank'] };
 
 /** Views that need one consistent state, or whose callers cannot yield. */
 const VIEWS: readonly Capped[] = [
+  // They visit the mailbox, and all connections.
   { limits: ['mailboxMessages', 'accounts'], requests: ['view unreceived', 'view unreceivedLines'] },
+  // It visits all push subscribers.
   { limits: ['accounts'], requests: ['view pushCandidates'] },
   {
+    // They visit all rooms, the account's conversations, or the connections with news.
     limits: ['accounts', 'rooms'],
     requests: ['view roomCount', 'view roomNamesOf', 'view exportPage', 'view takeChangedConnections'],
   },

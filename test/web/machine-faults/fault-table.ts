@@ -7,6 +7,17 @@
  *
  * Three machines, a proxy, and Chromium run in network namespaces. The deadline is the promise of
  * docs/guides/reverse-proxy.md, so these tests do measure time.
+ *
+ * These are the seconds until a message from one page shows on another. Each is the slower of a leader's
+ * fault and a follower's, or a leader's removal. Chromium and all nodes shared two cores, at a load average
+ * of 7 to 14. The guide's figures for a power cut are medians of eight trials.
+ *
+ *   set-up                cut off from its peers  peer port blocked  node frozen  node removed
+ *   no proxy                                 5.2                4.9          3.4           1.0
+ *   nginx and keepalived                     5.8                4.4          2.9           2.1
+ *   one nginx                                4.8                5.3          2.8           2.2
+ *   one Caddy                                5.1                4.7          6.4           1.6
+ *   one HAProxy                              5.2                5.9          6.8           2.6
  */
 
 import { afterAll, beforeAll, expect, it, onTestFinished, type TestContext } from 'vitest';
