@@ -76,7 +76,8 @@ export function checkSignIn(
   // The other logins end first, because an account has only one session, which the decision may begin.
   const isEnrolling = existing !== undefined && attempt.proof?.use === 'enrol';
   const atMs = state.rules >= VERSION_WITH.signInLists ? newSignInMs(state, existing) : state.atMs;
-  const signIn = { atMs, by: methodOf(body), isInherited: false };
+  const isInherited = isOnlySignOn && body.isSessionReused === true;
+  const signIn = { atMs, by: methodOf(body), isInherited };
   return {
     result,
     changes: [

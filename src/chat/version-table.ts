@@ -233,6 +233,7 @@ export const VERSIONS = [
       'guardedAddresses', // Changing the email address can need a recent sign-in, and voids emailed links.
       'botAccounts', // An operator creates an account that only an app password opens.
       'providerChecks', // Single sign-on can check a token's signature, and demand the provider's factor.
+      'reusedSessions', // A single sign-on for which the provider asked nothing is no recent sign-in.
       'guests', // An account that sees only its rooms, and the people in them.
       'returnedReads', // A plain connection that is logged out returns what its `4` has not delivered.
     ],

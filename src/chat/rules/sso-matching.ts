@@ -21,6 +21,8 @@ export interface VerifiedIdentity {
   readonly displayName: string;
   /** The identities that the same subject has at the past issuers, if there are any. */
   readonly pastIdentities?: readonly string[] | undefined;
+  /** Set if the provider did not authenticate the user during this sign-in. */
+  readonly isSessionReused?: boolean | undefined;
 }
 
 /** Finds the account that a new identity gets by its address. There must be only one such account. */

@@ -12,7 +12,7 @@ const signIn = group('signIn', {
   atMs: whole,
   /** `irc` is a password too, but one that the client presents at each connection. */
   by: word('password', 'sso', 'irc'),
-  /** Whether it was passed on by a login code. */
+  /** Whether it was passed on, by a login code or by an earlier session at the single sign-on provider. */
   isInherited: flag,
 });
 

@@ -29,6 +29,8 @@ export interface SsoUser {
   /** The name to use if a new account is created. */
   readonly name: string;
   readonly displayName: string;
+  /** Set if the provider did not authenticate the user during this sign-in. */
+  readonly isSessionReused?: true;
 }
 
 const MAX_CLAIM_CHARACTERS = 1_000;

@@ -66,6 +66,8 @@ const DISCOVERY_TTL_MS = HOUR_MS;
 const RETRY_AFTER_MS = 60_000;
 const BASIC_SCOPES = 'openid email profile';
 const GET = { method: 'GET', body: undefined, redirect: 'manual' } as const;
+const IGNORED_PROMPT_WARNING =
+  'the provider reused its session despite prompt=login, which does not count as a recent sign-in. The user must sign out at the provider first';
 const SIGNATURE_ADVICE = 'An operator can turn the signature check off: npx --no conclave sso signature off';
 
 /** The values that are needed to verify the provider's response to an authorization request. */
@@ -93,6 +95,16 @@ export interface ProviderClock {
   nowMs(): number;
   /** How far it is ahead of `Date`, which the library reads itself. */
   readonly skewMs: number;
+}
+
+/**
+ * Whether the provider authenticated the user before this sign-in began. Both times are from its own clock,
+ * so its skew does not matter. A provider that sends no `auth_time` is trusted to have obeyed a prompt.
+ */
+function isSessionReused(claims: Claims, prompt: Prompt | null, elapsedMs: number): boolean {
+  const { iat: issuedS, auth_time: authenticatedS } = claims;
+  if (typeof issuedS !== 'number' || typeof authenticatedS !== 'number') return prompt === null;
+  return issuedS - authenticatedS > elapsedMs / 1_000 + ROUNDING_S;
 }
 
 /** The OpenID Connect client for the single sign-on provider. */
@@ -148,15 +160,16 @@ export class ProviderClient {
   /**
    * Exchanges the code in the callback URL `callbackUrl` for the user. Throws a `ProviderError`.
    * @param warn receives warnings about a successful sign-in.
-   * @param maxSessionAgeMs how long ago the user may have authenticated. Beyond that, the error is an
-   *   `OldSessionError`.
+   * @param prompt the one that `begin` sent.
+   * @param elapsedMs the time since `begin`. A session at the provider that is older has been reused.
    */
   async finish(
     provider: Provider,
     callbackUrl: URL,
     authorization: AuthorizationRequest,
     warn: (text: string) => void = () => undefined,
-    maxSessionAgeMs: () => number = () => Infinity,
+    prompt: Prompt | null = null,
+    elapsedMs: () => number = () => 0,
   ): Promise<SsoUser> {
     const { idToken, claims } = await this.#claimsFor(provider, callbackUrl, authorization).catch(
       (error: unknown) => {
@@ -164,12 +177,10 @@ export class ProviderClient {
       },
     );
 
-    // Both times are from the provider's clock, so its skew does not matter. This precedes the admission,
-    // because the session of a refused user must not block the next one.
-    const { iat: issuedS, auth_time: authenticatedS } = claims;
-    const hasTimes = typeof issuedS === 'number' && typeof authenticatedS === 'number';
-    if (hasTimes && issuedS - authenticatedS > maxSessionAgeMs() / 1_000 + ROUNDING_S)
-      throw new OldSessionError();
+    // This precedes the admission, because the session of a refused user must not block the next one. The
+    // prompt `login` is the last attempt, and passes, or a provider that ignores prompts would admit nobody.
+    const isReused = isSessionReused(claims, prompt, elapsedMs());
+    if (isReused && prompt === 'select_account') throw new OldSessionError();
 
     if (!isAdmitted(provider.only, claims))
       throw new ProviderError(
@@ -183,7 +194,8 @@ export class ProviderClient {
 
     const warning = addressWarning(provider, claims);
     if (warning !== null) warn(warning);
-    return ssoUserFrom(provider, claims);
+    if (isReused && prompt === 'login') warn(IGNORED_PROMPT_WARNING);
+    return { ...ssoUserFrom(provider, claims), ...(isReused && { isSessionReused: true }) };
   }
 
   /** Returns the ID token. If it lacks some claims, `claims` also has those of the UserInfo endpoint. */

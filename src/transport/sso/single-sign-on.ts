@@ -52,7 +52,7 @@ export interface LoginParts {
   readonly client: Pick<ProviderClient, 'begin' | 'finish' | 'check'>;
   /** The wall-clock time on which the nodes agree, in milliseconds since 1970. */
   readonly nowMs: () => number;
-  /** Logs a sign-in that failed, or that succeeded with a warning about the user's email address. */
+  /** Logs a sign-in that failed, or that succeeded with a warning. */
   readonly warn?: (text: string) => void;
 }
 
@@ -221,18 +221,15 @@ export class SingleSignOn {
       throw new ProviderError('refused', 'it was started in another browser, or more than ten minutes ago');
     if (signIn.issuer !== provider.issuer) throw new ProviderError('refused', 'the provider has changed');
 
-    // The prompt `login` is the last attempt. It accepts any session, or a provider that ignores every prompt
-    // would admit nobody.
     const beganMs = signIn.untilMs - SIGN_IN_TIMEOUT_MS;
-    const maxSessionAgeMs = () => (signIn.prompt === 'select_account' ? nowMs() - beganMs : Infinity);
-
     try {
       const user = await client.finish(
         provider,
         new URL(`${signIn.back}?${query}`),
         signIn,
         (warning) => this.#recordProblem(warning),
-        maxSessionAgeMs,
+        signIn.prompt,
+        () => nowMs() - beganMs,
       );
 
       const mayHaveAccount = await this.#parts.mayGetSecondAccount?.(this.#identityOf(user));
@@ -259,7 +256,7 @@ export class SingleSignOn {
     );
   }
 
-  /** This node's latest failed sign-ins and warnings about email addresses, for `doctor`. */
+  /** This node's latest failed sign-ins, and its warnings about successful ones, for `doctor`. */
   recentProblems(): readonly string[] {
     const nowMs = performance.now();
     return this.#problems
@@ -336,9 +333,16 @@ export class SingleSignOn {
     return this.#identityOf(payload);
   }
 
-  #identityOf({ company, subject, mail, name, displayName }: SsoUser): VerifiedIdentity {
+  #identityOf({ company, subject, mail, name, displayName, isSessionReused }: SsoUser): VerifiedIdentity {
     const pastIdentities = identitiesAt(this.#parts.pastIssuers?.() ?? [], subject);
-    return { company, mail, name, displayName, ...(pastIdentities.length > 0 && { pastIdentities }) };
+    return {
+      company,
+      mail,
+      name,
+      displayName,
+      ...(pastIdentities.length > 0 && { pastIdentities }),
+      ...(isSessionReused && { isSessionReused }),
+    };
   }
 
   /** Tests the provider and the redirect URI. Throws a `ProviderError` that describes the problem. */

@@ -143,8 +143,27 @@ describe('a sign-in after a sign-out', () => {
       Object.assign(provider, { skewS, sessionAgeS });
       const requests = refuse(/nothing/);
       expect(await signIn(createSso(), prompt)).not.toBe(null);
-      expect([requests, logged]).toEqual([expected, []]);
+      expect(requests).toEqual(expected);
+      expect(logged).toEqual(
+        expected.includes('prompt=login') ? [expect.stringContaining('prompt=login')] : [],
+      );
     });
+
+    test.each([
+      [3_600, null, true],
+      [30, 'select_account', true],
+      [null, null, true],
+      [0, null, false],
+      [0, 'select_account', false],
+      [null, 'select_account', false],
+    ] as const)(
+      'a session of %s s with the prompt %s is reused: %s',
+      async (sessionAgeS, prompt, isReused) => {
+        Object.assign(provider, { skewS, sessionAgeS });
+        const identity = await signIn(createSso(), prompt);
+        expect(identity!.isSessionReused === true).toBe(isReused);
+      },
+    );
   });
 
   test('accepts a session that began during a slow sign-in', async () => {

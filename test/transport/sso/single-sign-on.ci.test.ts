@@ -97,6 +97,7 @@ describe('SingleSignOn flow', () => {
       mail: 'ann@example.com',
       name: 'ann',
       displayName: 'Anna Müller',
+      isSessionReused: true,
     });
     expect(cookie.length + loginTicket.length, 'both fit in a cookie and a URL').toBeLessThan(2_000);
   });

@@ -33,7 +33,7 @@ import {
   refuseSecondAccount,
   type VerifiedIdentity,
 } from '../../rules/sso-matching.ts';
-import { digest, list, nothing, text } from '../../schema/field.ts';
+import { digest, flag, list, nothing, text } from '../../schema/field.ts';
 import { added, codecOf } from '../../schema/group.ts';
 import { fault, firstField } from '../../schema/line.ts';
 import type { ChatState } from '../../state/chat-state.ts';
@@ -68,6 +68,7 @@ export const ssoLogin = defineCommand('vouch', {
     pastIdentities: added(list(digest)),
     owner: added(ownerField),
     ...factorFields,
+    isSessionReused: added(flag),
   },
   sender: 'anyone',
   forGuests: 'allowed',
@@ -109,6 +110,11 @@ export const ssoLogin = defineCommand('vouch', {
       sinceVersion: VERSION_WITH.ssoForAll,
       isUsedBy: ({ owner }) => owner !== undefined,
       ifUnsupported: refusalText('no-command', { subject: 'link' }),
+    },
+    {
+      sinceVersion: VERSION_WITH.reusedSessions,
+      isUsedBy: ({ isSessionReused }) => isSessionReused !== undefined,
+      ifUnsupported: 'single sign-on cannot mark a session as reused yet',
     },
   ],
 

@@ -88,11 +88,18 @@ export class GuardedChat {
         Math.max(clock.wallTimeMs(), clock.settledTimeMs() ?? START_MS + this.#passedMs),
       settledTimeMs: (): number | null => (this.isDateSettled ? clock.wallTimeMs() : null),
     };
-    // A ticket is the user's name at the provider. With the code `old`, its first minute is over.
+    // A ticket is the user's name at the provider. With the code `old`, its first minute is over. With
+    // `reused`, the provider has asked the user nothing.
     const verifyLoginTicket = (name: string, code: string, extraMs = 0) =>
       code === 'old' && extraMs === 0
         ? null
-        : { company: name.padEnd(32, '0'), mail: `${name}@example.com`, name, displayName: '' };
+        : {
+            company: name.padEnd(32, '0'),
+            mail: `${name}@example.com`,
+            name,
+            displayName: '',
+            ...(code === 'reused' && { isSessionReused: true as const }),
+          };
 
     this.#rules = NEXT_RULES.slice(0, version);
     const services = { clock, sso: { verifyLoginTicket }, ...extras };

@@ -117,3 +117,37 @@ describe('creating an app password', () => {
     });
   });
 });
+
+describe("a single sign-on that reuses the provider's session", () => {
+  const CHANGES = [`app|bot|${APP_PASSWORD}`, 'mail|ann@example.org'];
+  const changesAfter = (signOn: string): readonly string[] => {
+    const caller = chat.caller().must(signOn);
+    return CHANGES.map((line) => caller.ask(line));
+  };
+
+  it('is no recent sign-in, unlike one for which the provider authenticated the user', () => {
+    chat.set('loginDays', 30);
+    expect(changesAfter('vouch|ann|reused')).toEqual(['sign-in-again', 'mail-needs-sign-in']);
+    expect(changesAfter('vouch|ann|new')).toEqual(['ok', 'ok']);
+  });
+
+  it('is no recent sign-in for the account that it creates', () => {
+    chat.set('loginDays', 30);
+    expect(changesAfter('vouch|eve|reused')).toEqual(['sign-in-again', 'mail-needs-sign-in']);
+  });
+
+  it('is a recent sign-in together with the password', () => {
+    chat.set('loginDays', 30);
+    expect(changesAfter('link|ann|reused|ann123|secret')).toEqual(['ok', 'ok']);
+  });
+
+  it('restricts nothing without loginDays or a factor', () => {
+    expect(changesAfter('vouch|ann|reused')).toEqual(['ok', 'ok']);
+  });
+
+  it('is accepted as before under version 11', () => {
+    chat = new GuardedChat(11);
+    chat.set('loginDays', 30);
+    expect(changesAfter('vouch|ann|reused')).toEqual(['ok', 'ok']);
+  });
+});
