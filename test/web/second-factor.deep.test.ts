@@ -533,4 +533,20 @@ describe('an app password without a recent sign-in', () => {
     await expectCreated();
     await expectAccessible();
   });
+
+  it("needs the provider's login form after a single sign-on without a prompt", async () => {
+    await duringTest('settings loginDays=30', 'settings loginDays=0');
+    await cli(`users set-email ${name} ${name}@example.com`);
+    await button(SSO).click();
+    await openSection('App passwords');
+    await enter('Name of the program', 'irssi');
+    await untilText('sign in again first');
+
+    let loginForms = 0;
+    provider.duringLogin = async () => void (loginForms += 1);
+    onTestFinished(() => void (provider.duringLogin = async () => undefined));
+    await button(SSO).click();
+    await expectCreated();
+    expect(loginForms).toBe(1);
+  });
 });

@@ -145,7 +145,7 @@ describe('a sign-in after a sign-out', () => {
       expect(await signIn(createSso(), prompt)).not.toBe(null);
       expect(requests).toEqual(expected);
       expect(logged).toEqual(
-        expected.includes('prompt=login') ? [expect.stringContaining('prompt=login')] : [],
+        requests.includes('prompt=login') ? [expect.stringContaining('prompt=login')] : [],
       );
     });
 
