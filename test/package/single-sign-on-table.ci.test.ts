@@ -1,7 +1,7 @@
 /*
- * Checks the table under "Single sign-on" in SECURITY.md. Each row is a login attempt, which runs here
- * against a fake identity provider and a simulated chat cluster. After the provider's callback, the browser
- * gets a short-lived login ticket. `vouch|TICKET|CODE` exchanges it for a login.
+ * Checks the table under "Single sign-on" in docs/reference/security.md. Each row is a login attempt, which
+ * runs here against a fake identity provider and a simulated chat cluster. After the provider's callback, the
+ * browser gets a short-lived login ticket. `vouch|TICKET|CODE` exchanges it for a login.
  */
 
 import { readFileSync } from 'node:fs';
@@ -266,7 +266,7 @@ const EXPECTED_CELLS: Readonly<Record<string, RegExp>> = {
 };
 
 /** The rows of the table, without its header. */
-const TABLE = readFileSync(join(import.meta.dirname, '../../SECURITY.md'), 'utf8')
+const TABLE = readFileSync(join(import.meta.dirname, '../../docs/reference/security.md'), 'utf8')
   .split('## Single sign-on\n')[1]!
   .split('\n## ')[0]!
   .split('\n')
@@ -274,7 +274,7 @@ const TABLE = readFileSync(join(import.meta.dirname, '../../SECURITY.md'), 'utf8
   .map((line) => line.split('|').map((cell) => cell.trim()))
   .map(([, who = '', result = '']) => ({ who, result }));
 
-it('the single sign-on table in SECURITY.md lists exactly the cases tested here', () => {
+it('the single sign-on table in docs/reference/security.md lists exactly the cases tested here', () => {
   expect(TABLE.map(({ who }) => who)).toEqual(Object.keys(SCENARIOS));
 });
 

@@ -1,7 +1,7 @@
 /*
  * The lists of the query `administration`, as lines of the pipe protocol. They are for administrators, who
  * are users that manage the team on the chat page. They show no message, topic, credential or account's
- * email address. SECURITY.md lists their contents.
+ * email address. docs/reference/security.md lists their contents.
  */
 
 import type { Pausing } from '../../base/cold-store.ts';

@@ -1,7 +1,7 @@
 /*
  * The command with which an administrator runs one of a few operator commands. An administrator is a user
  * with a role, while an operator runs the cluster and has no account. This file adds the checks that keep an
- * administrator from becoming another user, or from reading more than before (SECURITY.md).
+ * administrator from becoming another user, or from reading more than before (docs/reference/security.md).
  */
 
 import { DAY_MS } from '../../../base/units.ts';

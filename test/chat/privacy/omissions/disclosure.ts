@@ -1,6 +1,6 @@
 /*
- * What an observer may learn of one conversation. This file is SECURITY.md as a function: whatever it does
- * not return must have no effect on the observer.
+ * What an observer may learn of one conversation. This file is docs/reference/security.md as a function:
+ * whatever it does not return must have no effect on the observer.
  */
 
 import type { AccountIndex } from '../../../../src/chat/ids.ts';

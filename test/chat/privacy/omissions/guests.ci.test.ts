@@ -4,8 +4,8 @@
  * also omits open rooms (`disclosure.ts`), and renames or omits strangers (`acquaintances.ts`).
  *
  * The guest sends every request of a logged-in user about a hidden room and about a stranger. The test calls
- * every view for it, and compares every notice. It leaves out the requests that SECURITY.md lists as able to
- * confirm a guess: `1`, `register`, `0`, `4`, `5`, `mail` and `profile|name`.
+ * every view for it, and compares every notice. It leaves out the requests that docs/reference/security.md
+ * lists as able to confirm a guess: `1`, `register`, `0`, `4`, `5`, `mail` and `profile|name`.
  */
 
 import { describe, it } from 'vitest';

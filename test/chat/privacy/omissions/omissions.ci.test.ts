@@ -6,8 +6,8 @@
  *
  * 1. A plan has a few "moves" from `moves.ts`. A move is a short series of steps, such as a removal, or a
  *    deleted room whose name is reused. After each, the observer sends requests.
- * 2. `disclosure.ts` states what SECURITY.md lets the observer know of a conversation. The second twin gets a
- *    conversation's steps only as far as that knowledge, or a later step, requires.
+ * 2. `disclosure.ts` states what docs/reference/security.md lets the observer know of a conversation. The
+ *    second twin gets a conversation's steps only as far as that knowledge, or a later step, requires.
  * 3. IDs come from shared counters, so a gap in them shows that something happened, which is no secret. In
  *    place of an omitted step, the second twin therefore uses up the same message IDs and conversation
  *    indexes. Steps that it keeps still differ in secrets, and in the texts and spellings that the observer
