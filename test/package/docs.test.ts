@@ -47,9 +47,10 @@ it('every relative link in the docs points to an existing file and heading', () 
   expect(broken).toEqual([]);
 });
 
-it('docs/README.md lists every page of the manual', () => {
+it('docs/README.md lists every page of the manual but the early releases, which Upgrading links', () => {
   const paths = manual.map((page) => relative(dirname(INDEX), page));
-  expect(paths.filter((path) => !textOf(INDEX).includes(`](${path})`))).toEqual([]);
+  expect(paths.filter((path) => !textOf(INDEX).includes(`](${path})`))).toEqual(['early-releases.md']);
+  expect(textOf(join(ROOT, 'docs/guides/upgrading.md'))).toContain('](../early-releases.md)');
 });
 
 it('every page and heading that a message, comment, alert or package names exists', () => {
