@@ -120,7 +120,7 @@ const stateLimits = {
     min: 1,
     max: 1_000,
     description:
-      'Maximum number of clients (sessions opened with hello) per account. The least recently used one is evicted, disconnected ones first. From version 12 on, those without a login go before all others. Applies only to new clusters.',
+      'Maximum number of clients (sessions opened with hello) per account. The least recently used one is evicted: those without a login first, then disconnected ones. Applies only to new clusters.',
   }).default(8),
   clientsWithoutAccount: wholeNumber({
     scope: 'new-cluster',

@@ -52,6 +52,7 @@ function section(command: Command, commonItems: readonly string[]): readonly str
   // A command directly below `conclave` gets a higher heading than its subcommands.
   const heading = `${command.parent?.parent === null ? '##' : '###'} ${fullName(command)}`;
   const options = visibleOptions(command);
+  const hasOwnInput = command.registeredArguments.length > 0 || options.some(({ mandatory }) => mandatory);
   const usage = [
     fullName(command),
     ...(options.some(({ mandatory }) => !mandatory) ? ['[options]'] : []),
@@ -62,7 +63,8 @@ function section(command: Command, commonItems: readonly string[]): readonly str
   return [
     heading,
     sentence(command.description()),
-    `    ${usage.join(' ')}`,
+    // Without arguments or required options, the usage line would only repeat the heading.
+    ...(hasOwnInput ? [`    ${usage.join(' ')}`] : []),
     list([
       ...command.registeredArguments
         .filter(({ description }) => description !== '')

@@ -10,7 +10,7 @@ import { clusterJsonSchema } from '../../src/config/cluster-schema.ts';
 import { commandsPage } from './commands-page.ts';
 import { operatorRoutesTable } from './operator-routes-table.ts';
 import { settingsPage } from './settings-page.ts';
-import { storedFormatsPage } from './stored-formats-page.ts';
+import { storedFormatsPage, storedLayoutsPage } from './stored-formats-page.ts';
 
 interface GeneratedFile {
   /** The path from the root of the repository. */
@@ -54,4 +54,5 @@ export const GENERATED_FILES: readonly GeneratedFile[] = [
   generatedFile('docs/reference/http-api.md', (url) => withGeneratedPart(url, operatorRoutesTable())),
   generatedFile('docs/reference/settings.md', () => page(settingsPage())),
   generatedFile('docs/reference/stored-formats.md', () => page(storedFormatsPage())),
+  generatedFile('test/reference/stored-layouts.md', () => page(storedLayoutsPage())),
 ];

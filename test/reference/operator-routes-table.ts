@@ -21,7 +21,9 @@ function valuesText({ type, max = 0, words = [] }: Parameter<unknown>): string {
 
 function keysCell({ parameters = {}, switches }: DeclaredOperatorCommand): string {
   const keys = Object.entries(parameters).map(([name, parameter], index) => {
-    const key = parameter.defaultValue === undefined ? `**${code(name)}**` : code(name);
+    // A room has no default, but may be missing.
+    const isRequired = parameter.defaultValue === undefined && parameter.type !== 'room';
+    const key = isRequired ? `**${code(name)}**` : code(name);
     // The route that sets up a service also turns it on and off, through its first key.
     const isSwitch = switches && index === 0 && parameter.type === 'note';
     const values = isSwitch ? 'also `on`, `off`' : valuesText(parameter);

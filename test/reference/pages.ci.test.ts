@@ -58,6 +58,10 @@ describe('generated reference', () => {
     expect(operatorRoutesTable(VERSION_WITH.requiredSso)).toContain(route);
   });
 
+  it("does not list a guest's room as required for an invitation", () => {
+    expect(operatorRoutesTable()).toContain('`to`, `guest` |');
+  });
+
   it('refuses a setting without a description', () => {
     expect(() => settingItem('colour', { type: 'string' })).toThrow('colour has no description');
   });

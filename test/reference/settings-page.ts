@@ -28,7 +28,7 @@ const jsonSchema = (schema: z.ZodType): JsonSchema => z.toJSONSchema(schema, { i
 function typeText({ type, minimum = 0, maximum = 0, enum: words, anyOf, items }: JsonSchema): string {
   if (words !== undefined) return `one of ${words.map(code).join(', ')}`;
   if (anyOf !== undefined) return anyOf.map(typeText).join(' or ');
-  if (type === 'integer') return `whole number from ${count(minimum)} to ${count(maximum)}`;
+  if (type === 'integer') return `${count(minimum)} to ${count(maximum)}`;
   if (type === 'array') return `list of ${items?.type}s`;
   if (type === 'string' || type === 'boolean' || type === 'null') return type;
   throw new Error(`settings-page.ts cannot describe the type ${type}. Add it to typeText.`);
@@ -55,10 +55,14 @@ export function settingItem(
 /** A sentence of the file's descriptions that the introduction of "Shared settings" replaces. */
 const STORED_NOTE = / The cluster stores this at its first start;.*$/;
 
+/** A sentence for clusters that are not upgraded, which this page leaves to docs/guides/upgrading.md. */
+const VERSION_NOTE = / Needs version \d+ of the rules\./;
+
 function sharedSettings(): readonly string[] {
   const items = [...SHARED_SCHEMAS].map(([name, declared]) => {
     const schema = jsonSchema(declared);
-    return settingItem(name, { ...schema, description: schema.description?.replace(STORED_NOTE, '') ?? '' });
+    const description = schema.description?.replace(STORED_NOTE, '').replace(VERSION_NOTE, '') ?? '';
+    return settingItem(name, { ...schema, description });
   });
   return [
     '## Shared settings',
@@ -74,9 +78,6 @@ const DEFAULT_NOTES: Readonly<Record<string, string>> = {
   memoryMB: 'default: set by `limits.stateHeapPercent`',
   whenFull: 'default: `delete-oldest`, but `conclave init` and the supplied configuration files set `refuse`',
 };
-
-/** A sentence for clusters that are not upgraded, which this page leaves to docs/guides/upgrading.md. */
-const VERSION_NOTE = / Needs version \d+ of the rules\./;
 
 function chatLimits(): readonly string[] {
   // A new cluster takes its limits from the file, where that has a key for them.
@@ -160,7 +161,7 @@ function configurationFile(): readonly string[] {
 
 export const settingsPage = (): readonly string[] => [
   '# Settings',
-  'This page lists every setting with its range and default. Conclave has [shared settings](#shared-settings), [limits of the chat](#limits-of-the-chat), and [a configuration file](#the-configuration-file). [Operations](../guides/operations.md#changing-a-setting) shows how to change them.',
+  'This page lists every setting with its range and default. All numbers are whole. Conclave has [shared settings](#shared-settings), [limits of the chat](#limits-of-the-chat), and [a configuration file](#the-configuration-file). [Operations](../guides/operations.md#changing-a-setting) shows how to change them.',
   ...sharedSettings(),
   ...chatLimits(),
   ...configurationFile(),

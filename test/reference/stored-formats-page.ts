@@ -1,10 +1,12 @@
 /*
- * Generates docs/reference/stored-formats.md. The chat's commands and records describe their own bytes
- * (`src/chat/schema/layout.ts`). The codes that a module keeps to itself are read from its source text.
+ * Generates docs/reference/stored-formats.md, and `stored-layouts.md` with the fields of each command and
+ * record. Those describe their own bytes (`src/chat/schema/layout.ts`). The codes that a module keeps to
+ * itself are read from its source text.
  */
 
 import { readFileSync, readdirSync } from 'node:fs';
 import { LOGGED_COMMANDS } from '../../src/chat/commands/index.ts';
+import { OPERATOR_COMMANDS } from '../../src/chat/operator/index.ts';
 import type { GroupLayout, Layout } from '../../src/chat/schema/layout.ts';
 import { ITEM } from '../../src/chat/snapshot/snapshot-format.ts';
 import { ChatState } from '../../src/chat/state/chat-state.ts';
@@ -40,21 +42,37 @@ function asGroup(layout: Layout): GroupLayout {
   return layout;
 }
 
-export function storedFormatsPage(): readonly string[] {
+/** The way from `stored-layouts.md` to the reference pages. */
+const REFERENCE = '../../docs/reference';
+
+export const storedFormatsPage = (): readonly string[] => [
+  '# Stored formats',
+  `This page describes what nodes store. It is for people who change Conclave, or who examine a data folder or
+a backup. **A released code, the order of fields, and a stored word never change,** because every later release
+must read the same bytes. The [glossary](glossary.md#older-names) translates the older names.`,
+  ...files(),
+  ...versions(),
+  ...TYPES,
+  '## Commands and snapshots',
+  `[Stored layouts](../../test/reference/stored-layouts.md) has the code and the fields of every command,
+snapshot item, message and setting. That file is only in the repository.`,
+  '### what',
+  `This field of an audit entry names its action: ${Object.values(OPERATOR_COMMANDS)
+    .map(({ kind }) => code(kind))
+    .join(', ')}.`,
+];
+
+export function storedLayoutsPage(): readonly string[] {
   const writer = new LayoutWriter();
   // These run first, because `writer` collects the groups and unions that they name. The page's last two
   // sections then define those.
   const stored = [...commands(writer), ...snapshots(writer)];
 
   return [
-    '# Stored formats',
-    `This page lists the codes, fields and words that nodes store. It is for people who change Conclave, or
-who examine a data folder or a backup. **A released code, the order of fields, and a stored word never
-change,** because every later release must read the same bytes. The [glossary](glossary.md#older-names)
-translates the older names.`,
-    ...files(),
-    ...versions(),
-    ...TYPES,
+    '# Stored layouts',
+    `This file lists the codes, fields and words that the chat stores.
+[Stored formats](${REFERENCE}/stored-formats.md#types-of-fields) defines the types of the fields.`,
+    'A name in italics is a [group](#groups).',
     ...stored,
     ...messages(),
     ...SETTINGS,
@@ -82,7 +100,7 @@ const FORMATS = [
   ['the payload of a `version` entry', 'raft/driver/versions.ts', 'VERSIONS_FORMAT'],
   ['a snapshot file, which begins with `CNCLVSNP`', 'raft/storage/snapshot-file.ts', 'SNAPSHOT_VERSION'],
   ["Raft's own state in a snapshot", 'raft/driver/snapshot-state.ts', 'HEAD_FORMAT'],
-  ['a [command](#commands) of the chat', COMMAND_CODEC, 'FORMAT'],
+  ['a [command](#commands-and-snapshots) of the chat', COMMAND_CODEC, 'FORMAT'],
   ["the chat's first limits, in the log's first entry", COMMAND_CODEC, 'GENESIS_FORMAT'],
   ['a recording for `conclave replay`', 'raft/driver/flight-recorder.ts', 'RECORDING_FORMAT'],
 ] as const;
@@ -117,10 +135,7 @@ const versions = (): readonly string[] => [
   `A cluster writes the chat's snapshot in the format of its version of the rules. It thus keeps writing what
 its older nodes can read, until \`conclave upgrade\` raises the version. The
 [protocol](protocol.md#what-came-with-which-version) lists what each version adds.`,
-  table(
-    ['version', 'snapshot format'],
-    VERSIONS.map(({ version, snapshotFormat }) => [version, snapshotFormat]),
-  ),
+  `Versions 1 to ${VERSIONS.length} write the formats ${VERSIONS.map((it) => it.snapshotFormat).join(', ')}, in that order.`,
 ];
 
 const TYPES = [
@@ -147,7 +162,7 @@ const TYPES = [
       ['omissible …', 'the value, or no bytes at all'],
     ],
   ),
-  'A name in italics is a [group](#groups). A whole that names an account, a conversation or a message is its number, which begins at 1.',
+  'A whole that names an account, a conversation or a message is its number, which begins at 1.',
   `**A number in brackets marks a field that a later release added.** Such a field is written only while it is
 set, behind one byte with that number. A room without a display name therefore has the same bytes and the same
 hash as it had before display names existed.`,
@@ -228,14 +243,14 @@ padding to a multiple of four bytes follows it.`,
     `A line of a conversation has a head before the name. That is the bytes \`0x80 0x00\`, one byte for the kind
 and the flags, and three wholes: the conversation, the sender, and \`about\`. Messages from version 1 of the
 rules have no head.`,
-    `The [kinds](protocol.md#kinds-of-lines) are ${LINE_KINDS.map((kind, at) => `${at} ${code(kind)}`).join(', ')}. The same byte has these bits:`,
+    `The [kinds](${REFERENCE}/protocol.md#kinds-of-lines) are ${LINE_KINDS.map((kind, at) => `${at} ${code(kind)}`).join(', ')}. The same byte has these bits:`,
     table(
       ['bit', 'meaning'],
       [
         [code(hasCreator), "a fourth whole follows: the user against whose webhooks' share the line counts"],
         ...Object.entries(FLAG).map(([name, bit]) => [
           hex(bit),
-          `the [flag](protocol.md#flags) ${code(name)}`,
+          `the [flag](${REFERENCE}/protocol.md#flags) ${code(name)}`,
         ]),
       ],
     ),
@@ -252,6 +267,8 @@ const SETTINGS = [
       ['`login`, `mail`, `push`', '`on`, `off`, or `restored from a backup`'],
       ['`login.FIELD`', "the provider's `issuer`, `client`, `secret`, `name`, `only`, `mail` and `days`"],
       ['`login.required`', '`on` while single sign-on is required'],
+      ['`login.signature`', '`on` or `off`, as `sso signature` or the setup of a new issuer has set it'],
+      ['`login.factor`', 'the claim that `sso factor` requires'],
       [
         '`login.generation`',
         'the generation of valid links to the provider, which `sso unlink --all` raises',
@@ -266,7 +283,7 @@ const SETTINGS = [
       ['`files.key`', 'the key that signs upload tickets'],
       ['`files.salts`', '`FIRST_ACCOUNT:SALT` for each restore, separated by spaces'],
       ['`files.file`, `files.inAll`, `files.ofSender`', 'the limits on files, in bytes'],
-      ['`shared.KEY`', 'a [shared setting](settings.md#shared-settings), as JSON'],
+      ['`shared.KEY`', `a [shared setting](${REFERENCE}/settings.md#shared-settings), as JSON`],
       ['`shared.movedFrom`', 'the node whose configuration file supplied the first shared settings'],
     ],
   ),

@@ -168,7 +168,7 @@ export const requireSso = defineOperatorCommand('require-sso', {
     required: {
       ...oneOfWords(
         REQUIREMENTS,
-        'on: refuse them; off: allow them; all: refuse those of unlinked accounts too (version 11)',
+        'on: refuse them; off: allow them; all: refuse those of unlinked accounts too',
       ),
       displayName: 'mode',
     },

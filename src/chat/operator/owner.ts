@@ -54,8 +54,10 @@ export const owner = defineOperatorCommand('owner', {
   method: 'POST',
   path: '/rooms/:room/owner',
   usage: 'rooms owner <room> <name>',
-  help: 'make a member the owner of a room',
-  parameters: { name: requiredText('the new owner, who must be in the room') },
+  help: 'make a user the owner of a room',
+  parameters: {
+    name: requiredText('the new owner, who must be in the room unless it has guests and no active owner'),
+  },
   toFields: ({ room, name }) => ({ room: withRoomPrefix(room), name }),
   formatReply: ({ subject, count }, { room }) =>
     `${subject} ${count === 0 ? '' : 'has joined and '}now owns ${withRoomPrefix(room)}.`,

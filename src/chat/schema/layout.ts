@@ -1,6 +1,6 @@
 /*
  * Describes the bytes that a codec writes. Nodes never read a layout. `npm run reference` turns the layouts
- * into docs/reference/stored-formats.md, so that the page cannot differ from the declarations.
+ * into test/reference/stored-layouts.md, so that the file cannot differ from the declarations.
  */
 
 /** The types that are not built from other fields. The page explains each. */

@@ -24,7 +24,7 @@
  *
  * To add a kind of thing:
  * 1. Declare a `record` in a file of this folder. Its codes follow the highest ones in
- *    docs/reference/stored-formats.md, which `npm run reference` then updates.
+ *    test/reference/stored-layouts.md, which `npm run reference` then updates.
  * 2. Give it a table in `ChatState`, which maintains the hash and the snapshot:
  *      - one record for each account: `tables.ownedByAccount(Picture)`
  *      - several for each account: `tables.of(AppPassword, appKey)`, and `indexedByOwner` on that table
