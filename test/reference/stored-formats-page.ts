@@ -140,8 +140,7 @@ its older nodes can read, until \`conclave upgrade\` raises the version. The
 
 const TYPES = [
   '## Types of fields',
-  table(
-    ['type', 'bytes'],
+  list(
     [
       [
         'whole',
@@ -160,7 +159,7 @@ const TYPES = [
       ['list of …', 'the number of values as a whole, and then the values'],
       ['optional …', 'a flag, and then the value if the flag is set'],
       ['omissible …', 'the value, or no bytes at all'],
-    ],
+    ].map(([type, bytes]) => `**${type}:** ${bytes}`),
   ),
   'A whole that names an account, a conversation or a message is its number, which begins at 1.',
   `**A number in brackets marks a field that a later release added.** Such a field is written only while it is
