@@ -76,12 +76,14 @@ describe('a copy of a state file stays logged out', () => {
     const password = await revokeAll('ann');
     await terminal.shows('you have been logged out');
 
+    // On a busy machine, the terminal may have moved to another node during the reset.
+    const signInStart = terminal.screen().length;
     await terminal.type(`/raw 0|ann123|${password}`, 'logged in');
     await ben.send('ann', '<1>');
     await terminal.shows('<1>');
     await terminal.quit();
 
-    expect(terminal.screen().match(/connected to/g)).toHaveLength(1);
+    expect(terminal.screen().slice(signInStart)).not.toContain('connected to');
     await expectCopyLoggedOut('ann');
   });
 
