@@ -128,6 +128,8 @@ describe.each([11, NEWEST])('creating an app password under version %i', (versio
 });
 
 describe("a single sign-on that reuses the provider's session", () => {
+  beforeEach(() => start(NEWEST));
+
   const CHANGES = [`app|bot|${APP_PASSWORD}`, 'mail|ann@example.org'];
   const changesAfter = (signOn: string): readonly string[] => {
     const caller = chat.caller().must(signOn);
