@@ -1,6 +1,6 @@
 import { expectEqual } from '../support/expect-equal.ts';
 import type { ChatState } from '../../src/chat/state/chat-state.ts';
-import { isOperatorOf, memberOf } from '../../src/chat/state/conversation.ts';
+import { isOperatorOf, memberOf, membershipIn } from '../../src/chat/state/conversation.ts';
 
 /**
  * Asserts that no guest has a right of members, and that sign-up is not open to one. The rules' checks of
@@ -23,6 +23,10 @@ export function checkGuests(state: ChatState): boolean {
       administrator: isAdministrator,
       bot: isBot,
       'room operator': rooms.some((room) => isOperatorOf(room, guest)),
+      'invitation by no room operator': rooms.some((room) => {
+        const entry = membershipIn(state, room, guest);
+        return entry?.kind === 'invited' && entry.by !== undefined && !isOperatorOf(room, entry.by);
+      }),
       'user group': state.userGroupsByAccount.count(guest) > 0,
       'app password': state.appsOf.count(guest) > 0,
     };

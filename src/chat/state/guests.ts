@@ -64,15 +64,22 @@ export function shareRoom(state: ChatState, account: AccountIndex, other: Accoun
   return false;
 }
 
-/** How many members of the room are guests. It scans the members or all guests, whichever are fewer. */
-export function guestCountIn(state: ChatState, room: Readonly<Room>): number {
-  if (!hasGuests(state)) return 0;
+/**
+ * The guests who are members of the room, or are invited, removed or banned, in no fixed order. It scans the
+ * room's entries or all guests, whichever are fewer.
+ */
+export function guestsWithEntryIn(state: ChatState, room: Readonly<Room>): readonly AccountIndex[] {
+  if (!hasGuests(state)) return [];
 
   const { guests } = state.people;
   const candidates = guests.size < room.memberships.size ? guests.fields() : [...room.memberships.keys()];
   countEntries(candidates.length);
-  return candidates.filter((it) => isGuest(state, it) && memberOf(room, it) !== null).length;
+  return candidates.filter((it) => isGuest(state, it) && room.memberships.has(it));
 }
+
+/** How many members of the room are guests. */
+export const guestCountIn = (state: ChatState, room: Readonly<Room>): number =>
+  guestsWithEntryIn(state, room).filter((it) => memberOf(room, it) !== null).length;
 
 /** Prompts the devices in the account's rooms to reload them, because their numbers of guests change. */
 export function reportGuestCounts({ conversations, pendingChanges }: ChatState, account: AccountIndex): void {

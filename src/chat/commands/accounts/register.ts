@@ -80,7 +80,7 @@ function admitGuest(
 ): readonly Change[] | Decision<never> {
   if (guestRoom === undefined) return [];
 
-  // The room may be gone by now, or the inviter may have lost their rank there.
+  // The room may be gone by now.
   const room = state.conversations.table.get(guestRoom);
   if (room?.kind !== 'room' || !mayInviteGuest(room, inviter)) return refuse('no-invitation', '');
 

@@ -19,6 +19,7 @@ import {
   dropNotificationLevel,
   firstReadable,
   isBeingImported,
+  isOperatorOf,
   marksIn,
   memberOf,
   membershipIn,
@@ -31,6 +32,7 @@ import {
   type RoomSettings,
   type Side,
   isAbandoned,
+  withoutInvitation,
 } from '../conversation.ts';
 import {
   NO_MESSAGE,
@@ -50,7 +52,7 @@ import { markDevicesDirty, markReaderDirty } from '../presence.ts';
 import { abandonRoom } from './abandoned-rooms.ts';
 import { refusesWhenFull } from '../when-full.ts';
 import { canTakePart } from '../posting-bots.ts';
-import { isGuest } from '../guests.ts';
+import { guestsWithEntryIn, isConfined, isGuest } from '../guests.ts';
 
 /**
  * Adds a direct message to the conversation, and sends it to the recipient. It counts against the sender's
@@ -375,6 +377,7 @@ export function setMembership(
   if (room?.kind !== 'room') return;
 
   const before = room.memberships.get(account);
+  const wasModerator = moderates(room, account);
   storeMembership(state, room, account, membership);
 
   // Only members are counted. An invitation or a ban is an entry, but no membership.
@@ -405,6 +408,7 @@ export function setMembership(
   // The list of rooms has the number of guests, which no line reports.
   if (isMember !== wasMember && isGuest(state, account)) state.pendingChanges.roomSettings(index);
 
+  if (wasModerator) settleGuestInvitations(state, index, account);
   if (room.members === 0) closeRoom(state, index);
 }
 
@@ -412,9 +416,40 @@ export function setOwner(
   state: ChatState,
   { room, owner }: { room: ConversationIndex; owner: AccountIndex },
 ): void {
+  const before = state.conversations.table.get(room);
+  if (before?.kind !== 'room') return;
+
+  const formerOwner = before.owner;
   alterConversation(state, room, (it) => {
     if (it.kind === 'room') it.owner = owner;
   });
+  if (formerOwner !== 0) settleGuestInvitations(state, room, formerOwner);
+}
+
+/** An owner who leaves stays in `owner` until the next change, or for good if the room closes. */
+const moderates = (room: Readonly<Room>, account: AccountIndex): boolean =>
+  isOperatorOf(room, account) && memberOf(room, account) !== null;
+
+/**
+ * Only a room operator may admit a guest. If the account is none any more, this ends its links for new guests
+ * of the room, and its invitations of existing guests. They stay ended if the rank returns.
+ */
+function settleGuestInvitations(state: ChatState, index: ConversationIndex, inviter: AccountIndex): void {
+  const room = state.conversations.table.get(index);
+  if (room?.kind !== 'room' || moderates(room, inviter)) return;
+
+  // A deletion and `make-guest` have ended all of them already, and affect too many rooms for a search.
+  if (isConfined(state, inviter)) return;
+
+  const { invitations, invitationsBy } = state.people;
+  const links = invitationsBy.of(inviter).filter(({ guestRoom }) => guestRoom === index);
+  for (const { number } of links) invitations.delete(number);
+
+  for (const guest of guestsWithEntryIn(state, room)) {
+    const entry = membershipIn(state, room, guest);
+    if (entry?.kind !== 'invited' || entry.by !== inviter) continue;
+    setMembership(state, { room: index, account: guest, membership: withoutInvitation(entry) ?? null });
+  }
 }
 
 export function setTopic(

@@ -76,6 +76,58 @@ describe("a guest's invitation", () => {
   });
 });
 
+describe('a moderator who loses the rank', () => {
+  /** Ben moderates #acme, and has invited a new guest, the guest rita and the member sam to it. */
+  function inviteAsBen(promotion: string): void {
+    chat.operate({ kind: 'grant-admin', name: 'ben' });
+    chat.ann.must(promotion);
+    chat.ben.must(`admin|invite-guest|${CODE}|#acme`, 'invite|#acme|rita', 'invite|#acme|sam');
+  }
+
+  const [RANK, OWNER] = ['rank|#acme|ben|operator', 'owner|#acme|ben'];
+
+  it.each([
+    ['a demotion', RANK, () => chat.ann.must('rank|#acme|ben|member')],
+    ['leaving', RANK, () => chat.ben.must('leave|#acme') && chat.ann.must('invite|#acme|ben')],
+    ['a transfer of the room', OWNER, () => chat.ben.must('owner|#acme|ann')],
+    ["an operator's transfer", OWNER, () => chat.operate({ kind: 'owner', room: '#acme', name: 'ann' })],
+  ])("by %s ends their guests' invitations for good, and no member's", (_title, promotion, demote) => {
+    inviteAsBen(promotion);
+    demote();
+    chat.ben.must('join|#acme');
+    chat.ann.must(RANK);
+
+    expect(chat.attempt(`register|${CODE}|new|secret`)).toBe('no-invitation');
+    expect(rowsOf(chat.ann, 'administration|invitations').join()).not.toContain('ben');
+    expect(chat.rita.ask('join|#acme')).toBe('no-room');
+    expect(chat.sam.ask('join|#acme')).toBe('ok');
+  });
+
+  it('keeps the invitations to other rooms, and those of other moderators', () => {
+    inviteAsBen(RANK);
+    chat.ann.must('rank|#general|ben|operator', 'invite|#general|gus', 'rank|#general|ben|member');
+
+    expect(chat.attempt(`register|${CODE}|new|secret`)).toBe('ok');
+    expect([chat.rita.ask('join|#acme'), chat.gus.ask('join|#general')]).toEqual(['ok', 'ok']);
+  });
+
+  it('of owner keeps the invitations if they remain a room operator', () => {
+    inviteAsBen(RANK);
+    chat.ann.must(OWNER);
+    chat.ben.must('owner|#acme|ann');
+
+    expect([chat.attempt(`register|${CODE}|new|secret`), chat.rita.ask('join|#acme')]).toEqual(['ok', 'ok']);
+  });
+
+  it('does not lift the earlier removal of an invited guest', () => {
+    chat.ann.must(RANK, 'remove|#acme|gus');
+    chat.ben.must('invite|#acme|gus');
+    chat.ann.must('rank|#acme|ben|member');
+
+    expect(rowsOf(chat.ann, 'outsiders|#acme').join()).toMatch(/^gus\|.*removed/);
+  });
+});
+
 describe('open sign-up', () => {
   const open = () => chat.tryOperate({ kind: 'registration', registration: 'open' });
 
