@@ -19,10 +19,13 @@ async function askAs(name: string, line: string): Promise<string> {
 }
 
 /** Signs a user up with a new invitation that has uses left. */
-async function invitedUser(to = ''): Promise<{ readonly name: string; readonly number: number }> {
+async function invitedUser(
+  to = '',
+  guest?: string,
+): Promise<{ readonly name: string; readonly number: number }> {
   const reply = await sendAdminRequest(
     formatAddress(cluster.node('n1').http),
-    { method: 'POST', path: '/invitations', body: { uses: 20, to } },
+    { method: 'POST', path: '/invitations', body: { uses: 20, to, guest } },
     operatorCredentials({ config: cluster.config.file }),
   );
   const { count: number, secret } = Object(reply);
@@ -66,6 +69,20 @@ describe('doctor', () => {
       deleted.number,
       left.number,
     ]);
+  });
+
+  it("names a guest's open invitation once that guest is removed or banned from its room", async () => {
+    await conclave(cluster, 'users', 'registration', 'invited');
+    await askAs('ann', 'create|#acme');
+    const invitedGuest = () => invitedUser('', '#acme');
+    const [removed, banned, left] = [await invitedGuest(), await invitedGuest(), await invitedGuest()];
+    await askAs('ann', `remove|#acme|${removed.name}`);
+    await askAs('ann', `rank|#acme|${banned.name}|banned`);
+    await askAs(left.name, 'leave|#acme');
+
+    const lines = (await conclave.report(cluster, 'doctor')).split('\n');
+    const aboutGuests = lines.filter((it) => it.includes('guest of #acme')).join('\n');
+    expect(warnedOf(aboutGuests)).toEqual([removed.number, banned.number]);
   });
 });
 

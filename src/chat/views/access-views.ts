@@ -5,6 +5,7 @@ import { DAY_MS } from '../../base/units.ts';
 import { accountIndex, type AccountIndex } from '../ids.ts';
 import { Turn } from '../state/budgets.ts';
 import type { ChatState } from '../state/chat-state.ts';
+import { membershipIn } from '../state/conversation.ts';
 import { wallTimeOf } from '../state/conversation-tables.ts';
 import { invitationsSentTo, isBannedInvitee } from '../state/invited-addresses.ts';
 import {
@@ -145,7 +146,10 @@ export class AccessViews {
     return invitationsSentTo(this.#state, person);
   }
 
-  /** The numbers of the invitations with which a user signed up who is now banned or deleted. */
+  /**
+   * The numbers of the invitations with which a user signed up who is now banned or deleted. For a guest's
+   * invitation, a removal or ban from its room counts too.
+   */
   invitationsUsedByLeavers(): ReadonlySet<number> {
     const { people } = this.#state;
 
@@ -154,9 +158,23 @@ export class AccessViews {
       if (isSignUp !== true) return false;
       const account = accountWithId(this.#state, idOfName(by));
       const person = account && people.personOf(account.index);
-      return person === undefined || person.ban !== null || person.createdMs > atMs;
+      return (
+        person === undefined ||
+        person.ban !== null ||
+        person.createdMs > atMs ||
+        this.#isOutOfGuestRoom(person)
+      );
     });
     return new Set(signUps.map(({ subject }) => Number(subject)));
+  }
+
+  /** Whether the user was removed or banned from the room that their invitation admits guests to. */
+  #isOutOfGuestRoom({ account, usedInvitation }: Person): boolean {
+    const { people, conversations } = this.#state;
+    const index = people.invitations.get(usedInvitation)?.guestRoom;
+    const room = index === undefined ? undefined : conversations.table.get(index);
+    const status = room?.kind === 'room' ? membershipIn(this.#state, room, account)?.kind : undefined;
+    return status === 'barred' || status === 'banned';
   }
 
   isBuiltIn(account: AccountIndex): boolean {
