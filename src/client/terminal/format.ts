@@ -141,9 +141,16 @@ export function formatReplyFields(reply: ClientReply, context: LineContext = NO_
   if (reply.code !== 'ok' || format === undefined) return null;
   if (reply.lines.length === 0) return emptyResultText(reply);
 
-  // For `chats`, also show the reply's last line, which states how long conversations are kept.
-  const footer = command === 'chats' ? [reply.text] : [];
-  return [...reply.lines.map((fields) => format(fields, context)), ...footer].join('\n');
+  return [...reply.lines.map((fields) => format(fields, context)), ...footerOf(reply)].join('\n');
+}
+
+/** The last line of `chats` states how long conversations are kept, and that of `thread` may be a cursor. */
+function footerOf({ line, text }: ClientReply): readonly string[] {
+  const [command, message] = line.split('|');
+  if (command === 'chats') return [text];
+
+  const [end, cursor] = text.split('|');
+  return command === 'thread' && end === 'more' ? [`More replies: /raw thread|${message}|${cursor}`] : [];
 }
 
 const RANK_SUFFIXES: Readonly<Record<Room['rank'], string>> = {
@@ -208,6 +215,7 @@ const FORMATTERS: Readonly<Record<string, (fields: string, context: LineContext)
   blocked: (name) => name,
   history: (fields, context) => formatLine(fields, 'here', context),
   search: (fields, context) => formatLine(fields, 'anywhere', context),
+  thread: (fields, context) => formatLine(fields, 'here', context),
   pins: (fields, context) => formatLine(fields, 'here', context),
   reactions: (fields, { textOf }) => {
     const [id = ''] = fields.split('|', 1);
@@ -252,7 +260,7 @@ const EMPTY_RESULT_TEXTS: Readonly<Record<string, string>> = {
 const emptyResultText = ({ line }: ClientReply): string =>
   EMPTY_RESULT_TEXTS[line.split('|', 1)[0] ?? ''] ?? '';
 
-/** Parses and formats one line of a history, search or pins reply, with its ID and reactions. */
+/** Parses and formats one line of a history, search, thread or pins reply, with its ID and reactions. */
 function formatLine(
   fields: string,
   where: 'here' | 'anywhere',

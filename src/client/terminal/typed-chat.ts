@@ -71,7 +71,7 @@ const CONTEXT_LINES = 10;
 const UNREAD_LINES = 100;
 const ACCOUNT_NAME = /^[\w.-]{1,35}$/;
 /** Requests whose replies contain conversation lines or their IDs. */
-const SHOWS_LINES = /^(?:search|pins|reactions)\|/;
+const SHOWS_LINES = /^(?:search|thread|pins|reactions)\|/;
 /** Matches the fields before the text of a message that is sent, such as `3|ann|` or `file|ann|ID|`. */
 const BEFORE_TEXT = /^\s*(?:(?:3|reply|comment|notice)\s*|(?:files?|answer)\s*\|[^|]*)\|[^|]*\|?/i;
 

@@ -130,6 +130,20 @@ it('marks mentions in threads as read in Activity when it shows them, live or fr
   await later.quit();
 });
 
+it('prints /thread as messages, with their IDs', async () => {
+  await ann.createRoom('#plans');
+  const terminal = await signedUp('tim');
+  await terminal.type('/join #plans', '#plans> ');
+  const post = await ann.send('#plans', 'dinner?');
+  await ann.comment(post, 'at eight');
+  await terminal.shows('at eight');
+
+  await terminal.type(`/thread ${post.id}`, `${post.id}  `);
+  expect(terminal.screen()).toMatch(new RegExp(`${post.id}  .* ann.*: dinner\\?`));
+  expect(terminal.screen()).not.toContain('|#plans|');
+  await terminal.quit();
+});
+
 it("does not show a deleted account's message with the display name of its successor", async () => {
   await ann.createRoom('#attic');
   const reader = await signedUp('reader');

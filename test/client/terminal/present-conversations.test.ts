@@ -93,6 +93,14 @@ describe('formatReplyFields', () => {
     expect(formatReplyFields(reply('chats', muted))).toContain('#den  3 unread, 1 for you, muted');
   });
 
+  it('formats a thread like history, and says how to continue a long one', () => {
+    const page = reply('thread|17', '17|#den|ann||text|0|hi');
+    expect(formatReplyFields({ ...page, text: 'end' })).toBe(' ann: hi');
+    expect(formatReplyFields({ ...page, text: 'more|102' })).toBe(
+      ' ann: hi\nMore replies: /raw thread|17|102',
+    );
+  });
+
   it('shows message IDs and reactions if the caller provides for them', () => {
     const context = {
       textOf: () => undefined,
