@@ -83,8 +83,10 @@ function deleteAsRoomOperator(
   const { id, conversation: room, line } = moderated;
   if (line.kind === 'deleted') return refuse('deleted-message', `${id}`);
 
-  // Only the owner may delete the message of another room operator.
-  if (isOperatorOf(room, line.sender) && room.owner !== caller.index)
+  // Only the owner may delete the message of another room operator. A missing owner and an author without an
+  // account both have the index 0, and the rules before version 12 take that author for the owner.
+  const isTakenForOwner = state.rules < VERSION_WITH.guests && line.sender === room.owner;
+  if ((isTakenForOwner || isOperatorOf(room, line.sender)) && room.owner !== caller.index)
     return refuse('not-the-owner', room.name);
 
   // The event has the message's author as its sender, and its text names the room operator. `causedBy` keeps

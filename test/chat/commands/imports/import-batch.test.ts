@@ -286,6 +286,24 @@ describe('import of a batch of lines', () => {
       });
   });
 
+  it.each([
+    [11, { kind: 'refused', why: 'not-the-owner' }],
+    [12, { kind: 'done', action: 'deleted' }],
+  ])(
+    'in version %i, answers a deletion with %o if neither author nor owner has an account',
+    (version, result) => {
+      const chat = new Chat({}, { version });
+      const ann = chat.createUser('ann');
+      chat.do(NODE, { kind: 'clock', wallTimeMs: NOW });
+      const beginning = { kind: 'talk', people: [ANN], names: ['ann', 'cem'], topic: '' } as const;
+      const opening = { ...OPENING, entry: 'invited', members: [member(ANN, 'operator')] } as const;
+      chat.do(NODE, batch({ beginning, opening }));
+
+      expect(linesOf(chat, ANN, '#ann-cem~1')).toMatchObject([{ from: 'ann' }, { id: 2, from: 'cem~' }]);
+      expect(chat.do(ann, { kind: 'erase', message: messageId(2) })).toMatchObject(result);
+    },
+  );
+
   it('deletes an imported group conversation when its last member leaves', () => {
     const chat = newChat();
 
