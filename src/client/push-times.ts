@@ -3,7 +3,7 @@ import { NO_MESSAGE } from '../chat/ids.ts';
 /** The maximum number of times that are remembered one by one. */
 const MAX_TIMES = 5_000;
 
-/** Whether the client was pushed a message earlier. Only `unknown` leaves a doubt. */
+/** Whether a message was pushed to the client earlier. `unknown`: its time is no longer remembered. */
 export type Familiarity = 'pushed-before' | 'never-pushed' | 'unknown';
 
 /**
@@ -17,7 +17,7 @@ export type Familiarity = 'pushed-before' | 'never-pushed' | 'unknown';
 export class PushTimes {
   /** The times of the latest pushes by ID, oldest first. */
   readonly #timesMs = new Map<number, number>();
-  /** The upper bounds of all earlier pushes that `#timesMs` lacks. */
+  /** The highest ID and the latest time among the earlier pushes that are not in `#timesMs`. */
   #older: { readonly maxId: number; readonly maxTimeMs: number };
 
   /** @param savedIds the messages that an earlier run has shown. A state file does not have their times. */

@@ -3,7 +3,7 @@
  * conversations.
  *
  * An import never changes the role of an existing account. It puts a guest's account into conversations only
- * if `--as-guests` names that person, because each one shows the guest more.
+ * if `--as-guests` names that person, because each conversation lets the guest see more.
  */
 
 import { visibleText } from '../chat/text/visible-text.ts';
@@ -11,7 +11,7 @@ import type { KnownPerson } from '../chat/views/export-views.ts';
 import type { ArchivePerson } from './archive.ts';
 import type { Plan, Planned } from './plan.ts';
 
-/** The outcome of `--as-guests`, and the accounts whose role differs from it. */
+/** The people whom `--as-guests` makes guests, and those whose existing account has the other role. */
 export interface GuestRoles {
   /** The IDs of the people whom the import treats as guests. */
   readonly guests: ReadonlySet<string>;
@@ -52,8 +52,8 @@ export function chooseGuests(
 }
 
 /**
- * Compares the chosen guests with the roles of the accounts that exist already.
- * @returns also the IDs of all people whose account has the other role. Only active ones are reported.
+ * Compares the chosen guests with the roles of the accounts that exist already. `mismatched` has the IDs of
+ * all people whose account has the other role. `unnamedGuests` and `namedMembers` have only the active ones.
  */
 export function compareRoles(
   people: readonly Planned<ArchivePerson>[],

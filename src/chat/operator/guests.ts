@@ -32,7 +32,7 @@ export const makeGuest = defineOperatorCommand('make-guest', {
     const refusal = refuseAsGuest(state, account) ?? refuseIfSignUpIsOpen(state);
     if (refusal !== null) return refusal;
 
-    // A higher `liftedBans` voids the user's invitations to rooms, without a visit to every room.
+    // A higher `liftedBans` voids the room invitations that the user has sent, without a scan of all rooms.
     const person = { ...before, isGuest: true, isBot: false, liftedBans: before.liftedBans + 1 };
     return {
       count: 1,
@@ -73,7 +73,10 @@ function refuseAsGuest(state: ChatState, account: Readonly<Account>): Decision<n
   return passwordHash === null ? refuse('has-no-credential', name) : null;
 }
 
-/** Ends the account's ownerships and ranks, and its invitations to rooms, which any member may have sent. */
+/**
+ * Ends the account's ownerships and ranks. It also withdraws the invitations that the account has received,
+ * because any member may have sent them, and only a room operator may admit a guest.
+ */
 function endRightsInRooms(state: ChatState, account: AccountIndex): readonly Change[] {
   const changes: Change[] = [];
   let searched = 0;

@@ -22,8 +22,8 @@ export const isGuest = ({ people }: ChatState, account: AccountIndex): boolean =
   people.guests.size > 0 && people.guests.count(account) > 0;
 
 /**
- * Whether the account sees only what a guest does. A deleted one may have been a guest, and a view that has
- * paused can outlast its account. The index 0 stands for a user without any rooms.
+ * Whether the account sees only what a guest does. A deleted account counts too, because it may have been a
+ * guest's, and a paused view can outlast it. The index 0 is no deleted account, but a user without rooms.
  */
 export const isConfined = (state: ChatState, account: AccountIndex): boolean =>
   state.rules >= VERSION_WITH.guests &&
@@ -40,7 +40,7 @@ export const knows = (state: ChatState, account: AccountIndex, other: AccountInd
   state.conversations.pairOf(account, other) !== undefined ||
   shareRoom(state, account, other);
 
-/** The account with this name or ID. To a guest, a stranger is missing. */
+/** The account with this name or ID. For a guest, it is undefined unless `knows` holds. */
 export function findKnown(
   state: ChatState,
   viewer: AccountIndex,

@@ -7,8 +7,8 @@ import type { ConversationViews } from './conversation-views.ts';
 
 /**
  * These take the account that asks. They return only its own data, what its `MessageReader` may read, or
- * rooms and people that have passed `isOpenTo` and `knows`. A query has no account's index but its own for
- * `accountName`.
+ * rooms and people that have passed `isOpenTo` and `knows`. `accountName` checks nothing, but a query has
+ * only its caller's index to pass to it.
  */
 // prettier-ignore
 type ForViewer =

@@ -17,7 +17,7 @@ export class GuestViews {
     this.#state = state;
   }
 
-  /** How many guests have an account or an open invitation. */
+  /** The number of guests' accounts, plus that of the valid invitations for guests. */
   get count(): number {
     const { people, atMs } = this.#state;
     const isOpen = (it: Invitation): boolean => it.uses > 0 && it.untilMs >= atMs;
@@ -25,6 +25,7 @@ export class GuestViews {
     return people.guests.size + invited.length;
   }
 
+  /** What a new guest of the room would see; null if the room does not exist. */
   room(name: string): { readonly name: string; readonly exposure: Exposure } | null {
     const room = findRoom(this.#state, name);
     return room && { name: room.name, exposure: exposureOf(room.shows, guestCountIn(this.#state, room)) };

@@ -16,7 +16,7 @@ export function refuseBothRoles(guests: readonly string[], asGuests: readonly st
     );
 }
 
-/** Says why the cluster cannot admit the guests, and what to do. Empty if it can. */
+/** Returns the reasons why the cluster cannot admit the guests, each with its fix. Empty if it can. */
 export function guestObstacles(
   { guests, namedMembers }: Plan,
   { takesGuests, isSignUpOpen }: ImportFacts,

@@ -23,7 +23,7 @@ export class GuestNotices {
   readonly #session: IrcSession;
   /** The last notice of each joined room that has guests, by the room's name. */
   readonly #lastByRoom = new Map<string, string>();
-  /** The guests whose direct messages have had their notice. */
+  /** The guests who have already been announced in a direct conversation. */
   readonly #partners = new Set<AccountIndex>();
 
   constructor(session: IrcSession) {
