@@ -28,6 +28,7 @@ const UNUSED_OPTIONS: Readonly<Record<string, string>> = {
   'import --ask': 'it finds the nodes as for backup',
   'import --same': 'it only changes the plan, which test/import-export covers',
   'import --guests': 'it only changes the plan',
+  'import --as-guests': 'it only marks the new accounts, which import-guests.ci.test.ts covers',
   'import --take-names': 'it only changes the plan',
   'import --keep-access': 'the exports revoke nothing',
   'import --restrict': 'the exports revoke nothing',
