@@ -126,12 +126,11 @@ async function logIn(page: Page): Promise<void> {
 describe.runIf(usr !== null)('single sign-on with Glewlwyd', () => {
   it.each([false, true])(
     'signs a user in, and asks for the password again after a sign-out (signature check: %s)',
-    async (nextRules) => {
+    async (checksSignature) => {
       vi.stubEnv('NODE_EXTRA_CA_CERTS', `${CERTIFICATES}/authority.pem`);
       onTestFinished(() => void vi.unstubAllEnvs());
       const cluster = await RealCluster.launch({
         nodes: 1,
-        nextRules,
         secret: 'one-secret-for-all-nodes-and-operators',
       });
       onTestFinished(() => cluster.remove());
@@ -143,7 +142,11 @@ describe.runIf(usr !== null)('single sign-on with Glewlwyd', () => {
       const options = ['--client', 'conclave', '--secret-file', 'secret.txt', '--name', 'Glewlwyd'];
       const setup = await Command.runProgram(['sso', 'setup', issuer, ...options], cluster.folder);
       expect(setup).toMatchObject({ code: 0, stderr: '' });
-      expect(setup.stdout.includes('signature check of ID tokens is on')).toBe(nextRules);
+      expect(setup.stdout).toContain('signature check of ID tokens is on');
+      if (!checksSignature) {
+        const turnedOff = await Command.runProgram(['sso', 'signature', 'off'], cluster.folder);
+        expect(turnedOff).toMatchObject({ code: 0, stderr: '' });
+      }
 
       const browser = await startChromium();
       onTestFinished(() => browser.close());
