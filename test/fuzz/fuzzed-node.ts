@@ -157,6 +157,8 @@ export class FuzzedNode {
       '/login': { issuer: provider.issuer, ...CLIENT },
       '/login/secret': { secret: CLIENT.secret },
       '/login/required': { required: 'off' },
+      '/login/signature': { check: 'on' },
+      '/login/factor': { claim: 'off' },
     };
   }
 
@@ -171,6 +173,14 @@ export class FuzzedNode {
         const { status } = await this.http('DELETE', `/members/${id}`, { isOperator: true });
         return status === 200;
       });
+  }
+
+  /** Runs an action while sign-up needs an invitation, as guests require. It must leave no guest behind. */
+  async withoutOpenSignUp<Result>(action: () => Promise<Result>): Promise<Result> {
+    await this.operate('/registration', { registration: 'invited' });
+    const result = await action();
+    await this.undo('/registration');
+    return result;
   }
 
   /** Writes a snapshot, and checks that it restores to the node's state. Returns the file's path. */

@@ -8,12 +8,12 @@ import { OTHER_WORDS } from '../../src/chat/protocol/requests.ts';
 import { commandWordOf } from '../../src/chat/schema/line.ts';
 import { NEWEST } from '../../src/chat/version-table.ts';
 import { SEED } from '../support/authenticator.ts';
-import { TRANSPORTS, type PipeConnection } from './connections.ts';
+import { TRANSPORTS, type PipeConnection, type Reply } from './connections.ts';
 import type { Example, Protocol } from './request-fuzzer.ts';
-import { Scene } from './scene.ts';
+import { PASSWORD, Scene } from './scene.ts';
 
 /** The user is also the operator of the scene's room. A device has sent `hello`, and numbers its commands. */
-const SENDERS = ['visitor', 'user', 'device', 'administrator'] as const;
+const SENDERS = ['visitor', 'user', 'device', 'administrator', 'guest'] as const;
 type Sender = (typeof SENDERS)[number];
 type LineExample = Example<readonly string[], Sender>;
 
@@ -49,7 +49,7 @@ const SAMPLES: Readonly<Record<string, string>> = {
 };
 
 /** What a syntax does not say. The forms are what follows the command word, and may have placeholders. */
-interface Details extends Partial<Pick<LineExample, 'sender' | 'before' | 'refusal'>> {
+interface Details extends Partial<Pick<LineExample, 'sender' | 'before' | 'refusal' | 'admitsGuest'>> {
   /** Replaces the declared form. */
   readonly form?: string;
 }
@@ -72,6 +72,7 @@ const DETAILS: Readonly<Record<string, readonly Details[]>> = {
   enter: [{ sender: 'visitor', before: ['pass|{newCode}'] }],
   vouch: [{ sender: 'visitor' }],
   register: [{ sender: 'visitor', form: '{invitation}|{newName}|password' }],
+  'end-sign-in': [{ form: 'app:irssi', before: ['app|irssi|{newCode}'] }, { form: '{signInNumber}' }],
   mail: [{ form: '{user}@example.com' }],
   app: [{ form: 'irssi|code' }],
   unapp: [{ form: 'irssi', before: ['app|irssi|{newCode}'] }],
@@ -80,6 +81,7 @@ const DETAILS: Readonly<Record<string, readonly Details[]>> = {
     [
       DECLARED,
       ...forms('invite|code|note', 'invite-team|code|{newName}@example.com', 'revoke|{invitationNumber}'),
+      { form: 'invite-guest|code|#room|note', admitsGuest: true },
       { form: 'unban|name', before: [['/people/{user}/admin'], 'admin|ban|{member}|spam'] },
       { form: 'unhook|#room|{hookName}', before: ['hook|#{room}|{hookName}|{newCode}'] },
       { form: 'owner|#room|name', refusal: /owner/ },
@@ -107,6 +109,7 @@ const DETAILS: Readonly<Record<string, readonly Details[]>> = {
   find: [DECLARED, { form: `${FILTERS}|#room|1769860800000-{messageNumber}` }],
   preview: [DECLARED, { form: 'thread|17' }],
   activity: [DECLARED, { form: 'watch|17|nowait', sender: 'device' }],
+  'activity-unread': [DECLARED, { form: '17|nowait', sender: 'device' }],
   threads: [DECLARED, { form: '17' }],
   thread: [DECLARED, { form: '17|17' }],
   reactions: [DECLARED, { form: '#room|17|17' }],
@@ -119,6 +122,8 @@ const DETAILS: Readonly<Record<string, readonly Details[]>> = {
   unblock: [{ before: ['block|{member}'] }],
   star: [{ form: '#room|yes' }],
   read: [DECLARED, { form: 'with|17|seen' }],
+  close: [{ form: 'name|17', before: ['3|{member}|hello'] }],
+  'thread-read': forms('17|17'),
   'activity-read': [DECLARED, { form: '17|only' }],
   profile: [
     ...forms('"name"|Anna {newName}', 'status|text', 'quiet|{tomorrow}', 'hours|22:00-07:00 Europe/Berlin'),
@@ -126,7 +131,7 @@ const DETAILS: Readonly<Record<string, readonly Details[]>> = {
   ],
 
   'user-group': forms('oncall|{user}|yes', 'oncall|{user}|no'),
-  remind: [DECLARED, { form: 'now||text' }],
+  remind: [DECLARED, ...forms('now||text', 'mon,thu 09:00 Europe/Berlin||text')],
   schedule: [DECLARED, ...forms('name|now|text', 'to|mon,thu 09:00 Europe/Berlin|text')],
   'later-change': [{ before: ['save|{messageNumber}'] }],
   'later-drop': [{ before: ['save|{messageNumber}'] }],
@@ -166,8 +171,29 @@ async function connectAs(scene: Scene, sender: Sender): Promise<PipeConnection> 
 
   const login = await scene.expand('0|{user}123|{password}');
   const device = scene.connectPipe();
-  await device.run(`hello|${scene.node.newName('device').padEnd(32, 'x')}|1|device`, login);
+  await device.run('agent|fuzzer', `hello|${scene.node.newName('device').padEnd(32, 'x')}|1|device`, login);
   return device;
+}
+
+/** Sends the line as a new guest of the scene's room. It then becomes a member, so that sign-up can open. */
+async function askAsGuest(scene: Scene, line: string): Promise<Reply> {
+  const { node } = scene;
+  const name = node.newName('gus');
+
+  // An earlier request may have left the scene's user unable to create a room.
+  const host = scene.has('room') ? scene : new Scene(node, scene.transport);
+  const room = await host.expand('{room}');
+  if (host !== scene) host.close();
+
+  return node.withoutOpenSignUp(async () => {
+    const { secret } = await node.operate('/invitations', { guest: room });
+    const connection = scene.connectPipe();
+    await connection.run(`register|${secret}|${name}|${PASSWORD}`);
+
+    const [reply] = await connection.ask(line);
+    await node.http('DELETE', `/people/${name}/guest`, { isOperator: true });
+    return reply!;
+  });
 }
 
 export const LINES: Protocol<readonly string[], Sender> = {
@@ -177,10 +203,12 @@ export const LINES: Protocol<readonly string[], Sender> = {
   examples: () => SYNTAXES.flatMap(examplesOf),
 
   async send(shared, sender, name, fields) {
+    const line = [name, ...(fields.at(-1) === '' ? fields.slice(0, -1) : fields)].join('|');
+    if (sender === 'guest') return askAsGuest(shared, line);
+
     // A goodbye closes its connection, which later requests would need.
     const scene = GOODBYES.has(name) ? new Scene(shared.node, shared.transport) : shared;
     const connection = await scene.once(`connection of ${sender}`, () => connectAs(scene, sender));
-    const line = [name, ...(fields.at(-1) === '' ? fields.slice(0, -1) : fields)].join('|');
     const [reply] = await connection.ask(line);
     if (scene !== shared) scene.close();
 

@@ -14,6 +14,8 @@ export async function readScene(scene: Scene): Promise<void> {
     'people|@{user}',
     'chats',
     'later',
+    'sign-ins',
+    'activity-unread',
     ...(scene.has('room') ? ['history|#{room}'] : []),
   ]);
   await connection.ask(...lines);

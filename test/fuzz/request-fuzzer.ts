@@ -32,6 +32,8 @@ export interface Example<Fields, Sender> {
   /** Who may send it. */
   readonly sender: Sender;
   readonly before?: readonly Preparation[];
+  /** Whether it admits a guest, which the node refuses while sign-up is open. */
+  readonly admitsGuest?: boolean;
   /** Whether it changes nothing, so that its scene can be used again. */
   readonly isQuery: boolean;
   /** Set if this node accepts no such request. A reply must match it instead. */
@@ -157,7 +159,8 @@ async function sendAttempts<Fields, Sender>(
     fields = await scene.expand(example.fields);
     for (const { path, apply } of changes) fields = withField(fields, path, apply);
 
-    const reply = await protocol.send(scene, sender, example.name, fields);
+    const request = (): Promise<Reply> => protocol.send(scene, sender, example.name, fields);
+    const reply = await (example.admitsGuest === true ? scene.node.withoutOpenSignUp(request) : request());
     tally[reply.isAccepted ? 'accepted' : 'refused'] += 1;
     if (sender === example.sender) isReached ||= example.refusal?.test(reply.text) ?? reply.isAccepted;
     if (!reply.isAccepted || example.isQuery || changes.length === 0) return reply;

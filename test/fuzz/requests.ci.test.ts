@@ -1,10 +1,10 @@
 /*
  * Sends requests with boundary values to a real node. `request-fuzzer.ts` says what is sent and checked.
  *
- * The requests come from the declarations of the protocol, IRC and the routes. Visitors, users and operators
- * send them over TCP, WebSocket and HTTP. A new command or route is fuzzed automatically. If the node never
- * accepts it, the test fails and asks for a valid example. A field that names a host must use a `{mock…}`
- * slot, which the fuzzer never changes.
+ * The requests come from the declarations of the protocol, IRC and the routes. Visitors, users, guests and
+ * operators send them over TCP, WebSocket and HTTP. A new command or route is fuzzed automatically. If the
+ * node never accepts it, the test fails and asks for a valid example. A field that names a host must use a
+ * `{mock…}` slot, which the fuzzer never changes.
  *
  * `FUZZ_MINUTES` continues with further seeds, and prints the number of inputs. A seed repeats the fuzzer's
  * choices, but not the node's random IDs or times.

@@ -22,6 +22,7 @@ export interface RouteFields {
 interface Details extends RouteFields {
   readonly before?: readonly Preparation[];
   readonly refusal?: RegExp;
+  readonly admitsGuest?: boolean;
 }
 
 /** The values for parameters of paths and operator commands, by name. One that names a host needs a mock. */
@@ -41,6 +42,7 @@ export const SAMPLES: Texts = {
   since: '2020-01-01',
   before: '2020-01-01',
   only: 'groups=chat',
+  claim: 'amr=mfa,otp',
   issuer: '{mockProvider}',
   server: '{mockMail}',
   services: '{mockPushService}',
@@ -94,7 +96,9 @@ const BATCH = {
   oldName: 'old',
 };
 const IMPORTED: readonly Preparation[] = [['/import', BATCH]];
+const INVITATION = { uses: 1, days: 14, note: 'a', to: '{newName}@example.com' };
 const PERSON = { origin: '{newCode}', account: 0, name: '{newName}', displayName: 'Zoe', mail: '' };
+const PEOPLE = { from: 'a', people: [{ ...PERSON, passwordHash: 'a', forMs: 1 }] };
 
 /** The examples of each route. Each part replaces the one that is derived from the declaration. */
 export const DETAILS: Readonly<Record<string, readonly Details[]>> = {
@@ -197,6 +201,12 @@ export const DETAILS: Readonly<Record<string, readonly Details[]>> = {
     { params: { name: '{user}' }, before: ['3|#{room}|hello', ['/people/{user}/ban']] },
   ],
   'DELETE /people/:name/admin': [{ before: [['/people/{member}/admin']] }],
+  'POST /people/:name/guest': [{ admitsGuest: true }],
+  'POST /bots': [{}, { json: { name: '{member}', convert: true } }],
+  'POST /invitations': [
+    { json: INVITATION },
+    { json: { ...INVITATION, guest: '{room}' }, admitsGuest: true },
+  ],
   'POST /invitations/each': [{ json: { to: '{newName}@example.com', days: 7, note: 'a' } }],
   'POST /login/secret': [{ json: { secret: 'a' } }],
   'POST /login/unlink': [{ json: { name: '', all: true } }],
@@ -204,7 +214,10 @@ export const DETAILS: Readonly<Record<string, readonly Details[]>> = {
   'DELETE /webhooks/:room/:name': [{ before: ['hook|#{room}|{member}|{newCode}'] }],
 
   'POST /import': [{ json: BATCH }],
-  'POST /import/people': [{ json: { from: 'a', people: [{ ...PERSON, passwordHash: 'a', forMs: 1 }] } }],
+  'POST /import/people': [
+    { json: PEOPLE },
+    { json: { ...PEOPLE, asGuests: true }, refusal: /sign-up is open/ },
+  ],
   'POST /import/ticket': [{ json: { id: TOKEN, account: ACCOUNT } }],
   'GET /import/lines': [{ query: { origin: '{newCode}', after: '0' }, before: IMPORTED }],
   'POST /import/undo': [{ json: { from: 'a', origins: ['{newCode}'] }, before: IMPORTED }],

@@ -20,6 +20,9 @@ type Sender = (typeof SENDERS)[number];
 /** The path for `GET *`. It is fixed, because from source a node bundles its pages for each unknown one. */
 const SITE_FILE = '/service-worker.js';
 
+/** Sign-up can open again only after this is undone. */
+const MAKE_GUEST = 'POST /people/:name/guest';
+
 const PATH_PARAMETER = /:\w+|\*/g;
 const nameOfParameter = (placeholder: string): string => placeholder.replace(':', '');
 
@@ -49,11 +52,12 @@ function examplesOf(route: Route): readonly Example<RouteFields, Sender>[] {
     ...(body.length > 0 && { json: Object.fromEntries(body) }),
   };
 
-  return (DETAILS[name] ?? [{}]).map(({ before = [], refusal, ...parts }) => ({
+  return (DETAILS[name] ?? [{}]).map(({ before = [], refusal, admitsGuest = false, ...parts }) => ({
     name,
     fields: { ...derived, ...parts },
     sender: senderOf(route),
     before,
+    admitsGuest,
     isQuery: method === 'GET',
     ...(refusal && { refusal }),
   }));
@@ -119,6 +123,7 @@ export const ROUTES: Protocol<RouteFields, Sender> = {
     if (isAccepted && 'number' in params) expect(Number(params['number']) % 1).toBe(0);
 
     if (isAccepted && method === 'POST') await scene.node.undo(route);
+    if (isAccepted && name === MAKE_GUEST) await scene.node.http('DELETE', url, { isOperator: true });
     return { isAccepted, text: `${status} ${text}` };
   },
 };

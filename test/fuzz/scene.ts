@@ -90,6 +90,15 @@ const SLOTS: Readonly<Record<string, (scene: Scene) => Promise<unknown> | string
   messageNumber: async (scene) => Number(extract(/id=(\d+)/, await scene.run('3|#{room}|hello'))),
   invitationNumber: async ({ node }) => (await node.operate('/invitations'))['count'],
   invitation: async ({ node }) => (await node.operate('/invitations'))['secret'],
+  async signInNumber(scene) {
+    await scene
+      .connectPipe()
+      .run(
+        `hello|${scene.node.newName('device').padEnd(32, 'x')}|1|device`,
+        await scene.expand('0|{user}123|{password}'),
+      );
+    return extract(/(\d+)\|by=/, await scene.run('sign-ins'));
+  },
   saslLogin: async (scene) => btoa(await scene.expand('\0{user}\0{password}')),
 
   // `enrolled` has a second factor. The enrolment spends the current code, so a login needs the next one.
