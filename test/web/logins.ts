@@ -13,11 +13,17 @@ export async function signOut(person: Person): Promise<void> {
   await button(person, 'Sign out').click();
 }
 
+/** The account must have no password, or else the confirmation asks for it. */
 export async function signOutOthers(person: Person): Promise<void> {
   await person.openSettings('Account');
-  await person.page.locator('summary', { hasText: 'Sign out other devices' }).click();
+  await person.page.locator('summary', { hasText: 'Your devices' }).click();
   await button(person, 'Sign out other devices').click();
-  await person.page.locator('.confirmation').getByRole('button', { name: 'Sign out other devices' }).click();
+
+  // The field goes when the node reports that there is no password, and the button then moves.
+  const confirmation = person.page.locator('.confirmation');
+  await confirmation.waitFor();
+  await confirmation.getByLabel('Current password').waitFor({ state: 'detached' });
+  await confirmation.getByRole('button', { name: 'Sign out other devices' }).click();
 }
 
 /** Blocks a tab in a synchronous request. Its events wait until the returned function is called. */

@@ -243,7 +243,8 @@ describe('the second factor in the settings', () => {
     await tab.locator('.message[data-id]', { hasText: 'still here' }).waitFor();
     for (const id of oldIds) expect(await hasLogin(cluster, id)).toBe(false);
 
-    await enter('Current password', PASSWORD);
+    await page.getByRole('textbox', { name: 'Current password' }).fill(PASSWORD);
+    await button('Turn off').click();
     await enterWrongCode();
     const ids = await clientIdsOf({ page });
     await enterCode(seed);

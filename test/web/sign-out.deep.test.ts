@@ -26,7 +26,7 @@ let browser: Browser;
 beforeAll(async () => void (browser = await startChromium()));
 afterAll(() => browser?.close());
 
-describe('signing out under version 10 (needs Chromium)', () => {
+describe('signing out (needs Chromium)', () => {
   let cluster: RealCluster;
   beforeAll(async () => {
     cluster = await RealCluster.launch({ limits: { clientsPerAccount: 20 } });
@@ -100,7 +100,7 @@ describe('signing out under version 10 (needs Chromium)', () => {
     // A device that signs in again needs its subscription back, and so does one that changes the password.
     await phone.expectRenewal(() => phone.person.signIn());
     await phone.person.openSettings('Account');
-    await phone.person.page.locator('summary', { hasText: 'Sign out other devices' }).waitFor();
+    await phone.person.page.locator('summary', { hasText: 'Your devices' }).waitFor();
     await phone.person.page.locator('summary', { hasText: 'Change your password' }).click();
     await phone.person.page.getByLabel('New password').fill('plum|harbour-7');
     await phone.expectRenewal(() => phone.person.page.keyboard.press('Enter'));
