@@ -56,10 +56,18 @@ export class PipeFlooder extends Flooder {
   #next = 1;
 
   /** Logs in as a device, which receives the messages of all the account's conversations. */
-  async asDevice(name: string): Promise<this> {
+  async asDevice(name: string, password = ''): Promise<this> {
     this.#clientId = randomBytes(18).toString('base64url');
-    await this.send([`0|${name}123`]);
+    await this.send([`0|${name}123${password && `|${password}`}`]);
     return this;
+  }
+
+  /** Logs in as a device with the longest label, which takes over the position of the other one. */
+  async replace(other: PipeFlooder, name: string): Promise<this> {
+    const lines = [`agent|${'a'.repeat(7_000)}`, `replaces|${other.#clientId}`];
+    let left = lines.length;
+    await this.exchange(lines, () => --left === 0);
+    return this.asDevice(name);
   }
 
   /** Resolves with the last line of each reply, without its tag. */

@@ -4,10 +4,11 @@ import { ADMINISTRATION_STEPS, FIRST_ADMINISTRATION_STEPS } from './administrati
 import { COUNT_BY_DATE_STEPS, DELETION_BY_DATE_STEPS, DELETION_STEPS } from './deletion-steps.ts';
 import { EXTERNAL_SERVICE_STEPS } from './external-service-steps.ts';
 import { FULL_CHAT_STEPS } from './full-chat-steps.ts';
+import { GUEST_STEPS } from './guest-steps.ts';
 import { IMPORT_EXPORT_STEPS } from './import-export-steps.ts';
 import { DUE_TIMER_STEPS, LATER_STEPS } from './later-steps.ts';
 import { MESSAGE_AND_PROFILE_STEPS } from './message-and-profile-steps.ts';
-import { SIGN_IN_STEPS } from './sign-in-steps.ts';
+import { SECOND_FACTOR_STEPS, SIGN_IN_STEPS } from './sign-in-steps.ts';
 import { HTTP_STEPS, IRC_STEPS, PIPE_STEPS, type Step } from './steps.ts';
 import { TOKEN_API_STEPS } from './token-api-steps.ts';
 import { USER_GROUP_STEPS } from './user-group-steps.ts';
@@ -47,6 +48,8 @@ export const ITINERARY: readonly TitledStep[] = [
   ...Object.entries(ADMINISTRATION_STEPS),
   ...Object.entries(DELETION_STEPS),
   ...Object.entries(DELETION_BY_DATE_STEPS),
+  ...Object.entries(SECOND_FACTOR_STEPS),
+  ...Object.entries(GUEST_STEPS),
   ...Object.entries(DUE_TIMER_STEPS),
   ...Object.entries(SIGN_IN_STEPS),
 ];

@@ -60,6 +60,11 @@ export const LATER_STEPS: Readonly<Record<string, Step>> = {
   'later-drop': replacing(OTHER_ITEMS, reminder, /is removed from Later/),
   save: replacing(OTHER_ITEMS, (at, { thread }) => `save|${thread + 4_000 + at}`, /is saved in Later/),
   remind: replacing(OTHER_ITEMS, reminder, IS_DUE),
+  'repeating reminders': replacing(
+    OTHER_ITEMS,
+    (at, attempt) => `remind|${repeat(at, attempt)}||${LONGEST_NOTE}`,
+    IS_DUE,
+  ),
   schedule: replacing(
     POSTS,
     (at, attempt) => `schedule|#big|${repeat(MANY + at, attempt)}|${longText(at)}`,

@@ -1,5 +1,6 @@
 /* Worst-case steps (see walk.ts) for previews, comments, files, Activity, profiles and display names. */
 
+import { markLimit } from '../../../src/chat/text/entry-marks.ts';
 import { MAX_FOLLOWED } from '../../../src/chat/text/unread.ts';
 import { ACCOUNTS_PER_CHECK } from '../../../src/transport/pipe/visible-pauses.ts';
 import { picture } from '../../web/media-bytes.ts';
@@ -20,6 +21,8 @@ import { longText, person, times } from './worst-chat.ts';
 const TIME_ZONES = Intl.supportedValuesOf('timeZone');
 /** More threads than an account can follow. */
 const FOLLOWS = MAX_FOLLOWED + MANY;
+/** More marks than each list of an account can hold. */
+const MARKS = markLimit.perList + MANY;
 
 /** A step that sends ten files and a long caption as one message. */
 const files = (target: (attempt: Attempt) => string): Step => ({
@@ -64,7 +67,16 @@ export const MESSAGE_AND_PROFILE_STEPS: Readonly<Record<string, Step>> = {
     (at, { thread, number }) => `follow|${thread + 5_001 + FOLLOWS * number + at}|yes`,
     /instead of your oldest/,
   ),
-  'Activity with the most followed threads': asDevice(FEW, () => ['activity', 'threads']),
+  'thread-read': asDevice(MARKS, (at, { thread, number }) => [
+    `thread-read|${thread + 5_001 + MARKS * number + at}|99999999`,
+    `activity-read|${thread + 3_000 + at}|only`,
+  ]),
+  'Activity with the most followed threads and marks': asDevice(FEW, () => [
+    'activity',
+    'activity-unread',
+    'threads',
+    'chats',
+  ]),
   picture: { run: setPicture, expects: OK },
   invitation: asDevice(MANY / 4, () => `invitation|${randomCode().replaceAll(/[-_]/g, 'x')}`),
   'the end of a status': asDevice(MANY, (at) => `profile|until|${2_100 + at}-01-01`),

@@ -127,6 +127,14 @@ export const PIPE_STEPS: Readonly<Record<string, Step>> = {
     },
     expects: OK,
   },
+  'a device that replaces another': {
+    async run(attempt) {
+      const name = victim(0, attempt);
+      const old = await attempt.connect().asDevice(name);
+      return (await attempt.connect().replace(old, name)).send(['sign-ins']);
+    },
+    expects: OK,
+  },
   login: anonymously(20, (at) => `0|${VICTIMS[at % 2]}123`),
   create: anonymously(MANY, (at, { round }) => `1|new${round}x${at}`),
   register: anonymously(
@@ -139,6 +147,7 @@ export const PIPE_STEPS: Readonly<Record<string, Step>> = {
   chats: asDevice(1, () => 'chats'),
   rooms: asDevice(FEW, () => 'rooms'),
   activity: asDevice(FEW, () => ['activity', 'activity|watch']),
+  'activity-unread': asDevice(FEW, () => 'activity-unread'),
   threads: asDevice(FEW, () => 'threads'),
   members: asDevice(FEW, () => 'members|#big'),
   outsiders: asDevice(FEW, () => 'outsiders|#big'),
@@ -178,6 +187,8 @@ export const PIPE_STEPS: Readonly<Record<string, Step>> = {
   unpin: asDevice(MANY, (_, { reactedTo }) => [`unpin|${reactedTo[0]}`, `pin|${reactedTo[0]}`]),
   unread: asDevice(MANY, (at, { thread }) => `unread|${thread + at}`),
   read: asDevice(3 * MANY, (at) => `read|#room${at}|99999999`),
+  close: asDevice(3 * MANY, (at) => `close|${person(2_000 + at)}|99999999`),
+  'the list with closed conversations': asDevice(1, () => 'chats'),
   star: asDevice(3 * MANY, (at) => `star|#room${at}|yes`),
   notify: asDevice(3 * MANY, (at) => `notify|#room${at}|all`),
   section: asDevice(MAX_IN_SECTIONS, (at) => `section|${person(at)}|${'é'.repeat(29)}${at}`),
@@ -231,6 +242,19 @@ export const PIPE_STEPS: Readonly<Record<string, Step>> = {
   unhook: asDevice(MANY, (at, { round }) => `unhook|#room${at}|h${at}x${round}`),
   'make-pass': asDevice(MANY, () => `pass|${randomCode()}`),
   enter: anonymously(1, (_, { name }) => `enter|${name}123|${randomCode()}`, /^denied/),
+  'sign-ins': asDevice(MANY, () => 'sign-ins'),
+  // The last of them takes the account offline in all its rooms.
+  'end-sign-in': {
+    async run(attempt) {
+      const name = victim(0, attempt);
+      const devices = await Promise.all(times(6, () => attempt.connect().asDevice(name)));
+      const rows = (await devices[0]!.lines('sign-ins')).filter((it) => /^#\d+\|\+\|/.test(it));
+
+      const ownLast = rows.toSorted((a, b) => Number(a.includes('own=yes')) - Number(b.includes('own=yes')));
+      return devices[0]!.send(ownLast.map((row) => `end-sign-in|${row.split('|')[2]}`));
+    },
+    expects: /sign-in has ended/,
+  },
   'sign-out': anonymously(
     1,
     (_, attempt) => [
