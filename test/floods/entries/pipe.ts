@@ -94,6 +94,11 @@ const OWN_ID: Placeholders = { id: (context) => `${ownName(context)}123` };
 /** The words that reach their handler only after another login, or with other values. */
 const DETAILS: Readonly<Record<string, readonly [Protocol, Placeholders?]>> = {
   queue: [{ ...PIPE, logIn: (context) => [lineFor('hello|clientId|1', context)] }],
+  close: [
+    { ...PIPE, logIn: (context) => [...PIPE.logIn(context), `3|${CROWD[0]}|hello`] },
+    { with: CROWD[0]! },
+  ],
+  'thread-read': [PIPE, { '20': '99999999' }],
   verify: [withPassword()],
   enrol: [withPassword(), OWN_ID],
   otp: [WITH_FACTOR, OWN_ID],
