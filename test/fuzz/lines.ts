@@ -188,7 +188,7 @@ async function askAsGuest(scene: Scene, line: string): Promise<Reply> {
   return node.withoutOpenSignUp(async () => {
     const { secret } = await node.operate('/invitations', { guest: room });
     const connection = scene.connectPipe();
-    await connection.run(`register|${secret}|${name}|${PASSWORD}`);
+    await connection.run(`register|${String(secret)}|${name}|${PASSWORD}`);
 
     const [reply] = await connection.ask(line);
     await node.http('DELETE', `/people/${name}/guest`, { isOperator: true });
