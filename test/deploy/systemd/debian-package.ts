@@ -27,7 +27,7 @@ const BUILD_UNLESS_BUILT = `
 
 /**
  * Copies the package into a folder, after building it if no other test file has.
- * @returns its file name, such as `conclave_1.1.0_amd64.deb`.
+ * @returns its file name, such as `conclave_1.2.0_amd64.deb`.
  */
 export async function copyPackage(folder: string): Promise<string> {
   const sources = readdirSync(repository)
