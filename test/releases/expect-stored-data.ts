@@ -18,6 +18,7 @@ export async function expectStoredData(
     version8,
     version9,
     version11,
+    version12,
   }: Contents,
   connect: () => Dialogue | Promise<Dialogue>,
 ): Promise<void> {
@@ -25,7 +26,7 @@ export async function expectStoredData(
   const [expired] = await (await connect()).askTagged(`#hello|hello|${forgotten}|2`);
   expect(expired).toMatch(/^#hello\|expired\|/);
   if (conversations !== undefined) await expectConversations(conversations, connect);
-  for (const asked of [version6, version7, version8, version9, version11])
+  for (const asked of [version6, version7, version8, version9, version11, version12])
     if (asked !== undefined) await expectReplies(asked, await connect());
   if (operated !== undefined) {
     const { command, reply } = operated.refused;

@@ -32,6 +32,8 @@ export interface Contents {
   readonly hasVersion10?: true;
   /** Commands of one connection with their replies. Absent before version 11. */
   readonly version11?: StoredConversations['asked'];
+  /** The same kind of list for version 12. */
+  readonly version12?: StoredConversations['asked'];
   /** State hashes, each with the index of the last applied entry. */
   readonly hashes: readonly (readonly [index: number, hash: string])[];
 }

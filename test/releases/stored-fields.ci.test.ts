@@ -16,20 +16,23 @@ import { temporaryFolder } from '../support/temporary-folder.ts';
 import { openState } from './opened-state.ts';
 import { contentsOf, RELEASES, unpackData } from './stored-release.ts';
 
-const namesIn = (text: string): readonly string[] => text.trim().split(/\s+/);
+const namesIn = (text: string): readonly string[] => text.match(/\S+/g) ?? [];
 
-/** Released fields that no recording sets. The next recording should set them, and empty this list. */
-const NEVER_RECORDED = namesIn(`
-  block.upTo client.app connection.app conversations.nextToShorten conversations.trimmedTo hour.hour
-  leftRooms.allUpTo pair.firstUnreadFrom pair.secondUnreadFrom pair.setbacks pendingPost.about person.away
-  person.isUnsubscribed person.mailedUpTo person.origin room.formerName room.opensFrom room.setbacks
-`);
+/** The fields that the scenario cannot leave set. */
+const NEVER_RECORDED = [
+  // It is set only until the next few commands have shortened all conversations.
+  'conversations.nextToShorten',
+  // Both recorded states have `whenFull=refuse`, which resets it. Then only days of cluster time raise it.
+  'conversations.trimmedTo',
+];
 
-/** The fields of version 12 of the rules, which is not released. Its recording must set them. */
-const UNRELEASED = namesIn(`
-  activityMarks.floor activityMarks.threads auditEntry.guestRoom client.label invitation.guestRoom
-  laterItem.occurrence laterItem.sentAs level.closedAt person.isGuest subscription.label threadMark.message
-  threadMark.upTo
+/** The fields that no recording sets yet. The next recording must set them, and empty this list. */
+const NOT_YET_RECORDED = namesIn(`
+  activityMarks.floor activityMarks.threads auditEntry.guestRoom block.upTo client.app client.label
+  connection.app hour.hour invitation.guestRoom laterItem.occurrence laterItem.sentAs leftRooms.allUpTo
+  level.closedAt pair.firstUnreadFrom pair.secondUnreadFrom pair.setbacks pendingPost.about person.away
+  person.isGuest person.isUnsubscribed person.mailedUpTo person.origin room.formerName room.opensFrom
+  room.setbacks subscription.label threadMark.message threadMark.upTo
 `);
 
 /** The codec of each item that has declared fields. */
@@ -100,5 +103,5 @@ it('each stored field is set in a recorded release, or else is listed as an exce
   }
 
   const unset = [...fields].flatMap(([field, isRecorded]) => (isRecorded ? [] : field));
-  expect(unset.sort()).toEqual([...NEVER_RECORDED, ...UNRELEASED].sort());
+  expect(unset.sort()).toEqual([...NEVER_RECORDED, ...NOT_YET_RECORDED].sort());
 });

@@ -1,10 +1,11 @@
 import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
-import { writeFileSync } from 'node:fs';
+import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { operatorCredentials } from '../../../src/cli/api/credentials.ts';
 import { requestHttp } from '../../../src/cli/api/query-node.ts';
+import { NOTES_FOLDER } from '../../../src/disk/disk.ts';
 import { PLAIN, type Credentials } from '../../../src/secrets/cluster-keys.ts';
 import { LineClient } from '../../support/line-client.ts';
 import { until } from '../../support/until.ts';
@@ -35,6 +36,8 @@ const NODES: readonly RecordedNode[] = ['n1', 'n2', 'n3'].map((id, index) => {
 interface Status {
   readonly appliedIndex: number;
   readonly stateHash: string;
+  readonly leader: string | null;
+  readonly isDateSettled?: boolean;
   readonly members: readonly { readonly id: string; readonly role: string }[];
 }
 
@@ -62,16 +65,29 @@ export class OldCluster {
   /**
    * The first node bootstraps the cluster and the others join, so that the stored data includes the files of
    * joined nodes.
+   * @param creator an older program that bootstraps the cluster instead, which then keeps its rules.
    */
-  async launch(): Promise<void> {
+  async launch(creator: string | null): Promise<void> {
     const [first, ...others] = this.nodes;
     if (first === undefined) return;
     this.#configure([first]);
-    this.#start(first);
+    if (creator !== null) await this.#bootstrap(first, creator);
+    this.#start(this.#program, first);
     await this.#untilReady(first);
     for (const node of others) {
       const { peer, client, http } = node;
-      this.#start(node, '--join', first.http, '--peer', peer, '--client', client, '--http', http);
+      this.#start(
+        this.#program,
+        node,
+        '--join',
+        first.http,
+        '--peer',
+        peer,
+        '--client',
+        client,
+        '--http',
+        http,
+      );
       await this.#untilReady(node);
     }
     this.#configure(this.nodes);
@@ -116,6 +132,42 @@ export class OldCluster {
     if (!response.ok) throw new Error(`no snapshot: ${await response.text()}`);
   }
 
+  /** Kills all nodes, calls `whileDown`, and starts them again. n1 is the leader afterwards. */
+  async restart(whileDown: () => void): Promise<void> {
+    await this.kill();
+    whileDown();
+    for (const node of this.nodes) this.#start(this.#program, node);
+    await this.untilAllReady();
+
+    await until('n1 is the leader', async () => {
+      const leader = (await statusOf(this.#node('n1')))?.leader;
+      if (leader === 'n1') return true;
+      if (typeof leader !== 'string') return false;
+
+      const options = {
+        method: 'POST',
+        body: { to: 'n1' },
+        timeoutMs: TIMEOUT_MS,
+        credentials: this.#credentials(),
+      } as const;
+      await requestHttp(this.#node(leader).http, '/transfer', options);
+      return false;
+    });
+    await this.untilAllReady();
+  }
+
+  async untilAllReady(): Promise<void> {
+    for (const node of this.nodes) await this.#untilReady(node);
+  }
+
+  async untilDateIs(state: 'settled' | 'unsettled'): Promise<void> {
+    for (const node of this.nodes)
+      await until(`the date of ${node.id} is ${state}`, async () => {
+        const status = await statusOf(node, this.#credentials());
+        return status?.isDateSettled === (state === 'settled');
+      });
+  }
+
   /** Records the nodes' state hashes until the signal aborts. */
   async watch(signal: AbortSignal): Promise<void> {
     while (!signal.aborted) for (const node of this.nodes) await this.#recordHash(node);
@@ -153,12 +205,27 @@ export class OldCluster {
     writeFileSync(join(this.#folder, 'cluster.config.json'), `${text}\n`);
   }
 
-  #start({ id }: RecordedNode, ...args: readonly string[]): void {
-    const command = [this.#program, 'node', id, '--config', 'cluster.config.json', ...args];
+  /** Runs the program until it has created the cluster. It deletes its note after the last step of that. */
+  async #bootstrap(node: RecordedNode, program: string): Promise<void> {
+    const child = this.#start(program, node);
+    await this.#untilReady(node);
+    const note = join(this.#folder, 'data', node.id, NOTES_FOLDER, 'new-cluster.json');
+    await until('the cluster is created', () => !existsSync(note));
+
+    child.kill('SIGTERM');
+    await once(child, 'exit');
+  }
+
+  #start(program: string, { id }: RecordedNode, ...args: readonly string[]): ChildProcess {
+    const command = [program, 'node', id, '--config', 'cluster.config.json', ...args];
     const env = { ...process.env, NODE_EXTRA_CA_CERTS: AUTHORITY };
-    this.#processes.push(
-      spawn(process.execPath, command, { cwd: this.#folder, env, stdio: ['ignore', 'ignore', 'inherit'] }),
-    );
+    const child = spawn(process.execPath, command, {
+      cwd: this.#folder,
+      env,
+      stdio: ['ignore', 'ignore', 'inherit'],
+    });
+    this.#processes.push(child);
+    return child;
   }
 
   #untilReady(node: RecordedNode): Promise<unknown> {

@@ -9,10 +9,11 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
+import { MachineClocks } from '../../support/machine-clocks.ts';
 import { TestMailServer } from '../../support/mail-server.ts';
 import { compress, packFolder } from '../folder-archive.ts';
 import type { Contents } from '../release-contents.ts';
-import { PROGRAM, releaseOf } from '../stored-release.ts';
+import { PROGRAM, releaseOf, unpackProgram } from '../stored-release.ts';
 import { bundleProgram } from './bundle-program.ts';
 import { recordChatState } from './chat-state.ts';
 import { OldCluster } from './old-cluster.ts';
@@ -22,6 +23,9 @@ import { SCENARIO_LIMITS, runScenario } from './scenario.ts';
 const SEGMENT_BYTES = 65_536;
 
 const DATA = 'data/';
+
+/** The last release with version 11 of the rules. It creates the cluster for a later release's recording. */
+const CREATOR = '1.1.0';
 
 /**
  * The `THREADS` of `bin/program.js`, which a node loads from `dist`. Each release has some of these paths.
@@ -57,9 +61,9 @@ export async function recordRelease(checkout: string): Promise<string> {
   const folder = mkdtempSync(join(tmpdir(), 'conclave-release-'));
   try {
     const program = await buildProgram(checkout, folder);
-    const contents = await recordData(program, folder);
-
     const { version } = JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8')) as { version: string };
+    const contents = await recordData(version, program, folder);
+
     const release = releaseOf(version);
     mkdirSync(release.folder, { recursive: true });
     writeFileSync(
@@ -78,20 +82,24 @@ export async function recordRelease(checkout: string): Promise<string> {
   }
 }
 
-async function recordData(program: string, folder: string): Promise<Contents> {
-  const cluster = new OldCluster(program, folder, {
+async function recordData(version: string, program: string, folder: string): Promise<Contents> {
+  // These files are not part of the release.
+  const scratch = mkdtempSync(join(tmpdir(), 'conclave-scenario-'));
+  const clocks = new MachineClocks(scratch);
+  const cluster = new OldCluster(clocks.programFor(program), folder, {
     // Long timeouts, so that none expires on a busy machine.
     timings: { electionTimeoutMs: 5_000, nodeSilenceMs: 60_000, commandTimeoutMs: 60_000 },
     limits: SCENARIO_LIMITS,
     storage: { segmentBytes: SEGMENT_BYTES, trailingBytes: 0 },
   });
-  const chatFolder = mkdtempSync(join(tmpdir(), 'conclave-chat-'));
   const mailServers: TestMailServer[] = [];
   try {
-    await cluster.launch();
+    const startsWithVersion11 = version.localeCompare(CREATOR, 'en', { numeric: true }) > 0;
+    await cluster.launch(startsWithVersion11 ? unpackProgram(CREATOR, join(scratch, CREATOR)) : null);
     const scenarioDone = new AbortController();
     const watching = cluster.watch(scenarioDone.signal);
     const scenario = await runScenario({
+      startsWithVersion11,
       connect: (node) => cluster.connect(node),
       operatorCommand: (path, body, method) => cluster.operatorCommand(path, body, method),
       urlOf: (node) => cluster.urlOf(node),
@@ -101,12 +109,18 @@ async function recordData(program: string, folder: string): Promise<Contents> {
         mailServers.push(server);
         return server;
       },
+      skipTime: async (ms) => {
+        clocks.skip(ms);
+        await cluster.untilAllReady();
+      },
+      restartWithClockError: (errorMs) => cluster.restart(() => clocks.setError(errorMs)),
+      untilDateIs: (state) => cluster.untilDateIs(state),
       // The last node takes no snapshot, so it keeps its log from the first entry on.
       takeSnapshots: async () => {
         for (const { id } of cluster.nodes.slice(0, -1)) await cluster.takeSnapshot(id);
       },
     });
-    const chat = await recordChatState(program, chatFolder, cluster.nodes[0]?.client ?? '');
+    const chat = await recordChatState(program, scratch, cluster.nodes[0]?.client ?? '');
     scenarioDone.abort();
     await watching;
     await cluster.untilQuiet();
@@ -119,6 +133,6 @@ async function recordData(program: string, folder: string): Promise<Contents> {
   } finally {
     await cluster.kill();
     for (const server of mailServers) server.close();
-    rmSync(chatFolder, { recursive: true, force: true });
+    rmSync(scratch, { recursive: true, force: true });
   }
 }

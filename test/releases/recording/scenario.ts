@@ -14,6 +14,7 @@ import { Version8Scenario } from './version-8.ts';
 import { Version9Scenario } from './version-9.ts';
 import { stopRequiringFileLogins, storeVersion10 } from './version-10.ts';
 import { Version11Scenario } from './version-11.ts';
+import { Version12Scenario } from './version-12.ts';
 
 /** One password in two Unicode normalization forms, which a release may or may not treat as equal. */
 const COMPOSED = 'Crème brûlée'.normalize('NFC');
@@ -56,6 +57,8 @@ async function expectOk(dialogue: Dialogue, command: string): Promise<void> {
 
 /** The cluster that the scenario runs on. */
 export interface ScenarioCluster {
+  /** Whether the nodes support a newer version of the rules, but use version 11 until they are upgraded. */
+  readonly startsWithVersion11: boolean;
   connect(node: string): Promise<Dialogue>;
   /**
    * Sends an operator command over HTTP. Resolves with the response, or null if the release has no such
@@ -75,6 +78,11 @@ export interface ScenarioCluster {
   openMailServer(): Promise<TestMailServer>;
   /** Downloads a backup from n1, which adds an entry to the audit log. */
   requestBackup(): Promise<void>;
+  /** Lets time pass at once on all nodes. */
+  skipTime(ms: number): Promise<void>;
+  /** Restarts all nodes, with wall clocks that are this far ahead of the skipped time. */
+  restartWithClockError(errorMs: number): Promise<void>;
+  untilDateIs(state: 'settled' | 'unsettled'): Promise<void>;
   /** Makes some of the nodes take a snapshot now. */
   takeSnapshots(): Promise<void>;
 }
@@ -88,6 +96,7 @@ export async function runScenario(
   await visit(cluster, 'n2', `1|${BOX}`);
   await visit(cluster, 'n2', '1|leaver', `5|${accountId('leaver')}`);
   const forgotten = await expireClient(cluster);
+  const version12 = await Version12Scenario.begin(cluster);
   const ann = await cluster.connect('n1');
   await expectOk(ann, '1|ann|secret');
   const reader = await cluster.connect('n3');
@@ -114,12 +123,15 @@ export async function runScenario(
   await version11?.storeRound();
   const version8 = await Version8Scenario.begin(cluster);
   const version9 = await Version9Scenario.begin(cluster, version11);
+  await version12?.storeRound();
   const version6 = await Version6Scenario.begin(cluster);
   const hasVersion10 = await storeVersion10(cluster);
   await version11?.setFactorPolicy('administrators');
+  await version12?.addGuest();
 
   await cluster.takeSnapshots();
 
+  await version12?.removeGuest();
   await version11?.setFactorPolicy('optional');
   if (hasVersion10) await stopRequiringFileLogins(cluster);
   await version9?.stopRefusing();
@@ -128,6 +140,7 @@ export async function runScenario(
   await version11?.storeRound();
   await version8?.afterSnapshot();
   await version9?.afterSnapshot();
+  await version12?.storeRound();
   await conversations?.afterSnapshot();
   await write(['after the snapshot', ...TEXTS]);
   await program.afterSnapshot(ann);
@@ -145,12 +158,17 @@ export async function runScenario(
     ...(version9 === null ? {} : { version9: await version9.recordReplies() }),
     ...(hasVersion10 ? { hasVersion10 } : {}),
     ...(version11 === null ? {} : { version11: await version11.recordReplies() }),
+    ...(version12 === null ? {} : { version12: await version12.recordReplies() }),
     ...(conversations === null ? {} : { talk: await conversations.finalState() }),
   };
 }
 
 /** Runs the commands on a new connection, then disconnects. */
-async function visit(cluster: ScenarioCluster, node: string, ...commands: readonly string[]): Promise<void> {
+export async function visit(
+  cluster: ScenarioCluster,
+  node: string,
+  ...commands: readonly string[]
+): Promise<void> {
   const visitor = await cluster.connect(node);
   for (const command of [...commands, 'bye']) await expectOk(visitor, command);
 }

@@ -20,15 +20,33 @@ import type { ScenarioCluster } from './scenario.ts';
 import { sendForId, upload } from './version-6.ts';
 import { PASSWORD } from './version-7.ts';
 
-/** The least time between scheduling a repeat and its first occurrence. */
-const LEAD_MS = 10_000;
+/** The least time between setting a timer and its first occurrence. */
+export const LEAD_MS = 10_000;
 
 const tomorrow = (): string => new Date(Date.now() + DAY_MS).toISOString();
-const enrol = (line: string): string => `enrol|${SEED}|${codeAt(Date.now())}|${line}`;
+export const enrol = (line: string): string => `enrol|${SEED}|${codeAt(Date.now())}|${line}`;
 
 /** A login with the next step's code, because an enrolment may have spent the current one. */
 export const loginWithCode = (prefix: 'otp' | 'unenrol', name: string): string =>
   `${prefix}|${codeAt(Date.now() + STEP_MS)}|0|${name}123|${PASSWORD}`;
+
+/** A daily repeat whose first occurrence is at the next possible minute. */
+export function nextDailyRepeat(): { readonly repeat: string; readonly dueMs: number } {
+  const dueMs = Math.ceil((Date.now() + LEAD_MS) / MINUTE_MS) * MINUTE_MS;
+  return { repeat: `mon,tue,wed,thu,fri,sat,sun ${new Date(dueMs).toISOString().slice(11, 16)} UTC`, dueMs };
+}
+
+/** Push is off again afterwards, so that a node that opens this data contacts no server. */
+export async function subscribeToPush(
+  cluster: ScenarioCluster,
+  name: string,
+  send: (line: string) => Promise<void>,
+): Promise<void> {
+  await cluster.operatorCommand('/push', { push: 'on' });
+  await cluster.operatorCommand('/push/services', { services: 'localhost:1' });
+  await send(`push|https://localhost:1/${name}|B${'A'.repeat(86)}|${'A'.repeat(22)}`);
+  await cluster.operatorCommand('/push', { push: 'off' });
+}
 
 export class Version11Scenario {
   readonly #cluster: ScenarioCluster;
@@ -50,9 +68,8 @@ export class Version11Scenario {
     await expectOk(await cluster.connect('n2'), '1|tom', 'bye');
     await expectOk(tim, '1|tim', 'create|#timers|invited');
 
-    const dueMs = Math.ceil((Date.now() + LEAD_MS) / MINUTE_MS) * MINUTE_MS;
-    const time = new Date(dueMs).toISOString().slice(11, 16);
-    await expectOk(tim, `schedule|#timers|mon,tue,wed,thu,fri,sat,sun ${time} UTC|every day`);
+    const { repeat, dueMs } = nextDailyRepeat();
+    await expectOk(tim, `schedule|#timers|${repeat}|every day`);
     await sleep(dueMs - Date.now());
     await untilReplyHas(tim, 'history|#timers', 'every day');
 
@@ -133,12 +150,7 @@ export class Version11Scenario {
     await tab.askTagged(`#hello|hello|the-tab-of-version-11-round-${round}|1|device`);
     await tab.askTagged(`#1|enter|${name}123|${code}`);
     await expectOk(liv, `pass|${code}-unused`);
-
-    // Push is off again afterwards, so that a node that opens this data contacts no server.
-    await this.#cluster.operatorCommand('/push', { push: 'on' });
-    await this.#cluster.operatorCommand('/push/services', { services: 'localhost:1' });
-    await expectOk(liv, `push|https://localhost:1/${name}|B${'A'.repeat(86)}|${'A'.repeat(22)}`);
-    await this.#cluster.operatorCommand('/push', { push: 'off' });
+    await subscribeToPush(this.#cluster, name, (line) => expectOk(liv, line));
   }
 
   /** `kay` joins by herself. An administrator adds two users, and removes one. */
@@ -199,5 +211,5 @@ export class Version11Scenario {
   }
 }
 
-const untilReplyHas = (user: Dialogue, query: string, text: string): Promise<unknown> =>
+export const untilReplyHas = (user: Dialogue, query: string, text: string): Promise<unknown> =>
   until(`${query} shows "${text}"`, async () => (await user.ask(query)).join().includes(text));

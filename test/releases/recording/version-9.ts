@@ -3,7 +3,7 @@
  * (docs/reference/stored-formats.md), and a retired data folder. It has two rounds: one for the snapshots,
  * and one for the log after them. The names of a round's accounts and rooms end in its number.
  *
- * It stores no `setbacks`, which need a wrong clock. `golden-version-9.test.ts` pins their bytes.
+ * `wrong-clocks.ts` stores `setbacks`.
  */
 
 import { MIB } from '../../../src/base/units.ts';
@@ -22,6 +22,8 @@ import type { Version11Scenario } from './version-11.ts';
 /** The limit `filesMB`. One large file takes all of it but the last eighth. */
 const FILES_MB = 2;
 const TAB_CODE = 'the-code-of-a-tab';
+/** The age of each user's session at the provider. The log marks such a session as reused. */
+const SESSION_AGE_S = 30;
 
 export class Version9Scenario {
   readonly #cluster: ScenarioCluster;
@@ -95,6 +97,7 @@ export class Version9Scenario {
     await this.#inviteAddresses(round);
 
     const provider = await ConfigurableProvider.open();
+    provider.sessionAgeS = SESSION_AGE_S;
     try {
       await this.#unlink(round, provider);
       await this.#retireFolder(round, `127.0.0.1:${provider.port}`);
@@ -199,6 +202,7 @@ export class Version9Scenario {
       preferred_username: name,
       email: `${name}@example.com`,
       email_verified: true,
+      amr: ['mfa'],
     };
     Object.assign(provider.claims, claims);
 
@@ -207,9 +211,10 @@ export class Version9Scenario {
       'the node redirects to the provider',
       async () => (await browser.open(`${site}/login?for=${hashOf(TAB_CODE)}`)).headers.location,
     );
-    const { headers } = await browser.open(await browser.visit(providerUrl, site));
-    const ticket = headers.location?.replace('/#entry=', '');
-    return `${ticket}|${TAB_CODE}`;
+    const { headers, text } = await browser.open(await browser.visit(providerUrl, site));
+    if (headers.location === undefined)
+      throw new Error(`${name} cannot sign on: ${/<main.*/s.exec(text)?.[0]}`);
+    return `${headers.location.replace('/#entry=', '')}|${TAB_CODE}`;
   }
 
   /** Adds a member that never starts, and removes it. No node listens at `address`. */
