@@ -13,6 +13,7 @@ import { formatAddress } from '../../src/config/address.ts';
 import { Dialogue } from '../releases/dialogue.ts';
 import { openCopy } from '../releases/opened-state.ts';
 import { expectOk } from '../releases/recording/conversations.ts';
+import { moveFactor } from '../releases/recording/version-12.ts';
 import { unpackProgram } from '../releases/stored-release.ts';
 import { WebhookClient, type PostAddress } from '../releases/webhook-client.ts';
 import { SEED, codeAt } from '../support/authenticator.ts';
@@ -27,6 +28,7 @@ const OLD_RELEASES = [
   ['0.8.1', 8],
   ['0.9.0', 9],
   ['1.0.0', 10],
+  ['1.1.0', 11],
 ] as const;
 const HOOK_CODE = 'the-code-of-the-old-webhook';
 const STRICT_HOOK = 'hook|#ops|cd|the-code-of-the-strict-webhook|strict';
@@ -44,6 +46,12 @@ const COMMANDS_OF_VERSION_11 = [
   'settings loginDays=30',
   'users reset-password bob --remove-factor',
 ];
+const COMMANDS_OF_VERSION_12 = [
+  'users create-bot droid',
+  'users make-guest gus',
+  'users make-member gus',
+  'invitations create --guest ops',
+];
 
 const linesOfVersion11 = (): readonly string[] => [
   'seen|0|3|#ops|crossed',
@@ -54,6 +62,15 @@ const linesOfVersion11 = (): readonly string[] => [
   'user-group|oncall|ann|yes',
   `enrol|${SEED}|${codeAt(Date.now())}|1|fay|a long password`,
 ];
+/** They need the conversation with bob, and the second factor of fay. */
+const linesOfVersion12 = (): readonly string[] => [
+  'thread-read|1|1',
+  'activity-unread',
+  'close|bob|1',
+  'sign-ins',
+  moveFactor('0|fay123|a long password'),
+];
+const REPEATING_REMINDER = 'remind|mon 09:00 UTC||plan the week';
 
 describe.each(OLD_RELEASES)('a cluster that release %s created', (release, oldRules) => {
   let cluster: RealCluster;
@@ -78,6 +95,25 @@ describe.each(OLD_RELEASES)('a cluster that release %s created', (release, oldRu
     const ann = new Dialogue(await cluster.connect('n1'));
     await expectOk(ann, '0|ann123');
     return ann;
+  }
+
+  async function expectUnknown(...lines: readonly string[]): Promise<void> {
+    const ann = await logInAsAnn();
+    for (const line of lines)
+      expect(await ann.ask(line)).toEqual([expect.stringContaining(`"${line.split('|')[0]}" is no command`)]);
+  }
+
+  /** Logs a new device of ann in. Its `hello` has the fields of version 12, if the cluster stores those. */
+  async function logInDevice(name: string): Promise<void> {
+    const device = new Dialogue(await cluster.connect('n2'));
+    const idOf = (it: string): string => `the-client-ID-of-the-${it}`;
+    await expectOk(
+      device,
+      `agent|${name}`,
+      `replaces|${idOf('first-phone')}`,
+      `hello|${idOf(name)}|1|device`,
+    );
+    expect(await device.askTagged('#1|0|ann123')).toEqual([expect.stringMatching(/^#1\|ok\|/)]);
   }
 
   async function expectUpgradeNeeded(...lines: readonly string[]): Promise<void> {
@@ -108,7 +144,7 @@ describe.each(OLD_RELEASES)('a cluster that release %s created', (release, oldRu
       (await rulesOfNodes()).every((rules) => rules === oldRules),
     );
 
-    await expectOk(new Dialogue(await cluster.connect('n2')), '1|bob');
+    await expectOk(new Dialogue(await cluster.connect('n2')), '1|gus|a long password', '1|bob');
     const ann = new Dialogue(await cluster.connect('n1'));
     await expectOk(
       ann,
@@ -130,15 +166,22 @@ describe.each(OLD_RELEASES)('a cluster that release %s created', (release, oldRu
     expect(await rulesOfNodes()).toEqual([oldRules, oldRules]);
   });
 
-  it('refuses the commands of version 11 until `conclave upgrade`, although all nodes support them', async () => {
+  it('refuses the commands of version 12 until `conclave upgrade`, although all nodes support them', async () => {
     await restart(['n2'], BIN);
     earlyPost = await webhook.post('#ops', 'posted before the switch');
 
-    const ann = await logInAsAnn();
-    for (const line of linesOfVersion11())
-      expect(await ann.ask(line)).toEqual([expect.stringContaining(`"${line.split('|')[0]}" is no command`)]);
-    await expectUpgradeNeeded(...COMMANDS_OF_VERSION_11, 'sso require all');
+    await expectUnknown(...linesOfVersion12(), 'end-sign-in|1');
+    await expectUpgradeNeeded(...COMMANDS_OF_VERSION_12, 'sso signature on', 'sso factor amr=mfa');
+    expect(await (await logInAsAnn()).askTagged(`#q|${REPEATING_REMINDER}`)).toEqual([
+      expect.stringMatching(/^#q\|invalid\|/),
+    ]);
   });
+
+  if (oldRules < 11)
+    it('refuses the commands of version 11 too', async () => {
+      await expectUnknown(...linesOfVersion11());
+      await expectUpgradeNeeded(...COMMANDS_OF_VERSION_11, 'sso require all');
+    });
 
   if (oldRules < 10)
     it('refuses the commands of version 10 too', async () => {
@@ -177,8 +220,10 @@ describe.each(OLD_RELEASES)('a cluster that release %s created', (release, oldRu
     await conclave(cluster, 'invitations', 'create', '--to', 'dan@example.com');
     // The defaults of newer settings are accepted, so the old release finds names that it does not know.
     await conclave(cluster, 'settings', 'secondFactor=optional', 'loginDays=0');
+    await logInDevice('first-phone');
     await conclave(cluster, 'backup', 'before.backup');
     await conclave(cluster, 'snapshot');
+    await logInDevice('second-phone');
     const ann = await logInAsAnn();
     await expectOk(ann, '3|#ops|written after the snapshot');
     const history = await ann.ask('history|#ops');
@@ -206,6 +251,17 @@ describe.each(OLD_RELEASES)('a cluster that release %s created', (release, oldRu
 
     await expectOk(await logInAsAnn(), ...linesOfVersion11());
     for (const line of COMMANDS_OF_VERSION_11) await conclave(cluster, ...line.split(' '));
+  });
+
+  it('accepts the commands of version 12 too', async () => {
+    await logInDevice('third-phone');
+    const ann = await logInAsAnn();
+    const phone = (await ann.ask('sign-ins')).find((line) => line.includes('third-phone'));
+    await expectOk(ann, `end-sign-in|${phone?.split('|')[0]}`, REPEATING_REMINDER, '3|bob|goodbye');
+    await expectOk(ann, ...linesOfVersion12());
+
+    await conclave(cluster, 'users', 'registration', 'invited');
+    for (const line of COMMANDS_OF_VERSION_12) await conclave(cluster, ...line.split(' '));
   });
 
   it('stops that release on the upgraded data with an explanation, and keeps every entry', async () => {

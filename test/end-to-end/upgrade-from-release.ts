@@ -2,7 +2,8 @@
  * Starts a stored release (test/releases) on its own stored data, and upgrades it to the current version
  * under load.
  *
- * The tests of a release run in order, on one cluster.
+ * The previous release also goes back once, and its terminal client stays connected throughout. The tests of a
+ * release run in order, on one cluster.
  */
 
 import { join } from 'node:path';
@@ -12,6 +13,7 @@ import type { PushedMessage } from '../../src/client/server-line.ts';
 import { requestHttp } from '../../src/cli/api/query-node.ts';
 import { formatAddress } from '../../src/config/address.ts';
 import { THIS_RELEASE } from '../../src/node/release.ts';
+import { Command } from '../support/command.ts';
 import { conclave } from '../support/conclave.ts';
 import { MachineClocks } from '../support/machine-clocks.ts';
 import { RealCluster } from '../support/real-cluster.ts';
@@ -30,9 +32,11 @@ import { expectStoredData } from '../releases/expect-stored-data.ts';
 import { openCopy } from '../releases/opened-state.ts';
 import { expectOk } from '../releases/recording/conversations.ts';
 import { GIF, sendForId } from '../releases/recording/version-6.ts';
+import { PASSWORD } from '../releases/recording/version-7.ts';
 import { loginWithCode } from '../releases/recording/version-11.ts';
+import { moveFactor } from '../releases/recording/version-12.ts';
 import { linesOf, stateOf } from '../releases/snapshot-contents.ts';
-import { contentsOf, unpackData, unpackProgram } from '../releases/stored-release.ts';
+import { PREVIOUS_RELEASE, contentsOf, unpackData, unpackProgram } from '../releases/stored-release.ts';
 import { WebhookClient } from '../releases/webhook-client.ts';
 import { SETTLING_MS } from '../../src/chat/lasting-offset.ts';
 import type { ChatState } from '../../src/chat/state/chat-state.ts';
@@ -40,6 +44,8 @@ import { webhookShareOf } from '../../src/chat/state/shares.ts';
 import { NEWEST, VERSION_WITH } from '../../src/chat/version-table.ts';
 
 const LISTENER = 'listener';
+/** The user of the old release's terminal client. */
+const VETERAN = 'veteran';
 /**
  * A module that is preloaded into the nodes. It redirects the peer addresses in the stored data to this
  * test's ports.
@@ -48,8 +54,6 @@ const MOVED_PEERS = new URL('../releases/moved-peers.js', import.meta.url).href;
 
 /** The name and code of the webhook in #hall, in the data of releases that have webhooks. */
 const [HOOK_NAME, HOOK_CODE] = ['kettle', 'code-of-the-stored-data'];
-/** The ID of "is there tea?" in #hall, in the data of releases that have rooms. */
-const OLD_MESSAGE = 45;
 
 /** Declares the tests of the upgrade from one release. */
 export function testUpgradeFrom(version: string): void {
@@ -63,10 +67,14 @@ export function testUpgradeFrom(version: string): void {
   const hasVersion8 = contents.version8 !== undefined;
   const hasVersion9 = contents.version9 !== undefined;
   const hasVersion11 = contents.version11 !== undefined;
+  const hasVersion12 = contents.version12 !== undefined;
+  const isPrevious = version === PREVIOUS_RELEASE;
   /** The chat in the stored data, before any node has run on it. */
   let storedChat: ChatState;
   let cluster: RealCluster;
   let clocks: MachineClocks;
+  let oldProgram: string;
+  let oldTerminal: Command | undefined;
   let listener: CommandClient;
   let numberedSender: NumberedSender;
   let plainSender: PlainSender;
@@ -77,7 +85,7 @@ export function testUpgradeFrom(version: string): void {
     unpackData(version, cluster.folder);
     storedChat = stateOf(piecesOf((await openCopy(cluster.dataDir('n1'), 'n1', cluster.ids)).machine));
 
-    const oldProgram = unpackProgram(version, join(cluster.folder, 'old'));
+    oldProgram = unpackProgram(version, join(cluster.folder, 'old'));
     const moved = contents.nodes.map(({ id, peer }) => [peer, cluster.node(id).peer]);
     vi.stubEnv('NODE_OPTIONS', `--import ${MOVED_PEERS}`);
     vi.stubEnv('MOVED_PEERS', JSON.stringify(Object.fromEntries(moved)));
@@ -88,24 +96,34 @@ export function testUpgradeFrom(version: string): void {
       onMessage: (message) => received.push(message),
     });
     await listener.send(`1|${LISTENER}`);
-    numberedSender = new NumberedSender('program-1', [LISTENER], cluster, 'n1');
-    plainSender = new PlainSender('person-3', [LISTENER], cluster, 'n3');
+
+    if (isPrevious) {
+      const nodes = cluster.ids.map((id) => formatAddress(cluster.node(id).client));
+      oldTerminal = new Command(['chat', '--nodes', nodes.join()], cluster.folder, oldProgram);
+      oldTerminal.type(`/create ${VETERAN}`);
+      await oldTerminal.untilPrinted(new RegExp(`${VETERAN}123`));
+    }
+
+    const recipients = isPrevious ? [LISTENER, VETERAN] : [LISTENER];
+    numberedSender = new NumberedSender('program-1', recipients, cluster, 'n1');
+    plainSender = new PlainSender('person-3', recipients, cluster, 'n3');
     await numberedSender.createAccount();
     await plainSender.createAccount();
   });
 
   afterAll(async () => {
     vi.unstubAllEnvs();
+    oldTerminal?.kill();
     for (const sender of [numberedSender, plainSender]) sender?.stop();
     await Promise.all([listener?.close(0), numberedSender?.close(0)]);
     await cluster?.remove();
   });
 
-  /** Stops a node cleanly, and restarts it with the current version. It leaves and rejoins under load. */
-  async function upgrade(id: string): Promise<void> {
+  /** Stops a node cleanly, and restarts it with this program. It leaves and rejoins under load. */
+  async function restart(id: string, program: string): Promise<void> {
     expect(await cluster.kill(id, 'SIGTERM')).toEqual({ code: 0, signal: null });
     await untilNextAcknowledged([numberedSender, plainSender]);
-    await startUnderLoad([numberedSender, plainSender], cluster, id, clocks.program);
+    await startUnderLoad([numberedSender, plainSender], cluster, id, program);
     await cluster.untilNodeReady(id);
     await untilNextAcknowledged([numberedSender, plainSender]);
   }
@@ -146,6 +164,9 @@ export function testUpgradeFrom(version: string): void {
     expect(await client.ask('later')).toContain(
       hasVersion11 ? 'Please create or login your account first' : '"later" is no command',
     );
+    expect(await client.ask('sign-ins')).toContain(
+      hasVersion12 ? 'Please create or login your account first' : '"sign-ins" is no command',
+    );
     expect((await cluster.status('n1'))?.whenFull ?? null).toBe(hasVersion9 ? 'refuse' : null);
   }
 
@@ -170,6 +191,7 @@ export function testUpgradeFrom(version: string): void {
     for (const sender of senders) await untilNextAcknowledged([sender]);
   }
 
+  const storedIdOf = (text: string) => linesOf(storedChat).find((it) => it.text === text)?.id;
   const siteOf = (id: string): string => `http://${formatAddress(cluster.node(id).http)}`;
 
   /** Logs in to a stored account that has no password. */
@@ -179,11 +201,15 @@ export function testUpgradeFrom(version: string): void {
     return user;
   }
 
+  async function takeSnapshot(id: string): Promise<void> {
+    const response = await fetch(`${siteOf(id)}/snapshot`, { method: 'POST' });
+    expect(response.status, await response.text()).toBe(200);
+  }
+
   /** Makes a node take a snapshot, and stops it. Resolves with the chat in that snapshot. */
   async function stopAfterSnapshot(id: string): Promise<ChatState> {
     await cluster.hashesAtOneIndex();
-    const response = await fetch(`${siteOf(id)}/snapshot`, { method: 'POST' });
-    expect(response.status, await response.text()).toBe(200);
+    await takeSnapshot(id);
     expect(await cluster.kill(id, 'SIGTERM')).toEqual({ code: 0, signal: null });
     return stateOf((await openCopy(cluster.dataDir(id), id, cluster.ids)).snapshot);
   }
@@ -192,10 +218,17 @@ export function testUpgradeFrom(version: string): void {
     const senders = [numberedSender, plainSender];
     const running = senders.map((sender) => sender.run());
     // n1 is upgraded while old nodes lead. It then leads the old nodes while they are upgraded.
-    await upgrade('n1');
+    await restart('n1', clocks.program);
     await transferLeadership('n1');
-    await upgrade('n2');
-    await upgrade('n3');
+    await restart('n2', clocks.program);
+    await restart('n3', clocks.program);
+
+    // The old release reads what the current one has written: a snapshot on n2, and the log on all nodes.
+    if (isPrevious) {
+      await takeSnapshot('n2');
+      for (const program of [oldProgram, clocks.program])
+        for (const id of cluster.ids) await restart(id, program);
+    }
 
     // Until `conclave upgrade` is run, the cluster keeps the old release's rules. These requests change
     // nothing, so they need no load.
@@ -212,6 +245,24 @@ export function testUpgradeFrom(version: string): void {
     expect(checkDelivery(senders, LISTENER, received)).toEqual(NO_PROBLEMS);
     expect(new Set(await cluster.hashesAtOneIndex()).size).toBe(1);
   });
+
+  if (isPrevious)
+    it("shows each message once in the old release's terminal client, which can still send", async () => {
+      const terminal = oldTerminal!;
+      await numberedSender.send({ to: VETERAN, text: 'program-1 1000001' });
+      await terminal.untilPrinted(/program-1 1000001\n/);
+
+      // The first line is about the new account. Every other one must be a message, as in `ann: hello`.
+      const shown = terminal.stdout.trimEnd().split('\n').slice(1);
+      const messages = shown.map((line) => {
+        const [from = '', text = line] = line.split(': ');
+        return { from, text };
+      });
+      expect(checkDelivery([numberedSender, plainSender], VETERAN, messages)).toEqual(NO_PROBLEMS);
+
+      terminal.type(`3|${LISTENER}|still here`);
+      await until('the message arrives', () => received.some(({ text }) => text === 'still here'));
+    });
 
   it('keeps all stored data', async () => {
     await expectStoredData(contents, async () => new Dialogue(await cluster.connect('n2')));
@@ -303,13 +354,26 @@ export function testUpgradeFrom(version: string): void {
       expect(await host.ask('add|#hall|wayne')).toContain('[you added wayne to #hall]');
 
       // Only the reply after `follow` is in the user's Activity.
-      await sendForId(host, `comment|${OLD_MESSAGE}|not yet`);
-      await expectOk(wayne, `follow|${OLD_MESSAGE}|yes`);
-      await sendForId(host, `comment|${OLD_MESSAGE}|a fresh pot`);
+      const thread = storedIdOf('is there tea?');
+      await sendForId(host, `comment|${thread}|not yet`);
+      await expectOk(wayne, `follow|${thread}|yes`);
+      await sendForId(host, `comment|${thread}|a fresh pot`);
 
       const activity = (await wayne.ask('activity')).join('\n');
       expect(activity).toContain('a fresh pot');
       expect(activity).not.toContain('not yet');
+    });
+
+  if (hasRooms)
+    it('marks the thread of a stored message as read', async () => {
+      const [host, wayne] = [await logIn('host', 'n1'), await logIn('wayne', 'n3')];
+      const thread = storedIdOf('is there tea?');
+      const reply = await sendForId(host, `comment|${thread}|a second pot`);
+      const unread = async (): Promise<string> => (await wayne.ask('activity-unread')).join('\n');
+      expect(await unread()).toContain('a second pot');
+
+      await expectOk(wayne, `thread-read|${thread}|${reply}`);
+      expect(await unread()).not.toContain('a second pot');
     });
 
   if (hasWebhook)
@@ -328,7 +392,12 @@ export function testUpgradeFrom(version: string): void {
       await expectOk(new Dialogue(await cluster.connect('n1')), loginWithCode('otp', 'lin1'));
     });
 
-  // This comes after the test of codes, because it disturbs the nodes' readings of each other's clocks.
+  if (hasVersion11)
+    it('moves a stored second factor to another phone', async () => {
+      await expectOk(new Dialogue(await cluster.connect('n1')), moveFactor(`0|lin2123|${PASSWORD}`));
+    });
+
+  // This comes after the tests of codes, because it disturbs the nodes' readings of each other's clocks.
   it('sends the scheduled post of a stored user', async () => {
     // The stored data is old, and timers wait after such an outage. That time passes now, but the date stays.
     clocks.skip(2 * SETTLING_MS, { errorMs: -2 * SETTLING_MS });
@@ -341,6 +410,19 @@ export function testUpgradeFrom(version: string): void {
     await until('the post is sent', async () =>
       (await wayne.ask('history|#private')).join().includes('on time'),
     );
+  });
+
+  // This comes after the last sign-up, because guests need sign-up by invitation.
+  it('makes a stored user a guest, who can no longer write to a stranger', async () => {
+    const { name, password } = contents.accounts.find((it) => it.password !== null)!;
+    await conclave(cluster, 'users', 'registration', 'invited');
+    await conclave(cluster, 'users', 'make-guest', name);
+
+    const guest = new Dialogue(await cluster.connect('n2'));
+    await expectOk(guest, `0|${name}123|${password}`);
+    expect(await guest.askTagged('#q|3|bob-of-today|hello')).toEqual([
+      expect.stringMatching(/^#q\|not-found\|/),
+    ]);
   });
 
   describe('with a snapshot of the newest rules', () => {

@@ -4,7 +4,7 @@ import { RealCluster, type RealClusterOptions } from './real-cluster.ts';
 import { until } from './until.ts';
 
 /** The last release whose newest rules are of each version. */
-const LAST_RELEASE_WITH = { 5: '0.5.1', 7: '0.7.1', 8: '0.8.1' } as const;
+const LAST_RELEASE_WITH = { 5: '0.5.1', 7: '0.7.1', 8: '0.8.1', 11: '1.1.0' } as const;
 
 /**
  * Starts one node of the current release that still uses an older version of the rules. An older release

@@ -1,6 +1,8 @@
 import type { PushedMessage } from '../../src/client/server-line.ts';
 import type { TestSender } from './senders.ts';
 
+type Received = Pick<PushedMessage, 'from' | 'text'>;
+
 /** The delivery errors between the senders and one recipient. A test expects every list to be empty. */
 export interface DeliveryProblems {
   /** Acknowledged, and never received. */
@@ -27,7 +29,7 @@ export const NO_PROBLEMS: DeliveryProblems = {
 export function checkDelivery(
   senders: readonly TestSender[],
   recipient: string,
-  received: readonly PushedMessage[],
+  received: readonly Received[],
 ): DeliveryProblems {
   const textsOf = (pick: 'acknowledged' | 'inDoubt'): readonly string[] =>
     senders.flatMap(({ outcomes }) =>
@@ -47,7 +49,7 @@ export function checkDelivery(
 }
 
 /** Returns the texts that arrived late. Every text ends with its sender's sequence number. */
-function outOfOrder(received: readonly PushedMessage[]): readonly string[] {
+function outOfOrder(received: readonly Received[]): readonly string[] {
   const highest = new Map<string, number>();
   return received
     .filter(({ from, text }) => {

@@ -210,3 +210,53 @@ describe('a cluster on version 8 (needs Chromium)', () => {
     expect(mia.errors).toEqual([]);
   });
 });
+
+describe('a cluster on version 11 (needs Chromium)', () => {
+  let cluster: RealCluster;
+  let browser: Browser;
+  let mia: Person;
+
+  const button = (name: string): Locator => mia.page.getByRole('button', { name, exact: true });
+  const rowOfBen = (): Locator => mia.page.locator('.sidebar li[data-name="ben"]');
+
+  async function openMenuOfBen(): Promise<void> {
+    await rowOfBen().click({ button: 'right' });
+    await button('Copy link').waitFor();
+  }
+
+  beforeAll(async () => {
+    [cluster, browser] = await Promise.all([launchWithRules(11), startChromium()]);
+    mia = await Person.open(cluster, 'n1', 'mia', browser);
+    await mia.createAccount('plum-harbour-7');
+    await mia.openConversation('#general');
+
+    const ben = await cluster.connect('n1');
+    for (const line of ['1|ben', '3|mia|hello']) await ben.askAll(line);
+  });
+
+  afterAll(async () => {
+    await browser?.close();
+    await cluster?.remove();
+  });
+
+  it('does not offer to close a conversation', async () => {
+    await openMenuOfBen();
+    expect(await button('Close conversation').count()).toBe(0);
+    await mia.page.keyboard.press('Escape');
+  });
+
+  it('closes that conversation on the open page after conclave upgrade', async () => {
+    await conclave(cluster, 'upgrade');
+
+    await openMenuOfBen();
+    await button('Close conversation').click();
+    await rowOfBen().waitFor({ state: 'detached' });
+  });
+
+  it('lists the sign-in from before the upgrade under Your devices', async () => {
+    await mia.openSettings('Account');
+    await mia.page.getByText('Your devices', { exact: true }).click();
+    await mia.page.getByRole('listitem').filter({ hasText: 'this device' }).waitFor();
+    expect(mia.errors).toEqual([]);
+  });
+});
