@@ -292,7 +292,8 @@ export class Attachments {
     this.#releaseCaption(key);
 
     const { code, text } = await reply;
-    if (code === 'ok') {
+    // With `kept`, the device's next client sends the command.
+    if (code === 'ok' || code === 'kept') {
       for (const fileKey of keys) this.#drop(fileKey);
       return;
     }

@@ -118,6 +118,8 @@ export class PageClient {
   #shell: ClientShell;
   /** What the shell has saved last. During the event of a logout, that still has the login. */
   #saved: SavedState | null;
+  /** The unanswered commands of the last save that has succeeded. */
+  #storedCommands: string[] = [];
   #move: Move | null = null;
   /** The number of requests whose reply has been neither passed on nor postponed. */
   #openRequests = 0;
@@ -142,7 +144,10 @@ export class PageClient {
     return this.#shell;
   }
 
-  /** Resolves with the reply. If the client library rejects the request, the reply's code is `not-taken`. */
+  /**
+   * Resolves with the reply. If the client library rejects the request, the reply's code is `not-taken`. It
+   * is `kept` if the client has stopped, and the device's next client will send the command.
+   */
   request(line: string, signal?: AbortSignal): Promise<ClientReply> {
     return new Promise((answer) => void this.#send(line, answer, signal));
   }
@@ -393,7 +398,14 @@ export class PageClient {
       return await this.#shell.request(line, { signal });
     } catch (error) {
       if (!(error instanceof ClientError)) throw error;
-      return notTaken(line, error.message);
+      const reply = notTaken(line, error.message);
+
+      // A failed save rejects all open requests, oldest first, as when another tab has taken the device.
+      // Those that were saved earlier still run, so the user must not be asked to send them again.
+      const storedAt = error.code === 'STATE_FILE' ? this.#storedCommands.indexOf(line) : -1;
+      if (storedAt === -1) return reply;
+      this.#storedCommands.splice(storedAt, 1);
+      return { ...reply, code: 'kept' };
     }
   }
 
@@ -439,6 +451,7 @@ export class PageClient {
 
     this.#onChange();
     this.#events.save({ ...state, login, waiting: [...writes, ...state.waiting] });
+    this.#storedCommands = [...state.unanswered.map(({ line }) => line), ...state.waiting];
   }
 
   #saveIfPossible(): void {
