@@ -282,6 +282,72 @@ describe("a guest's page (needs Chromium)", () => {
     chat.expectNoFaults(gabe);
   });
 
+  it('lists webhooks apart from the members, but not a user whose name ends like theirs', async () => {
+    await chat.createRoom('#hooks');
+    await chat.accounts.ask('mia', 'hook|#hooks|builds|averylongsecretcodeofthewebhook');
+    await chat.createGuest('gale', '#hooks');
+    const gale = await chat.signIn('gale');
+    const headings = () => expect.poll(() => dialog(gale).locator('h3').allTextContents());
+    await gale.openConversation('#hooks');
+    await gale.page.locator('.member-count').click();
+    await headings().toEqual(['3 members, including 1 guest', 'Webhooks that post here']);
+
+    await chat.accounts.ask('mia', 'admin|invite-guest|invitationforanotherguest|#hooks|');
+    await chat.accounts.register('tal-bot', PASSWORD, 'invitationforanotherguest');
+    await headings().toEqual([expect.stringContaining('2 guests')]);
+    chat.expectNoFaults(gale);
+  });
+
+  it('mentions app passwords under Account only to a member', async () => {
+    await chat.createRoom('#account');
+    await chat.createGuest('gudrun', '#account');
+
+    for (const [name, mentions] of [
+      ['gudrun', 0],
+      ['erin', 1],
+    ] as const) {
+      const person = await chat.signIn(name);
+      const { page } = person;
+      const mentionsIn = async (part: string) =>
+        (await page.locator(part).textContent())?.match(/app password/gi) ?? [];
+      await chat.accounts.ask(name, 'sign-ins');
+      await person.openSettings('Account');
+
+      await page.locator('summary', { hasText: 'Your devices' }).click();
+      await page.locator('.devices li button.danger').first().click();
+      expect(await mentionsIn('.confirmation')).toHaveLength(mentions);
+      await button(person, 'Sign out other devices').click();
+      expect(await mentionsIn('.confirmation')).toHaveLength(mentions);
+
+      const factor = page.locator('details', { hasText: 'Your second factor is off' });
+      await factor.locator('summary').click();
+      await factor.getByLabel('Current password').fill(PASSWORD);
+      await page.keyboard.press('Enter');
+      expect(await mentionsIn('.enrolment')).toHaveLength(mentions);
+      if (mentions === 0) expect(await mentionsIn('body')).toEqual([]);
+    }
+  });
+
+  it('marks a guest as the author of a quote and of a pin', async () => {
+    await chat.createRoom('#marks');
+    await chat.createGuest('gill', '#marks');
+    const offer = await chat.accounts.post('gill', '#marks', 'our offer');
+    await chat.accounts.ask('gill', 'profile|name|Gillian Oyelaran-Whitcombe (Fabrikam Procurement)');
+    await chat.accounts.askAll('mia', [`pin|${offer}`, `3|#marks|an aside`, `reply|${offer}|thank you`]);
+    const ben = await chat.signIn('ben', DEVICES.phone);
+    await ben.openConversation('#marks');
+
+    // The long name must not push the mark off the screen.
+    const expectMarkIn = async (part: string): Promise<void> => {
+      const box = await ben.page.locator(`${part} .person-mark.guest`).boundingBox();
+      expect(box!.x + box!.width).toBeLessThan(DEVICES.phone.viewport.width);
+    };
+    await expectMarkIn('.quote');
+    await expectMarkIn('.pinned');
+    await ben.page.locator('.pinned').click();
+    await expectMarkIn('.pins');
+  });
+
   it('warns that an open room cannot be rejoined, and explains a list without rooms on a phone', async () => {
     await chat.createRoom('#last');
     await chat.createGuest('gwyn', '#last');

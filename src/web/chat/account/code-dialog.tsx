@@ -4,6 +4,7 @@ import type { JSX } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { formatDateTime } from '../i18n/dates.ts';
 import { say } from '../i18n/say.ts';
+import { isGuestUser } from '../model/guests.ts';
 import type { ChatSession } from '../session/chat-session.ts';
 import { setsUpApp, type CodeRequest } from '../session/code-prompt.ts';
 import { importScript, type Script } from '../session/load-script.ts';
@@ -35,10 +36,17 @@ export function CodeDialog({ session }: { readonly session: ChatSession }): JSX.
   if (request === null) return null;
 
   const isEnrolling = setsUpApp(request.use);
+  const state = session.state.value;
   return (
     <Dialog title={say(TITLES[request.use])} onClose={() => session.codes.close()}>
-      {isEnrolling && session.state.value.account === null && <p>{say('factorIsRequired')}</p>}
-      {isEnrolling && <Enrolment {...request} issuer={session.state.value.teamName || location.hostname} />}
+      {isEnrolling && state.account === null && <p>{say('factorIsRequired')}</p>}
+      {isEnrolling && (
+        <Enrolment
+          {...request}
+          issuer={state.teamName || location.hostname}
+          mayHaveApps={!isGuestUser(state)}
+        />
+      )}
       <CodeForm {...request} />
     </Dialog>
   );
@@ -89,8 +97,14 @@ function CodeForm({ use, problem, answer }: CodeRequest): JSX.Element {
   );
 }
 
+interface EnrolmentProps extends CodeRequest {
+  readonly issuer: string;
+  /** False for a guest, who has no app passwords. */
+  readonly mayHaveApps: boolean;
+}
+
 /** Offers the seed in three forms: to scan, to open in an app on this device, and to copy. */
-function Enrolment({ use, name, seed, issuer }: CodeRequest & { readonly issuer: string }): JSX.Element {
+function Enrolment({ use, name, seed, issuer, mayHaveApps }: EnrolmentProps): JSX.Element {
   // An app may overwrite an entry of the same name, and a move still needs a code of the old one.
   const isMoving = use === 'move-factor';
   const [shownAt] = useState(() => formatDateTime(new Date().toISOString()));
@@ -107,7 +121,9 @@ function Enrolment({ use, name, seed, issuer }: CodeRequest & { readonly issuer:
         <div>
           <p>{say(isMoving ? 'moveScanHelp' : 'scanHelp')}</p>
           <a href={uri}>{say('openAuthenticator')}</a>
-          <p class="soft">{say(isMoving ? 'moveEndsLogins' : 'factorEndsLogins')}</p>
+          <p class="soft">
+            {say(isMoving ? 'moveEndsLogins' : 'factorEndsLogins')} {mayHaveApps && say('appsAreRevoked')}
+          </p>
         </div>
       </div>
       <div class="field-form seed">

@@ -6,6 +6,7 @@ import { Button } from '../../shared/controls.tsx';
 import { say } from '../i18n/say.ts';
 import type { ChatState } from '../model/chat-state.ts';
 import { supports } from '../model/features.ts';
+import { isGuestUser } from '../model/guests.ts';
 import type { ChatProps, Outcome } from '../session/chat-session.ts';
 import { ssoProviderName } from '../session/page-parameters.ts';
 import { FormActions, type StatusMessage } from '../ui/dialog-parts.tsx';
@@ -27,6 +28,7 @@ interface DevicesProps extends ChatProps {
 export function Devices({ revision, onAppRevoked, onOthersEnded, ...chat }: DevicesProps): JSX.Element {
   const { state, session } = chat;
   const hasList = supports(state, 'signInLists');
+  const mayHaveApps = !isGuestUser(state);
   const [isOpen, setIsOpen] = useState(false);
   const [rows, setRows] = useState<readonly SignInRow[]>([]);
   const [status, setStatus] = useState<StatusMessage | null>(null);
@@ -85,7 +87,9 @@ export function Devices({ revision, onAppRevoked, onOthersEnded, ...chat }: Devi
   const confirmation = { ...chat, needsPassword: hasList && !hasGivenPassword, onCancel: stopAsking };
   const aboutOthers = (
     <>
-      <p class={hasList ? undefined : 'soft'}>{say('signOutOthersHelp')}</p>
+      <p class={hasList ? undefined : 'soft'}>
+        {say('signOutOthersHelp')} {mayHaveApps && say('appsAreRevoked')}
+      </p>
       <WaysBackIn state={state} />
     </>
   );
@@ -104,6 +108,7 @@ export function Devices({ revision, onAppRevoked, onOthersEnded, ...chat }: Devi
                   yes={say('signOut')}
                   onYes={() => signOut(row)}
                 >
+                  {row.by !== 'app' && mayHaveApps && <p>{say('appsStayValid')}</p>}
                   {row.by !== 'app' && <WaysBackIn state={state} by={row.by} />}
                 </Confirmation>
               </Row>

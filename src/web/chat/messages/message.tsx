@@ -25,6 +25,7 @@ import { shownText, type WholeLine } from '../model/rows.ts';
 import { Avatar, Icon, tintOf } from '../ui/elements.tsx';
 import { Loading } from '../ui/loading.tsx';
 import { NamesContext, type Names } from '../ui/names-context.ts';
+import { GuestMark } from '../ui/person-mark.tsx';
 import { MessageHeader } from './author.tsx';
 import { EventText } from './event-text.tsx';
 import { MessageActionsContext } from './message-actions.ts';
@@ -183,7 +184,7 @@ const MAX_QUOTE_CHARACTERS = 160;
 
 /** The quoted message, as a link to it. */
 export function Quote({ line }: { readonly line: QuotedLine }): JSX.Element {
-  const { shown } = useContext(NamesContext);
+  const { shown, people } = useContext(NamesContext);
   const textOf = useEmojiCodes([typeof line === 'string' ? null : line]);
 
   if (line === 'loading')
@@ -198,6 +199,7 @@ export function Quote({ line }: { readonly line: QuotedLine }): JSX.Element {
     <a class={`quote tint-${tintOf(line.from)}`} href={lineAddress(line.conversation, line.id)}>
       <span class="for-readers">{say('inReplyTo')} </span>
       <span class="author">{shown(line.from)}</span>
+      <GuestMark people={people} name={line.from} />
       <span class="for-readers">: </span>
       <span class="snippet" dir="auto">
         {line.kind === 'deleted'

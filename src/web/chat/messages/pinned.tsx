@@ -9,6 +9,7 @@ import { plainTextWithNames } from '../model/mentions.ts';
 import { oncePerDoubleClick } from '../ui/dialog-parts.tsx';
 import { Icon, Dialog } from '../ui/elements.tsx';
 import { NamesContext } from '../ui/names-context.ts';
+import { GuestMark } from '../ui/person-mark.tsx';
 import { Text } from './text.tsx';
 
 interface PinnedProps {
@@ -20,7 +21,7 @@ interface PinnedProps {
 /** The bar above the conversation that shows the last pinned message. A click opens the list of all pins. */
 export function Pinned({ pins, onUnpin }: PinnedProps): JSX.Element | null {
   const [isOpen, setIsOpen] = useState(false);
-  const { shown } = useContext(NamesContext);
+  const { shown, people } = useContext(NamesContext);
 
   const last = pins.at(-1);
   const textOf = useEmojiCodes([last]);
@@ -34,8 +35,8 @@ export function Pinned({ pins, onUnpin }: PinnedProps): JSX.Element | null {
         <span class="snippet" dir="auto">
           <strong>
             <bdi>{shown(last.from)}</bdi>
-          </strong>{' '}
-          {plainTextWithNames(textOf(last), shown)}
+          </strong>
+          <GuestMark people={people} name={last.from} /> {plainTextWithNames(textOf(last), shown)}
         </span>
         {pins.length > 1 && <span class="soft">{say('pinnedOf', { n: pins.length })}</span>}
       </button>
@@ -46,7 +47,7 @@ export function Pinned({ pins, onUnpin }: PinnedProps): JSX.Element | null {
 
 /** The dialog that lists all pinned messages of a conversation. */
 function PinnedList({ pins, onUnpin, onClose }: PinnedProps & { readonly onClose: () => void }): JSX.Element {
-  const { shown } = useContext(NamesContext);
+  const { shown, people } = useContext(NamesContext);
   return (
     <Dialog title={say('pinned')} onClose={onClose}>
       <ul class="pins">
@@ -55,7 +56,8 @@ function PinnedList({ pins, onUnpin, onClose }: PinnedProps & { readonly onClose
             <p class="soft">
               <strong>
                 <bdi>{shown(line.from)}</bdi>
-              </strong>{' '}
+              </strong>
+              <GuestMark people={people} name={line.from} />{' '}
               <time dateTime={line.time}>{formatDateTime(line.time)}</time>
             </p>
             <Text text={line.text} from={line.from} id={line.id} />

@@ -9,7 +9,7 @@ import { readHook, type Room } from '../../../client/rooms.ts';
 import type { ChatState } from '../model/chat-state.ts';
 import { keyOf } from '../model/conversation.ts';
 import { supports } from '../model/features.ts';
-import { hasMemberRights } from '../model/guests.ts';
+import { hasMemberRights, ownRole } from '../model/guests.ts';
 import { isMemberOf } from '../model/membership.ts';
 import type { ChatSession } from '../session/chat-session.ts';
 import { useDebouncedEffect } from '../ui/async-effect.ts';
@@ -32,13 +32,27 @@ export const WebhookBotsContext = createContext(NO_BOTS);
 export const listedMemberCount = ({ members, hooks = 0 }: Room): number => members - hooks;
 
 const hasWebhooksToList = ({ hooks = 0 }: Room, state: ChatState): boolean =>
-  hasMemberRights(state) && (supports(state, 'webhookCounts') ? hooks > 0 : supports(state, 'webhooks'));
+  ownRole(state) !== 'unknown' &&
+  (supports(state, 'webhookCounts') ? hooks > 0 : supports(state, 'webhooks'));
 
-/** Returns the lower-case account names of a room's webhooks. Only members may list them, and no guests. */
+/** Returns the lower-case account names of a room's webhooks. Only its members may list them. */
 export async function loadWebhookBots(room: Room, session: ChatSession): Promise<ReadonlySet<string>> {
-  if (!hasMemberRights(session.state.value)) return NO_BOTS;
+  if (!hasMemberRights(session.state.value)) return webhookBotsByName(room, session);
   const lines = (await session.linesOf(`hooks|${room.name}`)) ?? [];
   return lines.length === 0 ? NO_BOTS : new Set(lines.map((line) => keyOf(readHook(line).bot)));
+}
+
+/**
+ * Finds the webhooks for a guest, who may not list them. Each has an account named `NAME-bot`, but so can a
+ * user. The names therefore count only if the room has exactly that many webhooks.
+ */
+async function webhookBotsByName(
+  { name, hooks = 0 }: Room,
+  session: ChatSession,
+): Promise<ReadonlySet<string>> {
+  const members = hooks === 0 ? [] : await session.members(name);
+  const bots = members.map((member) => keyOf(member.name)).filter((account) => account.endsWith('-bot'));
+  return bots.length === hooks ? new Set(bots) : NO_BOTS;
 }
 
 /** Loads the webhooks of a room that the user is in, and again after each change of the room. */
@@ -55,5 +69,6 @@ export function useWebhookBots(room: Room | undefined, session: ChatSession): We
 
   if (room === undefined) return { bots: NO_BOTS, memberCount: null };
   if (!canList) return { bots: NO_BOTS, memberCount: listedMemberCount(room) };
-  return { bots: loaded ?? NO_BOTS, memberCount: loaded === null ? null : room.members - loaded.size };
+  if (loaded === null) return { bots: NO_BOTS, memberCount: null };
+  return { bots: loaded, memberCount: room.members - (room.hooks ?? loaded.size) };
 }

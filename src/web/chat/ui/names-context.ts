@@ -18,6 +18,8 @@ import { pauseText } from '../model/schedules.ts';
 export interface Names {
   /** The user's account. */
   readonly me: string;
+  /** The loaded profiles. */
+  readonly people: ChatState['people'];
   /** The display name of an account. */
   readonly shown: (name: string) => string;
   readonly isPerson: (name: string) => boolean;
@@ -46,6 +48,7 @@ export interface Names {
  */
 export const namesOf = ({ account, people, online, conversations, rooms, userGroups }: ChatState): Names => ({
   me: account?.name ?? '',
+  people,
   shown: (name) => shownName(people, name),
   isPerson: (name) => people.has(keyOf(name)) || online.has(keyOf(name)) || conversations.has(keyOf(name)),
   isBot: (name) => people.get(keyOf(name))?.isBot === true,
@@ -66,6 +69,7 @@ export const namesOf = ({ account, people, online, conversations, rooms, userGro
 /** Provides the lookups to the components of a conversation. */
 export const NamesContext = createContext<Names>({
   me: '',
+  people: new Map(),
   shown: (name) => name,
   isPerson: () => false,
   isBot: () => false,

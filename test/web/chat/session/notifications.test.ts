@@ -5,6 +5,7 @@
  */
 
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
+import { readPerson } from '../../../../src/client/people.ts';
 import type { ConversationLine } from '../../../../src/client/server-line.ts';
 import {
   emptyState,
@@ -118,6 +119,14 @@ it("the user's crossed post suppresses no notification of an earlier message", a
   browser.state.change((state) => withNewLine(state, line(2, { from: 'Ann', isCrossed: true }), 'elsewhere'));
   await notified;
   expect(await browser.texts()).toEqual(['ben in #den: text 1']);
+});
+
+it("a notification's title marks a guest", async () => {
+  const browser = await browserWithNotifications();
+  const people = new Map([['gina', readPerson('gina|guest=yes|Gina')]]);
+  browser.state.change((state) => ({ ...state, people }));
+  await browser.receive(line(1, { from: 'gina' }), line(2));
+  expect(await browser.texts()).toEqual(['Gina (Guest) in #den: text 1', 'ben in #den: text 2']);
 });
 
 it('a purge closes only the notifications of the purged messages', async () => {
