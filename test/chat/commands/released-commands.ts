@@ -513,6 +513,8 @@ const VERSION_12_COMMANDS: readonly (readonly [CommandBody, string])[] = [
     `4d 01${KEY}0003616e6e000400${FACTOR_BYTES}050106023334`,
   ],
 
+  [{ ...VOUCH, isSessionReused: true }, `4d 01${KEY}0003616e6e000701`],
+
   [operate({ kind: 'add-bot', name: 'ci', key: KEY, converts: false }), `1d 04726f6f742102636901${KEY}00`],
   [operate({ kind: 'add-bot', name: 'ci', key: KEY, converts: true }), `1d 04726f6f742102636901${KEY}01`],
   [operate({ kind: 'sso-signature', check: 'on' }), '1d 04726f6f742200'],
