@@ -104,7 +104,7 @@ const chatLimitOf = (name: string): JsonSchema | undefined =>
 /** The name of such a key, with its range if that is not the limit's. */
 function initialLimit(name: string, schema: JsonSchema): string {
   const hasSameRange = typeText(schema) === typeText(chatLimitOf(name) ?? schema);
-  return hasSameRange ? code(name) : `${code(name)} (here a ${typeText(schema)})`;
+  return hasSameRange ? code(name) : `${code(name)} (here ${typeText(schema)})`;
 }
 
 /** The items for the keys of an object. Shared settings and chat limits only refer to their sections. */
