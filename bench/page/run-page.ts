@@ -10,7 +10,7 @@ import { measureVisit, signIn } from './visit.ts';
 const BUILD = fileURLToPath(new URL('../../bin/build.js', import.meta.url));
 const LAPTOP = { viewport: { width: 1280, height: 720 } };
 
-/** Visits the two chats by turns, under the rules of the next release. */
+/** Visits the two chats by turns, under the newest rules, even if they are unreleased. */
 export const runPage: RunPage = async (rounds, say, signal) => {
   // A node with unreleased rules serves the page from the build, even if that is stale.
   execFileSync(process.execPath, [BUILD]);
