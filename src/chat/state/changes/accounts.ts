@@ -133,10 +133,12 @@ export function removeHookBot(
     return;
   }
 
-  // There is no other room.
-  for (const index of state.conversations.of(bot).slice())
-    if (state.conversations.table.get(index)?.kind === 'room')
-      setMembership(state, { room: index, account: bot, membership: null });
+  // The webhook has no other room. An import may have added its bot to some, where no line reports this.
+  for (const index of state.conversations.of(bot).slice()) {
+    if (state.conversations.table.get(index)?.kind !== 'room') continue;
+    setMembership(state, { room: index, account: bot, membership: null });
+    if (index !== room) state.pendingChanges.roomSettings(index);
+  }
   deleteAccount(state, { account: bot, by: NO_CONNECTION });
 
   // The records of sent uploads normally outlive their account. A bot's must not, or a user could fill the

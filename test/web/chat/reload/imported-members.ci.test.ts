@@ -1,4 +1,4 @@
-/* Generated runs seldom repeat an import only to add members, and no line reports those. */
+/* Generated runs seldom change an imported room's members in the ways that no line reports. */
 
 import { expect, it, onTestFinished } from 'vitest';
 import { Dice } from '../../../chat/privacy/dice.ts';
@@ -7,7 +7,8 @@ import { Cluster } from './cluster.ts';
 import { rest } from './compare.ts';
 import { Page } from './page.ts';
 
-it('an open page counts the members that a repeated import adds to a room', async () => {
+/** Ann has the imported room #lobby open. Ben owns #hall. */
+async function openLobby() {
   const cluster = new Cluster();
   const browser = new Browser(cluster, new Dice(1));
   onTestFinished(() => browser.restore());
@@ -32,10 +33,30 @@ it('an open page counts the members that a repeated import adds to a room', asyn
   const page = await Page.load();
   void page.session.signIn('ann', '');
   page.screen.go({ kind: 'conversation', name: '#lobby', thread: 0 });
-  await rest(browser);
-  expect(page.state.rooms.get('#lobby')?.members).toBe(1);
+
+  const shownMembers = async () => {
+    await rest(browser);
+    return page.state.rooms.get('#lobby')?.members;
+  };
+  expect(await shownMembers()).toBe(1);
+  return { cluster, importMembers, shownMembers };
+}
+
+it('an open page counts the members that a repeated import adds to a room', async () => {
+  const { importMembers, shownMembers } = await openLobby();
 
   importMembers('ann', 'ben');
-  await rest(browser);
-  expect(page.state.rooms.get('#lobby')?.members).toBe(2);
+  expect(await shownMembers()).toBe(2);
+});
+
+it('an open page stops counting an imported bot when its webhook is deleted in another room', async () => {
+  const { cluster, importMembers, shownMembers } = await openLobby();
+  const command = { kind: 'hook', room: '#hall', name: 'disk', key: 'k1' } as const;
+  cluster.apply('', { kind: 'operate', operator: 'root', command });
+  importMembers('ann', 'disk-bot');
+  expect(await shownMembers()).toBe(2);
+
+  cluster.apply('ben', { kind: 'unhook', room: '#hall', name: 'disk' });
+  cluster.endBatch();
+  expect(await shownMembers()).toBe(1);
 });
