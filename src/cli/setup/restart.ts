@@ -289,15 +289,19 @@ function neededReason(id: string, answers: readonly NodeAnswer[]): string | null
 }
 
 /**
- * Returns why the node must wait for stalled nodes, or null. Such a node lacks committed entries, and has
- * stored none between two queries. It can still name its leader, if it was just cut off or its disk hangs.
+ * Returns why the node must wait for stalled nodes, or null. Such a node lacks entries that the leader
+ * has, and has stored none between two queries. It can still name its leader, if it was just cut off or its
+ * disk hangs.
  */
 function stallReason(id: string, before: readonly NodeAnswer[], after: readonly NodeAnswer[]): string | null {
   const earlier = runningNodes({ answers: before });
-  const committed = findLeader(earlier)?.commitIndex ?? 0;
+
+  // Uncommitted entries count too, because the stalled node may be what keeps them from committing.
+  const { commitIndex = 0, durableIndex = 0 } = findLeader(earlier) ?? {};
+  const leaderIndex = Math.max(commitIndex, durableIndex);
   const stalled = after.filter((answer) => {
     const stored = earlier.find(({ node }) => node === answer.node)?.durableIndex;
-    return answer.kind === 'up' && answer.status.durableIndex === stored && stored < committed;
+    return answer.kind === 'up' && answer.status.durableIndex === stored && stored < leaderIndex;
   });
 
   const withoutStalled = after.map((answer) => (stalled.includes(answer) ? asDown(answer) : answer));

@@ -127,6 +127,16 @@ describe('the restart permit', () => {
     expect(await cluster.requestPermit('n2')).toBeNull();
   });
 
+  it('is refused while a needed follower stores none of the uncommitted entries', async () => {
+    const cluster = new FakeCluster();
+    cluster.changes.set('n1', { commitIndex: 8, durableIndex: 9 });
+    // n2 has just started, and n3 has just been cut off.
+    cluster.changes.set('n2', { commitIndex: 5, durableIndex: 5 });
+    cluster.changes.set('n3', { commitIndex: 8, durableIndex: 8 });
+
+    expect(await cluster.requestPermit('n2')).toMatch(/^The cluster needs it, because .*n3 must catch up/);
+  });
+
   it('is refused while another member leads a cluster of its own', async () => {
     const cluster = new FakeCluster();
     const members = membersOf(await cluster.queryNodes()).slice(2);
