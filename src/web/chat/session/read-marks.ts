@@ -181,8 +181,11 @@ export class ReadMarks {
 
   /** Applies a read mark that the cluster has reported. Any device may have moved it. */
   onNotice(name: string, id: number): void {
-    // Ignores a notice about a conversation that the user has left, which would otherwise reappear.
+    // The notice can overtake the first message of a direct conversation, which would then count as unread.
     const conversation = this.#conversation(name);
+    if (conversation === undefined && !isRoom(name)) void this.#loadCounts();
+
+    // A room that the user has left must not reappear.
     // The read mark does not cover messages that were marked as unread again.
     if (conversation === undefined || conversation.unreadFrom > 0) return;
 

@@ -43,7 +43,7 @@ async function setUp(version: number, notes = ['a|b\\nc', 'call Ben', 'lunch']) 
   cluster.endBatch();
   const laptop = await signIn();
 
-  const unread = () => [laptop, phone].map(({ state }) => state.conversations.get('remindserv')?.unread);
+  const unread = () => [laptop, phone].map(({ state }) => state.conversations.get('remindserv')?.unread ?? 0);
   const command = async (line: string): Promise<void> => {
     const outcome = laptop.session.command(line);
     await rest(browser);
@@ -128,4 +128,16 @@ it('clearing an occurrence of a repeat reads its message, and leaves the repeat'
   await command('later-drop|3');
   expect(unread()).toEqual([0, 0]);
   expect(laptop.state.later).toMatchObject([{ number: 2, status: 'waiting' }]);
+});
+
+it('a first reminder that another device reads before its message arrives is not unread', async () => {
+  const { cluster, browser, laptop, command } = await setUp(NEWEST, []);
+  await command(`remind|${new Date(DUE_MS).toISOString()}||tea`);
+
+  const timing = { nowMs: DUE_MS, dueMs: DUE_MS, repeat: '' };
+  cluster.apply('', { kind: 'fire', account: cluster.accountOf('ann')!, number: 1, timing, nextMs: 0 });
+  cluster.apply('ann', { kind: 'read', conversation: 'RemindServ', message: cluster.views.last, seen: true });
+  cluster.endBatch();
+  await rest(browser);
+  expect(laptop.state.conversations.get('remindserv')).toMatchObject({ unread: 0 });
 });
