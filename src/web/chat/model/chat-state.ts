@@ -301,6 +301,10 @@ export function withChats(state: ChatState, chats: readonly Chat[], stateAtReque
   const hasNewLine = (key: string): boolean =>
     (state.conversations.get(key)?.last ?? 0) > (stateAtRequest.conversations.get(key)?.last ?? 0);
 
+  // When `ben` is deleted, the conversation becomes `ben~3`, and the next user can take the name.
+  const newKeys = chats.map(({ name }) => keyOf(name)).filter((key) => !state.conversations.has(key));
+  const freedKeys = new Set(newKeys.flatMap((key) => /^([^#]+)~\d+$/.exec(key)?.[1] ?? []));
+
   const conversations = new Map(
     chats.map((chat): [string, Conversation] => {
       const key = keyOf(chat.name);
@@ -308,9 +312,10 @@ export function withChats(state: ChatState, chats: readonly Chat[], stateAtReque
       // Without a new line, the summary is current even if its `last` is lower, because lines can be removed.
       const last = hasNewLine(key) ? local.last : Math.min(local.last, chat.last);
 
-      // `withChat` keeps the higher read mark. So the local one is dropped if it is uncertain, or if it only
-      // stands for a marking as unread (`unreadFrom`).
-      const readUpTo = local.hasUncertainMark || local.unreadFrom > 0 ? chat.readUpTo : local.readUpTo;
+      // `withChat` keeps the higher read mark. So the local one is dropped if it is uncertain, if it only
+      // stands for a marking as unread (`unreadFrom`), or if it belongs to the name's previous user.
+      const isMarkStale = local.hasUncertainMark === true || local.unreadFrom > 0 || freedKeys.has(key);
+      const readUpTo = isMarkStale ? chat.readUpTo : local.readUpTo;
       const merged = withChat({ ...local, last, readUpTo }, chat, me);
 
       // A message that has overtaken the list opens a closed conversation again.

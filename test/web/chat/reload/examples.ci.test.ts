@@ -55,6 +55,22 @@ it('a direct conversation finishes loading if the other account is deleted meanw
   expect(page.screen.open?.conversation.older).toBe('nothing');
 });
 
+it("a new user with a deleted account's name inherits no unread messages on a disconnected page", async () => {
+  const { cluster, browser, page, ids, send } = await setUp(2);
+  cluster.apply('ann', { kind: 'read', conversation: 'ben', message: ids[0]!, seen: true });
+  cluster.endBatch();
+  await rest(browser);
+
+  browser.setNetwork('down');
+  await browser.runTasks();
+  cluster.apply('', { kind: 'operate', operator: 'root', command: { kind: 'delete', name: 'ben' } });
+  cluster.finishUpkeep();
+  send('ben', 'ann');
+  browser.setNetwork('up');
+  await rest(browser);
+  expect(page.state.conversations.get('ben')).toMatchObject({ unread: 1, readUpTo: 0 });
+});
+
 it('a page that was loaded offline posts without reading', async () => {
   const { browser, page, unread } = await setUp(2);
   browser.setNetwork('down');
