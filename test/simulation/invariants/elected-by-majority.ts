@@ -14,7 +14,7 @@ export const electedByMajority: Invariant = {
   name: 'Elected By A Majority',
   onReceive(history, record, from, message) {
     if (message.kind === 'request-vote-response' && message.granted)
-      receivedVotes(history, record.server, message.term).set(from, history.record(from).folderId);
+      receivedVotes(history, record.server, message.term).set(from, record.peerFolderIds.get(from) ?? null);
   },
   stepped(history, record, core) {
     if (core.role !== 'leader' || (record.role === 'leader' && record.term === core.term)) return;
