@@ -1,5 +1,6 @@
 /* Small tools for the checks: failing with a sentence, waiting, and looking at files. */
 
+import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { existsSync, readFileSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
@@ -78,6 +79,13 @@ export function damageFile(path: string, damage: Damage): void {
   switch (damage) {
     case 'changed':
       return writeFileSync(path, content.fill((content[middle]! + 1) % 256, middle, middle + 1));
+    case 'rotted': {
+      // Unlike `utimesSync`, `touch` restores the nanoseconds too.
+      const { mtimeNs } = statSync(path, { bigint: true });
+      damageFile(path, 'changed');
+      const seconds = String(mtimeNs).replace(/\d{9}$/, '.$&');
+      return void execFileSync('touch', ['-m', '-d', `@${seconds}`, path]);
+    }
     case 'cut-off':
       return writeFileSync(path, content.subarray(0, middle));
     case 'emptied':

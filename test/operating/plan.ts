@@ -14,7 +14,8 @@ export type Traffic =
   | { readonly kind: 'deletion'; readonly post: number };
 
 export const DAMAGES = ['changed', 'cut-off', 'emptied', 'extended', 'removed'] as const;
-export type Damage = (typeof DAMAGES)[number];
+/** `rotted` is like `changed`, but keeps the file's modification time. Only a recipe chooses it. */
+export type Damage = (typeof DAMAGES)[number] | 'rotted';
 
 /** A damage to one part of a backup. `file` picks the uploaded file, if that is the part. */
 export interface BackupDamage {

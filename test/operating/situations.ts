@@ -7,6 +7,7 @@ import {
   SHARED_LAYOUTS,
   isPartition,
   type CommandName,
+  type Damage,
   type Layout,
   type Round,
   type TroubleKind,
@@ -55,6 +56,7 @@ interface Recipe {
   readonly layouts: readonly Layout[];
   readonly troubles: readonly TroubleKind[];
   readonly choices?: object;
+  readonly damage?: Damage;
 }
 
 /** The situations that need a combination of troubles and choices, which chance alone rarely draws. */
@@ -123,6 +125,8 @@ const RECIPES: Readonly<Record<string, Recipe>> = {
     layouts: ['a', 'aba'],
     troubles: ['damaged-copies'],
     choices: { savesFiles: true },
+    // A node notices any other damage itself, and then sends nothing.
+    damage: 'rotted',
   },
 };
 
@@ -151,8 +155,8 @@ export const firstWithRecipe = (
 
 /** Gives a round the troubles and choices of a situation's recipe. The rest stays random. */
 export function aimAt(situation: string, round: Round): Round {
-  const { troubles, choices } = RECIPES[situation]!;
-  const { file = 0, damage = 'changed' } = round.troubles[0] ?? {};
+  const { file = 0, damage: drawnDamage = 'changed' } = round.troubles[0] ?? {};
+  const { troubles, choices, damage = drawnDamage } = RECIPES[situation]!;
   return {
     ...round,
     choices: { ...round.choices, ...choices },
