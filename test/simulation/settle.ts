@@ -78,9 +78,13 @@ function hasVotingMajority(voters: readonly NodeHost[]): boolean {
 
 /** Advances time until `holds` is true. Throws the invariant `name` if that takes too long. */
 export function expectEventually(world: World, name: string, holds: () => boolean): void {
+  // The delay after wrong passwords has its real length, so the timeout starts only after it.
+  const startUs = world.nowUs;
+  const timeoutUs = livenessTimeoutMs(world) * MS;
+  const endUs = (): number => Math.max(startUs, ...world.clients.map((it) => it.delayedUntilUs)) + timeoutUs;
+
   // Poll once a millisecond, because a check costs more than an event.
-  const endUs = world.nowUs + livenessTimeoutMs(world) * MS;
-  while (world.nowUs < endUs) {
+  while (world.nowUs < endUs()) {
     if (holds()) return;
     world.runUntil(() => false, 1);
   }

@@ -55,6 +55,8 @@ const GUIDED_THINK_MS = 30;
 export class HelloClient {
   readonly who: string;
   readonly kind: 'certain' | 'wild' | 'device';
+  /** When the last delay ends that a node has imposed for wrong passwords. */
+  delayedUntilUs = 0;
   readonly #world: World;
   readonly #number: number;
   readonly #webhookSender = new WebhookSender();
@@ -426,6 +428,7 @@ export class HelloClient {
         return;
       case 'status':
         if (event.status.kind === 'held' || event.status.kind === 'connecting') this.#allowReordering();
+        if (event.status.kind === 'held') this.#noteDelay(event.status.text);
         return;
       case 'notice': {
         const key = clientKeyOf(machine.savedState().clientId);
@@ -439,6 +442,11 @@ export class HelloClient {
       default:
         event satisfies never;
     }
+  }
+
+  #noteDelay(refusal: string): void {
+    const seconds = /too many wrong passwords.* (\d+) s$/.exec(refusal)?.[1];
+    if (seconds !== undefined) this.delayedUntilUs = this.#world.nowUs + Number(seconds) * 1_000 * MS;
   }
 
   /**
