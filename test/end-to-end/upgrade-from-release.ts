@@ -2,8 +2,8 @@
  * Starts a stored release (test/releases) on its own stored data, and upgrades it to the current version
  * under load.
  *
- * The previous release also goes back once, and its terminal client stays connected throughout. The tests of a
- * release run in order, on one cluster.
+ * The previous release also goes back once, and its terminal client stays connected throughout. The tests of
+ * a release run in order, on one cluster.
  */
 
 import { join } from 'node:path';

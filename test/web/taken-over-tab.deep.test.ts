@@ -79,7 +79,7 @@ describe('a tab with unanswered commands (needs Chromium)', () => {
     await mia.page.keyboard.press('Escape');
     await mia.page.getByText('Your text waits in Later').waitFor();
     await mia.page.evaluate(() => {
-      const { setItem } = Storage.prototype;
+      const setItem = Reflect.get(Storage.prototype, 'setItem');
       Storage.prototype.setItem = function (key, value) {
         if (key.startsWith('conclave.device.') && value.includes('too much')) throw new Error('It is full.');
         setItem.call(this, key, value);

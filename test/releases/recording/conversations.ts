@@ -193,3 +193,13 @@ async function readUntil(dialogue: Dialogue, text: string): Promise<readonly str
   while (lines.at(-1)?.endsWith(text) !== true) lines.push(...(await dialogue.takePushed(1)));
   return lines;
 }
+
+/** Runs the commands on a new connection, then disconnects. */
+export async function visit(
+  cluster: ScenarioCluster,
+  node: string,
+  ...commands: readonly string[]
+): Promise<void> {
+  const visitor = await cluster.connect(node);
+  for (const command of [...commands, 'bye']) await expectOk(visitor, command);
+}

@@ -7,7 +7,7 @@ import type { TestMailServer } from '../../support/mail-server.ts';
 import type { Contents, StoredAccount } from '../release-contents.ts';
 import type { Dialogue } from '../dialogue.ts';
 import { recordOperatorCommands } from './operator-commands.ts';
-import { ConversationScenario } from './conversations.ts';
+import { ConversationScenario, visit } from './conversations.ts';
 import { Version6Scenario } from './version-6.ts';
 import { Version7Scenario } from './version-7.ts';
 import { Version8Scenario } from './version-8.ts';
@@ -161,16 +161,6 @@ export async function runScenario(
     ...(version12 === null ? {} : { version12: await version12.recordReplies() }),
     ...(conversations === null ? {} : { talk: await conversations.finalState() }),
   };
-}
-
-/** Runs the commands on a new connection, then disconnects. */
-export async function visit(
-  cluster: ScenarioCluster,
-  node: string,
-  ...commands: readonly string[]
-): Promise<void> {
-  const visitor = await cluster.connect(node);
-  for (const command of [...commands, 'bye']) await expectOk(visitor, command);
 }
 
 /** Logs in one more client than an account may have, so that the oldest expires. Returns that client's ID. */

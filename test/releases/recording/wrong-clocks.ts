@@ -10,8 +10,8 @@ import { MINUTE_MS } from '../../../src/base/units.ts';
 import { SETTLING_MS } from '../../../src/chat/lasting-offset.ts';
 import { SEED, codeAt } from '../../support/authenticator.ts';
 import { until } from '../../support/until.ts';
-import { expectOk } from './conversations.ts';
-import { visit, type ScenarioCluster } from './scenario.ts';
+import { expectOk, visit } from './conversations.ts';
+import type { ScenarioCluster } from './scenario.ts';
 import { PASSWORD } from './version-7.ts';
 
 /**

@@ -1,6 +1,6 @@
 /*
- * The commands that import another chat's export. In the log, `bring` imports a batch of lines,
- * `bring-people` imports users, and `unbring` undoes an import.
+ * The commands that import another chat's export. In the log, `bring` imports a batch of lines, and
+ * `unbring` undoes an import.
  *
  * A batch's `origin` is the conversation's ID in the export, and `after` is the time of the last line
  * imported so far. Its `beginning` describes the conversation: a `room`, a `talk` (group conversation) or a
@@ -18,19 +18,16 @@
 import { describe, expect, it } from 'vitest';
 import type { CommandBody } from '../../../../src/chat/commands/index.ts';
 import { accountIndex, conversationIndex, messageId, type MessageId } from '../../../../src/chat/ids.ts';
-import type { ChatLimits } from '../../../../src/chat/state/records.ts';
 import { withTicket } from '../../../support/with-ticket.ts';
-import { Chat, n1, send, type TestConnection } from '../../harness.ts';
+import { Chat, send } from '../../harness.ts';
 import { copyOf } from '../../snapshot/snapshot-helpers.ts';
 import { withoutYielding } from '../../../../src/base/work.ts';
 import { blocking } from '../../views/blocking-views.ts';
+import { ANN, BEN, NODE, NOW, expectConsistent, newChat } from './importing-chat.ts';
 
 type ImportBatch = Extract<CommandBody, { readonly kind: 'bring' }>;
 type Line = ImportBatch['lines'][number];
 
-const NODE: TestConnection = { node: n1, number: 0 };
-const [ANN, BEN] = [accountIndex(1), accountIndex(2)];
-const NOW = 1_700_000_000_000;
 const PAST = 1_600_000_000_000;
 const WHOLE_HISTORY = { direction: 'before', from: Infinity, max: 100 } as const;
 const ROOM = { kind: 'room', name: '#lobby', topic: 'Everything', aside: '' } as const;
@@ -76,14 +73,6 @@ const OPENING = {
 } as const;
 
 /** A chat with the users ann and ben, and its clock set to NOW. */
-function newChat(limits: Partial<ChatLimits> = {}): Chat {
-  const chat = new Chat(limits);
-  chat.createUser('ann');
-  chat.createUser('ben');
-  chat.do(NODE, { kind: 'clock', wallTimeMs: NOW });
-  return chat;
-}
-
 const views = (chat: Chat) => {
   const found = chat.machine.conversations();
   if (found === null) throw new Error('there are no conversations');
@@ -97,14 +86,6 @@ const textsOf = (chat: Chat, account: typeof ANN, room: string) => {
   const lines = linesOf(chat, account, room);
   return typeof lines === 'string' ? lines : lines.map(({ text }) => text);
 };
-
-/** Asserts that the state hash is correct, and that a snapshot restores the same hash and size. */
-function expectConsistent({ machine }: Chat): void {
-  expect(machine.recomputeHash()).toBe(machine.stateHash());
-  const copy = copyOf(machine);
-  expect(copy.stateHash()).toBe(machine.stateHash());
-  expect(copy.memoryUse()).toEqual(machine.memoryUse());
-}
 
 describe('import of a batch of lines', () => {
   it('keeps times, authors, replies, reactions, pins and files', () => {
@@ -576,72 +557,5 @@ describe('undoing an import', () => {
     expect(chat.do(NODE, undo(PAIR.origin))).toMatchObject({ count: 1 });
     expect(blocking(views(chat)).chats(ANN)).toEqual([]);
     expectConsistent(chat);
-  });
-});
-
-describe('import of users', () => {
-  /** A user of the export. Account 0 asks for a new account, and `forMs` is the lifetime of its password. */
-  const zoe = {
-    origin: 'slack T1 U1',
-    account: accountIndex(0),
-    name: 'zoe',
-    displayName: 'Zoë',
-    mail: 'zoe@example.org',
-    passwordHash: 'hash',
-    forMs: 1_000,
-  };
-  const importUsers = (...people: readonly (typeof zoe)[]): CommandBody => ({
-    kind: 'bring-people',
-    operator: 'root',
-    from: 'slack T1',
-    people,
-  });
-
-  it('creates each account once, with one audit entry for the batch', () => {
-    const chat = newChat();
-    const ann = { ...zoe, origin: 'slack T1 U2', account: ANN };
-    // zoe gets a new account, and U2 is linked to ann's. "Ben" is skipped, because the name is taken.
-    expect(
-      chat.do(NODE, importUsers(zoe, ann, { ...zoe, origin: 'slack T1 U3', name: 'Ben' })),
-    ).toMatchObject({
-      kind: 'ordered',
-      count: 2,
-    });
-
-    expect(chat.do(NODE, importUsers(zoe, ann))).toMatchObject({ count: 0 });
-    expect(chat.names()).toEqual(['ann', 'ben', 'zoe']);
-    expect(chat.machine.people()?.auditLog).toMatchObject([{ subject: '2 people', note: 'from slack T1' }]);
-    expectConsistent(chat);
-  });
-
-  it('skips a name that equals the login ID of another imported user', () => {
-    const chat = newChat();
-    const [yan, other] = ['yan', 'Yan123'].map((name) => ({ ...zoe, origin: `slack T1 ${name}`, name }));
-    expect(chat.do(NODE, importUsers(yan ?? zoe, other ?? zoe))).toMatchObject({ count: 1 });
-    expect(chat.names()).toEqual(['ann', 'ben', 'yan']);
-  });
-
-  it("drops a display name that is another account's name", () => {
-    const chat = newChat();
-    chat.do(
-      NODE,
-      importUsers({ ...zoe, displayName: 'Ann' }, { ...zoe, origin: 'slack T1 U5', name: 'yan' }),
-    );
-    const shown = ['zoe', 'yan'].map((name) => chat.machine.people()?.byName(name)?.displayName);
-    expect(shown).toEqual(['', 'Zoë']);
-  });
-
-  it('accepts the largest password deadline without breaking snapshots', () => {
-    const chat = newChat();
-    chat.do(NODE, importUsers({ ...zoe, forMs: Number.MAX_SAFE_INTEGER }));
-    expectConsistent(chat);
-  });
-
-  it('stops at the account limit', () => {
-    // ann and ben exist, so only one of the two imported users fits.
-    const chat = newChat({ accounts: 3 });
-    expect(chat.do(NODE, importUsers(zoe, { ...zoe, origin: 'slack T1 U4', name: 'yan' }))).toMatchObject({
-      count: 1,
-    });
   });
 });
