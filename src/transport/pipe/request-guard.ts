@@ -43,7 +43,7 @@ export function guard(
 
     case 'collect':
     case 'delete': {
-      const ban = banOf(views, request.id);
+      const ban = banOf(views, request);
       return ban === null ? null : conversationReply(refused('banned', ban));
     }
 
@@ -251,11 +251,13 @@ const isLoggedIn = (views: ChatViews, node: PipeContext['node'], { number }: Con
   (views.connection(node, number)?.account ?? null) !== null;
 
 /**
- * Returns the ban reason of an account without a password, or null. An account with a password needs a login,
- * which a ban refuses anyway.
+ * If the request reads or deletes a banned account without a password, returns the ban's reason. An account
+ * with a password needs a login, which a ban refuses anyway.
  */
-function banOf(views: ChatViews, id: string): string | null {
-  const credential = views.credentialById(id);
+export function banOf(views: ChatViews, request: Request): string | null {
+  if (request.kind !== 'collect' && request.kind !== 'delete') return null;
+
+  const credential = views.credentialById(request.id);
   if (credential === undefined || credential.passwordHash !== null) return null;
   return views.people()?.at(credential.account)?.ban ?? null;
 }

@@ -47,7 +47,7 @@ import {
   opensSession,
   waitsForEarlier,
 } from './request-traits.ts';
-import { awaitsLookAlike, comparesNames, guard, withRoomAddress } from './request-guard.ts';
+import { awaitsLookAlike, banOf, comparesNames, guard, withRoomAddress } from './request-guard.ts';
 import { hidePrivateRooms } from './private-rooms.ts';
 import { mayShowMail } from './repeated-mail.ts';
 import { ConfusableNames } from './confusable-names.ts';
@@ -180,10 +180,11 @@ export class RequestRunner {
     const rulesVersion = rulesVersionOf(views);
     const immediateReply = validate(connection, pending, options, rulesVersion);
 
-    // This replica may be behind and miss an upgrade of the rules, so check again after a linearizable read.
-    // By then the request is no longer `waiting`, so this happens only once.
+    // This replica may be behind and miss an upgrade of the rules or the end of a ban, so check again after a
+    // linearizable read. By then the request is no longer `waiting`, so this happens only once.
     const needsNewerRules = !isSupported(rulesVersion, request);
-    if (needsNewerRules && pending.progress.kind === 'waiting') {
+    const mayBeStale = needsNewerRules || banOf(views, request) !== null;
+    if (mayBeStale && pending.progress.kind === 'waiting') {
       connection.blockingRequest = pending;
       this.#service.reads.start(connection, pending, () => this.#start(connection, pending));
       return;
