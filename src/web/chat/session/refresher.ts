@@ -10,7 +10,15 @@
 import { roomEventIn } from '../../../chat/text/room-events.ts';
 import { clearingIn, type ConversationLine } from '../../../client/server-line.ts';
 import type { ChatState } from '../model/chat-state.ts';
-import { isRoom, isText, keyOf, lineInHistory, type Conversation } from '../model/conversation.ts';
+import {
+  isDirectOrGroup,
+  isRoom,
+  isText,
+  keyOf,
+  lineInHistory,
+  linesOf,
+  type Conversation,
+} from '../model/conversation.ts';
 import { withGap } from '../model/history.ts';
 import { ALL_IDS, NO_IDS, firstLoadedIn, isWithin, type IdRange } from '../model/reloading.ts';
 import { membershipsKey } from '../model/user-groups.ts';
@@ -199,7 +207,15 @@ export class Refresher {
     const hasDirectMentions = mentions > 0 && !isRoom(name);
     // A last line that is not loaded may be an edit, which is removed with its message.
     const mayEndWithEdit = lineInHistory(this.#parts.state.value, name, lastLine) === undefined;
-    if (reachesUnreadOrLast || hasDirectMentions || mayEndWithEdit) stale.hasCounts = true;
+    if (reachesUnreadOrLast || hasDirectMentions || mayEndWithEdit || this.#mayCloseAgain(name, range))
+      stale.hasCounts = true;
+  }
+
+  /** Whether the range may have the last message, without which a conversation is closed again. */
+  #mayCloseAgain(name: string, range: IdRange): boolean {
+    const conversation = this.#conversation(name);
+    if (conversation === undefined || !isDirectOrGroup(this.#parts.state.value, name)) return false;
+    return range.last >= (linesOf(conversation).findLast(isText)?.id ?? 0);
   }
 
   async #loadCounts(): Promise<void> {

@@ -1,7 +1,7 @@
 /* Races that the generated runs reach too rarely. Ann's page is signed in, and Ben has written to her. */
 
 import { expect, it, onTestFinished } from 'vitest';
-import { messageId } from '../../../../src/chat/ids.ts';
+import { conversationIndex, messageId } from '../../../../src/chat/ids.ts';
 import { withConversation } from '../../../../src/web/chat/model/chat-state.ts';
 import { linesOf } from '../../../../src/web/chat/model/conversation.ts';
 import { withGap } from '../../../../src/web/chat/model/history.ts';
@@ -69,6 +69,33 @@ it("a new user with a deleted account's name inherits no unread messages on a di
   browser.setNetwork('up');
   await rest(browser);
   expect(page.state.conversations.get('ben')).toMatchObject({ unread: 1, readUpTo: 0 });
+});
+
+it('a conversation is closed again when the message that reopened it is deleted by date', async () => {
+  const { cluster, browser, page, ids, send } = await setUp(1);
+  cluster.apply('ann', { kind: 'close', conversation: 'ben', message: ids[0]! });
+  const message = send('ben', 'ann');
+
+  // The deleted message is neither in flight, nor unread, nor the last line, which reports a purge.
+  cluster.apply('ann', { kind: 'delivered', upTo: message });
+  const conversation = conversationIndex(2);
+  const ended = [{ conversation, first: ids[0]!, last: ids[0]!, isSeen: true }];
+  cluster.apply('', { kind: 'unsay', account: cluster.accountOf('ben')!, messages: [ids[0]!], ended });
+  cluster.apply('ann', { kind: 'read', conversation: 'ben', message: cluster.views.last, seen: true });
+  cluster.endBatch();
+  page.screen.go({ kind: 'conversation', name: 'ben', thread: 0 });
+  await rest(browser);
+  expect(page.state.conversations.get('ben')?.isClosed).toBeUndefined();
+
+  cluster.apply('', {
+    kind: 'delete-before',
+    beforeMs: Number.MAX_SAFE_INTEGER,
+    messages: [message],
+    mail: [],
+  });
+  cluster.endBatch();
+  await rest(browser);
+  expect(page.state.conversations.get('ben')?.isClosed).toBe(true);
 });
 
 it('a page that was loaded offline posts without reading', async () => {
