@@ -63,7 +63,10 @@ export function withOlderLines(
 export function withRead(conversation: Conversation, id: number, me: string): Conversation {
   if (id <= conversation.readUpTo) return conversation;
   const marked = { ...conversation, readUpTo: id, unreadFrom: 0 };
-  const unread = id >= conversation.last ? 0 : (unreadIn(marked, me) ?? conversation.unread);
+
+  // The count never rises, because it omits lines that have just arrived on the screen and await their mark.
+  const remaining = id >= conversation.last ? 0 : (unreadIn(marked, me) ?? Infinity);
+  const unread = Math.min(remaining, conversation.unread);
   return { ...marked, unread, mentions: Math.min(conversation.mentions, unread) };
 }
 

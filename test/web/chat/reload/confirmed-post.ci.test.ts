@@ -49,3 +49,11 @@ it('does not read a line that arrives above the post until the view reports it',
   returns.change((count) => count + 1);
   expect(hall()).toMatchObject({ unread: 1, readUpTo: shown.id });
 });
+
+it('does not count a line that has just arrived on the screen when a read mark before it is reported', async () => {
+  const { page, hall, shown } = await reportWithMissingLine();
+  const [first, second] = [3, 4].map((after) => ({ ...shown, id: shown.id + after }));
+  page.session.state.change((state) => withNewLine(withNewLine(state, first!, 'seen'), second!, 'seen'));
+  page.session.marks.onNotice('#hall', first!.id);
+  expect(hall()).toMatchObject({ unread: 0, readUpTo: first!.id });
+});
