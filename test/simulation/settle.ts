@@ -11,6 +11,8 @@ import type { World } from './world/world.ts';
 const LIVENESS_TICKS = 1_000;
 /** A postponed snapshot may wait for two periods of 500 ms and a delay of 5 s. This adds a margin. */
 const POSTPONED_TICKS = 8_000 / TICK_MS;
+/** The longest wait for the delay after wrong passwords. A delay that never ends must fail a check. */
+const MAX_LOGIN_DELAY_US = 60_000 * MS;
 
 /**
  * Checks the cluster after all faults have ended. With a majority of intact disks it must recover by itself.
@@ -81,7 +83,8 @@ export function expectEventually(world: World, name: string, holds: () => boolea
   // The delay after wrong passwords has its real length, so the timeout starts only after it.
   const startUs = world.nowUs;
   const timeoutUs = livenessTimeoutMs(world) * MS;
-  const endUs = (): number => Math.max(startUs, ...world.clients.map((it) => it.delayedUntilUs)) + timeoutUs;
+  const delayUs = (): number => Math.max(0, ...world.clients.map((it) => it.delayedUntilUs - startUs));
+  const endUs = (): number => startUs + Math.min(delayUs(), MAX_LOGIN_DELAY_US) + timeoutUs;
 
   // Poll once a millisecond, because a check costs more than an event.
   while (world.nowUs < endUs()) {
