@@ -17,7 +17,7 @@ import { temporaryFolder } from '../support/temporary-folder.ts';
 export interface OpenedState {
   readonly machine: ChatMachine;
   readonly lastIndex: number;
-  /** The state hash at the snapshot and after each later entry, by log index. */
+  /** The state hash at `snapshotIndex` and after each later entry, by log index. */
   readonly hashes: ReadonlyMap<number, string>;
   /** The folder's metadata. `doubt` is null unless the log looks damaged. */
   readonly folder: Pick<RaftFolder, 'doubt' | 'clusterId' | 'members'>;
@@ -48,7 +48,8 @@ export async function openState(
     const hashes = new Map<number, string>();
     const recordHash = (): unknown =>
       hashes.set(applier.appliedIndex, replicatedStateHash(machine.stateHash(), applier.sessions));
-    if (await loadSnapshot(folder, machine, applier)) recordHash();
+    await loadSnapshot(folder, machine, applier);
+    recordHash();
     const snapshotIndex = applier.appliedIndex;
     const snapshot = piecesOf(machine);
     for (const entry of await entriesAfter(folder, snapshotIndex)) {
@@ -89,13 +90,13 @@ const IGNORE_EVENTS = {
   versionRaised: () => undefined,
 };
 
-/** Loads the newest snapshot. Returns false if there is none. */
+/** Loads the newest snapshot, if there is one. */
 async function loadSnapshot(
   { snapshots: store }: RaftFolder,
   machine: ChatMachine,
   applier: Applier<ChatResult>,
-): Promise<boolean> {
-  if (store.newest === null) return false;
+): Promise<void> {
+  if (store.newest === null) return;
   const nowMs = (): number => 0;
   const time = new TurnTime(nowMs);
   const loader = new SnapshotLoader({
@@ -111,7 +112,7 @@ async function loadSnapshot(
     const loaded = loader.turn();
     if (loaded !== null) {
       applier.install(loaded);
-      return true;
+      return;
     }
     await nextTurn();
   }
