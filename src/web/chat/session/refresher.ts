@@ -307,6 +307,7 @@ export class Refresher {
   }
 }
 
-/** Whether a conversation has loaded lines or pins in a range. */
+/** Whether a conversation has loaded lines, pins, or pushed deletions in a range. */
 const hasCopiesIn = (conversation: Conversation, range: IdRange): boolean =>
-  firstLoadedIn(conversation, range) !== null || conversation.pins.some(({ id }) => isWithin(id, range));
+  firstLoadedIn(conversation, range) !== null ||
+  [...conversation.pins, ...conversation.deletions.values()].some(({ id }) => isWithin(id, range));

@@ -98,6 +98,28 @@ it('a conversation is closed again when the message that reopened it is deleted 
   expect(page.state.conversations.get('ben')?.isClosed).toBe(true);
 });
 
+it('a room that is not loaded forgets who deleted a message, once that event is deleted by date', async () => {
+  const { cluster, browser, page } = await setUp(1);
+  cluster.apply('ben', { kind: 'found', room: '#hall', entry: 'open', shows: 'all' });
+  cluster.apply('ann', { kind: 'join', room: '#hall' });
+  cluster.apply('ann', { kind: 'send', to: '#hall', text: 'oops', wallTimeMs: 0 });
+  const message = cluster.views.last;
+  cluster.endBatch();
+  await rest(browser);
+  page.session.state.change((state) => withConversation(state, '#hall', withGap));
+
+  cluster.apply('ben', { kind: 'erase', message });
+  cluster.endBatch();
+  await rest(browser);
+  expect(page.state.conversations.get('#hall')?.deletions.size).toBe(1);
+
+  const messages = [cluster.views.last];
+  cluster.apply('', { kind: 'delete-before', beforeMs: Number.MAX_SAFE_INTEGER, messages, mail: [] });
+  cluster.endBatch();
+  await rest(browser);
+  expect(page.state.conversations.get('#hall')?.deletions.size).toBe(0);
+});
+
 it('a page that was loaded offline posts without reading', async () => {
   const { browser, page, unread } = await setUp(2);
   browser.setNetwork('down');
