@@ -12,7 +12,7 @@ export function locksOutObserver(body: CommandBody): boolean {
   if (body.kind === 'administer') return body.action.kind === 'ban' && body.action.name === OBSERVER;
   if (body.kind === 'operate' && body.command.kind === 'require-sso') return true;
   if (body.kind !== 'operate' || !('name' in body.command)) return false;
-  return body.command.name === OBSERVER && ['ban', 'delete', 'reset'].includes(body.command.kind);
+  return body.command.name === OBSERVER && ['ban', 'delete', 'reset', 'add-bot'].includes(body.command.kind);
 }
 
 export const withKnownPassword = (body: CommandBody): CommandBody =>
@@ -29,6 +29,10 @@ export function withinModel(body: CommandBody): CommandBody {
   if (body.kind === 'operate') return { ...body, command: withoutGuests(body.command) };
   if (body.kind === 'administer') return { ...body, action: withoutGuests(body.action) };
   if (body.kind === 'bring-people') return { ...body, asGuests: undefined };
+  // The model does not know that a user group takes a name away from accounts.
+  if (body.kind === 'user-group') return body.userGroup === 'fay' ? { ...body, userGroup: 'devs' } : body;
+  // Nor does it know which logins belong to a sign-in.
+  if (body.kind === 'end-sign-in') return { ...body, id: 'unknown' };
   if (body.kind === 'sign-push') return { ...body, key: PUSH_KEY };
   if (body.kind === 'revoke-imported')
     return { ...body, archives: false, members: body.members.map((it) => ({ ...it, rank: 'none' })) };

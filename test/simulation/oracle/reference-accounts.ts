@@ -1,6 +1,7 @@
 import type { CommandBody } from '../../../src/chat/commands/index.ts';
 import type { ChatResult, Refusal } from '../../../src/chat/state/result.ts';
 import type { LoginProof } from '../../../src/chat/rules/logins.ts';
+import { NO_PASSWORD } from '../../../src/chat/state/settings-and-hooks.ts';
 import type { RefAccount, RefClient, RefConnection, ReferenceState } from './reference-state.ts';
 import { changeRights } from './reference-administrators.ts';
 import { devicesOf, emptyFor } from './reference-mailboxes.ts';
@@ -92,6 +93,7 @@ export function applyOperatorCommand(
   if (machineResult.kind !== 'ordered') return machineResult;
   if (command.kind === 'require-sso') state.isSsoRequired = command.required === 'on';
   if (command.kind === 'add') state.addAccount(command.name, command.passwordHash);
+  if (command.kind === 'add-bot') addBot(state, command);
   if (command.kind === 'login') {
     const { days } = command.issuer === '' ? state.provider : command;
     state.provider = { isOn: command.login === 'on', days };
@@ -227,6 +229,21 @@ export function deleteBefore(
   for (const line of underway) conversations.rewrite(line, 'deleted', '');
   for (const { id } of received) conversations.remove(id);
   return { kind: 'ordered', subject: '', count: texts.length + oldMail.length };
+}
+
+/** Creates an account that only an app password opens, or turns an existing account into one. */
+function addBot(state: ReferenceState, { name, key }: { readonly name: string; readonly key: string }): void {
+  const existing = state.accountCalled(name);
+  if (existing !== undefined) {
+    Object.assign(existing, { usesSso: false, isUnlinked: false });
+    setPassword(existing, NO_PASSWORD);
+    logOut(state, existing, null);
+    state.timers?.stopPosts(existing.index, 'reset');
+  }
+
+  const account = existing ?? state.addAccount(name, NO_PASSWORD);
+  account.apps.set('bot', key);
+  account.credentialVersion += 1;
 }
 
 export function setPassword(account: RefAccount, passwordHash: string): void {

@@ -75,6 +75,15 @@ export const LOCKOUTS: Readonly<Record<string, Lockout>> = {
     since: VERSION_WITH.operatorCommands,
     steps: (stage) => [stage.operate({ kind: 'reset', name, passwordHash: 'hash of once', forMs: 1e12 })],
   },
+  'a conversion into a bot': {
+    against: ALL_USERS,
+    since: VERSION_WITH.botAccounts,
+    stopsEmails: true,
+    *steps(stage) {
+      yield stage.operate({ kind: 'revoke-admin', name });
+      yield stage.operate({ kind: 'add-bot', name, key: 'k9', converts: true });
+    },
+  },
   'a password change': {
     against: ALL_USERS,
     since: VERSION_WITH.passwordChanges,
