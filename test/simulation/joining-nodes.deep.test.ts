@@ -10,7 +10,8 @@
 import { describe, expect, it } from 'vitest';
 import { planWithFaults, runAndCheck } from './scenario-helpers.ts';
 
-const SEEDS = [1];
+/** With some seeds, the new leader does not need the vote of a learner. */
+const SEEDS = [2];
 
 describe('two nodes that join a simulated three-node cluster', () => {
   it.each(SEEDS)('are promoted to voters one at a time when both are ready at once, seed %i', (seed) => {
