@@ -9,7 +9,7 @@ import type { ChatMachine } from '../../../src/chat/chat-machine.ts';
 import { DEFAULT_CONVERSATION_LIMITS } from '../../../src/chat/state/conversation.ts';
 import { reachableBytes } from '../../support/heap.ts';
 import { describeShape, type Shape } from '../fairness/hostile-chats.ts';
-import { create } from '../harness.ts';
+import { create, n1 } from '../harness.ts';
 import { MeteredChat, MIXED_SHAPES, sumOf } from './metered-chat.ts';
 
 export type Probe = { readonly shapes: readonly Shape[] } & (
@@ -97,9 +97,17 @@ function fill(shape: Shape, limitBytes: number, scale: number): MeteredChat {
   // Near the limit, the rules delete history to make space. That must not replace a flood with accounts.
   const flooded = machine.counts().messages;
   const isFloodDisplaced = (): boolean => flooded > 4 * size && machine.counts().messages < 0.99 * flooded;
-  for (let at = 0; !isFloodDisplaced(); at++)
-    if (hostile.chat.do(hostile.chat.connect(), create(`n${at}`)).kind === 'full') break;
+  for (let at = 0; !isFloodDisplaced(); at++) if (!addAccount(chat, `n${at}`)) break;
   return chat;
+}
+
+/** Returns false if the chat is full. One with guests has no open registration, so an operator adds it. */
+function addAccount({ hostile: { chat } }: MeteredChat, name: string): boolean {
+  const { kind } = chat.do(chat.connect(), create(name));
+  if (kind !== 'refused') return kind !== 'full';
+
+  const command = { kind: 'add', name, passwordHash: 'hash', forMs: 1 } as const;
+  return chat.do({ node: n1, number: 0 }, { kind: 'operate', operator: 'root', command }).kind !== 'full';
 }
 
 /** Returns only the machine, so that the memory of the test's own records is freed. */
