@@ -7,8 +7,62 @@ import { compareSizes, expectNone, isListedIn } from './compare-sizes.ts';
 import { MeteredWorker } from './metered-worker.ts';
 import { variedScenarios, type Scenario } from './scenarios.ts';
 
+/** In these, `remove`, `administer`, `unbring` and `end-sign-in` exceed the bound, which is rare. */
+const RARE: readonly Scenario[] = [
+  {
+    shape: {
+      place: 'one room',
+      floods: [{ action: 'invitations and bans', text: 'mentions of the crowd' }],
+      bystander: 'blocks eve',
+    },
+    later: { action: 'blocks', text: 'long' },
+    storage: 'memory',
+    sender: 'eve',
+    seed: 423_245_297,
+  },
+  {
+    shape: {
+      place: 'one direct conversation',
+      floods: [{ action: 'messages', text: 'long' }],
+      bystander: 'is banned',
+    },
+    later: { action: 'followed threads', text: '@here' },
+    storage: 'a history file',
+    sender: 'eve',
+    seed: 940_834_823,
+  },
+  {
+    shape: {
+      place: 'direct conversations',
+      floods: [
+        { action: 'stars and levels', text: '@here' },
+        { action: 'a crowd that writes to both', text: 'mentions' },
+      ],
+      bystander: 'blocks eve',
+    },
+    later: { action: 'files', text: 'false mentions' },
+    storage: 'a history file',
+    sender: 'bob',
+    seed: 684_042_066,
+  },
+  {
+    shape: {
+      place: 'many rooms',
+      floods: [
+        { action: 'messages', text: 'false mentions' },
+        { action: 'comments', text: 'mentions of the crowd' },
+      ],
+      bystander: 'is a guest',
+    },
+    later: { action: 'blocks', text: 'false mentions' },
+    storage: 'memory',
+    sender: 'eve',
+    seed: 689_105_098,
+  },
+];
+
 /** The seed is fixed, because these scenarios are examples: each listed request exceeds the bound in one. */
-const SCENARIOS = variedScenarios({ inOneRoom: 45, direct: 10, anywhere: 45 }, 1);
+const SCENARIOS = [...variedScenarios({ inOneRoom: 45, direct: 10, anywhere: 45 }, 1), ...RARE];
 
 let worker: MeteredWorker;
 beforeAll(async () => {

@@ -37,6 +37,7 @@ const RULES: readonly Capped[] = [
       'command login',
       'command attach',
       'command logout',
+      'command end-sign-in',
       'command hello',
       'command hello-device',
       'command renew-password',

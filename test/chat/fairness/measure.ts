@@ -8,6 +8,7 @@ import { ChatMachine } from '../../../src/chat/chat-machine.ts';
 import type { CommandBody } from '../../../src/chat/commands/index.ts';
 import { conversationIndex } from '../../../src/chat/ids.ts';
 import { budgets } from '../../../src/chat/state/budgets.ts';
+import { MessageHeap } from '../../../src/chat/state/messages/message-heap.ts';
 import { searchTextsOf } from '../../../src/chat/state/messages/search-texts.ts';
 import { n1 } from '../harness.ts';
 import { piecesOf, restore } from '../snapshot/snapshot-helpers.ts';
@@ -18,6 +19,7 @@ import { ForgetfulHistory } from './forgetful-history.ts';
 import { BYSTANDER, HOSTILE, HostileChat, type HostileOptions } from './hostile-chats.ts';
 import { Requests, isCommand, isGenerator, type RequestName, type Write } from './requests.ts';
 import type { Scenario } from './scenarios.ts';
+import { $meter } from './step-meter.ts';
 
 export interface Trial extends Pick<HostileOptions, 'limits' | 'conversationLimits'> {
   readonly scenario: Scenario;
@@ -59,6 +61,20 @@ const SMALL_BUDGETS = {
 const USERS = [HOSTILE, BYSTANDER];
 /** After a command, the leader's own commands run at most this often. */
 const FOLLOW_UPS = 2;
+
+/**
+ * Whichever command fills a slab moves an older one to the disk. That cost depends on the slab's contents and
+ * not on the chat's size, but would look like growth. So a request's first slab takes no steps.
+ */
+let hasFreeSlab = false;
+// oxlint-disable-next-line typescript/unbound-method -- it is called with its `this` below.
+const { store } = MessageHeap.prototype;
+MessageHeap.prototype.store = function (number, slab): void {
+  const { steps } = $meter;
+  store.call(this, number, slab);
+  if (hasFreeSlab) $meter.steps = steps;
+  hasFreeSlab = false;
+};
 
 export function measure(trial: Trial): readonly Measurement[] {
   Object.assign(budgets, SMALL_BUDGETS, { turn: trial.turn });
@@ -179,6 +195,7 @@ class TrialRun {
     const disk = this.#disk;
     disk.emptyCache();
     disk.blockingReads = 0;
+    hasFreeSlab = true;
 
     // A view that can yield returns a generator. Each of its steps is a turn, and so is each finished disk
     // read.
