@@ -123,6 +123,22 @@ async function logIn(page: Page): Promise<void> {
   await proceed.click();
 }
 
+/** Leaves Glewlwyd's list of accounts. Its page renders again after each request, which may lose a click. */
+async function continueToForm(page: Page): Promise<void> {
+  const next = page.getByRole('button', { name: /Back|Continue/ }).first();
+  await until('Glewlwyd asks for the password', async () => {
+    if (await page.getByPlaceholder('Your password').isVisible()) return true;
+    try {
+      await next.click({ timeout: 2_000 });
+    } catch (error) {
+      if (!(error instanceof browserErrors.TimeoutError)) throw error;
+    }
+    return false;
+  }).catch(async (cause: unknown) => {
+    throw new Error(`${page.url()} shows: ${await page.locator('body').innerText()}`, { cause });
+  });
+}
+
 describe.runIf(usr !== null)('single sign-on with Glewlwyd', () => {
   it.each([false, true])(
     'signs a user in, and asks for the password again after a sign-out (signature check: %s)',
@@ -164,8 +180,8 @@ describe.runIf(usr !== null)('single sign-on with Glewlwyd', () => {
 
       // Glewlwyd shows its list of accounts, and rejects `max_age` only after that.
       await button('Sign in with Glewlwyd').click();
-      await button('Back').click();
-      await button('Continue').click();
+      await button('Back').waitFor();
+      await continueToForm(page);
 
       // The node retries with the prompt `login`.
       await logIn(page);
