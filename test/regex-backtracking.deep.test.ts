@@ -13,6 +13,12 @@ import { expect, it } from 'vitest';
 const FOLDERS = ['chat', 'client', 'web', 'transport', 'node', 'status', 'uploads', 'import-export'];
 const SOURCE = join(import.meta.dirname, '../src');
 
+/**
+ * By default, recheck's fuzzer also counts a slow match as an attack, and so fails linear patterns on a busy
+ * machine. Without these timeouts, it judges by the number of steps alone.
+ */
+const STEPS_ONLY = { seedingTimeout: null, incubationTimeout: null, attackTimeout: null };
+
 interface Pattern {
   readonly pattern: string;
   readonly flags: string;
@@ -36,7 +42,7 @@ function patternsIn(file: string): readonly Pattern[] {
 
 /** Says what is wrong with a literal. Null if it is safe. */
 function problemOf({ pattern, flags }: Omit<Pattern, 'file'>): string | null {
-  const result = checkSync(pattern, flags, { timeout: 60_000 });
+  const result = checkSync(pattern, flags, { timeout: 60_000, ...STEPS_ONLY });
   if (result.status === 'safe') return null;
   return result.status === 'vulnerable' ? `vulnerable, as with ${result.attack.pattern}` : result.status;
 }
