@@ -1,4 +1,4 @@
-import { findFreePorts } from '../../src/cli/node/preflight.ts';
+import { reservePorts } from '../system/ports.ts';
 import { EtcdCodec } from './etcd-codec.ts';
 import { SERVER_INDEXES, type ClusterPlan, type Program } from './servers.ts';
 
@@ -14,7 +14,7 @@ const ALL_KEYS = 'AA==';
 
 /** Three members with the default timings and durability. */
 export async function etcdPlan(): Promise<ClusterPlan> {
-  const ports = await findFreePorts(6);
+  const ports = await reservePorts(6);
   const clientPorts = ports.slice(0, 3);
   const clientUrl = (index: number): string => `http://127.0.0.1:${ports[index]}`;
   const peerUrl = (index: number): string => `http://127.0.0.1:${ports[3 + index]}`;

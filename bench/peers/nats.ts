@@ -1,4 +1,4 @@
-import { findFreePorts } from '../../src/cli/node/preflight.ts';
+import { reservePorts } from '../system/ports.ts';
 import { ask, type Codec, type Decoded, type Outcome } from './codec.ts';
 import { SERVER_INDEXES, type ClusterPlan, type Program } from './servers.ts';
 
@@ -16,7 +16,7 @@ interface StreamInfo {
 
 /** Three servers with JetStream, and one stream in files on all of them. */
 export async function natsPlan(): Promise<ClusterPlan> {
-  const ports = await findFreePorts(6);
+  const ports = await reservePorts(6);
   const [firstPort = 0] = ports;
   const routeUrl = (index: number): string => `nats://127.0.0.1:${ports[3 + index]}`;
   const serverName = (index: number): string => `n${index}`;

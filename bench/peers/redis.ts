@@ -1,4 +1,4 @@
-import { findFreePorts } from '../../src/cli/node/preflight.ts';
+import { reservePorts } from '../system/ports.ts';
 import type { Compactions } from '../system/system.ts';
 import { ask, keyOf, type Codec, type Decoded, type Outcome } from './codec.ts';
 import type { ClusterPlan, Program } from './servers.ts';
@@ -14,7 +14,7 @@ const INFO_REPLY = /^\$\d+\r\n(.*)\r\n\r\n/s;
  * rewrites that file whenever it has doubled, from 64 MiB on.
  */
 export async function redisPlan(): Promise<ClusterPlan> {
-  const ports = await findFreePorts(3);
+  const ports = await reservePorts(3);
   const [primary = 0] = ports;
   return {
     name: 'redis',

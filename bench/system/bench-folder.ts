@@ -1,12 +1,12 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { findFreePorts } from '../../src/cli/node/preflight.ts';
 import type { ClusterConfig } from '../../src/config/cluster-config.ts';
 import { TimingsSchema } from '../../src/config/limits-schema.ts';
 import { loadConfig } from '../../src/config/load-config.ts';
 import { SECRET_FILE_NAME, writeSecretFile } from '../../src/secrets/secret-file.ts';
 import { newSecret } from '../../src/secrets/cluster-keys.ts';
+import { reservePorts } from './ports.ts';
 
 const PORTS_PER_NODE = 4;
 /** A node refuses an election timeout of fewer heartbeats. */
@@ -46,7 +46,7 @@ export async function makeBenchFolder(
   heartbeatMs?: number,
   limits: Readonly<Record<string, string>> = {},
 ): Promise<BenchFolder> {
-  const ports = await findFreePorts(nodeCount * PORTS_PER_NODE);
+  const ports = await reservePorts(nodeCount * PORTS_PER_NODE);
   const addressOf = (index: number): string => `127.0.0.1:${ports[index] ?? 0}`;
   const nodes = Array.from({ length: nodeCount }, (_, index) => {
     const first = index * PORTS_PER_NODE;

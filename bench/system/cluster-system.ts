@@ -59,10 +59,16 @@ export class ClusterSystem implements System {
     const folder = await makeBenchFolder(nodes, storage, peers, heartbeatMs, limits);
 
     const logLines: string[] = [];
+    const onLine = (node: string, line: string): void =>
+      void logLines.splice(0, logLines.push(`${node} | ${line}`) - 50);
+    const nodeExited = new AbortController();
     const cluster = new LocalCluster({
       config: folder.config,
-      onLine: (node, line) => void logLines.splice(0, logLines.push(`${node} | ${line}`) - 50),
-      onExit: () => undefined,
+      onLine,
+      onExit: ({ node, failure }, exit) => {
+        onLine(node, `exited: ${failure?.sentence ?? exit.signal ?? `code ${exit.code}`}`);
+        nodeExited.abort();
+      },
       flags: [...releaseFlags, ...extraFlags],
       ...(program !== undefined && { program }),
     });
@@ -72,10 +78,11 @@ export class ClusterSystem implements System {
       cluster,
       logLines,
     );
+
     cluster.startAll();
     try {
-      const timeout = AbortSignal.timeout(START_WITHIN_MS);
-      await cluster.untilReady(signal === undefined ? timeout : AbortSignal.any([signal, timeout]));
+      const signals = [AbortSignal.timeout(START_WITHIN_MS), nodeExited.signal, ...(signal ? [signal] : [])];
+      await cluster.untilReady(AbortSignal.any(signals));
     } catch (error) {
       await system.stop();
       throw new Error(`the cluster did not come up:\n${logLines.join('\n')}`, { cause: error });

@@ -7,8 +7,8 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { classifyByPrefix, type SenderConnection } from '../../src/cli/local/chat-load.ts';
-import { findFreePorts } from '../../src/cli/node/preflight.ts';
 import { NODE_FLAGS, NODE_VARIABLES, OPTIMIZE_EARLY } from '../../src/cli/node/node-flags.ts';
+import { reservePorts } from './ports.ts';
 import type { LoadSource, System } from './system.ts';
 
 const PROGRAM = fileURLToPath(new URL('../relay/relay-node.js', import.meta.url));
@@ -43,7 +43,7 @@ export class RelaySystem implements System {
 
   static async start(content: RelayContent = 'lines', signal?: AbortSignal): Promise<RelaySystem> {
     const folder = mkdtempSync(join(tmpdir(), 'conclave-relay-'));
-    const [leader = 0, ...followers] = await findFreePorts(3);
+    const [leader = 0, ...followers] = await reservePorts(3);
     const start = (name: string, args: readonly (string | number)[]): ChildProcess => {
       const own = join(folder, name);
       mkdirSync(own);

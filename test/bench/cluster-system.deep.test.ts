@@ -36,3 +36,10 @@ describe('ClusterSystem under load', () => {
     expect(pushed?.count ?? 0).toBeGreaterThan(0);
   });
 });
+
+it('ClusterSystem reports a node that exits during the start, without waiting for its timeout', async () => {
+  await expect(ClusterSystem.start({ extraFlags: ['--no-such-flag'] })).rejects.toMatchObject({
+    message: expect.stringMatching(/n\d \| exited: code 9/),
+    cause: { cause: { name: 'AbortError' } },
+  });
+});
