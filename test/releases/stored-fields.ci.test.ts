@@ -27,13 +27,7 @@ const NEVER_RECORDED = [
 ];
 
 /** The fields that no recording sets yet. The next recording must set them, and empty this list. */
-const NOT_YET_RECORDED = namesIn(`
-  activityMarks.floor activityMarks.threads auditEntry.guestRoom block.upTo client.app client.label
-  connection.app hour.hour invitation.guestRoom laterItem.occurrence laterItem.sentAs leftRooms.allUpTo
-  level.closedAt pair.firstUnreadFrom pair.secondUnreadFrom pair.setbacks pendingPost.about person.away
-  person.isGuest person.isUnsubscribed person.mailedUpTo person.origin room.formerName room.opensFrom
-  room.setbacks subscription.label threadMark.message threadMark.upTo
-`);
+const NOT_YET_RECORDED = namesIn('');
 
 /** The codec of each item that has declared fields. */
 const CODECS = new Map<number, { readonly layout: Layout; readonly read: (reader: ByteReader) => unknown }>([

@@ -24,6 +24,7 @@ export const RELEASES = [
   '0.9.0',
   '1.0.0',
   '1.1.0',
+  '1.2.0',
 ] as const;
 
 /** The release from which users upgrade to the current one, which may not be recorded yet. */
