@@ -240,12 +240,29 @@ export const VERSIONS = [
   },
 ] as const satisfies readonly Row[];
 
-export type Feature = (typeof VERSIONS)[number]['features'][number];
+type Version = (typeof VERSIONS)[number];
 
-/** The version that introduced each feature. */
+/** The oldest version that a node serves. It replays older ones, and its leader then raises the cluster. */
+export const FLOOR = 12;
+
+/** A feature of any version. Only the code that replays the log can name one. */
+export type ReplayedFeature = Version['features'][number];
+
+/** The whole numbers from 0 to `Max`. */
+type UpTo<Max, Smaller extends number[] = []> = Smaller['length'] extends Max
+  ? Max | Smaller[number]
+  : UpTo<Max, [...Smaller, Smaller['length']]>;
+
+/** A feature above the floor, which a cluster may lack. Raising the floor lets the compiler list dead checks. */
+export type Feature = Exclude<Version, { version: UpTo<typeof FLOOR> }>['features'][number];
+
+/** The version that introduced each feature. The linter allows it only in the code that replays the log. */
 export const VERSION_WITH = Object.fromEntries(
   VERSIONS.flatMap(({ version, features }) => features.map((feature) => [feature, version])),
-) as Readonly<Record<Feature, number>>;
+) as Readonly<Record<ReplayedFeature, number>>;
+
+/** Whether a cluster with this version of the rules has the feature. */
+export const hasFeature = (version: number, feature: Feature): boolean => version >= VERSION_WITH[feature];
 
 /** The newest released version. Versions count from 1, and only the last one can be unreleased. */
 export const NEWEST: number = VERSIONS.filter(({ isReleased }) => isReleased).length;
