@@ -12,6 +12,7 @@ import {
   type FolderEnd,
 } from '../../node/backups/saved-chat.ts';
 import { filesOf, findFiles } from '../../node/backups/backup-files.ts';
+import { asStored } from '../../node/backups/saved-views.ts';
 import { restoreFiles } from '../../node/backups/restore-files.ts';
 import {
   CliError,
@@ -74,7 +75,7 @@ export async function recoverCommand(id: string | undefined, options: RecoverOpt
   const source = chooseFolder(foldersWithData, id, config);
   const { node, path, end } = source;
 
-  const chat = await loadAndReport(source, config, options.before).catch((error: unknown) => {
+  const reported = await loadAndReport(source, config, options.before).catch((error: unknown) => {
     throw explainBug(error, node, locationArguments(config, options)) ?? error;
   });
   for (const other of foldersWithData) {
@@ -83,10 +84,10 @@ export async function recoverCommand(id: string | undefined, options: RecoverOpt
   }
 
   // Other voters may still have their data. The operator must abandon each of them by name.
-  const laterMembers = unqueriedMembers(configuredAnswers, chat.members);
+  const laterMembers = unqueriedMembers(configuredAnswers, reported.members);
   const answers = [...configuredAnswers, ...(await queryLeaderlessNodes(laterMembers, options))];
   const localNodes = localFolders.map((other) => other.node);
-  const survivors = possibleSurvivors(chat.members, answers, localNodes);
+  const survivors = possibleSurvivors(reported.members, answers, localNodes);
   for (const survivor of survivors) printLines(`${survivor.node} ${survivor.what}.`);
 
   // A dry run has now reported the data, and must not advise a command that would be refused.
@@ -113,6 +114,9 @@ export async function recoverCommand(id: string | undefined, options: RecoverOpt
     .map((configured) => nodeDataDir(config, configured.id))
     .flatMap((nodeFolder) => [nodeFolder, ...oldFoldersOf(nodeFolder)])
     .filter((other) => other !== path);
+
+  // The new cluster begins in the data's version. If that is below the floor, its first leader raises it.
+  const chat = await asStored(reported, () => readChat(path, options.before));
 
   // Link the uploaded files from the old folders into the new one, which gets the old one's owner.
   const { files, oldPaths } = await replaceFolders(config, path, async (draft) => {
@@ -151,9 +155,7 @@ async function loadAndReport(
   if (before !== undefined) assertCanStopBefore(before, node, end);
   const warnings = before === undefined ? [] : await warnUnlessFailsAt(before, node, path);
 
-  const chat = await readNodeFolder(path, before);
-  if (chat === null) throw new CliError(`${shellPath(path, process.cwd())} contains no messages.`);
-
+  const chat = await readChat(path, before);
   printLines(
     `${node} has ${describeChat(chat)}.`,
     ...describeLoss(chat, config),
@@ -163,6 +165,12 @@ async function loadAndReport(
     ...warnings,
     ...describeReopened(chat),
   );
+  return chat;
+}
+
+async function readChat(path: string, before: number | undefined): Promise<FolderChat> {
+  const chat = await readNodeFolder(path, before);
+  if (chat === null) throw new CliError(`${shellPath(path, process.cwd())} contains no messages.`);
   return chat;
 }
 

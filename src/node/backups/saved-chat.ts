@@ -9,6 +9,7 @@ import type { NodeId } from '../../base/ordered-log.ts';
 import { countDropped, type DroppedEntries } from './dropped-entries.ts';
 import { OWN_CLOCKS } from '../clocks.ts';
 import { firstMessageId } from './first-message-id.ts';
+import { isRaised } from './saved-views.ts';
 import { ChatMachine } from '../../chat/chat-machine.ts';
 import { nodeDataDir, type ClusterConfig } from '../../config/cluster-config.ts';
 import { NodeDisk } from '../../disk/node-disk.ts';
@@ -29,6 +30,7 @@ import { THIS_RELEASE } from '../release.ts';
 
 /** A chat loaded from a data folder or a backup, without a running node. */
 export interface SavedChat {
+  /** In the stored version of the rules. Get its views from `viewsOf`. */
   readonly machine: ChatMachine;
   /** Applies log entries to `machine`, and knows the last one applied. */
   readonly applier: Applier<unknown>;
@@ -180,11 +182,14 @@ export async function readBackup(file: string, shownAs = file): Promise<SavedCha
  *   those numbers would mistake new messages for old ones.
  */
 export async function createClusterFrom(
-  { machine, applier, atMs }: SavedChat,
+  chat: SavedChat,
   config: ClusterConfig,
   bootstrapNode: NodeId,
   path: string = nodeDataDir(config, bootstrapNode),
 ): Promise<void> {
+  if (isRaised(chat)) throw new Error('a chat that was raised for its views cannot start a cluster');
+
+  const { machine, applier, atMs } = chat;
   machine.revokeFirstInvitation();
   machine.expireClients();
   machine.dropSubscriptions();
