@@ -47,10 +47,9 @@ it('every relative link in the docs points to an existing file and heading', () 
   expect(broken).toEqual([]);
 });
 
-it('docs/README.md lists every page of the manual but the early releases, which Upgrading links', () => {
+it('docs/README.md lists every page of the manual', () => {
   const paths = manual.map((page) => relative(dirname(INDEX), page));
-  expect(paths.filter((path) => !textOf(INDEX).includes(`](${path})`))).toEqual(['early-releases.md']);
-  expect(textOf(join(ROOT, 'docs/guides/upgrading.md'))).toContain('](../early-releases.md)');
+  expect(paths.filter((path) => !textOf(INDEX).includes(`](${path})`))).toEqual([]);
 });
 
 it('every page and heading that a message, comment, alert or package names exists', () => {

@@ -133,8 +133,8 @@ its own, and its source file defines its bytes:`,
 const versions = (): readonly string[] => [
   '## Versions of the rules',
   `A cluster writes the chat's snapshot in the format of its version of the rules. It thus keeps writing what
-its older nodes can read, until \`conclave upgrade\` raises the version. The
-[protocol](protocol.md#what-came-with-which-version) lists what each version adds.`,
+its older nodes can read, until \`conclave upgrade\` raises the version.
+[version-table.ts](../../src/chat/version-table.ts) lists what each version adds.`,
   `Versions 1 to ${VERSIONS.length} write the formats ${VERSIONS.map((it) => it.snapshotFormat).join(', ')}, in that order.`,
 ];
 
