@@ -1,6 +1,7 @@
 import { resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { Command } from 'commander';
+import { recordLogs } from './recording/record-logs.ts';
 import { buildProgram, recordRelease } from './recording/record-release.ts';
 import { unpackData, unpackProgram } from './stored-release.ts';
 
@@ -18,6 +19,13 @@ export async function main(argv: readonly string[]): Promise<void> {
     .argument('[checkout]', 'the folder of that release, with its dependencies installed', PROJECT)
     .action(async (checkout: string) => {
       console.log(await recordRelease(resolve(checkout)));
+    });
+  program
+    .command('record-logs')
+    .description('record only the logs that pin the newest rules of a release')
+    .argument('<checkout>', 'the folder of that release, with its dependencies installed')
+    .action(async (checkout: string) => {
+      console.log(await recordLogs(resolve(checkout)));
     });
   program
     .command('unpack')

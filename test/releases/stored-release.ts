@@ -37,7 +37,13 @@ export const PROGRAM = 'bin/conclave.js';
 export function releaseOf(version: string) {
   const folder = fileURLToPath(new URL(version, import.meta.url));
   const file = (name: string): string => join(folder, `${name}.br`);
-  return { folder, program: file('program'), data: file('data'), contents: file('contents') };
+  return {
+    folder,
+    program: file('program'),
+    data: file('data'),
+    contents: file('contents'),
+    logs: file('logs'),
+  };
 }
 
 /** Returns the description of a release's stored data. */
