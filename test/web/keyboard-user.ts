@@ -34,10 +34,25 @@ export class KeyboardUser {
     this.#page = page;
   }
 
-  /** Presses a key, and waits until `target` has the focus. */
+  /** Presses a key, and waits until `target` has the focus. After a dialog, a field must also take keys. */
   async press(key: string, target: Locator): Promise<void> {
+    const dialogs = this.#page.locator('dialog');
+    const dialogsBefore = await dialogs.count();
     await this.#page.keyboard.press(key);
     await this.expectFocusOn(target);
+
+    if ((await dialogs.count()) < dialogsBefore) await this.#expectTypingToWork();
+  }
+
+  /** Types a letter into the focused message field, if there is one, and deletes it again. */
+  async #expectTypingToWork(): Promise<void> {
+    const field = this.#page.locator('textarea:focus');
+    if ((await field.count()) === 0) return;
+
+    const { length } = await field.inputValue();
+    await this.#page.keyboard.press('x');
+    expect(await field.inputValue(), 'a letter typed after a dialog').toHaveLength(length + 1);
+    await this.#page.keyboard.press('Backspace');
   }
 
   async type(text: string): Promise<void> {

@@ -83,11 +83,27 @@ export class Person {
   }
 
   async send(text: string): Promise<void> {
-    await this.page.getByRole('textbox', { name: /^Message to/ }).fill(text);
+    await this.#write(text);
+
     // On a phone, Enter begins a new line.
     const isPhone = await this.page.evaluate(() => matchMedia('(pointer: coarse)').matches);
     if (isPhone) await this.page.getByRole('button', { name: 'Send', exact: true }).tap();
     else await this.page.keyboard.press('Enter');
+  }
+
+  /** Puts a text into the message field. A user types at once if that has the focus, without a click. */
+  async #write(text: string): Promise<void> {
+    const field = this.page.getByRole('textbox', { name: /^Message to/ });
+    const isReady = await field.evaluate(
+      (it: HTMLTextAreaElement) => it === document.activeElement && it.value === '' && !it.readOnly,
+    );
+    if (!isReady) return field.fill(text);
+
+    // `fill` would select the field anew, and so hide that it has lost its caret. The rest of the text comes
+    // in one piece, because it may be long, or have line breaks.
+    const [first = '', ...rest] = text;
+    await this.page.keyboard.type(first);
+    if (rest.length > 0) await this.page.keyboard.insertText(rest.join(''));
   }
 
   /** Sends the open dialog _Forward_ to the user's notes, which are their conversation with themselves. */

@@ -32,9 +32,22 @@ export function useModal(onClose: () => void, isBackdrop = isDialog): RefObject<
       observer.disconnect();
       dialog.close();
       removeLog();
+      queueMicrotask(restoreCaret);
     };
   }, []);
   return element;
+}
+
+/**
+ * Gives the focused text field its caret back. If a dialog is removed with the caret in it, Chromium returns
+ * only the focus, and the field ignores every key. Focusing a field anew puts the caret where it was.
+ */
+function restoreCaret(): void {
+  const field = document.activeElement;
+  if (!(field instanceof HTMLInputElement || field instanceof HTMLTextAreaElement)) return;
+
+  field.blur();
+  field.focus({ preventScroll: true });
 }
 
 /**
