@@ -1,4 +1,5 @@
 import packageJson from '../../package.json' with { type: 'json' };
+import { FLOOR } from '../chat/version-table.ts';
 import { RULES, type Rules } from '../chat/versions.ts';
 import { DEFAULT_SUPPORTED_VERSIONS, type SupportedVersions } from '../raft/driver/versions.ts';
 
@@ -14,9 +15,7 @@ export interface Release {
 
 /**
  * `behaviour` is the newest version of the chat's rules, the code that decides each command. Data format N
- * goes with version N of the rules, and the formats differ only in the chat's state. Version 2 adds rooms,
- * history and several devices per user, version 3 user management and shares, and version 4 reactions, ranks,
- * files and webhooks.
+ * goes with version N of the rules, and the formats differ only in the chat's state.
  */
 export const THIS_RELEASE: Release = {
   version: packageJson.version,
@@ -24,6 +23,7 @@ export const THIS_RELEASE: Release = {
     ...DEFAULT_SUPPORTED_VERSIONS,
     reads: { lowest: 1, highest: RULES.length },
     behaviour: RULES.length,
+    floor: FLOOR,
   },
   rules: RULES,
 };

@@ -45,6 +45,7 @@ import { PassedTicks } from './passed-ticks.ts';
 import { ForeignCallers, clusterIdIn, isRefusalOfOtherCluster } from './other-clusters.ts';
 import { Peers, type Greeting, type LinkProblem, type PeerNetworkListener } from './peers.ts';
 import { DEFAULT_SUPPORTED_VERSIONS, type SupportedVersions } from './versions.ts';
+import { outdatedPeerReason } from './version-upgrade.ts';
 import type { Replica } from './replica.ts';
 import { replacedMachineText, successorOf } from './retired-folders.ts';
 import { Submitter } from './submitter.ts';
@@ -285,6 +286,9 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
 
   /** Decides whether to accept the connection of the peer that sent this greeting. */
   admit(greeting: Greeting): Admission {
+    const outdated = outdatedPeerReason(this.#supportedVersions, greeting);
+    if (outdated !== null) return { kind: 'refused', why: outdated };
+
     if (this.#phase.kind !== 'running') return admitToBootstrap(this.#parts.self, greeting);
 
     if (this.#peers.isOtherCluster(greeting.clusterId)) this.#foreignCallers.record(greeting.from);

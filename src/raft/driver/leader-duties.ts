@@ -17,6 +17,7 @@ import {
 } from './members-payload.ts';
 import { successorOf, withRetiredFolders } from './retired-folders.ts';
 import { outdatedLeaderReason, raiseRefusalReason } from './version-upgrade.ts';
+import { floorOf } from './versions.ts';
 import type { ReplicaParts } from './make-replica.ts';
 import type { Replica } from './replica.ts';
 import { ClusterClock, LeaderIntake, LogEndSessions, FailureDetector } from './leader-intake.ts';
@@ -24,12 +25,17 @@ import { ClusterClock, LeaderIntake, LogEndSessions, FailureDetector } from './l
 const matchIndexesOf = (followers: readonly PeerProgress[]): ReadonlyMap<NodeId, number> =>
   new Map(followers.map(({ id, matchIndex }) => [id, matchIndex]));
 
+function isBelowFloor<Result>({ applier: { versions }, program }: ReplicaParts<Result>): boolean {
+  const floor = floorOf(program);
+  return versions.writes < floor.writes || versions.behaviour < floor.behaviour;
+}
+
 /**
  * The leader's work outside the Raft algorithm (the *core*). It has four jobs:
  * - It accepts the nodes' commands through a `LeaderIntake`, which drops duplicates, and proposes them.
  * - It ends the incarnations of silent or removed nodes.
  * - It proposes the membership changes that `MembershipPolicy` chooses.
- * - It transfers leadership and raises the cluster's version.
+ * - It transfers leadership, and raises the cluster's version on request or to the floor.
  *
  * Each node numbers its commands within an *incarnation*, which is one run of its process. Its *session* is
  * that incarnation and its last number. A *folder* is a node's data folder, whose ID changes if it is wiped.
@@ -79,6 +85,8 @@ export class LeaderDuties<Result> {
   #changeRefusal: ChangeRefusal | null = null;
   /** The operator's `raise-version` request whose entry has not been applied yet. */
   #pendingRaise: { readonly writes: number; readonly done: AdminDone } | null = null;
+  /** Whether this leader has accepted or appended the entry that raises the cluster to the floor. */
+  #isRaisingToFloor = false;
   /** Ticks until a leader that cannot accept commands may try again to transfer leadership. */
   #ticksUntilTransfer = 0;
   /**
@@ -109,9 +117,8 @@ export class LeaderDuties<Result> {
   /** Whether the next tick has work to do. */
   get isBusy(): boolean {
     if (this.#policy === null) return false;
-    return (
-      !this.#areMembersSettled || !this.#policy.isIdle || this.#pendingRaise !== null || this.#intake === null
-    );
+    const isRaising = this.#pendingRaise !== null || isBelowFloor(this.#parts);
+    return !this.#areMembersSettled || !this.#policy.isIdle || isRaising || this.#intake === null;
   }
 
   recordContact(peer: NodeId): void {
@@ -141,6 +148,7 @@ export class LeaderDuties<Result> {
     this.#earlyRequests.clear();
     this.#readyNodes.clear();
     this.#ticksUnready = 0;
+    this.#isRaisingToFloor = false;
 
     if (this.#parts.core.role !== 'leader') return;
     this.#policy = new MembershipPolicy(this.#parts.settings.electionTicks, this.#parts.membershipGate);
@@ -231,7 +239,9 @@ export class LeaderDuties<Result> {
   proposeAccepted(): void {
     if (this.#logEndScan !== null) this.#scanToLogEnd();
     const intake = this.#readyIntake();
-    if (intake?.hasPending !== true) return;
+    if (intake === null) return;
+    this.#raiseToFloor(intake);
+    if (!intake.hasPending) return;
 
     const { proposals, from } = intake.take(this.#parts.nowMs());
     this.#proposalRefusal = null;
@@ -249,6 +259,7 @@ export class LeaderDuties<Result> {
 
     // Nothing was appended. Forget the payloads, and tell their senders, who will send them again.
     this.#intake?.rollBack();
+    if (proposals.some(({ kind }) => kind === 'version')) this.#isRaisingToFloor = false;
     this.#failPendingRaise(`the entry was not appended (${refusal}); try again`);
     const reason = refusal === 'too-much-uncommitted' ? refusal : 'not-leader';
     for (const node of from)
@@ -567,6 +578,22 @@ export class LeaderDuties<Result> {
 
     intake.acceptVersion(id, target);
     this.#pendingRaise = { writes: target.writes, done };
+  }
+
+  /**
+   * Raises a cluster that is below this release's floor. The entry follows all inherited ones, which thus keep
+   * their old rules. If it is lost, the next leader repeats it.
+   */
+  #raiseToFloor(intake: LeaderIntake): void {
+    const { applier, core, program, id } = this.#parts;
+    if (!isBelowFloor(this.#parts) || this.#isRaisingToFloor || this.#isDiskFull) return;
+
+    // Every log begins at version 1. The applied version is the cluster's only once the leader has applied
+    // all that it inherited, and so an entry of its own term.
+    if (applier.lastApplied.term !== core.term) return;
+
+    intake.acceptVersion(id, floorOf(program));
+    this.#isRaisingToFloor = true;
   }
 
   /** Completes a `raise-version` request once its entry has been applied here. */

@@ -10,7 +10,7 @@ import type { VersionRange } from './peers.ts';
 
 /**
  * The cluster's format and rules versions. They are agreed in the log, and raised only when every member
- * supports them.
+ * supports them, or to a release's `floor`.
  */
 export interface Versions {
   /** The format version, in which entries' payloads are written. */
@@ -58,6 +58,16 @@ export interface SupportedVersions {
   readonly behaviour: number;
   /** The encodings of command batches in those format versions. */
   readonly batches: BatchFormats;
+  /**
+   * The oldest version of both kinds that it runs under, although it reads older data. Its leader raises an
+   * older cluster to this version, and it refuses peers that cannot read it. Default: 1.
+   */
+  readonly floor?: number;
+}
+
+/** The versions to which this release raises an older cluster by itself. */
+export function floorOf({ floor }: SupportedVersions): Versions {
+  return floor === undefined ? FIRST_VERSIONS : { writes: floor, behaviour: floor };
 }
 
 /** The default for a node that declares no versions of its own. The public API calls it `PROGRAM`. */

@@ -32,6 +32,7 @@ import { boundBodies, limitHandlerTime, maxHeadBytes } from './http-limits.ts';
 import { Backlogs, boundPipelining } from './pipelining.ts';
 import { EventSockets, addEventsRoute, eventMetersOf, type EventStream } from './event-routes.ts';
 import { addFileRoutes, type FileRouteSource } from './file-routes.ts';
+import { addFloorGate } from './floor-gate.ts';
 import { BodyLanes, hasWaitingBody } from '../webhooks/waiting-bodies.ts';
 import type { HookSource } from '../webhooks/webhook-senders.ts';
 import { addHookRoutes, isHookRequest, withoutStraySlashes } from '../webhooks/webhooks.ts';
@@ -295,6 +296,7 @@ export function buildHttpApp(options: HttpAppOptions, queues = createQueues(opti
   queues.abandoned.watch(app, hasWaitingBody);
   limitHandlerTime(app);
   addRequestChecks(app, options, gate, guard);
+  addFloorGate(app, options.admin);
   addNotFoundHandler(app);
   handleExceptions(app, options.exceptions ?? new RequestExceptions());
 

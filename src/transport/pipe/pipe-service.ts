@@ -1,6 +1,7 @@
 import { NO_MESSAGE, type ConnectionNumber, type MessageId } from '../../chat/ids.ts';
 import { GREETING, SHUTDOWN_NOTICE, leaderNotice } from '../../chat/protocol/replies.ts';
 import type { ChatResult } from '../../chat/state/result.ts';
+import { FLOOR } from '../../chat/version-table.ts';
 import type { QueueMeter } from '../../base/meters.ts';
 import type { Incarnation, LogListener, NodeId, ReadId, SubmissionId } from '../../base/ordered-log.ts';
 import { ConnectionLimits } from './admission.ts';
@@ -102,6 +103,15 @@ export class PipeService implements LogListener<ChatResult> {
     this.reports = new Reports(context.report ?? (() => undefined));
     this.#connectionLimits = new ConnectionLimits(this);
     this.#deadlines = new Deadlines(this);
+  }
+
+  /**
+   * Whether the state's rules are older than those that this release serves. That is so while the node replays
+   * its log from the start, and until the leader has raised a new or older cluster. Meanwhile no linearizable
+   * read succeeds, requests wait for one, and the node submits no command of its own.
+   */
+  get isBelowFloor(): boolean {
+    return this.context.views.rulesVersion < FLOOR;
   }
 
   /** All connections, including closed ones that are not logged out yet. */
@@ -413,7 +423,8 @@ export class PipeService implements LogListener<ChatResult> {
   /** The replica is now recent enough for this linearizable read. */
   readSafe(id: ReadId): void {
     this.contact.confirm();
-    this.reads.readSafe(id);
+    if (this.isBelowFloor) this.reads.readFailed(id);
+    else this.reads.readSafe(id);
   }
 
   /** The read is retried at the next tick, until its request times out. */

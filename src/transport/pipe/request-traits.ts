@@ -56,6 +56,25 @@ const TRAITS = {
   ...NON_COMMAND_TRAITS,
 } as Readonly<Record<Request['kind'], Traits>>;
 
+/** The requests that concern only their connection or its node. */
+const STATELESS: ReadonlySet<Request['kind']> = new Set([
+  'bye',
+  'irc',
+  'help',
+  'queue',
+  'credit',
+  'flags',
+  'expect',
+  'agent',
+  'replaces',
+  'beats',
+  'reach',
+  'invalid',
+]);
+
+/** Whether the request reads or changes the chat's state. */
+export const usesState = ({ kind }: Request): boolean => !STATELESS.has(kind);
+
 /**
  * Whether the request waits until all earlier ones of its connection are answered. Reads do, and commands
  * that change the login.

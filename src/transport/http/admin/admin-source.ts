@@ -31,6 +31,8 @@ export interface AdminSource {
   replayPage(): Promise<string>;
   /** Whether the node has just started, and its version of the rules may be about to rise by itself. */
   isStarting?(): boolean;
+  /** Whether the state's rules are older than those that this release serves. */
+  isBelowFloor?(): boolean;
   /** Tests whether this node could start again. Resolves with the reason why not, or null. */
   checkRestart(): Promise<string | null>;
   /** The last lines that the node logged. */

@@ -1,0 +1,58 @@
+/*
+ * A node serves no rules below the floor (`chat/version-table.ts`). Its state is below it while it replays
+ * its log from the start, and until the leader has raised a new or older cluster. This gate holds back every
+ * route that it does not list, so a new route is closed by default.
+ */
+
+import type { FastifyInstance } from 'fastify';
+import type { AdminSource } from './admin/admin-source.ts';
+import { CATCH_UP_TIMEOUT_MS } from './timeouts.ts';
+
+/** The routes that work under any rules. They examine or repair a node that cannot finish starting. */
+export const ROUTES_BELOW_FLOOR: ReadonlySet<string> = new Set([
+  // Monitoring.
+  '/status',
+  '/healthz',
+  '/readyz',
+  '/metrics',
+  '/metrics/targets',
+  '/events',
+  '/log',
+  '/recording',
+  '/replay/links',
+
+  // Raft.
+  '/members',
+  '/members/:id',
+  '/members/:id/replace',
+  '/members/:id/restart',
+  '/members/:id/restart-check',
+  '/transfer',
+  '/upgrade',
+  '/snapshot',
+
+  // The pages' files. The chat page then waits for its connection.
+  '/nodes',
+  '*',
+]);
+
+const STILL_STARTING =
+  'Nothing was done: the node is still starting. Try again in a moment. To see what it waits for: npx --no conclave status';
+
+/** Makes requests wait a few seconds for the floor, and then refuses them with status 503. */
+export function addFloorGate(
+  app: FastifyInstance,
+  source: Pick<AdminSource, 'isBelowFloor' | 'isCurrentWithin'>,
+): void {
+  app.addHook('preHandler', ({ is404, routeOptions }, reply, next) => {
+    if (source.isBelowFloor?.() !== true) return next();
+    if (is404 || ROUTES_BELOW_FLOOR.has(routeOptions.url ?? '')) return next();
+
+    // A linearizable read succeeds only from the floor on. Operators' commands retry the code `no-leader`.
+    const code = routeOptions.config.admits === 'anyone' ? 'unavailable' : 'no-leader';
+    void source.isCurrentWithin(CATCH_UP_TIMEOUT_MS).then((isCurrent) => {
+      if (isCurrent) next();
+      else void reply.code(503).header('retry-after', '1').send({ code, message: STILL_STARTING });
+    });
+  });
+}
